@@ -6,6 +6,9 @@ use crate::system::{
     ConditionVerifier, Explain, FairnessOverride, Preserved, PropertySet, SymmetryVerifier, Unverified, Verification,
 };
 
+/// The work that [`Ledger::spend`] collects for a report, in steps of the full search.
+const REPORT_WORK: u64 = 1 << 16;
+
 /// Gives a reduction its share of work, applies the limits, and takes its results.
 pub trait Supervisor {
     /// Takes more work, in steps of the full search. Returns the properties that are still wanted.
@@ -51,6 +54,7 @@ pub struct Ledger<'a> {
     open: PropertySet,
     proof: Proof,
     verifier: Option<Box<dyn SymmetryVerifier + 'a>>,
+    unreported_work: u64,
 }
 
 impl<'a> Ledger<'a> {
@@ -61,7 +65,7 @@ impl<'a> Ledger<'a> {
         fairness: FairnessOverride,
         supervisor: &'a mut dyn Supervisor,
     ) -> Self {
-        Self { system, fairness, supervisor, open, proof: Proof::default(), verifier: None }
+        Self { system, fairness, supervisor, open, proof: Proof::default(), verifier: None, unreported_work: 0 }
     }
 
     /// Runs a search until it ends, or until a limit cancels it between two calls of the model.
@@ -179,8 +183,7 @@ impl<'a> Ledger<'a> {
         let stage = std::mem::replace(&mut self.proof.stage, Stage::Verifying);
         let mut reported = Ok(());
         let verified = verifier.verify(pairs, &mut |work, bytes| {
-            self.note_bytes(bytes);
-            reported = self.report(work, 0);
+            reported = self.spend(work, 0, || bytes);
             reported.is_ok()
         });
         reported?;
@@ -190,6 +193,18 @@ impl<'a> Ledger<'a> {
             Err(Unverified::Refuted { pair, .. }) => Ok(Some(pair)),
             Err(Unverified::Stopped) => Err(StopReason::Stopped),
         }
+    }
+
+    /// Adds work, and reports it with the memory in use once enough has come together.
+    #[inline]
+    pub(super) fn spend(&mut self, work: u64, queued: u64, bytes: impl FnOnce() -> usize) -> Result<(), StopReason> {
+        self.unreported_work += work;
+        if self.unreported_work < REPORT_WORK {
+            return Ok(());
+        }
+        self.note_bytes(bytes());
+        let work = std::mem::take(&mut self.unreported_work);
+        self.report(work, queued)
     }
 
     /// Reports the work since the last report. This may wait for the next share, and close unwanted properties.

@@ -99,13 +99,23 @@ fn empty_verdicts_of_the_reduced_search_are_not_tested() {
 }
 
 #[test]
-fn symmetry_combines_with_the_reduced_search() {
-    let states = |reduce: &str| {
-        let check = report("symmetry", &format!("paxos -p acceptors=4 --property agreement --search reduced{reduce}"));
+fn the_reduced_search_uses_symmetry_by_itself_and_crashes_add_few_states() {
+    let states = |options: &str| {
+        let check = report("symmetry", &format!("paxos --property agreement --search reduced {options}"));
         assert_eq!(check["properties"][0]["verdict"], "holds");
         check["statistics"]["distinct"].as_u64().unwrap()
     };
-    assert!(states(" --reduce symmetry") * 8 < states(""));
+    let of_four = states("-p acceptors=4");
+    assert_eq!(states("-p acceptors=4 --reduce symmetry"), of_four);
+    assert!(of_four < 300, "{of_four}");
+    assert!(states(r#"-p acceptors=4 --crashes {total=1,of=["acceptor"]}"#) < 2 * of_four);
+}
+
+#[test]
+fn a_limit_on_the_reduced_search_keeps_the_proofs_of_cheap_properties() {
+    let words = "multi-paxos -p replicas=5 --property executed-chosen --property linearizable --search reduced";
+    let check = report("cheap-first", &format!("{words} --max-states 150000"));
+    assert_eq!([0, 1].map(|ix| check["properties"][ix]["verdict"].clone()), ["undecided", "holds"]);
 }
 
 #[test]

@@ -40,7 +40,7 @@ fn agree_in_all<P: Protocol>(protocol: impl Fn() -> P, role: &str) {
     let difference_count = differences.len();
     assert!(differences.is_empty(), "{} differs {difference_count} times, first {}", P::CARD.name, differences[0]);
     assert!(
-        complete_count >= super::effort::floor(40),
+        complete_count >= super::effort::floor(40) as usize,
         "only {complete_count} instances of {} were seen whole",
         P::CARD.name
     );

@@ -140,6 +140,6 @@ fn a_property_about_one_node_is_judged_for_that_node() {
 
 #[test]
 fn a_limit_during_the_verification_leaves_no_proof() {
-    let proof = reduced(&[("nodes", 3)], 0, &mut Watcher { is_impatient: true, ..Watcher::default() });
+    let proof = reduced(&[], 0, &mut Watcher { is_impatient: true, ..Watcher::default() });
     assert_eq!((proof.cut, proof.stage, proof.cleared), (Some(StopReason::Time), Stage::Verifying, PropertySet::EMPTY));
 }

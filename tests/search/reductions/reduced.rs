@@ -13,7 +13,7 @@ use quorate::{Actor, Id, Out};
 
 use super::case::{Case, Mistake, Tally};
 use super::generators::{Family, NoParams, found};
-use super::inspected::{Inspected, tests_of};
+use super::inspected::{Inspected, agrees, tests_of};
 
 const WORK_MAX: u64 = 3_000_000;
 
@@ -21,14 +21,33 @@ struct Reduced;
 
 tests_of!(Reduced);
 
+#[test]
+fn agrees_on_each_orbit_of_a_trio() {
+    agrees::<Reduced>([Family::TwistedTrios].into_iter());
+}
+
 impl Inspected for Reduced {
     type Guard = Guard;
     const METHOD: Method = Method::Reduced;
     const GUARDS: &[Guard] = &Guard::ALL;
-    const WITNESSES: &[(Guard, Family, u64)] = &[];
+    const WITNESSES: &[(Guard, Family, u64)] = &[
+        (Guard::ExactClasses, Family::TwistedPeers, 30),
+        (Guard::SeenFaults, Family::TwistedPeers, 15),
+        (Guard::GroupFacts, Family::TwistedTables, 5),
+        (Guard::GroupReadings, Family::TwistedTables, 26),
+        (Guard::SymmetricConditions, Family::TwistedTables, 41),
+        (Guard::RenamedHistory, Family::TwistedTrios, 53),
+        (Guard::Refunds, Family::TwistedTrios, 67),
+        (Guard::IrregularDeliveries, Family::TwistedTrios, 145),
+        (Guard::SymmetricSteps, Family::TwistedTrios, 145),
+        (Guard::IrregularClasses, Family::TwistedTrios, 709),
+        (Guard::CoveredBudgets, Family::TwistedTrios, 54),
+        (Guard::RenamedClasses, Family::TwistedTrios, 126),
+        (Guard::SymmetricRecords, Family::TwistedTrios, 252),
+    ];
 
     fn case_count(family: Family) -> u32 {
-        if matches!(family, Family::TwistedPeers | Family::TwistedTables) { 100 } else { 40 }
+        if matches!(family, Family::TwistedPeers | Family::TwistedTrios | Family::TwistedTables) { 100 } else { 40 }
     }
 
     fn compare(case: &Case, without: Option<Guard>, tally: &mut Tally) -> Result<(), Mistake> {

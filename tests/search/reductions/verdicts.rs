@@ -34,8 +34,7 @@ fn compare(case: &Case, open: PropertySet, method: Method, reductions: Reduction
     let is_exact = method == Method::Reduced
         && instance.environment.keeps_delivered()
         && !system.features().contains(&Feature::LossAtCrash)
-        && decisions.first().ended == Ended::Complete
-        && !reductions.symmetry;
+        && decisions.first().ended == Ended::Complete;
     for (ix, card) in system.properties().iter().enumerate().filter(|(ix, _)| decidable.contains(*ix)) {
         let what = format!("`{}` by {method:?} with {reductions:?}", card.name);
         let in_case = case.all().iter().find(|other| case.name(*other) == card.name).unwrap();
@@ -109,6 +108,6 @@ fn all_searches_agree_on_tables() {
 }
 
 #[test]
-fn all_searches_agree_on_twisted_tables() {
-    agree(&[Family::TwistedTables], 80, &["reduced", "with symmetry"]);
+fn all_searches_agree_on_twisted_tables_and_trios() {
+    agree(&[Family::TwistedTables, Family::TwistedTrios], 80, &["reduced", "with symmetry"]);
 }

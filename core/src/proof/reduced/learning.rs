@@ -16,7 +16,7 @@ const WALK_STEPS: usize = 50;
 /// The walks before these. The first has one step for each node, and each has one more.
 const SHORT_WALKS: usize = 16;
 /// The work of a step of a walk, in steps of the full search.
-const STEP_WORK: u64 = 12;
+const STEP_WORK: u64 = 3;
 
 /// Takes a few short walks. A node that counts duplicates needs new calls in each step, so they look for one first.
 pub(super) fn probe(ledger: &mut Ledger<'_>, nodes: &dyn NodeSystem) -> Result<(), StopReason> {
@@ -55,8 +55,8 @@ pub(super) fn learn(
         });
         check_growth(ledger, &mut growth, tables, &walker)?;
         edges.iter().for_each(|&(node, from, to)| classes.add_edge(tables, node, from, to));
-        ledger.note_bytes(tables.bytes() + classes.bytes());
-        ledger.report(edges.len() as u64 * STEP_WORK + tables.work() + classes.work() - earlier_work, 0)?;
+        let work = edges.len() as u64 * STEP_WORK + tables.work() + classes.work() - earlier_work;
+        ledger.spend(work, 0, || tables.bytes() + classes.bytes())?;
         if classes.edge_count() > edge_count {
             last_news = walk;
         } else if walk > last_news + PATIENCE_WALKS {

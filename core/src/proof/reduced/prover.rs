@@ -16,10 +16,10 @@ use crate::system::{NodeSystem, PropertySet};
 
 /// A property is given up after so many of its findings were no real runs.
 const REPLAYS_MAX: u32 = 64;
-/// The work between two reports, in steps of the full search.
-const REPORT_WORK: u64 = 1 << 16;
 /// A round is put off at this multiple of the work of a round without properties. Each further try gets as much more.
 const PATIENCE: u64 = 4;
+/// If a round without properties takes more than this, the try with all at once is short. It would delay the first proof.
+const LARGE_ROUND_WORK: u64 = 1 << 26;
 /// A wrong exchange may lead to states without end. So the steps are verified when a round has done this multiple of
 /// their work, which is about what their images take.
 const UNVERIFIED_FACTOR: u64 = 64;
@@ -71,6 +71,7 @@ pub(super) fn prove_with(
             failed_counts: vec![0; property_count],
             work: 0,
             reported_work: 0,
+            proof_work: 0,
         };
         match prover.run(nodes, tuning) {
             Ok(()) => return Ok(()),
@@ -101,6 +102,8 @@ struct Prover<'p, 'a> {
     /// The work of the finished rounds, without that on the tables and the classes.
     work: u64,
     reported_work: u64,
+    /// The work of the last round that has counted.
+    proof_work: u64,
 }
 
 impl<'a> Prover<'_, 'a> {
@@ -114,10 +117,13 @@ impl<'a> Prover<'_, 'a> {
         let plain_work = if nodes.has_assumptions() { 0 } else { self.learn_from_rounds(tables, classes, tuning)? };
 
         let mut work_max = tuning.round_work_min.max(PATIENCE * plain_work);
-        self.decide(tables, classes, self.declared(), work_max)?;
+        let joint_work_max = if plain_work > LARGE_ROUND_WORK { tuning.round_work_min } else { work_max };
+        self.decide(tables, classes, self.declared(), joint_work_max)?;
         while !self.declared().is_empty() {
             let mut put_off: Vec<Group> = Vec::new();
             for group in groups(tables, classes, self.declared()) {
+                // The groups grow, and a round that is put off shortly before its end is wasted.
+                work_max = work_max.max(2 * self.proof_work);
                 if !put_off.iter().any(|it| group.includes(it))
                     && !self.decide(tables, classes, group.properties, work_max)?
                 {
@@ -187,7 +193,9 @@ impl<'a> Prover<'_, 'a> {
             match ending {
                 Ending::Complete(unexplained) if was_exact => {
                     let sound = judged.without(self.symmetry.verify_round(self.ledger, &mut round, judged)?);
+                    // The verification may have split classes.
                     if self.infer(round.words().shared())? {
+                        self.proof_work = round.work();
                         self.has_judged_built_in |= self.built_in.without(sound).is_empty();
                         self.ledger.note_skipped_facts(round.tables().system().has_skipped_facts());
                         self.ledger.give_up(unexplained.intersection(sound));
@@ -293,15 +301,10 @@ impl<'a> Prover<'_, 'a> {
         }
     }
 
-    /// Reports to the supervisor if enough work was done. `work` is all but that of the finished rounds.
+    /// Adds the new work to the ledger. `work` is all but that of the finished rounds.
     fn report(&mut self, work: u64, queued: u64, bytes: impl FnOnce() -> usize) -> Result<(), StopReason> {
         let work = self.work + work;
         debug_assert!(work >= self.reported_work, "work only grows");
-        if work >= self.reported_work + REPORT_WORK {
-            self.ledger.note_bytes(bytes());
-            self.ledger.report(work - self.reported_work, queued)?;
-            self.reported_work = work;
-        }
-        Ok(())
+        self.ledger.spend(work - std::mem::replace(&mut self.reported_work, work), queued, bytes)
     }
 }

@@ -11,6 +11,7 @@ mod peers;
 #[path = "../../oracles/actors/table.rs"]
 mod table;
 mod tables;
+mod trios;
 mod twists;
 mod written;
 
@@ -24,6 +25,7 @@ use self::peers::Peers;
 pub use self::peers::renews_timers;
 pub use self::table::NoParams;
 use self::tables::Probed;
+use self::trios::Trio;
 use self::twists::{Draw, Twistable};
 use self::written::WRITTEN;
 
@@ -41,6 +43,8 @@ pub enum Family {
     TwistedPeers,
     TwistedClients,
     TwistedTables,
+    /// Tiny and always symmetric, with safety properties only.
+    TwistedTrios,
     /// The protocol of [`written`] with this name. It ignores the seed.
     Written(&'static str),
 }
@@ -64,7 +68,7 @@ impl Family {
     ];
 
     pub fn is_twisted(self) -> bool {
-        matches!(self, Self::TwistedPeers | Self::TwistedClients | Self::TwistedTables)
+        matches!(self, Self::TwistedPeers | Self::TwistedClients | Self::TwistedTables | Self::TwistedTrios)
     }
 
     pub fn draw(self, seed: u64) -> Subject {
@@ -74,6 +78,7 @@ impl Family {
             Self::Clients | Self::TwistedClients => subject(&draw, Clients::surroundings),
             Self::HarshClients => subject(&draw, Clients::harsher_surroundings),
             Self::Tables | Self::TwistedTables => subject(&draw, Probed::surroundings),
+            Self::TwistedTrios => subject(&draw, Trio::surroundings),
             Self::Written(name) => {
                 let seed = WRITTEN.iter().position(|written| written.name == name).expect("a written protocol");
                 subject(&Draw { seed, written: true, ..draw }, Peers::surroundings)
