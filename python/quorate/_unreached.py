@@ -154,7 +154,7 @@ class File:
 
     def report(self, body: list[Any], header: Any) -> None:
         """Adds the statements of a block from the first that has not run."""
-        while body and isinstance(body[0], ast.If) and self._truth(body[0].test) is False:
+        while body and isinstance(body[0], ast.If) and self.truth(body[0].test) is False:
             body, header = [*body[0].orelse, *body[1:]], None
         if not body or _is_impossible(body[-1]):
             return
@@ -187,28 +187,28 @@ class File:
             if is_of_role and not self._is_method(owner, function):
                 yield [function]
             else:
-                yield from self._off_within(function.body)
+                yield from self.off_within(function.body)
 
-    def _off_within(self, body: list[Any]) -> Iterator[list[Any]]:
+    def off_within(self, body: list[Any]) -> Iterator[list[Any]]:
         end = self._end(body)
         for statement in body[:end]:
             # Only a run shows which case of a constant is taken.
             is_fixed = isinstance(statement, ast.Match) and self.constant(statement.subject)
             enabled = [] if is_fixed else [block for _, block in self._enabled(statement)]
             for _, block in blocks(statement):
-                yield from self._off_within(block) if block in enabled else [block]
+                yield from self.off_within(block) if block in enabled else [block]
         if body[end:]:
             yield body[end:]
 
     def _enabled(self, statement: Any) -> Iterator[tuple[Any, list[Any]]]:
         """The blocks of a statement that this instance has not switched off."""
         test = getattr(statement, "test", None) or getattr(statement, "iter", None)
-        truth = self._truth(test) if test else None
+        truth = self.truth(test) if test else None
         for header, block in blocks(statement):
             if block is getattr(statement, "body", None):
                 is_off = truth is False
             elif isinstance(header, ast.match_case):
-                is_off = header.guard is not None and self._truth(header.guard) is False
+                is_off = header.guard is not None and self.truth(header.guard) is False
             else:
                 is_off = truth is True and isinstance(statement, ast.If | ast.While)
             if not is_off:
@@ -218,7 +218,7 @@ class File:
         """Whether the next statement cannot run in this instance."""
         if not isinstance(statement, ast.If):
             return isinstance(statement, _EXITS)
-        truth = self._truth(statement.test)
+        truth = self.truth(statement.test)
         branches = [statement.body] * (truth is not False) + [statement.orelse] * (truth is not True)
         return all(any(map(self._exits, branch)) for branch in branches)
 
@@ -236,24 +236,26 @@ class File:
             it for it in ast.iter_child_nodes(node) if not isinstance(it, ast.stmt | ast.ExceptHandler | ast.match_case)
         ]
         if isinstance(node, ast.IfExp):
-            truth = self._truth(node.test)
+            truth = self.truth(node.test)
             children = [node.test, *[node.body] * (truth is not False), *[node.orelse] * (truth is not True)]
         elif isinstance(node, ast.BoolOp):
-            ends = [self._truth(value) is isinstance(node.op, ast.Or) for value in node.values]
+            ends = [self.truth(value) is isinstance(node.op, ast.Or) for value in node.values]
             children = [*node.values[: ends.index(True) + 1 if True in ends else None]]
         elif is_deep and isinstance(node, ast.stmt):
             children += [statement for _, block in self._enabled(node) for statement in block[: self._end(block)]]
         for child in children:
             yield from self.enabled_nodes(child, is_deep=is_deep)
 
-    def _truth(self, test: Any) -> bool | None:
+    def truth(self, test: Any) -> bool | None:
         """None if it depends on the state."""
         if isinstance(test, ast.UnaryOp) and isinstance(test.op, ast.Not):
-            truth = self._truth(test.operand)
+            truth = self.truth(test.operand)
             return None if truth is None else not truth
         if isinstance(test, ast.BoolOp):
             truths, deciding = list(map(self._truth, test.values)), isinstance(test.op, ast.Or)
             return deciding if deciding in truths else None if None in truths else not deciding
+        if isinstance(test, ast.IfExp) and (truth := self.truth(test.test)) is not None:
+            return self.truth(test.body if truth else test.orelse)
         values = self.constant(test)
         return bool(values[0]) if values else None
 

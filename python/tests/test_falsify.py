@@ -48,7 +48,7 @@ SLIPS = (
     "assert sum(s.leads for s in servers) <= len(servers)",
     "assert sum(s.forgotten for s in servers) <= 1",
     "assert any(s.leads for s in servers) <= 1",
-    "assert any(s.is_calm for s in servers if s.up or True)",
+    "assert any(s.is_calm for s in servers)",
     "assert [not s.leads for s in servers]",
     "assert a.role is Role.follower or Role.leader",
     "assert a.term != 1 or a.term != 2",
@@ -73,6 +73,8 @@ CORRECT = (
     "assert len(in_flight()) <= 2",
     "require(not (a.leads and b.leads))",
     "assert a.term + b.term <= 1\nif not LAX:\n    assert False",
+    "assert LAX or a.term < 0",
+    "if LAX:\n    return True\nreturn a.term < 0",
     "try:\n    return a.parent.term + b.parent.term < 0\nexcept Exception:\n    return True",
     # This ends in every real state, and not in every made-up one.
     "node = a\nwhile node.parent:\n    node = node.parent\nassert not node.leads",

@@ -70,6 +70,10 @@ impl Levels {
         self.exceptions.iter().rfind(|(selector, _)| selector.covers(kind)).map(|(_, reason)| reason.as_str())
     }
 
+    pub(crate) fn allows(&self, kind: Kind) -> bool {
+        self.of(kind) == Level::Detail
+    }
+
     pub(crate) fn of(&self, kind: Kind) -> Level {
         let rules = self.rules.iter().filter(|(Rule::Allow(selector) | Rule::Deny(selector))| selector.covers(kind));
         let deciding = rules.reduce(|weaker, stronger| match (weaker, stronger) {

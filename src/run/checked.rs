@@ -234,7 +234,7 @@ impl CheckOutcome {
 
     /// Whether a bound of the model has cut some runs.
     pub(crate) fn has_reached_bound(&self) -> bool {
-        self.warnings.iter().any(|warning| warning.kind() == Kind::BoundReached)
+        !self.decisions.cuts().is_empty() || self.warnings.iter().any(|warning| warning.kind() == Kind::BoundReached)
     }
 
     /// Whether every property has a verdict.

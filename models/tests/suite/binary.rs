@@ -59,7 +59,11 @@ pub fn assert_check(words: &str, code: i32, parts: &[&str]) {
     let empty = Empty::new(&format!("check-{}", std::panic::Location::caller().to_string().replace(['/', ':'], "-")));
     let (found, out, err) = empty.run(&["check"].into_iter().chain(words.split(' ')).collect::<Vec<_>>());
     let text = out + &err;
-    assert!(found == Some(code) && parts.iter().all(|part| text.contains(part)), "{found:?}\n{text}");
+    let words_of = |text: &str| Vec::from_iter(text.split_whitespace()).join(" ");
+    assert!(
+        found == Some(code) && parts.iter().all(|part| words_of(&text).contains(&words_of(part))),
+        "{found:?}\n{text}"
+    );
 }
 
 #[test]

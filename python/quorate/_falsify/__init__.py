@@ -22,7 +22,7 @@ if TYPE_CHECKING:
     Json = dict[str, Any]
 
 _TRIES_MAX = 1500
-_TRIES_MIN = 200
+_TRIES_MIN = 150
 """With fewer, no failure means nothing."""
 _MIXTURES = 40
 """The first states have only real values, which make the best example."""
@@ -41,6 +41,8 @@ def falsify(request: Json, modules: list[Json], judge: Callable[[Json], Json]) -
     if type(condition) is not Condition or condition.function.__code__.co_filename not in context.files:
         return {}
     source = Source(condition.function, modules)
+    if source.is_off():
+        return {}
     states = States(request["values"], source, is_step=condition.kind == "always-step")
     trial = _Trial(condition, source, states, judge)
     tries = 0

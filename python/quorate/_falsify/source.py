@@ -21,16 +21,19 @@ if TYPE_CHECKING:
 _TEXT_CHARS = 70
 _DEFINITIONS = (ast.FunctionDef, ast.Lambda)
 
+_parsed: dict[str, _Module] = {}
+"""By path."""
+
 
 class Source:
     def __init__(self, function: Any, modules: list[dict[str, Any]]) -> None:
-        files = {module["__file__"]: _Module.of(module) for module in modules}
+        _parsed.update({it["__file__"]: _Module(it) for it in modules if it["__file__"] not in _parsed})
         code = function.__code__
         self.path: str = code.co_filename
-        self._files = list(files.values())
-        self._own = files[self.path]
+        self._files = list(_parsed.values())
+        self._own = _parsed[self.path]
         self.definition = self._own.definitions[code.co_firstlineno, code.co_name]
-        self.raises = {(path, line) for path, file in files.items() for line in file.raises}
+        self.raises = {(path, line) for path, file in _parsed.items() for line in file.raises}
         compared = {it.value for it in ast.walk(self.definition) if isinstance(it, ast.Constant)}
         named = {it for name in code.co_names if type(it := function.__globals__.get(name)) is str}
         self.texts = sorted(named | {text for file in self._files for text in file.texts & compared})
@@ -40,7 +43,24 @@ class Source:
         """Those of the property itself that no parameter switches off. A helper may have more than one caller needs."""
         if isinstance(self.definition, ast.Lambda):
             return []
-        return [it for it in self._own.file.enabled_nodes(self.definition, is_deep=True) if isinstance(it, ast.Assert)]
+        enabled = self._own.file.enabled_nodes(self.definition, is_deep=True)
+        return [it for it in enabled if isinstance(it, ast.Assert) and not self._is_waived(it)]
+
+    def _is_waived(self, statement: Any) -> bool:
+        """As in `assert LAX or test`. Only a flag counts, because `x == A or B` is a slip."""
+        test = statement.test if isinstance(statement, ast.Assert) else getattr(statement, "value", None)
+        operands = test.values if isinstance(test, ast.BoolOp) and isinstance(test.op, ast.Or) else []
+        return any(value is True for it in operands for value in self._own.file.constant(it))
+
+    def is_off(self) -> bool:
+        """Whether the parameters of this instance leave nothing of the property."""
+        if isinstance(self.definition, ast.Lambda) or self.assertions():
+            return False
+        file = self._own.file
+        enabled = list(file.enabled_nodes(self.definition, is_deep=True))
+        tests = [it for it in enabled if isinstance(it, ast.Return) and it.value and not file.constant(it.value)]
+        has_switch = any(file.off_within(self.definition.body)) or any(map(self._is_waived, enabled))
+        return has_switch and all(map(self._is_waived, tests))
 
     def lines(self, node: Any) -> dict[str, Any]:
         if node is self.definition and len(self.assertions()) == 1:
@@ -60,13 +80,6 @@ class Source:
 
 
 class _Module:
-    _known: dict[str, _Module] = {}  # noqa: RUF012
-
-    @classmethod
-    def of(cls, module: dict[str, Any]) -> _Module:
-        path = module["__file__"]
-        return cls._known.get(path) or cls._known.setdefault(path, cls(module))
-
     def __init__(self, module: dict[str, Any]) -> None:
         self.file = File(module, context.texts[context.files[module["__file__"]]], set(), set())
         self._nodes = nodes = list(ast.walk(self.file.tree))

@@ -19,7 +19,8 @@ if TYPE_CHECKING:
     """The end of the step, the node, the part of the scene, and the field."""
 
 _RANKS = 1 << 16
-_CHARS_PER_PART = 8
+_CHARS_PER_PART = 3
+_WORK_OF_CALL = 60
 
 
 class _Field:
@@ -78,6 +79,7 @@ class States:
 
     def new(self, may_change: bool) -> Json:
         """The scenes of a request to judge the next state."""
+        self.work += _WORK_OF_CALL
         self._state = {}
         self._parent = self._dice.pick(self._promising[-4:]) if self._dice.one_in(2) else {}
         self._ranks = {} if self._dice.one_in(4) else None

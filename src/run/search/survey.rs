@@ -3,6 +3,7 @@
 use super::build::Built;
 use super::context::Context;
 use crate::auto::Decided;
+use crate::caveats::Kind;
 use crate::engine::Phase;
 use crate::run::checked::CheckOutcome;
 use crate::run::confirm::faults::TakenSteps;
@@ -22,12 +23,15 @@ pub(super) struct Remarks {
 }
 
 /// The outcome has no traces and no failures yet.
-pub(super) fn survey(context: &Context<'_>, built: &Built<'_>, decided: Decided) -> (CheckOutcome, Remarks) {
+pub(super) fn survey(context: &Context<'_>, built: &Built<'_>, mut decided: Decided) -> (CheckOutcome, Remarks) {
     let Context { check, entry, options, policy, progress, .. } = *context;
     let system = &*built.system;
     let properties = system.properties();
     let progress_in_time = Until::new(progress, context.deadline());
 
+    if check.levels.allows(Kind::BoundReached) {
+        decided.decisions_mut().accept_cuts();
+    }
     let mut warnings = warnings_of(check, entry, system, &decided, &progress_in_time);
     let Omissions { not_explored, notes, mut raised } = decided.omissions(system);
     // `settle` has confirmed these.
