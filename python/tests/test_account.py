@@ -348,7 +348,7 @@ class Green(Reports):
         self.assertIn("1 undecided, 1 holds", reports["text"])
         self.assertNotIn("warning", self.spec('search = "reduced"\nexpect.counts = "undecided"')["markdown"])
 
-    def test_a_bound_of_the_model_is_in_every_format_unless_the_spec_has_it(self) -> None:
+    def test_a_bound_of_the_model_is_in_the_heading_and_otherwise_a_detail(self) -> None:
         waits = COUNTER.replace("def ask", "async def ask").replace("server.add()", "await wait_for(server.add(), 2)")
         waits = waits.replace("await wait_for", "with suppress(TimeoutError): await wait_for")
         for head, sentence, keys in (
@@ -356,8 +356,35 @@ class Green(Reports):
             ("timing(delay=0)", "time in ticks of", 'time = { mode = "timed", delay = 0 }'),
         ):
             self.model(f"    from contextlib import suppress\n    {head}\n{waits}")
-            self.assert_in_every_format(self.spec(""), f"the model sets: {sentence}")
-            self.assertNotIn(sentence, self.spec(keys)["markdown"])
+            self.assertIn(sentence, self.quorate("check model.py", 0).splitlines()[0])
+            reports = self.spec("")
+            self.assertIn(f"the model sets: {sentence}", reports["json"])
+            self.assertNotIn(sentence, reports["markdown"])
+            self.assertNotIn("the model sets", self.spec(keys)["json"])
+
+    def test_allowing_a_bound_accepts_what_holds_up_to_it(self) -> None:
+        self.model("""
+            timing(delay=0, horizon=2, tick=1)
+            class Job(Node):
+                steps = 0
+                async def run(self):
+                    for _ in range(5):
+                        await sleep(1)
+                        self.steps = now()
+            job = Job.one()
+            @always
+            def early():
+                assert job.steps <= 2
+            @eventually
+            def ends():
+                return job.steps == 5
+        """)
+        self.quorate("check model.py", 3, "result: undecided, because a bound cuts", "[bound-reached]")
+        self.assertNotIn("warning", self.quorate("check model.py --allow bound-reached", 0, "up to a bound"))
+        text = self.quorate("check model.py --property early", 0, "1 property holds up to a bound")
+        self.assertNotRegex(text, "every run|every reachable state")
+        for command in ("check", "simulate --walks 5"):
+            self.quorate(f"{command} model.py --property early --deny bound-reached", 3, "bound-reached is denied")
 
     def test_strong_fairness_is_in_every_format(self) -> None:
         self.model(SWITCH)
@@ -373,14 +400,14 @@ class Green(Reports):
         self.model(FLAG.replace("Client.one()", "Client.many(8)"))
         self.assert_in_every_format(self.reports(command, 0), "not seen to happen: corrupt")
 
-    def test_the_last_line_names_a_fault_that_never_happened(self) -> None:
-        self.quorate("check model.py -p times=0 --loss 1", 0, "warnings; never happened: drop")
+    def test_a_fault_that_never_happened_is_a_warning(self) -> None:
+        self.quorate("check model.py -p times=0 --loss 1", 0, "warning: allowed, but never happened: drop")
         self.assertNotIn("never happened", self.quorate("check model.py --loss 1", 0))
 
     def test_the_summary_of_many_checks_counts_the_undecided_ones(self) -> None:
         check = '[[check]]\nname = "n{}"\nundecided = "allowed"\nlimits.states = 2\n'
         self.write("spec.toml", 'protocol = "model.py"\n' + "".join(map(check.format, range(21))))
-        self.quorate("check spec.toml", 0, "warning: some properties are undecided in 21 checks")
+        self.quorate("check spec.toml", 0, "warning: some properties are undecided", "n2; and 18 more")
 
 
 BILLING = """

@@ -58,7 +58,7 @@ class Repository(Case):
         self.temporary.mkdir()
         self.env = {name: value for name, value in self.env.items() if not name.startswith(("GIT_", "GITHUB_"))}
         self.env |= {"TMPDIR": str(self.temporary), "GIT_CONFIG_GLOBAL": os.devnull}
-        self.quorate("new --python demo --quorate https://example.invalid/quorate#1234", 0, "4 files")
+        self.quorate("new --python demo --quorate https://example.invalid/quorate#1234", 0, "5 files")
         self.folder = outer / "demo"
         spec = self.folder / "specs/demo.toml"
         if Repository.locked is None:
@@ -300,7 +300,7 @@ class Workflows(Repository):
     def test_a_fork_has_a_workflow_and_none_has_a_path_of_this_machine(self):
         self.write("../bin/cargo", '#!/bin/sh\necho "cargo $*"\n').chmod(0o755)
         self.env["PATH"] = f"{self.folder.parent / 'bin'}:{self.env['PATH']}"
-        self.quorate("fork --python raft ../named --quorate https://example.invalid/q", 0, "4 files")
+        self.quorate("fork --python raft ../named --quorate https://example.invalid/q", 0, "5 files")
         workflow = (self.folder / "../named/.github/workflows/check.yml").read_text()
         self.assertIn("--git https://example.invalid/q quorate-models", workflow)
         for command in ("fork --python raft", "new --python"):

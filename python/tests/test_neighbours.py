@@ -67,6 +67,13 @@ class Neighbours(Shop):
         self.assertIn("# quorate: every verdict is as expected, with 1 warning", reports["markdown"])
         self.assertIn("::warning file=shop.py,line=10,", reports["github"])
 
+    def test_a_denied_neighbour_fails_as_a_violation_does(self):
+        self.versions(ONE_MORE)
+        reports = self.reports(f"check shop.py {AGAINST} --deny missed", 1)
+        self.assertIn("result: failed, because missed is denied", reports["text"])
+        self.assertIn("missed is denied", reports["junit"])
+        self.assertIn("::error file=shop.py,line=10,", reports["github"])
+
     def test_the_check_to_add_fails_with_the_edit_and_passes_without(self):
         self.versions(ONE_MORE)
         self.write("spec.toml", self.against("", 0)["edits"][0]["regression"]["spec"].replace("../", ""))

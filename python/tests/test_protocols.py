@@ -134,6 +134,21 @@ class Protocols(Case):
         self.quorate("check seats/specs --name 'two clients book'", 0, "1 as expected")
         self.quorate("fork --python raft seats", 2, "seats exists, and is not an empty folder")
 
+    def test_a_new_project_has_no_warning_and_denies_an_empty_green(self):
+        self.quorate("new --python demo", 0)
+        self.folder /= "demo"
+        self.quorate("check --deny warnings", 0)
+        with (self.folder / "demo.py").open("a") as model:
+            model.write("\nimport quorate\n@quorate.eventually\ndef at_once():\n    return True\n")
+        self.quorate("check", 3, "error: at-once is not tested")
+
+    def test_an_idealising_default_names_a_command_that_fails(self):
+        for name in ("etcd-lock", "zookeeper-lock"):
+            self.copy(FOLDER / file_of(name))
+            caveats = self.report(f"check {file_of(name)} --property mutual-exclusion")["caveats"]
+            (command,) = [it["command"] for it in caveats if it["word"] == "idealised"]
+            self.quorate(command.removeprefix("quorate "), 1, "mutual-exclusion is violated")
+
     def test_a_protocol_without_a_file_is_refused(self):
         self.quorate("fork --python zab", 2, "`zab` is not among the protocols in Python", "paxos, raft")
         self.quorate("fork --python raft --quorate .", 2, "neither a git URL nor a folder")

@@ -88,6 +88,8 @@ class Testing(ProjectCase):
     def test_a_warning_reaches_the_test(self):
         self.write("race.py", RACE.replace("self.done = True", "self.done = True\n            if number: print(1)"))
         self.assertRegex(self.call("'race.py'"), "test_it.py:2: CheckWarning.*race.py:11")
+        self.assertRegex(self.call("'race.py', deny='warnings'"), "CheckError.*exits with 3")
+        self.assertNotIn("never ran", self.call("'race.py', allow=['never-ran']"))
 
 
 class Regression(ProjectCase):
