@@ -252,7 +252,7 @@ class File:
             truth = self.truth(test.operand)
             return None if truth is None else not truth
         if isinstance(test, ast.BoolOp):
-            truths, deciding = list(map(self._truth, test.values)), isinstance(test.op, ast.Or)
+            truths, deciding = list(map(self.truth, test.values)), isinstance(test.op, ast.Or)
             return deciding if deciding in truths else None if None in truths else not deciding
         if isinstance(test, ast.IfExp) and (truth := self.truth(test.test)) is not None:
             return self.truth(test.body if truth else test.orelse)

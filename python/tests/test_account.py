@@ -272,7 +272,7 @@ COUNTER = """
 
     @always
     def few():
-        assert server.count < 99
+        assert server.count < 2
 
     @assumption
     def quiet():

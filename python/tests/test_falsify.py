@@ -103,7 +103,7 @@ class Falsify(Case):
 
     def test_the_report_names_the_line_the_field_and_what_is_ruled_out(self):
         self.properties([SLIPS[3], CORRECT[1]])
-        texts = "`forgotten` never changes [cannot-fail]", f"model.py:37 {SLIPS[3]}", "but p0 may test nothing"
+        texts = "`forgotten` never changes [cannot-fail]", f"model.py:38 {SLIPS[3]}", "but p0 may test nothing"
         self.assertNotIn("rules out", self.quorate("check model.py", 0, *texts))
         self.quorate("check model.py --verbose", 0, "p1 rules out server0.leads = True, server1.leads = True")
         self.quorate("check model.py --deny cannot-fail", 3, "result: undecided, because cannot-fail is denied")

@@ -147,7 +147,7 @@ class Protocols(Case):
             self.copy(FOLDER / file_of(name))
             caveats = self.report(f"check {file_of(name)} --property mutual-exclusion")["caveats"]
             (command,) = [it["command"] for it in caveats if it["word"] == "idealised"]
-            self.quorate(command.removeprefix("quorate "), 1, "mutual-exclusion is violated")
+            self.quorate(command.partition(" ")[2], 1, "mutual-exclusion is violated")
 
     def test_a_protocol_without_a_file_is_refused(self):
         self.quorate("fork --python zab", 2, "`zab` is not among the protocols in Python", "paxos, raft")

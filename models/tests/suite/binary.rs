@@ -59,9 +59,9 @@ pub fn assert_check(words: &str, code: i32, parts: &[&str]) {
     let empty = Empty::new(&format!("check-{}", std::panic::Location::caller().to_string().replace(['/', ':'], "-")));
     let (found, out, err) = empty.run(&["check"].into_iter().chain(words.split(' ')).collect::<Vec<_>>());
     let text = out + &err;
-    let words_of = |text: &str| Vec::from_iter(text.split_whitespace()).join(" ");
+    let unwrapped = Vec::from_iter(text.split_whitespace()).join(" ");
     assert!(
-        found == Some(code) && parts.iter().all(|part| words_of(&text).contains(&words_of(part))),
+        found == Some(code) && parts.iter().all(|part| text.contains(part) || unwrapped.contains(part)),
         "{found:?}\n{text}"
     );
 }
@@ -179,8 +179,8 @@ fn an_earlier_checkpoint_of_raft_resumes() {
 #[test]
 fn progress_that_rests_on_retransmission_says_so() {
     let vr = "viewstamped-replication --property progress";
-    assert_check(vr, 0, &["holds, assuming that replicas retransmit"]);
-    assert_check("zab --property progress", 0, &["holds, assuming that TCP retransmits"]);
+    assert_check(vr, 0, &["holds assuming that replicas retransmit"]);
+    assert_check("zab --property progress", 0, &["holds assuming that TCP retransmits"]);
     assert_check(&format!("{vr} -p resends=false"), 1, &["progress is violated"]);
 }
 

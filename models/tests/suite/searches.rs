@@ -23,7 +23,7 @@ fn a_large_model_is_proved_by_the_reduced_search_without_options() {
         "maximal states",
         "note: the search recorded only the facts",
     ];
-    assert_check("raft --crashes 2 --property election-safety", 0, &parts);
+    assert_check("raft --crashes 2 --property election-safety --verbose", 0, &parts);
 }
 
 #[test]

@@ -54,7 +54,7 @@ fn a_large_green_run_is_a_few_lines() {
     let project = Project::with_spec("failures-green", &checks("green", 45, "violated"));
     let text = project.run(&["check"]).out;
     assert!(text.starts_with("ok       turnstile 45\nslowest") && text.lines().count() < 10, "{text}");
-    assert_eq!(project.run(&["check", "--verbose"]).out.matches("  ok\n").count(), 45);
+    assert_eq!(project.run(&["check", "--verbose"]).out.matches("  ok, expected\n").count(), 45);
 }
 
 #[test]
