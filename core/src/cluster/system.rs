@@ -3,6 +3,7 @@
 use super::any::AnyCluster;
 use super::census::{census, oversights};
 use super::checkpoint::{follows_rules_of, restore, save};
+use super::declarations::former_action;
 use super::explain::{action, snapshot};
 use super::forward::forward;
 use super::judge::vacuity;
@@ -73,7 +74,7 @@ impl TransitionSystem for AnyCluster {
     }
 
     fn symmetry_verifier(&self, preserved: Preserved) -> Option<Box<dyn SymmetryVerifier + '_>> {
-        Some(Box::new(Verifier::new(self.steps.graphs(), preserved)))
+        Some(Box::new(Verifier::new(self.steps.words(), preserved)))
     }
 
     fn properties(&self) -> &[PropertyCard] {
@@ -209,6 +210,10 @@ impl Explain for AnyCluster {
 
     fn action(&self, state: &[Word], index: usize) -> Action {
         action(&self.steps, state, index)
+    }
+
+    fn former_action(&self, state: &[Word], index: usize) -> Option<Action> {
+        former_action(&self.steps, state, index)
     }
 
     fn snapshot(&self, state: &[Word]) -> Snapshot {

@@ -3,12 +3,13 @@
 //! Each is a [`Reduction`] with its own algorithm. It records its work and its results in a [`Ledger`]. A finding counts
 //! only as a path of the real system, so a reduction may have more runs than the system, and must not have fewer.
 
+mod bits;
 pub mod commuting;
 pub mod decoupled;
 mod delays;
 mod ledger;
 mod obstacle;
-pub(crate) mod reduced;
+pub mod reduced;
 mod replay;
 
 pub use self::ledger::{Ledger, Proof, Supervisor, WorkLimit};
@@ -53,8 +54,6 @@ pub struct ReductionCard {
     pub method: Method,
     /// Whether its system must consume the messages that it ignores.
     pub consumes_no_ops: bool,
-    /// Whether its system is built with the symmetry that the check asks for.
-    pub takes_symmetry: bool,
     /// The properties that it [accepts](Reduction::accepts), in words.
     pub scope: &'static str,
 }
