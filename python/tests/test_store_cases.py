@@ -62,7 +62,6 @@ class Refusals(StoreCase):
             ("Redis", 'await store.zadd("k", {"a": 1})', "no sorted sets"),
             ("Redis", 'await store.set("k", b"1")', "only `ZooKeeper` takes bytes"),
             ("ZooKeeper", "stores.NoAuthError", "lacks `NoAuthError`"),
-            ("Sql", 'await store.delete("file", None)', "matches no row"),
             ("Sql", "async with store.transaction() as tx:\n    await tx.commit()", "lacks `commit`"),
             ("Sql", "async with store.transaction() as tx:\n    await tx.advisory_lock(12345)", "from 0 to 255"),
             ("ZooKeeper", 'await store.delete("/a", recursive=True)', "`recursive`"),
@@ -73,6 +72,17 @@ class Refusals(StoreCase):
 
 
 class Caveats(StoreCase):
+    def test_a_call_that_may_be_meant_is_a_warning(self):
+        twice = 'first = await store.watch("k")\nawait store.watch("k")\nawait store.multi(first, ("set", "k", 1))'
+        for store, body, text in (
+            ("Sql", 'await store.delete("file", None)', "applies to all rows"),
+            ("Etcd", 'await store.get_prefix("k", "descend")', "counts as `oldest_first=True`"),
+            ("Redis", twice, "which starts over"),
+        ):
+            with self.subTest(body):
+                self.script(f"stores.{store}.one()", body)
+                self.quorate("check model.py", 0, text, "[warning]")
+
     def test_the_verdict_names_what_a_run_has_used(self):
         head = """
             USES = param("uses", False)

@@ -67,6 +67,11 @@ pub(crate) fn reasons(checked: &CheckResult) -> Vec<Reason> {
 /// A failure, after the name of its property. One that comes from a property which is not tested says why that is.
 pub(crate) fn failure_text(checked: &CheckResult, outcome: &CheckOutcome, failure: &Failure) -> String {
     let name = failure.property_ix().map(|ix| format!("{}: ", outcome.properties[ix].name)).unwrap_or_default();
+    if let Failure::Undecided { property_ix, cut } = failure
+        && outcome.decisions.cuts().leaves_open(*property_ix)
+    {
+        return format!("{name}undecided: {}", undecided(outcome, *cut));
+    }
     let untested = match failure {
         Failure::Undecided { property_ix, .. } => checked.not_tested(*property_ix),
         Failure::WitnessMissing { property_ix } => checked.options_for(*property_ix).map(|it| format!("it needs {it}")),
@@ -83,6 +88,11 @@ pub(crate) fn undecided(outcome: &CheckOutcome, reason: StopReason) -> String {
         }
         (StopReason::States | StopReason::Time, Method::Walks) => {
             "no walk found anything, which proves nothing".to_owned()
+        }
+        (StopReason::Refused, _)
+            if (0..outcome.properties.len()).any(|ix| outcome.decisions.cuts().leaves_open(ix)) =>
+        {
+            "a bound cuts runs that could decide it".to_owned()
         }
         _ => reason.to_string(),
     }

@@ -128,8 +128,8 @@ kinds! {
         "A property holds if messages are repeated as the protocol declares",
         "make sure that the real system repeats them";
     CutRuns, "cut-runs", Note,
-        "An assumption has ended some runs early",
-        "check without the assumption too";
+        "An assumption blocks a run, and the property is proved without the assumption",
+        "declare it a guard if that run is really stuck";
     Observed, "observed", Note,
         "States of real nodes are compared by what they show",
         "let the observation cover all that affects a node";

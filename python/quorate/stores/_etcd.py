@@ -188,8 +188,8 @@ class Etcd(Store):
     @local
     def get_prefix(self, prefix: Any, oldest_first: bool = False) -> Reply[list[KeyValue]]:
         """In the order of the keys, or of their creation."""
-        if oldest_first not in (True, False):
-            refuse(f"`oldest_first` is True or False, not {oldest_first!r}")
+        if oldest_first not in (True, False, None):
+            caveat("warning", f"{oldest_first!r} after the prefix counts as `oldest_first={bool(oldest_first)}`")
         return command(self, _found, _txn([], [("get_prefix", prefix)]), oldest_first)
 
     @local

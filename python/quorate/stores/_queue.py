@@ -17,7 +17,7 @@ _VISIBILITY = 30
 
 
 class _Messages(dict):  # type: ignore[type-arg]
-    """A property that took these for a list of bodies would hold by mistake."""
+    """A property may also take these for a list of bodies. It would otherwise hold by mistake."""
 
     __slots__ = ()
 
@@ -26,7 +26,7 @@ class _Messages(dict):  # type: ignore[type-arg]
 
     def __eq__(self, other: object) -> bool:
         if isinstance(other, list | tuple | set):
-            refuse("`messages` is a dict by number; compare `list(queue.messages.values())`")
+            return type(other)(self[it] for it in sorted(dict.keys(self))) == other
         return super().__eq__(other)
 
     def __ne__(self, other: object) -> bool:

@@ -488,7 +488,7 @@ class Redis(Store):
         if type(watch) is not Session or watch.store is not self:
             refuse("the first argument of `multi` is what `watch` of this server has returned, or None")
         if watch.is_replaced:
-            refuse("this task has watched the same keys again, which starts over; pass the last result of `watch`")
+            caveat("warning", "a task has watched the same keys again, which starts over; pass its last `watch`")
         _remember(self, None)
         return watch.call(_results, ("MULTI", *commands), *names)  # type: ignore[return-value]
 

@@ -41,8 +41,8 @@ use super::rules::{Channel, Rules};
 use crate::behaviour::{Behaviour, Input, Reaction};
 use crate::refusal::{Breakdown, Refusal};
 use crate::running;
-use crate::store::{Chunks, Interner};
 use crate::store::memo::PairMemo;
+use crate::store::{Chunks, Interner};
 use crate::system::Word;
 
 /// The work of one call of compiled code, and of code in another process, in steps of the full search.
@@ -99,7 +99,8 @@ impl NodeGraphs {
             histories: Interner::default(),
             facts: Interner::default(),
             recorded: PairMemo::default(),
-            exchanged: PairMemo::default(), exchanged_histories: Chunks::default(),
+            exchanged: PairMemo::default(),
+            exchanged_histories: Chunks::default(),
             journal: Journal::default(),
             queries: Queries::default(),
             calls: AtomicU64::new(0),
@@ -266,7 +267,8 @@ impl NodeGraphs {
     /// Size of the tables in bytes, excluding heap memory owned by the values.
     pub(crate) fn bytes(&self) -> usize {
         let nodes: usize = self.nodes.iter().map(NodeGraph::bytes).sum();
-        let histories = self.histories.bytes() + self.facts.bytes() + self.recorded.bytes() + self.exchanged_histories.bytes();
+        let histories =
+            self.histories.bytes() + self.facts.bytes() + self.recorded.bytes() + self.exchanged_histories.bytes();
         let values = self.behaviour.data().bytes() + self.lists.bytes() + self.journal.bytes() + self.exchanged.bytes();
         nodes + histories + values + self.real_reactions().allocation_size()
     }
