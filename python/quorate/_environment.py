@@ -89,8 +89,8 @@ def timing(
     out although its answer could still come. The search is cut where a loop repeats a call to a peer that has more
     than `late` abandoned ones, and the report then says so.
 
-    `horizon` is the number of seconds up to which `now()` can be read. Unless `tick` is given, a check that finds nothing
-    is repeated with shorter ticks, so that the clock also shows the times in between.
+    `horizon` is the number of seconds up to which `now()` can be read. Unless `tick` is given, a check that finds
+    nothing is repeated with shorter ticks, so that the clock also shows the times in between.
     """
     only_while_loading("`timing`")
     if timeouts != "unlimited" and not _is_count(timeouts) or not _is_count(late):
@@ -128,7 +128,8 @@ def connect(one: Any | Sequence[Any], other: Any | Sequence[Any]) -> None:
     the node that is called is down, further calls can fail too. If both roles call each other, that is the second one.
     """
     settings.connections |= _pairs("connect", one, other)
-    for server in other if isinstance(other, list | tuple) else [other]:
+    servers: Any = other if isinstance(other, list | tuple) else [other]
+    for server in servers:
         settings.servers.update(dict.fromkeys(_pairs("connect", one, server), server._role_name))
 
 

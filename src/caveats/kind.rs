@@ -128,7 +128,7 @@ kinds! {
         "A property holds if messages are repeated as the protocol declares",
         "make sure that the real system repeats them";
     CutRuns, "cut-runs", Note,
-        "An assumption blocks a run, and the property is proved without the assumption",
+        "An assumption blocks a run, and the property was proved without it",
         "declare it a guard if that run is really stuck";
     Observed, "observed", Note,
         "States of real nodes are compared by what they show",
@@ -145,6 +145,9 @@ kinds! {
     UnusedAssumption, "unused-assumption", Note,
         "The search is the same without an assumption",
         "remove it from the check";
+    Attempt, "attempt", Note,
+        "How far a search came with the undecided properties, or why it gave up",
+        "raise the limit, select one property, or remove what the note names";
     UnseenFault, "unseen-fault", Note,
         "A fault was allowed, and the proof does not show whether it happens",
         "check a smaller instance with `--search full`";
