@@ -48,7 +48,7 @@ SLIPS = (
     "assert sum(s.leads for s in servers) <= len(servers)",
     "assert sum(s.forgotten for s in servers) <= 1",
     "assert any(s.leads for s in servers) <= 1",
-    "assert any(s.is_calm for s in servers if s.up or True)",
+    "assert any(s.is_calm for s in servers)",
     "assert [not s.leads for s in servers]",
     "assert a.role is Role.follower or Role.leader",
     "assert a.term != 1 or a.term != 2",
@@ -73,6 +73,8 @@ CORRECT = (
     "assert len(in_flight()) <= 2",
     "require(not (a.leads and b.leads))",
     "assert a.term + b.term <= 1\nif not LAX:\n    assert False",
+    "assert LAX or a.term < 0",
+    "if LAX:\n    return True\nreturn a.term < 0",
     "try:\n    return a.parent.term + b.parent.term < 0\nexcept Exception:\n    return True",
     # This ends in every real state, and not in every made-up one.
     "node = a\nwhile node.parent:\n    node = node.parent\nassert not node.leads",
@@ -101,7 +103,7 @@ class Falsify(Case):
 
     def test_the_report_names_the_line_the_field_and_what_is_ruled_out(self):
         self.properties([SLIPS[3], CORRECT[1]])
-        texts = "`forgotten` never changes [cannot-fail]", f"model.py:37 {SLIPS[3]}", "but p0 may test nothing"
+        texts = "`forgotten` never changes [cannot-fail]", f"model.py:38 {SLIPS[3]}", "but p0 may test nothing"
         self.assertNotIn("rules out", self.quorate("check model.py", 0, *texts))
         self.quorate("check model.py --verbose", 0, "p1 rules out server0.leads = True, server1.leads = True")
         self.quorate("check model.py --deny cannot-fail", 3, "result: undecided, because cannot-fail is denied")
