@@ -148,8 +148,11 @@ class Caveats(Reports):
         return "./counter"
 
     def test_what_a_model_declares_is_in_every_format(self) -> None:
+        reports = self.reports(f"check {self.program()}", 0)
+        (run,) = self.folder.glob(".quorate/*.txt")
+        reports["text"] = reports["text"].replace(f"run: .quorate/{run.name}", run.read_text())
         self.assert_in_every_format(
-            self.reports(f"check {self.program()}", 0),
+            reports,
             "a bound was reached: 2 requests",
             "the store is kinder than its server: it never evicts",
             "assumes: clients repeat themselves",
