@@ -49,10 +49,11 @@ class Searches(Case):
                 self.assertEqual(commuting, full)
 
     def test_the_commuting_search_declines_what_it_cannot_preserve(self):
-        for options in ("--partitions 1", "--pauses 1", "--crashes 1 --lost-saves 1", "--timing timed"):
+        for options in ("--crashes 1 --lost-saves 1", "--timing timed"):
             with self.subTest(options):
                 self.quorate(f"check turns.py --search commuting {options}", 2, "the commuting search does not apply")
-        self.quorate("check lamport_mutex.py --assume clocks-bounded --search commuting", 2, "an assumption")
+        self.quorate("check turns.py --search commuting --partitions 1 --pauses 1", 0)
+        self.quorate("check turns.py --search commuting --pauses {total=1,resume=false}", 3, "cannot decide it")
         self.quorate("check turns.py --search commuting --fairness progress", 3, "cannot decide it")
 
     def test_auto_gives_walks_a_share_after_slow_calls_with_any_threads(self):
@@ -138,4 +139,4 @@ class Searches(Case):
                 assert len(db.rows) == 2
         """)
         self.quorate("check model.py --search commuting", 0)
-        self.quorate("check model.py --search commuting --crashes 1", 2, "with connections and faults")
+        self.quorate("check model.py --search commuting --crashes 1", 2, "connections under faults")

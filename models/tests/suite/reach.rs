@@ -56,3 +56,19 @@ fn pauses_and_partitions_add_no_states() {
         |faults: &str| states_of_proof("commuting", &format!("raft -p terms=1{faults}"), &["progress", "elects"]);
     assert_eq!(states(" --pauses 1 --partitions 1"), states(""));
 }
+
+#[test]
+fn the_locks_are_as_symmetric_as_they_declare() {
+    let in_stores = ["redis-lock", "etcd-lock", "zookeeper-lock", "zookeeper-queue", "row-lock"];
+    for lock in in_stores.into_iter().chain(["lease-lock", "optimistic", "version-column"]) {
+        let states = |reduce: &str| {
+            let command = format!("check {lock} --search full --keep-going --output json{reduce}");
+            let (_, out, err) = Empty::new("reach-declared").run(&command.split(' ').collect::<Vec<_>>());
+            assert!(!out.contains("not symmetric"), "{out}");
+            let report = serde_json::from_str::<Json>(&out).unwrap_or_else(|_| panic!("{out}{err}"));
+            report["checks"][0]["statistics"]["distinct"].as_u64().unwrap()
+        };
+        // Two clients have two orders.
+        assert!(states(" --reduce symmetry") * 3 < states("") * 2, "{lock}");
+    }
+}

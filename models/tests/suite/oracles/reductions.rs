@@ -73,14 +73,6 @@ fn reduced_searches_say_what_whole_ones_say() {
         ("raft", true),
         ("zab", true),
         ("redlock", true),
-        ("redis-lock", false),
-        ("lease-lock", false),
-        ("etcd-lock", false),
-        ("zookeeper-lock", false),
-        ("zookeeper-queue", false),
-        ("optimistic", false),
-        ("version-column", false),
-        ("row-lock", false),
         ("abd", true),
     ] {
         let (entry, checks) = small_checks(protocol);
