@@ -256,6 +256,7 @@ fn diamond(graphs: &mut Graphs<'_>, goals: PropertySet, first: StepId, other: Ev
         start != middle && start == after && start == end
     };
     let closes = graphs.step(last).to == end
+        && ![first, second, before, last].iter().any(|step| graphs.is_irregular(*step))
         && graphs.step(before).facts == graphs.step(second).facts
         && (sends([before, last]) == sends([first, second]) || graphs.lacks(Guard::SameSends))
         && (!goals.iter().any(is_only_change) || graphs.lacks(Guard::SkippedChange))

@@ -5,7 +5,7 @@
 
 use std::rc::Rc;
 
-use rustc_hash::FxHashMap;
+use rustc_hash::{FxHashMap, FxHashSet};
 use smallvec::SmallVec;
 
 use super::guards::{Guard, Tuning};
@@ -72,6 +72,8 @@ pub(super) struct Step {
     /// Whether it changes what an assumption reads. No other step can be blocked.
     pub(super) is_blockable: bool,
     pub(super) is_known: bool,
+    /// Whether a state of the search has it. Other known steps may be in no run.
+    is_enabled: bool,
 }
 
 impl Step {
@@ -100,6 +102,8 @@ pub(super) struct Graphs<'a> {
     step_ids: Vec<FxHashMap<EventId, StepId>>,
     steps: Vec<Step>,
     known: Vec<StepId>,
+    /// The deliveries that differ from their images.
+    irregular: FxHashSet<(SlotId, EventId)>,
     reached: Vec<SlotId>,
     /// By node: the messages to it, and those from it.
     to: Vec<Bits>,
@@ -125,6 +129,7 @@ impl<'a> Graphs<'a> {
             step_ids: Vec::new(),
             steps: Vec::new(),
             known: Vec::new(),
+            irregular: FxHashSet::default(),
             reached: Vec::new(),
             to: vec![Bits::default(); nodes.node_count()],
             from: vec![Bits::default(); nodes.node_count()],
@@ -295,12 +300,22 @@ impl<'a> Graphs<'a> {
         self.computed(slot, event).is_some_and(|step| self.step(step).is_known)
     }
 
-    /// Whether some run may deliver a message to a word: the step is known, or the message may be dead there.
-    pub(super) fn may_deliver(&self, (node, message): Receipt, word: Word) -> bool {
-        let slot = self.slot_ids.get(&(node as usize, word));
-        let event = self.event_ids.get_index_of(&(node as usize, Cause::Message(message)));
-        let step = slot.zip(event).and_then(|(slot, event)| self.computed(*slot, event as EventId));
-        step.map(|step| self.step(step)).is_some_and(|step| step.is_known || step.is_answer())
+    /// Notes that a delivery differs from its images. Returns whether a run that the search stands for may have it: a
+    /// state enables it, or its message may be dead. No closed diamond has it from now on.
+    pub(super) fn add_irregular(&mut self, (node, message): Receipt, word: Word) -> bool {
+        let slot = self.slot_id(node as usize, word);
+        let event = self.event_id(node as usize, Cause::Message(message));
+        self.irregular.insert((slot, event));
+        self.computed(slot, event).map(|step| self.step(step)).is_some_and(|step| step.is_enabled || step.is_answer())
+    }
+
+    pub(super) fn is_irregular(&self, step: StepId) -> bool {
+        self.irregular.contains(&(self.step(step).from, self.step(step).event))
+    }
+
+    /// A number that grows with each change which can make an answer wrong.
+    pub(super) fn revision(&self) -> usize {
+        self.known.len() + self.irregular.len()
     }
 
     /// The step for an event. `None` if the event is not enabled.
@@ -343,7 +358,17 @@ impl<'a> Graphs<'a> {
         let is_blockable =
             self.slot(from).assumed != self.slot(to).assumed || facts.is_some() && self.nodes.assumes_of_history();
         let number = self.steps.len() as StepId;
-        self.steps.push(Step { from, event, to, sends, facts, changes, is_blockable, is_known: false });
+        self.steps.push(Step {
+            from,
+            event,
+            to,
+            sends,
+            facts,
+            changes,
+            is_blockable,
+            is_known: false,
+            is_enabled: false,
+        });
         let earlier = self.step_ids[from as usize].insert(event, number);
         debug_assert!(earlier.is_none(), "a step is computed once");
         number
@@ -367,6 +392,7 @@ impl<'a> Graphs<'a> {
     /// The step for an event that some state enables, even if an assumption blocks it there.
     pub(super) fn take(&mut self, slot: SlotId, event: EventId) -> Option<StepId> {
         let step = self.compute(slot, event)?;
+        self.steps[step as usize].is_enabled = true;
         if self.learn(step) {
             self.credit += EDGE_CREDIT;
         }

@@ -132,7 +132,7 @@ impl Images {
         Ok(())
     }
 
-    /// The verifier has made the call of the image, so renaming gives its result.
+    /// The verifier has made the call of the image, so renaming gives the result of a regular step.
     fn step(&mut self, graphs: &mut Graphs<'_>, step: StepId, exchange: Exchange) -> Option<StepId> {
         graphs.add_work(STEP_WORK);
         let Step { from, event, to, facts, .. } = *graphs.step(step);
@@ -140,7 +140,7 @@ impl Images {
         let event = self.event(graphs, event, exchange);
         // The own steps of a slot are computed together, and the text of a failure may have names.
         let needs_call = graphs.event(event).sender.is_none() || graphs.slot(to).life == NodeLife::Failed;
-        if needs_call || graphs.computed(from, event).is_some() {
+        if needs_call || graphs.is_irregular(step) || graphs.computed(from, event).is_some() {
             return graphs.compute(from, event);
         }
         let mut sends = graphs.step(step).sends.clone();

@@ -9,11 +9,10 @@ use super::images::Images;
 use super::network::Network;
 use super::replay::Run;
 use super::round::{Model, Open, Round, Unconfirmed};
-use super::scope::Commuting;
 use super::timers;
 use super::walks::walk;
-use crate::engine::{Path, StopReason};
-use crate::proof::{Ledger, Obstacle, Stage, WorkLimit, decidable};
+use crate::engine::{Method, Path, StopReason};
+use crate::proof::{Ledger, Obstacle, Reduction, Stage, WorkLimit, decidable};
 use crate::system::{
     EventSystem, Explain, FairnessOverride, Irregular, Level, Preserved, PropertyKind, PropertySet, ShowsIn,
     SymmetryVerifier, Vacuity, Word,
@@ -61,7 +60,7 @@ pub fn inspect(
     steps: &[[Box<[Word]>; 2]],
     work_max: u64,
 ) -> Option<Inspection> {
-    let decided = decidable(&Commuting, system, FairnessOverride::default()).ok()?;
+    let decided = decidable(<dyn Reduction>::named(Method::Commuting)?, system, FairnessOverride::default()).ok()?;
     let accepts_all = tuning.lacks(Guard::BoundedDuplicates) || tuning.lacks(Guard::EndingDelays);
     let open = if accepts_all { open } else { open.intersection(decided) };
     let (mut limit, mut unknown_steps, mut is_symmetric) = (WorkLimit::new(work_max), Vec::new(), false);
@@ -155,7 +154,7 @@ impl<'p, 'a> Prover<'p, 'a> {
         let by_call = if self.tuning.lacks(Guard::SymmetricSteps) {
             None
         } else {
-            self.refuted_by_call(&model.network.graphs, &pairs)?
+            self.refuted_by_call(&mut model.network.graphs, &pairs)?
         };
         if by_call.is_some() || self.tuning.lacks(Guard::SymmetricConditions) {
             return Ok(by_call);
@@ -165,7 +164,11 @@ impl<'p, 'a> Prover<'p, 'a> {
 
     /// Diamonds also try deliveries that no run has, such as two values in one ballot. Those need not be symmetric,
     /// because an answer is computed from the real calls of the stored state, and only runs are renamed.
-    fn refuted_by_call(&mut self, graphs: &Graphs<'_>, pairs: &[[usize; 2]]) -> Result<Option<[usize; 2]>, StopReason> {
+    fn refuted_by_call(
+        &mut self,
+        graphs: &mut Graphs<'_>,
+        pairs: &[[usize; 2]],
+    ) -> Result<Option<[usize; 2]>, StopReason> {
         let (verifier, irregular) = self.calls.get_or_insert_with(|| {
             let verifier = self.ledger.system().symmetry_verifier(Preserved::RegularStepsAndFairness);
             (verifier.expect("a system with exchanges has a verifier"), Vec::new())
@@ -173,7 +176,7 @@ impl<'p, 'a> Prover<'p, 'a> {
         let refuted = self.ledger.verify(&mut **verifier, pairs)?;
         irregular.extend(verifier.take_irregular());
         let may_occur =
-            |it: &&Irregular| graphs.may_deliver(it.receipt, it.word) && !graphs.lacks(Guard::IrregularDeliveries);
+            |it: &&Irregular| !graphs.lacks(Guard::IrregularDeliveries) && graphs.add_irregular(it.receipt, it.word);
         Ok(refuted.or_else(|| Some(irregular.iter().find(may_occur)?.pair)))
     }
 

@@ -102,20 +102,20 @@ pub(super) struct Round<'r, 'a> {
     chooser: Chooser,
     /// The states to expand, each with whether it may be reduced. Depth first, the search finds new steps early.
     ahead: Vec<(StateIx, bool)>,
-    /// The number of known steps when the answers were last right.
-    confirmed_count: usize,
+    /// The revision of the graphs when the answers were last right.
+    confirmed_revision: usize,
 }
 
 impl<'r, 'a> Round<'r, 'a> {
     /// A round with its initial state.
     pub(super) fn new(model: &'r mut Model<'a>, scope: Scope) -> Self {
         model.network.begin_round();
-        let (mut orbits, confirmed_count) = (Orbits::new(), model.network.graphs.known().len());
+        let (mut orbits, confirmed_revision) = (Orbits::new(), model.network.graphs.revision());
         let (mut stored, mut initial) =
             (Stored::new(model.network.graphs.node_count() + GLOBAL_WORDS), model.network.initial());
         let first_renaming = orbits.represent(&mut model.network, &mut model.images, &mut initial);
         let ahead = vec![(stored.insert(&initial).0, true)];
-        Self { model, stored, orbits, first_renaming, chooser: Chooser::new(scope), ahead, confirmed_count }
+        Self { model, stored, orbits, first_renaming, chooser: Chooser::new(scope), ahead, confirmed_revision }
     }
 
     /// Expands the next state, and adds what it finds to `candidates`. Returns `false` if no state is left.
@@ -183,7 +183,7 @@ impl<'r, 'a> Round<'r, 'a> {
     /// Whether the graphs have grown since the last [confirmation](Self::confirm) began.
     pub(super) fn has_news(&self) -> bool {
         let graphs = &self.model.network.graphs;
-        graphs.known().len() != self.confirmed_count && !graphs.lacks(Guard::Confirmation)
+        graphs.revision() != self.confirmed_revision && !graphs.lacks(Guard::Confirmation)
     }
 
     /// Whether all answers so far are those of the graphs as they are now. This may compute and learn steps.
@@ -192,7 +192,7 @@ impl<'r, 'a> Round<'r, 'a> {
     /// If the search must end.
     pub(super) fn confirm(&mut self, poll: Poll<'_>) -> Result<bool, StopReason> {
         let Model { network: Network { graphs, futures, .. }, conditions, .. } = &mut *self.model;
-        self.confirmed_count = graphs.known().len();
+        self.confirmed_revision = graphs.revision();
         Ok(futures.confirm(graphs, poll)? && self.chooser.confirm(graphs, conditions, poll)?)
     }
 

@@ -3,11 +3,10 @@
 use super::ends::{has_endless_wait, unproved};
 use super::guards::Guard;
 use super::round::Round;
-use super::scope::Decoupled;
 use super::space::{Space, State};
 use super::tables::{Stop, Tables};
-use crate::engine::{Path, StopReason};
-use crate::proof::{Ledger, Obstacle, Stage, WorkLimit, decidable};
+use crate::engine::{Method, Path, StopReason};
+use crate::proof::{Ledger, Obstacle, Reduction, Stage, WorkLimit, decidable};
 use crate::system::{Budgets, Explain, FairnessOverride, FreeTimeouts, PropertySet, StarSystem, Word};
 
 /// The star with at least these hubs that shows no conflict at the start.
@@ -107,7 +106,7 @@ pub struct Inspection {
 
 /// Searches a system that consumes ignored messages. `None` if the search does not apply, or takes more than `work_max`.
 pub fn inspect(system: &dyn Explain, open: PropertySet, without: Option<Guard>, work_max: u64) -> Option<Inspection> {
-    let accepted = decidable(&Decoupled, system, FairnessOverride::default()).ok()?;
+    let accepted = decidable(<dyn Reduction>::named(Method::Decoupled)?, system, FairnessOverride::default()).ok()?;
     let open = if without == Some(Guard::EndingDelays) { open } else { open.intersection(accepted) };
     let mut limit = WorkLimit::new(work_max);
     let mut seen = Inspection::default();
