@@ -75,5 +75,6 @@ class Contention:
                 [f"while await server.get() or {test}: {_MARK}; await sleep(2)"],
                 [f"while {test} or await server.get(): await sleep(2)"],
                 [f"await sleep({2 * time})", "self.marks = 1 + await server.get()", "await server.free()"],
+                ["await sleep(6)", f"if now() > {2 * time}: await until(lambda: False)"],
             ]
         )
