@@ -380,7 +380,9 @@ class Green(Reports):
                 return job.steps == 5
         """)
         self.quorate("check model.py", 3, "result: undecided, because a bound cuts", "[bound-reached]")
-        self.assertNotIn("warning", self.quorate("check model.py --allow bound-reached", 0, "up to a bound"))
+        # No run reaches the goal within the bound, which is worth a warning of its own.
+        allowed = self.quorate("check model.py --allow bound-reached", 0, "up to a bound", "ends is not tested")
+        self.assertNotIn("[bound-reached]", allowed)
         text = self.quorate("check model.py --property early", 0, "1 property holds up to a bound")
         self.assertNotRegex(text, "every run|every reachable state")
         for command in ("check", "simulate --walks 5"):
