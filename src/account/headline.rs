@@ -64,6 +64,9 @@ impl Headline {
                 (proof(holding, outcome, caveats) + others + &with_warnings(warning_count), cut.is_none())
             }
             (_, Some(cut)) => (format!("undecided, because {}", undecided(outcome, cut)), false),
+            _ if !unreached.is_empty() && outcome.has_reached_bound() => {
+                (format!("undecided, because {} not reached before a bound", subject(&unreached)), false)
+            }
             _ if !unreached.is_empty() => (format!("undecided, because {} never reached", subject(&unreached)), false),
             _ => ("undecided, because this instance does not test what was asked".to_owned(), false),
         };

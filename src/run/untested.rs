@@ -211,7 +211,7 @@ impl Repetition<'_> {
         // Properties do not change which handlers run.
         let fingerprint = |instance: &Instance| {
             let system = self.entry.build_for(&[], instance, check.reductions).ok()?;
-            let searches = Searches::new(self.entry, instance).by(Method::Reduced).with(check.reductions).compared();
+            let searches = Searches::new(self.entry, instance).by(Method::Reduced).compared();
             searches.decide(&*system, &settings, self.progress).ok()?.fingerprint()
         };
         // The reduced search may not end where only the commuting search has.

@@ -128,7 +128,7 @@ pub fn retake(system: &dyn Explain, trace: &Trace, property_ix: usize) -> (Repla
 
 /// An initial state without its open choices, if a saved run may have others. Its steps show whether it still fits.
 pub(super) fn comparable_start(system: &dyn Explain, mut start: Snapshot) -> Snapshot {
-    if system.declarations().is_some_and(|it| it.has_former_options()) {
+    if system.declarations().is_some_and(crate::system::Declarations::has_former_options) {
         start.nodes.iter_mut().for_each(|node| node.choices.clear());
     }
     start

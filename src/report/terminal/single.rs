@@ -96,6 +96,9 @@ fn properties(checked: &CheckResult, outcome: &CheckOutcome, layout: Layout<'_>)
         let more = match (verdict, outcome.steps(ix)) {
             (Verdict::Undecided(cut), _) => format!(": {}{}", undecided(outcome, cut), clear(outcome, ix)),
             (_, Some(steps)) => format!(" in {}", counted(u64::from(steps), "step")),
+            (Verdict::Holds | Verdict::Unreachable, None) if !is_untested && outcome.has_reached_bound() => {
+                " up to a bound".to_owned()
+            }
             (Verdict::Unreachable, None) if !is_untested => ": other properties may hold vacuously".to_owned(),
             (Verdict::Holds | Verdict::Unreachable, None) => {
                 not_tested.map(|reason| format!(": {reason}")).unwrap_or_default()

@@ -25,7 +25,7 @@ pub(super) fn build<'a>(context: &Context<'a>) -> Result<Built<'a>, CheckConclus
     }
     let system = entry.build_reduced(&check.instance, check.reductions).map_err(CheckConclusion::Rejected)?;
     let method = method_of(context)?;
-    let searches = Searches::new(entry, &check.instance).by(method).with(check.reductions);
+    let searches = Searches::new(entry, &check.instance).by(method);
     let decidable = searches.decidable(&*system);
     let expected = |(property_ix, property): (usize, &PropertyCard)| match decidable.contains(property_ix) {
         true => check.expected(property),

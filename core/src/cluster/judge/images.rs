@@ -130,11 +130,11 @@ impl<'a> ConditionImages<'a> {
     fn compare_sample(&mut self, condition: &CachedCondition) -> Result<(), Pair> {
         let samples = &self.samples[condition.ix];
         let sample = samples.outcomes.get_index(samples.compared_count).expect("a sample is left").0.clone();
-        let outcome = self.outcome(condition, sample.clone());
+        let outcome = self.outcome(condition, &sample);
         for at in 0..self.exchanges.len() {
             let image = self.image(condition, &sample, &self.exchanges[at]);
             self.work += SAMPLE_WORK;
-            if image != sample && self.outcome(condition, image) != outcome {
+            if image != sample && self.outcome(condition, &image) != outcome {
                 return Err(self.exchanges[at].0);
             }
         }
@@ -156,12 +156,12 @@ impl<'a> ConditionImages<'a> {
         image
     }
 
-    fn outcome(&mut self, condition: &CachedCondition, sample: Sample) -> Outcome {
-        let entry = self.samples[condition.ix].outcomes.entry(sample.clone()).or_default();
+    fn outcome(&mut self, condition: &CachedCondition, sample: &[u32]) -> Outcome {
+        let entry = self.samples[condition.ix].outcomes.entry(sample.into()).or_default();
         *entry.get_or_insert_with(|| {
             let graphs = self.judge.graphs();
             self.work += if graphs.behaviour().is_dynamic() { graphs.call_work() / 4 } else { SAMPLE_WORK };
-            evaluate(self.judge, condition, &sample)
+            evaluate(self.judge, condition, sample)
         })
     }
 

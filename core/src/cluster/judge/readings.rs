@@ -133,7 +133,7 @@ impl Judge {
     ) -> Option<(u32, u32)> {
         let history = self.history_reading(remembered, readings.state[self.layout().history()]);
         let (high, low) = self.packed_readings(remembered, readings)?;
-        (history < 1 << HISTORY_READING_BITS).then(|| (history << (PACKED_BITS - u32::BITS) | high, low))
+        (history < 1 << HISTORY_READING_BITS).then_some((history << (PACKED_BITS - u32::BITS) | high, low))
     }
 
     /// Packs the readings of all nodes into a cache key, if they are few and small enough to recur.

@@ -46,6 +46,11 @@ impl Orbits {
         }
     }
 
+    /// A bound on the images of a value.
+    pub(super) fn size_max(&self) -> u64 {
+        (2..=self.exchanges.len() as u64 + 1).fold(1, u64::saturating_mul)
+    }
+
     /// Replaces a state with the image that stands for it, and returns the exchanges that lead there.
     #[inline]
     pub(super) fn represent(&mut self, words: &mut Words<'_, '_>, state: &mut State) -> Renaming {

@@ -267,7 +267,7 @@ impl<'a> Prover<'_, 'a> {
             if round.words().is_endless() {
                 return Err(self.ledger.obstruct(Obstacle::EndlessAnswers).into());
             }
-            if work > work_max {
+            if work.saturating_add(round.verification_work()) > work_max {
                 if self.may_have_cheaper_round(round, judged) {
                     break Ending::PutOff;
                 }

@@ -295,6 +295,13 @@ impl<'r, 'a> Round<'r, 'a> {
         [self.states.len() as u64, self.generated, self.states.queued_count() as u64]
     }
 
+    /// An estimate of the work that the images of its histories will take to verify. Few histories take no time.
+    pub(super) fn verification_work(&self) -> u64 {
+        const FEW_RECORDS: usize = 1 << 10;
+        let record_count = self.premises.records.len().saturating_sub(FEW_RECORDS) as u64;
+        (record_count * self.nodes.call_work() / 3).saturating_mul(self.orbits.size_max() - 1)
+    }
+
     /// The work of this round, in steps of the full search.
     pub(super) fn work(&self) -> u64 {
         let records = self.premises.records.len() as u64 * self.nodes.call_work();

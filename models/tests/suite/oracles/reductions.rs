@@ -76,7 +76,7 @@ fn reduced_searches_say_what_whole_ones_say() {
         ("abd", true),
     ] {
         let (entry, checks) = small_checks(protocol);
-        let mut saved = 0;
+        let mut saved = 0_u64;
         // The depth of a check that is itself reduced is not that of the whole.
         let is_small = |check: &Check| check.lock.is_some_and(|lock| lock.states <= 8_000);
         let checks = checks.into_iter().filter(|check| check.reductions.is_none() && is_small(check));
@@ -113,7 +113,7 @@ fn reduced_searches_say_what_whole_ones_say() {
                 assert_eq!(alone.statistics.generated, found.statistics.generated, "{name}");
             }
         }
-        assert!(saved > 100, "{protocol}: {saved}");
+        assert!(saved > u64::from(quorate_test_support::floor(100)), "{protocol}: {saved}");
     }
 }
 
