@@ -109,8 +109,8 @@ fn every_count_is_locked() {
     each_protocol(|entry, manifest| {
         let unlocked: Vec<&str> = (manifest.checks.iter())
             .filter(|check| check.lock.is_none() && check.limits == Default::default())
-            // The counts of the reduced search depend on what it has guessed.
-            .filter(|check| check.method() != Some(quorate::engine::Method::Reduced))
+            // The counts of a reduction depend on what it has guessed, and a lock would force the full search.
+            .filter(|check| matches!(check.method(), None | Some(quorate::engine::Method::Full)))
             .map(|check| check.name.as_str())
             .collect();
         assert!(unlocked.is_empty(), "{}: {unlocked:?}", entry.card().name);

@@ -113,7 +113,7 @@ fn reduced_searches_say_what_whole_ones_say() {
                 assert_eq!(alone.statistics.generated, found.statistics.generated, "{name}");
             }
         }
-        assert!(saved > u64::from(quorate_test_support::floor(100)), "{protocol}: {saved}");
+        assert!(saved > u64::from(quorate_test_support::effort::floor(100)), "{protocol}: {saved}");
     }
 }
 
