@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import sys
-from types import CodeType, CoroutineType
+from types import CoroutineType
 
 from ._context import ModelError, context, refuse
 
@@ -18,21 +18,8 @@ if TYPE_CHECKING:
 
 plans: list[Plan] = []
 """One for each lowered function, in the order of compilation, which is the same in all processes."""
-codes: list[tuple[CodeType, dict[str, Any]]] = []
-"""The code of each function of the model with its globals, in such an order too."""
-code_numbers: dict[int, int] = {}
-"""The places in `codes`, by the identity of the code."""
 loose: dict[int, tuple[Any, Place | None]] = {}
 """What this step must await or keep, with the line that made it. `dropped` is called on whatever it loses."""
-
-
-def register(code: CodeType, scope: dict[str, Any]) -> None:
-    """Numbers the functions of a module, so that frames and closures can be in a state."""
-    code_numbers[id(code)] = len(codes)
-    codes.append((code, scope))
-    for inner in code.co_consts:
-        if type(inner) is CodeType:
-            register(inner, scope)
 
 
 def model_place(depth: int = 2) -> Place | None:

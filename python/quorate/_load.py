@@ -11,9 +11,10 @@ from itertools import islice
 from types import ModuleType
 
 from . import _environment, _history, _order, _probes, _purity
+from ._codes import register
 from ._context import context, only_while_loading, refuse
 from ._declare import declared
-from ._frames import new_frame, plans, register
+from ._frames import new_frame, plans
 from ._inputs import Inputs
 from ._labels import declarations
 from ._mentions import mentions

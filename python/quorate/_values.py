@@ -6,8 +6,9 @@ import builtins
 import sys
 from types import BuiltinFunctionType, CellType, FunctionType, ModuleType
 
+from ._codes import code_numbers, codes
 from ._context import context, refuse, suggestion
-from ._frames import Awaitable, code_numbers, codes
+from ._frames import Awaitable
 from ._order import Dict, FrozenSet, Set, items_of
 
 TYPE_CHECKING = False

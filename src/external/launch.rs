@@ -20,6 +20,7 @@ pub(crate) const LIBRARY: &[(&str, &str)] = &modules![
     "__init__",
     "_ambient",
     "_clock",
+    "_codes",
     "_context",
     "_declare",
     "_environment",

@@ -4,8 +4,9 @@ from __future__ import annotations
 
 from types import CellType, FunctionType, MethodType
 
+from .._codes import codes
 from .._context import context
-from .._frames import Frame, codes, plans
+from .._frames import Frame, plans
 from .._order import Dict, items_of
 from .._values import (
     decode,

@@ -9,8 +9,9 @@ from __future__ import annotations
 import gc
 from types import BuiltinFunctionType, CellType, FunctionType, MethodType
 
+from .._codes import code_numbers
 from .._context import ModelError, refuse
-from .._frames import Frame, code_numbers, raise_at
+from .._frames import Frame, raise_at
 from .._order import Dict, Set, orders
 from .._values import (
     Handle,

@@ -1,0 +1,49 @@
+"""Numbers the functions of the model and of the stores, so that frames and closures can be in a state.
+
+Checkpoints have checksums of those states. So a change to the stores must not move the numbers of other functions.
+"""
+
+from __future__ import annotations
+
+import sys
+from itertools import count
+from types import CodeType
+
+TYPE_CHECKING = False
+if TYPE_CHECKING:
+    from collections.abc import Iterator
+    from typing import Any
+
+codes: dict[int, tuple[CodeType, dict[str, Any]]] = {}
+"""The code of each function with its globals. The numbers are the same in all processes."""
+code_numbers: dict[int, int] = {}
+"""The keys of `codes`, by the identity of the code."""
+
+_ADDED = {
+    "<quorate.stores._comparisons>": {"<module>"},
+    "<quorate.stores._queue>": {"<module>._Messages.__eq__.<genexpr>"},
+    "<quorate.stores._redis>": {"<module>._true_or_none", "<module>.Redis._name_assumptions"},
+}
+"""The functions that 0.4 lacks. They and their inner functions get negative numbers."""
+_RESERVED = {"<quorate.stores._released>": 19 if sys.version_info >= (3, 12) else 27}
+"""How many more functions a module of 0.4 has at its end. From Python 3.12 on, a comprehension is none."""
+_numbers = count()
+_added_numbers = count(-1, -1)
+
+
+def register(module: CodeType, scope: dict[str, Any]) -> None:
+    """Numbers the functions of a module."""
+    added = _ADDED.get(module.co_filename, ())
+
+    def add(code: CodeType, name: str, numbers: Iterator[int]) -> None:
+        if name in added:
+            numbers = _added_numbers
+        number = code_numbers[id(code)] = next(numbers)
+        codes[number] = (code, scope)
+        for inner in code.co_consts:
+            if type(inner) is CodeType:
+                add(inner, f"{name}.{inner.co_name}", numbers)
+
+    add(module, module.co_name, _numbers)
+    for _ in range(_RESERVED.get(module.co_filename, 0)):
+        next(_numbers)
