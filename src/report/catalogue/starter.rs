@@ -26,15 +26,19 @@ pub(crate) fn starter_from(entry: &dyn Entry, keys: &str, outcome: &CheckOutcome
         let found = outcome.properties.iter().position(|other| other.name == card.name);
         found.map_or(Expected::of_kind(card.kind).word(), |ix| outcome.verdict(ix).word())
     };
-    manifest(entry, &(keys.to_owned() + &switched_off(outcome)), states, &expected, revealing)
+    manifest(entry, &(keys.to_owned() + &untested(outcome)), states, &expected, revealing)
 }
 
-/// The keys for the claims that the protocol turns on only with other options.
-fn switched_off(outcome: &CheckOutcome) -> String {
+/// The keys for the claims that this instance does not test. The spec denies any further one.
+fn untested(outcome: &CheckOutcome) -> String {
     let key = |warning: &Warning| {
-        let Warning::Off { property, options, .. } = warning else { return None };
+        let (property, reason) = match warning {
+            Warning::Off { property, options, .. } => (property, format!("it needs {options}")),
+            Warning::NotTested { property, reason } => (property, reason.to_string()),
+            _ => return None,
+        };
         outcome.properties.iter().find(|card| card.name == *property && !card.kind.is_witness())?;
-        Some(format!("not_tested.{property} = {}\n", toml_edit::Value::from(format!("it needs {options}"))))
+        Some(format!("not_tested.{property} = {}\n", toml_edit::Value::from(reason)))
     };
     outcome.warnings.iter().filter_map(key).collect()
 }
