@@ -36,7 +36,7 @@ pub(crate) use batch::{BATCH_STATES, BatchStep, Change, Column, Edit};
 pub use census::Lines;
 pub use census::{Census, Oversight, Variety};
 #[doc(hidden)]
-pub use cuts::{Shortcuts, is_cut_before_goal};
+pub use cuts::is_cut_before_goal;
 pub use deadlock::is_deadlock;
 pub(crate) use deadlock::{IDLE_STATES_MAX, deadlocked};
 pub(crate) use declared::Mark;
@@ -44,8 +44,8 @@ pub(crate) use declared::Mark;
 pub use declared::{BlockedStep, Omissions};
 #[doc(hidden)]
 pub use declared::{
-    Caption, Caveat, CaveatKind, Declarations, Grounds, Lane, LaneKind, Meaning, Reach, Rejections, ShownNode,
-    ShownTable, ShownTask, ValuesOf,
+    Caption, Caveat, CaveatKind, Declarations, Grounds, Lane, LaneKind, Meaning, Reach, Rejections, Shortcuts,
+    ShownNode, ShownTable, ShownTask, ValuesOf,
 };
 #[doc(hidden)]
 pub use declared::{Compiled, Excerpt, Handler};

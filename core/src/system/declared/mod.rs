@@ -10,6 +10,7 @@ mod mark;
 mod node;
 mod omissions;
 mod rejections;
+mod shortcuts;
 
 pub use caption::{Caption, Meaning};
 pub use caveat::{Caveat, CaveatKind, Reach};
