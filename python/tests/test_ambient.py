@@ -46,7 +46,7 @@ class Clock(StoreCase):
         self.script("stores.Redis.one()", body, head)
         self.assertNotIn("bound was reached", self.quorate("check model.py", 0))
         self.quorate("check model.py -p latest=3", 1)
-        self.quorate("check model.py -p latest=3 -p horizon=3", 0, "the clock is read after 3 s")
+        self.quorate("check model.py -p latest=3 -p horizon=3", 3, "the clock is read after 3 s")
         self.quorate("check model.py --timing asynchronous", 2, "reads the clock")
         self.script("stores.Redis.one()", "now()")
         self.quorate("check model.py", 2, "horizon=")

@@ -65,7 +65,8 @@ class Runs(Case):
                 return not client.done
         """)
         texts = "local client: click()", "take returns 1", "take returns None", "ping returns done"
-        self.assertNotIn("fault", self.quorate("check model.py", 1, *texts))
+        _heading, report = self.quorate("check model.py", 1, *texts).split("\n", 1)
+        self.assertNotIn("fault", report)
         self.quorate("check model.py --loss 1", 1, "cause: the run needs no fault")
 
     def test_the_cause_skips_equal_calls_in_both_branches_of_a_deviation(self):

@@ -50,7 +50,8 @@ fn sentence(attempt: &Attempt) -> String {
         ),
         Attempt::Unfinished { search, states, lacks_memory } => {
             let end = if *lacks_memory { "ran out of memory" } else { "was not finished" };
-            (search, format!("{end} after {}", counted(*states, "state")))
+            // It has no count of states while it learns the steps of the nodes.
+            (search, if *states > 1 { format!("{end} after {} states", count(*states)) } else { end.to_owned() })
         }
     };
     format!("the {} search {what}", search.word())

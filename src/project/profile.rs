@@ -96,7 +96,9 @@ pub(super) fn note_unknown(variables: &Variables, note: &mut dyn FnMut(&str)) {
     let known: Vec<String> =
         PROFILE_KEYS.iter().chain(LEVEL_KEYS).map(|key| format!("{PREFIX}{}", key.to_uppercase())).collect();
     let known = || known.iter().map(String::as_str).chain([PROFILE, SECRET, PYTHON, MODEL_TIMEOUT, SAFE_ROOTS]);
-    for name in variables.keys().filter(|name| name.starts_with(PREFIX) && !known().any(|known| known == *name)) {
+    // The tests of quorate have variables of their own.
+    let is_setting = |name: &str| name.strip_prefix(PREFIX).is_some_and(|key| !key.starts_with("TEST_"));
+    for name in variables.keys().filter(|name| is_setting(name) && !known().any(|known| known == *name)) {
         let near = nearest(name, known()).map(|near| format!(", did you mean {near}?")).unwrap_or_default();
         note(&format!("unknown variable {name}{near}"));
     }

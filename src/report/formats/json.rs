@@ -34,7 +34,7 @@ use indexmap::IndexMap;
 use serde::Serialize;
 use serde_json::{Value as Json, json};
 
-use crate::account::{Account, Caveat, Finding, Headline, UnsupportedRow, caveats, undecided};
+use crate::account::{Account, Caveat, Finding, Headline, UnsupportedRow, caveats, clear, undecided};
 use crate::caveats::Kind;
 use crate::cluster::Instance;
 use crate::engine::{Ended, Method, Statistics, Verdict};
@@ -288,7 +288,10 @@ fn failures(outcome: &CheckOutcome) -> Vec<FailureRow<'_>> {
     let row = |failure: &Failure| FailureRow {
         word: failure.word(),
         property: failure.property_ix().map(|ix| outcome.properties[ix].name.as_str()),
-        sentence: failure.to_string(),
+        sentence: match failure {
+            Failure::Undecided { property_ix, .. } => format!("{failure}{}", clear(outcome, *property_ix)),
+            _ => failure.to_string(),
+        },
     };
     let denied = outcome.denials.iter();
     let denied = denied.map(|it| FailureRow { word: it.kind.name(), property: None, sentence: it.sentence.clone() });
