@@ -20,6 +20,7 @@ pub(crate) use mark::Mark;
 pub use node::{Lane, LaneKind, ShownNode, ShownTable, ShownTask};
 pub use omissions::{BlockedStep, Omissions};
 pub use rejections::{Rejections, ValuesOf};
+pub use shortcuts::Shortcuts;
 
 /// The declarations of a model. States are those of its system. A search never calls these methods.
 pub trait Declarations {
