@@ -40,7 +40,7 @@ class Searches(Case):
                 self.assertEqual(
                     {(it["verdict"], it["search"]) for it in report["properties"]}, {("holds", "commuting")}
                 )
-                self.assertLess(report["statistics"]["distinct"], 10_000)
+                self.assertLess(report["statistics"]["distinct"], 2_000)
 
     def test_the_commuting_search_has_the_verdicts_of_the_full_search_under_faults(self):
         for check in ("transfers.py --loss 2", "turns.py --duplicates 1", "turns.py -p workers=2 --crashes 1"):

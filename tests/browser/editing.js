@@ -71,7 +71,7 @@ export default {
 
   async "a file that the model has read is followed too"(s) {
     await openBox(s);
-    s.write("limit.json", "50");
+    s.write("limit.json", "5");
     await s.expect(".top .verdict.proved");
   },
 
