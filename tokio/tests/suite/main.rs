@@ -70,6 +70,13 @@ impl Report {
         self
     }
 
+    /// The report has one note, which starts with this phrase.
+    #[track_caller]
+    fn notes_only(self, phrase: &str) -> Self {
+        assert_eq!(self.text.matches("note:").count(), 1);
+        self.says(&format!("note: {phrase}"))
+    }
+
     /// The lines "not explored" start with these phrases, and there are no others.
     #[track_caller]
     fn omits(self, phrases: &[&str]) -> Self {

@@ -86,7 +86,7 @@ fn check<const TIME_PASSES: bool, const RACES: bool>(case: Case, args: &str) -> 
 }
 
 cases! { cx;
-    a_program_that_does_nothing_omits_nothing: (patient(cx).await, false).1 => passes().omits(&[]).lacks("note:");
+    a_program_that_does_nothing_omits_nothing: (patient(cx).await, false).1 => passes().omits(&[]).notes_only("real nodes are compared");
     a_plain_read_omits_nothing: read(patient(cx).await).await.is_some() => passes().omits(&[]).lacks("`run`");
 
     // Orders of tasks.
