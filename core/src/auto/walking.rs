@@ -45,6 +45,7 @@ pub(super) struct Walking<'a> {
     found: Found,
     statistics: Statistics,
     is_stopped: bool,
+    table_bytes_max: u64,
     /// The message of the panic that has stopped them.
     panic: Option<String>,
     /// By how much the first batch of each series is smaller.
@@ -80,6 +81,7 @@ impl<'a> Walking<'a> {
             found: Found::default(),
             statistics: Statistics::default(),
             is_stopped: false,
+            table_bytes_max: TABLE_BYTES_MAX,
             panic: None,
             first_divisor: 1,
         }
@@ -97,6 +99,11 @@ impl<'a> Walking<'a> {
             self.panic = Some(panic);
             self.stop();
         }
+    }
+
+    /// Keeps their tables small from now on.
+    pub(super) fn save_memory(&mut self) {
+        self.table_bytes_max = TABLE_BYTES_MAX / 8;
     }
 
     /// Ends the walks, and frees their memory. Their findings stay.
@@ -133,8 +140,12 @@ impl<'a> Walking<'a> {
     /// Whether tables with this many node states and histories, or bytes, may grow further.
     fn has_room(&mut self, value_count: u64, bytes: usize) -> bool {
         self.statistics.peak_bytes = self.statistics.peak_bytes.max(bytes as u64);
-        let limit =
-            self.task.settings().limits.memory_bytes.map_or(TABLE_BYTES_MAX, |limit| TABLE_BYTES_MAX.min(limit / 8));
+        let limit = self
+            .task
+            .settings()
+            .limits
+            .memory_bytes
+            .map_or(self.table_bytes_max, |limit| self.table_bytes_max.min(limit / 8));
         value_count * VALUE_BYTES <= limit && bytes as u64 <= 2 * limit
     }
 

@@ -18,7 +18,7 @@ pub use crate::engine::Stage;
 use crate::engine::{Method, StopReason};
 use crate::system::{Explain, FairnessOverride, Feature, PropertySet};
 
-/// Every reduction. Where several decide a property, the report names the first.
+/// Every reduction. Where several decide a property, the report names the first. A long check of safety favours it too.
 pub const REDUCTIONS: [&dyn Reduction; 3] = [&reduced::Reduced, &commuting::Commuting, &decoupled::Decoupled];
 
 /// A search that proves properties without visiting every state.
