@@ -40,11 +40,13 @@ pub(super) fn judge(inquiry: &mut Inquiry<'_>) {
     let states_max = STATES_MIN.max(2 * state_count) as usize;
     let may_continue =
         |count: usize| count <= states_max && (!count.is_multiple_of(POLLED_STATES) || should_continue());
-    let open = match context.entry.build(instance) {
+    let mut open = match context.entry.build(instance) {
         Ok(unreduced) => cleared.filter(|ix| is_cut_before_goal(&*unreduced, ix, &may_continue)),
         Err(_) => cleared,
     };
     if inquiry.system.shortcuts().has_stopped_time {
+        // That cut comes only when no step is left. A step that could have waited may have reached the goal by then.
+        open = open.union(cleared.filter(|ix| inquiry.system.properties()[ix].kind.assumes_fairness()));
         let proved = proved_without(context, inquiry.system, inquiry.decisions, &inquiry.settings, open);
         inquiry.lifted = inquiry.lifted.union(open.intersection(proved.unwrap_or_default()));
     }
