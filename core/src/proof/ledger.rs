@@ -120,7 +120,7 @@ impl<'a> Ledger<'a> {
         StopReason::Reduced
     }
 
-    /// A pair of members that an assumption or one of these properties tells apart, in a state that the verifier has.
+    /// A pair of members that an assumption or one of these properties distinguishes, in a state that the verifier has.
     /// The calls of the model must be [verified](Self::refuted_exchange) first: a wrong
     /// renaming can have images without end.
     pub(super) fn exchange_seen_by_conditions(

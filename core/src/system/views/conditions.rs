@@ -9,7 +9,7 @@ pub enum Verification {
     Unfinished,
     /// Each state that was added has the results of all its images.
     Preserved,
-    /// A condition tells these two members apart.
+    /// A condition distinguishes these two members.
     Refuted([usize; 2]),
 }
 
