@@ -8,7 +8,7 @@ use super::{
     Word,
 };
 #[cfg(doc)]
-use super::{Feature, PropertyKind, ShowsIn};
+use super::{PropertyKind, ShowsIn};
 
 /// States and transitions over vectors of [`Word`]s. Every search works through this trait.
 ///
