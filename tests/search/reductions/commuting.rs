@@ -50,6 +50,8 @@ impl Inspected for Commuting {
         (Guard::SkippedChange, Family::Written("passing-phase"), 0),
         (Guard::SkippedRelease, Family::Written("cancelled-timer"), 0),
         (Guard::RenamedInstances, Family::Written("token"), 0),
+        (Guard::UnblockedChoices, Family::Written("blocked-option"), 0),
+        (Guard::IrregularDiamonds, Family::Written("odd-order"), 0),
     ];
 
     fn case_count(family: Family) -> u32 {

@@ -38,6 +38,7 @@ impl Inspected for Decoupled {
         (Guard::SymmetricConditions, Family::Clients, 97),
         (Guard::SymmetricAssumptions, Family::TwistedTables, 1_239),
         (Guard::AssumedReadings, Family::TwistedTables, 57),
+        (Guard::AssumedEchoes, Family::Written("blocked-broadcast"), 0),
         (Guard::EndingDelays, Family::TwistedClients, 623),
     ];
 

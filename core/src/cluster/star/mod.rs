@@ -191,6 +191,10 @@ impl StarSystem for Star<'_> {
         self.parts.ignore_assumed_readings();
     }
 
+    fn share_all_echoes(&mut self) {
+        self.rows.share_all_echoes();
+    }
+
     fn call_work(&self) -> u64 {
         let graphs = self.steps.graphs();
         graphs.call_work() / if graphs.behaviour().is_dynamic() { KEPT_CALL_DIVISOR } else { 1 }

@@ -17,7 +17,7 @@ struct EchoValue {
     hub: usize,
     leaf: usize,
     /// The blank of the leaf. The assumptions allow the sample with each part that has this one.
-    blank: Word,
+    blank: Option<Word>,
     /// If the hub crashes or restarts: the kinds of the step, and of the step that it begins with.
     upheaval: Option<[StepKind; 2]>,
     messages: Box<[u32]>,
@@ -51,11 +51,17 @@ pub(super) struct Rows<'a> {
     steps: &'a Steps,
     echoes: IndexMap<EchoValue, Sample, FxBuildHasher>,
     out: Successors,
+    /// Only a test switches this off.
+    separates_blanks: bool,
 }
 
 impl<'a> Rows<'a> {
     pub(super) fn new(steps: &'a Steps) -> Self {
-        Self { steps, echoes: IndexMap::default(), out: Successors::default() }
+        Self { steps, echoes: IndexMap::default(), out: Successors::default(), separates_blanks: true }
+    }
+
+    pub(super) fn share_all_echoes(&mut self) {
+        self.separates_blanks = false;
     }
 
     pub(super) fn row(
@@ -167,7 +173,7 @@ impl<'a> Rows<'a> {
             let entry = self.echoes.entry(EchoValue {
                 hub,
                 leaf,
-                blank: here.state[node],
+                blank: self.separates_blanks.then_some(here.state[node]),
                 upheaval: is_upheaval.then_some(sample.name.kinds),
                 messages,
             });

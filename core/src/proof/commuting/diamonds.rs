@@ -255,8 +255,9 @@ fn diamond(graphs: &mut Graphs<'_>, goals: PropertySet, first: StepId, other: Ev
         let [start, middle, after, end] = [start, middle, after, end].map(|slot| graphs.slot(slot).readings[ix]);
         start != middle && start == after && start == end
     };
+    let is_regular = ![first, second, before, last].iter().any(|step| graphs.is_irregular(*step));
     let closes = graphs.step(last).to == end
-        && ![first, second, before, last].iter().any(|step| graphs.is_irregular(*step))
+        && (is_regular || graphs.lacks(Guard::IrregularDiamonds))
         && graphs.step(before).facts == graphs.step(second).facts
         && (sends([before, last]) == sends([first, second]) || graphs.lacks(Guard::SameSends))
         && (!goals.iter().any(is_only_change) || graphs.lacks(Guard::SkippedChange))
@@ -274,7 +275,7 @@ fn is_only_release(graphs: &mut Graphs<'_>, skipped: SlotId, kept: [SlotId; 3]) 
 /// Whether a step adds an option to an open choice. If assumptions block all others, that ends a moment at which the
 /// choice is disabled.
 fn may_unblock_choice(graphs: &mut Graphs<'_>, step: StepId) -> bool {
-    if !graphs.nodes().has_assumptions() || graphs.lacks(Guard::SkippedRelease) {
+    if !graphs.nodes().has_assumptions() || graphs.lacks(Guard::UnblockedChoices) {
         return false;
     }
     let Step { from, to, .. } = *graphs.step(step);

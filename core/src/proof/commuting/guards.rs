@@ -60,11 +60,15 @@ pub enum Guard {
     EndingRuns,
     /// Deadlocks and liveness are declined if a pause or a partition need not end.
     EndingDelays,
+    /// With assumptions, a step that adds an option to an open choice does not commute.
+    UnblockedChoices,
+    /// No diamond closes over a delivery that differs from its image, since the image of the diamond may be open.
+    IrregularDiamonds,
 }
 
 impl Guard {
     /// Every guard.
-    pub const ALL: [Self; 28] = [
+    pub const ALL: [Self; 30] = [
         Self::Confirmation,
         Self::Cycles,
         Self::Harmless,
@@ -93,6 +97,8 @@ impl Guard {
         Self::OtherHistories,
         Self::EndingRuns,
         Self::EndingDelays,
+        Self::UnblockedChoices,
+        Self::IrregularDiamonds,
     ];
 }
 

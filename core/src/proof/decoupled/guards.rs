@@ -30,13 +30,15 @@ pub enum Guard {
     SymmetricAssumptions,
     /// The centre has what the assumptions read of each leaf.
     AssumedReadings,
+    /// Leaves share an echo only if they look the same to the assumptions.
+    AssumedEchoes,
     /// Deadlocks and liveness are declined if a partition need not end.
     EndingDelays,
 }
 
 impl Guard {
     /// Every guard.
-    pub const ALL: [Self; 14] = [
+    pub const ALL: [Self; 15] = [
         Self::Conflicts,
         Self::Echoes,
         Self::Costs,
@@ -50,6 +52,7 @@ impl Guard {
         Self::SymmetricConditions,
         Self::SymmetricAssumptions,
         Self::AssumedReadings,
+        Self::AssumedEchoes,
         Self::EndingDelays,
     ];
 }

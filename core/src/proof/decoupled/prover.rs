@@ -42,6 +42,8 @@ pub(super) fn prove(
         }
         if without == Some(Guard::AssumedReadings) {
             star.ignore_assumed_readings();
+        } else if without == Some(Guard::AssumedEchoes) {
+            star.share_all_echoes();
         }
         ledger.enter(Stage::Searching);
         let mut search = || {

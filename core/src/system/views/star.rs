@@ -175,6 +175,9 @@ pub trait StarSystem {
     /// For tests: from now on, centres lack what the assumptions read of the leaves.
     fn ignore_assumed_readings(&mut self);
 
+    /// For tests: from now on, an echo does not depend on what the assumptions read of its leaf.
+    fn share_all_echoes(&mut self);
+
     /// The work of calling the model's code once, in steps of the full search.
     fn call_work(&self) -> u64;
 

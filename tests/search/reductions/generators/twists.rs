@@ -11,6 +11,8 @@ use super::history::{Beginning, Fact, found};
 
 /// The combinations of readings are divided into twice this many classes. Half of them have an invariant.
 const PROBE_COUNT: u64 = 8;
+/// Without twists, a guard sees whether a node has this phase or a higher one.
+const GUARDED_PHASE: u8 = 6;
 pub const GUARDS: &[&str] = &["some-readings", "first-waits", "named-differ", "named-rests"];
 
 quorate::params! {
@@ -149,6 +151,10 @@ fn shown<P: Twistable>(protocol: &P, node: &Node<'_, P::Actor>) -> Reading {
 
 /// Guards see other steps than properties do.
 fn guarded<P: Twistable>(protocol: &P, node: &Node<'_, P::Actor>) -> Reading {
+    if !protocol.twists().is_on {
+        let (role, phase) = protocol.phase(node);
+        return (role, u8::from(phase >= Some(GUARDED_PHASE)));
+    }
     reading(protocol, node, 1 + u64::from(protocol.twists().hits(Flaw::Guard, node.id)))
 }
 

@@ -14,7 +14,8 @@ pub struct Written {
     /// By role: rows `PHASE EVENT > PHASE ACTS`, separated by `;`.
     ///
     /// The events are `start`, messages `m0`, timers `t0` and options `c0`. The acts are `t0` and `-t0` for timers,
-    /// `choose`, `reply:0`, and `b:0` for a message to the other members of a role.
+    /// `choose`, `offer` for a choice with one option, `reply:0`, and `b:0` for a message to the other members of a role.
+    /// An event such as `m0@2` is only for that node.
     rows: &'static [&'static str],
 }
 
@@ -60,7 +61,42 @@ pub const WRITTEN: &[Written] = &[
         roles: &[0, 1, 1],
         rows: &["0 m0 > 1 reply:1", "0 start > 2 a:0 t0; 2 m1 > 1; 1 t0 > 2 t0 b:1; 2 t0 > 3"],
     },
+    // A choice is disabled only while its single option is blocked, and a timer adds another.
+    Written {
+        name: "blocked-option",
+        adjust: guard_in_order,
+        roles: &[0, 1, 2],
+        rows: &[
+            "0 start > 0 offer t0 b:0; 0 t0 > 1 choose b:1; 1 m0 > 0 offer t0 b:0;
+             0 c0 > 6 c:0; 6 t0 > 7 b:1; 1 c0 > 7 c:0; 1 c1 > 4 c:0",
+            "0 m0 > 6; 6 m1 > 0 a:0",
+            "0 start > 2; 2 m0 > 1",
+        ],
+    },
+    // A message and a timer commute at one member, and not at the other.
+    Written {
+        name: "odd-order",
+        adjust: guard_in_order,
+        roles: &[0, 1, 1],
+        rows: &[
+            "0 m0 > 1 reply:1 reply:0",
+            "0 start > 0 a:0; 0 m1 > 1 t0; 1 m0 > 3; 3 t0 > 7; 1 t0 > 6; 6 m0@2 > 2; 6 m0 > 7",
+        ],
+    },
+    // Two steps of the hub send the same message, and a receiver can block only the earlier one.
+    Written {
+        name: "blocked-broadcast",
+        adjust: guard_in_order,
+        roles: &[0, 1, 1],
+        rows: &["0 start > 0 choose; 0 c0 > 6 b:0; 0 c1 > 1 t0; 1 t0 > 3 b:0", "0 start > 0 t0; 0 t0 > 6; 6 m0 > 7"],
+    },
 ];
+
+/// The first node and another one are never both in phase 6 or above.
+fn guard_in_order(environment: &mut Environment) {
+    environment.network = NetworkKind::Fifo;
+    environment.assume.push("first-waits".to_owned());
+}
 
 impl Written {
     /// Carries out the row of a node for its phase and an event. Returns the next phase.
@@ -70,11 +106,13 @@ impl Written {
     {
         let mut rows =
             self.rows[self.roles[usize::from(id)]].split(';').map(|row| Vec::from_iter(row.split_whitespace()));
-        let Some(row) = rows.find(|row| row[0].parse() == Ok(phase) && row[1] == event) else { return phase };
+        let events = [event, &format!("{event}@{}", usize::from(id))];
+        let Some(row) = rows.find(|row| row[0].parse() == Ok(phase) && events.contains(&row[1])) else { return phase };
         for act in &row[4..] {
             let number = || act[act.len() - 1..].parse().unwrap();
             match act.as_bytes() {
                 b"choose" => out.choose_random("key", vec![0, 1]),
+                b"offer" => out.choose_random("key", vec![0]),
                 [b't', _] => out.set_timer(number(), Duration::ZERO..Duration::ZERO),
                 [b'-', ..] => out.cancel_timer(number()),
                 [b'r', ..] => out.send(sender, number()),
