@@ -33,8 +33,6 @@ fn advice(census: &Census, environment: &Environment) -> Vec<String> {
         (has_copies && environment.network != NetworkKind::Duplicating).then(|| {
             "--network duplicating, if the protocol tolerates duplicates: it counts equal messages once".to_owned()
         }),
-        (!has_copies && environment.network == NetworkKind::Unordered && !census.messages.is_empty())
-            .then(|| "--network fifo, if the real transport keeps the order of messages".to_owned()),
     ];
     options.into_iter().flatten().filter(|_| census.states >= ADVISED_STATES).collect()
 }
