@@ -15,7 +15,7 @@
 //! | `base/` | the earlier version for `--against`: a revision, a model, an executable or the library |
 //! | `start` | what new users see |
 //! | `trust` | projects of other users |
-//! | `bounded`, `patience` | the limits of the commands that read them; when the check of a log gives up |
+//! | `bounded` | the limits of the commands that read them |
 //! | `hardware`, `workers`, `walkers` | the disk and the workers of a search; random walks in child processes |
 //! | `assert` | a spec as a test |
 //! | `absent` | errors in the place of what needs the feature `cli` |
@@ -35,7 +35,6 @@ mod hardware;
 mod loading;
 mod models;
 mod output;
-mod patience;
 mod saved;
 mod stamps;
 mod start;

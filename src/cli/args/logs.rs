@@ -103,9 +103,4 @@ impl LimitArgs {
     pub(crate) fn states_max(&self) -> usize {
         self.max_states.unwrap_or(2_000_000)
     }
-
-    /// Whether the user has said how long to search.
-    pub(crate) fn has_effort(&self) -> bool {
-        self.max_states.is_some() || self.time.is_some()
-    }
 }

@@ -1,7 +1,6 @@
 //! `quorate trace check`, `trace template` and `trace compare`.
 
 use std::io::BufRead;
-use std::ops::ControlFlow;
 use std::path::PathBuf;
 use std::time::Duration;
 
@@ -9,7 +8,6 @@ use super::explore;
 use crate::cli::args::logs::{CheckArgs, CompareArgs, Output, SharedArgs, TemplateArgs};
 use crate::cli::args::{ExploreArgs, InstanceArgs, WithInstance};
 use crate::cli::bounded::Bounded;
-use crate::cli::patience::Patience;
 use crate::cli::stream::{Readings, Stream};
 use crate::cli::{Error, Session, Streams};
 use crate::cluster::Entry;
@@ -18,6 +16,7 @@ use crate::logs::{self, Log, LogError, Mapping, Model, Place, Stall, Verdict};
 use crate::report::style::{DOUBTFUL, FAINT, paint};
 use crate::report::{self, cut, visible};
 use crate::spec::{Source, named, read_mapping};
+use crate::text::numbers::counted;
 
 /// Longer error messages are cut: they may quote a line of any length.
 const ERROR_COLUMNS_MAX: usize = 1_000;
@@ -31,8 +30,6 @@ pub(super) fn check(
     let entry = session.workspace().protocol(protocol)?;
     let mapping = mapping(session, shared)?.unwrap_or_default();
     let needs_start = !args.own.midway && !mapping.complete.is_empty();
-    // With `complete` events, a search has a good chance to end by itself.
-    let mut patience = Patience::new(mapping.complete.is_empty() && !shared.limits.has_effort());
     let model = model(session, entry, &args.instance, mapping)?;
     let bounded = Bounded::new(session, &shared.limits);
     let (log, files) = match read(session, &model, &args.own, &bounded) {
@@ -47,14 +44,15 @@ pub(super) fn check(
         streams,
     )?;
     let states_max = shared.limits.states_max();
-    let mut watcher = |stall: Stall| {
-        let place = at(&stall.place);
-        if let Some(note) = patience.hear(stall)? {
-            let note = format!("note: {place}: {note}");
-            // The verdict matters more than this note.
-            _ = writeln!(streams.err, "{}", paint(FAINT, cut(&visible(&note), ERROR_COLUMNS_MAX)));
-        }
-        ControlFlow::Continue(())
+    // A longer search may still find an unseen value, so it is no reason to stop.
+    let mut last_unseen = None;
+    let mut watcher = |Stall { place, states, unseen, .. }| {
+        let news = unseen.as_ref().filter(|_| unseen != last_unseen);
+        let reason = news.map_or_else(|| "the search continues".to_owned(), ToString::to_string);
+        let note = format!("note: {}: not explained after {}: {reason}", at(&place), counted(states as u64, "state"));
+        // The verdict matters more than this note.
+        _ = writeln!(streams.err, "{}", cut(&visible(&note), ERROR_COLUMNS_MAX));
+        last_unseen = unseen;
     };
     let mut outcome = bounded.search(|bounds| logs::check_watched(&model, &log, states_max, bounds, &mut watcher));
     if let (Verdict::Undecided(_), Some(refusal)) = (&outcome.verdict, model.refusal()) {
@@ -84,9 +82,6 @@ pub(super) fn check(
             Some(format!("parameters and fault budgets bound the runs; see `quorate show {name}`{midway}"))
         }
         Verdict::Accepted | Verdict::Rejected => None,
-        Verdict::Undecided(_) if patience.has_given_up() => {
-            Some("correct the line or its mapping; with `--max-states` or `--max-time` the search continues".to_owned())
-        }
         Verdict::Undecided(_) => Some("`complete` in the mapping, and a smaller skew, shorten the search".to_owned()),
     };
     if let Some(note) = note {

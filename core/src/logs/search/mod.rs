@@ -164,10 +164,10 @@ impl Outcome {
 
 /// Searches for a run of `model` that explains `log`. It visits at most `states_max` states, plus a few for each line.
 pub fn check(model: &Model, log: &Log, states_max: usize, bounds: &Bounds<'_>) -> Outcome {
-    check_watched(model, log, states_max, bounds, &mut |_| Continue(()))
+    check_watched(model, log, states_max, bounds, &mut |_| {})
 }
 
-/// Like [`check`]. `watcher` hears of a line that takes long, and may end the search with a reason.
+/// Like [`check`]. `watcher` hears of a line that takes long.
 pub fn check_watched(
     model: &Model,
     log: &Log,
@@ -537,8 +537,7 @@ impl<'a> Search<'a> {
         {
             let line = self.log.lines.get(self.furthest);
             let unseen = Unseen::of(&self.model, &line);
-            watcher(Stall { place: self.log.place(line.number), states: stuck_states, unseen })
-                .map_break(Verdict::Undecided)?;
+            watcher(Stall { place: self.log.place(line.number), states: stuck_states, unseen });
         }
         let gives_up = match stuck_states {
             PATIENCE_STATES => {

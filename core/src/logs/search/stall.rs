@@ -1,7 +1,5 @@
 //! Reports of a search that stays at one line.
 
-use std::ops::ControlFlow;
-
 use crate::logs::place::Place;
 use crate::logs::unseen::Unseen;
 
@@ -20,8 +18,8 @@ pub struct Stall {
     pub unseen: Option<Unseen>,
 }
 
-/// Gets each [`Stall`], and may end the search with the reason why it is undecided.
-pub(super) type Watcher<'a> = &'a mut dyn FnMut(Stall) -> ControlFlow<String>;
+/// Gets each [`Stall`].
+pub(super) type Watcher<'a> = &'a mut dyn FnMut(Stall);
 
 impl Stall {
     pub(super) fn is_due(states: usize) -> bool {

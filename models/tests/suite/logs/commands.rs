@@ -16,10 +16,15 @@ fn unlogged_steps_fill_gaps_unless_the_log_is_complete() {
 }
 
 #[test]
-fn value_that_the_protocol_never_shows_ends_the_search() {
+fn message_that_the_protocol_never_shows_is_named_and_the_search_continues() {
     let log = example("election.ndjson").replace("Vote", "Greeting");
-    let sentence = r#"log:2: the protocol has never shown a message with the name "Greeting""#;
-    assert_ends(check("raft", log, ""), Exit::Undecided, sentence);
+    let sentence = r#"10,000 states: the protocol has never shown a message with the name "Greeting""#;
+    assert_ends(check("raft --max-states 11000", log.clone(), ""), Exit::Undecided, sentence);
+    assert_ends(
+        check("raft --max-states 21000", log, ""),
+        Exit::Undecided,
+        "line 2: not explained after 20,000 states",
+    );
 }
 
 #[test]
