@@ -4,7 +4,7 @@ use quorate::proof::REDUCTIONS;
 use quorate::system::Feature;
 use quorate_test_support::{hold, root};
 
-const PAGE: &str = "docs/large-models.md";
+const PAGE: &str = "docs/searches.md";
 const CORNER: &str = "a check with";
 
 #[test]
