@@ -2,6 +2,7 @@
 //!
 //! The program registers them once, when it starts. Every module may read them.
 
+use std::ffi::OsStr;
 use std::path::Path;
 use std::sync::OnceLock;
 
@@ -101,13 +102,46 @@ impl Program {
     }
 }
 
-/// The name of the program in commands for users to run. `quorate` does not know the protocols of another program.
+/// The first word of the command line. A test or a library has none of its own.
+fn started_as() -> String {
+    let word = PROGRAM.get().and_then(|_| std::env::args_os().next()?.into_string().ok());
+    word.unwrap_or_else(|| "quorate".to_owned())
+}
+
+/// Whether a word needs no quotes, in shells and in Markdown.
+fn is_plain(word: &str) -> bool {
+    !word.is_empty() && word.chars().all(|letter| letter.is_ascii_alphanumeric() || "-_./".contains(letter))
+}
+
+/// The name of the executable. `quorate` does not know the protocols of another program.
+pub(crate) fn file_name() -> String {
+    let word = started_as();
+    let name = Path::new(&word).file_name().and_then(OsStr::to_str);
+    name.filter(|name| is_plain(name)).unwrap_or("quorate").to_owned()
+}
+
+/// The program in the commands that reports suggest.
+///
+/// A relative path stays, because what `cargo run` starts is not on the PATH. An absolute one does not, because
+/// reports are also read on other machines.
 pub(crate) fn name() -> String {
-    let started_as = PROGRAM.get().and_then(|_| std::env::args_os().next());
-    let name = started_as.as_ref().and_then(|path| Path::new(path).file_name()?.to_str());
-    // Other names would need quotes, in shells and in Markdown.
-    let is_plain = |name: &&str| name.chars().all(|letter| letter.is_ascii_alphanumeric() || "-_.".contains(letter));
-    name.filter(is_plain).unwrap_or("quorate").to_owned()
+    let word = started_as();
+    if Path::new(&word).is_relative() && is_plain(&word) { word } else { file_name() }
+}
+
+/// The shell word that starts this program again, on this machine and in this folder.
+pub(crate) fn command_here() -> String {
+    shell_word(&started_as())
+}
+
+/// The shell word that starts this program again on this machine, also after a `cd`.
+#[cfg(feature = "cli")]
+pub(crate) fn command_anywhere() -> String {
+    let word = started_as();
+    match std::path::absolute(&word) {
+        Ok(path) if word.contains(std::path::is_separator) => shell_word(&path.to_string_lossy()),
+        _ => shell_word(&word),
+    }
 }
 
 /// The word for a protocol on a command line: its name, or the path of its file.

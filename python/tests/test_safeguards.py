@@ -89,7 +89,7 @@ class Audit(Case):
 
     def test_a_model_that_is_violated_is_to_be_mended_first(self):
         self.model(PING.replace("peer.count >= 0", "peer.count < 2"))
-        self.quorate("audit model.py --loss 0", 1, "mend the model, and audit it again")
+        self.quorate("audit model.py --loss 0", 1, "fix the model, and audit it again")
 
     def test_a_spec_gives_the_settings(self):
         self.model(COUNTER)

@@ -31,6 +31,23 @@ class Start(Case):
         self.assertEqual([line.split()[1] for line in lines[-3:]], ["check", "explore", "new"])
         self.quorate(lines[-3].split("#")[0].split(maxsplit=1)[1] + " --name bug", 0, "cause:")
 
+    def test_the_commands_after_the_tour_work_as_printed(self):
+        def shell(command):
+            ran = subprocess.run(command, shell=True, cwd=self.folder, env=self.env, capture_output=True, text=True)
+            self.assertEqual(ran.returncode, 0, ran.stdout + ran.stderr)
+            return ran.stdout.splitlines()
+
+        # As after `cargo tour`, the binary is not on the PATH, and lacks the protocol of a spec.
+        (self.folder / "built").symlink_to(QUORATE)
+        self.write("specs/other.toml", 'protocol = "not-compiled"\n[[check]]\nname = "any"')
+        self.copy("../specs/row-lock.toml", "specs")
+        check, explore, new = shell("./built check incidents/shedlock-74 specs/row-lock.toml --tag tour")[-3:]
+        self.assertIn("open:  ./built explore ", "\n".join(shell(check)))
+        shell(" && ".join(shell(new)[1:3]))
+        program, arguments = explore.split("#")[0].split(maxsplit=1)
+        self.assertEqual(program, "./built")
+        self.assertIn("http://127.0.0.1", self.start(arguments, stdout=subprocess.PIPE).stdout.readline())
+
     def test_a_project_or_a_variable_asks_for_checks(self):
         self.assertIn("nothing selected", self.in_terminal(QUORATE_TAG="no-such-tag")[1])
         (self.folder / "specs").mkdir()

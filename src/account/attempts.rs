@@ -37,7 +37,7 @@ fn sentence(attempt: &Attempt) -> String {
             if walks == general_walks {
                 return all;
             }
-            return format!("{all}; {} of them could judge every kind of property", count(*general_walks));
+            return format!("{all}; {} of them checked every kind of property", count(*general_walks));
         }
         Attempt::Declined { search, reason } => (search, format!("does not apply: {reason}")),
         Attempt::GaveUp { search, reason } => (search, format!("gives up: {reason}")),

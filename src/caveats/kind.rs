@@ -58,11 +58,11 @@ macro_rules! kinds {
 
 kinds! {
     NotTested, "not-tested", Warning,
-        "A property holds, but it had nothing to judge",
+        "A property holds only vacuously",
         "change the instance or the property, or give the reason in `not_tested` of the spec";
     CannotFail, "cannot-fail", Warning,
         "An invariant, or one of its assertions, also passes in all made-up states",
-        "mend the model or the property, or add a deviation that breaks it";
+        "fix the model or the property, or add a deviation that breaks it";
     BoundReached, "bound-reached", Warning,
         "A bound of the model has cut some runs",
         "raise the bound, or allow `bound-reached` to accept what holds up to it";
@@ -98,13 +98,13 @@ kinds! {
         "turn that behaviour on, or make sure that the design does not depend on its absence";
     SetupFailed, "setup-failed", Warning,
         "The setup of a check of programs has continued after an error",
-        "mend the setup, or silence an error that is expected";
+        "fix the setup, or silence an error that is expected";
     Suspicious, "warning", Warning,
-        "A model or a program does what is probably a mistake, and violates no property",
-        "mend it, or allow `warning` if it is intended";
+        "A model or a program probably has a mistake, although no property is violated",
+        "fix it, or allow `warning` if it is intended";
     Missed, "missed", Warning,
-        "With `--against`: an edit breaks a property just beside the checks",
-        "mend the edit, and add the suggested check";
+        "With `--against`: an edit breaks a property in an instance that the spec lacks",
+        "fix the edit, and add the suggested check";
     Unnoticed, "unnoticed", Warning,
         "With `--against`: no check notices an edit",
         "add a check or a property that shows the edit";
@@ -146,7 +146,7 @@ kinds! {
         "The search is the same without an assumption",
         "remove it from the check";
     Attempt, "attempt", Note,
-        "How far a search came with the undecided properties, or why it gave up",
+        "How far a search got with the undecided properties, or why it gave up",
         "raise the limit, select one property, or remove what the note names";
     UnseenFault, "unseen-fault", Note,
         "A fault was allowed, and the proof does not show whether it happens",

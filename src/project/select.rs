@@ -310,7 +310,7 @@ impl Wanted<'_> {
         };
         let hint = self.hint(checks).unwrap_or_default();
         format!(
-            "nothing selected: of {} checks {of_size} have the size, {of_tags}{of_name} the name{hint}",
+            "nothing selected: of {} checks, {of_size} match the size, {of_tags}and {of_name} the name{hint}",
             checks.len()
         )
     }

@@ -151,7 +151,7 @@ impl UndecidedArg {
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
 pub(crate) enum MethodArg {
-    /// The full search; after about a second of work, the others beside it
+    /// Start with the full search; the others join it within about a second
     Auto,
     /// Every reachable state: all kinds of property, exact counts, shortest counterexamples
     Full,

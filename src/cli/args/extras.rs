@@ -55,13 +55,13 @@ pub(crate) enum HistoryCommand {
 pub(crate) struct HistoryArgs {
     /// The history: Jepsen's EDN or text, or JSON lines, perhaps compressed; `-` for standard input
     pub(crate) file: PathBuf,
-    /// What the calls are made to
+    /// The kind of object that the clients call
     #[arg(long, value_name = "OBJECT")]
     pub(crate) model: HistoryModel,
     /// The value of every key before the first call
     #[arg(long, value_name = "VALUE", default_value = "nil", allow_negative_numbers = true)]
     pub(crate) initial: String,
-    /// Turn warnings into errors: no answer is judged, or calls have no key
+    /// Turn warnings into errors: no answer is checked, or calls have no key
     #[arg(long)]
     pub(crate) strict: bool,
     #[command(flatten)]

@@ -23,7 +23,7 @@ pub(crate) struct FollowupArgs {
     /// `library`, a fork in Rust needs `quorate` on the PATH.
     ///
     /// If several places have changed in Python, each is undone in memory until the check has the result of the base,
-    /// in up to 24 trials and 40 seconds. A trial that does not load, or that raises, is no cure. If a single place has
+    /// in up to 24 trials and 40 seconds. A trial that fails to load or raises does not count. If a single place has
     /// changed and undoing it does not help, no line is named, since a data file may have changed. With several places
     /// in Rust, or if none suffices alone, the line is a guess: it has the most words in common with the difference. A
     /// file that is gone counts as renamed if a new one has half of its lines.

@@ -29,7 +29,7 @@ const EXAMPLES: [(&str, &str); 4] = [
 pub(crate) fn with_short_help(check: Command) -> Command {
     let (header, literal) = (*check.get_styles().get_header(), *check.get_styles().get_literal());
     let options = COMMON.map(|(option, about)| format!("\n  {literal}{option:24}{literal:#}{about}")).concat();
-    let name = program::name();
+    let name = program::file_name();
     let examples = EXAMPLES.map(|(words, about)| format!("\n  {name} check {words:25}# {about}")).concat();
     let examples = format!("{header}Examples:{header:#}{examples}");
     let short = format!("{header}Options:{header:#}{options}\n\n{examples}\n\n`--help` lists all options.");

@@ -43,7 +43,8 @@ Exit codes:
   101  internal error
   130  interrupted, or a worker was lost; the results so far are reported";
 
-/// Model checker for distributed protocols. Explores every reachable state under the faults that you allow.
+/// Model checker for distributed protocols. Checks your properties for every order of messages, under the faults that
+/// you allow.
 ///
 /// Without a command, it checks all specs of the project: the nearest `specs` folder, here or in a parent folder.
 /// Outside a project, a terminal gets a short introduction instead.
@@ -52,17 +53,18 @@ Exit codes:
 pub(crate) struct Cli {
     #[command(subcommand)]
     pub(crate) command: Option<Command>,
-    /// Run this model, a Python file or an executable, so that traces and workers can use it [repeatable]
+    /// Load the model that a trace or a worker needs: a Python file or an executable [repeatable]
     #[arg(long, global = true, value_name = "FILE", help_heading = "Models in files", hide_short_help = true)]
     pub(crate) load: Vec<String>,
 }
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum Command {
-    /// Check specs or a protocol: explore every reachable state
+    /// Check a model or its specs: prove each property, or find a counterexample
     ///
     /// The target is a spec (a TOML file), a folder of specs, `incidents/NAME`, the name of a protocol, or a model in
-    /// Python (`model.py`). For a protocol or a model, the options under "Model" choose its parameters, deviations and faults; a spec contains all of these.
+    /// Python (`model.py`). For a protocol or a model, the options under "Model" choose its parameters, deviations and
+    /// faults. A spec sets these itself.
     Check(Box<CheckArgs>),
     /// Run random walks, to find bugs in models that are too large for `check`
     ///
@@ -74,7 +76,7 @@ pub(crate) enum Command {
     ///
     /// The page shows a space-time diagram, the state after each step, and every possible next step.
     ///
-    /// A protocol opens with a search, a trace with all of its steps, and a spec or a folder as a list of checks. The
+    /// Name a protocol to search it, a trace to see its steps, or a spec or a folder to choose among its checks. The
     /// server listens on this machine only, and the page needs no network.
     Explore(Box<ExploreArgs>),
     /// Replay a trace, and report whether it still violates its property
@@ -110,7 +112,7 @@ pub(crate) enum Command {
     /// line which properties catch that. `--max-time` is then the limit for the whole model [default: 30s].
     ///
     /// A condition of `if`, `while`, `until` or `action`, or one part of an `and` or `or`, is still evaluated, but
-    /// becomes always or never true. These are left out: a condition of a store (`nx`, `xx`, `for_update`,
+    /// becomes always or never true. The audit also removes a condition of a store (`nx`, `xx`, `for_update`,
     /// `if_modified`, `if_match`, `if_none_match`), a save, a sync, a send, and a call whose result is not used. This
     /// covers the roles and the code that they use, in all files of the model, but not properties, the history, or
     /// tests of parameters and deviations.

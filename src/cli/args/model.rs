@@ -8,7 +8,7 @@ use crate::model::{FAULTS, Fault};
 use crate::project::ModelOptions;
 
 #[derive(Args, Clone, Debug, Default)]
-#[command(next_help_heading = "Model (only with the name of a protocol)")]
+#[command(next_help_heading = "Model (for a protocol or a model file, not for a spec)")]
 pub(crate) struct InstanceArgs {
     /// Set a parameter: `acceptors=5` [repeatable]
     #[arg(short = 'p', long = "param", value_name = "NAME=VALUE")]
@@ -28,7 +28,7 @@ pub(crate) struct InstanceArgs {
     pub(crate) timing: Option<String>,
     #[command(flatten)]
     pub(crate) faults: FaultArgs,
-    /// Assume NAME: ignore runs that violate it [repeatable]
+    /// Enable an assumption of the model: steps that would break it cannot happen [repeatable]
     #[arg(long, value_delimiter = ',', value_name = "NAME")]
     pub(crate) assume: Vec<String>,
     /// Fairness for liveness properties: none, progress, weak, strong, or a table: `{ deliveries = "strong", restarts =

@@ -65,7 +65,7 @@ pub(crate) enum TraceCommand {
     },
     /// Check whether a protocol allows the log of a running system
     ///
-    /// The log has one JSON object in each line. The exit code is 0 if a run of the protocol explains all lines, 1 if no
+    /// The log can be JSON, logfmt or text. The exit code is 0 if a run of the protocol explains all lines, 1 if no
     /// run does, and 3 if a limit ends the search first.
     Check(Box<WithInstance<super::logs::CheckArgs>>),
     /// Print a starter mapping for `trace check`, with the names that a protocol uses

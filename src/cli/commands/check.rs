@@ -1,4 +1,4 @@
-//! `quorate check`: visits every reachable state, and compares the verdicts with those expected.
+//! `quorate check`: decides the properties, and compares the verdicts with those expected.
 
 use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};

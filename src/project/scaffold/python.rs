@@ -26,7 +26,8 @@ pub(crate) fn write_python(workspace: Workspace<'_>, folder: &Path, origin: Opti
     workspace.write(&folder.join(format!("specs/{name}.toml")), spec)?;
     workspace.write(&folder.join(".gitignore"), "/quorate-out\n/.quorate\n")?;
     workspace.write(&folder.join("quorate.toml"), super::project_settings())?;
-    let (enter, check) = (shell_word(&shown), format!("{} check", program::name()));
+    let enter = shell_word(&shown);
+    let check = format!("{} check", program::command_anywhere());
     workspace.write(&folder.join(".github/workflows/check.yml"), workflow)?;
     Ok(format!("{shown} written, 5 files\n  cd {enter}\n  {check}\n  {check} {model} --watch\n{note}"))
 }

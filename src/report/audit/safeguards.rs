@@ -37,11 +37,10 @@ pub(crate) fn text(audit: &Safeguards, file: &str) -> String {
         counts.iter().filter(|(count, _)| *count > 0).map(|(count, word)| format!("{count} {word}")).collect();
     let _ = writeln!(text, "\n{removed}{}{}", if counts.is_empty() { "" } else { ": " }, counts.join(", "));
     if audit.properties.iter().any(|(_, it)| matches!(it, Fallible::Violated)) {
-        let advice = "a property that is violated already catches nothing: mend the model, and audit it again";
+        let advice = "a property that is violated already catches nothing: fix the model, and audit it again";
         let _ = writeln!(text, "{}", paint(FAINT, advice));
     } else if count(|it| matches!(it, Tested::Undecided { masked, .. } if !masked.is_empty())) > 0 {
-        let advice =
-            "a property catches nothing where it is violated already: mend the model, or expect that in a spec";
+        let advice = "a property catches nothing where it is violated already: fix the model, or expect that in a spec";
         let _ = writeln!(text, "{}", paint(FAINT, advice));
     }
     if count(|it| matches!(it, Tested::Undecided { checks, .. } if !checks.is_empty())) > 0 {

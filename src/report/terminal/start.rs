@@ -51,10 +51,12 @@ pub(crate) fn invitation(summary: &Summary, trace: &Trace, catalogue: &[&dyn Ent
     let run = format!("{steps}       {}\n", paint(BAD, format!("{} is violated", trace.property)));
     let commands = [
         (format!("check incidents/{name}"), "its cause, and a check of its fix"),
-        ("explore".to_owned(), "step through bugs in the browser"),
+        // Without a target it reads all specs of the project, and the build of `cargo tour` lacks most protocols.
+        (format!("explore incidents/{name}"), "step through it in the browser"),
         ("new --python first".to_owned(), "start a model of your own"),
     ];
     let left = commands.iter().map(|(words, _)| width_of(words)).max().unwrap_or_default();
-    let line = |(words, about)| format!("{} {words:left$}  {}\n", program::name(), paint(FAINT, format!("# {about}")));
+    let command = program::command_here();
+    let line = |(words, about)| format!("{command} {words:left$}  {}\n", paint(FAINT, format!("# {about}")));
     format!("\n{heading}\n{bug}{run}\n{}", commands.map(line).concat())
 }

@@ -63,7 +63,7 @@ fn story(trace: &Trace, labels: &Labels, marker: &str) -> String {
 
 /// It needs only the standard library, because the library of quorate may not be installed.
 fn python_file(about: &str, name: &str, story: &str, arguments: &str, model: &str) -> String {
-    let [model, program] = [model, &program::name()].map(Json::from);
+    let [model, program] = [model, &program::file_name()].map(Json::from);
     format!(
         r#""""{about}"""
 
