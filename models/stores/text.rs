@@ -33,7 +33,7 @@ pub(crate) fn shown(term: &quorate::dynamic::Term) -> String {
         }
         // An instance of a class is a record with one field, which has the name of the class.
         Term::Record { fields, .. } if fields.len() == 1 => match fields[0].1.fields() {
-            [] => fields[0].0.to_owned(),
+            [] | [("~bytes", _)] => fields[0].0.to_owned(),
             [("node", node), ("number", number), ("restarts", restarts)] if fields[0].0 == "UniqueToken" => {
                 let life = if *restarts == Term::Int(0) { String::new() } else { shown(restarts) + "." };
                 format!("{}#{life}{}", shown(node), shown(number))

@@ -255,6 +255,17 @@ class ZooKeeper(StoreCase):
         self.script("stores.ZooKeeper.one(expiries=1)", body.format("ZookeeperError"))
         self.quorate(crash("zookeeper"), 0)
 
+    def test_an_expiry_can_lose_the_answer_to_a_write(self):
+        body = """
+            with suppress(stores.SessionExpiredError):
+                BEFORE
+                if await fails(store.create("/a", b"x"), stores.ConnectionLoss):
+                    assert not await store.exists("/a"), "it has taken effect"
+            """
+        for before in ('await fails(store.exists("/a"), stores.ConnectionLoss)', "pass"):
+            self.script("stores.ZooKeeper.one(expiries=1)", body.replace("BEFORE", before))
+            self.assertNotIn("~bytes", self.quorate("check model.py", 1, "it has taken effect", "/a = b'x'"))
+
     def test_a_lock_survives_the_crash_of_its_holder_and_not_its_pause(self):
         self.copy("examples/ephemeral.py")
         self.quorate("check ephemeral.py", 0)

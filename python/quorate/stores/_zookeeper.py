@@ -10,7 +10,7 @@ from contextlib import suppress
 from typing import Any, NamedTuple
 
 from .._context import PROPERTY, context, emit, refuse
-from .._environment import NOTICE, milliseconds, note_duration
+from .._environment import NOTICE, milliseconds, note_duration, settings
 from .._mentions import mentions
 from .._nodes import Ref, action, durable, label, local, message
 from .._tasks import send, spawn
@@ -456,6 +456,27 @@ class ZooKeeper(Store):
         if how == "Connection":
             self._notify(self._contents["ids"][session], "SUSPENDED")
         super().expiry(("Session", session))
+
+    def execute(self, request: Any, form: Any, session: Any = None, opens: str | None = None) -> None:
+        """While pings are missed, the next write is the last of its session: it takes effect, and its answer is lost.
+
+        That removes no run, since the pings can as well be missed after the write.
+        """
+        choices = current_loop().choices
+        session_id, (name, *_) = request
+        is_last = "expiry" in choices and name in ("Create", "Delete", "Set") and not settings.has_former_rules()
+        if not is_last or not self._contents["sessions"].get(self._session_of(session_id), True):
+            return super().execute(request, form, session, opens)
+        del choices["expiry"]
+        emit("choose", "expiry", [])
+        self._notify(session_id, "SUSPENDED")
+        super().execute(request, form, session, opens)
+        self.note("the session expires before the answer")
+        super().expiry(("Session", self._session_of(session_id)))
+
+    def _session_of(self, session_id: Any) -> Any:
+        """None before its first request."""
+        return next((session for session, it in dict.items(self._contents["ids"]) if it == session_id), None)
 
     @classmethod
     def _text(cls, what: str, value: Any) -> str:
