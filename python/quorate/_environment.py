@@ -49,6 +49,14 @@ class Settings:
     def is_timed(self) -> bool:
         return self.delay_ms is not None if chosen.get("timed") is None else bool(chosen["timed"])
 
+    def has_former_names(self) -> bool:
+        """Whether tasks, calls and sessions are numbered as in version 0.4, for the files that it has written."""
+        return chosen.get("edition") is not None
+
+    def has_former_rules(self) -> bool:
+        """Whether the search only counts the states of version 0.4, for a lock. It gives no verdict."""
+        return bool(chosen.get("edition") == "former-rules")
+
     def may_copy(self, one: Any, other: Any) -> bool:
         """Whether a message between two nodes may arrive twice."""
         return bool(chosen.get("duplicates") or self.network() == "duplicating") and not self.is_connected(one, other)
@@ -181,7 +189,7 @@ def _connection(pair: tuple[str, str], callers: list[str]) -> dict[str, Any]:
     if len(stores) == 1 and pair[0] != pair[1]:
         ((name, role),) = stores.items()
         connection.update(server=name, ordered=role._is_ordered)
-    elif not stores and pair[0] != pair[1]:
+    elif not stores and pair[0] != pair[1] and not settings.has_former_rules():
         called = [server for client, server in (pair, pair[::-1]) if client in callers and _is_called(server)]
         if called:
             connection["server"] = called[0] if len(called) == 1 else settings.servers[pair]
@@ -214,6 +222,7 @@ def describe(callers: list[str]) -> dict[str, Any]:
         "counts_restarts": callers,
         "reads_network": bool(callers),
         "reads_setting": bool(callers),
+        "editions": bool(plans or callers),
         "marks": [
             *(["excess", "owner", "urgent"] if plans or callers else []),
             *(

@@ -9,7 +9,8 @@ from ._environment import NOTICE
 from ._history import kinds
 from ._nodes import RETURN, SAVE_ENDS, labels, parameters
 from ._tasks.calls import HANG_UP
-from ._tasks.task import MAIN, key_of
+from ._tasks.names import MAIN, shown
+from ._tasks.task import key_of
 from ._values import decode, decode_error
 
 TYPE_CHECKING = False
@@ -89,8 +90,8 @@ def _event(tag: str, fields: Json) -> str:
     if "end" in fields:
         outcome, is_stored = SAVE_ENDS[fields["end"]]
         return f"save {outcome}, {'written' if is_stored else 'not written'}"
-    key = name, sender, number = key_of(fields)
-    task = name + (f" {number + 1}" if number else "") + (f" for {sender}" if sender else "")
+    key = key_of(fields)
+    task = shown(key)
     if tag == RETURN:
         return f"{'choose' if key == MAIN else task + ' chooses'} {decode(fields['value'])!r}"
     return f"{task} {_EVENTS[tag]}"

@@ -13,6 +13,7 @@ from types import ModuleType
 from . import _environment, _history, _order, _probes, _purity
 from ._codes import register
 from ._context import context, only_while_loading, refuse
+from ._counters import counters
 from ._declare import declared
 from ._frames import new_frame, plans
 from ._inputs import Inputs
@@ -160,7 +161,7 @@ class Loader:
         members = iter(context.nodes)
         for card in declared["roles"]:
             for role in {ref._role for ref in islice(members, card["count"])}:
-                card.update(declarations(role), buffered=sorted(_buffered(role)))
+                card.update(declarations(role), buffered=sorted(_buffered(role)), counters=counters(role))
         description = {
             **declared,
             **_environment.describe(_callers()),

@@ -10,6 +10,7 @@ import sys
 from . import _steps
 from ._context import HANDLER, LOADING, OTHER, PROPERTY, Cut, ModelError, context, own_places, refuse, source_line
 from ._declare import chosen
+from ._environment import settings
 from ._history import comparable, kinds
 from ._labels import declarations
 from ._load import Loader
@@ -18,6 +19,7 @@ from ._nodes import deliver, parameters
 from ._order import orders
 from ._probes import reached
 from ._properties import conditions, read
+from ._tasks import CancelledError
 from ._values import decode, encode, fields_of, restore
 
 TYPE_CHECKING = False
@@ -95,6 +97,18 @@ def _difference(request: Json, one: Json, other: Json) -> str:
     if "found" in one:
         return "it is true or false"
     return "its effects differ" if one.get("effects") != other.get("effects") else "its results differ"
+
+
+def _remedies(error: BaseException, place: tuple[str, int]) -> str | None:
+    """For an exception that a fault has caused. None if the model has made it itself."""
+    if f"raise {type(error).__name__}" in source_line(*place):
+        return None
+    if isinstance(error, ConnectionError):
+        return "catch it around this call, or spare the server: a fault hits only the roles in its `of`"
+    if isinstance(error, TimeoutError):
+        other = "wait longer" if settings.is_timed() else "rule out early timeouts with `--timeouts 0`"
+        return f"catch it around the timeout of this call, or {other}"
+    return None
 
 
 class _Endless(ModelError):
@@ -177,6 +191,7 @@ class _Server:
             refuse(f"this library has version {VERSION} of the protocol")
         chosen.update(params=request["params"], deviations=request["deviations"], network=request.get("network"))
         chosen.update(duplicates=request.get("duplicates"), timed=request.get("timed"), tick_ms=request.get("tick_ms"))
+        chosen.update(edition=request.get("edition"))
         self.loader, self.ticks_left = Loader(self.path, request["files"]), LOAD_TICKS
         context.texts = self.loader.texts
         model, self.globals = self.loader.load()
@@ -296,6 +311,10 @@ class _Server:
         place = {"file": context.files[own[-1][0]], "line": own[-1][1]} if own else {}
         if is_refusal and context.phase is not LOADING:
             return {"error": text, "refused": True, **place}
+        if own and context.phase is HANDLER and (remedies := _remedies(error, own[-1])):
+            # A deadline is raised at the head of its block, and its cause has the call.
+            waits = own_places(error.__cause__) if isinstance(error.__cause__, CancelledError) else []
+            return {"error": f"{text} ({source_line(*(waits or own)[-1])}); {remedies}", **place}
         return {"error": f"{text} ({source_line(*own[-1])})" if own else text, **place}
 
 

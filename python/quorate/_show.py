@@ -9,6 +9,7 @@ from ._context import context
 from ._frames import Frame
 from ._nodes import Node, Ref
 from ._steps import TASKS
+from ._tasks import names
 from ._tasks.reader import Reader
 from ._tasks.waits import running
 from ._values import decode, encode, restore
@@ -157,8 +158,8 @@ def _sessions(store: Any) -> list[Json]:
     return [{"title": "open transactions", "columns": columns, "rows": rows}] if rows else []
 
 
-def _session(client: Ref, number: int) -> str:
-    return f"{client} #{number + 1}" if number else str(client)
+def _session(client: Ref, number: int, task: Any = None) -> str:
+    return str(client) + (f" ({names.shown(task)})" if task else "") + (f" #{number + 1}" if number else "")
 
 
 def _write(table: str, key: Any, columns: Json | None) -> str:

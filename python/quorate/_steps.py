@@ -11,6 +11,7 @@ from ._nodes import RETURN, SAVE_ENDS, Node, actions, background, corruptions, m
 from ._tasks.calls import HANG_UP, answer, kept, on_hang_up, reply_to, tentative
 from ._tasks.excess import bounded, is_bounded
 from ._tasks.loop import Loop, choice_key
+from ._tasks.names import origin_of_message, origin_of_request
 from ._tasks.orphans import forget
 from ._tasks.reader import Reader
 from ._tasks.task import Task, key_of
@@ -34,7 +35,8 @@ TASKS = "~tasks"
 def step(request: Json) -> Json:
     op, me = request["op"], context.nodes[request["node"]]
     state = request.get("state") or request.get("disk") or {}
-    has_clock = settings.last_tick() and (me._role._has_own_code() or me._role._calls_functions)
+    calls_functions = me._role._is_store and me._role._calls_functions and not settings.has_former_rules()
+    has_clock = settings.last_tick() and (me._role._has_own_code() or calls_functions)
     if op == "tick" and me._role.on_tick is Node.on_tick and not has_clock:
         return {"state": state, "effects": [], **({"store_action": {}} if me._role._is_store else {})}
     running.node = node = restore(me._role, state)
@@ -61,7 +63,7 @@ def step(request: Json) -> Json:
     if me._role._is_store:
         node._end_step()
     if loop.calls.begun:
-        loop.calls.transmit(None)
+        loop.calls.transmit(None, None)
     loop.end_cancelled(cancelled)
     agenda.update()
     if op == "tick" and context.effects:
@@ -105,7 +107,7 @@ def _handle(node: Any, loop: Loop, op: str, value: Json, agenda: Agenda) -> None
         if is_stored:
             emit("save", fields["disk"])
         context.function = method = node._handlers[fields["call"]]
-        _finish(loop, method, method(node, outcome), None)
+        _finish(loop, method, method(node, outcome), None, {})
     elif tag == RETURN or "~task" in fields:
         agenda.taken = choice_key(key_of(fields)) if op == "choice" else None
         loop.on_event(tag, fields)
@@ -138,13 +140,14 @@ def _call(node: Any, loop: Loop, op: str, tag: str, fields: Json) -> None:
     for name, copy, first in copies:
         if encode(copy) != first and not any(part is copy for part in _parts(node)):
             refuse(f"`{name}` is a copy, so its change is lost; pass a key or an index, or use `await choose(...)`")
-    _finish(loop, method, result, running.reply)
+    _finish(loop, method, result, running.reply, arguments if op == "message" else {})
 
 
-def _finish(loop: Loop, method: Any, result: Any, reply: Any) -> None:
+def _finish(loop: Loop, method: Any, result: Any, reply: Any, arguments: Json) -> None:
     """A handler that returns something to await goes on as a task."""
     if isinstance(result, Resumable) or reply and isinstance(result, Wait):
-        task = loop.add(result, method.__name__, running.node.sender)
+        origin = origin_of_request(reply) if reply else origin_of_message(running.node, arguments)
+        task = loop.add(result, method.__name__, running.node.sender, origin)
         task.reply = reply
         loop.run(task)
     else:

@@ -12,7 +12,7 @@ use crate::report::viewer::PAGE_DATA_TAG;
 use crate::run::share::Timings;
 use crate::spec::suggestion;
 use crate::system::Explain;
-use crate::trace::{Astray, CODE_PREFIX, Code, Labels, Trace, retake, settled};
+use crate::trace::{Astray, CODE_PREFIX, Code, Labels, Trace, instance_of_code, instance_of_trace, retake, settled};
 
 /// A trace, and its source for messages.
 pub(crate) struct Found {
@@ -54,6 +54,10 @@ pub(crate) fn is_run(target: &str) -> bool {
 
 /// The runs in a code, an address, or a file with a trace, a report, an offline page or a code.
 pub(crate) fn load(session: &Session<'_>, source: &str) -> Result<Vec<Saved>, Error> {
+    Ok(read(session, source)?.into_iter().map(|saved| saved.in_its_edition(session)).collect())
+}
+
+fn read(session: &Session<'_>, source: &str) -> Result<Vec<Saved>, Error> {
     if let Some(code) = code_in(source) {
         return Ok(vec![Saved::Code(code)]);
     }
@@ -83,7 +87,7 @@ pub(crate) fn protocols(session: &Session<'_>, source: &str) -> Vec<String> {
         Saved::Trace(found) => Some(found.trace.instance.protocol),
         Saved::Code(code) => Some(Code::parse(&code).ok()?.instance.protocol),
     };
-    load(session, source).into_iter().flatten().filter_map(protocol).collect()
+    read(session, source).into_iter().flatten().filter_map(protocol).collect()
 }
 
 fn parse(text: &str, place: String) -> Result<Saved, Error> {
@@ -121,6 +125,28 @@ pub(crate) fn read_one(session: &Session<'_>, source: &str) -> Result<Found, Err
 }
 
 impl Saved {
+    /// An invalid code or an unknown protocol is reported where the run is used.
+    fn in_its_edition(mut self, session: &Session<'_>) -> Self {
+        let entry = |instance: &Instance| session.workspace().entry(&instance.protocol);
+        match &mut self {
+            Self::Trace(found) => {
+                if let Some(entry) = entry(&found.trace.instance) {
+                    found.trace.instance = instance_of_trace(&found.trace, entry);
+                }
+            }
+            Self::Code(text) => {
+                if let Ok(mut code) = Code::parse(text)
+                    && let Some(instance) = entry(&code.instance).map(|entry| instance_of_code(&code, entry))
+                    && instance != code.instance
+                {
+                    code.instance = instance;
+                    *text = code.text();
+                }
+            }
+        }
+        self
+    }
+
     pub(crate) fn into_trace(self, session: &Session<'_>) -> Result<Found, Error> {
         match self {
             Self::Trace(found) => Ok(*found),

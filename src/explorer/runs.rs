@@ -13,7 +13,9 @@ use crate::model::Environment;
 use crate::report::numbers::bytes;
 use crate::report::viewer::{Explanation, RunView, Sources};
 use crate::system::{Explain, PropertyKind, ShowsIn, Successors, Word};
-use crate::trace::{Astray, Bounds, Code, Labels, NoReturn, Trace, analysed_within, contrast, retake, settled};
+use crate::trace::{
+    Astray, Bounds, Code, Labels, NoReturn, Trace, analysed_within, contrast, instance_of_code, retake, settled,
+};
 
 const RUNS_KEPT: usize = 64;
 /// Systems are cached because they memoise their handlers.
@@ -217,10 +219,11 @@ impl<'c> Runs<'c> {
         if let Some(run) = self.kept(text) {
             return Ok(run);
         }
-        let code = Code::parse(text).map_err(|error| HttpError::bad(error.to_string()))?;
+        let mut code = Code::parse(text).map_err(|error| HttpError::bad(error.to_string()))?;
         if code.step_count() > STEPS_MAX {
             return Err(HttpError::bad(format!("the run has more than {STEPS_MAX} steps")));
         }
+        code.instance = instance_of_code(&code, self.entry(&code.instance.protocol)?);
         let system = self.system(&code.instance)?;
         let meter = Meter::since(Resident::now(), Some(self.memory_bytes));
         let (path, astray) = code.follow_while(&*system, &|| !meter.is_exhausted());

@@ -18,7 +18,7 @@ use crate::dynamic::{
     DeclaredStep, Description, DynamicProtocol, Effect, Event, Forgotten, Handlers, InFlight, Judgement, Outcome,
     Setting, StoreSteps, Term,
 };
-use crate::model::{NetworkKind, ParamValue};
+use crate::model::{Edition, NetworkKind, ParamValue};
 use crate::system::{Caption, Caveat, Excerpt, Grounds, Lines, Rejections, ShownNode, Value};
 use crate::text::visible::visible;
 
@@ -85,6 +85,7 @@ impl DynamicProtocol for Program {
         keys.extend(setting.has_duplicates.then(|| ("duplicates", json!(true))));
         keys.extend(setting.is_timed.map(|is_timed| ("timed", json!(is_timed))));
         keys.extend(setting.tick_ms.map(|tick_ms| ("tick_ms", json!(tick_ms))));
+        keys.extend((setting.edition != Edition::Current).then(|| ("edition", json!(setting.edition))));
         self.describe(params, deviations, keys)
     }
 }

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use super::error::Error;
 use super::workspace::Workspace;
 use crate::cluster::{AssumptionCard, Entry, HANDLERS_BEHAVE, Instance, Roles};
-use crate::model::{Defaults, DeviationCard, Hints, NetworkKind, Parameter, ProtocolInfo, Reductions};
+use crate::model::{Defaults, DeviationCard, Edition, Hints, NetworkKind, Parameter, ProtocolInfo, Reductions};
 use crate::spec::{CheckRequest, named, suggestion};
 use crate::system::{Action, Explain, ObservableCard, PropertyCard};
 
@@ -124,6 +124,10 @@ impl Entry for SelectedProperties<'_> {
 
     fn revision(&self, instance: &Instance) -> Option<String> {
         self.entry.revision(instance)
+    }
+
+    fn in_edition(&self, instance: &Instance, edition: Edition) -> Option<Instance> {
+        self.entry.in_edition(instance, edition)
     }
 
     fn parameters(&self) -> Vec<Parameter> {

@@ -245,8 +245,8 @@ pub(crate) trait Behaviour: Send + Sync {
     }
     /// Whether a timer, an option or a message has this mark.
     fn has_mark(&self, input: Input, mark: Mark) -> bool;
-    /// The [owner](Mark::Owner) of an option.
-    fn owner(&self, _option: Input) -> Option<usize> {
+    /// A number for the key of a choice together with the [owner](Mark::Owner) of one of its options.
+    fn owner(&self, _key: u32, _option: Input) -> Option<u32> {
         None
     }
     /// The simpler state of a node, unless it is down, and what is left of a message to it or from it, if that belongs
@@ -282,6 +282,9 @@ pub(crate) trait Declaring {
     fn has_former_options(&self) -> bool;
     /// An option as an earlier version of the model saved it.
     fn former_option(&self, option: Input) -> Option<Value>;
+
+    /// The internal counters in a state of a node, each with its name for readers.
+    fn counters(&self, node: usize, state: u32) -> Vec<(&str, i64)>;
     fn fields(&self, node: usize) -> &[String];
     fn name_for_readers(&self, node: usize, name: &str) -> Option<&str>;
     fn token_words(&self, tag: &str) -> Option<&str>;

@@ -10,7 +10,7 @@ use crate::dynamic::description::{Condition, Declared};
 use crate::dynamic::memo::Memoised;
 use crate::dynamic::{DynamicProtocol, Setting, name};
 use crate::model::{
-    Defaults, DeviationCard, Hints, NetworkKind, ParamValue, Parameter, ProtocolInfo, Reductions, Time,
+    Defaults, DeviationCard, Edition, Hints, NetworkKind, ParamValue, Parameter, ProtocolInfo, Reductions, Time,
 };
 use crate::system::{Explain, ObservableCard, PropertyCard};
 
@@ -77,7 +77,9 @@ impl DynamicEntry {
     fn checked_instance(&self, instance: &Instance) -> Result<Arc<Memoised>, String> {
         let code = self.instance(instance)?;
         let declared = &code.code.description().0;
-        let usual = Setting { network: declared.network, has_duplicates: false, is_timed: None, tick_ms: None };
+        let edition = instance.environment.fault_options().edition;
+        let usual =
+            Setting { network: declared.network, has_duplicates: false, is_timed: None, tick_ms: None, edition };
         let mut setting = Setting { network: instance.environment.network, ..usual };
         if declared.reads_setting {
             let is_timed = instance.environment.timing().is_some();
@@ -86,7 +88,7 @@ impl DynamicEntry {
         }
         let tick_ms = instance.environment.timing().map(|timing| timing.tick_ms);
         setting.tick_ms = tick_ms.filter(|ms| declared.finer_ticks_ms().contains(ms));
-        if declared.reads_network && setting != usual || setting.tick_ms.is_some() {
+        if declared.reads_network && setting != usual || setting.tick_ms.is_some() || edition != Edition::Current {
             self.instance_on(instance, Some(setting))
         } else {
             Ok(code)
@@ -150,6 +152,12 @@ impl Entry for DynamicEntry {
 
     fn revision(&self, instance: &Instance) -> Option<String> {
         Some(self.instance(instance).ok()?.code.description().0.revision.clone())
+    }
+
+    fn in_edition(&self, instance: &Instance, edition: Edition) -> Option<Instance> {
+        let has_editions = self.instance(instance).ok()?.code.description().0.editions;
+        let environment = instance.environment.clone().with_fault_options(|it| it.edition = edition);
+        has_editions.then(|| Instance { environment, ..instance.clone() })
     }
 
     fn parameters(&self) -> Vec<Parameter> {

@@ -6,7 +6,7 @@ use serde::{Deserialize, Serialize};
 use super::any::AnyCluster;
 use crate::behaviour::{Erase, Erased};
 use crate::model::{
-    Defaults, Deviation, DeviationCard, Deviations, Environment, Hints, LogInvariant, NetworkKind, ParamValue,
+    Defaults, Deviation, DeviationCard, Deviations, Edition, Environment, Hints, LogInvariant, NetworkKind, ParamValue,
     Parameter, Params, Protocol, ProtocolInfo, Reductions,
 };
 use crate::system::{Action, Explain, ObservableCard, PropertyCard};
@@ -65,6 +65,12 @@ pub trait Entry: Sync {
     /// and workers compare it. An empty text means that a change cannot be noticed.
     fn revision(&self, instance: &Instance) -> Option<String> {
         let _ = instance;
+        None
+    }
+
+    /// The same instance in another edition of the model's library. `None` if all editions are the same.
+    #[doc(hidden)]
+    fn in_edition(&self, _instance: &Instance, _edition: Edition) -> Option<Instance> {
         None
     }
 

@@ -48,6 +48,7 @@ pub(super) fn of(steps: &Steps) -> Vec<Feature> {
         timeouts: _,
         // Only the full search is started with another value than the default.
         look_ahead: _,
+        edition: _,
         // These only select among the partitions.
         one_way: _,
         links: _,

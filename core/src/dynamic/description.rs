@@ -33,6 +33,8 @@ pub(crate) struct Declared {
     pub(crate) reads_network: bool,
     /// Whether it also depends on duplicates, and on timed mode.
     pub(crate) reads_setting: bool,
+    /// Whether it depends on the [edition](crate::model::Edition).
+    pub(crate) editions: bool,
     /// The marks that its timers, options and messages may have.
     pub(crate) marks: Vec<Mark>,
     timing: Option<DefaultTiming>,
@@ -109,6 +111,9 @@ pub(crate) struct Role {
     /// The pairs that it hands out as opaque values, by their first member: the words before the second.
     #[serde(default)]
     pub(crate) tokens: BTreeMap<String, String>,
+    /// The numbers in its internal fields that may grow forever, by their names for readers: the path to each.
+    #[serde(default)]
+    pub(crate) counters: BTreeMap<String, Vec<String>>,
 }
 
 /// A property, its trigger, or an assumption, with what it reads.

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use super::{Description, Term};
-use crate::model::{NetworkKind, ParamValue};
+use crate::model::{Edition, NetworkKind, ParamValue};
 use crate::system::{Caption, Caveat, Excerpt, Grounds, Lines, Rejections, ShownNode};
 
 /// A protocol whose parameters, deviations, roles and properties are known only at run time.
@@ -56,6 +56,8 @@ pub struct Setting {
     pub is_timed: Option<bool>,
     /// The tick, if it is one of the `finer_ticks_ms` that the protocol declares.
     pub tick_ms: Option<u32>,
+    /// The edition, if the protocol declares `editions`.
+    pub edition: Edition,
 }
 
 /// The code of one instance. Nodes are numbered from 0, in the order of the roles.

@@ -50,7 +50,7 @@ pub use disk::{Disk, SaveCompletion, SaveOutcome, StoragePart, WriteAhead};
 #[doc(hidden)]
 pub use encoding::ChoiceKey;
 pub use environment::{
-    Budget, Choosing, Clocks, Crashes, Delay, Environment, FaultOptions, InFlightAcrossSides, InFlightAtCrash,
+    Budget, Choosing, Clocks, Crashes, Delay, Edition, Environment, FaultOptions, InFlightAcrossSides, InFlightAtCrash,
     LookAhead, Losses, NetworkKind, NoOpDelivery, Partitions, Pauses, Time, Timing, Topology, WithinSteps,
 };
 #[doc(hidden)]

@@ -18,6 +18,9 @@ pub struct Census {
     pub messages: Vec<Variety>,
     /// The fields and kinds of message that got new values in the last quarter of the levels. Numbers come first.
     pub growing: Vec<Variety>,
+    /// The counters that grew then, and that no field shows: the calls of `unique_token()`, or a variable of a task.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub counters: Vec<Variety>,
     /// The message with the most copies in flight at once, if there were several. `values` is their number.
     pub copies: Option<Variety>,
     /// By kind of message: the pairs of a node state and a message that leave the node as it is and send nothing, and are

@@ -26,6 +26,7 @@ mod analysis;
 mod causes;
 mod code;
 mod confirm;
+mod edition;
 mod endless;
 mod format;
 mod labels;
@@ -62,6 +63,7 @@ pub use whole::{in_whole, until_stuck};
 pub use written::Written;
 #[doc(hidden)]
 pub use {
+    edition::{instance_of_code, instance_of_trace},
     labels::{Phrase, shown_snapshot},
     text::brief::step_lines,
     text::story::{event_of, standstill},

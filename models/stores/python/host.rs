@@ -85,7 +85,8 @@ impl<T: Hosted> Host<T> {
             (Some("again"), Some(_)) => self.close(client, name.as_ref()),
             _ => {}
         }
-        let session = self.calls.open(client, name).unwrap_or_else(|refusal| refusal.raise());
+        let first = Session::of_task(client, &request["task"]);
+        let session = self.calls.open_like(first, name).unwrap_or_else(|refusal| refusal.raise());
         self.calls.wait(session, caller);
         if request["command"] == Term::Null {
             self.apply(None, |_| Effects::default());
@@ -123,7 +124,9 @@ impl<T: Hosted> Host<T> {
     fn close(&mut self, client: Id, name: Option<&Term>) {
         let sessions = self.calls.of(client).filter(|(_, other)| name.is_none() || name == *other);
         let mut all = Effects::default();
-        for session in sessions.map(|(session, _)| session).collect::<Vec<Session>>() {
+        let mut open: Vec<Session> = sessions.map(|(session, _)| session).collect();
+        while let Some(session) = self.next_to_close(&open) {
+            open.retain(|other| *other != session);
             self.calls.close(session).into_iter().filter(|_| name.is_some()).for_each(|caller| self.fail(caller));
             let effects = self.store.disconnect(session);
             all.replies.extend(effects.replies);
@@ -133,6 +136,16 @@ impl<T: Hosted> Host<T> {
         if name.is_none() {
             self.apply(None, |store| store.lose(client));
         }
+    }
+
+    /// The order decides which waiting statements still run. Holders come first, as their waiters have arrived.
+    fn next_to_close(&self, open: &[Session]) -> Option<Session> {
+        let waits = self.store.waits();
+        let rank = |session: Session| {
+            let is_waiting = waits.iter().any(|(waiter, _)| *waiter == session);
+            (is_waiting, waits.iter().position(|(_, holder)| *holder == session))
+        };
+        open.iter().copied().min_by_key(|session| session.is_of_task().then(|| rank(*session)))
     }
 
     fn fail(&mut self, caller: Term) {

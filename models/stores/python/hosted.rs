@@ -36,6 +36,11 @@ pub(super) trait Hosted: Store {
         Effects::default()
     }
 
+    /// Each session that waits for a lock, with its holder, in the order of their arrival.
+    fn waits(&self) -> Vec<(Session, Session)> {
+        Vec::new()
+    }
+
     /// The functions and rows whose results were missing. Only the first is certainly needed.
     fn needs(&self) -> Vec<Term> {
         Vec::new()

@@ -7,7 +7,7 @@
 //!
 //! | `action` | other fields | does |
 //! |---|---|---|
-//! | `call` | `client`, `session`, `opens`, `caller`, `command` | executes a command; without one, reads the next event |
+//! | `call` | `client`, `task`, `session`, `opens`, `caller`, `command` | executes a command; without one, reads the next event |
 //! | `script` | `client`, `caller`, `command` | executes a command of a user's method |
 //! | `end_script` | | follows the last of these in a step |
 //! | `read` | as `script` | the same for a property; the answer has only `replies` |

@@ -117,6 +117,10 @@ impl Hosted for Sql {
         Err((name, error.to_string()))
     }
 
+    fn waits(&self) -> Vec<(Session, Session)> {
+        self.database.waits().collect()
+    }
+
     fn needs(&self) -> Vec<Term> {
         self.functions.needs.iter().map(Plain::term).collect()
     }

@@ -42,10 +42,15 @@ impl<R, N: PartialEq, C> Calls<R, N, C> {
 
     /// The session with this name, or else a new one. It has the lowest free number, so that loops end in equal states.
     pub fn open(&mut self, client: Id, name: Option<N>) -> Result<Session, Refusal> {
-        if let Some(session) = name.as_ref().and_then(|name| self.find(client, name)) {
+        self.open_like(client.into(), name)
+    }
+
+    /// The same for the client and the task of `first`.
+    pub(crate) fn open_like(&mut self, first: Session, name: Option<N>) -> Result<Session, Refusal> {
+        if let Some(session) = name.as_ref().and_then(|name| self.find(first.client(), name)) {
             return Ok(session);
         }
-        let free = (0..=u8::MAX).map(|number| Session::new(client, number)).find(|it| !self.0.contains_key(it));
+        let free = (0..=u8::MAX).map(|number| first.with_number(number)).find(|it| !self.0.contains_key(it));
         let session = free.ok_or_else(|| Refusal::new("a client has more than 256 open sessions; close some"))?;
         self.0.insert(session, Line { name, calls: VecDeque::new(), unread: VecDeque::new() });
         Ok(session)
@@ -73,9 +78,14 @@ impl<R, N: PartialEq, C> Calls<R, N, C> {
 
     /// Returns the calls that have a reply now, and forgets the sessions that are over.
     pub fn settle(&mut self, replies: Vec<(Session, R)>, is_open: impl Fn(Session) -> bool) -> Vec<(C, R)> {
+        let mut of_tasks = Vec::new();
         for (session, reply) in replies {
             if let Some(line) = self.0.get_mut(&session) {
                 line.unread.push_back(reply);
+                // These keep the order of the replies, which symmetry does not change.
+                if session.is_of_task() && !line.calls.is_empty() {
+                    of_tasks.extend(line.calls.pop_front().zip(line.unread.pop_front()));
+                }
             }
         }
         let mut answered = Vec::new();
@@ -84,6 +94,7 @@ impl<R, N: PartialEq, C> Calls<R, N, C> {
             answered.extend(line.calls.drain(..count).zip(line.unread.drain(..count)));
             !line.calls.is_empty() || !line.unread.is_empty() || is_open(*session)
         });
+        answered.extend(of_tasks);
         answered
     }
 }

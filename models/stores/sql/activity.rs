@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use super::transaction::Session;
+use super::session::Session;
 use super::value::Value;
 use crate::plain::plain;
 

@@ -4,8 +4,9 @@ use std::collections::BTreeMap;
 
 use serde::Serialize;
 
+use super::session::Session;
 use super::statement::{Advisory, Reply};
-use super::transaction::{Session, Stop};
+use super::transaction::Stop;
 use crate::plain::plain;
 
 /// The locks that are held, by key.

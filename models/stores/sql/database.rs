@@ -9,8 +9,9 @@ use super::advisory::AdvisoryLocks;
 use super::conflicts::Conflicts;
 use super::query::Functions;
 use super::rows::{Cursor, Tables};
+use super::session::Session;
 use super::statement::{Error, Isolation, Reply, Statement};
-use super::transaction::{Phase, Session, Stop, Transaction, Viewer, Xid};
+use super::transaction::{Phase, Stop, Transaction, Viewer, Xid};
 use super::value::{Row, Value};
 use crate::plain::plain;
 

@@ -3,8 +3,7 @@
 use std::fmt::{Display, Formatter, Result};
 
 use super::{
-    Access, Advisory, Change, Comparison, Database, Error, Isolation, Reply, Row, Session, Statement, Value, Verb,
-    Waiting,
+    Access, Advisory, Change, Comparison, Database, Error, Isolation, Reply, Row, Statement, Value, Verb, Waiting,
 };
 use crate::text::{joined, note};
 
@@ -33,15 +32,6 @@ impl Display for Row {
         write!(f, "(id={}", self.key())?;
         self.columns().try_for_each(|(column, value)| write!(f, ", {column}={value}"))?;
         f.write_str(")")
-    }
-}
-
-impl Display for Session {
-    fn fmt(&self, f: &mut Formatter<'_>) -> Result {
-        match self.number() {
-            0 => write!(f, "{:?}", self.client()),
-            number => write!(f, "session {number} of {:?}", self.client()),
-        }
     }
 }
 

@@ -7,8 +7,9 @@ use serde::Serialize;
 use super::activity::Write;
 use super::conflicts::Conflicts;
 use super::query::{Access, Functions, Verb, Waiting};
+use super::session::Session;
 use super::statement::{Error, Isolation, Reply};
-use super::transaction::{Session, Stop, Viewer, Xid};
+use super::transaction::{Stop, Viewer, Xid};
 use super::value::{Row, Value};
 use crate::plain::plain;
 

@@ -1,37 +1,10 @@
 //! Sessions, and how transactions are named.
 
-use quorate::Id;
 use serde::Serialize;
 
+use super::session::Session;
 use super::statement::{Error, Isolation};
 use crate::plain::plain;
-
-/// A session. It exists from its first request until it is [closed](super::Database::close).
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, Serialize, quorate::Rename)]
-pub struct Session(Id, u8);
-
-impl Session {
-    /// One of several sessions of a client, such as a pool. A client's only session has the number 0.
-    pub fn new(client: Id, number: u8) -> Self {
-        Self(client, number)
-    }
-
-    /// The node at the other end.
-    pub fn client(self) -> Id {
-        self.0
-    }
-
-    /// Its number among the sessions of the client.
-    pub fn number(self) -> u8 {
-        self.1
-    }
-}
-
-impl From<Id> for Session {
-    fn from(client: Id) -> Self {
-        Self(client, 0)
-    }
-}
 
 /// The name of a transaction. Unlike the server's ids, these names do not depend on the past, so equal situations are
 /// equal states.
@@ -111,7 +84,6 @@ impl From<Error> for Stop {
 }
 
 plain! {
-    struct Session { 0, 1 }
     enum Xid { Committed(number), Open(session) }
     struct Transaction { isolation, phase, snapshot }
     enum Phase { Single, Begun, Running, Failed }

@@ -6,6 +6,7 @@ that can continue does so in a step of its own, so that every message, timer and
 | module | job |
 |---|---|
 | `waits` | what suspends a task: sleeps, conditions, choices, futures |
+| `names` | the keys of tasks, and the tags of calls |
 | `calls` | calls to other nodes, and their answers |
 | `identity`, `excess` | calls where the network makes copies; calls of a loop beyond its bound |
 | `task` | a task, with its cancellation and its timeouts |

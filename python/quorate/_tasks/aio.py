@@ -46,7 +46,7 @@ class timeout:  # noqa: N801
             emit("cancel_timer", task.event("Timeout", len(task.deadlines)))
             task.cancels -= has_expired
             if has_expired and task.cancels <= cancels and isinstance(error, CancelledError):
-                raise TimeoutError
+                raise TimeoutError from error
         return Ready()
 
 

@@ -1,6 +1,6 @@
 """Calls to other nodes, and their answers.
 
-A request has a tag under `await`, which its answer repeats. The tag is the position of the task, with a number if that
+A request has a tag under `await`, which its answer repeats. It names the task and its position, with a number if that
 is in use. A call that is abandoned keeps its tag in use until the answer has come. A counter would make the states of
 a retry loop infinite, and reusing a tag at once would give a later call the answer to an earlier one.
 """
@@ -13,6 +13,7 @@ from .._frames import loose, model_place, position, refuse_at
 from .._order import Set, items_of
 from .._values import Opaque, decode, encode, encode_error, encode_named
 from .identity import identity
+from .names import call_tag, hanging_up, place_of
 from .waits import RETURN, CancelledError, Future, current_loop, running
 
 TYPE_CHECKING = False
@@ -197,18 +198,17 @@ class Calls:
     def _hang_up(self, key: Key) -> None:
         """Ends a blocking call at its store. This is a call too, so that it cannot hit a later one with that tag."""
         to, tag, *rest = key
-        self._send((to, _hanging_up(tag), *rest), None, {HANG_UP: {"call": tag}})
+        self._send((to, hanging_up(tag), *rest), None, {HANG_UP: {"call": encode(tag)}})
 
-    def transmit(self, task: Task | None) -> None:
-        """Sends the calls that a task, or else a handler, has begun."""
+    def transmit(self, task: Task | None, task_key: Any) -> None:
+        """Sends the calls that a task, or else a handler, has begun. A task that has ended no longer has its key."""
         begun, self.begun = self.begun, []
         place = position(task.coroutine if task else None)
         for asking, to, request in begun:
             tags = {key[1]: it for key, it in self.open.items() if key[0] is to}
-            tag = place
             number = 0
-            while tag in tags or _hanging_up(tag) in tags:
-                tag = f"{place}#{(number := number + 1)}"
+            while (tag := call_tag(place, number, task_key)) in tags or hanging_up(tag) in tags:
+                number += 1
             key = to, tag, *(identity(task, request) if settings.may_copy(running.node.me, to) else ())
             abandoned = [place_of(other) for other, it in tags.items() if it is None]
             if len(abandoned) > settings.late and place in abandoned:
@@ -227,13 +227,13 @@ class Calls:
         self.open[key] = asking
         stamp = (running.loop.restarts, *rest) if rest else running.loop.restarts
         hidden = {**({"~id": encode(stamp)} if stamp else {}), **({EXCESS: True} if key in self.excess else {})}
-        emit("send", to._id, {name: {**fields, "await": tag, **hidden}})
+        emit("send", to._id, {name: {**fields, "await": encode(tag), **hidden}})
 
     def answered_by(self, sender: Any, fields: dict[str, Any]) -> Key | None:
         """The call that an answer belongs to. None if that has ended, or was made before a restart."""
         stamp = decode(fields.get("~id", 0))
         restarts, *rest = stamp if isinstance(stamp, tuple) else (stamp,)
-        key = sender, fields["await"], *rest
+        key = sender, decode(fields["await"]), *rest
         return key if restarts == running.loop.restarts and key in self.open else None
 
     def close(self, key: Key, value: Any, error: BaseException | None) -> Asking | None:
@@ -257,18 +257,9 @@ def bound_reached() -> list[str]:
     return ["caveat", "bound-reached", bound]
 
 
-def place_of(tag: str) -> str:
-    """The position of the task that has made a call."""
-    return tag.partition("#")[0]
-
-
-def _hanging_up(tag: str) -> str:
-    return f"!{tag}"
-
-
 def reply_to(sender: Any, name: str, fields: dict[str, Any]) -> tuple[Any, ...] | None:
     """What an answer to this request needs, as a value for a state. None for a one-way message."""
-    return (sender, name, fields["await"], decode(fields.get("~id", 0))) if "await" in fields else None
+    return (sender, name, decode(fields["await"]), decode(fields.get("~id", 0))) if "await" in fields else None
 
 
 def on_hang_up(store: Any, fields: dict[str, Any]) -> None:
@@ -293,5 +284,5 @@ def answer(reply: tuple[Any, ...] | None, value: Any = None, error: BaseExceptio
         emit(
             "send",
             caller._id,
-            {RETURN: {"await": tag, "call": name, **outcome, **({"~id": encode(stamp)} if stamp else {})}},
+            {RETURN: {"await": encode(tag), "call": name, **outcome, **({"~id": encode(stamp)} if stamp else {})}},
         )

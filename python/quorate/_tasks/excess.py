@@ -8,8 +8,11 @@ lost, or its receiver is down, the run is one of the real program. The run is cu
 from __future__ import annotations
 
 from .._context import context
-from .calls import EXCESS, bound_reached, place_of
+from .._environment import settings
+from .._values import decode
+from .calls import EXCESS, bound_reached
 from .identity import canonical
+from .names import place_of
 from .waits import RETURN
 
 TYPE_CHECKING = False
@@ -58,9 +61,9 @@ def _queued(request: Json, outcome: Json, waiting_in: tuple[str, ...]) -> Json |
     """
     before = request["state"]
     ((name, fields),) = request["value"].items()
-    loop = [{"#node": request["from"]}, name, place_of(fields["await"])]
+    loop = [{"#node": request["from"]}, name, place_of(decode(fields["await"]))]
     held = _replies([before.get(field) for field in waiting_in])
-    earlier = [reply for reply in held if [*reply[:2], place_of(reply[2])] == loop]
+    earlier = [reply for reply in held if [*reply[:2], place_of(decode(reply[2]))] == loop]
     changed = [field for field, value in outcome["state"].items() if canonical(value) != canonical(before.get(field))]
     if not earlier or any(field not in waiting_in for field in changed):
         return None
@@ -70,7 +73,7 @@ def _queued(request: Json, outcome: Json, waiting_in: tuple[str, ...]) -> Json |
             to, message = arguments
             ((call, sent),) = message.items()
             # A session has the name of its task, and no task is kept for this request.
-            if call == RETURN or "await" not in sent or _opens_session(to, sent):
+            if call == RETURN or "await" not in sent or _opens_session(to, sent) and not settings.has_former_rules():
                 return None
             effects.append(["send", to, {call: {**sent, EXCESS: True}}])
         elif kind not in _OF_WAITING:
@@ -86,7 +89,7 @@ def _opens_session(to: int, fields: Json) -> bool:
 def _replies(value: Any) -> Iterator[list[Any]]:
     """The items of each result of `reply_to` in an encoded value."""
     match value:
-        case {"#tuple": [{"#node": _}, str(), str(), _] as reply}:
+        case {"#tuple": [{"#node": _}, str(), str() | {"#tuple": [str(), _]}, _] as reply}:
             yield reply
         case dict() | list():
             for part in value.values() if isinstance(value, dict) else value:

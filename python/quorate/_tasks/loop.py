@@ -6,8 +6,9 @@ from .._context import context, emit, refuse
 from .._environment import settings
 from .._frames import Frame, loose, resumable
 from .._mentions import is_expected, mentions
-from .._values import decode, decode_error, encode
+from .._values import Opaque, decode, decode_error, encode
 from .calls import Asking, Calls, answer
+from .names import MAIN, origin_of, origin_of_request, task_key
 from .task import Task, key_of
 from .waits import CancelledError, Choose, Future, current_loop, running
 
@@ -16,7 +17,7 @@ if TYPE_CHECKING:
     from collections.abc import Awaitable, Iterator
     from typing import Any
 
-    from .task import Key
+    from .names import Key, Origin
     from .writer import Writer
 
 COUNTS = ("restarts", "ticks", "tokens", "clients", "closed_sessions", "choices", "action_counts")
@@ -29,7 +30,7 @@ CANCELLED_MAX = 1
 
 def spawn(work: Awaitable[Any], name: str | None = None) -> Task:
     """Starts a coroutine or a call beside the running code. The result can be awaited and cancelled."""
-    return current_loop().spawn(work, name)  # type: ignore[no-any-return]
+    return current_loop().spawn(work, name, may_outlive=True)  # type: ignore[no-any-return]
 
 
 class Loop:
@@ -38,8 +39,8 @@ class Loop:
     def __init__(self) -> None:
         self.tasks: dict[Key, Task] = {}
         self.calls = Calls()
-        self.started: tuple[tuple[str, Any], ...] = ()
-        """The function and the sender of each task that this step has started."""
+        self.started: tuple[Key, ...] = ()
+        """The key of each task that this step has started."""
         self.in_fields: dict[int, str] = {}
         """By the identity of each future that a field held before this step: the name of that field."""
         self.restarts = 0
@@ -49,8 +50,8 @@ class Loop:
         """How many unique tokens it has made since its last start."""
         self.clients: dict[Any, Any] = {}
         """By store: the state of its client library, if that has one."""
-        self.closed_sessions = 0
-        """The clients of the stores count them here, to name the next session."""
+        self.closed_sessions: dict[Key, int] = {}
+        """By task: its sessions whose requests may still arrive, so that their names must not come again."""
         self.choices: dict[str, Any] = {}
         """The options of each open `self.choose`, by its key."""
         self.action_counts: dict[str, int] = {}
@@ -58,6 +59,8 @@ class Loop:
     def write(self, writer: Writer) -> dict[str, Any]:
         """The loop as a part of the state of its node."""
         state = {name: encode(getattr(self, name)) for name in COUNTS if getattr(self, name)}
+        if self.closed_sessions.keys() == {MAIN}:
+            state["closed_sessions"] = self.closed_sessions[MAIN]
         tasks = []
         for task in self.ordered():
             writer.owner = encode(task.key)
@@ -74,17 +77,35 @@ class Loop:
         maps = {"tasks": tasks, "handles": handles, "shared": writer.shared}
         return {**state, **{name: {"#map": entries} for name, entries in maps.items() if entries}}
 
+    def session_name(self, *purpose: Any) -> tuple[Any, ...]:
+        """For the next session of the running task. Runs do not show an origin, which moves with every edit."""
+        key = running.task.key
+        task = (*key[:3], Opaque(encode(key))) if origin_of(key) else key
+        return self.restarts, task, self.closed_sessions.get(_counted_with(key), 0), *purpose
+
+    def retire_session(self, name: tuple[Any, ...]) -> None:
+        """Makes sure that no later session gets this name."""
+        task = name[1]
+        key = _counted_with(decode(task[-1].json) if origin_of(task) else task)
+        self.closed_sessions[key] = self.closed_sessions.get(key, 0) + 1
+
     def ordered(self) -> list[Task]:
         tasks = self.tasks
         return [*tasks.values()] if len(tasks) < 2 else [tasks[key] for key in sorted(tasks, key=repr)]
 
-    def spawn(self, work: Any, name: str | None = None) -> Future:
+    def spawn(self, work: Any, name: str | None = None, may_outlive: bool = False) -> Future:
         if isinstance(work, Future):
             work.start()
             return work
-        return self.add(work, name, running.task.key[1] if running.task else running.node.sender)
+        parent = running.task
+        sender = parent.key[1] if parent else running.node.sender
+        # A task that belongs to the node, such as a timer that each heartbeat starts again, must forget its request.
+        if may_outlive and running.node._fields:
+            return self.add(work, name, sender)
+        origin = origin_of(parent.key) if parent else running.reply and origin_of_request(running.reply)
+        return self.add(work, name, sender, origin)
 
-    def add(self, work: Any, name: str | None, sender: Any) -> Task:
+    def add(self, work: Any, name: str | None, sender: Any, origin: Origin = None) -> Task:
         """Makes a task, which has not run yet."""
         if len(self.tasks) >= TASKS_MAX:
             refuse(f"a node has more than {TASKS_MAX} tasks at once; let some end before others start")
@@ -93,17 +114,18 @@ class Loop:
         while not isinstance(inner, Frame) and inner.inner:
             inner = inner.inner
         task.name = name or (inner.plan.name.rpartition(".")[2].rstrip("'") if isinstance(inner, Frame) else "task")
-        while (task.name, sender, number) in self.tasks:
+        while task_key(task.name, sender, number, origin) in self.tasks:
             number += 1
-        task.key = task.name, sender, number
+        task.key = task_key(task.name, sender, number, origin)
         self.tasks[task.key] = task
-        self.started += ((task.name, sender),)
+        self.started += (task.key,)
         return task
 
     def run(self, task: Task, chosen: Any = None) -> None:
         """Runs a task up to its next suspension."""
         running.task, node, coroutine = task, running.node, task.coroutine
         assert coroutine is not None
+        key = task.key
         context.function = node._methods.get(task.name, context.function)
         if task.key[1] is not None:
             object.__setattr__(node, "sender", task.key[1])
@@ -128,7 +150,7 @@ class Loop:
             value, error = task.next_input()
         running.task = None
         if self.calls.begun:
-            self.calls.transmit(task)
+            self.calls.transmit(task, key)
 
     def end_cancelled(self, ready: list[Task]) -> None:
         """Runs the cancelled tasks that pile up, among those that were `ready` before this step.
@@ -137,7 +159,7 @@ class Loop:
         long before, and those orders are explored too.
         """
         for started in self.started:
-            pile = [it for it in ready if it.key and it.key[:2] == started and it.cancels and it.is_ready()]
+            pile = [it for it in ready if it.key and _are_alike(it.key, started) and it.cancels and it.is_ready()]
             for task in pile[CANCELLED_MAX:]:
                 self.run(task)
 
@@ -244,8 +266,17 @@ class Loop:
                 yield from self._leaves(part, seen)
 
 
+def _are_alike(one: Key, other: Key) -> bool:
+    return one[:2] == other[:2] and origin_of(one) == origin_of(other)
+
+
+def _counted_with(key: Key) -> Key:
+    """Version 0.4 has one count of closed sessions for all tasks."""
+    return MAIN if settings.has_former_names() else key
+
+
 def choice_key(key: Key) -> str:
-    name, _, number = key
+    name, _, number = key[:3]
     return "run" if name == "run" and not number else f"task {name}{f' {number}' if number else ''}".replace("(", "[")
 
 

@@ -13,6 +13,7 @@ from .._values import (
     find,
 )
 from .loop import COUNTS, Loop
+from .names import MAIN
 from .task import Task
 from .waits import Future, running
 
@@ -40,6 +41,8 @@ class Reader:
             if name in self.state:
                 value = decode(self.state[name])
                 setattr(loop, name, dict(dict.items(value)) if isinstance(value, dict) else value)
+        if type(self.state.get("closed_sessions")) is int:
+            loop.closed_sessions = {MAIN: self.state["closed_sessions"]}
         if "abandoned" in self.state:
             loop.calls.open.update(dict.fromkeys(items_of(decode(self.state["abandoned"]))))
         handles = [(self.follow(path), contents) for path, contents in self.entries("handles")]

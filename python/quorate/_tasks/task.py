@@ -5,6 +5,7 @@ from __future__ import annotations
 from .._context import context
 from .._frames import loose, raise_at
 from .._values import decode, encode
+from .names import MAIN, origin_of, task_key
 from .waits import CancelledError, Future, Wait, current_loop
 
 TYPE_CHECKING = False
@@ -13,19 +14,19 @@ if TYPE_CHECKING:
     from typing import Any, TypeVar
 
     from .._frames import Place, Resumable
+    from .names import Key
 
     Value = TypeVar("Value")
-    Key = tuple[str, Any, int]
-    """The name of the function, the sender of the message that caused it, and the lowest number that was free."""
 
-MAIN = ("run", None, 0)
 _CANCELS_MAX = 8
 """A handler may cancel a task that ignores it again and again, which must not give new states forever."""
 
 
 def key_of(fields: dict[str, Any]) -> Key:
     """The task that a timer or an option is meant for."""
-    return fields.get("task", "run"), decode(fields.get("for")), fields.get("number", 0)
+    tag = decode(fields.get("await"))
+    origin = tag[1] if isinstance(tag, tuple) else None
+    return task_key(fields.get("task", "run"), decode(fields.get("for")), fields.get("number", 0), origin)
 
 
 class Task(Future):
@@ -54,17 +55,22 @@ class Task(Future):
     def is_main(self) -> bool:
         return bool(self.key == MAIN)
 
-    def address(self) -> dict[str, Any]:
-        name, sender, number = self.key
-        return {"task": name, **({"for": encode(sender)} if sender else {}), **({"number": number} if number else {})}
+    def address(self, place: str | None = None) -> dict[str, Any]:
+        """An origin has positions, which move with every edit. Comparisons of two versions ignore the field `await`."""
+        name, sender, number = self.key[:3]
+        origin = origin_of(self.key)
+        parts = {"task": name, "for": sender, "number": number, "await": (place, origin) if origin else place}
+        return {field: encode(value) for field, value in parts.items() if value}
 
     def event(self, kind: str, depth: int = 0) -> dict[str, Any]:
         """A timer for this task. `~task` tells it from the message of a handler."""
         return {kind: {**self.address(), **({"depth": depth} if depth else {}), "~task": True}}
 
     def owner(self) -> dict[str, Any]:
-        """Marks its options. The tasks for all senders share one choice, and each has its own claim to fairness."""
-        return {"~owner": encode(self.key[1])} if self.key[1] else {}
+        """Marks its options. The tasks for all requests share one choice, and each has its own claim to fairness."""
+        sender = self.key[1]
+        origin = origin_of(self.key)
+        return {"~owner": encode((sender, origin) if origin else sender)} if sender else {}
 
     def resumption(self) -> dict[str, Any]:
         """The option with which it continues, before any time passes."""

@@ -146,7 +146,8 @@ class Choose(Wait):
             self.originals[shown, copy] = option if is_mutable else None
 
     def options(self, task: Any) -> list[Any]:
-        own = {"await": position(task.coroutine), **({} if task.is_main() else task.address()), **task.owner()}
+        place = position(task.coroutine)
+        own = {"await": place} if task.is_main() else {**task.address(place), **task.owner()}
         keys = dict.keys(self.originals)
         return [{RETURN: {**own, "value": shown.json, **({"copy": copy} if copy else {})}} for shown, copy in keys]
 

@@ -14,12 +14,14 @@ from ._redis import Redis, ResponseError, WatchError
 from ._session import Stream
 from ._sql import DatabaseError, Deadlock, IntegrityError, LockNotAvailable, SerializationFailure, Sql, Transaction
 
+ConnectionLoss = ConnectionError
+"""kazoo's name. It catches the lost connection of any store, and ZooKeeper's is a `KazooException` too."""
+
 TYPE_CHECKING = False
 if TYPE_CHECKING:
     from ._zookeeper import (
         BadVersionError,
         ConnectionClosedError,
-        ConnectionLoss,
         EventType,
         KazooException,
         KazooState,

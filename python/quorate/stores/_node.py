@@ -13,6 +13,7 @@ from .._context import HANDLER, PROPERTY, context, emit, refuse, suggestion
 from .._environment import settings
 from .._nodes import Node, Ref, durable
 from .._tasks import answer, defer
+from .._tasks.names import task_of
 from .._values import BYTES_KEY, Encoded, Opaque, decode, encode, known_classes
 
 TYPE_CHECKING = False
@@ -338,8 +339,10 @@ class Store(Node):
 
     def execute(self, request: Any, form: Any, session: Any = None, opens: str | None = None) -> None:
         """The handler of all commands."""
-        fields = {"command": encode(request), "session": encode(session), "opens": opens}
-        self._act("call", {**fields, "client": encode(self.sender), "caller": encode((defer(), *form))})
+        reply = defer()
+        task = reply and task_of(reply[2])
+        fields = {"command": encode(request), "task": encode(task), "session": encode(session), "opens": opens}
+        self._act("call", {**fields, "client": encode(self.sender), "caller": encode((reply, *form))})
 
     def execute_blocking(self, request: Any, form: Any, session: Any = None, opens: str | None = None) -> None:
         self.execute(request, form, session, opens)

@@ -35,8 +35,8 @@ class Session:
     def __init__(self, store: Any, *purpose: Any) -> None:
         if running.task is None:
             refuse("only a task has a connection; make this handler an `async def`")
-        loop = current_loop()
-        self.store, self.name = store, (loop.restarts, running.task.key, loop.closed_sessions, *purpose)
+        self.store = store
+        self.name = current_loop().session_name(*purpose)
         self.is_open = True
 
     async def call(self, its_form: Callable[..., Any], request: Any, *arguments: Any, opens: Any = "never") -> Any:
@@ -47,8 +47,8 @@ class Session:
             return await self.store.execute(request, (its_form.__name__, *arguments), self.name, opens)
         except CancelledError:
             # The request may still arrive, so the name must not come again.
-            current_loop().closed_sessions += self.is_open
             if self.is_open:
+                current_loop().retire_session(self.name)
                 send(self.store.end_session(self.name))
             self.is_open = False
             raise
@@ -89,7 +89,7 @@ class Stream(Generic[Event]):
         try:
             await self.session.store.end_session(self.session.name)
         except CancelledError:
-            current_loop().closed_sessions += 1
+            current_loop().retire_session(self.session.name)
             raise
 
 

@@ -10,7 +10,7 @@ from contextlib import suppress
 from typing import Any, NamedTuple
 
 from .._context import PROPERTY, context, emit, refuse
-from .._environment import NOTICE, milliseconds, note_duration
+from .._environment import NOTICE, milliseconds, note_duration, settings
 from .._mentions import mentions
 from .._nodes import Ref, action, durable, label, local, message
 from .._tasks import send, spawn
@@ -174,6 +174,9 @@ class _Client:
         return self.suspend() + self.enter("LOST") + self.enter("CONNECTED")
 
     def stop(self) -> list[tuple[str, Any]]:
+        if settings.has_former_rules():
+            self.expire()
+            return []
         self.session_number += 1
         self.watches = []
         due = self.enter("LOST")
@@ -190,7 +193,7 @@ class _Client:
         """Calls those that are plain methods, and removes one that returns True. Returns the other callbacks."""
         others = []
         for name, argument in due:
-            if type(argument) is WatchedEvent or name in mentions.coroutines:
+            if type(argument) is WatchedEvent or name in mentions.coroutines or settings.has_former_rules():
                 others.append((name, argument))
             elif name in self.listeners and getattr(running.node, name)(argument) is True:
                 self.listeners.remove(name)
@@ -445,7 +448,8 @@ class ZooKeeper(Store):
     def miss_pings(self) -> None:
         self.expiries_left -= 1
         self._save()
-        self.choose(self.expiry, [(how, it) for how in ("Session", "Connection") for it in self._live_sessions()])
+        ways = ("Session",) if settings.has_former_rules() else ("Session", "Connection")
+        self.choose(self.expiry, [(how, it) for how in ways for it in self._live_sessions()])
 
     def expiry(self, timer: Any) -> None:
         """An expiry closes the connection. Open calls get `ConnectionLoss`, and later ones `SessionExpiredError`.
@@ -495,7 +499,8 @@ class ZooKeeper(Store):
         (fields,) = value.values()
         due = []
         if value == NOTICE:
-            _fail_open_calls(node.sender, are_answered=False)
+            if not settings.has_former_rules():
+                _fail_open_calls(node.sender, are_answered=False)
             due = client.suspend()
         elif RETURN in value and fields["call"] == "Start":
             due = client.start()

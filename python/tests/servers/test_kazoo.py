@@ -172,7 +172,7 @@ class Kazoo(Case):
 
     def test_errors_and_constants_are_those_of_kazoo(self):
         errors = [it for it in vars(_zookeeper).values() if inspect.isclass(it) and issubclass(it, Exception)]
-        self.assertIn(stores.ConnectionLoss, errors)
+        self.assertIn(_zookeeper.ConnectionLoss, errors)
         for error in errors:
             real = getattr(exceptions, error.__name__)
             self.assertEqual(error.__bases__[0].__name__, real.__base__.__name__)

@@ -53,7 +53,9 @@ pub(crate) fn lines(census: &Census) -> String {
     let copies = census.copies.iter().map(|it| {
         format!("{} of {} in flight{}", it.values, visible(&it.name), if it.is_growing { ", and growing" } else { "" })
     });
+    let counter = |it: &Variety| format!("({} so far)", growth(it));
     let rows = [
+        ("may be endless", list(&census.counters, &counter)),
         ("still growing", list(&census.growing, &growth)),
         ("copies", copies.collect()),
         ("node states", list(&census.roles, &values)),

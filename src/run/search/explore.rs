@@ -7,6 +7,7 @@ use super::context::Context;
 use crate::auto::Decided;
 use crate::cluster::{Entry, original_name};
 use crate::engine::{Checkpoints, Method, Resources, Settings, StopWhen, Workers, decide_with};
+use crate::model::Edition;
 use crate::run::checked::CheckConclusion;
 use crate::run::worker;
 use crate::spec::CheckRequest;
@@ -47,7 +48,9 @@ pub(super) fn settings_of(context: &Context<'_>, built: &Built<'_>) -> Settings 
 /// The settings that must match for a checkpoint to be resumed.
 fn identity(check: &CheckRequest, entry: &dyn Entry, properties: &[PropertyCard]) -> Json {
     let properties: Vec<String> = properties.iter().map(|card| format!("{} ({:?})", card.name, card.kind)).collect();
-    let mut identity = json!({ "instance": check.instance, "properties": properties });
+    // A checkpoint of a former edition does not name it.
+    let current = entry.in_edition(&check.instance, Edition::Current);
+    let mut identity = json!({ "instance": current.as_ref().unwrap_or(&check.instance), "properties": properties });
     identity["instance"]["protocol"] = original_name(entry).into();
     if let Some(revision) = entry.revision(&check.instance) {
         identity["revision"] = revision.into();

@@ -2,6 +2,7 @@
 
 mod build;
 mod context;
+mod editions;
 mod explain;
 mod explore;
 mod judge;
@@ -15,6 +16,7 @@ use self::build::build;
 use self::context::Context;
 pub use self::context::RunOptions;
 pub(crate) use self::context::{Hardware, Policy};
+use self::editions::{accept_former_lock, in_edition};
 use self::explain::explain;
 use self::explore::explore;
 use self::judge::judge;
@@ -26,6 +28,7 @@ use super::judge::{Failure, failures_of};
 use crate::cluster::{Entry, handlers_behave};
 use crate::engine::{Checkpoints, Decisions, Ended, Method, Progress, SearchRun, Statistics, StopReason};
 use crate::memory::Resident;
+use crate::model::Edition;
 use crate::spec::{CheckRequest, Expected};
 use crate::system::{PropertyCard, PropertySet};
 
@@ -53,11 +56,25 @@ pub(crate) fn search_with(
         started: Instant::now(),
         resident: Resident::now(),
     };
-    let conclusion = match take_steps(&context) {
+    let conclusion = conclude(&context);
+    let resumes = context.checkpoints.as_ref().is_some_and(|it| it.resume.is_some());
+    if resumes
+        && matches!(conclusion, CheckConclusion::Rejected(_))
+        && let Some(check) = in_edition(&context, Edition::FormerNames)
+    {
+        let conclusion = conclude(&Context { check: &check, ..context });
+        if !matches!(conclusion, CheckConclusion::Rejected(_)) {
+            return CheckResult { check, conclusion };
+        }
+    }
+    CheckResult { check, conclusion }
+}
+
+fn conclude(context: &Context<'_>) -> CheckConclusion {
+    match take_steps(context) {
         Ok(outcome) => CheckConclusion::Searched(Box::new(outcome)),
         Err(without_verdicts) => without_verdicts,
-    };
-    CheckResult { check, conclusion }
+    }
 }
 
 fn take_steps(context: &Context<'_>) -> Result<CheckOutcome, CheckConclusion> {
@@ -75,6 +92,7 @@ fn take_steps(context: &Context<'_>) -> Result<CheckOutcome, CheckConclusion> {
     let declared = remarks.declared.map_err(CheckConclusion::of_breakdown)?;
 
     outcome.failures = judge(context.check, &outcome, &runs, &remarks.audit_problems);
+    accept_former_lock(context, &mut outcome);
 
     explain(context, &mut outcome, &runs, remarks.raised, declared);
 

@@ -21,7 +21,7 @@ use crate::run::unsupported::Unsupported;
 use crate::run::warning::Warning;
 use crate::spec::{Cell, CheckRequest, Expected, Inherited, Lock, Programs, Size};
 use crate::system::{Census, Fairness, FairnessOverride, Observation, PropertyCard, PropertyKind, PropertySet};
-use crate::trace::{Trace, analysed, retake};
+use crate::trace::{Trace, analysed, instance_of_trace, retake};
 
 /// A check, for `#[serde(with)]`.
 #[derive(Serialize, Deserialize)]
@@ -244,6 +244,7 @@ impl OutcomeRecord {
 
 /// JSON loses the names of types, and replaying a trace restores them.
 fn replayed(trace: &Trace, entry: &dyn Entry) -> Option<Trace> {
+    let trace = &Trace { instance: instance_of_trace(trace, entry), ..trace.clone() };
     let system = entry.build(&trace.instance).ok()?;
     let property_ix = system.properties().iter().position(|card| card.name == trace.property)?;
     let path = retake(&*system, trace, property_ix).1?;

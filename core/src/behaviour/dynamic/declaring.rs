@@ -1,6 +1,7 @@
 //! What a dynamic protocol declares for reports.
 
 use super::Dynamic;
+use super::counters::largest;
 use super::samples::samples;
 use crate::behaviour::{Declaring, Input, Kind, NodeView, Reason, View, WorldView};
 use crate::running::{attempt, quietly};
@@ -25,6 +26,12 @@ impl Declaring for Dynamic {
 
     fn former_option(&self, option: Input) -> Option<Value> {
         self.code.code.former_option(self.payload(option)).map(|former| Value::of(&former))
+    }
+
+    fn counters(&self, node: usize, state: u32) -> Vec<(&str, i64)> {
+        let role = self.code.code.description().0.node_roles().nth(node);
+        let counters = role.into_iter().flat_map(|role| &role.counters);
+        counters.filter_map(|(name, path)| Some((&**name, largest(self.get(Kind::State, state), path)?))).collect()
     }
 
     fn fields(&self, node: usize) -> &[String] {

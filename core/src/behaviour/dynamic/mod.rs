@@ -1,5 +1,6 @@
 //! The behaviour of a [dynamic protocol](crate::dynamic). All its values are terms.
 
+mod counters;
 mod declaring;
 mod history;
 mod reader;
@@ -8,7 +9,7 @@ mod usage;
 
 use std::any::Any;
 use std::cmp::Ordering;
-use std::sync::Arc;
+use std::sync::{Arc, Mutex, PoisonError};
 
 use indexmap::IndexSet;
 use stateright::actor::{Envelope, Id};
@@ -46,6 +47,8 @@ struct Dynamic {
     /// The fields that need a sync in some role.
     buffered: Vec<&'static str>,
     usage: Usage,
+    /// The key of each choice with each owner of its options.
+    owners: Mutex<IndexSet<(u32, Term)>>,
 }
 
 /// Erases the types of an instance.
@@ -65,6 +68,7 @@ pub(crate) fn erased(protocol: &'static str, code: Arc<Memoised>) -> Erased {
         assumptions: declared.assumptions.iter().map(reader).collect(),
         buffered: buffered.map(|field| name(field)).collect::<IndexSet<_>>().into_iter().collect(),
         usage: Usage::default(),
+        owners: Mutex::default(),
         members,
         code,
     }))
@@ -507,8 +511,9 @@ impl Behaviour for Dynamic {
         !matches!(self.mark(input, mark), None | Some(Term::Null | Term::Bool(false)))
     }
 
-    fn owner(&self, option: Input) -> Option<usize> {
-        if let Term::Node(node) = self.mark(option, Mark::Owner)? { Some(*node) } else { None }
+    fn owner(&self, key: u32, option: Input) -> Option<u32> {
+        let owner = self.mark(option, Mark::Owner)?.clone();
+        Some(self.owners.lock().unwrap_or_else(PoisonError::into_inner).insert_full((key, owner)).0 as u32)
     }
 
     fn forget(&self, node: usize, state: Option<u32>, message: u32) -> Option<[Option<u32>; 2]> {

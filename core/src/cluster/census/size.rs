@@ -14,6 +14,8 @@ use crate::system::{Census, Value, Variety};
 
 /// The length of each list.
 const LISTED_MAX: usize = 5;
+/// A counter with fewer values does not suggest a loop.
+const COUNTED_MIN: u64 = 3;
 
 /// See [`TransitionSystem::census`](crate::system::TransitionSystem::census).
 pub(crate) fn census(words: &Words, levels: &Levels, complete: Option<u64>) -> Option<Census> {
@@ -33,6 +35,7 @@ pub(crate) fn census(words: &Words, levels: &Levels, complete: Option<u64>) -> O
         fields: largest(fields.into_iter().filter(|field| field.values > 1).collect()),
         messages: largest(messages),
         growing,
+        counters: largest(counters(graphs, &last, &earlier)),
         copies: copies(words, &last, &earlier),
         only_facts,
         only_saves,
@@ -96,6 +99,20 @@ fn fields(graphs: &NodeGraphs, last: &Sizes, earlier: &Sizes) -> Vec<Variety> {
     let mut all: Vec<Variety> = saved.map(|field| Variety { name: format!("saved {}", field.name), ..field }).collect();
     all.splice(..0, volatile.into_varieties());
     all
+}
+
+fn counters(graphs: &NodeGraphs, last: &Sizes, earlier: &Sizes) -> Vec<Variety> {
+    let Some(declaring) = graphs.behaviour().declaring() else { return Vec::new() };
+    let mut tally = Tally::default();
+    for (node, sizes) in last.nodes.iter().enumerate() {
+        for state in 0..sizes.states {
+            let Some(number) = graphs.state(node, state as u32).actor_state() else { continue };
+            for (name, count) in declaring.counters(node, number) {
+                tally.add(name, &Value::Int(count.into()), state >= earlier.nodes[node].states);
+            }
+        }
+    }
+    tally.into_varieties().filter(|it| it.is_growing && it.values >= COUNTED_MIN).collect()
 }
 
 /// A state in which each internal field has its name for readers, and counts as a whole.

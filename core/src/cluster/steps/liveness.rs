@@ -171,8 +171,8 @@ impl Steps {
                 Choose => {
                     let (choice, place) =
                         self.graphs().lists().option(state, number).expect("the option index is in range");
-                    let owner = self.graphs().behaviour().owner(Input::Option { options: choice.options, place });
-                    choice.key * (self.rules().node_count() as u32 + 1) + owner.map_or(0, |owner| owner as u32 + 1)
+                    let option = Input::Option { options: choice.options, place };
+                    self.graphs().behaviour().owner(choice.key, option).map_or(2 * choice.key, |owner| 2 * owner + 1)
                 }
                 Corrupt => message_of(inbox[corrupted(number).0]),
                 Restart | Resume | Crash | LoseSave | TearSave | Pause | FailSave | PowerFailure => 0,

@@ -9,7 +9,7 @@ use serde::{Deserialize, Serialize};
 
 pub use self::defaults::Defaults;
 pub use self::faults::{FAULTS, Fault, FaultSetting};
-pub use self::options::{FaultOptions, LookAhead};
+pub use self::options::{Edition, FaultOptions, LookAhead};
 pub use self::topology::Topology;
 
 /// The environment of a protocol: the network, the faults with their budgets, and the model of time.

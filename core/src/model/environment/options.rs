@@ -53,6 +53,24 @@ pub struct FaultOptions {
     #[doc(hidden)]
     #[serde(skip_serializing_if = "is_default")]
     pub look_ahead: LookAhead,
+    /// It is set where a stored file fits only a former edition. What is derived from that file keeps it.
+    #[doc(hidden)]
+    #[serde(skip_serializing_if = "is_default")]
+    pub edition: Edition,
+}
+
+/// How much of version 0.4 the Python library imitates.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+#[doc(hidden)]
+pub enum Edition {
+    /// Nothing.
+    #[default]
+    Current,
+    /// Tasks, calls and sessions are numbered in the order of their start. That adds states, and changes no verdict.
+    FormerNames,
+    /// It also follows the rules that were corrected since. This is for counts, and never for verdicts.
+    FormerRules,
 }
 
 /// How thoroughly a cluster looks for the timeouts that [need no budget](crate::cluster#timeouts).

@@ -8,7 +8,7 @@ pub(crate) enum Mark {
     Optional,
     /// An option that is taken before time passes.
     Urgent,
-    /// An option that serves another node. Fairness applies to the options of each such owner separately.
+    /// An option that serves another node, or one of its requests. Fairness applies to each such owner separately.
     Owner,
     /// A message beyond a bound. One in flight stands for any number of equal ones.
     Excess,
