@@ -20,6 +20,7 @@ from ._order import orders
 from ._probes import reached
 from ._properties import conditions, read
 from ._tasks import CancelledError
+from ._tasks.dormant import addressee
 from ._values import decode, encode, fields_of, restore
 
 TYPE_CHECKING = False
@@ -168,6 +169,8 @@ class _Server:
                 return falsify(request, self.loader.modules, lambda made_up: self.run(made_up, _first_order))
             if request["op"] == "forget":
                 return _steps.forget_call(request)
+            if request["op"] == "addressee":
+                return {"task": addressee(request["value"])}
             reached.clear()
             if request["op"] == "source":
                 return self.source(request)
@@ -201,6 +204,7 @@ class _Server:
         traits = {"repeats": True, "labels": True, "probes": True, "compares": True, "interpreter": sys.executable}
         traits |= {"sources": True, "explains": True, "shows": True, "forgets": True, "falsifies": True}
         traits["store_actions"] = any(node._role._is_store for node in context.nodes)
+        traits["partial_steps"] = True
         files = {"files": self.loader.texts, "inputs": self.loader.inputs}
         return {"version": VERSION, "model": model, **files, **traits}
 

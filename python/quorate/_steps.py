@@ -73,6 +73,9 @@ def step(request: Json) -> Json:
         )
     outcome = {"state": _state(node, loop), "effects": _effects()}
     if not me._role._is_store:
+        # A client library that this step has made wakes all tasks.
+        if "partial" in request and loop.touched is not None and not (loop.clients or is_bounded(request)):
+            outcome["touched"] = [encode(key) for key in loop.touched]
         return bounded(request, outcome, (TASKS,))
     # Guards, tasks, callbacks and the bound on abandoned calls may read the contents of the store.
     if "value" in request and not (node._actions or loop.tasks or loop.clients or is_bounded(request)):

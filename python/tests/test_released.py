@@ -1,19 +1,24 @@
 """The files that each release wrote for a model still open. Never change them."""
 
+import json
 import shutil
 
 from support import PYTHON, Case
 
 
 class Released(Case):
-    def assert_opens(self, release):
+    def assert_opens(self, release, has_fewer_states=False):
         shutil.copytree(PYTHON / "tests/released" / release, self.folder, dirs_exist_ok=True)
         self.quorate("check spec.toml", 1, "violated")
         self.quorate("report merge share.json --load model.py", 1, "is violated after")
         for file in ["trace.json", "code.q1", "share.json"]:
             self.quorate(f"replay {file} --load model.py", 0, "confirmed")
         resumed = self.report("check model.py --resume saved", 1)
-        self.assertEqual(resumed["statistics"]["widths"], self.report("check model.py", 1)["statistics"]["widths"])
+        widths = self.report("check model.py", 1)["statistics"]["widths"]
+        if has_fewer_states:
+            (stored,) = json.loads((self.folder / "share.json").read_text())["checks"]
+            widths = stored["statistics"]["widths"][: len(widths)]
+        self.assertEqual(resumed["statistics"]["widths"], widths)
 
     def test_a_model_with_handlers(self):
         self.assert_opens("9f4498df")
@@ -22,7 +27,7 @@ class Released(Case):
         self.assert_opens("e6f1fd72")
 
     def test_a_model_with_several_tasks_and_sql_sessions(self):
-        self.assert_opens("4372359c/tasks")
+        self.assert_opens("4372359c/tasks", has_fewer_states=True)
 
     def test_a_model_with_a_clock(self):
         self.assert_opens("4372359c/clock")
@@ -32,3 +37,17 @@ class Released(Case):
 
     def test_a_model_with_a_connection(self):
         self.assert_opens("4372359c/connection")
+
+    def test_a_checkpoint_with_former_names_can_be_resumed_twice(self):
+        shutil.copytree(PYTHON / "tests/released/4372359c/tasks", self.folder, dirs_exist_ok=True)
+        self.quorate("check model.py --resume saved --max-states 200", 3)
+        self.quorate("check model.py --resume saved --trace-dir runs", 1)
+        self.quorate(f"replay {next(self.folder.glob('runs/*.json'))} --load model.py", 0, "confirmed")
+
+    def test_locks_pass_until_the_model_changes(self):
+        shutil.copytree(PYTHON / "tests/released/4372359c/locked", self.folder, dirs_exist_ok=True)
+        self.quorate("check clock.toml", 0)
+        for name in ("connections", "expiry", "sessions"):
+            self.quorate(f"check {name}.toml", 0, "has the counts of quorate 0.4")
+        self.write("sessions.py", (self.folder / "sessions.py").read_text().replace("timeout(1), ", ""))
+        self.quorate("check sessions.toml", 1, "count changed")

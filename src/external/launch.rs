@@ -59,6 +59,7 @@ pub(crate) const LIBRARY: &[(&str, &str)] = &modules![
     "_tasks/__init__",
     "_tasks/aio",
     "_tasks/calls",
+    "_tasks/dormant",
     "_tasks/excess",
     "_tasks/identity",
     "_tasks/loop",

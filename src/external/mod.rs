@@ -12,6 +12,7 @@
 //! | `launch` | the command that starts a child, and the Python library |
 //! | `pool` | the children of one instance, and what happens if one fails |
 //! | `debugger` | a further child, in which `breakpoint()` stops |
+//! | `dormant` | steps without the tasks that they cannot affect |
 //! | `edits` | a model with other source texts, its safeguards, and the code that is switched off |
 //! | `programs`, `programs_entry` | the checks of unmodified programs in a spec, whose one process keeps a server |
 //! | `slips` | warnings about a model in another language, such as a misspelt field |
@@ -20,6 +21,7 @@
 
 pub(crate) mod activity;
 mod debugger;
+mod dormant;
 #[cfg(feature = "cli")]
 mod edits;
 mod launch;

@@ -10,13 +10,14 @@ use serde_json::{Map, Value as Json, json};
 use sha2::{Digest, Sha256};
 
 use super::debugger::Debugger;
+use super::dormant::PartialSteps;
 use super::launch::Launcher;
 use super::pool::{CallError, Pool, VERSION, excerpt};
 use super::slips::Slips;
 use super::stores;
 use crate::dynamic::{
-    DeclaredStep, Description, DynamicProtocol, Effect, Event, Forgotten, Handlers, InFlight, Judgement, Outcome,
-    Setting, StoreSteps, Term,
+    Description, DynamicProtocol, Effect, Event, Forgotten, Handlers, InFlight, Judgement, Outcome, Setting,
+    StoreSteps, Term,
 };
 use crate::model::{Edition, NetworkKind, ParamValue};
 use crate::system::{Caption, Caveat, Excerpt, Grounds, Lines, Rejections, ShownNode, Value};
@@ -130,6 +131,7 @@ impl Program {
             // The Python library makes no slips, and its `reads` has every name that a condition may read.
             slips: (!self.launcher.is_python()).then(|| Slips::new(model, &answer)),
             store_steps: stores::steps().filter(|_| offers("store_actions")),
+            partial_steps: offers("partial_steps").then(PartialSteps::default),
             has_labels: offers("labels"),
             has_formers: offers("formers"),
             has_probes: offers("probes"),
@@ -155,6 +157,7 @@ struct Instance {
     description: Description,
     slips: Option<Slips>,
     store_steps: Option<StoreSteps>,
+    partial_steps: Option<PartialSteps>,
     has_labels: bool,
     has_formers: bool,
     has_probes: bool,
@@ -230,12 +233,13 @@ impl Instance {
         Ok(read(&answer).unwrap_or_else(|| self.pool.misbehaved(&problem()).raise()))
     }
 
-    fn step(&self, node: usize, (op, fields): Request) -> Result<DeclaredStep, String> {
+    /// Returns the whole answer too.
+    fn step(&self, node: usize, (op, fields): Request) -> Result<(Outcome, Term), String> {
         let read = |answer: &Term| {
-            let action = record(&answer["store_action"]);
-            Some((record(&answer["state"])?, items(&answer["effects"])?.to_vec(), probes(&answer["reached"]), action))
+            let reached = probes(&answer["reached"]);
+            Some((record(&answer["state"])?, items(&answer["effects"])?.to_vec(), reached, answer.clone()))
         };
-        let (state, effects, reached, action) =
+        let (state, effects, reached, answer) =
             self.call(op, fields, "an object `state` and an array `effects`", read)?;
         let effect = |effect: &Term| {
             let problem = || format!("invalid effect {}", excerpt(&effect.to_json()));
@@ -243,7 +247,20 @@ impl Instance {
         };
         let mut effects = effects.iter().map(effect).collect();
         self.slips.iter().for_each(|slips| slips.review(node, &state, &mut effects));
-        Ok((Outcome::new(state, effects).reaching(reached), action))
+        Ok((Outcome::new(state, effects).reaching(reached), answer))
+    }
+
+    fn partial_step(&self, steps: &PartialSteps, node: usize, state: &Term, event: &Event) -> Result<Outcome, String> {
+        let addressee = |value: &Term| {
+            self.call("addressee", vec![("value", value.clone())], "`task`", |answer| answer.get("task").cloned())
+        };
+        let call = |part: &Term| {
+            let (op, mut fields) = self.request(node, part, event);
+            fields.push(("partial", Term::Bool(true)));
+            let (outcome, answer) = self.step(node, (op, fields))?;
+            Ok((outcome, items(&answer["touched"]).map(<[Term]>::to_vec)))
+        };
+        steps.handle(node, state, event, &addressee, &call)
     }
 
     /// The name and the fields of the request for an event.
@@ -328,7 +345,13 @@ impl Handlers for Instance {
     }
 
     fn handle(&self, node: usize, state: &Term, event: &Event) -> Result<Outcome, String> {
-        let call = || self.step(node, self.request(node, state, event));
+        if let Some(steps) = self.partial_steps.as_ref().filter(|_| PartialSteps::apply_to(state)) {
+            return self.partial_step(steps, node, state, event);
+        }
+        let call = || {
+            let (outcome, answer) = self.step(node, self.request(node, state, event))?;
+            Ok((outcome, record(&answer["store_action"])))
+        };
         match &self.store_steps {
             Some(steps) => steps.handle(node, state, event, &call),
             None => Ok(call()?.0),

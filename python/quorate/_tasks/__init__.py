@@ -12,6 +12,7 @@ that can continue does so in a step of its own, so that every message, timer and
 | `task` | a task, with its cancellation and its timeouts |
 | `loop` | the scheduler of one node |
 | `writer`, `reader` | all of that as a value in the state |
+| `dormant` | the tasks that a step can leave out |
 | `aio` | timeouts, `gather`, `Lock` and `Event`; loaded on first use |
 """
 

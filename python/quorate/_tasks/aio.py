@@ -85,6 +85,7 @@ def wait_for(work: Awaitable[Value], timeout: float | None) -> Awaitable[Value]:
 
 
 class _Gather(Wait):
+    is_passive = True
     is_cancelled = False
 
     def __init__(self, futures: tuple[Future, ...], returns_exceptions: bool) -> None:

@@ -8,6 +8,7 @@ from .._frames import Frame, loose, resumable
 from .._mentions import is_expected, mentions
 from .._values import Opaque, decode, decode_error, encode
 from .calls import Asking, Calls, answer
+from .dormant import dormant_groups
 from .names import MAIN, origin_of, origin_of_request, task_key
 from .task import Task, key_of
 from .waits import CancelledError, Choose, Future, current_loop, running
@@ -41,6 +42,8 @@ class Loop:
         self.calls = Calls()
         self.started: tuple[Key, ...] = ()
         """The key of each task that this step has started."""
+        self.touched: list[Key] | None = []
+        """The keys on whose tasks this step depends, besides its addressee. None for all."""
         self.in_fields: dict[int, str] = {}
         """By the identity of each future that a field held before this step: the name of that field."""
         self.restarts = 0
@@ -63,8 +66,8 @@ class Loop:
             state["closed_sessions"] = self.closed_sessions[MAIN]
         tasks = []
         for task in self.ordered():
-            writer.owner = encode(task.key)
-            tasks.append([writer.owner, writer.attributes(task, ("key", "name"))])
+            writer.owner = task.key
+            tasks.append([encode(task.key), writer.attributes(task, ("key", "name"))])
         writer.owner = None
         by_path = sorted(([writer.path(it), it] for it in writer.of_fields.handles), key=lambda pair: repr(pair[0]))
         handles = [[path, writer.value(it) if writer.is_live(it) else writer.contents(it)] for path, it in by_path]
@@ -74,8 +77,20 @@ class Loop:
         for name, keys in (("abandoned", abandoned), ("excess", awaited & self.calls.excess)):
             if keys:
                 state[name] = {"#set": sorted(map(encode, keys), key=repr)}
-        maps = {"tasks": tasks, "handles": handles, "shared": writer.shared}
-        return {**state, **{name: {"#map": entries} for name, entries in maps.items() if entries}}
+        shared = writer.shared
+        dormant = []
+        for group in dormant_groups(self, writer):
+            names = sorted(map(encode, group), key=repr)
+            own = _maps(tasks=[it for it in tasks if it[0] in names], shared=[it for it in shared if it[0][0] in names])
+            dormant.append([{"#set": names}, own])
+            tasks = [it for it in tasks if it[0] not in names]
+            shared = [it for it in shared if it[0][0] not in names]
+        dormant.sort(key=lambda entry: repr(entry[0]))
+        return {**state, **_maps(tasks=tasks, handles=handles, shared=shared, dormant=dormant)}
+
+    def touch(self, key: Key | None = None) -> None:
+        """The step depends on the task with this key and on its calls, or else on all. They may be dormant."""
+        self.touched = None if key is None or self.touched is None else [*self.touched, key]
 
     def session_name(self, *purpose: Any) -> tuple[Any, ...]:
         """For the next session of the running task. Runs do not show an origin, which moves with every edit."""
@@ -118,6 +133,7 @@ class Loop:
             number += 1
         task.key = task_key(task.name, sender, number, origin)
         self.tasks[task.key] = task
+        self.touch(task.key)
         self.started += (task.key,)
         return task
 
@@ -215,10 +231,14 @@ class Loop:
             return bool(sender._role._has_callbacks(self.clients[sender]) or self.calls.open)
         if settings.network() != "fifo" or settings.is_pool(sender, running.node.me):
             return False
-        return len(self.tasks) > 1 or bool(self.calls.open) or any(map(mentions.may_send, running.node._methods))
+        if len(self.tasks) > 1 or self.calls.open or any(map(mentions.may_send, running.node._methods)):
+            return True
+        self.touch()
+        return False
 
     def on_disconnect(self, peer: Any) -> None:
         """The connection is gone, and with it all requests and answers."""
+        self.touch()
         for key in sorted((key for key in self.calls.open if key[0] is peer), key=repr):
             self.calls.close(key, None, ConnectionError(f"the connection to {peer} is lost"))
         for task in self.ordered():
@@ -264,6 +284,10 @@ class Loop:
                 yield None if part.is_blocking else (part, self.calls.peers(part))
             elif isinstance(part, Task) and not part.is_done and id(part) not in seen:
                 yield from self._leaves(part, seen)
+
+
+def _maps(**maps: list[Any]) -> dict[str, Any]:
+    return {name: {"#map": entries} for name, entries in maps.items() if entries}
 
 
 def _are_alike(one: Key, other: Key) -> bool:

@@ -56,7 +56,8 @@ def origin_of_request(reply: tuple[Any, ...]) -> Origin:
 
 def origin_of_message(node: Any, arguments: dict[str, Any]) -> Origin:
     """In a node with fields, the task may long outlive the message, as a leader outlives the last vote."""
-    simple = [it for _, it in sorted(arguments.items()) if type(it) in (bool, int, str) or isinstance(it, NodeId)]
+    values = [repr(it) if type(it) is bool else it for _, it in sorted(arguments.items())]  # True would equal 1.
+    simple = [it for it in values if type(it) in (int, str) or isinstance(it, NodeId)]
     return (None, *simple) if simple and not node._fields else None
 
 

@@ -29,11 +29,12 @@ class Reader:
 
     def __init__(self, node: Any, state: Json) -> None:
         self.node, self.state, self.loop = node, state, Loop()
+        self.parts = [state, *(group for _, group in state["dormant"]["#map"])] if "dormant" in state else [state]
         self.table = {repr(name): contents for name, contents in self.entries("shared")}
         self.made: dict[Any, Any] = {}
 
     def entries(self, name: str) -> Any:
-        return self.state[name]["#map"] if name in self.state else ()
+        return [entry for part in self.parts if name in part for entry in part[name]["#map"]]
 
     def read(self) -> Loop:
         running.loop = loop = self.loop

@@ -128,6 +128,8 @@ class Task(Future):
 
 
 class _Shield(Wait):
+    is_passive = True
+
     def __init__(self, future: Future) -> None:
         self.future = future
 

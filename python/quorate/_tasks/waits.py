@@ -47,6 +47,9 @@ def current_loop() -> Any:
 class Wait(Suspension):
     """The scheduler's view of a suspension."""
 
+    is_passive = False
+    """Whether only a timer of its task or one of its `parts` can end it."""
+
     def begin(self, task: Any) -> None:
         """The task has been suspended here."""
         loose.pop(id(self), None)
@@ -78,6 +81,7 @@ class Wait(Suspension):
 
 class _Sleep(Wait):
     __bool__ = Wait._misused
+    is_passive = True
     span: tuple[int, int] | None = None
     """In milliseconds. Once it has begun, only the timer knows the time."""
 
@@ -168,6 +172,7 @@ def choose(*options: Value) -> Awaitable[Value]:
 class Future(Wait, Handle):
     """A result that comes later. It can be awaited, kept in a field, and cancelled."""
 
+    is_passive = True
     is_done = False
     value: Any = None
     error: BaseException | None = None

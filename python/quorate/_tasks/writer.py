@@ -71,21 +71,24 @@ class Writer:
         self.with_keys = with_keys
         """Whether it writes the keys of calls. An identity must not depend on earlier ones."""
         self.node, self.of_fields = node, of_fields
-        self.seen: dict[int, tuple[Any, Json]] = {}
-        """Each mutable object, with its place in the output."""
+        self.seen: dict[int, tuple[Any, Json, Any]] = {}
+        """Each mutable object, with its place in the output and its first owner."""
         self.shared: list[list[Any]] = []
         self.owner: Any = None
-        """The key of the task that is being written."""
-        self.weak: list[tuple[Any, Json, str, Json]] = []
-        """Objects that matter only if something else refers to them: each with its place, its key, and more keys."""
+        """The key of the task that is being written. None for the fields."""
+        self.ties: list[tuple[Any, Any]] = []
+        """Pairs of owners, of which one refers to the other or to one of its objects."""
+        self.weak: list[tuple[Any, Json, str, Json, Any]] = []
+        """Objects that matter only if something else refers to them: each with place, key, more keys and owner."""
         self.paths: dict[int, list[Any]] | None = None
 
     def holds(self, value: Any) -> bool:
         return id(value) in self.seen or id(value) in self.of_fields
 
     def resolve_weak(self) -> None:
-        for value, place, name, more in self.weak:
+        for value, place, name, more, owner in self.weak:
             if self.holds(value):
+                self.ties.append((owner, None))
                 place.update({name: self.value(value), **more})
 
     def is_live(self, value: Any) -> bool:
@@ -102,23 +105,28 @@ class Writer:
         if value is self.node:
             return {"self": None}
         if self.is_live(value):
+            self.ties.append((self.owner, value.key))
             return {"task": encode(value.key)}
         if id(value) in self.of_fields:
+            self.ties.append((self.owner, None))
             return {"field": self.path(value)}
         if id(value) in self.seen:
-            return self.share(self.seen[id(value)][1])
+            _, first_place, first_owner = self.seen[id(value)]
+            self.ties.append((self.owner, first_owner))
+            return self.share(first_place)
         if (fixed := self.immutable(value, kind)) is not None:
             return fixed
         # A cycle may move the contents to the table before they are complete, so they are filled in place.
         contents: Json = {}
         place = {"new": contents}
-        self.seen[id(value)] = value, place
+        self.seen[id(value)] = value, place, self.owner
         contents.update(self.contents(value))
         return place
 
     def share(self, place: Json) -> Json:
         if "new" in place:
-            name = [self.owner, sum(it[0][0] == self.owner for it in self.shared)]
+            owner = encode(self.owner)
+            name = [owner, sum(it[0][0] == owner for it in self.shared)]
             self.shared.append([name, place.pop("new")])
             place["shared"] = name
         return dict(place)
@@ -206,7 +214,7 @@ class Writer:
         variables: Json = {}
         for name, cell in frame.cells().items():
             if name in dead:
-                self.weak += [] if name in private else [(cell, variables, name, {})]
+                self.weak += [] if name in private else [(cell, variables, name, {}, self.owner)]
             elif name not in private or _cell(cell):
                 try:
                     variables[name] = self.value(cell.cell_contents if name in private else cell)
@@ -223,7 +231,7 @@ class Writer:
         rest = source[index:] if type(source) is range else tuple(source[index:])
         state = {"rest": self.value(rest if rest else ())}
         if type(source) is list and position:
-            self.weak.append((source, state, "list", {"index": index}))
+            self.weak.append((source, state, "list", {"index": index}, self.owner))
         return state
 
     def reduced(self, value: Any) -> Any:

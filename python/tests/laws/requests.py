@@ -15,7 +15,7 @@ STEPS = [
     "async with db.transaction() as tx:\n    await tx.update('t', 0, n=2)",
     "with suppress(TimeoutError):\n    async with timeout(1), db.transaction():\n        pass",
     "await redis.rpush('jobs', 1)\nawait redis.blpop('jobs')",
-    "async with redis.pipeline() as pipe:\n    await pipe.watch('n')",
+    "await redis.watch('n')",
 ]
 CLIENTS = [
     (2, "await apis[-self.me.index].serve(self.me)"),

@@ -11,7 +11,6 @@ use crate::model::Edition;
 use crate::run::checked::CheckOutcome;
 use crate::run::judge::{Failure, lockable_counts};
 use crate::spec::{CheckRequest, Lock};
-use crate::text::visible::visible;
 
 /// The same check in another edition, if its model has editions.
 pub(super) fn in_edition(context: &Context<'_>, edition: Edition) -> Option<CheckRequest> {
@@ -26,10 +25,8 @@ pub(super) fn accept_former_lock(context: &Context<'_>, outcome: &mut CheckOutco
         && former_counts(context, locked) == Some(locked)
     {
         outcome.failures.clear();
-        context.progress.note(format!(
-            "the lock of `{}` has the counts of quorate 0.4, which take a second search; run `check --update-lock`",
-            visible(&context.check.name)
-        ));
+        let note = "the lock has the counts of quorate 0.4, which take a second search; run `check --update-lock`";
+        context.progress.note(note.to_owned());
     }
 }
 
