@@ -9,7 +9,9 @@ from ._context import context
 from ._frames import Frame
 from ._nodes import Node, Ref
 from ._steps import TASKS
+from ._tasks.calls import Asking
 from ._tasks.reader import Reader
+from ._tasks.task import Task
 from ._tasks.waits import running
 from ._values import decode, encode, restore
 
@@ -18,15 +20,13 @@ if TYPE_CHECKING:
     from collections.abc import Iterable, Iterator
     from typing import Any
 
-    from ._tasks.task import Task
-
     Json = dict[str, Any]
 
 _VALUE_CHARS_MAX = 400
 _DEPTH_MAX = 4
 """A variable may contain itself."""
 _PLAIN = (type(None), UniqueToken, int, float, str, bytes, range, Ref, Enum, BaseException)
-_FURTHER_PARTS = {"redis": {"ttl": "ttl_ms"}, "etcd": {"leases": "leases", "revision": "revision"}}
+_FURTHER_PARTS = {"redis": {"ttl": "full_ttl_ms"}, "etcd": {"leases": "leases", "revision": "revision"}}
 """By kind of store: what it keeps besides its contents, and the name that readers see."""
 
 
@@ -125,7 +125,18 @@ def _task(task: Task) -> Json | None:
         "line": line,
         "text": context.texts[file].split("\n")[line - 1].strip(),
         "locals": found,
+        "awaits": sorted({str(peer) for peer in _awaited(task, set())}),
     }
+
+
+def _awaited(task: Task, seen: set[int]) -> Iterator[Ref]:
+    """The nodes whose answers a task waits for, also through other tasks."""
+    seen.add(id(task))
+    for part in task.wait.parts() if task.wait is not None else ():
+        if isinstance(part, Asking):
+            yield from running.loop.calls.peers(part)
+        elif isinstance(part, Task) and id(part) not in seen:
+            yield from _awaited(part, seen)
 
 
 def _contents(store: Any) -> Json:

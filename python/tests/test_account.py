@@ -42,7 +42,7 @@ class Reports(Case):
             "github": unquote(reports["github"]),
             "junit": html.unescape(reports["junit"]),
             "markdown": html.unescape(reports["markdown"].replace("\\", "")),
-            "html": " ".join(strings(page_data(reports["html"])["checks"])),
+            "html": " ".join(strings({**page_data(reports["html"]), "runs": []})),
         }
         for name, text in readable.items():
             for sentence in sentences:

@@ -17,6 +17,8 @@ use crate::trace::{Contrast, Ending, Labels, NoReturn, Outcome, Phrase, Replay, 
 /// Faults that are named; the others are counted.
 const FAULTS_MAX: usize = 3;
 const QUOTE_WIDTH_MAX: usize = 100;
+/// It may be a fork with a bug of its own, so no report calls it correct.
+const PLAIN: &str = "the protocol without the deviation";
 
 #[derive(Clone, Debug, Serialize)]
 pub(crate) struct Cause {
@@ -31,6 +33,11 @@ pub(crate) struct Cause {
 }
 
 impl Cause {
+    /// The cause of a violation that a base does not have. `diverges` is the first step at which the base differs.
+    pub(crate) fn of_change(sentence: &str, diverges: Option<usize>) -> Self {
+        Self { sentence: sentence.to_owned(), brief: Some(sentence.to_owned()), diverges, unavoidable: None }
+    }
+
     /// The cause of a counterexample; `None` for a witness. It says less if its protocol is not in the catalogue.
     pub(crate) fn of(trace: &Trace, labels: &Labels, catalogue: &[&dyn Entry]) -> Option<Self> {
         if trace.verdict != Outcome::Violated {
@@ -99,7 +106,7 @@ fn deviation(trace: &Trace, labels: &Labels, catalogue: &[&dyn Entry]) -> Option
     Some(match labels.contrast() {
         None => format!("the protocol has the deviation {name}"),
         Some(Contrast::Never) => match violates_correct_protocol(trace, catalogue) {
-            Some(true) => format!("{name} changes no step of this run, and the correct protocol has the violation too"),
+            Some(true) => format!("{name} changes no step of this run, and {PLAIN} has the violation too"),
             Some(false) => {
                 format!(
                     "{name} changes no step of this run, but without it the run does not violate {}",
@@ -115,18 +122,18 @@ fn deviation(trace: &Trace, labels: &Labels, catalogue: &[&dyn Entry]) -> Option
             None => format!("{name} changes the initial state"),
         },
         Some(Contrast::StillPossible { action }) => {
-            format!("{name} ends the run where the correct protocol continues with {}", quote(&labels.text(action)))
+            format!("{name} ends the run where {PLAIN} continues with {}", quote(&labels.text(action)))
         }
         Some(Contrast::NotPossible { step, action: action @ Action::Deliver { .. }, .. })
             if only_ignored_messages_wait(environment) =>
         {
-            first(*step, format!("the correct protocol ignores {}", quote(&labels.action(action).subject())))
+            first(*step, format!("{PLAIN} ignores {}", quote(&labels.action(action).subject())))
         }
         Some(Contrast::NotPossible { step, action: Action::TearSave { .. }, .. }) => {
-            first(*step, "the correct protocol cannot lose this data".to_owned())
+            first(*step, format!("{PLAIN} cannot lose this data"))
         }
         Some(Contrast::NotPossible { step, action, .. }) => {
-            first(*step, format!("the correct protocol does not allow {}", quote(&labels.text(action))))
+            first(*step, format!("{PLAIN} does not allow {}", quote(&labels.text(action))))
         }
         Some(Contrast::Otherwise { step, there }) => {
             first(*step, difference(labels.steps().get(step.checked_sub(1)?)?, there, labels))
@@ -169,15 +176,11 @@ fn difference(actual: &Step, correct: &Step, labels: &Labels) -> String {
     let node = actual.action.place().unwrap_or("the network");
     match labels.differing_phrases(actual, correct) {
         [Some(extra), Some(missing)] => {
-            format!(
-                "{node} {} and the correct protocol {}",
-                effect(&extra, Some(&missing)),
-                effect(&missing, Some(&extra))
-            )
+            format!("{node} {} and {PLAIN} {}", effect(&extra, Some(&missing)), effect(&missing, Some(&extra)))
         }
-        [Some(extra), None] => format!("{node} {} and the correct protocol does not", effect(&extra, None)),
-        [None, Some(missing)] => format!("the correct protocol also {}", effect(&missing, None)),
-        [None, None] => format!("the correct protocol takes {} differently", quote(&labels.text(&actual.action))),
+        [Some(extra), None] => format!("{node} {} and {PLAIN} does not", effect(&extra, None)),
+        [None, Some(missing)] => format!("{PLAIN} also {}", effect(&missing, None)),
+        [None, None] => format!("{PLAIN} takes {} differently", quote(&labels.text(&actual.action))),
     }
 }
 

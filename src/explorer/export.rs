@@ -20,9 +20,9 @@ pub(super) fn export(runs: &Runs<'_>, run: &Run, name: &str) -> Result<Response,
 
 /// Exports a counterexample or a witness. Returns the extension and the text of the file.
 fn export_trace(runs: &Runs<'_>, run: &Run, trace: &Trace, name: &str) -> Result<(&'static str, String), HttpError> {
-    let states: Vec<Snapshot> = run.path.states.iter().map(|state| run.system.snapshot(state)).collect();
+    let states: Vec<Snapshot> = run.traced.states.iter().map(|state| run.system.snapshot(state)).collect();
     let code = run.code();
-    let replayed = Retold { trace, states: &states, code: &code, system: &*run.system, path: &run.path };
+    let replayed = Retold { trace, states: &states, code: &code, system: &*run.system, path: &run.traced };
     match (name, TRACE_FORMATS.iter().find(|format| format.name == name)) {
         ("test", _) => Ok(("rs", test_export(replayed, &Labels::in_system(trace, replayed.system)))),
         ("html", _) => Ok(("html", Page::of(page_run(replayed, runs.entry(&run.instance.protocol).ok())).html())),

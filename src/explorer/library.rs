@@ -132,7 +132,7 @@ fn protocol(entry: &dyn Entry) -> ProtocolCard {
         let code = default_instance(entry, deviations).map(|instance| Code::of_start(&instance));
         VariantCard { name, about, breaks, code: code.unwrap_or_default() }
     };
-    let correct = variant("", "the correct protocol", None);
+    let correct = variant("", "no deviation", None);
     let deviations = entry.deviations().iter().map(|card| variant(card.name, card.about, card.breaks));
     ProtocolCard {
         name: card.name,

@@ -13,15 +13,16 @@ use crate::model::Environment;
 use crate::report::numbers::bytes;
 use crate::report::viewer::{Explanation, RunView, Sources};
 use crate::system::{Explain, PropertyKind, ShowsIn, Successors, Word};
-use crate::trace::{Astray, Bounds, Code, Labels, NoReturn, Trace, analysed_within, contrast, retake, settled};
+use crate::trace::{
+    Astray, Bounds, Code, Labels, NO_RETURN_STATES_MAX, NoReturn, Trace, analysed_within, contrast, retake, settled,
+    with_sequel,
+};
 
 const RUNS_KEPT: usize = 64;
 /// Systems are cached because they memoise their handlers.
 const SYSTEMS_KEPT: usize = 6;
 /// The longest run. Every property is evaluated after each step.
 const STEPS_MAX: usize = 20_000;
-/// States that are searched for the step that makes a violation unavoidable.
-const NO_RETURN_STATES_MAX: usize = 20_000;
 /// Showing a run holds all its states several times. With logs of etcd that took up to this multiple of their JSON text.
 const BYTES_PER_JSON_BYTE: u64 = 24;
 
@@ -29,7 +30,10 @@ const BYTES_PER_JSON_BYTE: u64 = 24;
 pub(super) struct Run {
     pub(super) system: Arc<dyn Explain>,
     pub(super) instance: Instance,
+    /// The steps that are shown. After a trap they continue to a standstill.
     pub(super) path: Path,
+    /// Those of its code and its trace.
+    pub(super) traced: Path,
     /// The property that the code names; may be empty.
     pub(super) wanted: String,
     /// The index of the property that the run violates or witnesses.
@@ -67,12 +71,22 @@ struct ImpossibleStep {
 impl Run {
     fn new(system: Arc<dyn Explain>, instance: Instance, path: Path, wanted: String) -> Self {
         let (no_return, labels) = (OnceLock::new(), OnceLock::new());
-        Self { system, instance, path, wanted, goal: None, astray: None, no_return, labels }
+        Self {
+            path: with_sequel(&*system, &path),
+            traced: path,
+            system,
+            instance,
+            wanted,
+            goal: None,
+            astray: None,
+            no_return,
+            labels,
+        }
     }
 
     pub(super) fn code(&self) -> String {
         let property = self.goal.map_or(self.wanted.as_str(), |ix| &self.system.properties()[ix].name);
-        Code::of(&*self.system, &self.path, &self.instance, property).text()
+        Code::of(&*self.system, &self.traced, &self.instance, property).text()
     }
 
     pub(super) fn view(&self, labels: &Labels) -> RunView {
@@ -101,7 +115,8 @@ impl Run {
         let shown = candidates.into_iter().find_map(|ix| Some((ix, settled(&*self.system, &self.path, ix)?)));
         self.goal = shown.as_ref().map(|(ix, _)| *ix);
         if let Some((_, path)) = shown {
-            self.path = path;
+            self.path = with_sequel(&*self.system, &path);
+            self.traced = path;
         }
         self
     }
@@ -149,7 +164,7 @@ impl<'c> Runs<'c> {
 
     /// The trace of a counterexample or witness, compared with the correct protocol.
     fn trace(&self, run: &Run) -> Option<Trace> {
-        let mut trace = Trace::of(&*run.system, &run.path, &run.instance, run.goal?);
+        let mut trace = Trace::of(&*run.system, &run.traced, &run.instance, run.goal?);
         if !run.instance.deviations.is_empty() {
             let correct = self.system(&Instance { deviations: Vec::new(), ..run.instance.clone() });
             trace.contrast = correct.ok().map(|correct| contrast(&*correct, &trace));
@@ -164,7 +179,7 @@ impl<'c> Runs<'c> {
             let meter = Meter::since(Resident::now(), Some(self.memory_bytes));
             let has_memory = || !meter.is_exhausted();
             let bounds = Bounds::new(&has_memory, Some(self.memory_bytes));
-            analysed_within(trace.clone(), &*run.system, &run.path, entry, NO_RETURN_STATES_MAX, &bounds).no_return
+            analysed_within(trace.clone(), &*run.system, &run.traced, entry, NO_RETURN_STATES_MAX, &bounds).no_return
         };
         Some(Trace { no_return: *run.no_return.get_or_init(search), ..trace })
     }

@@ -44,7 +44,8 @@ fn checked_in<'a>(variant: &Trial<'a>) -> &'a str {
 pub(crate) fn as_text(variants: &[Trial<'_>]) -> String {
     let mut text: String = variants.iter().map(one).collect();
     if variants.iter().any(|variant| variant.plain_depth().is_some()) {
-        let note = "the correct protocol may fail beyond the searched depth; raise the limits (`--max-states`)";
+        let note =
+            "the protocol without deviations may fail beyond the searched depth; raise the limits (`--max-states`)";
         text += &format!("{}: {note}\n", paint(DOUBTFUL, "note"));
     }
     text
@@ -56,7 +57,10 @@ fn one(variant: &Trial<'_>) -> String {
         _ if variant.unsupported().is_some() => (BAD, visible(&limit(variant).unwrap_or_default()).into_owned()),
         (Caught::AsNamed, Some(_)) => match variant.plain_depth() {
             None => (GOOD, "caught".to_owned()),
-            Some(depth) => (DOUBTFUL, format!("violated, but the correct protocol was searched only to depth {depth}")),
+            Some(depth) => (
+                DOUBTFUL,
+                format!("violated, but the protocol without the deviation was searched only to depth {depth}"),
+            ),
         },
         (Caught::AsNamed, None) => (GOOD, "harmless".to_owned()),
         (Caught::NotAsNamed, Some(property)) => (BAD, format!("NOT CAUGHT on {property}")),

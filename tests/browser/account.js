@@ -65,7 +65,7 @@ export default {
 
     s.run("check pay.py --output html=page.html");
     await s.open("page.html");
-    await s.expect("header", "1 with warnings");
+    await s.expect("header", "Passed, with warnings");
     await s.expect(".checks .warning", "pay.py:8");
     assert.deepEqual(await s.texts(".good"), []);
   },
@@ -81,7 +81,8 @@ export default {
     s.write("pay.py", MISSPELT.replace("= -1", "= 2"));
     s.run("check pay.py --against old/pay.py --output html=page.html");
     await s.open("page.html");
-    await s.expect(".why .caveats", "pay.py:10");
+    await s.expect(".why .edit", "pay.py:10");
+    await s.expect(".why .cause", "the base first differs at step 2");
   },
 
   async "other names change the page only in those words"(s) {

@@ -8,6 +8,7 @@ import histories from "./histories.js";
 import layout from "./layout.js";
 import nodes from "./nodes.js";
 import programs from "./programs.js";
+import runs from "./runs.js";
 import source from "./source.js";
 import start from "./start.js";
 import whatIf from "./what-if.js";
@@ -15,7 +16,7 @@ import whatIf from "./what-if.js";
 const browser = await launch();
 after(() => browser.close());
 
-for (const [name, body] of [editing, source, nodes, whatIf, start, histories, account, layout, programs].flatMap(Object.entries)) {
+for (const [name, body] of [editing, source, nodes, whatIf, start, histories, account, runs, layout, programs].flatMap(Object.entries)) {
   test(name, async () => {
     const session = await Session.start(browser);
     try {

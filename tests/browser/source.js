@@ -100,9 +100,9 @@ worker = Worker.one()
 
   async "a handler in Rust has its file and line, in each form of protocol"(s) {
     for (const [options, step, name] of [
-      ["raft --deviation commit-previous-term", "vote granted", "Server::on_msg"],
+      ["raft --deviation commit-previous-term", "vote granted", "Server::handle_vote"],
       ["row-lock --deviation release-by-name", "deadline", "Postgres::on_timer"],
-      ["paxos --deviation ignore-accepted", "votes for B", "Acceptor::on_msg"],
+      ["paxos --deviation ignore-accepted", "votes for B", "Acceptor::phase_2b"],
     ]) {
       await s.serve(`explore ${options}`);
       await s.select(step);

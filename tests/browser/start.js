@@ -50,6 +50,6 @@ export default {
     await s.expect(".start > section:first-of-type", "no version");
     s.run("check spec.toml --output html=report.html");
     await s.open("report.html");
-    await s.expect(".checks .good", "finds the bug, as expected: a counterexample to not-oversold in");
+    await s.expect(".passed .good", "finds the bug, as expected: a counterexample to not-oversold in");
   },
 };

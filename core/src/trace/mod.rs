@@ -20,7 +20,7 @@
 //! | `whole` | mapping a path of a reduced system to the full one |
 //! | `labels/` | short texts for messages, timers, choices and steps |
 //! | `text/` | the numbered story, in full and in about ten lines; the instance in one sentence |
-//! | `analysis/` | minimisation, the canonical order, the point of no return and the contrast |
+//! | `analysis/` | minimisation, the canonical order, the point of no return, the contrast, and the sequel of a trap |
 
 mod analysis;
 mod causes;
@@ -62,7 +62,8 @@ pub use whole::{in_whole, until_stuck};
 pub use written::Written;
 #[doc(hidden)]
 pub use {
-    labels::{Phrase, shown_snapshot},
+    analysis::sequel::with_sequel,
+    labels::{Moment, Phrase, calls as shown_calls, shown_snapshot},
     text::brief::step_lines,
     text::story::{event_of, standstill},
 };

@@ -25,7 +25,8 @@ import { Forks, Next, Properties } from "quorate/panels/panels";
 import { Check, NO_VIOLATION, OPENING_SEARCH, Searching, bestResult, useSearch } from "quorate/dialogs/search";
 import { Settings } from "quorate/dialogs/settings";
 import { Splitter } from "quorate/panels/splitter";
-import { Library, Report } from "quorate/start";
+import { Report } from "quorate/report";
+import { Library } from "quorate/start";
 import { StatePanel } from "quorate/panels/state";
 import { Timeline } from "quorate/panels/timeline";
 import { Why } from "quorate/panels/why";
@@ -268,7 +269,7 @@ function RunPage({ navigation, searches, alert, fail, edition }) {
             </header>
             <${Diagram} ...${{ ...step, cause, view, hidden, toggleLane, matches }} />
             <${Forks} run=${run} forks=${forks} open=${open} />
-            <${Legend} diagram=${run.diagram} />
+            <${Legend} run=${run} />
           </section>
           ${original && html`<${Splitter} name="the fork" isVertical />
             <${Original} run=${run} original=${original} at=${origin.at} open=${open} />`}

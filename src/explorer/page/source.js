@@ -68,8 +68,8 @@ const file = {
   canExport: (code, format) => Boolean(embeddedExport(code, format === "png" ? "svg" : format)),
   async run(code) {
     const { telling, explanation, sources } = embeddedRun(code);
-    const check = offline.checks.find(({ runs }) => runs?.some((index) => offline.runs[index].telling === telling));
-    return { ...telling, explanation, sources, check };
+    const hasRun = ({ runs }) => runs?.some((index) => offline.runs[index].telling === telling);
+    return { ...telling, explanation, sources, check: offline.checks.find(hasRun), change: offline.summary?.changes.find(hasRun) };
   },
   options: async (code, at) => embeddedRun(code).options[at],
   insight: async () => null,

@@ -1,18 +1,16 @@
-// The home page: the checks and protocols of the server, or the checks of an offline report.
+// The home page: the checks and protocols of the server.
 
 import { useState } from "preact/hooks";
 import { html, plural, prose } from "quorate/words";
 import { useFetched } from "quorate/hooks";
-import { offline, source } from "quorate/source";
-import { Caveats } from "quorate/panels/caveats";
+import { source } from "quorate/source";
 import { Famous, Incidents } from "quorate/stories";
-import { CopyField } from "quorate/dialogs/dialogs";
 
 /** The checks that are listed until the user asks for all. */
 const CHECKS_SHOWN = 12;
 
 /** A filter field, and a function that tests texts against it. */
-function useFilter(label) {
+export function useFilter(label) {
   const [filter, setFilter] = useState("");
   const field = html`<input type="search" class="filter" placeholder=${label} aria-label=${label} value=${filter}
     onInput=${(event) => setFilter(event.currentTarget.value)} />`;
@@ -86,44 +84,5 @@ export function Library({ fail }) {
           <${Protocol} key=${one.name} protocol=${one} checks=${all.filter((check) =>
             check.protocol === one.name)} />`)}</div>`)}
     </section>
-  </main>`;
-}
-
-const isWarned = (check) => check.warned;
-
-function ReportRow({ check }) {
-  const [first, ...others] = (check.runs ?? []).map((index) => offline.runs[index]);
-  const cause = !check.expected && first?.explanation?.cause;
-  return html`<li class=${!check.expected ? "bad" : isWarned(check) ? "warned" : "good"}>
-    <b>${check.status ?? (check.expected ? "ok" : "FAILED")}</b>
-    ${first ? html`
-      <a class="cover" href=${`#${first.telling.code}`}>${check.title}</a>` : html`<span>${check.title}</span>`}
-    ${others.map(({ telling }) => html`<a class="breaks" href=${`#${telling.code}`}>also ${telling.goal.property}</a>`)}
-    <p>${check.words}</p>
-    ${cause && html`<p>${first.telling.goal.evidence}.${cause.brief && prose(` Cause: ${cause.brief}`)}</p>`}
-    <${Caveats} of=${check} />
-    ${check.commands?.map((command) => html`<${CopyField} label="Open with" text=${command} />`)}
-  </li>`;
-}
-
-export function Report() {
-  const [field, matches] = useFilter("Find a check");
-  const { title, checks, runs } = offline;
-  const failed = checks.filter((check) => !check.expected).length;
-  const warned = checks.filter(isWarned).length;
-  const summary = [failed && `${failed} did not pass`, warned && `${warned} with warnings`].filter(Boolean).join(", ");
-  const linked = new Set(checks.flatMap((check) => check.runs ?? []));
-  return html`<main class="start">
-    <header>
-      <h1>${title}</h1>
-      ${checks.length > 0 && html`
-        <p>${plural(checks.length, "check")}: ${summary || "all ok"}</p>${field}`}
-    </header>
-    <ul class="checks">
-      ${runs.filter((_, index) => !linked.has(index)).map((run) => html`
-        <li><a class="cover" href=${`#${run.telling.code}`}>${run.title}</a><p>${run.telling.goal?.evidence}</p></li>`)}
-      ${checks.filter((check) => matches(check.title, check.words)).map((check) => html`
-        <${ReportRow} check=${check} />`)}
-    </ul>
   </main>`;
 }

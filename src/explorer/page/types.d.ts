@@ -7,7 +7,8 @@ type View = import("preact").ComponentChildren;
 
 interface Instance { protocol: string; deviations: string[]; environment: Fields }
 type Variable = [name: string, value: string];
-interface Task { name: string; file: string; line: number; text: string; locals: Variable[] }
+interface Task { name: string; file: string; line: number; text: string; locals: Variable[]; awaits?: string[] }
+interface Moment { now: string; timers: { node: string; label: string; due: string; ticks: number }[] }
 interface NodeState {
   name: string; kind: "role" | "store" | "client"; role: string; command?: string; state?: Value; storage?: Value;
   paused?: boolean; panic?: string; tasks?: Task[]; tables?: { title: string; columns: string[]; rows: string[][] }[];
@@ -41,7 +42,7 @@ interface Run {
     flags: { row: number; property: string; witness: boolean }[];
   };
   sources?: { excerpts: Excerpt[]; rows: number[][]; is_traced: boolean; deviations: Excerpt[] };
-  explanation?: { has_internals: boolean };
+  explanation?: { has_internals: boolean; clock?: Moment[] };
   incidents?: Incident[];
   declared?: Fields | null;
   astray?: unknown;

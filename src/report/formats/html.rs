@@ -1,17 +1,18 @@
-//! A whole run as one offline page: a row for each check, failures first, with their counterexamples.
+//! A whole run as one offline page: its result, its changes and its checks, the worst first, with their counterexamples.
 //!
 //! The page needs every state of a trace and the enabled actions, so each trace is replayed.
 
 use std::time::Instant;
 
-use crate::account::{Account, ChangeAccount, CheckAccount, RunResult, Tone, failing_traces, open_command};
+use crate::account::{
+    Account, Cause, ChangeAccount, CheckAccount, RunResult, Tone, diff, failing_traces, open_command,
+};
 use crate::exit::Exit;
 use crate::report::numbers::counted;
 use crate::report::traces::{Retold, page_run};
-use crate::report::viewer::{Page, PageCheck, PageRun};
-use crate::report::{plain, status_word, verdicts};
+use crate::report::viewer::{Page, PageChange, PageCheck, PageLinks, PageRun, PageSummary};
+use crate::report::{plain, status_word, total_line, verdicts};
 use crate::run::CheckResult;
-use crate::run::against::Regression;
 use crate::trace::{Bounds, Code, NO_RETURN_STATES_MAX, Outcome, Trace, analysed_within, retake};
 
 /// Traces of failures on one page. Further rows show the command that opens their trace.
@@ -20,32 +21,77 @@ const FAILURES_MAX: usize = 200;
 const EXPECTED_MAX: usize = 40;
 
 pub(in crate::report) fn report(account: &Account<'_>) -> String {
-    let mut page = Page { title: "quorate check".to_owned(), runs: Vec::new(), checks: Vec::new() };
-    let run = &account.run;
-    for check in account.failures_first() {
-        let checked = check.result;
-        let mut row = row(account, check);
-        let (mut traces, mut limit) = (failing_traces(checked), FAILURES_MAX);
-        if traces.is_empty() {
-            traces = checked.traces().filter(|trace| trace.verdict == Outcome::Violated).collect();
-            limit = EXPECTED_MAX;
-        }
-        let mut traces: Vec<_> = traces.into_iter().map(|trace| (checked, trace, limit)).collect();
-        for Regression { checked, .. } in account.changes_of(check).filter_map(ChangeAccount::regression) {
-            traces.extend(checked.traces().map(|trace| (checked, trace, FAILURES_MAX)));
-        }
-        for (checked, trace, limit) in traces {
-            match (page.runs.len() < limit).then(|| replayed(run, checked, trace)).flatten() {
-                Some(replayed) => {
-                    row.runs.push(page.runs.len());
-                    page.runs.push(replayed);
-                }
-                None => row.commands.extend(open_command(trace, run.catalogue)),
+    let mut runs = Runs { run: &account.run, traces: Vec::new(), pages: Vec::new() };
+    let changes = account.changes.iter().map(|one| change(one, &mut runs)).collect();
+    let checks = account.failures_first().into_iter().map(|check| row(check, &mut runs)).collect();
+    let summary = Some(summary(account, changes));
+    Page { title: "quorate check".to_owned(), runs: runs.pages, checks, summary }.html()
+}
+
+fn summary(account: &Account<'_>, changes: Vec<PageChange>) -> PageSummary {
+    let tone = Tone::of(account.run.exit, account.warning_count());
+    let result = match (account.run.exit, tone) {
+        (_, Tone::Good) => "Passed",
+        (_, Tone::Bad) => "Failed",
+        (Exit::Expected, _) => "Passed, with warnings",
+        (Exit::Interrupted, _) => "Interrupted",
+        _ => "Undecided",
+    };
+    let caveats = account.notable().into_iter().map(|shared| {
+        let mut caveat = shared.caveat.clone();
+        caveat.sentence = shared.sentence();
+        caveat
+    });
+    let totals = plain(&total_line(account)).trim().to_owned();
+    PageSummary { tone, result, totals, command: account.run.command.to_owned(), changes, caveats: caveats.collect() }
+}
+
+/// The runs of a report, each once.
+struct Runs<'a> {
+    run: &'a RunResult<'a>,
+    /// The trace of each page.
+    traces: Vec<&'a Trace>,
+    pages: Vec<PageRun>,
+}
+
+impl<'a> Runs<'a> {
+    /// Adds the traces while there are fewer pages than `limit`.
+    fn link(&mut self, checked: &CheckResult, traces: Vec<&'a Trace>, limit: usize) -> PageLinks {
+        let mut links = PageLinks::default();
+        for trace in traces {
+            if self.pages.len() < limit
+                && !self.traces.iter().any(|known| std::ptr::eq(*known, trace))
+                && let Some(page) = replayed(self.run, checked, trace)
+            {
+                self.traces.push(trace);
+                self.pages.push(page);
+            }
+            match self.traces.iter().position(|known| std::ptr::eq(*known, trace)) {
+                Some(ix) => links.runs.push(ix),
+                None => links.commands.extend(open_command(trace, self.run.catalogue)),
             }
         }
-        page.checks.push(row);
+        links
     }
-    page.html()
+}
+
+fn change<'a>(change: &ChangeAccount<'a>, runs: &mut Runs<'a>) -> PageChange {
+    let checked = change.regression().map_or(&runs.run.checks[change.check_ixs[0]], |regression| &regression.checked);
+    let links = runs.link(checked, change.finding.iter().map(|finding| finding.trace).collect(), FAILURES_MAX);
+    for ix in &links.runs {
+        runs.pages[*ix].explanation.cause = Some(Cause::of_change(&change.sentence, None));
+    }
+    PageChange {
+        word: change.word,
+        title: change.title.clone(),
+        level: change.level,
+        place: change.place.map(|place| format!("{}:{}", place.file, place.line)),
+        diff: change.place.map(diff).unwrap_or_default(),
+        verdicts: change.verdicts.clone(),
+        sentence: change.sentence.clone(),
+        lines: change.steps.iter().cloned().chain(change.doubt()).chain(change.advice.clone()).collect(),
+        links,
+    }
 }
 
 /// The offline page of one trace of a check; `None` if the trace does not replay.
@@ -83,18 +129,21 @@ fn passed(checked: &CheckResult) -> String {
     }
 }
 
-fn row(account: &Account<'_>, check: &CheckAccount<'_>) -> PageCheck {
+fn row<'a>(check: &CheckAccount<'a>, runs: &mut Runs<'a>) -> PageCheck {
     let checked = check.result;
+    let links = match failing_traces(checked) {
+        failing if !failing.is_empty() => runs.link(checked, failing, FAILURES_MAX),
+        _ => runs.link(checked, checked.traces().filter(|it| it.verdict == Outcome::Violated).collect(), EXPECTED_MAX),
+    };
     let reasons: Vec<&str> = check.reasons.iter().map(|reason| &*reason.text).collect();
     PageCheck {
         title: format!("{}: {}", checked.check.instance.protocol, checked.check.name),
         expected: checked.exit() == Exit::Expected,
         status: plain(&status_word(checked)),
         words: if reasons.is_empty() { passed(checked) } else { reasons.join("; ") },
-        runs: Vec::new(),
-        commands: Vec::new(),
+        tone: check.tone,
+        repeats: check.is_explained,
         caveats: check.notable().cloned().collect(),
-        warned: checked.exit() == Exit::Expected && check.tone != Tone::Good,
-        changes: account.changes_of(check).map(ChangeAccount::summary).collect(),
+        links,
     }
 }

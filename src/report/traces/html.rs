@@ -9,7 +9,7 @@ use crate::report::viewer::{
     Diagram, Explanation, Export, OfflineRun, Options, Page, PageRun, RunView, Sources, labelled_options, svg,
 };
 use crate::system::{Explain, Word};
-use crate::trace::{Labels, Trace, setting, test_source};
+use crate::trace::{Labels, Trace, setting, test_source, with_sequel};
 
 /// The most enabled and disabled actions on one page. Later steps list none.
 const OPTIONS_MAX: usize = 20_000;
@@ -26,9 +26,9 @@ pub(crate) fn page_run(retold: Retold<'_>, entry: Option<&dyn Entry>) -> PageRun
     let trace = retold.trace;
     let labels = entry.map_or_else(|| retold.labels(), |entry| Labels::of(trace, &[entry]));
     PageRun {
-        run: run(retold, title(trace)),
+        run: labelled_run(retold, title(trace), &labels),
         explanation: Explanation::of(&trace.instance, Some(trace), &labels, entry),
-        sources: Sources::of(retold.system, retold.path, &trace.instance),
+        sources: Sources::of(retold.system, &shown_path(retold), &trace.instance),
     }
 }
 
@@ -39,15 +39,22 @@ pub(super) fn picture(retold: Retold<'_>) -> String {
 
 /// The data of a trace on an offline page.
 pub fn run(retold: Retold<'_>, title: String) -> OfflineRun {
-    let labels = retold.labels();
-    let telling = view(retold, &labels);
-    let exports = exports(retold, &telling.diagram, &labels);
+    labelled_run(retold, title, &retold.labels())
+}
+
+fn labelled_run(retold: Retold<'_>, title: String, labels: &Labels) -> OfflineRun {
+    let telling = view(retold, labels);
+    let exports = exports(retold, &telling.diagram, labels);
     OfflineRun {
         title,
         telling,
-        options: all_options(retold.system, retold.path, &retold.trace.instance.environment, &labels),
+        options: all_options(retold.system, &shown_path(retold), &retold.trace.instance.environment, labels),
         exports,
     }
+}
+
+fn shown_path(retold: Retold<'_>) -> Path {
+    with_sequel(retold.system, retold.path)
 }
 
 fn title(trace: &Trace) -> String {
@@ -55,7 +62,7 @@ fn title(trace: &Trace) -> String {
 }
 
 fn view(retold: Retold<'_>, labels: &Labels) -> RunView {
-    RunView::labelled(retold.system, retold.path, &retold.trace.instance, retold.code.to_owned(), labels)
+    RunView::labelled(retold.system, &shown_path(retold), &retold.trace.instance, retold.code.to_owned(), labels)
         .shown(retold.trace)
 }
 

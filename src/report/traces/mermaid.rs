@@ -2,34 +2,34 @@
 //!
 //! A message is drawn where it arrives, since that is the step; one that is lost ends in a cross. Timers, choices,
 //! crashes and restarts are notes. The most important effect of a step follows as a note of its own.
+//! Each step has its number in its text, because `autonumber` counts only arrows.
 
 use crate::system::{Action, Lane, Meaning};
-use crate::trace::{Labels, Trace};
+use crate::trace::{Ending, Labels, Trace};
 
 /// The width of a line, in characters.
 const LINE_CHARS_MAX: usize = 72;
 
 /// The trace as a diagram.
 pub(in crate::report) fn mermaid(trace: &Trace, labels: &Labels) -> String {
-    let mut lines = vec!["sequenceDiagram".to_owned(), "    autonumber".to_owned()];
+    let mut lines = vec!["sequenceDiagram".to_owned()];
     for (ix, node) in labels.lanes().iter().enumerate() {
         lines.push(format!("    participant n{ix} as {}", escaped(&node.name)));
     }
     let ids = Ids { lanes: labels.lanes() };
-    for (ix, step) in trace.steps.iter().enumerate() {
-        lines.extend(
-            ids.step(&labels.action(&step.action), labels.meaning(&step.action), labels.note(ix))
-                .into_iter()
-                .map(|line| format!("    {line}")),
-        );
+    let mut body = Vec::new();
+    for (ix, step) in trace.steps.iter().chain(labels.sequel()).enumerate() {
+        if ix == trace.steps.len() {
+            body.push(ids.note_over_all("from here the goal is unreachable without a fault"));
+        }
+        body.extend(ids.step(ix, &step.action, labels));
     }
-    let all = match labels.lanes().len() {
-        0 | 1 => "n0".to_owned(),
-        count => format!("n0,n{}", count - 1),
-    };
+    if let Some(Ending::Loop { from, .. }) = trace.ending {
+        body.push(ids.note_over_all(&format!("steps {} to {} repeat forever", from + 1, trace.steps.len())));
+    }
     let (verdict, evidence) = labels.verdict(trace);
-    let verdict = format!("{verdict}: {evidence}");
-    lines.push(format!("    Note over {all}: {}", wrapped(&verdict)));
+    body.push(ids.note_over_all(&format!("{verdict}: {evidence}")));
+    lines.extend(body.iter().map(|line| format!("    {line}")));
     lines.join("\n") + "\n"
 }
 
@@ -51,10 +51,14 @@ impl Ids<'_> {
         format!("Note over {span}: {}", wrapped(text))
     }
 
-    fn step(&self, action: &Action, meaning: Option<Meaning>, effect: &str) -> Vec<String> {
-        let note = |node: &str, text: &str| format!("Note over {}: {}", self.id(node), wrapped(text));
+    fn step(&self, ix: usize, action: &Action, labels: &Labels) -> Vec<String> {
+        let meaning = labels.meaning(action);
+        let action = &labels.action(action);
+        let numbered = |text: &str| format!("{}. {text}", ix + 1);
+        let over = |node: &str, text: &str| format!("Note over {}: {}", self.id(node), wrapped(text));
+        let note = |node: &str, text: &str| over(node, &numbered(text));
         let arrow = |from: &str, arrow: &str, to: &str, text: &str| {
-            format!("{}{arrow}{}: {}", self.id(from), self.id(to), wrapped(text))
+            format!("{}{arrow}{}: {}", self.id(from), self.id(to), wrapped(&numbered(text)))
         };
         let first = match action {
             Action::Deliver { from, to, message } | Action::Duplicate { from, to, message } => {
@@ -82,10 +86,11 @@ impl Ids<'_> {
             Action::TearSave { node, storage } => note(node, &format!("CRASH, and the storage is left as {storage}")),
             Action::Pause { node } => note(node, "PAUSE"),
             Action::Drift { node, ticks } => note(node, &format!("its clock drifts by {ticks:+}")),
-            Action::Partition { .. } | Action::Heal | Action::Tick => self.note_over_all(&action.to_string()),
+            Action::Partition { .. } | Action::Heal => self.note_over_all(&numbered(&action.to_string())),
+            Action::Tick => self.note_over_all(&numbered(&labels.ticks(ix, 1))),
         };
-        let effect =
-            action.place().filter(|_| !effect.is_empty()).map(|node| note(node, &effect.replace(" -> ", " → ")));
+        let effect = Some(labels.note(ix).replace(" -> ", " → ")).filter(|effect| !effect.is_empty());
+        let effect = effect.map(|it| action.place().map_or_else(|| self.note_over_all(&it), |node| over(node, &it)));
         std::iter::once(first).chain(effect).collect()
     }
 }

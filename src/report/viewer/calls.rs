@@ -4,6 +4,7 @@ use serde::Serialize;
 
 use crate::model;
 use crate::system::Value;
+use crate::trace::shown_calls;
 
 /// One call of one client.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
@@ -36,21 +37,16 @@ pub(super) fn add_calls(calls: &mut Vec<Call>, row: usize, history: &Value) {
     }
 }
 
-fn in_history(value: &Value) -> Vec<Call> {
-    match value {
-        Value::Map(entries) => entries.iter().flat_map(|(client, calls)| of_client(client, calls)).collect(),
-        Value::Record { fields, .. } => fields.iter().flat_map(|(_, field)| in_history(field)).collect(),
-        _ => Vec::new(),
-    }
-}
-
-fn of_client(client: &Value, calls: &Value) -> Vec<Call> {
-    let Value::Seq(calls) = calls else { return Vec::new() };
-    let call = |(turn, member): (usize, &Value)| {
-        let model::Call { operation, answer, .. } = model::Call::of_shown(member)?;
-        Some(Call { client: client.to_string(), turn, operation, answer, invoked: 0, returned: None })
+fn in_history(history: &Value) -> Vec<Call> {
+    let call = |(client, turn, model::Call { operation, answer, .. }): (&Value, _, _)| Call {
+        client: client.to_string(),
+        turn,
+        operation,
+        answer,
+        invoked: 0,
+        returned: None,
     };
-    calls.iter().enumerate().filter_map(call).collect()
+    shown_calls(history).into_iter().map(call).collect()
 }
 
 #[cfg(test)]

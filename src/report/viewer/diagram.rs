@@ -13,6 +13,8 @@ use crate::trace::{Labels, Part, Step};
 
 /// The most characters of a label.
 const LABEL_CHARS: usize = 72;
+/// The most characters of a note. That of a tick has the timers of all nodes.
+const NOTE_CHARS: usize = 160;
 
 /// The diagram of a run.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
@@ -179,6 +181,7 @@ impl Drawing<'_> {
             Action::Timeout { timer: text, .. } | Action::Choose { choice: text, .. } if is_declared => {
                 text.to_string()
             }
+            Action::Tick => self.labels.ticks(row - 1, 1),
             action => label(action),
         };
         let is_failed_save = StepKind::of(&step.action) == StepKind::FailSave;
@@ -187,7 +190,7 @@ impl Drawing<'_> {
             kind,
             lane,
             label: cut(&text, LABEL_CHARS),
-            note: cut(self.labels.note(row - 1), LABEL_CHARS),
+            note: cut(self.labels.note(row - 1), NOTE_CHARS),
             saves: step.changes.iter().any(|change| change.part == Part::Storage && change.node.as_deref() == owner),
             is_local: is_own && request.is_none() && step.sent.is_empty(),
             after,

@@ -5,7 +5,7 @@ use serde::Serialize;
 use super::diagram::Flag;
 use crate::engine::Path;
 use crate::sort::Arrange;
-use crate::system::{Explain, PropertyCard, PropertyKind, PropertySet, ShowsIn, is_deadlock};
+use crate::system::{Explain, PropertyCard, PropertyKind, PropertySet, ShowsIn, is_deadlock, is_wrong_start};
 
 /// A property with its findings.
 #[derive(Clone, Debug, Serialize)]
@@ -72,7 +72,7 @@ fn found(system: &dyn Explain, path: &Path, property_ix: usize, card: &PropertyC
         let evidence = match card.kind.shows_in() {
             ShowsIn::Step => match row.checked_sub(1) {
                 Some(before) => system.step_evidence(&path.states[before], state, property_ix),
-                None => None,
+                None => system.evidence(state, property_ix).filter(|_| is_wrong_start(system, state, property_ix)),
             },
             ShowsIn::State => system.evidence(state, property_ix).filter(|_| missing),
             ShowsIn::Graph => system.evidence(state, property_ix).filter(|_| pending),

@@ -8,9 +8,10 @@ use serde::Serialize;
 
 use super::assets::{ASSETS, framed, import_map, sha256_base64};
 use super::{Options, RunView, Sources};
-use crate::account::{Cause, Caveat, deviations};
+use crate::account::{Cause, Caveat, Tone, deviations};
+use crate::caveats::Level;
 use crate::cluster::{Entry, Instance};
-use crate::trace::{Labels, Trace, standstill};
+use crate::trace::{Ending, Labels, Moment, Trace, standstill};
 
 /// The start of the element that holds the data of a page.
 pub(crate) const PAGE_DATA_TAG: &str = "<script type=\"application/json\" id=\"runs\">";
@@ -64,7 +65,7 @@ pub struct CheckLine {
 /// What the page says above the diagram.
 #[derive(Debug, Serialize)]
 pub(crate) struct Explanation {
-    cause: Option<Cause>,
+    pub(crate) cause: Option<Cause>,
     /// The limit of the tool in which the run ends.
     #[serde(skip_serializing_if = "Option::is_none")]
     refusal: Option<String>,
@@ -72,6 +73,14 @@ pub(crate) struct Explanation {
     deviations: Vec<(&'static str, &'static str)>,
     /// In a run that never ends: the values that the property has read, and where tasks wait. Each has a heading.
     standstill: Vec<(&'static str, String)>,
+    /// The step after which the goal is unreachable. The run that is shown continues with its sequel.
+    trapped_at: Option<usize>,
+    /// What follows the sequel.
+    after_sequel: Option<&'static str>,
+    /// By step: what it records in the history.
+    records: Vec<Option<String>>,
+    /// By state, in a timed run.
+    clock: Vec<Moment>,
     /// Whether messages and timers belong to a library, so that readers get only their labels.
     has_internals: bool,
     /// The notes on the start.
@@ -86,6 +95,10 @@ impl Explanation {
             cause: trace.and_then(|trace| Cause::of(trace, labels, entry.as_slice())),
             refusal: labels.refusal().map(ToString::to_string),
             standstill: trace.map(|trace| standstill(trace, labels)).unwrap_or_default(),
+            trapped_at: trace.filter(|trace| trace.ending == Some(Ending::Trap)).map(|trace| trace.steps.len()),
+            after_sequel: labels.after_sequel(),
+            records: labels.records().map(|record| record.map(str::to_owned)).collect(),
+            clock: labels.clock().to_vec(),
             has_internals: labels.has_internals(),
             start: labels.start_notes(),
             deviations: deviations(instance, entry),
@@ -100,6 +113,45 @@ pub(crate) struct Page {
     pub(crate) title: String,
     pub(crate) runs: Vec<PageRun>,
     pub(crate) checks: Vec<PageCheck>,
+    /// `None` for the page of a single run.
+    pub(crate) summary: Option<PageSummary>,
+}
+
+/// What a report says once, for all its checks.
+#[derive(Serialize)]
+pub(crate) struct PageSummary {
+    pub(crate) tone: Tone,
+    pub(crate) result: &'static str,
+    pub(crate) totals: String,
+    pub(crate) command: String,
+    /// Against a base, the worst first.
+    pub(crate) changes: Vec<PageChange>,
+    pub(crate) caveats: Vec<Caveat>,
+}
+
+#[derive(Serialize)]
+pub(crate) struct PageChange {
+    pub(crate) word: &'static str,
+    pub(crate) title: String,
+    pub(crate) level: Level,
+    /// The file and the line of the edit.
+    pub(crate) place: Option<String>,
+    pub(crate) diff: Vec<String>,
+    pub(crate) verdicts: Vec<String>,
+    pub(crate) sentence: String,
+    /// What follows the sentence: steps, doubts and advice.
+    pub(crate) lines: Vec<String>,
+    #[serde(flatten)]
+    pub(crate) links: PageLinks,
+}
+
+/// How the traces of a check or a change are opened.
+#[derive(Default, Serialize)]
+pub(crate) struct PageLinks {
+    /// Indices into [`Page::runs`].
+    pub(crate) runs: Vec<usize>,
+    /// Commands that open the traces for which the page has no room.
+    pub(crate) commands: Vec<String>,
 }
 
 #[derive(Serialize)]
@@ -118,21 +170,18 @@ pub(crate) struct PageCheck {
     pub(crate) status: String,
     /// The reasons of a failure, or the verdicts.
     pub(crate) words: String,
-    /// Indices into [`Page::runs`].
-    pub(crate) runs: Vec<usize>,
-    /// Commands that open the traces for which the page has no room.
-    pub(crate) commands: Vec<String>,
+    pub(crate) tone: Tone,
+    /// Whether a change or an earlier check already shows why it fails.
+    pub(crate) repeats: bool,
     pub(crate) caveats: Vec<Caveat>,
-    /// Whether one of the changes is a warning.
-    pub(crate) warned: bool,
-    /// Against a base: the lines of each change, after its title.
-    pub(crate) changes: Vec<Vec<String>>,
+    #[serde(flatten)]
+    pub(crate) links: PageLinks,
 }
 
 impl Page {
     /// The page of a single run.
     pub(crate) fn of(run: PageRun) -> Self {
-        Self { title: run.run.title.clone(), runs: vec![run], checks: Vec::new() }
+        Self { title: run.run.title.clone(), runs: vec![run], checks: Vec::new(), summary: None }
     }
 
     pub(crate) fn html(&self) -> String {

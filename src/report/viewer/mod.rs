@@ -12,6 +12,7 @@
 //! | `calls` | the calls of clients |
 //! | `sources` | the code of each step |
 //! | `crates`, `rust` | the files of this program's crates, and the functions in them |
+//! | `dispatch` | the function to which a handler in Rust passes its input |
 //! | `words` | descriptions of steps |
 //! | `assets` | embeds the explorer's scripts and styles |
 //! | `html` | the offline page |
@@ -20,6 +21,7 @@ mod assets;
 mod calls;
 mod crates;
 mod diagram;
+mod dispatch;
 mod findings;
 mod html;
 mod nodes;
@@ -39,7 +41,7 @@ pub use findings::{Found, OrderTold, PropertyTold};
 #[cfg(feature = "commands")]
 pub(crate) use html::PAGE_DATA_TAG;
 pub use html::{CheckLine, Export, Offline, OfflineRun, html};
-pub(crate) use html::{Explanation, Page, PageCheck, PageRun};
+pub(crate) use html::{Explanation, Page, PageChange, PageCheck, PageLinks, PageRun, PageSummary};
 #[cfg(feature = "explorer")]
 pub(crate) use nodes::displayed;
 pub(crate) use options::labelled_options;

@@ -34,6 +34,25 @@ pub(super) fn handler(files: &[&SourceFile], owner: &str, method: &str) -> Optio
     })
 }
 
+/// The function that `caller` means by a name: the only one in its file, or else the only one in all files.
+pub(super) fn function(files: &[&SourceFile], caller: &Excerpt, name: &str) -> Option<Excerpt> {
+    let mut found = Vec::new();
+    for file in files.iter().filter(|file| file.text.contains(name)) {
+        let lines: Vec<&str> = file.text.lines().collect();
+        for at in (0..lines.len()).filter(|at| function_name(lines[*at]) == Some(name)) {
+            let outer = lines[..at].iter().rfind(|line| !line.trim().is_empty() && indent(line) < indent(lines[at]));
+            let owner = outer.and_then(|line| line.trim_start().strip_prefix("impl")?.rsplit(' ').nth(1));
+            let name = owner.map_or_else(|| name.to_owned(), |owner| format!("{}::{name}", word(owner)));
+            found.push(excerpt(file, &lines, at, name));
+        }
+    }
+    found.retain(|one| (&one.file, one.line) != (&caller.file, caller.line));
+    if found.len() > 1 {
+        found.retain(|one| one.file == caller.file);
+    }
+    found.pop().filter(|_| found.is_empty())
+}
+
 /// The functions that name a deviation, with the lines that do in `ran`.
 pub(super) fn uses_of_deviation(files: &[&SourceFile], deviation: &str) -> Vec<Excerpt> {
     let wanted = deviation.replace('-', "");
@@ -62,7 +81,7 @@ fn excerpt(file: &SourceFile, lines: &[&str], first: usize, name: String) -> Exc
 }
 
 /// The identifier at the start of a text.
-fn word(text: &str) -> &str {
+pub(super) fn word(text: &str) -> &str {
     text.split(|letter: char| !letter.is_alphanumeric() && letter != '_').next().unwrap_or_default()
 }
 
@@ -78,9 +97,12 @@ fn function_name(line: &str) -> Option<&str> {
     before.split_whitespace().all(|word| word.starts_with("pub") || word == "const").then(|| word(rest))
 }
 
+pub(super) fn indent(line: &str) -> usize {
+    line.len() - line.trim_start().len()
+}
+
 /// The index after the last line of the item that begins in line `first`.
 fn end_of(lines: &[&str], first: usize) -> usize {
-    let indent = |line: &str| line.len() - line.trim_start().len();
     let is_last = |line: &&str| indent(line) <= indent(lines[first]) && line.trim_end().ends_with(['}', ';']);
     lines[first..].iter().position(is_last).map_or(lines.len(), |count| first + count + 1)
 }

@@ -6,12 +6,15 @@ use indexmap::IndexSet;
 use serde::Serialize;
 
 use super::crates::Crate;
-use super::rust;
+use super::{dispatch, rust};
 use crate::cluster::Instance;
 use crate::engine::Path;
 use crate::system::{Compiled, Excerpt, Explain, Handler};
 
 const TOOLKIT: [&str; 3] = ["quorate", "quorate_core", "quorate_tokio"];
+
+/// The functions of each handler in Rust, by the variants of its input.
+type Found = BTreeMap<(Compiled, Vec<String>), Vec<Excerpt>>;
 
 /// The functions that the steps of a run call.
 #[derive(Debug, Default, Serialize)]
@@ -20,7 +23,7 @@ pub(crate) struct Sources {
     excerpts: Vec<Excerpt>,
     /// By row: indices into `excerpts`. Row 0 has the starts of all nodes.
     rows: Vec<Vec<usize>>,
-    /// Whether the excerpts say which lines have run. Those of Rust do not.
+    /// Whether the excerpts say which lines have run. Those of Rust mark only the arms that fit the input.
     is_traced: bool,
     /// For Rust: the functions that consult a deviation of the run. Their `ran` has the lines that do.
     deviations: Vec<Excerpt>,
@@ -31,14 +34,16 @@ impl Sources {
         let Some(labeller) = system.labeller() else { return Self::default() };
         let (mut sources, mut compiled) = (Self::default(), BTreeMap::new());
         let starts = labeller.start_handlers(&path.states[0]).into_iter();
-        let starts: IndexSet<usize> = starts.flat_map(|handler| sources.add(handler, &mut compiled)).collect();
+        let starts: IndexSet<usize> =
+            starts.flat_map(|handler| sources.add(handler, Vec::new(), &mut compiled)).collect();
         sources.rows.push(starts.into_iter().collect());
         for (states, index) in path.states.windows(2).zip(&path.steps) {
-            let handler = labeller.handler(&system.action(&states[0], *index), &states[0], &states[1]);
-            let row = sources.add(handler, &mut compiled);
+            let action = system.action(&states[0], *index);
+            let handler = labeller.handler(&action, &states[0], &states[1]);
+            let row = sources.add(handler, dispatch::variants(&action), &mut compiled);
             sources.rows.push(row);
         }
-        if let Some(names) = compiled.keys().next() {
+        if let Some((names, _)) = compiled.keys().next() {
             let (module, _) = split(names.protocol);
             let files = Crate::named(module.first().copied().unwrap_or_default());
             let uses = |name: &String| rust::uses_of_deviation(&files.beside(&module), name);
@@ -48,12 +53,13 @@ impl Sources {
     }
 
     /// Returns the indices of its excerpts. `compiled` has the handlers in Rust that were looked up so far.
-    fn add(&mut self, handler: Option<Handler>, compiled: &mut BTreeMap<Compiled, Option<Excerpt>>) -> Vec<usize> {
+    fn add(&mut self, handler: Option<Handler>, variants: Vec<String>, compiled: &mut Found) -> Vec<usize> {
         self.is_traced |= matches!(handler, Some(Handler::Traced(_)));
         let excerpts = match handler {
             Some(Handler::Traced(excerpts)) => excerpts,
             Some(Handler::Compiled(names)) => {
-                Vec::from_iter(compiled.entry(names).or_insert_with_key(find_handler).clone())
+                let entry = compiled.entry((names, variants));
+                entry.or_insert_with_key(|(names, variants)| find_handler(names, variants).unwrap_or_default()).clone()
             }
             None => Vec::new(),
         };
@@ -76,7 +82,7 @@ fn split(path: &str) -> (Vec<&str>, &str) {
 }
 
 /// The handler in its source. Without the source it has only a name. `None` if it is part of the toolkit.
-fn find_handler(names: &Compiled) -> Option<Excerpt> {
+fn find_handler(names: &Compiled, variants: &[String]) -> Option<Vec<Excerpt>> {
     let (module, owner) = if names.role.contains("::") {
         split(&names.role)
     } else if names.actor.starts_with("quorate::short::") {
@@ -89,5 +95,9 @@ fn find_handler(names: &Compiled) -> Option<Excerpt> {
     };
     let files = Crate::named(module.first().copied().unwrap_or_default());
     let name = format!("{}::{owner}", module.join("::"));
-    Some(rust::handler(&files.nearest(&module), owner, names.method).unwrap_or(Excerpt { name, ..Excerpt::default() }))
+    let files = files.nearest(&module);
+    Some(match rust::handler(&files, owner, names.method) {
+        Some(handler) => dispatch::followed(&files, handler, variants),
+        None => vec![Excerpt { name, ..Excerpt::default() }],
+    })
 }

@@ -124,7 +124,7 @@ fn verify(clause: &str, trace: &Trace) -> (&'static str, bool) {
     } else if has("unavoidable") {
         let real = Followed::new(trace, |one| one.environment.no_op = NoOpDelivery::Consume);
         ("unavoidable", !real.escapes(&real.states[step.unwrap_or(0)], trace.kind, &mut BTreeSet::new()))
-    } else if has("the correct protocol has") {
+    } else if has("the protocol without the deviation has") {
         ("also violated", correct.is_violated(trace))
     } else if has("without it the run does not violate") {
         ("not violated", !correct.is_violated(trace) && correct.indices.len() == trace.steps.len())
@@ -175,11 +175,11 @@ fn verify_difference(
         these.iter().any(|one| one == effect) && those.iter().all(|one| one != effect)
     };
     let said = clause.split_once(", where ").unwrap().1.replace('`', "");
-    if let Some(missing) = said.strip_prefix("the correct protocol also ") {
+    if let Some(missing) = said.strip_prefix("the protocol without the deviation also ") {
         return ("also does", only(&there, &here, missing));
     }
     let node = format!("{} ", trace.steps[step - 1].action.place().unwrap());
-    match said.strip_prefix(&node).and_then(|said| said.split_once(" and the correct protocol ")) {
+    match said.strip_prefix(&node).and_then(|said| said.split_once(" and the protocol without the deviation ")) {
         Some((extra, "does not")) => ("does not do", only(&here, &there, extra)),
         Some((extra, missing)) => ("instead", only(&there, &here, missing) && only(&here, &there, extra)),
         None => ("differs", said.ends_with(" differently") && here == there),

@@ -40,12 +40,12 @@ fn a_red_row_opens_its_counterexample_with_one_click() {
     let browser = Browser::without_network();
     browser.open(&format!("file://{}/report.html", project.folder.display()));
     browser.expect(".checks li", "FAILEDturnstile: broken 0");
-    browser.expect(".checks li:last-child", "Open with");
+    browser.expect(".passed tr:last-child", "Open with");
     browser.click(".checks li");
     browser.expect("[aria-selected=true] .tag.bad", "one-at-a-time");
     browser.expect(".middle > .why .cause", "let-all-in first acts at step");
     browser.run("history.back()");
-    browser.expect(".start", "46 checks: 1 did not pass");
+    browser.expect(".start", "46 checks: 45 as expected, 1 FAILED");
     browser.assert_quiet();
 }
 

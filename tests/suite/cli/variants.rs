@@ -57,7 +57,10 @@ fn caught_needs_a_complete_search_of_the_correct_protocol() {
     let project = without_specs("variants-depth");
     let args = ["variants", "turnstile", "--max-depth", "4"];
     let out = project.run(&args).out;
-    assert!(out.contains("let-all-in  violated, but the correct protocol was searched only to depth 4"), "{out}");
+    assert!(
+        out.contains("let-all-in  violated, but the protocol without the deviation was searched only to depth 4"),
+        "{out}"
+    );
     let json: Json = serde_json::from_str(&project.run(&[&args[..], &["--output", "json"]].concat()).out).unwrap();
     assert_eq!(json["variants"][0]["correct_only_to_depth"], 4);
 }

@@ -96,7 +96,11 @@ fn a_step_that_is_assumed_away_is_no_way_out() {
     let ran = project.errand(&[&silent[..], &["--assume", "patience"]].concat());
     assert!(line(&ran, "answered").contains("violated in 1 step"), "{}", ran.out);
     assert!(line(&ran, "comes-to-an-end").contains("violated in 1 step"), "{}", ran.out);
-    assert!(ran.out.contains("ends the run where the correct protocol continues with `deliver"), "{}", ran.out);
+    assert!(
+        ran.out.contains("ends the run where the protocol without the deviation continues with `deliver"),
+        "{}",
+        ran.out
+    );
     insta::assert_snapshot!(ran.out);
 }
 

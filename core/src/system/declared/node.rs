@@ -54,6 +54,9 @@ pub struct ShownTask {
     pub text: String,
     /// The name and the value of each local variable.
     pub locals: Vec<(String, String)>,
+    /// The nodes whose answers it awaits.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub awaits: Vec<String>,
 }
 
 /// Rows of text.

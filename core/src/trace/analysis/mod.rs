@@ -6,4 +6,5 @@ pub(super) mod cache;
 pub(super) mod contrast;
 pub(super) mod no_return;
 pub(super) mod order;
+pub(super) mod sequel;
 pub(super) mod shrink;

@@ -15,7 +15,7 @@ use crate::trace::record::part_changes;
 use crate::trace::{Change, Part, Step};
 
 /// A longer value is left out of an effect, or reduced to the name of its variant.
-const VALUE_CHARS_MAX: usize = 22;
+pub(super) const VALUE_CHARS_MAX: usize = 22;
 
 /// What an effect does, as far as its rank and its short form depend on that.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -80,9 +80,14 @@ impl Ranking {
     }
 
     /// The effects of a step, the most important first.
-    pub(super) fn effects(&self, step: &Step, label: &dyn Fn(Labelled, &str, &Value) -> String) -> Vec<Effect> {
+    pub(super) fn effects(
+        &self,
+        step: &Step,
+        has_history: bool,
+        label: &dyn Fn(Labelled, &str, &Value) -> String,
+    ) -> Vec<Effect> {
         let mut groups: IndexMap<_, Vec<&Change>> = IndexMap::new();
-        let is_effect = |part| part != Part::Up && (part != Part::History || self.has_history);
+        let is_effect = |part| part != Part::Up && (part != Part::History || has_history);
         for change in step.changes.iter().filter(|change| is_effect(change.part)) {
             let timer = change.before.as_ref().or(change.after.as_ref()).filter(|_| change.part == Part::Timers);
             groups.entry((change.part, field(change), timer, change.after.is_none())).or_default().push(change);
@@ -176,12 +181,12 @@ impl Effect {
 }
 
 /// The path of a change from its last field before any index: `log[2].term` of `durable.log[2].term`.
-fn place(change: &Change) -> &str {
+pub(super) fn place(change: &Change) -> &str {
     let outer = change.path.split('[').next().unwrap_or_default();
     &change.path[outer.rfind('.').map_or(0, |dot| dot + 1)..]
 }
 
-fn field(change: &Change) -> &str {
+pub(super) fn field(change: &Change) -> &str {
     place(change).split('[').next().unwrap_or_default()
 }
 

@@ -4,6 +4,7 @@ use crate::engine::Path;
 use crate::refusal::Breakdown;
 use crate::running::quietly;
 use crate::system::{BlockedStep, Explain, Grounds, PropertyKind, ShownTask, Word};
+use crate::trace::analysis::sequel::Sequel;
 use crate::trace::endless::{blocked_at_end, breakdown};
 use crate::trace::{Ending, Trace};
 
@@ -16,6 +17,7 @@ pub(super) struct End {
     /// The tasks that wait at one line forever, each with its node.
     pub(super) waits: Vec<(String, ShownTask)>,
     pub(super) blocked: Vec<BlockedStep>,
+    pub(super) sequel: Option<Sequel>,
 }
 
 impl End {
@@ -28,15 +30,23 @@ impl End {
         };
         let breakdown = quietly(|| breakdown(system, path, property_ix));
         let first = if let Some(Ending::Loop { from, .. }) = trace.ending { from.min(last) } else { last };
+        let is_trap = trace.ending == Some(Ending::Trap);
+        let sequel = (is_trap && breakdown.is_none()).then(|| Sequel::of(system, path)).flatten();
+        let shown = sequel.as_ref().map_or(path, |sequel| &sequel.path);
         // The goal of `eventually-always` may hold in a part of the loop.
-        let grounds = (first..=last).find_map(|at| {
-            let before = at.checked_sub(1).map(|before| &*path.states[before]);
-            system.declarations()?.grounds(before, &path.states[at], property_ix)
+        let grounds = (if is_trap { shown.steps.len() } else { first }..shown.states.len()).find_map(|at| {
+            let before = at.checked_sub(1).map(|before| &*shown.states[before]);
+            system.declarations()?.grounds(before, &shown.states[at], property_ix)
         });
         let is_endless = trace.ending.is_some() || trace.kind == PropertyKind::NoDeadlock;
-        let waits = if is_endless && breakdown.is_none() { waits(system, &path.states[first..]) } else { Vec::new() };
+        let waits = match &sequel {
+            Some(sequel) => waits(system, &sequel.standstill),
+            // Where a trap begins, tasks may still move on.
+            None if is_endless && !is_trap && breakdown.is_none() => waits(system, &path.states[first..]),
+            None => Vec::new(),
+        };
         let blocked = if is_endless && breakdown.is_none() { blocked_at_end(system, path) } else { Vec::new() };
-        Self { breakdown, has_failed_node, grounds, waits, blocked }
+        Self { breakdown, has_failed_node, grounds, waits, blocked, sequel }
     }
 }
 
@@ -46,7 +56,11 @@ fn waits(system: &dyn Explain, states: &[Box<[Word]>]) -> Vec<(String, ShownTask
     for (ix, node) in system.snapshot(&states[0]).nodes.iter().enumerate() {
         let tasks = |state: &[Word]| system.declarations().and_then(|it| it.node(state, ix)).unwrap_or_default().tasks;
         let mut stuck = tasks(&states[0]);
-        for later in states[1..].iter().map(|state| tasks(state)) {
+        for state in &states[1..] {
+            if stuck.is_empty() {
+                break;
+            }
+            let later = tasks(state);
             stuck.retain(|task| {
                 later.iter().any(|it| (&it.name, &it.file, it.line) == (&task.name, &task.file, task.line))
             });

@@ -10,19 +10,24 @@
 //! | `captions` | what the model says about its values, and actions in those words |
 //! | `shown`, `end` | states as readers see them; what the model declares about the end of a run |
 //! | `effects`, `phrase` | the effects of a step in words, by importance |
+//! | `records`, `clock` | what a step records in the history; the time, and what is left of each timer |
 //! | `arrivals` | copies of messages, and messages that were overtaken |
 //! | `table` | the macro for a protocol's own labels |
 
 mod abbreviation;
 mod arrivals;
 mod captions;
+mod clock;
 mod effects;
 mod end;
 mod phrase;
+mod records;
 mod run;
 mod shown;
 mod table;
 
+pub use clock::Moment;
 pub use phrase::Phrase;
+pub use records::calls;
 pub use run::Labels;
 pub use shown::shown_snapshot;

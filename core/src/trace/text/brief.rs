@@ -48,7 +48,7 @@ pub fn outline_labelled(trace: &Trace, labels: &Labels, width: usize) -> String 
     commands(labels).for_each(|command| lines.paragraph(INDENT, "       client", &command));
     labels.own_setting().iter().for_each(|setting| lines.paragraph(INDENT, "       with", setting));
     labels.start_notes().iter().for_each(|note| lines.paragraph(INDENT, "       start", note));
-    write_rows(&rows(&trace.steps, labels, loop_from), width, &mut lines);
+    write_rows(&rows(&trace.steps, 0, labels, loop_from), width, &mut lines);
     match &trace.ending {
         Some(Ending::Loop { from, .. }) => {
             lines.line(&format!("       steps {} to {} repeat forever", from + 1, trace.steps.len()));
@@ -63,6 +63,11 @@ pub fn outline_labelled(trace: &Trace, labels: &Labels, width: usize) -> String 
         None if trace.kind == PropertyKind::NoDeadlock => lines.line("       only faults are possible from here"),
         None => {}
     }
+    if let Some(end) = labels.after_sequel() {
+        let steps = [&trace.steps, labels.sequel()].concat();
+        write_rows(&rows(&steps, trace.steps.len(), labels, None), width, &mut lines);
+        lines.line(&format!("       from here {end}"));
+    }
     standstill(trace, labels).iter().for_each(|(word, text)| lines.paragraph(INDENT, &format!("       {word}"), text));
     lines.finish()
 }
@@ -70,7 +75,7 @@ pub fn outline_labelled(trace: &Trace, labels: &Labels, width: usize) -> String 
 /// The numbered steps of the run that these labels are for.
 pub fn step_lines(labels: &Labels, width: usize) -> String {
     let mut lines = Lines::new(width);
-    write_rows(&rows(labels.steps(), labels, None), width, &mut lines);
+    write_rows(&rows(labels.steps(), 0, labels, None), width, &mut lines);
     lines.finish()
 }
 
@@ -101,16 +106,16 @@ fn write_rows(rows: &[Row], width: usize, lines: &mut Lines) {
     }
 }
 
-/// A row for each step. Ticks share a row. So do steps with one note in which one message reaches several nodes, or
-/// several nodes send the same to one.
-fn rows(steps: &[Step], labels: &Labels, loop_from: Option<usize>) -> Vec<Row> {
+/// A row for each step from `first` on. Ticks share a row. So do steps with one note in which one message reaches
+/// several nodes, or several nodes send the same to one.
+fn rows(steps: &[Step], mut first: usize, labels: &Labels, loop_from: Option<usize>) -> Vec<Row> {
     let mut rows = Vec::new();
-    let mut first = 0;
     while first < steps.len() {
         let shared = |next: usize| {
             steps
                 .get(next)
-                .filter(|_| Some(next) != loop_from && labels.note(next) == labels.note(first))
+                .filter(|_| Some(next) != loop_from)
+                .filter(|step| step.action == Action::Tick || labels.note(next) == labels.note(first))
                 .and_then(|next| shared(&steps[first].action, &next.action))
         };
         let common = shared(first + 1);
@@ -124,14 +129,14 @@ fn rows(steps: &[Step], labels: &Labels, loop_from: Option<usize>) -> Vec<Row> {
                 let senders = names(&steps[first..end], |action| action.message().map(|(from, _, _)| from));
                 format!("{senders} -> {to}: {message}")
             }
-            (Some(Shared::Tick), _) => format!("{} ticks pass", end - first),
+            (_, Action::Tick) => labels.ticks(end - 1, end - first),
             // The note says that a copy stays.
             (_, action @ Action::Duplicate { .. }) => action.subject(),
             (_, Action::TearSave { node, .. }) => format!("{node}, and saved data is lost"),
             (_, action) => happening(action),
         };
         let head = format!("{number:>5}  {} ", event_of(first, &steps[first].action, labels));
-        rows.push(Row { head, subject: visible(&subject), note: visible(labels.note(first)) });
+        rows.push(Row { head, subject: visible(&subject), note: visible(labels.note(end - 1)) });
         first = end;
     }
     rows
@@ -178,11 +183,13 @@ mod tests {
         one-holder is violated after 7 steps: client0 and client1 hold the lease, both with token 1
             1  deliver   client0 -> server: Acquire { ttl_ms: 500 }  last_token 0 -> 1
             2  LOST      server -> client1: Granted { token: 1, to: client0 }
-            3  deliver   server -> client0: Granted { token: 1, to: client0 }  Waiting -> Holding(1)
+            3  deliver   server -> client0: Granted { token: 1, to: client0 }
+                             records client0; Waiting -> Holding(1)
             4  CRASH     server
             5  restart   server                                      holder client0 -> none
             6  deliver   client1 -> server: Acquire { ttl_ms: 500 }  holder none -> client1
-            7  deliver   server -> client1: Granted { token: 1, to: client1 }  Waiting -> Holding(1)
+            7  deliver   server -> client1: Granted { token: 1, to: client1 }
+                             records client1; Waiting -> Holding(1)
         ");
     }
 
@@ -197,7 +204,7 @@ mod tests {
         let steps = [step("a", "b"), step("a", "c"), step("d", "c"), step("e", "c"), step("e", "c")];
         let ends = |steps: &[Step], loop_from| -> Vec<String> {
             let row = |row: &Row| format!("{}{}", row.head.trim_start(), row.subject.split(": ").next().unwrap());
-            rows(steps, &Labels::default(), loop_from).iter().map(row).collect()
+            rows(steps, 0, &Labels::default(), loop_from).iter().map(row).collect()
         };
         assert_eq!(ends(&steps, None), ["1-2  deliver a -> b, c", "3-5  deliver d, e, e -> c"]);
         assert_eq!(ends(&steps[..2], Some(1)), ["1  deliver a -> b", "2  deliver a -> c"]);

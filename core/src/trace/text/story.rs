@@ -36,6 +36,12 @@ pub fn story_labelled(trace: &Trace, labels: &Labels) -> String {
     write_steps(trace, labels, outcome, &mut lines);
     lines.gap();
     write_end(trace, &mut lines);
+    if let Some(end) = labels.after_sequel() {
+        for (step, ix) in labels.sequel_in_full().iter().zip(trace.steps.len()..) {
+            write_step(ix, step, labels, outcome(step), &mut lines);
+        }
+        lines.paragraph(0, "", &format!("From here {end}."));
+    }
     lines.paragraph(0, "", &format!("{verdict}: {evidence}"));
     standstill(trace, labels).iter().for_each(|(word, text)| lines.paragraph(INDENT, &format!("  {word}"), text));
     write_analysis(trace, &mut lines);
@@ -55,19 +61,23 @@ fn write_steps(trace: &Trace, labels: &Labels, outcome: impl Fn(&Step) -> Vec<St
         if matches!(trace.ending, Some(Ending::Loop { from, .. }) if from == ix) {
             lines.paragraph(0, "", "------ these steps repeat forever:");
         }
-        let label = format!("{:>3}  {}", ix + 1, event_of(ix, &step.action, labels));
-        let whole = labels.in_full(&step.action);
-        let full = happening(&whole);
-        let labelled = happening(&labels.action(&step.action));
-        let is_own = labels.is_own(&step.action);
-        let is_labelled = is_own || matches!(step.action, Action::Timeout { timer: Value::None, .. });
-        let note = labels.own_note(ix).map(|note| format!("  [{note}]")).unwrap_or_default();
-        lines.paragraph(INDENT, &label, &format!("{}{note}", if is_labelled { &labelled } else { &full }));
-        let adds_values = is_own && full != labelled;
-        let full = whole.message().map_or(full, |(.., message)| message.to_string());
-        for line in adds_values.then(|| format!("in full: {full}")).into_iter().chain(outcome(step)) {
-            lines.paragraph(INDENT + 2, "", &line);
-        }
+        write_step(ix, step, labels, outcome(step), lines);
+    }
+}
+
+fn write_step(ix: usize, step: &Step, labels: &Labels, outcome: Vec<String>, lines: &mut Lines) {
+    let label = format!("{:>3}  {}", ix + 1, event_of(ix, &step.action, labels));
+    let whole = labels.in_full(&step.action);
+    let full = if whole == Action::Tick { labels.ticks(ix, 1) } else { happening(&whole) };
+    let labelled = happening(&labels.action(&step.action));
+    let is_own = labels.is_own(&step.action);
+    let is_labelled = is_own || matches!(step.action, Action::Timeout { timer: Value::None, .. });
+    let note = labels.own_note(ix).map(|note| format!("  [{note}]")).unwrap_or_default();
+    lines.paragraph(INDENT, &label, &format!("{}{note}", if is_labelled { &labelled } else { &full }));
+    let adds_values = is_own && full != labelled;
+    let full = whole.message().map_or(full, |(.., message)| message.to_string());
+    for line in adds_values.then(|| format!("in full: {full}")).into_iter().chain(outcome) {
+        lines.paragraph(INDENT + 2, "", &line);
     }
 }
 
@@ -81,10 +91,11 @@ pub fn standstill(trace: &Trace, labels: &Labels) -> Vec<(&'static str, String)>
     // The evidence of a finite run has its values.
     let read = labels.finding().filter(|_| trace.ending.is_some()).into_iter().flat_map(|grounds| &grounds.read);
     let read: Vec<String> = read.map(|(name, value)| format!("{name} = {value}")).collect();
-    let places = labels
-        .waits()
-        .iter()
-        .map(|(node, task)| (format!("in {} at {}:{}: {}", task.name, task.file, task.line, task.text), node.as_str()));
+    let places = labels.waits().iter().map(|(node, task)| {
+        let who =
+            if task.awaits.is_empty() { node.clone() } else { format!("{node} (for {})", task.awaits.join(", ")) };
+        (format!("in {} at {}:{}: {}", task.name, task.file, task.line, task.text), who)
+    });
     let waits = grouped(places).into_iter().map(|(place, nodes)| ("waiting", format!("{} {place}", nodes.join(", "))));
     let blocked =
         labels.blocked().iter().map(|it| ("blocked", format!("{}, by the assumption {}", it.step, it.assumption)));
@@ -366,8 +377,8 @@ fn messages(verb: &str, messages: &[InFlight]) -> Vec<String> {
 }
 
 /// The members of each group, in the order in which the groups begin.
-fn grouped<'a>(pairs: impl Iterator<Item = (String, &'a str)>) -> IndexMap<String, Vec<&'a str>> {
-    let mut groups: IndexMap<String, Vec<&str>> = IndexMap::new();
+fn grouped<T>(pairs: impl Iterator<Item = (String, T)>) -> IndexMap<String, Vec<T>> {
+    let mut groups: IndexMap<String, Vec<T>> = IndexMap::new();
     for (group, member) in pairs {
         groups.entry(group).or_default().push(member);
     }

@@ -68,7 +68,10 @@ fn a_check_is_searched_and_opens_its_violation_or_its_longest_witness() {
     browser.click(".checks li");
     browser.expect("[aria-selected=true] .tag.bad", "election-safety");
     browser.expect(".why", "It does not save its vote.");
-    browser.expect(".cause", "acts at step 1, where the correct protocol also saves voted_for none -> server0");
+    browser.expect(
+        ".cause",
+        "acts at step 1, where the protocol without the deviation also saves voted_for none -> server0",
+    );
     browser.expect(".cause", "server0 crashes at step");
 
     browser.click(".brand");
@@ -179,7 +182,7 @@ fn the_code_of_a_lasso_converts_to_itf_with_its_loop() {
 #[test]
 fn the_cause_names_a_fault_or_what_the_correct_protocol_does() {
     for (command, expected) in [
-        ("check abd --deviation no-write-back", "the correct protocol also sends `store value 1"),
+        ("check abd --deviation no-write-back", "the protocol without the deviation also sends `store value 1"),
         (
             "check two-phase-commit --deviation no-prepared-log",
             "crashes at step 9; the violation is unavoidable after step 9.",

@@ -11,6 +11,7 @@ import { groupsOf, nodeAt } from "quorate/fields";
 import { Phases, phaseAt } from "quorate/diagram/phases";
 import { causalPast, foldsOf, linesOf } from "quorate/diagram/folding";
 import { headline } from "quorate/diagram/labels";
+import { Leases, leasesOf } from "quorate/diagram/leases";
 import { Mark } from "quorate/diagram/marks";
 
 // In pixels.
@@ -59,7 +60,8 @@ function gridOf(run, hidden, { lines, lineOf }, width) {
   const y = (row) => (row === null ? lines.length : lineOf[row] + 0.5) * LINE;
   const isFolded = (row) => Boolean(lines[lineOf[row]].label);
   const markX = (row) => (row === 0 || isFolded(row) ? null : x(run.diagram.events[row - 1].lane));
-  return { lanes, laneWidth, x, y, isFolded, markX, width: LEFT + lanes.length * laneWidth + 10, height: y(null) };
+  const margin = leasesOf(run)[lanes.at(-1)].some(({ slot }) => slot > 0) ? laneWidth / 2 : 10;
+  return { lanes, laneWidth, x, y, isFolded, markX, width: LEFT + lanes.length * laneWidth + margin, height: y(null) };
 }
 
 export function Diagram({ run, cause, row, select, view, hidden, toggleLane, matches }) {
@@ -94,7 +96,9 @@ export function Diagram({ run, cause, row, select, view, hidden, toggleLane, mat
         onClick=${() => (line.label ? setOpened([...opened, at]) : select(at))}>
         <span class="at">${line.label ? "⋮" : at}</span>
         ${line.label
-          ? html`<div class="label" title="Click to expand">▸ ${at}–${line.to}: ${line.label}</div>`
+          ? html`<div class="label" title="Click to expand">
+            <div>▸ ${at}–${line.to}: ${line.label}</div>${line.note && html`<div class="note">${line.note}</div>`}
+          </div>`
           : html`<${Label} run=${run} row=${at} cause=${cause} />`}
       </div>`;
   };
@@ -134,11 +138,13 @@ function tagsOf(run, row, cause) {
   const flags = run.diagram.flags.filter((flag) => flag.row === row);
   const flag = flags.find((one) => one.property === run.goal?.property) ?? flags.find((one) => !one.witness);
   return [
-    cause?.diverges === row && ["warn", "deviation"],
+    cause?.diverges === row && ["warn", run.change ? "base differs" : "deviation"],
     cause?.unavoidable === row && ["warn", "unavoidable"],
     run.diagram.loop_to === row - 1 && ["warn", "loop starts"],
     row === run.steps.length && run.diagram.loop_to !== null && ["warn", `↻ back to step ${run.diagram.loop_to + 1}`],
     row === run.steps.length && run.ending?.kind === "stop" && ["bad", "may stay so forever"],
+    row === run.explanation?.trapped_at && ["bad", `✗ ${run.goal.property}`],
+    row === run.steps.length && run.explanation?.after_sequel && ["warn", "standstill"],
     flag && (flag.witness ? ["good", `★ ${flag.property}`] : ["bad", `✗ ${flag.property}`]),
   ].filter(Boolean);
 }
@@ -146,10 +152,12 @@ function tagsOf(run, row, cause) {
 function Label({ run, row, cause }) {
   const tags = tagsOf(run, row, cause);
   const { who, what, note } = row === 0 ? { what: "start" } : headline(run, row);
+  const record = run.explanation?.records?.[row - 1];
+  const [before, behind] = record ? note.split(record) : [note];
   return html`
-    <div class="label" title=${[run.steps[row - 1]?.sentence, note].filter(Boolean).join("\n")}>
+    <div class="label" title=${[run.steps[row - 1]?.sentence, note, behind === undefined && record].filter(Boolean).join("\n")}>
       <div>${who && html`<span class="who">${who} </span>`}<span class="what">${what}</span></div>
-      ${note && html`<div class="note">${note}</div>`}
+      ${note && html`<div class="note">${before}${behind !== undefined && html`<b class="recorded">${record}</b>`}${behind}</div>`}
     </div>
     <div class="tags">${tags.map(([tone, word]) => html`<span class=${`tag ${tone}`}>${word}</span>`)}</div>`;
 }
@@ -164,6 +172,7 @@ function Drawing({ run, grid, shown, row, isDim, isVisible }) {
     ${diagram.bands.map((band) => html`<${Partition} band=${band} arrows=${diagram.arrows} grid=${grid} />`)}
     ${grid.lanes.map((lane) => html`<line class="lane" x1=${x(lane)} x2=${x(lane)} y2=${grid.height} />`)}
     <${Phases} ...${{ run, grid, isVisible }} />
+    <${Leases} ...${{ run, grid, isVisible }} />
     ${diagram.spans.filter((span) => x(span.lane) !== null).map(({ what, lane, from, to }) => html`
       <g class=${`span ${what}`}><rect x=${x(lane) - 9} y=${y(from)}
         width="18" height=${y(to) - y(from)} rx="5" /></g>`)}
@@ -173,6 +182,7 @@ function Drawing({ run, grid, shown, row, isDim, isVisible }) {
     <${Phases} ...${{ run, grid, isVisible }} areNames />
     ${marked.map((at) => html`<g key=${at} data-row=${at} class=${isDim(at) ? "dim" : ""}>
       <${Mark} kind=${diagram.events[at - 1].kind} x=${grid.markX(at)} y=${y(at)} />
+      ${run.explanation?.records?.[at - 1] && html`<${Mark} kind="record" x=${grid.markX(at)} y=${y(at)} />`}
       ${diagram.events[at - 1].saves && html`<${Mark} kind="save" x=${grid.markX(at)} y=${y(at) - 13} />`}
     </g>`)}
   </svg>`;

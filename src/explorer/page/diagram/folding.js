@@ -20,7 +20,7 @@ function keyRows(run, cause) {
   const faults = run.steps.flatMap((step, at) => (step.fault || step.kind === "restart" ? [at + 1] : []));
   const violations = run.diagram.flags.filter((flag) => !flag.witness).map((flag) => flag.row);
   return new Set([...faults, ...violations, cause?.diverges, cause?.unavoidable,
-    run.diagram.loop_to, run.steps.length]);
+    run.explanation?.trapped_at, run.diagram.loop_to, run.steps.length]);
 }
 
 /**
@@ -69,9 +69,14 @@ export function foldsOf(run, cause, { auto, local }) {
     while (end <= events.length && !keys.has(end) && test(end)) end += 1;
     return end - from >= least && { from, to: end - 1, label: label(end - from) };
   };
+  const ticks = (from) => {
+    const fold = stretch(from, 2, (at) => events[at - 1].kind === "tick", (count) => `${count} ticks pass`);
+    const now = run.explanation?.clock?.[fold.to]?.now;
+    return now ? { ...fold, label: `${fold.label}, now ${now}`, note: events[fold.to - 1].note } : fold;
+  };
   const folds = [];
   for (let row = 1; row <= events.length; row += 1) {
-    const fold = (auto && stretch(row, 2, (at) => events[at - 1].kind === "tick", (count) => `${count} ticks pass`))
+    const fold = (auto && ticks(row))
       || (relevant && stretch(row, 2, (at) => !relevant.has(at), (count) => `${count} steps outside the causal past`))
       || (isLong && repeatedRounds(shapes, row, keys))
       || (local && stretch(row, 1, (at) => events[at - 1].is_local, (count) => plural(count, "local step")));

@@ -172,10 +172,10 @@ export function Compare({ run, row, open, close }) {
   };
   const { other, text } = useFetched(replay, variant, setError) ?? {};
   return html`<${Dialog} title="Compare" close=${close} wide>
-    <p>This variant: <b>${run.instance.deviations.join(", ") || "the correct protocol"}</b></p>
+    <p>This variant: <b>${run.instance.deviations.join(", ") || "no deviation"}</b></p>
     <label class="row">Other variant:
       <select value=${variant} onChange=${(event) => setVariant(event.currentTarget.value)}>
-        <option value="">the correct protocol</option>
+        <option value="">no deviation</option>
         ${deviations.map(({ name }) => html`<option key=${name} value=${name}>${name}</option>`)}
       </select>
     </label>

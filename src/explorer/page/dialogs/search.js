@@ -5,7 +5,7 @@ import { html, cut, equal, plural } from "quorate/words";
 import { useListener } from "quorate/hooks";
 import { source } from "quorate/source";
 import { Caveats, withWarnings } from "quorate/panels/caveats";
-import { isPlain } from "quorate/outcome";
+import { HANDLERS_BEHAVE, isPlain } from "quorate/outcome";
 import { Dialog } from "quorate/dialogs/dialogs";
 
 const VERDICTS = ["violated", "undecided", "unreachable", "holds", "reachable"];
@@ -54,7 +54,9 @@ export function useSearch() {
 export function bestResult({ error, verdicts, distinct, ended }) {
   if (error) return { notice: `The search failed: ${error}` };
   const found = verdicts.filter((one) => one.code).sort((a, b) => a.steps - b.steps);
-  const violation = found.find((one) => one.verdict === "violated");
+  // As on a terminal: a failure of the model's code, or else the first property that is declared.
+  const violations = verdicts.filter((one) => one.code && one.verdict === "violated");
+  const violation = violations.find((one) => one.property === HANDLERS_BEHAVE) ?? violations[0];
   if (violation) return { code: violation.code };
   const witness = found.at(-1);
   const undecided = verdicts.filter((one) => one.verdict === "undecided").length;

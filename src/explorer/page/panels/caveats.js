@@ -12,12 +12,14 @@ export function withWarnings(status, earlier) {
   return { ...status, tone: earlier && missing.length ? earlier.tone : status.tone, caveats: [...missing, ...status.caveats] };
 }
 
-/** Warnings come first. @param {{ of: { caveats?: Caveat[], changes?: string[][] } | undefined }} props */
+/** The lines that have changed since the base. @param {{ change: { place: string | null, diff: string[] } }} props */
+export const Edit = ({ change: { place, diff } }) => place && html`<pre class="edit"><b>${place}</b>${diff.map((line) => html`
+  <span class=${{ "+": "plus", "-": "minus" }[line[0]]}>${line}</span>`)}</pre>`;
+
+/** Warnings come first. @param {{ of: { caveats?: Caveat[] } | undefined }} props */
 export function Caveats({ of }) {
   const caveats = [...new Set([...warningsOf(of), ...of?.caveats ?? []])];
-  const changes = of?.changes ?? [];
-  return caveats.length + changes.length > 0 && html`<ul class="caveats">
-    ${changes.map(([title, ...lines]) => html`<li><strong>${title}</strong><pre>${lines.join("\n")}</pre></li>`)}
+  return caveats.length > 0 && html`<ul class="caveats">
     ${caveats.map(({ level, sentence, run, command }) => html`<li class=${level === "note" ? level : "warning"}>
       ${level === "note" ? "Note: " : html`<strong>${level === "error" ? "Denied" : "Warning"}: </strong>`}${prose(sentence)}
       ${command && html`<pre>fails without that: ${command}</pre>`}

@@ -84,7 +84,7 @@ export function Code({ run, row, diverges }) {
   return html`<section class="panel code" aria-label="Source">
     <header>
       <h2>Source <small>${row ? `of step ${row}` : "of the start"}</small></h2>
-      ${isTraced && html`<small>Marked lines have run</small>`}
+      <small>${isTraced ? "Marked lines have run" : "Marked lines match the event"}</small>
     </header>
     <div class="scroll" tabindex="0" ref=${ref}>
       ${note && html`<p class="hint">${note}</p>`}

@@ -5,7 +5,7 @@ import { useLayoutEffect, useRef, useState } from "preact/hooks";
 import { after, bareKey, cut, equal, html, nameOf, notation } from "quorate/words";
 import { brief, groupsOf, isRecord, nodeAt } from "quorate/fields";
 import { phaseAt } from "quorate/diagram/phases";
-import { Tables, Tasks } from "quorate/panels/tasks";
+import { Tables, Tasks, Timers } from "quorate/panels/tasks";
 
 /** @typedef {import("quorate/fields").Group} Group */
 
@@ -153,16 +153,18 @@ export function Nodes({ run, row, draw }) {
     // `scrollIntoView` would also scroll a narrow page away from the diagram.
     if (cell && view) ref.current?.scrollBy(0, Math.min(cell.top - view.top - 24, Math.max(0, cell.bottom - view.bottom + 4)));
   }, [run, row]);
+  const now = run.explanation?.clock?.[row]?.now;
   const hidden = tables.reduce((sum, { group, names }) => sum + group.names.length - names.length, 0);
   return html`<section class="panel nodes" aria-label=${`All nodes ${after(row)}`}>
     <header>
-      <h2>Nodes <small>${after(row)}</small></h2>
+      <h2>Nodes <small>${after(row)}${now && `, at ${now}`}</small></h2>
       ${(hidden > 0 || showsAll) && html`<button type="button" class="quiet" aria-pressed=${showsAll}
         onClick=${() => setShowsAll(!showsAll)}>Constant fields</button>`}
     </header>
     <div class="scroll" tabindex="0" ref=${ref}>
       ${tables.filter(({ names }) => names.length > 0).map((table) => html`<${Table} ...${{ run, row, draw, ...table }} />`)}
       ${run.nodes.map((_, lane) => html`<${Tables} ...${{ run, row, lane }} />`)}
+      <${Timers} run=${run} row=${row} />
       <${Tasks} run=${run} row=${row} lanes=${listed}
         heading=${(/** @type {number} */ lane) => html`<${Name} ...${{ run, row, lane, draw }} />`} />
     </div>

@@ -16,10 +16,12 @@ function statusOf(property, row, run, search) {
     return first && first.from <= row ? ["★", "seen", text] : ["☆", "open", text];
   }
   if (property.by_graph && run.goal?.property === property.name) {
+    const trap = run.explanation?.trapped_at ?? null;
+    if (trap !== null) return trap <= row ? ["✗", "bad", `violated at ${trap}`] : ["•", "warn", `violated at ${trap}`];
     return run.ending?.kind === "loop" ? ["↻", "bad", "violated by the loop"] : ["✗", "bad", "violated"];
   }
   if (property.by_graph || !first) return current ? ["…", "open", "pending"] : ["•", "open", "not violated yet"];
-  const text = `violated at ${(current ?? first).from}`;
+  const text = `violated at ${first.from}`;
   return first.from <= row ? ["✗", "bad", text] : ["•", "warn", text];
 }
 
@@ -31,7 +33,7 @@ export function Properties({ run, row, search, chosen, choose, select }) {
   const item = (property) => {
     const [sign, tone, text] = statusOf(property, row, run, search);
     const click = () => {
-      const finding = property.found.find((one) => one.from >= row) ?? property.found[0];
+      const finding = property.found[0];
       choose(property.name);
       if (finding && !property.by_graph) select(finding.from);
     };

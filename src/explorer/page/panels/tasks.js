@@ -23,13 +23,22 @@ export function Tasks({ run, row, lanes, heading }) {
       <th scope="row">${heading(lane)}</th>
       <td class=${equal(was, is) ? "" : "changed"} data-waits=${run.nodes[lane]}>
         ${command ? html`<code class="command">${command}</code>` : is.length === 0 && html`<span class="none">—</span>`}
-        ${is.map(({ name, file, line, text, locals }) => html`
-          <div class="wait" title=${`${file}:${line}\n${text}`}><i>${name}:${line}</i> ${text}</div>
+        ${is.map(({ name, file, line, text, locals, awaits }) => html`
+          <div class="wait" title=${`${file}:${line}\n${text}`}><i>${name}:${line}</i> ${awaits && html`<b>waits for ${awaits.join(", ")} </b>`}${text}</div>
           <${Variables} locals=${locals} before=${was.filter((old) => old.name === name).flatMap((old) => old.locals)} />`)}
       </td>
     </tr>`;
   };
   return lanes.length > 0 && html`<table class="tasks"><tbody>${lanes.map(ofLane)}</tbody></table>`;
+}
+
+/** In a timed run: what is left of each timer. @param {{ run: Run, row: number }} props */
+export function Timers({ run, row }) {
+  const [was, is] = [Math.max(0, row - 1), row].map((at) => run.explanation?.clock?.[at]?.timers ?? []);
+  return is.length > 0 && html`<table class="timers" aria-label="Timers"><tbody>${is.map((timer) => html`<tr>
+    <th scope="row">${timer.node}</th>
+    <td class=${was.some((old) => equal(old, timer)) ? "" : "changed"}>${timer.label} <b>${timer.due}</b></td>
+  </tr>`)}</tbody></table>`;
 }
 
 /** The tables of a node, without empty columns. @param {{ run: Run, row: number, lane: number }} props */

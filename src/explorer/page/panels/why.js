@@ -1,8 +1,8 @@
 // The panel above the diagram: the evidence, the property and the cause.
 
-import { html, cut, prose } from "quorate/words";
+import { html, after, cut, prose } from "quorate/words";
 import { isHistory } from "quorate/panels/calls";
-import { Caveats } from "quorate/panels/caveats";
+import { Caveats, Edit } from "quorate/panels/caveats";
 import { isPlain, isProved, verdictOf } from "quorate/outcome";
 import { Story } from "quorate/stories";
 
@@ -17,8 +17,11 @@ const KINDS = {
 const FAIRNESS_HINT = "Under the property's own fairness the run must continue. A check with a weaker `--fairness` "
   + "can report it as a violation.";
 
-function Ending({ run: { ending, steps } }) {
+function Ending({ run: { ending, steps, explanation } }) {
   if (ending.kind === "stop") return "No further step is forced.";
+  if (explanation?.after_sequel) {
+    return `The goal is unreachable without a fault ${after(explanation.trapped_at)}. After step ${steps.length} ${explanation.after_sequel}.`;
+  }
   if (ending.kind === "trap") return "From here the goal is unreachable without a fault.";
   const loop = `Steps ${ending.from + 1} to ${steps.length} repeat forever.`;
   const reason = ({ taken, impossible }) =>
@@ -33,7 +36,7 @@ function Cause({ cause, select }) {
   const link = (text, step) => step !== null && html`
     <button type="button" class="link" onClick=${() => select(step)}>${text} ${step}</button>`;
   return html`<span class="cause">${prose(cause.brief)} </span>
-    ${link("Correct protocol diverges at step", cause.diverges)}${link("Unavoidable after step", cause.unavoidable)}`;
+    ${link("First difference at step", cause.diverges)}${link("Unavoidable after step", cause.unavoidable)}`;
 }
 
 export function Why({ run, cause, search, account, incident, row, chosen, select }) {
@@ -63,6 +66,7 @@ export function Why({ run, cause, search, account, incident, row, chosen, select
       ${!isGoal && isPending && !holds && fact("Pending", prose(`${property.found.at(-1).evidence}. ${FAIRNESS_HINT}`))}
       ${isGoal && run.ending && fact("Then", html`<${Ending} run=${run} />`)}
       ${isGoal && run.explanation?.standstill.map(([word, text]) => fact(word, html`<code>${text}</code>`))}
+      ${run.change?.place && fact("Edit", html`<details><summary>${run.change.place}</summary><${Edit} change=${run.change} /></details>`)}
     </dl>
     <${Caveats} of=${account} />
   </section>`;

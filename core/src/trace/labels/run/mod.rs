@@ -1,11 +1,12 @@
 //! The labels and notes of a run.
 
-use indexmap::IndexMap;
-use rustc_hash::FxHashSet;
+mod notes;
 
-use super::abbreviation::Use;
-use super::arrivals::arrivals;
+use indexmap::IndexMap;
+
+use self::notes::{Note, Replayed};
 use super::captions::Captions;
+use super::clock::Moment;
 use super::effects::{Effect, Ranking, Verb};
 use super::end::End;
 use super::phrase::Phrase;
@@ -14,8 +15,8 @@ use crate::cluster::{Entry, Instance, find_entry};
 use crate::engine::Path;
 use crate::refusal::{Breakdown, Refusal};
 use crate::system::{
-    Action, ActionKind, BlockedStep, Declarations, Explain, Grounds, Labelled, Lane, Meaning, NodeSnapshot, ShownTask,
-    Snapshot, StepKind, Successors, Value,
+    Action, BlockedStep, Declarations, Explain, Grounds, Labelled, Lane, Meaning, NodeSnapshot, ShownTask, Snapshot,
+    StepKind, Value,
 };
 use crate::trace::analysis::contrast::{Likeness, contrast_of, follow, path_of};
 use crate::trace::record::{part_changes, step_between};
@@ -32,9 +33,13 @@ pub struct Labels {
     /// The run, with its stores as readers see them.
     start: Snapshot,
     steps: Vec<Step>,
+    /// The steps from a trap to its standstill. What is kept by step or by state covers them too.
+    sequel: Vec<Step>,
+    /// By state, if a timed run was replayed.
+    clock: Vec<Moment>,
     ranking: Ranking,
-    /// By step: the note, and whether it is the protocol's.
-    notes: Vec<(String, bool)>,
+    /// By step.
+    notes: Vec<Note>,
     /// By step, if the run was replayed.
     kinds: Vec<StepKind>,
     /// The protocol's notes on the start, each with its nodes.
@@ -181,6 +186,32 @@ impl Labels {
         &self.steps
     }
 
+    /// After a trap: the steps to a standstill. Their indices continue those of the run.
+    #[doc(hidden)]
+    pub fn sequel(&self) -> &[Step] {
+        &self.sequel
+    }
+
+    /// How the run continues after its sequel, if it has one.
+    #[doc(hidden)]
+    pub fn after_sequel(&self) -> Option<&'static str> {
+        let is_still = self.end.sequel.as_ref().filter(|_| !self.sequel.is_empty())?.standstill.len() == 1;
+        Some(if is_still { "the run stands still" } else { "the same states repeat forever" })
+    }
+
+    /// The time in each state. Empty unless a timed run was replayed.
+    #[doc(hidden)]
+    pub fn clock(&self) -> &[Moment] {
+        &self.clock
+    }
+
+    /// What `count` ticks do that end with the step with this index.
+    #[doc(hidden)]
+    pub fn ticks(&self, step_ix: usize, count: usize) -> String {
+        let now = self.clock.get(step_ix + 1).map(|moment| format!(", now {}", moment.now)).unwrap_or_default();
+        if count == 1 { format!("time passes{now}") } else { format!("{count} ticks pass{now}") }
+    }
+
     /// The instance in words.
     #[doc(hidden)]
     pub fn setting(&self, instance: &Instance) -> String {
@@ -210,11 +241,14 @@ impl Labels {
         };
         self.end = End::of(trace, system, &path);
         self.ranking.read = self.finding().map(|grounds| grounds.fields.clone()).unwrap_or_default();
-        self.with_path(system, &path, &trace.instance, Some(trace))
+        let path = self.end.sequel.as_ref().map_or(path, |sequel| sequel.path.clone());
+        let mut labels = self.with_path(system, &path, &trace.instance, Some(trace));
+        labels.sequel = labels.steps.split_off(trace.steps.len());
+        labels
     }
 
     fn with_path(mut self, system: &dyn Explain, path: &Path, instance: &Instance, trace: Option<&Trace>) -> Self {
-        let (start, steps) = self.record(system, path, instance);
+        let (start, mut steps) = self.record(system, path, instance);
         if let Some(declarations) = system.declarations() {
             self.lanes = declarations.lanes();
             self.setting = declarations.setting();
@@ -224,8 +258,11 @@ impl Labels {
                 nodes.map(|(ix, node)| (node.name.clone(), declarations.fields(ix).to_vec())).collect();
         }
         // A stored trace shows the effects that its steps had then, unless they are a library's.
-        let steps = trace.filter(|_| !self.has_internals).map_or(&steps, |trace| &trace.steps);
-        self.with_steps(&start, steps, instance.environment.keeps_delivered(), trace, Some((system, path)))
+        if let Some(trace) = trace.filter(|_| !self.has_internals) {
+            steps[..trace.steps.len()].clone_from_slice(&trace.steps);
+        }
+        let replayed = Replayed { system, path, tick_ms: instance.environment.timing().map(|timing| timing.tick_ms) };
+        self.with_steps(&start, &steps, instance.environment.keeps_delivered(), trace, Some(replayed))
     }
 
     /// The start and the steps of a path, as readers see them. Notes its panics.
@@ -247,97 +284,20 @@ impl Labels {
         shown.filter(|_| system.declarations().is_some_and(Declarations::has_internals))
     }
 
-    fn with_steps(
-        mut self,
-        start: &Snapshot,
-        steps: &[Step],
-        keeps: bool,
-        trace: Option<&Trace>,
-        replayed: Option<(&dyn Explain, &Path)>,
-    ) -> Self {
-        if let Some((system, path)) = replayed {
-            let mut successors = Successors::default();
-            for (state, index) in path.states.iter().zip(&path.steps) {
-                system.successors(state, &mut successors);
-                self.kinds.push(successors.kind(*index));
-            }
-        }
-        let labeller = replayed.and_then(|(system, _)| system.labeller());
-        self.captions.learn(labeller.as_deref());
-        self.captions.abbreviate_for(start, steps);
-        if self.lanes.is_empty() {
-            self.lanes = start.nodes.iter().map(|node| Lane { name: node.name.clone(), ..Lane::default() }).collect();
-        }
-        if let Some(((system, path), labeller)) = replayed.zip(labeller.as_deref()) {
-            for node in system.snapshot(&path.states[0]).nodes {
-                let Some(note) = labeller.start_note(&node).filter(|note| !note.is_empty()) else { continue };
-                self.start_notes.entry(note).or_default().push(node.name);
-            }
-        }
-        let asked = |ix: usize| {
-            let ((system, path), labeller) = replayed.zip(labeller.as_deref())?;
-            let action = system.action(&path.states[ix], path.steps[ix]);
-            let node = |ix: usize| {
-                system.snapshot(&path.states[ix]).nodes.into_iter().find(|node| Some(&*node.name) == action.place())
-            };
-            let (before, after) = node(ix).zip(node(ix + 1))?;
-            let reading = |node| labeller.reading(&trace?.property, node);
-            let is_read = reading(&before).zip(reading(&after)).map(|(before, after)| before != after);
-            Some((labeller.note(&action, &path.states[ix], &path.states[ix + 1]), is_read))
+    fn ranked(&self, step: &Step, has_history: bool) -> Vec<Effect> {
+        self.ranking.effects(step, has_history, &|what, node, value| self.captions.label(what, node, value))
+    }
+
+    /// For each of two steps, the effects that the other does not have. The history counts if nothing else differs.
+    fn differences(&self, one: &Step, other: &Step) -> [Vec<Effect>; 2] {
+        let only = |step, other, has_history| {
+            let mut effects = self.ranked(&refined(step, other), has_history);
+            let others = self.ranked(&refined(other, step), has_history);
+            effects.retain(|effect| others.iter().all(|other| other.full != effect.full));
+            effects
         };
-        let (own, is_read): (Vec<_>, Vec<_>) = (0..steps.len()).map(|ix| asked(ix).unwrap_or_default()).unzip();
-        let is_observed = |step: &Step| step.changes.iter().any(|change| change.part == Part::History);
-        let is_read: Vec<bool> = is_read.iter().zip(steps).map(|(is, step)| is.unwrap_or(is_observed(step))).collect();
-        self.ranking.count(steps, &is_read);
-        if let Some(Contrast::Otherwise { step, there }) = &self.contrast
-            && let Some(here) = step.checked_sub(1).and_then(|ix| steps.get(ix))
-        {
-            self.ranking.has_history = self.only(here, there).is_empty() && self.only(there, here).is_empty();
-            let differing = [self.only(here, there), self.only(there, here)].into_iter().flatten();
-            self.ranking.deviating = differing.map(|effect| effect.field).filter(|field| !field.is_empty()).collect();
-        }
-        let shown = steps.iter().filter_map(|step| step.action.message()).collect();
-        let arrivals = arrivals(start, steps, keeps);
-        for (ix, (own, arrival)) in own.into_iter().zip(arrivals).enumerate() {
-            let is_own = own.is_some();
-            let effect = Some(own.unwrap_or_else(|| self.effect(&steps[..ix], &steps[ix], &shown)));
-            let stays = (steps[ix].action.kind() == ActionKind::Duplicate).then(|| "a copy stays in flight".to_owned());
-            let parts: Vec<String> =
-                [arrival, effect, stays].into_iter().flatten().filter(|one| !one.is_empty()).collect();
-            self.notes.push((parts.join("; "), is_own));
-        }
-        Self { start: start.clone(), steps: steps.to_vec(), ..self }
-    }
-
-    fn ranked(&self, step: &Step) -> Vec<Effect> {
-        self.ranking.effects(step, &|what, node, value| self.captions.label(what, node, value))
-    }
-
-    /// The effects of `step` that `other` does not have.
-    fn only(&self, step: &Step, other: &Step) -> Vec<Effect> {
-        let (mut effects, others) = (self.ranked(&refined(step, other)), self.ranked(&refined(other, step)));
-        effects.retain(|effect| others.iter().all(|other| other.full != effect.full));
-        effects
-    }
-
-    /// The most important effect of a step. That of a restart is what the node has forgotten. The messages in `shown`
-    /// have steps of their own.
-    fn effect(&self, earlier: &[Step], step: &Step, shown: &FxHashSet<Use<'_>>) -> String {
-        let is_whole = |change: &&Change| change.part == Part::State && change.path.is_empty();
-        let mut step = step.clone();
-        if let Action::Restart { node } = &step.action {
-            let changes = earlier.iter().rev().flat_map(|step| &step.changes).filter(is_whole);
-            let lost = changes.filter(|change| change.node.as_ref() == Some(node)).find_map(|one| one.before.as_ref());
-            let found = step.changes.iter().find(is_whole).and_then(|change| change.after.as_ref());
-            step.changes = part_changes(Some(node), Part::State, lost, found);
-        }
-        step.changes.retain(|change| step.action.place().is_some() && (!is_whole(&change) || change.after.is_some()));
-        step.sent.retain(|one| !shown.contains(&(&one.from, &one.to, &one.message)));
-        let best = self
-            .ranked(&step)
-            .into_iter()
-            .find(|one| one.verb != Verb::UpdatesState && !matches!(one.part, Some(Part::Timers | Part::Choices)));
-        best.map(|best| best.note()).unwrap_or_default()
+        let both = |has_history| [only(one, other, has_history), only(other, one, has_history)];
+        Some(both(false)).filter(|sides| !sides.iter().all(Vec::is_empty)).unwrap_or_else(|| both(true))
     }
 
     /// The label of a message.
@@ -353,7 +313,13 @@ impl Labels {
 
     /// The note on the step with this index: what it does, and whether its message is a copy or late. It may be empty.
     pub fn note(&self, step_ix: usize) -> &str {
-        self.notes.get(step_ix).map_or("", |(note, _)| note)
+        self.notes.get(step_ix).map_or("", |note| &note.text)
+    }
+
+    /// By step: what it records in the history.
+    #[doc(hidden)]
+    pub fn records(&self) -> impl Iterator<Item = Option<&str>> {
+        self.notes.iter().map(|note| note.record.as_deref())
     }
 
     /// The kind of the step with this index and action. Without the protocol it is [what the action shows](StepKind::of).
@@ -380,9 +346,9 @@ impl Labels {
         self.start_notes.iter().map(|(note, nodes)| format!("{}: {note}", nodes.join(", "))).collect()
     }
 
-    /// The note on a step, if the protocol has written one.
+    /// The note on a step, if it adds to the changes of the step.
     pub(in crate::trace) fn own_note(&self, step_ix: usize) -> Option<&str> {
-        self.notes.get(step_ix).filter(|(note, is_own)| *is_own && !note.is_empty()).map(|(note, _)| note.as_str())
+        self.notes.get(step_ix).filter(|note| note.is_own && !note.text.is_empty()).map(|note| note.text.as_str())
     }
 
     /// Whether the protocol has a label for the message, timer or choice of this action.
@@ -440,6 +406,14 @@ impl Labels {
         Some(trace)
     }
 
+    /// The [sequel](Self::sequel), for printing.
+    pub(in crate::trace) fn sequel_in_full(&self) -> Vec<Step> {
+        self.sequel
+            .iter()
+            .map(|step| if self.has_internals { self.captions.effects(step) } else { step.clone() })
+            .collect()
+    }
+
     /// The [contrast](Self::contrast), for printing.
     #[doc(hidden)]
     pub fn contrast_in_full(&self) -> Option<Contrast> {
@@ -479,7 +453,7 @@ impl Labels {
 
     /// What the node does in a step, the most important first: `removes 2 entries from log`, `sends Vote to server2`.
     pub fn effects(&self, step: &Step) -> Vec<String> {
-        self.ranked(step).into_iter().map(|effect| effect.text.to_string()).collect()
+        self.ranked(step, self.ranking.has_history).into_iter().map(|effect| effect.text.to_string()).collect()
     }
 
     /// The most important effect that only `actual` has, and the one that `correct` has in its place. One of them is
@@ -491,7 +465,7 @@ impl Labels {
     /// The [difference](Self::difference) in parts.
     #[doc(hidden)]
     pub fn differing_phrases(&self, actual: &Step, correct: &Step) -> [Option<Phrase>; 2] {
-        let (extra, missing) = (self.only(actual, correct), self.only(correct, actual));
+        let [extra, missing] = self.differences(actual, correct);
         // A panic says most, then lost data, then added data, and then messages: other nodes act on them.
         let is_added =
             |effect: &Effect| effect.verb == Verb::Adds && missing.iter().all(|other| other.field != effect.field);

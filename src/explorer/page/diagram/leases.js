@@ -1,0 +1,79 @@
+// What runs out with time, as bars beside the lanes: timers with a duration, and fields that count down.
+// @ts-check
+
+import { html } from "quorate/words";
+import { groupWith, nodeAt } from "quorate/fields";
+
+/**
+ * `left` has what is left in each row from `from` on. Bars of one lane that overlap have different slots.
+ * @typedef {{ name: string, from: number, to: number | null, left: string[], slot: number }} Bar
+ */
+
+// In pixels.
+const GAP = 10;
+const SLOT = 21;
+
+/** @type {WeakMap<Run, Bar[][]>} */
+const cache = new WeakMap();
+
+/** The numeric fields of a role that a tick lowers. @type {(run: Run, lane: number) => string[]} */
+function countdownsOf(run, lane) {
+  const { names, lanes, read } = groupWith(run, lane);
+  const ticks = run.steps.flatMap(({ kind }, row) => (kind === "tick" ? lanes : [])
+    .map((one) => [row, row + 1].map((at) => read(nodeAt(run, at, one).state))));
+  return names.filter((name) => {
+    const pairs = ticks.map((records) => records.map((record) => record.get(name)));
+    const changes = pairs.map(([was, is]) => (typeof was === "number" && typeof is === "number" ? is - was : 0));
+    return changes.some((change) => change < 0) && changes.every((change) => change <= 0);
+  });
+}
+
+/** @type {(run: Run, lane: number, clock: Moment[]) => Bar[]} */
+function barsOf(run, lane, clock) {
+  const fields = countdownsOf(run, lane);
+  /** @type {Bar[]} */
+  const bars = [];
+  clock.slice(0, run.states.length).forEach(({ timers }, row) => {
+    const record = groupWith(run, lane).read(nodeAt(run, row, lane).state);
+    /** @type {Map<string, string>} */
+    const running = new Map();
+    for (const name of fields) if (Number(record.get(name)) > 0) running.set(name, `${record.get(name)}`);
+    for (const { node, label, ticks } of timers) if (node === run.nodes[lane]) running.set(label, `${ticks}`);
+    for (const bar of bars) if (bar.to === null && !running.has(bar.name)) bar.to = row;
+    for (const [name, left] of running) {
+      const open = bars.filter(({ to }) => to === null);
+      const slots = open.map((bar) => bar.slot);
+      const slot = [...slots.keys()].find((free) => !slots.includes(free)) ?? slots.length;
+      const bar = open.find((one) => one.name === name);
+      if (bar) bar.left.push(left);
+      else bars.push({ name, from: row, to: null, left: [left], slot });
+    }
+  });
+  return bars;
+}
+
+/** The bars of each lane. @type {(run: Run) => Bar[][]} */
+export function leasesOf(run) {
+  const clock = run.explanation?.clock ?? [];
+  const byLane = cache.get(run) ?? run.nodes.map((_, lane) => barsOf(run, lane, clock));
+  cache.set(run, byLane);
+  return byLane;
+}
+
+/** @param {{ run: Run, grid: Grid, isVisible(from: number, to: number): boolean }} props */
+export function Leases({ run, grid, isVisible }) {
+  return grid.lanes.flatMap((lane) => {
+    const bars = leasesOf(run)[lane];
+    const width = Math.min(SLOT, (grid.laneWidth - 2 * GAP) / (1 + Math.max(0, ...bars.map(({ slot }) => slot))));
+    return bars.filter(({ from, to }) => isVisible(from, to ?? run.steps.length)).map(({ name, from, to, left, slot }) => {
+      const x = grid.x(lane) + GAP + slot * width;
+      // Folded rows share a line, and the last one speaks for it.
+      const numbers = new Map(left.flatMap((text, at) => (text === left[at - 1] ? [] : [[grid.y(from + at), text]])));
+      return html`<g class="lease" data-lane=${lane} data-name=${name}>
+        <title>${run.nodes[lane]}: ${name}</title>
+        <rect x=${x} y=${grid.y(from) - 7} width=${width * 0.8} height=${Math.max(14, grid.y(to) - grid.y(from))} rx="3" />
+        ${width > 10 && [...numbers].map(([y, text]) => html`<text x=${x + width * 0.4} y=${y + 4}>${text}</text>`)}
+      </g>`;
+    });
+  });
+}
