@@ -75,7 +75,7 @@ impl<'a> Runs<'a> {
     }
 }
 
-fn change<'a>(change: &ChangeAccount<'a>, runs: &mut Runs<'a>) -> PageChange {
+fn change<'a>(change: &'a ChangeAccount<'_>, runs: &mut Runs<'a>) -> PageChange {
     let checked = change.regression().map_or(&runs.run.checks[change.check_ixs[0]], |regression| &regression.checked);
     let links = runs.link(checked, change.finding.iter().map(|finding| finding.trace).collect(), FAILURES_MAX);
     for ix in &links.runs {
@@ -129,7 +129,7 @@ fn passed(checked: &CheckResult) -> String {
     }
 }
 
-fn row<'a>(check: &CheckAccount<'a>, runs: &mut Runs<'a>) -> PageCheck {
+fn row<'a>(check: &'a CheckAccount<'_>, runs: &mut Runs<'a>) -> PageCheck {
     let checked = check.result;
     let links = match failing_traces(checked) {
         failing if !failing.is_empty() => runs.link(checked, failing, FAILURES_MAX),
