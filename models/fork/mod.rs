@@ -7,6 +7,7 @@ mod modules;
 mod python;
 #[cfg(feature = "default")]
 mod rust;
+mod specs;
 
 use std::io;
 use std::path::PathBuf;
@@ -22,6 +23,9 @@ pub(crate) const COMMAND: Subcommand = Subcommand::new(Args::command, run);
 ///
 /// The folder is a crate with the protocol's source, the helpers that it uses, its spec, a test and a workflow for CI.
 /// With `--python` it has one short file, a spec and a workflow, and needs no compiler.
+///
+/// The spec in `specs` has what any correct variant must satisfy. The checks of the original's deviations, limits and
+/// inner invariants are in `original`, and run only with `check original`.
 #[derive(Parser)]
 #[command(name = "fork")]
 struct Args {

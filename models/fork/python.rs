@@ -8,7 +8,9 @@ use include_dir::{Dir, include_dir};
 use quorate::project::{Origin, project_settings};
 use quorate::report::command_line;
 
-/// `two_phase_commit.py` and `specs/two-phase-commit.toml` for each protocol. A fork has the same layout.
+use super::specs::{self, ForkSpecs};
+
+/// `two_phase_commit.py` and `specs/two-phase-commit.toml` for each protocol.
 static FILES: Dir<'_> = include_dir!("$CARGO_MANIFEST_DIR/python");
 
 /// The names of the protocols, in order.
@@ -38,23 +40,26 @@ pub(super) fn write(protocol: &str, folder: Option<&Path>, origin: Option<&str>,
         return Err(io::Error::other(format!("{shown} exists, and is not an empty folder: choose another name")));
     }
     let (model, spec) = (format!("{}.py", name.replace('-', "_")), format!("specs/{name}.toml"));
-    let shipped =
-        [&model, &spec].into_iter().filter_map(|path| Some((path.as_str(), FILES.get_file(path)?.contents())));
+    let shipped = |path: &str| FILES.get_file(path).and_then(|file| file.contents_utf8()).unwrap_or_default();
+    let ForkSpecs { required, original } = ForkSpecs::new(name, shipped(&spec), include_str!("python.toml"));
     let settings = project_settings();
-    let others = [
+    let files = [
+        (model.as_str(), shipped(&model)),
+        (&spec, &required),
+        (specs::ORIGINAL, &original),
         (".gitignore", "/quorate-out\n/.quorate\n"),
         (".github/workflows/check.yml", &workflow),
         ("quorate.toml", &settings),
     ];
-    for (path, contents) in shipped.chain(others.map(|(path, text)| (path, text.as_bytes()))) {
+    for (path, contents) in files {
         let file = root.join(path);
         let written = fs::create_dir_all(file.parent().unwrap_or(&root)).and_then(|()| fs::write(&file, contents));
         written.map_err(|error| io::Error::other(format!("cannot write {}: {error}", folder.join(path).display())))?;
     }
     let enter = command_line(["cd", &shown].into_iter());
     Ok(format!(
-        "{shown} written, 5 files\n  {enter}\n  quorate check {model} --watch\n  quorate check\n\
-         The protocol is in {model}. `quorate check` runs {spec}, with its faults and deviations.\n\
+        "{shown} written, 6 files\n  {enter}\n  quorate check {model} --watch\n  quorate check\n\
+         The protocol is in {model}. `quorate check` runs {spec}, which any correct variant passes.\n\
          After a change, `quorate check --against library` says what it has changed.\n{note}"
     ))
 }

@@ -7,6 +7,7 @@ use quorate::project::{NewCrate, Origin, Workspace};
 use quorate_models::CATALOGUE;
 
 use super::modules::Copied;
+use super::specs::{self, ForkSpecs};
 use crate::SPECS;
 
 /// Writes the crate into `folder`, which is relative to `base`. Returns what to print: the next commands.
@@ -19,8 +20,8 @@ pub(super) fn write(protocol: &str, folder: Option<PathBuf>, origin: Option<&str
     let source = copied.own_path();
     let advice = fill(new, protocol, copied).write(base).map_err(io::Error::other)?;
     Ok(format!(
-        "{advice}The protocol is in {source}. After a change, `check --update-lock` renews the counts in its spec.\n\
-         `check --against library` says what the change has done to its verdicts.\n"
+        "{advice}The protocol is in {source}. Any correct variant passes specs/{protocol}.toml.\n\
+         After a change, `cargo run --release -- check --against library` says what it has changed.\n"
     ))
 }
 
@@ -36,11 +37,14 @@ fn fill(mut new: NewCrate, protocol: &str, copied: Copied) -> NewCrate {
     );
     let spec =
         ["", "gallery/"].iter().find_map(|folder| SPECS.get_file(format!("{folder}{protocol}.toml"))?.contents_utf8());
+    let ForkSpecs { required, original } =
+        ForkSpecs::new(protocol, spec.unwrap_or_default(), include_str!("rust.toml"));
     new = new
         .dependency(r#"serde = { version = "1", features = ["derive"] }"#)
         .dependency(r#"stateright = "0.31""#)
         .file("src/main.rs", main)
-        .file(format!("specs/{protocol}.toml"), spec.unwrap_or_default())
+        .file(format!("specs/{protocol}.toml"), required)
+        .file(specs::ORIGINAL, original)
         .file("LICENSE", include_str!(concat!("../", env!("SHIPPED_FOLDER"), "/LICENSE")));
     if copied.uses_stores() {
         new = new.with_stores();

@@ -120,7 +120,7 @@ class Changes(Repository):
         printed = self.one_message(self.line("self.number = new"), "holds -> violated in 5 steps", cause)
         self.assertNotIn("--update-lock", printed)
         self.quorate(f"check --against HEAD {CRASH} --output markdown", 1, "`demo.py`:22 ```diff - self.save() ```")
-        markdown = self.quorate("check --against HEAD --output markdown", 1, "## FAILED")
+        markdown = self.quorate("check --against HEAD --output markdown", 1, "## CHANGED")
         self.assertEqual((markdown.count("```mermaid"), markdown.count("**Cause:**")), (1, 0))
 
     def test_a_removed_property_is_a_warning(self):
@@ -300,7 +300,7 @@ class Workflows(Repository):
     def test_a_fork_has_a_workflow_and_none_has_a_path_of_this_machine(self):
         self.write("../bin/cargo", '#!/bin/sh\necho "cargo $*"\n').chmod(0o755)
         self.env["PATH"] = f"{self.folder.parent / 'bin'}:{self.env['PATH']}"
-        self.quorate("fork --python raft ../named --quorate https://example.invalid/q", 0, "5 files")
+        self.quorate("fork --python raft ../named --quorate https://example.invalid/q", 0, "6 files")
         workflow = (self.folder / "../named/.github/workflows/check.yml").read_text()
         self.assertIn("--git https://example.invalid/q quorate-models", workflow)
         for command in ("fork --python raft", "new --python"):

@@ -89,7 +89,7 @@ class Protocols(Case):
         for name in RUST_PARAMS:
             with self.subTest(name):
                 self.quorate(f"fork --python {name}", 0)
-                checks = checks_of((self.folder / name / f"specs/{name}.toml").read_text())
+                checks = checks_of((self.folder / name / "original/checks.toml").read_text())
                 checks = [it for it in checks if '"thorough"' not in it]
                 checks = [it for it in checks if ALL_CHECKS or not re.search("^(params|deviations)", it, re.M)]
                 python = self.results(f"{name}/{file_of(name)}", checks, [0])

@@ -7,14 +7,14 @@ use crate::caveats::{Kind, Level};
 use crate::exit::Exit;
 use crate::program;
 use crate::run::against::{Answer, Basis, Change, Divergence, Flip, Place, Regression, Runs, Shown, Side, Survey};
-use crate::run::{CheckResult, Failure};
+use crate::run::{CheckResult, Failure, Rank};
 use crate::system::Action;
 use crate::text::numbers::{count, counted};
-use crate::text::visible::{cut, visible};
+use crate::text::visible::visible;
 use crate::text::wrap::WIDTH;
 use crate::trace::{Labels, Phrase, Trace, brief_labelled};
 
-/// The lines of a hunk, and the verdicts, that are shown; the others are counted.
+/// The verdicts that are shown; the others are counted.
 const LINES_MAX: usize = 6;
 
 /// What has happened between the base and the new version.
@@ -43,6 +43,7 @@ pub(crate) struct ChangeAccount<'a> {
     pub(crate) verdicts: Vec<String>,
     /// A new counterexample.
     pub(crate) finding: Option<Finding<'a>>,
+    pub(super) rank: Rank,
     /// What the base does instead, how the runs differ, or what was searched.
     pub(crate) sentence: String,
     /// The run that only one version allows, a line for each step.
@@ -92,6 +93,7 @@ impl<'a> ChangeAccount<'a> {
             },
             place: change.place.as_ref(),
             verdicts: verdicts(change, run, finding.as_ref().is_some_and(|it| it.labels.breakdown().is_some())),
+            rank: finding.as_ref().map_or(Rank::LAST, |it| Rank::of(checked, it.trace)),
             check_ixs,
             finding,
             sentence,
@@ -109,7 +111,7 @@ impl<'a> ChangeAccount<'a> {
     pub(crate) fn doubt(&self) -> Option<String> {
         match self.place?.basis {
             Basis::Guess(count) => Some(format!("This is a guess among {count} changed places.")),
-            Basis::First(count) => Some(format!("This is the first of {count} changed places.")),
+            Basis::Largest(count) => Some(format!("This is the largest of {count} changed places.")),
             Basis::Only | Basis::Fails | Basis::Undone => None,
         }
     }
@@ -154,7 +156,9 @@ pub(super) fn shown<'a>(shown: &Shown, checked: &'a CheckResult, run: &RunResult
     let finding = found.map(|trace| Finding::of(trace, run.catalogue));
     let clauses = finding.iter().flat_map(|Finding { trace, labels, .. }| {
         let undone = undone.as_ref().map(|it| diverges(it, "the model without these lines", trace, labels));
-        [Some(diverges(divergence, "the base", trace, labels)), undone, faults(trace, labels, run.catalogue)]
+        let names = trace.instance.deviations.join(" + ");
+        let with = (!names.is_empty()).then(|| format!("both versions have the deviation {}", visible(&names)));
+        [Some(diverges(divergence, "the base", trace, labels)), undone, with, faults(trace, labels, run.catalogue)]
     });
     let sentence = clauses.flatten().collect::<Vec<_>>().join("; ") + ".";
     (finding, sentence)
@@ -168,17 +172,12 @@ pub(super) fn flipped(Flip { property, before, after, steps }: &Flip) -> String 
 }
 
 /// The changed lines, with `-` and `+`.
-pub(crate) fn diff(Place { hunk, line, .. }: &Place) -> Vec<String> {
+pub(crate) fn diff(Place { hunk, .. }: &Place) -> Vec<String> {
     let all = || hunk.removed.iter().chain(&hunk.added).filter(|line| !line.trim().is_empty());
     let indent = all().map(|line| line.len() - line.trim_start_matches([' ', '\t']).len()).min().unwrap_or(0);
-    let side = |sign: char, lines: &[String], first: usize| {
-        let shown = lines.iter().skip(first).take(LINES_MAX / 2);
-        let shown =
-            shown.map(|line| format!("{sign} {}", cut(&visible(line.get(indent..).unwrap_or_default()), WIDTH)));
-        let more = lines.len().saturating_sub(first + LINES_MAX / 2) as u64;
-        shown.chain((more > 0).then(|| format!("{sign} … {}", counted(more, "more line")))).collect::<Vec<_>>()
-    };
-    [side('-', &hunk.removed, 0), side('+', &hunk.added, line.saturating_sub(hunk.lines().start))].concat()
+    let signed = |sign: char, line: &str| format!("{sign} {}", visible(line.get(indent..).unwrap_or_default()));
+    let removed = hunk.removed.iter().map(|line| signed('-', line));
+    removed.chain(hunk.added.iter().map(|line| signed('+', line))).collect()
 }
 
 /// After a failure of the model's code, the other verdicts are only counted.

@@ -4,7 +4,8 @@ use serde::Serialize;
 
 use crate::engine::{Method, StopReason};
 use crate::exit::Exit;
-use crate::run::{CheckConclusion, CheckOutcome, CheckResult, Denial, Failure, Unsupported};
+use crate::run::{CheckConclusion, CheckOutcome, CheckResult, Denial, Failure, Rank, Unsupported};
+use crate::sort::Arrange;
 use crate::text::visible::visible;
 use crate::trace::Trace;
 
@@ -108,11 +109,14 @@ pub(crate) fn error_text(checked: &CheckResult) -> String {
     if checked.unsupported().is_some() { visible(&sentence).into_owned() } else { sentence }
 }
 
-/// The traces that show why a check failed, each once.
+/// The traces that show why a check failed, each once, the worst first.
 pub(crate) fn failing_traces(checked: &CheckResult) -> Vec<&Trace> {
     let Some(outcome) = checked.outcome() else { return checked.traces().collect() };
     let shown: Vec<&Trace> = outcome.failures.iter().filter_map(|failure| trace_of(outcome, failure)).collect();
-    checked.traces().filter(|trace| shown.iter().any(|other| other.property == trace.property)).collect()
+    let is_shown = |trace: &&Trace| shown.iter().any(|other| other.property == trace.property);
+    let mut traces: Vec<&Trace> = checked.traces().filter(is_shown).collect();
+    traces.arrange_by_key(|trace| Rank::of(checked, trace));
+    traces
 }
 
 /// The trace that shows a failure.

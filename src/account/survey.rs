@@ -1,8 +1,9 @@
-//! What every format says about an edit that has made no check fail.
+//! What every format says about an edit in which no check has found a bug.
 
 use super::change::{ChangeAccount, Topic, flipped, shown};
 use super::run::RunResult;
 use crate::caveats::{Kind, Level};
+use crate::run::Rank;
 use crate::run::against::{Regression, Survey};
 use crate::text::numbers::counted;
 use crate::text::visible::visible;
@@ -16,7 +17,7 @@ impl<'a> ChangeAccount<'a> {
         let is_alone = survey.check_ixs.iter().all(|ix| protocol(ix) == first);
         let subject = if is_alone { format!("{}: ", visible(first)) } else { String::new() };
         let (word, kind, what) = match survey.is_noticed {
-            true => ("EXAMINED", None, "no check fails by a new verdict"),
+            true => ("EXAMINED", None, "the checks show no new bug"),
             false => ("UNNOTICED", Some(Kind::Unnoticed), UNNOTICED),
         };
         let plain = Self {
@@ -29,6 +30,7 @@ impl<'a> ChangeAccount<'a> {
             check_ixs: vec![survey.check_ixs[0]],
             verdicts: Vec::new(),
             finding: None,
+            rank: Rank::LAST,
             sentence: searched(survey),
             steps: Vec::new(),
             advice: Vec::from_iter((!survey.is_noticed).then(|| {
@@ -38,18 +40,20 @@ impl<'a> ChangeAccount<'a> {
         let Some(regression) = &survey.regression else { return plain };
         let Regression { changed, checked, spec, .. } = regression;
         let (finding, sentence) = shown(&regression.shown, checked, run);
+        let property = finding.as_ref().map_or("", |it| &it.trace.property);
         let unnoticed = if survey.is_noticed { String::new() } else { format!("{UNNOTICED}, but ") };
         let within = format!(", in `{}`", visible(&checked.check.name));
         let file = run.checks[changed.check_ix].check.place.as_ref().map(|(file, _)| visible(file));
         let heading = format!("Add this check to {}:", file.unwrap_or("a spec in `specs`".into()));
         Self {
             word: "MISSED",
-            title: format!("{}: {unnoticed}{}", visible(protocol(&changed.check_ix)), broken(regression)),
+            title: format!("{}: {unnoticed}{}", visible(protocol(&changed.check_ix)), broken(regression, property)),
             level: run.checks[changed.check_ix].check.levels.of(Kind::Missed),
             kind: Some(Kind::Missed),
             place: survey.place.as_ref(),
             check_ixs: vec![changed.check_ix],
             verdicts: changed.flips.iter().map(|flip| flipped(flip) + &within).collect(),
+            rank: finding.as_ref().map_or(Rank::LAST, |it| Rank::of(checked, it.trace).failing()),
             finding,
             sentence,
             advice: [heading].into_iter().chain(spec.lines().map(|line| format!("  {}", visible(line)))).collect(),
@@ -59,8 +63,7 @@ impl<'a> ChangeAccount<'a> {
 }
 
 /// Such as `agreement is now violated with ballots = 3`.
-fn broken(regression: &Regression) -> String {
-    let property = regression.changed.flips.first().map_or("", |flip| &flip.property);
+fn broken(regression: &Regression, property: &str) -> String {
     let (property, difference) = (visible(property), visible(&regression.difference));
     match regression.is_certain() {
         true => format!("{property} is now violated with {difference}"),

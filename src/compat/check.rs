@@ -15,6 +15,7 @@ use crate::system::{FairnessOverride, PropertyCard};
 pub(super) const ALIAS: &str = "alias:";
 pub(super) const SEARCH: &str = "search:";
 const NOT_TESTED: &str = "not-tested:";
+const SKIPPED: &str = "skipped:";
 const LEVELS: &str = "levels:";
 pub(super) const WARNING: &str = "warning:";
 pub(super) const CENSUS: &str = "census:";
@@ -112,7 +113,7 @@ impl Check {
 }
 
 pub(super) fn is_plain(tag: &str) -> bool {
-    ![ALIAS, SEARCH, NOT_TESTED, LEVELS, WARNING, CENSUS].iter().any(|prefix| tag.starts_with(prefix))
+    ![ALIAS, SEARCH, NOT_TESTED, SKIPPED, LEVELS, WARNING, CENSUS].iter().any(|prefix| tag.starts_with(prefix))
 }
 
 pub(super) fn requests(checks: &[Check]) -> Vec<CheckRequest> {
@@ -164,6 +165,8 @@ impl From<&Check> for CheckRequest {
             method,
             not_tested,
             levels,
+            skipped: check.decoded(SKIPPED),
+            selected: Vec::new(),
             named_in_expect: Vec::new(),
             inherited: Default::default(),
             programs: None,
@@ -192,6 +195,8 @@ impl From<CheckRequest> for Check {
             method,
             not_tested,
             levels,
+            skipped,
+            selected: _,
             named_in_expect: _,
             inherited: _,
             programs: _,
@@ -199,6 +204,7 @@ impl From<CheckRequest> for Check {
         tags.extend(method.map(|method| SEARCH.to_owned() + method.word()));
         tags.extend(aliases.iter().map(|alias| ALIAS.to_owned() + alias));
         tags.extend((!levels.is_empty()).then(|| format!("{LEVELS}{}", serde_json::json!(levels))));
+        tags.extend(skipped.iter().map(|name| format!("{SKIPPED}{}", serde_json::json!(name))));
         tags.extend(not_tested.iter().map(|pair| format!("{NOT_TESTED}{}", serde_json::json!(pair))));
         Self {
             name,

@@ -13,6 +13,7 @@ use crate::spec::{self, CheckRequest, ParsedSpec, ProjectFile, Source, named, ne
 
 const SPECS: &str = "specs";
 const INCIDENTS: &str = "incidents";
+const ORIGINAL: &str = "original/checks.toml";
 const PROJECT: &str = "quorate.toml";
 
 /// The project around the workspace's folder.
@@ -270,6 +271,12 @@ pub(crate) fn all_specs(workspace: Workspace<'_>) -> Result<Vec<PathBuf>, Error>
         Err(Error::NothingSelected(_)) => Ok(Vec::new()),
         files => Ok(files?.into_iter().filter(|spec| models::are_loaded(workspace, spec)).collect()),
     }
+}
+
+/// The spec that a fork keeps of its original. `check` runs it only if it is named.
+pub(super) fn original_spec(workspace: Workspace<'_>) -> Option<PathBuf> {
+    let file = root(workspace).ok()??.folder.join(ORIGINAL);
+    (workspace.path(&file).is_file() && models::are_loaded(workspace, &file)).then_some(file)
 }
 
 /// The checks that describe the protocols: those of [`all_specs`], except incidents.

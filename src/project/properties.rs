@@ -22,68 +22,81 @@ pub(crate) fn unknown_target(entry: &dyn Entry) -> Option<String> {
 /// The protocols of some checks, each with the properties that are searched for.
 pub(super) struct Protocols<'s> {
     workspace: Workspace<'s>,
-    /// By name, if properties are selected.
-    selected: BTreeMap<String, SelectedProperties<'s>>,
+    /// By protocol: the properties that the command line names.
+    named: BTreeMap<String, Vec<String>>,
+    /// By protocol and skipped properties, for the checks that do not have all.
+    restricted: BTreeMap<(String, Vec<String>), SelectedProperties<'s>>,
 }
 
 impl<'s> Protocols<'s> {
-    /// Drops the checks of protocols that have none of the properties. Without names all properties are meant.
+    /// Drops the checks that have none of the properties. Without names all properties are meant.
     ///
     /// # Errors
-    /// If no protocol has a property of some name.
+    /// If no check has a property of some name.
     pub(super) fn select(
         workspace: Workspace<'s>,
         names: &[String],
         checks: &mut Vec<CheckRequest>,
     ) -> Result<Self, Error> {
-        let mut selected = BTreeMap::new();
-        if names.is_empty() {
-            return Ok(Self { workspace, selected });
+        let mut protocols = Self { workspace, named: BTreeMap::new(), restricted: BTreeMap::new() };
+        if !names.is_empty() {
+            protocols.apply_names(names, checks)?;
         }
-        let mut known: Vec<String> = vec![HANDLERS_BEHAVE.to_owned()];
-        let mut found: Vec<bool> = vec![false; names.len()];
+        for check in checks.iter().filter(|check| !check.selected.is_empty() || !check.skipped.is_empty()) {
+            let entry = protocols.whole(check);
+            let key = (check.instance.protocol.clone(), check.skipped.clone());
+            protocols.restricted.entry(key).or_insert_with(|| SelectedProperties::of_check(entry, check));
+        }
+        Ok(protocols)
+    }
+
+    fn apply_names(&mut self, names: &[String], checks: &mut Vec<CheckRequest>) -> Result<(), Error> {
+        let mut known: Vec<String> = Vec::new();
         for check in &mut *checks {
-            let protocol = &check.instance.protocol;
-            if selected.contains_key(protocol) {
-                continue;
-            }
-            let entry = workspace.entry(protocol).expect("the spec was read against the catalogue");
-            let properties = entry.properties().into_iter().map(|card| card.name);
-            let properties: Vec<String> = properties.chain([HANDLERS_BEHAVE.to_owned()]).collect();
-            let meant = names.iter().map(|name| named(name, properties.iter().map(String::as_str)).map(str::to_owned));
-            let meant: Vec<Option<String>> = meant.collect();
-            found.iter_mut().zip(&meant).for_each(|(found, meant)| *found |= meant.is_some());
-            let meant: Vec<String> = meant.into_iter().flatten().collect();
-            if !meant.is_empty() {
-                selected.insert(protocol.clone(), SelectedProperties::new(entry, meant));
-            }
-            known.extend(properties);
+            let entry = self.whole(check);
+            let meant = self.named.entry(check.instance.protocol.clone()).or_insert_with(|| {
+                let first = known.len();
+                known.extend(entry.properties().into_iter().map(|card| card.name).chain([HANDLERS_BEHAVE.to_owned()]));
+                let own = || known[first..].iter().map(String::as_str);
+                names.iter().filter_map(|name| named(name, own())).map(str::to_owned).collect()
+            });
+            check.selected = meant.iter().filter(|name| !check.skipped.contains(name)).cloned().collect();
+            // With fewer properties the search may stop earlier, so locks do not apply.
+            check.lock = None;
         }
-        if let Some(at) = found.iter().position(|found| !found) {
-            return Err(Error::Usage(unknown(&names[at], &known)));
+        checks.retain(|check| !check.selected.is_empty());
+        let selected = || checks.iter().flat_map(|check| &check.selected).map(String::as_str);
+        match names.iter().find(|name| named(name, selected()).is_none()) {
+            None => Ok(()),
+            Some(name) if named(name, known.iter().map(String::as_str)).is_none() => {
+                Err(Error::Usage(unknown(name, &known)))
+            }
+            Some(name) => Err(Error::NothingSelected(format!(
+                "nothing selected: each check leaves out `{name}`, by its `properties` or `skip_properties`"
+            ))),
         }
-        checks.retain(|check| selected.contains_key(&check.instance.protocol));
-        // With fewer properties the search may stop earlier, so locks do not apply.
-        checks.iter_mut().for_each(|check| check.lock = None);
-        Ok(Self { workspace, selected })
     }
 
     /// Whether properties were selected by name.
     pub(super) fn are_restricted(&self) -> bool {
-        !self.selected.is_empty()
+        !self.named.is_empty()
     }
 
     /// The properties that were selected by name for a check.
     pub(super) fn named(&self, check: &CheckRequest) -> &[String] {
-        self.selected.get(&check.instance.protocol).map_or(&[], |selected| &selected.names)
+        self.named.get(&check.instance.protocol).map_or(&[], Vec::as_slice)
     }
 
     /// The protocol of a check.
     pub(super) fn entry(&self, check: &CheckRequest) -> &dyn Entry {
-        match self.selected.get(&check.instance.protocol) {
-            Some(selected) => selected,
-            None => self.workspace.entry(&check.instance.protocol).expect("the spec was read against the catalogue"),
+        match self.restricted.get(&(check.instance.protocol.clone(), check.skipped.clone())) {
+            Some(restricted) => restricted,
+            None => self.whole(check),
         }
+    }
+
+    fn whole(&self, check: &CheckRequest) -> &'s dyn Entry {
+        self.workspace.entry(&check.instance.protocol).expect("the spec was read against the catalogue")
     }
 }
 
@@ -102,6 +115,12 @@ impl<'e> SelectedProperties<'e> {
     /// Restricts `entry` to the named properties.
     pub fn new(entry: &'e dyn Entry, names: Vec<String>) -> Self {
         Self { entry, names }
+    }
+
+    /// Restricts `entry` to the properties that a check includes.
+    pub(crate) fn of_check(entry: &'e dyn Entry, check: &CheckRequest) -> Self {
+        let names = entry.properties().into_iter().map(|card| card.name);
+        Self::new(entry, names.filter(|name| check.includes(name)).collect())
     }
 }
 
@@ -176,5 +195,15 @@ impl Entry for SelectedProperties<'_> {
 
     fn build_reduced(&self, instance: &Instance, reductions: Reductions) -> Result<Box<dyn Explain>, String> {
         self.entry.build_for(&self.names, instance, reductions)
+    }
+
+    fn build_for(
+        &self,
+        properties: &[String],
+        instance: &Instance,
+        reductions: Reductions,
+    ) -> Result<Box<dyn Explain>, String> {
+        let shared = self.names.iter().filter(|name| properties.contains(name));
+        self.entry.build_for(&Vec::from_iter(shared.cloned()), instance, reductions)
     }
 }

@@ -29,6 +29,9 @@ impl<'s> Recipes<'s> {
         let protocol = entry.card().name;
         let own = find::all_specs(workspace)?;
         let mut files = if find::are_shipped(&own) { Vec::new() } else { own };
+        // A variant may have removed a deviation or a property that this spec names.
+        let is_valid = |file: &PathBuf| find::checks_in(workspace, std::slice::from_ref(file)).is_ok();
+        files.extend(find::original_spec(workspace).filter(is_valid));
         files.extend(find::shipped_about(protocol));
         Self::in_files(workspace, entry, &files)
     }

@@ -17,6 +17,7 @@
 //! | `runner`, `board`, `interrupt`, `memory` | many checks at once; their progress; ending them; their default memory limit |
 //! | `search`, `walks`, `checked`, `unsupported` | one check by exhaustive search or by random walks; its result; a limit of the tool |
 //! | `judge`, `warning`, `confirm`, `hints`, `untested`, `restrictions` | comparing results with expectations; what a check has not tested |
+//! | `rank` | which finding is the worst |
 //! | `census` | why a check is large, and what its model may have overlooked |
 //! | `variants`, `audit` | whether deviations break what they should; how much a green spec proves |
 //! | `against`, `causes`, `source` | what has changed since a base; further counterexamples; a model with edited source |
@@ -36,6 +37,7 @@ mod interrupt;
 mod judge;
 pub(crate) mod locks;
 mod memory;
+mod rank;
 mod remote;
 mod restrictions;
 mod runner;
@@ -57,6 +59,7 @@ pub(crate) use hints::note_on_size;
 pub(crate) use interrupt::Hurry;
 pub use judge::Failure;
 pub(crate) use judge::{failures_of, lockable_counts};
+pub(crate) use rank::Rank;
 pub(crate) use restrictions::restrictions_of;
 pub use runner::Runner;
 pub(crate) use runner::{EventListener, RunEvent};

@@ -1,8 +1,12 @@
 //! Runs checks: small ones in parallel with a thread each, large ones one after the other with all threads.
+//!
+//! Under a limit on the total time, waiting checks overtake long ones on a further thread. Stopping the long ones instead
+//! would lose their work, and they may still end in time.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 use std::sync::mpsc::{Sender, channel};
+use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::thread::Scope;
 use std::time::{Duration, Instant};
 
@@ -25,6 +29,9 @@ const TICK: Duration = Duration::from_millis(100);
 
 /// How long to wait for interrupted searches before printing a note.
 const PATIENCE: Duration = Duration::from_secs(1);
+
+/// Checks are overtaken when none has ended for one part in so many of the time that is left.
+const OVERTAKING_DIVISOR: u32 = 5;
 
 /// What a [`Runner`] reports while it runs.
 #[derive(Clone, Copy)]
@@ -227,6 +234,7 @@ impl<'a> Runner<'a> {
             board,
             job_ixs,
             next: AtomicUsize::new(0),
+            overtaken: Mutex::default(),
             workers,
         });
         let mut results = Results { board, listen, ordered: Vec::new(), early: BTreeMap::new() };
@@ -286,6 +294,8 @@ struct Group<'a> {
     job_ixs: Vec<usize>,
     /// The index of the next job.
     next: AtomicUsize,
+    /// The jobs whose worker has been replaced, and ends with them.
+    overtaken: Mutex<BTreeSet<usize>>,
     workers: usize,
 }
 
@@ -300,6 +310,7 @@ impl Group<'_> {
         let mut workers: Vec<_> = (0..self.workers).map(|_| worker()).collect();
         let mut running: BTreeSet<usize> = self.job_ixs.iter().copied().collect();
         let (mut abandoned, mut asked_to_end) = (0, None);
+        let mut advanced = Instant::now();
         while !running.is_empty() {
             let at_work = workers.iter().filter(|worker| !worker.is_finished()).count();
             match receiver.recv_timeout(TICK) {
@@ -307,11 +318,16 @@ impl Group<'_> {
                     if running.remove(&ix) {
                         results.add(ix, checked);
                     }
+                    advanced = Instant::now();
                     continue;
                 }
                 // A worker has panicked, which the scope passes on.
                 Err(_) if at_work <= abandoned => break,
                 Err(_) => results.tick(),
+            }
+            if self.overtake(&running, advanced) {
+                workers.push(worker());
+                advanced = Instant::now();
             }
             let is_asked = board.is_interrupted() && self.runner.hurry.is_some();
             if is_asked && asked_to_end.get_or_insert_with(Instant::now).elapsed() >= PATIENCE {
@@ -329,12 +345,31 @@ impl Group<'_> {
         abandoned
     }
 
+    /// Whether to start another worker. `open` has the jobs without a result, and none has ended since `advanced`.
+    fn overtake(&self, open: &BTreeSet<usize>, advanced: Instant) -> bool {
+        // Other machines take part in one search at a time.
+        let Some(deadline) = self.runner.deadline.filter(|_| self.runner.hardware.link.is_none()) else { return false };
+        let started_count = self.next.load(Ordering::Relaxed);
+        let patience = deadline.saturating_duration_since(advanced) / OVERTAKING_DIVISOR;
+        if started_count >= self.job_ixs.len() || advanced.elapsed() < patience || !self.runner.has_time() {
+            return false;
+        }
+        self.job_ixs[..started_count].iter().any(|ix| open.contains(ix) && self.overtaken().insert(*ix))
+    }
+
+    fn overtaken(&self) -> MutexGuard<'_, BTreeSet<usize>> {
+        self.overtaken.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
     fn work(&self, done: &Sender<(usize, CheckResult)>) {
         while let Some(&ix) = self.job_ixs.get(self.next.fetch_add(1, Ordering::Relaxed)) {
             let job = &self.jobs[ix];
             let checked = self.runner.check_one(job, &self.board.watch(ix, self.runner.limits(job.check.limits).time));
             // The receiver is gone if the check was abandoned.
             let _ = done.send((ix, checked));
+            if self.overtaken().contains(&ix) {
+                return;
+            }
         }
     }
 }

@@ -76,7 +76,11 @@ pub(crate) struct CheckRequest {
     pub(crate) reductions: Reductions,
     /// Whether the check passes if a limit leaves a property undecided.
     pub(crate) undecided_allowed: bool,
-    /// The expected verdicts, by property name.
+    /// The properties that its spec leaves out. They are neither searched for nor reported.
+    pub(crate) skipped: Vec<String>,
+    /// The properties that the command line has selected. Empty for all.
+    pub(crate) selected: Vec<String>,
+    /// The expected verdicts, by property name, in the order in which the protocol declares them.
     pub(crate) expect: IndexMap<String, Expected>,
     /// For expected violations: the steps that the counterexample must contain, in this order. Other steps may come
     /// between them. Each is a pattern for the text of an [`Action`](crate::system::Action), such as `crash acceptor*`
@@ -86,7 +90,7 @@ pub(crate) struct CheckRequest {
     pub(crate) not_tested: IndexMap<String, String>,
     /// The warnings that it denies or allows.
     pub(crate) levels: Levels,
-    /// The properties that its `expect` has by name, and not by default or through `*`.
+    /// The properties that its `expect` or its `properties` has by name, and not by default or through `*`.
     pub(crate) named_in_expect: Vec<String>,
     /// The bounds that its spec leaves to the model.
     pub(crate) inherited: Inherited,
@@ -116,6 +120,8 @@ impl CheckRequest {
             fairness: FairnessOverride::default(),
             reductions: Reductions::NONE,
             undecided_allowed: false,
+            skipped: Vec::new(),
+            selected: Vec::new(),
             expect: IndexMap::new(),
             shapes: IndexMap::new(),
             not_tested: IndexMap::new(),
@@ -152,6 +158,12 @@ impl CheckRequest {
     /// The expected verdict of a property.
     pub(crate) fn expected(&self, property: &PropertyCard) -> Expected {
         self.expect.get(&property.name).copied().unwrap_or(Expected::of_kind(property.kind))
+    }
+
+    /// Whether both its spec and the command line ask for a property.
+    pub(crate) fn includes(&self, property: &str) -> bool {
+        let is_in = |names: &[String]| names.iter().any(|name| name == property);
+        !is_in(&self.skipped) && (self.selected.is_empty() || is_in(&self.selected))
     }
 
     /// Whether the property with this name is expected to be violated.

@@ -11,13 +11,14 @@ use super::reader::{Node, Reader, Section, Words};
 use super::sweep::{self, Cell};
 use super::untested::{self, Rule};
 use super::{
-    CheckRequest, Lock, Mistakes, ParsedSpec, Size, Source, environment, expect, fairness, instance, levels, named,
+    CheckRequest, Expected, Lock, Mistakes, ParsedSpec, Size, Source, environment, expect, fairness, instance, levels,
+    named, properties,
 };
 use crate::cluster::{Entry, Instance, accepted_names, find_entry};
 use crate::engine::{Limits, Method};
 use crate::model::{ParamValue, Reductions};
 
-const MANIFEST_KEYS: &[&str] = &["protocol", "incident", "not_tested", "deny", "allow", "check"];
+const MANIFEST_KEYS: &[&str] = &["protocol", "incident", "skip_properties", "not_tested", "deny", "allow", "check"];
 const CHECK_KEYS: &[&str] = &[
     "name",
     "aliases",
@@ -36,6 +37,8 @@ const CHECK_KEYS: &[&str] = &[
     "search",
     "limits",
     "undecided",
+    "properties",
+    "skip_properties",
     "expect",
     "not_tested",
     "deny",
@@ -89,7 +92,8 @@ fn manifest(
         None => section.required(reader, "protocol", "the spec").and(None),
     };
     let rules = untested::rules(reader, section.get("not_tested"));
-    let context = SpecContext { file, catalogue, protocol, rules: &rules };
+    let skipped = section.get("skip_properties");
+    let context = SpecContext { file, catalogue, protocol, rules: &rules, skipped };
     let mut seen = Seen::new();
     let mut checks: Vec<CheckRequest> = Vec::new();
     for node in nodes {
@@ -100,10 +104,13 @@ fn manifest(
     for check in &mut checks {
         check.levels = levels.clone().then(&check.levels);
     }
-    if !rules.is_empty() {
+    if !rules.is_empty() || skipped.is_some() {
         let is_used = |entry: &&&dyn Entry| checks.iter().any(|check| check.instance.protocol == entry.card().name);
         let used: Vec<Names<'_>> = catalogue.iter().filter(is_used).map(|entry| Names::of(*entry)).collect();
         untested::reject_unused(reader, &rules, &used);
+        if let Some(skipped) = skipped.filter(|_| !used.is_empty()) {
+            properties::reject_unknown(reader, skipped, &used);
+        }
     }
     let protocol = protocol.map(|entry| entry.card().name.to_owned());
     let incident =
@@ -137,6 +144,8 @@ struct SpecContext<'b, 'c> {
     /// The default protocol.
     protocol: Option<&'c dyn Entry>,
     rules: &'b [Rule<'b>],
+    /// The `skip_properties` of the whole file.
+    skipped: Option<&'b Node>,
 }
 
 impl<'c> SpecContext<'_, 'c> {
@@ -225,8 +234,12 @@ impl<'c> SpecContext<'_, 'c> {
         let reductions = section.get("reduce").map(|node| reductions(reader, node)).unwrap_or_default();
         let search =
             section.get("search").and_then(|node| Some((node, reader.word(node, "search", Method::KEYWORDS)?)));
-        let expect = expect::read(reader, section.get("expect"), names, search.map(|(_, method)| method));
+        let mut expect = expect::read(reader, section.get("expect"), names, search.map(|(_, method)| method));
         let shapes = expect::shapes(reader, section.get("expect"), names);
+        let named_in_expect =
+            [expect::named(section.get("expect"), names), properties::listed(&section, names?)].concat();
+        let skipped = properties::skipped(reader, &section, self.skipped, names?, &named_in_expect);
+        expect.extend(skipped.iter().map(|name| (name.clone(), Expected::Anything)));
         let protocol = names?.entry.card().name.to_owned();
         let instance = Instance { protocol, params, deviations, environment };
         let not_tested = untested::read(reader, node, self.rules, (names?, self.catalogue), &instance);
@@ -242,7 +255,8 @@ impl<'c> SpecContext<'_, 'c> {
             expect,
             shapes,
             not_tested,
-            named_in_expect: expect::named(section.get("expect"), names),
+            skipped,
+            named_in_expect,
             inherited: environment::inherited(&section, shape.as_ref()),
             lock,
             source,

@@ -11,7 +11,7 @@
 //! | `programs` | checks of unmodified programs |
 //! | `incident` | the bug report that a spec reproduces |
 //! | `project` | `quorate.toml`: spec locations and profiles |
-//! | `instance`, `environment`, `fairness`, `expect`, `untested`, `levels` | the parts of a check |
+//! | `instance`, `environment`, `fairness`, `properties`, `expect`, `untested`, `levels` | the parts of a check |
 //! | `mapping` | the parser of log mappings |
 //! | `names` | the names that a protocol declares |
 //! | `reader` | TOML values with positions |
@@ -36,6 +36,7 @@ mod names;
 mod pattern;
 mod programs;
 mod project;
+mod properties;
 mod quantity;
 mod reader;
 mod sweep;

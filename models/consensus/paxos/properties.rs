@@ -18,8 +18,11 @@ pub(super) fn all() -> Vec<Property<Paxos>> {
             .by_history(two_values_in_one_ballot),
         Property::always("promise-respected", "no acceptor votes in a ballot below one that it promised")
             .by_history(broken_promise),
-        Property::always("safe-at", "when a value is proposed in a ballot, no other can be chosen in an earlier one")
-            .by_history(unsafe_proposal),
+        Property::always(
+            "safe-at",
+            "after a proposal, no quorum is free to vote for another value in an earlier ballot",
+        )
+        .by_history(unsafe_proposal),
         Property::no_deadlock("terminates", "in a final state, after the last ballot, a value is chosen")
             .by_history(nothing_chosen),
         Property::always_possible("learnable", "every learner can still learn a chosen value")

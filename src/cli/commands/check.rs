@@ -22,6 +22,7 @@ use crate::run::share::Assignment;
 use crate::run::{
     EventListener, Followup, Job, RunEvent, Runner, against, causes, checkpoints, note_on_size, restrictions_of,
 };
+use crate::text::visible::visible;
 
 /// The default of `--neighbour-time`.
 const NEIGHBOUR_TIME: Duration = Duration::from_secs(30);
@@ -59,15 +60,21 @@ pub(super) fn check(session: &Session<'_>, args: &CheckArgs, streams: &mut Strea
         Table::for_checks(report.width(), selected.checks.iter().zip(cards.iter().map(Vec::as_slice)))
     });
     let run = |listen: EventListener<'_>| runner.hardware(acquired.hardware()).check_all(&jobs, listen);
-    // With a base, a failure waits until it is known whether a change accounts for it.
-    let defers = bases.is_some() && table.is_none() && !is_ad_hoc;
+    let mut has_failed = false;
     let checked = shown(session, streams, run, |update, board, streams| match update {
         RunEvent::Finished(checked) => {
             let checked = &denied_so_far(checked);
             if let Some(table) = &mut table {
                 outputs.text(streams, &table.row_of(checked));
-            } else if !is_ad_hoc && !defers {
-                print_failure(session, checked, &mut outputs, streams);
+            } else if checked.exit() == Exit::Differs && !std::mem::replace(&mut has_failed, true) {
+                // The worst failure comes first, so all wait for the end. A person need not wait with them.
+                let (ended_count, count) = board.counts();
+                if session.live_width.is_some() && ended_count < count {
+                    streams.note(&format!(
+                        "`{}` has failed; Ctrl-C reports the checks so far",
+                        visible(&checked.check.name)
+                    ));
+                }
             }
             outputs.row(streams, checked);
             if !report.is_wanted(&outputs) {
@@ -77,7 +84,6 @@ pub(super) fn check(session: &Session<'_>, args: &CheckArgs, streams: &mut Strea
         RunEvent::Abandoned(checked) => {
             // Leaving would keep their folders.
             bases = None;
-            checked.iter().filter(|_| defers).for_each(|it| print_failure(session, it, &mut outputs, streams));
             let exit = report.finish(checked.to_vec(), Followup::NONE, &mut outputs, streams);
             streams.leave(exit);
         }
@@ -91,9 +97,6 @@ pub(super) fn check(session: &Session<'_>, args: &CheckArgs, streams: &mut Strea
         }),
         causes: causes::search(&jobs, &checked, args.followup.counterexamples.map_or(1, usize::from), explainer),
     };
-    for (_, checked) in checked.iter().enumerate().filter(|(ix, _)| defers && !followup.explains(*ix)) {
-        print_failure(session, checked, &mut outputs, streams);
-    }
     Ok(report.finish(checked, followup, &mut outputs, streams))
 }
 

@@ -4,7 +4,7 @@ use std::time::Instant;
 
 use crate::account::{WalkAccount, denied_so_far};
 use crate::cli::args::{CheckArgs, MergeArgs};
-use crate::cli::output::finish::{Report, print_failure};
+use crate::cli::output::finish::Report;
 use crate::cli::output::{Documents, Outputs, artifacts};
 use crate::cli::{Error, Session, Streams};
 use crate::exit::Exit;
@@ -25,7 +25,6 @@ pub(super) fn merge(
             let mut outputs = Outputs::open(session, &args.output, &[], &args.files)?;
             for checked in &mut checked {
                 checked.check.levels = checked.check.levels.clone().then(&args.levels.levels());
-                print_failure(session, checked, &mut outputs, streams);
                 outputs.row(streams, &denied_so_far(checked));
             }
             let (artifacts, args) = (args.artifacts.as_deref(), &CheckArgs { command, ..CheckArgs::default() });

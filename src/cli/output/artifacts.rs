@@ -8,7 +8,7 @@ use crate::cli::{Error, Session, Streams};
 use crate::project::files::{self, free_name, slug};
 use crate::report::style::{FAINT, paint};
 use crate::report::{Artifact, labelled_page, trace_page};
-use crate::run::WalkResult;
+use crate::run::{CheckResult, WalkResult};
 use crate::spec::CheckRequest;
 use crate::trace::{Outcome, Trace};
 
@@ -41,8 +41,9 @@ pub(crate) fn write_artifacts<'r>(
         folder.write(check, trace, "json", &trace.to_json())?;
         folder.write(check, trace, "md", &labelled_page(trace, &title, run.catalogue))?;
     }
-    for checked in run.checks {
-        for trace in failing_traces(checked) {
+    let failing = run.checks.iter().map(|checked| (checked, failing_traces(checked)));
+    for (checked, traces) in failing.chain(regressions(run).map(|checked| (checked, checked.traces().collect()))) {
+        for trace in traces {
             if let Some(html) = trace_page(run, checked, trace) {
                 pages.push(Artifact { trace, file: folder.write(&checked.check, trace, "html", &html)? });
             }
@@ -51,11 +52,17 @@ pub(crate) fn write_artifacts<'r>(
     Ok(())
 }
 
+/// The neighbours that an edit breaks.
+fn regressions<'r>(run: &RunResult<'r>) -> impl Iterator<Item = &'r CheckResult> + use<'r> {
+    run.followup.surveys().iter().filter_map(|survey| Some(&survey.regression.as_ref()?.checked))
+}
+
 pub(crate) fn traces<'r>(run: &RunResult<'r>) -> impl Iterator<Item = (&'r CheckRequest, &'r Trace)> + use<'r> {
     let RunResult { checks, followup, .. } = *run;
-    let regressions = followup.surveys().iter().filter_map(|survey| Some(&survey.regression.as_ref()?.checked));
-    let own =
-        checks.iter().chain(regressions).flat_map(|checked| checked.traces().map(move |trace| (&checked.check, trace)));
+    let own = checks
+        .iter()
+        .chain(regressions(run))
+        .flat_map(|checked| checked.traces().map(move |trace| (&checked.check, trace)));
     own.chain(
         followup.causes.iter().flat_map(|it| it.others.iter().map(|(trace, _)| (&checks[it.check_ix].check, trace))),
     )

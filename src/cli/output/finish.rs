@@ -156,7 +156,7 @@ impl Report<'_> {
             Some(one) => report::single_report(one, layout),
             None if self.args.verbose => {
                 let mut text = report::total_line(account);
-                text.extend(checks.iter().map(|checked| report::failure_report(checked, layout)));
+                text.extend(account.failures_first().iter().map(|it| report::failure_report(it.result, layout)));
                 text += &report::sweeps_within(checks, self.width(), &|_| true);
                 text + &report::shared_caveats(&account.caveats, layout) + &larger
             }

@@ -54,7 +54,7 @@ fn survey(message: &ChangeAccount<'_>, survey: &Survey) -> Json {
 fn described(message: &ChangeAccount<'_>, checks: &Json, shown: Option<&Shown>) -> Json {
     let mut change = json!({ "title": message.title, "sentence": message.sentence, "checks": checks });
     if let Some(place) = message.place {
-        let is_guess = matches!(place.basis, Basis::Guess(_));
+        let is_guess = matches!(place.basis, Basis::Guess(_) | Basis::Largest(_));
         change["place"] = json!({ "file": place.file, "line": place.line, "guess": is_guess });
     }
     match shown {

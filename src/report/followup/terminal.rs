@@ -6,20 +6,26 @@ use crate::account::RunResult;
 use crate::account::{Account, ChangeAccount, Finding, diff};
 use crate::caveats::Level;
 use crate::exit::Exit;
-use crate::report::Layout;
 use crate::report::numbers::counted;
 use crate::report::style::{BAD, DOUBTFUL, FAINT, GOOD, STRONG, paint};
+use crate::report::{Layout, failure_reports};
 use crate::run::causes::{Causes, Novelty};
 use crate::text::visible::visible;
 use crate::text::wrap::wrapped_within;
 use crate::trace::brief_labelled;
 
 /// Adds the changes and the further counterexamples to a report: after one that has counterexamples, and before a summary.
+/// A summary also gets the failed checks.
 pub(crate) fn around(report: &str, account: &Account<'_>, layout: Layout<'_>, has_stories: bool) -> String {
     let run = &account.run;
-    let changes = account.changes.iter().map(|message| change(message, layout, has_stories));
-    let blocks = changes.chain(run.followup.causes.iter().map(|causes| others(causes, run, layout)));
-    let mut parts: Vec<String> = blocks.collect();
+    let (worse, milder) = account.changes_around_failures();
+    let block = |message| change(message, layout, has_stories);
+    let mut parts: Vec<String> = worse.iter().map(block).collect();
+    if !has_stories {
+        parts.extend(failure_reports(account, layout));
+    }
+    parts.extend(milder.iter().map(block));
+    parts.extend(run.followup.causes.iter().map(|causes| others(causes, run, layout)));
     parts.insert(if has_stories { 0 } else { parts.len() }, report.to_owned());
     parts.extend(Some(totals(account)).filter(|totals| !totals.is_empty()));
     parts.join("\n")

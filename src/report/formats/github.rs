@@ -30,22 +30,30 @@ pub(in crate::report) fn annotations(account: &Account<'_>) -> String {
         let checked = check.result;
         let is_failed = checked.exit() != Exit::Expected && !matches!(checked.conclusion, CheckConclusion::Skipped);
         let is_shown = |one: &ChangeAccount<'_>| {
-            matches!(one.topic, Topic::Change(_)) && changes.iter().any(|shown| std::ptr::eq(*shown, one))
+            (matches!(one.topic, Topic::Change(_)) || one.regression().is_some())
+                && changes.iter().any(|shown| std::ptr::eq(*shown, one))
         };
         is_failed && !(check.is_explained && account.changes_of(check).any(is_shown))
     });
     let room = ANNOTATIONS_MAX - changes.len();
-    let (shown, omitted) = checks.split_at(if checks.len() > room { room - 1 } else { checks.len() });
-    let mut text: String = changes.iter().map(|change| of_change(account, change)).collect();
+    checks.arrange_by_key(|check| check.repeats());
+    let new_count = checks.partition_point(|check| !check.repeats());
+    let do_all_fit = new_count == checks.len() && new_count <= room;
+    let (shown, omitted) = checks.split_at(if do_all_fit { new_count } else { new_count.min(room - 1) });
+    let (worse, _) = account.changes_around_failures();
+    let is_worse = |change: &&ChangeAccount<'_>| worse.iter().any(|it| std::ptr::eq(it, *change));
+    let (worse, milder): (Vec<_>, Vec<_>) = changes.into_iter().partition(is_worse);
+    let mut text: String = worse.iter().map(|change| of_change(account, change)).collect();
     text.extend(shown.iter().map(|check| annotation(check)));
-    if let Some(worst) = omitted.first() {
+    text.extend(milder.iter().map(|change| of_change(account, change)));
+    if let Some(worst) = omitted.iter().min_by_key(|check| level(check.result) != "error") {
         let count = format!("{} did not pass:", counted(omitted.len() as u64, "more check"));
         let lines: Vec<String> =
             std::iter::once(count).chain(omitted.iter().map(|check| title(check.result))).collect();
         text += &format!("::{} title=quorate::{}\n", level(worst.result), message(&truncated(&lines)));
     }
     let warnings = account.notable();
-    let room = room.saturating_sub(checks.len());
+    let room = room.saturating_sub(shown.len() + usize::from(!omitted.is_empty()));
     for (ix, one) in warnings.iter().enumerate().take(room) {
         // The last annotation has all that are left.
         let group = &warnings[ix..if ix + 1 == room { warnings.len() } else { ix + 1 }];
@@ -63,8 +71,8 @@ fn place(check: &CheckRequest) -> String {
 fn annotation(check: &CheckAccount<'_>) -> String {
     let checked = check.result;
     let mut lines: Vec<String> = check.reasons.iter().map(|reason| cut(&reason.text, 500).into_owned()).collect();
-    lines.extend(check.findings().iter().flat_map(Finding::explanation));
-    for Finding { trace, labels, .. } in check.findings() {
+    lines.extend(check.new_findings().flat_map(Finding::explanation));
+    for Finding { trace, labels, .. } in check.new_findings() {
         lines.push(String::new());
         lines.extend(brief_labelled(trace, labels, WIDTH).lines().map(str::to_owned));
     }

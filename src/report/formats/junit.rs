@@ -62,7 +62,11 @@ fn case(account: &Account<'_>, of_check: &CheckAccount<'_>, text: &mut String) {
     let class = quoted(&format!("quorate.{}", check.instance.protocol));
     let time = seconds(elapsed_us(checked));
     let _ = write!(text, "    <testcase classname={class} name={} time=\"{time}\"", quoted(&check.name));
-    let mut remarks: Vec<String> = account.changes_of(of_check).flat_map(ChangeAccount::summary).collect();
+    // A change is described once, in the check that shows it best.
+    let is_first = |change: &&ChangeAccount<'_>| std::ptr::eq(&account.checks[change.check_ixs[0]], of_check);
+    let (own, others): (Vec<_>, Vec<_>) = account.changes_of(of_check).partition(is_first);
+    let mut remarks: Vec<String> = own.iter().flat_map(|change| change.summary()).collect();
+    remarks.extend(others.iter().map(|change| change.title.clone()));
     remarks.extend(of_check.notable().map(|caveat| format!("{}: {}", caveat.level.word(), caveat.text())));
     let Some(first) = reasons.first() else {
         return text.push_str(&match remarks.is_empty() {
@@ -73,9 +77,9 @@ fn case(account: &Account<'_>, of_check: &CheckAccount<'_>, text: &mut String) {
     let mut lines: Vec<String> = of_check.findings().iter().flat_map(Finding::explanation).collect();
     lines.extend(reasons.iter().map(|reason| reason.text.clone()).chain(remarks));
     lines.extend(check.place.as_ref().map(|(file, line)| format!("{file}:{line}")));
-    lines.extend(
-        of_check.findings().iter().map(|Finding { trace, labels, .. }| format!("\n{}", story_labelled(trace, labels))),
-    );
+    let of_changes = own.iter().filter_map(|change| change.finding.as_ref());
+    let findings = of_changes.chain(of_check.new_findings().filter(|_| !of_check.is_explained));
+    lines.extend(findings.map(|Finding { trace, labels, .. }| format!("\n{}", story_labelled(trace, labels))));
     let element = if is_failure(checked) { "failure" } else { "error" };
     let (word, message, body) = (quoted(first.word), quoted(&first.text), escaped(&plain(&lines.join("\n"))));
     let _ = writeln!(text, ">\n      <{element} type={word} message={message}>{body}</{element}>\n    </testcase>");

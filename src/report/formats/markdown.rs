@@ -27,21 +27,25 @@ pub(in crate::report) fn report(account: &Account<'_>) -> String {
 /// The report with the page of each failure. `url` is where the artifacts can be downloaded.
 pub(crate) fn report_with_artifacts(account: &Account<'_>, artifacts: &[Artifact<'_>], url: Option<&str>) -> String {
     let run = &account.run;
-    let links = |finding: &Finding<'_>| {
-        let page = artifacts.iter().find(|page| std::ptr::eq(page.trace, finding.trace)).map(|page| match url {
+    let page = |finding: &Finding<'_>| {
+        artifacts.iter().find(|page| std::ptr::eq(page.trace, finding.trace)).map(|page| match url {
             Some(url) => format!("Offline page: [{}]({url})\n\n", cell(&page.file)),
             None => format!("Offline page: {}\n\n", code(&page.file)),
-        });
-        let command = finding.open_command(str::to_owned).map(|command| format!("```sh\n{command}\n```\n\n"));
-        page.into_iter().chain(command).collect()
+        })
     };
+    let links = |finding: &Finding<'_>| {
+        let command = finding.open_command(str::to_owned).map(|command| format!("```sh\n{command}\n```\n\n"));
+        page(finding).into_iter().chain(command).collect()
+    };
+    let section = |one: &ChangeAccount<'_>| change(one, &one.finding.as_ref().and_then(page).unwrap_or_default());
     let warnings = with_warnings(if run.exit == Exit::Expected { account.warning_count() } else { 0 });
     let mut text = format!("# quorate: {}{warnings}\n", ending(run.exit));
     text += &plain(&total_line(account));
-    text.extend(account.changes.iter().map(change));
-    for check in account.failures_first().into_iter().filter(|check| check.result.exit() != Exit::Expected) {
-        text += &failure(check, &links);
-    }
+    let (worse, milder) = account.changes_around_failures();
+    text.extend(worse.iter().map(section));
+    let failed = account.failures_first().into_iter().filter(|check| check.result.exit() != Exit::Expected);
+    text.extend(failed.filter(|check| !check.is_explained && !check.repeats()).map(|check| failure(check, &links)));
+    text.extend(milder.iter().map(section));
     if !account.notable().is_empty() {
         text += "\n## Warnings and notes\n\n";
         text.extend(account.notable().into_iter().map(caveat));
@@ -127,16 +131,12 @@ fn failure(of_check: &CheckAccount<'_>, links: &dyn Fn(&Finding<'_>) -> String) 
     let mut text = format!("\n## {status} {}: {}\n\n", cell(&check.instance.protocol), cell(&check.name));
     text.extend(check.place.iter().map(|(file, line)| format!("{}:{line}\n\n", code(file))));
     text.extend(of_check.reasons.iter().map(|reason| format!("- {}\n", cell(&reason.text))));
-    for finding in of_check.findings() {
-        // The section of a change has the cause and a diagram for all its checks.
-        let shown = if of_check.is_explained { links(finding) } else { counterexample(finding, &links(finding)) };
-        text += &format!("\n{shown}");
-    }
+    text.extend(of_check.new_findings().map(|finding| format!("\n{}", counterexample(finding, &links(finding)))));
     text
 }
 
-fn change(message: &ChangeAccount<'_>) -> String {
-    let mut text = format!("\n## {} {}\n\n", message.word, cell(&message.title));
+fn change(message: &ChangeAccount<'_>, page: &str) -> String {
+    let mut text = format!("\n## {} {}\n\n{page}", message.word, cell(&message.title));
     if let Some(place) = message.place {
         text += &format!("{}:{}\n\n{}\n", code(&place.file), place.line, fenced("diff", &diff(place)));
     }

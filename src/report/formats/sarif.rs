@@ -99,14 +99,16 @@ pub(in crate::report) fn report(account: &Account<'_>) -> String {
             rules.ix(&format!("{}/{}", checked.check.instance.protocol, card.name), &card.about);
         }
     }
-    let mut all: Vec<Json> = account.changes.iter().map(|change| of_change(account, change, &mut rules)).collect();
+    let (worse, milder) = account.changes_around_failures();
+    let mut all: Vec<Json> = worse.iter().map(|change| of_change(account, change, &mut rules)).collect();
     for check in account.failures_first() {
         let site = Site::of(account, &check.result.check);
-        if !check.is_explained {
+        if !check.is_explained && !check.repeats() {
             all.extend(results(&site, check, &mut rules));
         }
         all.extend(check.notable().map(|caveat| of_caveat(&site, caveat, &mut rules)));
     }
+    all.extend(milder.iter().map(|change| of_change(account, change, &mut rules)));
     if all.len() > RESULTS_MAX {
         all.arrange_by_key(|result| ["error", "warning", "note"].iter().position(|level| result["level"] == *level));
         all.truncate(RESULTS_MAX);

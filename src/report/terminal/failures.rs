@@ -3,18 +3,37 @@
 use super::detail::Layout;
 use super::table::status_word;
 use crate::account::undecided;
-use crate::account::{OUT_OF_TIME, clear, error_text, failing_traces};
+use crate::account::{Account, OUT_OF_TIME, clear, error_text, failing_traces};
 use crate::cluster::HANDLERS_BEHAVE;
 use crate::exit::Exit;
 use crate::program;
 use crate::report::style::{BAD, DOUBTFUL, FAINT, STRONG, paint};
 use crate::run::{CheckConclusion, CheckOutcome, CheckResult, Failure};
 use crate::spec::Size;
+use crate::text::numbers::counted;
 use crate::text::shell::shell_word;
 use crate::text::visible::visible;
+use crate::trace::Trace;
+
+/// The checks that did not pass, the worst first. It leaves out what a change or a worse check shows.
+pub(crate) fn failure_reports(account: &Account<'_>, layout: Layout<'_>) -> Vec<String> {
+    let own = account.failures_first().into_iter().filter(|check| !check.is_explained);
+    let (repeating, new): (Vec<_>, Vec<_>) = own.partition(|check| check.repeats());
+    let reports = new.iter().map(|check| report(check.result, layout, &|trace| !check.is_repeated(trace)));
+    let mut reports: Vec<String> = reports.filter(|it| !it.is_empty()).map(|it| it.trim_start().to_owned()).collect();
+    if !repeating.is_empty() {
+        let checks = counted(repeating.len() as u64, "more check");
+        reports.push(format!("The same properties are violated in {checks}; `--verbose` prints every run.\n"));
+    }
+    reports
+}
 
 /// Explains why a check did not pass; empty if it passed.
 pub(crate) fn failure_report(checked: &CheckResult, layout: Layout<'_>) -> String {
+    report(checked, layout, &|_| true)
+}
+
+fn report(checked: &CheckResult, layout: Layout<'_>, is_shown: &dyn Fn(&Trace) -> bool) -> String {
     if let Some(story) = checked.unsupported().and_then(|unsupported| layout.indented().story_of_limit(unsupported)) {
         return format!("\n{}{}{}", heading(checked), indented(&story), again(checked));
     }
@@ -28,7 +47,8 @@ pub(crate) fn failure_report(checked: &CheckResult, layout: Layout<'_>) -> Strin
         }
         CheckConclusion::Searched(outcome) if outcome.failures.is_empty() => String::new(),
         CheckConclusion::Searched(outcome) => {
-            let stories = layout.indented().stories(&failing_traces(checked));
+            let traces = Vec::from_iter(failing_traces(checked).into_iter().filter(|trace| is_shown(trace)));
+            let stories = layout.indented().stories(&traces);
             let stories: String = stories.iter().map(|story| format!("\n{}", indented(story))).collect();
             let reasons = reasons(outcome, layout) + &super::census::after_limit(checked);
             format!("\n{}{reasons}{}{stories}{}", heading(checked), origin(checked, outcome), again(checked))
@@ -94,7 +114,9 @@ fn again(checked: &CheckResult) -> String {
         Size::Small => String::new(),
         Size::Standard | Size::Stress => format!(" --size {}", checked.check.size.word()),
     };
-    format!("\n  {} {} check {file}{size} --name{gap}{name}\n", paint(FAINT, "again:"), program::name())
+    let properties: String =
+        checked.check.selected.iter().map(|it| format!(" --property {}", shell_word(it))).collect();
+    format!("\n  {} {} check {file}{size} --name{gap}{name}{properties}\n", paint(FAINT, "again:"), program::name())
 }
 
 fn indented(text: &str) -> String {

@@ -62,17 +62,4 @@ impl Changed {
         });
         (!flips.is_empty() || counts.is_some()).then_some(Self { check_ix, flips, counts, is_explained })
     }
-
-    /// Whether a version has the result of the base in what has changed: in `property`, or else in all of it.
-    pub(super) fn is_undone_in(&self, answers: &Answers, property: Option<&str>) -> bool {
-        let mut flips = self.flips.iter().filter(|flip| property.is_none_or(|name| name == flip.property));
-        let is_undone = |flip: &Flip| match (flip.before, answers.verdict(&flip.property)) {
-            (Some(Answer::Undecided) | None, now) => now != flip.after && now != Some(Answer::Undecided),
-            (before, now) => before == now,
-        };
-        match self.counts {
-            Some([before, _]) if self.flips.is_empty() => answers.counts == Some(before),
-            _ => flips.all(is_undone),
-        }
-    }
 }

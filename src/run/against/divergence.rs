@@ -1,7 +1,7 @@
 //! The first step of a counterexample at which another version behaves differently.
 //!
 //! A field that only one version has is not compared: it matters once it changes a message, a timer or another field.
-//! The history is not compared either, because it only records what the nodes do.
+//! The same goes for the fields of the history.
 
 use serde_json::Value as Json;
 
@@ -63,6 +63,9 @@ pub(super) fn divergence(
                 return Ok(Divergence::NotPossible { step: ix + 1 });
             };
             let [extra, missing] = labels.differing_phrases(&here, &there);
+            if extra.is_none() && missing.is_none() {
+                return Ok(Divergence::Effects { step: ix + 1, here: record(&here), there: record(&there) });
+            }
             let worded =
                 other.labels(state, index).and_then(|labels| labels.differing_phrases(&here, &there)[1].clone());
             return Ok(Divergence::Effects {
@@ -91,7 +94,16 @@ pub(super) fn divergence(
     Ok(Divergence::Never)
 }
 
-/// The names of the fields that a node has in only one of two states.
+/// The first change of the history in a step.
+fn record(step: &Step) -> Option<Phrase> {
+    let Change { path, before, after, .. } = step.changes.iter().find(|change| change.part == Part::History)?;
+    let (verb, tail) = if after.is_some() { ("records", " in the history") } else { ("removes", " from the history") };
+    let value = after.as_ref().or(before.as_ref())?;
+    let object = if path.is_empty() { value.to_string() } else { format!("{path} = {value}") };
+    Some(Phrase { verb, object, tail: tail.to_owned() })
+}
+
+/// The names of the fields that a node or the history has in only one of two states.
 fn unshared_fields(one: &Snapshot, other: &Snapshot) -> Vec<String> {
     fn fields(state: &Json) -> Vec<String> {
         match state.as_object().map(|members| members.iter().collect::<Vec<_>>()).as_deref() {
@@ -101,8 +113,13 @@ fn unshared_fields(one: &Snapshot, other: &Snapshot) -> Vec<String> {
         }
     }
     let mut unshared = Vec::new();
-    for (one, other) in one.nodes.iter().zip(&other.nodes) {
-        let [one, other] = [one, other].map(|node| fields(&node.state.clone().unwrap_or_default().to_json()));
+    let nodes = one
+        .nodes
+        .iter()
+        .zip(&other.nodes)
+        .map(|(one, other)| [one, other].map(|it| it.state.clone().unwrap_or_default()));
+    for pair in nodes.chain([[one.history.clone(), other.history.clone()]]) {
+        let [one, other] = pair.map(|state| fields(&state.to_json()));
         unshared.extend(one.iter().chain(&other).filter(|name| one.contains(name) != other.contains(name)).cloned());
     }
     unshared
@@ -142,12 +159,12 @@ fn has_no_effect(step: &Step) -> bool {
 fn only(step: &Step, other: &Step, ignored: &[String]) -> Step {
     let is_compared = |change: &&Change| {
         let mut names = change.path.split(|letter: char| !letter.is_alphanumeric() && letter != '_');
-        change.part != Part::History && !names.any(|name| ignored.iter().any(|field| field == name))
+        !names.any(|name| ignored.iter().any(|field| field == name))
     };
     let [changes, others] =
         [step, other].map(|step| step.changes.iter().filter(is_compared).cloned().collect::<Vec<_>>());
     let of_change = |change: &Change| {
-        let is_data = matches!(change.part, Part::State | Part::Storage);
+        let is_data = matches!(change.part, Part::State | Part::Storage | Part::History);
         let values = [&change.before, &change.after]
             .map(|it| it.as_ref().map(|it| essence(it, if is_data { ignored } else { &[] })));
         essence(&(&change.node, change.part, &change.path, values), &[])

@@ -1,6 +1,7 @@
 //! What is found out about the results of checks after their searches.
 
-use super::compare::{Change, Comparison};
+use super::compare::Comparison;
+use super::group::Change;
 use super::survey::Survey;
 use crate::run::causes::Causes;
 

@@ -8,7 +8,7 @@ use super::version::Version;
 use crate::run::source::ModelSource;
 use crate::run::source::hunks::{Hunk, with_old_lines};
 
-/// The most versions that are tried for one check.
+/// The most versions that are tried for one violation.
 const TRIALS_MAX: usize = 24;
 
 /// The differences between the sources of two versions.
@@ -44,8 +44,8 @@ pub(crate) enum Basis {
     Undone,
     /// Among this many, it has the most words in common with the difference.
     Guess(usize),
-    /// It is the first of this many, and there is no difference to account for.
-    First(usize),
+    /// It is the largest of this many, and there is no violation to account for.
+    Largest(usize),
 }
 
 /// What a check finds in a version without some of the edits.
@@ -79,9 +79,10 @@ impl Edits {
         self.are_hidden || !self.hunks.is_empty()
     }
 
-    pub(super) fn first(&self) -> Option<Place> {
-        let basis = if self.hunks.len() == 1 { Basis::Only } else { Basis::First(self.hunks.len()) };
-        self.hunks.first().map(|hunk| self.place(hunk, hunk.line(), basis))
+    pub(super) fn largest(&self) -> Option<Place> {
+        let basis = if self.hunks.len() == 1 { Basis::Only } else { Basis::Largest(self.hunks.len()) };
+        let size = |hunk: &&Hunk| hunk.removed.iter().chain(&hunk.added).map(|line| line.trim().len()).sum::<usize>();
+        self.hunks.iter().max_by_key(size).map(|hunk| self.place(hunk, hunk.line(), basis))
     }
 
     fn place(&self, hunk: &Hunk, line: usize, basis: Basis) -> Place {

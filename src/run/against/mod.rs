@@ -5,7 +5,7 @@
 //! | file | contains |
 //! |---|---|
 //! | `compare`, `followup` | the comparison of all checks; what reports get of it |
-//! | `case` | the comparison of one check |
+//! | `case`, `group` | the comparison of one check; the checks that share a cause |
 //! | `neighbours`, `survey` | the instances beside a check; searching them for what an edit breaks |
 //! | `version`, `program` | running a check on a model of this process, or in another program |
 //! | `changed` | the verdicts and counts that differ |
@@ -19,6 +19,7 @@ mod changed;
 mod compare;
 mod divergence;
 mod followup;
+mod group;
 mod locate;
 mod neighbours;
 mod program;
@@ -29,9 +30,10 @@ mod walker;
 
 pub(crate) use self::case::{Base, Shown};
 pub(crate) use self::changed::{Changed, Flip};
-pub(crate) use self::compare::{Change, compare};
+pub(crate) use self::compare::compare;
 pub(crate) use self::divergence::Divergence;
 pub(crate) use self::followup::Followup;
+pub(crate) use self::group::Change;
 pub(crate) use self::locate::{Basis, Edits, Place};
 pub(crate) use self::program::Program;
 pub(crate) use self::runs::{Runs, Side};

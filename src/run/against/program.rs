@@ -178,7 +178,8 @@ impl Run {
         let state = self.last();
         let nodes = Vec::<NodeSnapshot>::deserialize(state.get("nodes")?).ok()?;
         let network = Vec::<InFlight>::deserialize(state.get("network")?).ok()?;
-        Some(Snapshot { nodes, network, ..Snapshot::default() })
+        let history = state.get("history").and_then(|it| Deserialize::deserialize(it).ok()).unwrap_or_default();
+        Some(Snapshot { nodes, network, history, ..Snapshot::default() })
     }
 }
 

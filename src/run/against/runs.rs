@@ -35,10 +35,9 @@ pub(crate) enum Runs<Step = String> {
     Unknown(String),
 }
 
-/// `walkers` are the new version and the base. Runs of more than `length_max` steps are not tried.
+/// `walkers` are the new version and the base.
 pub(super) fn only_in_one(
     walkers: &mut [&mut dyn Walker; 2],
-    length_max: usize,
     goes_on: &dyn Fn() -> bool,
 ) -> Result<Runs<Action>, String> {
     let mut pairs: IndexMap<[Vec<usize>; 2], Origin> = IndexMap::new();
@@ -47,7 +46,7 @@ pub(super) fn only_in_one(
     let (mut known, mut numbers): (IndexMap<String, Action>, IndexMap<Action, usize>) = Default::default();
     let mut next = 0;
     while let Some((pair, &(_, depth))) = pairs.get_index(next) {
-        if next >= PAIRS_MAX || depth >= length_max || !goes_on() {
+        if next >= PAIRS_MAX || !goes_on() {
             return Ok(Runs::SameUpTo(depth));
         }
         let mut transitions: BTreeMap<usize, [Vec<(usize, usize)>; 2]> = BTreeMap::new();

@@ -9,7 +9,7 @@ use std::time::Duration;
 
 use toml_edit::{InlineTable, Value};
 
-use super::case::{Base, Shown, Subject, guarded, timer};
+use super::case::{Base, Case, Shown, Subject, guarded, timer};
 use super::changed::{Changed, Flip};
 use super::locate::Place;
 use super::neighbours::{Neighbour, is_same, neighbours};
@@ -34,14 +34,14 @@ const ROUNDS: [&[(Method, Option<u64>)]; 3] = [
 /// One search gets at most one part in so many of the time.
 const SEARCH_DIVISOR: u32 = 3;
 
-/// An edit that has made no check fail, and what it does beside the checks.
+/// An edit in which no check has found a bug, and what it does beside the checks.
 #[derive(Clone, Debug)]
 pub(crate) struct Survey {
     /// The checks that were compared with the base. At least one.
     pub(crate) check_ixs: Vec<usize>,
     /// Whether a verdict or a count of one of them has changed.
     pub(crate) is_noticed: bool,
-    /// That of the regression, or else the first edit.
+    /// That of the regression, or else the largest edit.
     pub(crate) place: Option<Place>,
     /// The neighbours in which the edit breaks nothing.
     pub(crate) cleared_count: usize,
@@ -136,7 +136,7 @@ impl<'a> Surveyor<'a> {
             found.get_or_insert(new);
         }
         let count = |status: Status| candidates.iter().filter(|candidate| candidate.status == status).count();
-        let first = || self.base(check_ixs[0])?.edits.first();
+        let first = || self.base(check_ixs[0])?.edits.largest();
         Survey {
             is_noticed,
             place: found.as_ref().map_or_else(first, |(_, place)| place.clone()),
@@ -170,7 +170,10 @@ impl<'a> Surveyor<'a> {
             let Some((entry, base)) = self.workspace.entry(&own.protocol).zip(self.base(check_ix)) else { continue };
             let parameters = entry.parameters();
             for neighbour in neighbours(own, entry) {
-                let checked = self.results.iter().filter(|it| !has_stopped(it)).map(|it| &it.check.instance);
+                let covers = |it: &&CheckResult| {
+                    !has_stopped(it) && properties.iter().all(|name| !it.check.skipped.contains(name))
+                };
+                let checked = self.results.iter().filter(covers).map(|it| &it.check.instance);
                 let mut known = checked.chain(candidates.iter().map(|candidate| &candidate.neighbour.instance));
                 if !known.any(|other| is_same(other, &neighbour.instance, &parameters)) {
                     let properties = properties.clone();
@@ -249,7 +252,7 @@ impl<'a> Surveyor<'a> {
         check.method = Some(method);
         check.limits = Limits { states, time: Some(self.time / SEARCH_DIVISOR), ..check.limits };
         // An unexpected violation would be analysed, although most are those of the base too.
-        let names = candidate.properties.iter().cloned().chain([HANDLERS_BEHAVE.to_owned()]);
+        let names = candidate.entry.properties().into_iter().map(|card| card.name).chain([HANDLERS_BEHAVE.to_owned()]);
         check.expect = names.map(|name| (name, Expected::Anything)).collect();
         let selected = SelectedProperties::new(candidate.entry, candidate.properties.clone());
         self.runner.stop_when(StopWhen::Violated).check_one(&Job::of(check, &selected), &self.runner.interrupt())
@@ -264,8 +267,12 @@ impl<'a> Surveyor<'a> {
     ) -> Option<(Regression, Option<Place>)> {
         candidate.status = Status::Stuck;
         let outcome = checked.outcome()?;
-        // The base decides all its properties, because the check for the spec needs their verdicts.
-        let job = &Job::of(self.check(candidate), candidate.entry);
+        // The check for the spec needs the base's verdicts of all properties, unless the spec selects some anyway.
+        let mut check = self.check(candidate);
+        if !self.jobs[candidate.check_ix].check.skipped.is_empty() {
+            check.selected = outcome.violated().map(|ix| outcome.properties[ix].name.clone()).collect();
+        }
+        let job = &Job::of(check, candidate.entry);
         let new = &Answers { has_stopped: true, ..new.clone() };
         let question = Question { job, new, runner: self.runner, time: self.time, paths: Paths::None };
         let old = guarded(|| candidate.base.version.answers(question)).ok()?;
@@ -295,14 +302,12 @@ impl<'a> Surveyor<'a> {
             return None;
         };
         let changed = Changed { check_ix: candidate.check_ix, flips, counts: None, is_explained: false };
-        let selected = SelectedProperties::new(candidate.entry, candidate.properties.clone());
-        let narrow = &Job { named: &candidate.properties, ..Job::of(job.check.clone(), &selected) };
-        let runner = self.runner;
-        let subject =
-            Subject { ix: candidate.check_ix, job: narrow, checked: &checked, outcome, base: candidate.base, runner };
-        let case = guarded(|| Ok(subject.explain(changed, &old, Question { job: narrow, ..question }, &[]))).ok()??;
-        let (changed, shown, place) = (case.changed, case.violation?, case.place);
         let spec = self.spec(candidate, &job.check, &old)?;
+        let Candidate { check_ix: ix, entry, base, .. } = *candidate;
+        let subject = Subject { ix, job, entry, checked: &checked, outcome, base, runner: self.runner };
+        let case = Case::new(subject, changed, old)?;
+        let (shown, place) = case.blame(&[])?;
+        let changed = case.changed;
         Some((Regression { changed, difference: candidate.neighbour.difference.clone(), checked, shown, spec }, place))
     }
 
@@ -314,6 +319,9 @@ impl<'a> Surveyor<'a> {
         text.extend(protocol.map(|protocol| format!("protocol = {}\n", Value::from(protocol))));
         text.extend((check.size != Size::Small).then(|| format!("size = {}\n", Value::from(check.size.word()))));
         text += &ModelOptions::of(check, candidate.entry).keys().ok()?;
+        text.extend(
+            (!check.selected.is_empty()).then(|| format!("properties = {}\n", Value::from_iter(&check.selected))),
+        );
         // A check that expects a violation ignores the properties that it does not name.
         let has_violation = base.verdicts.iter().any(|(_, answer)| *answer == Answer::Violated);
         let is_written = |name: &str, answer: Answer| match answer {

@@ -110,7 +110,11 @@ impl Question<'_> {
         let check = &self.job.check;
         let keys = ModelOptions::of(check, self.job.entry).keys().map_err(|error| error.to_string())?;
         let is_written = |expected: &Expected| !matches!(expected, Expected::NotSeen | Expected::Anything);
-        let written = check.expect.iter().filter(|(_, it)| is_written(it)).map(|(name, it)| (name, it.word()));
+        let written = check
+            .expect
+            .iter()
+            .filter(|(name, it)| is_written(it) && check.includes(name))
+            .map(|(name, it)| (name, it.word()));
         let is_ad_hoc = check.place.is_none() && self.new.has_stopped;
         let found = self.new.verdicts.iter().filter(|(_, answer)| is_ad_hoc && *answer == Answer::Violated);
         let expect = written.chain(found.map(|(name, answer)| (name, answer.word())));
@@ -118,6 +122,10 @@ impl Question<'_> {
             expect.filter(|_| with_expectations).map(|(name, word)| (name, Value::from(word))).collect();
         let expect = if expect.is_empty() { String::new() } else { format!("expect = {expect}\n") };
         Ok(format!("protocol = {}\n[[check]]\nname = \"base\"\n{keys}{expect}", Value::from(protocol)))
+    }
+
+    fn has_all_properties(self) -> bool {
+        self.job.check.selected.is_empty() && self.job.check.skipped.is_empty()
     }
 
     fn method(self) -> Method {
@@ -167,10 +175,8 @@ fn in_model(entry: &dyn Entry, question: Question<'_>, with_expectations: bool) 
     let first = |mistakes: spec::Mistakes| mistakes.mistakes.first().map(|it| it.wrong.clone()).unwrap_or_default();
     let mut check = parsed.map_err(first)?.checks.swap_remove(0);
     (check.limits, check.method) = (question.limits(), Some(question.method()));
-    let mut named = question.job.named.to_vec();
-    named.retain(|name| name == HANDLERS_BEHAVE || entry.properties().iter().any(|card| card.name == *name));
-    let selected = SelectedProperties::new(entry, named);
-    let job = Job::of(check, if question.job.named.is_empty() { entry } else { &selected });
+    let selected = SelectedProperties::of_check(entry, &question.job.check);
+    let job = Job::of(check, if question.has_all_properties() { entry } else { &selected });
     let checked = question.runner.paths(question.paths).check_one(&job, &question.runner.interrupt());
     match (checked.outcome(), checked.conclusion.error()) {
         (Some(outcome), _) => {
@@ -181,6 +187,16 @@ fn in_model(entry: &dyn Entry, question: Question<'_>, with_expectations: bool) 
         (None, Some((_, sentence))) => Err(sentence),
         (None, None) => Err("the run has ended before".to_owned()),
     }
+}
+
+#[derive(Deserialize)]
+struct Description {
+    properties: Vec<PropertyName>,
+}
+
+#[derive(Deserialize)]
+struct PropertyName {
+    name: String,
 }
 
 #[derive(Deserialize)]
@@ -233,7 +249,13 @@ fn in_program(
     args.extend(limits.states.map(|states| format!("--max-states={states}")));
     args.extend(limits.depth.map(|depth| format!("--max-depth={depth}")));
     args.extend(limits.memory_bytes.map(|bytes| format!("--memory={}K", bytes.div_ceil(1024))));
-    args.extend(question.job.named.iter().map(|name| format!("--property={name}")));
+    if !question.has_all_properties() {
+        // It may be too old for `skip_properties`, and refuses the name of a property that it lacks.
+        let shown = program.run(&["show", protocol, "--output=json"], time, question.runner.interrupt())?;
+        let Description { properties } = serde_json::from_str(&shown).map_err(|_| program.error())?;
+        let names = properties.iter().map(|it| it.name.as_str()).filter(|name| question.job.check.includes(name));
+        args.extend(names.chain([HANDLERS_BEHAVE]).map(|name| format!("--property={name}")));
+    }
     let printed =
         program.run(&args.iter().map(String::as_str).collect::<Vec<_>>(), time, question.runner.interrupt())?;
     let Report { checks: [row] } = serde_json::from_str(&printed).map_err(|_| program.error())?;

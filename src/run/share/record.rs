@@ -44,6 +44,10 @@ pub(crate) struct CheckDef {
     fairness: FairnessOverride,
     reductions: Reductions,
     undecided_allowed: bool,
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    skipped: Vec<String>,
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    selected: Vec<String>,
     expect: IndexMap<String, Expected>,
     shapes: IndexMap<String, Vec<String>>,
     #[serde(default, skip_serializing_if = "IndexMap::is_empty")]

@@ -88,10 +88,15 @@ fn annotations_stay_within_the_limits_of_github() {
     let text = project.run(&["check", "--output", "github"]).out;
     let message = |line: &str| line.splitn(3, "::").last().unwrap().replace("%0A", "\n");
     let messages: Vec<String> = text.lines().map(message).collect();
-    assert_eq!(messages.len(), 10);
+    assert_eq!(messages.len(), 2, "they all have one violation");
     assert!(messages.iter().all(|message| message.len() <= 4096));
     assert!(messages[0].starts_with("one-at-a-time: violated"));
-    assert!(messages[9].starts_with("51 more checks") && messages[9].ends_with("(the log has the rest)"));
+    assert!(messages[1].starts_with("59 more checks") && messages[1].ends_with("(the log has the rest)"));
+
+    let unbroken = checks("unbroken", 12, "violated").replace("'let-all-in'", "");
+    let text = Project::with_spec("failures-distinct", &unbroken).run(&["check", "--output", "github"]).out;
+    assert_eq!(text.lines().count(), 10);
+    assert!(text.lines().last().unwrap().contains("3 more checks"));
 }
 
 #[test]

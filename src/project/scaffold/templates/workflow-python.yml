@@ -9,6 +9,7 @@ permissions:
 jobs:
   specs:
     runs-on: ubuntu-latest
+    timeout-minutes: 45
     steps:
       - uses: actions/checkout@v4
         with:
@@ -25,7 +26,7 @@ INSTALL
       - name: Check
         env:
           AGAINST: ${{ github.event_name == 'pull_request' && '--against=HEAD^' || '' }}
-        run: quorate check $AGAINST --artifacts quorate-out
+        run: quorate check $AGAINST --max-time 10m --total-time 30m --artifacts quorate-out
       - if: failure()
         uses: actions/upload-artifact@v4
         with:

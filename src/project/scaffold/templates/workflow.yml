@@ -9,6 +9,7 @@ permissions:
 jobs:
   specs:
     runs-on: ubuntu-latest
+    timeout-minutes: 45
     steps:
       - uses: actions/checkout@v4
         with:
@@ -25,7 +26,7 @@ FIND_SOURCE
             echo "AGAINST=--against=$RUNNER_TEMP/base --against=HEAD^" >> "$GITHUB_ENV"
           fi
           git checkout --quiet --force "$GITHUB_SHA"
-      - run: cargo run --release -- check $AGAINST --artifacts quorate-out
+      - run: cargo run --release -- check $AGAINST --max-time 10m --total-time 30m --artifacts quorate-out
       - if: failure()
         uses: actions/upload-artifact@v4
         with:

@@ -1,0 +1,93 @@
+//! Groups the changed checks by the lines that have changed them.
+//!
+//! Finding those lines takes further searches. So it is done for the worst violation of a protocol, and again only for a
+//! bug in another property.
+
+use super::case::{Case, EXPLAINING_TIME, Shown, guarded, timer};
+use super::changed::Changed;
+use super::locate::{Basis, Place};
+use super::runs::Runs;
+
+/// What some changed lines do.
+#[derive(Clone, Debug)]
+pub(crate) struct Change {
+    /// At least one. The first shows the change best.
+    pub(crate) checks: Vec<Changed>,
+    pub(crate) place: Option<Place>,
+    pub(crate) shown: Shown,
+}
+
+struct Group<'a> {
+    /// At least one, and all of one protocol.
+    cases: Vec<Case<'a>>,
+    place: Option<Place>,
+    violation: Option<Shown>,
+}
+
+/// `cases` and the result have the worst first.
+pub(super) fn changes(cases: Vec<Case<'_>>) -> Vec<Change> {
+    let mut groups: Vec<Group<'_>> = Vec::new();
+    for case in cases {
+        let own: Vec<usize> =
+            (0..groups.len()).filter(|ix| protocol(&groups[*ix].cases[0]) == protocol(&case)).collect();
+        let alike = own.iter().find(|ix| groups[**ix].has_violated(case.property()));
+        let may_differ = |first: usize| case.rank().is_bug() && is_one_of_several(groups[first].place.as_ref());
+        if let Some(ix) = alike.or(own.first().filter(|first| !may_differ(**first))) {
+            groups[*ix].cases.push(case);
+            continue;
+        }
+        let hunk = |ix: &usize| groups[*ix].place.as_ref().map(|place| &place.hunk);
+        let (violation, place) = case.blame(&Vec::from_iter(own.iter().filter_map(hunk))).unzip();
+        let place = place.unwrap_or_else(|| case.subject.base.edits.largest());
+        // A guess does not say that the check has another cause.
+        let is_same = |ix: &&usize| !is_one_of_several(place.as_ref()) || hunk(ix) == place.as_ref().map(|it| &it.hunk);
+        match own.iter().find(is_same) {
+            Some(ix) => groups[*ix].cases.push(case),
+            None => groups.push(Group { cases: vec![case], place, violation }),
+        }
+    }
+    groups.into_iter().map(Group::into_change).collect()
+}
+
+fn protocol<'a>(case: &Case<'a>) -> &'a str {
+    &case.subject.job.check.instance.protocol
+}
+
+/// Whether a place is known to be the cause, and other changed places may cause something else.
+fn is_one_of_several(place: Option<&Place>) -> bool {
+    place.is_some_and(|place| matches!(place.basis, Basis::Undone | Basis::Fails))
+}
+
+impl Group<'_> {
+    fn has_violated(&self, property: Option<&str>) -> bool {
+        let mut flips = self.cases.iter().flat_map(|case| &case.changed.flips);
+        flips.any(|flip| flip.steps.is_some() && Some(flip.property.as_str()) == property)
+    }
+
+    fn into_change(mut self) -> Change {
+        let shown = self.violation.take().unwrap_or_else(|| Shown::Runs(self.differing_run()));
+        Change { checks: self.cases.into_iter().map(|case| case.changed).collect(), place: self.place, shown }
+    }
+
+    /// Finds a run that only one version allows, and moves its check to the front.
+    fn differing_run(&mut self) -> Runs {
+        let runner = self.cases[0].subject.runner;
+        let goes_on = timer(runner, EXPLAINING_TIME);
+        let mut all = Runs::Same;
+        for ix in 0..self.cases.len() {
+            // A check with many states leaves time for the others.
+            let has_time = timer(runner, EXPLAINING_TIME / 2);
+            let found = guarded(|| self.cases[ix].runs(&|| has_time() && goes_on()));
+            all = match (all, found.unwrap_or_else(Runs::Unknown)) {
+                (_, only @ Runs::Only(..)) => {
+                    self.cases[..=ix].rotate_right(1);
+                    return only;
+                }
+                (Runs::SameUpTo(one), Runs::SameUpTo(other)) => Runs::SameUpTo(one.min(other)),
+                (Runs::Same, other) | (Runs::SameUpTo(_), other @ Runs::Unknown(_)) => other,
+                (known, _) => known,
+            };
+        }
+        all
+    }
+}
