@@ -67,9 +67,9 @@ pub const WRITTEN: &[Written] = &[
         adjust: guard_in_order,
         roles: &[0, 1, 2],
         rows: &[
-            "0 start > 0 offer t0 b:0; 0 t0 > 1 choose b:1; 1 m0 > 0 offer t0 b:0;
-             0 c0 > 6 c:0; 6 t0 > 7 b:1; 1 c0 > 7 c:0; 1 c1 > 4 c:0",
-            "0 m0 > 6; 6 m1 > 0 a:0",
+            "0 start > 0 offer t0; 0 t0 > 1 choose t1; 1 t1 > 8 t2; 8 t2 > 0 offer t0;
+             0 c0 > 6 c:0; 6 t0 > 7 t1; 1 c0 > 7 c:0; 1 c1 > 4 c:0; 8 c0 > 4 c:0; 8 c1 > 4 c:0",
+            "0 start > 0 t0; 0 t0 > 6 t1; 6 t1 > 0 t0",
             "0 start > 2; 2 m0 > 1",
         ],
     },
@@ -88,7 +88,10 @@ pub const WRITTEN: &[Written] = &[
         name: "blocked-broadcast",
         adjust: guard_in_order,
         roles: &[0, 1, 1],
-        rows: &["0 start > 0 choose; 0 c0 > 6 b:0; 0 c1 > 1 t0; 1 t0 > 3 b:0", "0 start > 0 t0; 0 t0 > 6; 6 m0 > 7"],
+        rows: &[
+            "0 start > 0 choose; 0 c0 > 6 b:0; 0 c1 > 1; 1 m0 > 3; 3 m0 > 4 b:0",
+            "0 start > 0 t0; 0 t0 > 6 a:0; 6 m0 > 7",
+        ],
     },
 ];
 
