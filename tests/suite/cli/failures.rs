@@ -40,12 +40,12 @@ fn a_red_row_opens_its_counterexample_with_one_click() {
     let browser = Browser::without_network();
     browser.open(&format!("file://{}/report.html", project.folder.display()));
     browser.expect(".checks li", "FAILEDturnstile: broken 0");
-    browser.expect(".checks li:last-child", "Open with");
+    browser.expect(".passed tr:last-child", "Open with");
     browser.click(".checks li");
     browser.expect("[aria-selected=true] .tag.bad", "one-at-a-time");
     browser.expect(".middle > .why .cause", "let-all-in first acts at step");
     browser.run("history.back()");
-    browser.expect(".start", "46 checks: 1 did not pass");
+    browser.expect(".start", "46 checks: 45 as expected, 1 FAILED");
     browser.assert_quiet();
 }
 
@@ -88,10 +88,15 @@ fn annotations_stay_within_the_limits_of_github() {
     let text = project.run(&["check", "--output", "github"]).out;
     let message = |line: &str| line.splitn(3, "::").last().unwrap().replace("%0A", "\n");
     let messages: Vec<String> = text.lines().map(message).collect();
-    assert_eq!(messages.len(), 10);
+    assert_eq!(messages.len(), 2, "they all have one violation");
     assert!(messages.iter().all(|message| message.len() <= 4096));
     assert!(messages[0].starts_with("one-at-a-time: violated"));
-    assert!(messages[9].starts_with("51 more checks") && messages[9].ends_with("(the log has the rest)"));
+    assert!(messages[1].starts_with("59 more checks") && messages[1].ends_with("(the log has the rest)"));
+
+    let unbroken = checks("unbroken", 12, "violated").replace("'let-all-in'", "");
+    let text = Project::with_spec("failures-distinct", &unbroken).run(&["check", "--output", "github"]).out;
+    assert_eq!(text.lines().count(), 10);
+    assert!(text.lines().last().unwrap().contains("3 more checks"));
 }
 
 #[test]
