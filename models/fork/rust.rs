@@ -20,7 +20,7 @@ pub(super) fn write(protocol: &str, folder: Option<PathBuf>, origin: Option<&str
     let source = copied.own_path();
     let advice = fill(new, protocol, copied).write(base).map_err(io::Error::other)?;
     Ok(format!(
-        "{advice}The protocol is in {source}. Any correct variant passes specs/{protocol}.toml.\n\
+        "{advice}The protocol is in {source}, and its checks are in specs/{protocol}.toml.\n\
          After a change, `cargo run --release -- check --against library` says what it has changed.\n"
     ))
 }
@@ -35,16 +35,20 @@ fn fill(mut new: NewCrate, protocol: &str, copied: Copied) -> NewCrate {
          #[test]\n\
          fn the_protocol_meets_its_specs() {{\n    quorate::assert_spec!(\"specs\", CATALOGUE);\n}}\n"
     );
-    let spec =
-        ["", "gallery/"].iter().find_map(|folder| SPECS.get_file(format!("{folder}{protocol}.toml"))?.contents_utf8());
-    let ForkSpecs { required, original } =
-        ForkSpecs::new(protocol, spec.unwrap_or_default(), include_str!("rust.toml"));
+    let shipped = |folder: &str| SPECS.get_file(format!("{folder}{protocol}.toml"))?.contents_utf8();
+    let required = match shipped("") {
+        Some(spec) => {
+            let ForkSpecs { required, original } = ForkSpecs::new(protocol, spec, include_str!("rust.toml"));
+            new = new.file(specs::ORIGINAL, original);
+            required
+        }
+        None => specs::of_flawed(shipped("gallery/").unwrap_or_default()),
+    };
     new = new
         .dependency(r#"serde = { version = "1", features = ["derive"] }"#)
         .dependency(r#"stateright = "0.31""#)
         .file("src/main.rs", main)
         .file(format!("specs/{protocol}.toml"), required)
-        .file(specs::ORIGINAL, original)
         .file("LICENSE", include_str!(concat!("../", env!("SHIPPED_FOLDER"), "/LICENSE")));
     if copied.uses_stores() {
         new = new.with_stores();

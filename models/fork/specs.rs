@@ -31,9 +31,8 @@ pub(super) struct ForkSpecs {
 impl ForkSpecs {
     /// `additions` may have a table for the protocol.
     pub(super) fn new(protocol: &str, library_spec: &str, additions: &str) -> Self {
-        let [mut original, additions] =
-            [library_spec, additions].map(|text| text.parse::<DocumentMut>().expect("the shipped files are valid"));
-        tables_mut(&mut original, "check").for_each(loosen);
+        let original = without_counts(library_spec);
+        let additions: DocumentMut = additions.parse().expect("the shipped files are valid");
         let added = |key: &str| additions.get(protocol)?.get(key);
         let inner = added("inner").and_then(Item::as_array).into_iter().flatten();
         let inner: Vec<&str> = inner.filter_map(Value::as_str).collect();
@@ -52,6 +51,18 @@ impl ForkSpecs {
         }
         Self { required, original: format!("{ORIGINAL_HEAD}{original}") }
     }
+}
+
+/// The spec of a protocol that is flawed on purpose. Without its violations, it would look correct.
+#[cfg(feature = "default")]
+pub(super) fn of_flawed(library_spec: &str) -> String {
+    without_counts(library_spec).to_string()
+}
+
+fn without_counts(library_spec: &str) -> DocumentMut {
+    let mut spec: DocumentMut = library_spec.parse().expect("the shipped files are valid");
+    tables_mut(&mut spec, "check").for_each(loosen);
+    spec
 }
 
 fn tables(item: Option<&Item>) -> impl Iterator<Item = &Table> {
