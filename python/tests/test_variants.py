@@ -99,7 +99,7 @@ class Ranking(Reports):
             reports = self.reports(f"check s.toml {options}", 1)
             for name in ("text", "markdown", "github", "junit"):
                 self.assertEqual(re.search("clean|soiled", reports[name])[0], "clean", name)
-                self.assertEqual(reports[name].count("bounded is violated"), 1, reports[name])
+                self.assertEqual(reports[name].count("bounded is violated after"), 1, reports[name])
             self.assertEqual(reports["sarif"].count("codeFlows"), 1)
 
     def test_short_checks_overtake_endless_ones(self):
@@ -151,7 +151,7 @@ class Forks(Case):
         self.quorate("check redis_lock.py --deviation plain-delete", 1, "--pauses")
         self.edit("\n\nclass Client", "PLAIN_DELETE = False\n\n\nclass Client")
         self.quorate("check --name pauses --name compare", 0)
-        self.quorate("check original --name compare", 1, "no longer found")
+        self.quorate("check original --name compare", 1, "but it holds")
 
     @slow
     def test_half_of_the_servers_may_commit_only_if_their_number_is_even(self):

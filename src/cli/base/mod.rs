@@ -207,7 +207,9 @@ fn of_library(
     let library = Program::new(&file, interrupt)
         .map_err(|error| format!("the library is in `quorate`, from the PATH: {error}"))?;
     let (library, is_python) = (Rc::new(library), entry.file().is_some());
-    let args: Vec<&str> = ["fork", &name, "original"].into_iter().chain(is_python.then_some("--python")).collect();
+    // The copy is never built, so it needs no source of quorate, which may be gone.
+    let words = ["fork", &name, "original", "--quorate=file:///unused"];
+    let args: Vec<&str> = words.into_iter().chain(is_python.then_some("--python")).collect();
     library.run(&args, Duration::ZERO, interrupt)?;
     let original = library.folder().join("original");
     let base = if is_python {
