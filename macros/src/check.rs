@@ -17,8 +17,8 @@ const UNFIT: [(&str, &str, &str); 4] = [
     ("f64", "i64", "floats have no exact equality"),
 ];
 
-/// Types that the macro generates.
-const GENERATED: [&str; 5] = ["Cx", "Role", "Member", "State", "Saved"];
+/// The generated names that handlers use.
+const GENERATED: [&str; 2] = ["Cx", "Role"];
 
 pub(crate) fn repair(declaration: &mut Declaration) -> Vec<Error> {
     let mut mistakes = Vec::new();

@@ -150,6 +150,15 @@ impl Declaration {
         self.roles().next().filter(|role| matches!(role.body, RoleBody::Actor(_))).map(|role| &role.ty)
     }
 
+    /// The name of a generated type that handlers do not need. It gives way to a type of the user.
+    pub(crate) fn generated(&self, name: &str) -> Ident {
+        let is_role = self.roles().any(|role| matches!(&role.body, RoleBody::State(own, _) if own == name));
+        match is_role || self.declares(name) {
+            true => self.generated(&format!("Node{name}")),
+            false => quote::format_ident!("{name}"),
+        }
+    }
+
     pub(crate) fn declares(&self, name: &str) -> bool {
         self.data.iter().filter_map(item_ident).any(|ident| ident == name)
     }

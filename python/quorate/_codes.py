@@ -21,6 +21,9 @@ code_numbers: dict[int, int] = {}
 
 _ADDED = {
     "<quorate.stores._comparisons>": {"<module>"},
+    "<quorate.stores._etcd>": {
+        f"<module>.{it}" for it in ("_Budget", "Etcd._act", "Etcd._expiring", "Etcd._omissions")
+    },
     "<quorate.stores._queue>": {"<module>._Messages.__eq__.<genexpr>"},
     "<quorate.stores._redis>": {"<module>._true_or_none", "<module>.Redis._name_assumptions"},
 }

@@ -43,6 +43,7 @@ class Condition:
         self.is_witness = kind in ("sometimes", "when")
         self.fields: set[str] = set()
         self.returns = False
+        self.calls_library = False
         self.failed_at: list[tuple[str, int]] = []
         """The line at which its last call has failed, if it has."""
         self.failed_within: list[tuple[str, int]] = []
@@ -53,6 +54,7 @@ class Condition:
         context.function = function = self.function
         roles = {ref._role for ref in context.nodes}
         reach = Reach(function, is_told=bool(self.named))
+        self.calls_library = reach.calls_library
         codes = [place(value.__code__) for value in reach.values.values() if type(value) is FunctionType]
         self.returns = function.__code__.co_name == "<lambda>" or place(function.__code__) in returning
         if not self.returns and (self.is_witness or asserting.isdisjoint(codes)):

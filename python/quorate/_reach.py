@@ -33,6 +33,8 @@ _COMPUTED = frozenset(
 _HOLDERS = frozenset(["builtins", "collections", "functools", "operator", "types", "quorate._order"])
 """The modules whose objects only hold other objects, such as lists and partial calls."""
 _STORES = "quorate.stores"
+_OF_HANDLERS = frozenset(["_execute_now", "execute", "execute_blocking"])
+"""The ways in which a command of a store runs outside of a property."""
 _ATTRIBUTES = re.compile(r"(?<![^.])\w+(?![\w ])")
 """The names in "term", "leader.term" and "{0.term}"."""
 
@@ -67,7 +69,7 @@ class Reach:
         self._of_history: set[str] = set()
         self._scopes: list[tuple[Mapping[str, Any], bool]] = []
         """Where the names are looked up, and whether that is a part of the model."""
-        self._has_node = self._passes_history = self._calls_library = self._is_in_role = False
+        self._has_node = self._passes_history = self.calls_library = self._is_in_role = False
         self._is_told = is_told
         self._pending = [function]
         self._scopes += [(vars(base), False) for kind in classes.values() for base in kind.__mro__[:-1]]
@@ -88,7 +90,7 @@ class Reach:
         return self._passes_history or not self._of_history.isdisjoint(self._history_fields)
 
     def _is_open(self) -> bool:
-        return not self._is_told and (self._calls_library or not _COMPUTED.isdisjoint(self._names))
+        return not self._is_told and (self.calls_library or not _COMPUTED.isdisjoint(self._names))
 
     def _close(self) -> None:
         while True:
@@ -127,21 +129,35 @@ class Reach:
                     self._pending.append(vars(base).get("__call__"))
                     self._pending += [it for name, it in members if name[:2] == "__" and type(it) is FunctionType]
                 else:
-                    self._calls_library |= _is_foreign(base.__module__)
+                    self.calls_library |= _is_foreign(base.__module__)
         elif kind.__module__ in _HOLDERS or _is_followed(kind.__module__):
             self._pending += [kind, *gc.get_referents(value), *(dict.keys(value) if isinstance(value, dict) else ())]
         else:
-            self._calls_library |= _is_foreign(kind.__module__)
+            self.calls_library |= _is_foreign(kind.__module__)
 
     def _visit_function(self, function: Any) -> None:
         module = function.__globals__.get("__name__", "")
-        if function.__code__.co_filename in context.files or module.startswith(_STORES):
+        if module.startswith(_STORES):
+            self._scan_store(function.__code__, function.__globals__)
+        elif function.__code__.co_filename in context.files:
             self._scan(function.__code__, function.__globals__)
             self._pending += [function.__defaults__, function.__kwdefaults__, function.__closure__, vars(function)]
         elif _is_foreign(module) and not _is_followed(module):
-            self._calls_library = True
+            self.calls_library = True
             self._pending.append(function.__closure__)
         self._pending.append(vars(function).get("__wrapped__"))
+
+    def _scan_store(self, code: CodeType, scope: dict[str, Any]) -> None:
+        """The library reads no other node, so its names are those of a store. A subclass may override any of them."""
+        for name in set(code.co_names) - _OF_HANDLERS:
+            if type(scope.get(name)) is FunctionType:
+                self._pending.append(scope[name])
+            for role in (it for it in self._roles if it._is_store):
+                self._of_nodes.update({name} & role._fields.keys())
+                self._pending += [vars(base)[name] for base in role.__mro__[:-1] if name in vars(base)]
+        for inner in code.co_consts:
+            if isinstance(inner, CodeType):
+                self._scan_store(inner, scope)
 
     def _scan(self, code: CodeType, scope: dict[str, Any]) -> None:
         owner: Any = None

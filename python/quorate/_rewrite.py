@@ -48,6 +48,13 @@ def compile_model(source: str, path: str) -> CodeType:
     return compile(tree, path, "exec", dont_inherit=True, optimize=0)
 
 
+def compile_twin(tree: ast.Module, path: str) -> CodeType:
+    """Compiles a module without coroutines once more, after the model has loaded."""
+    rewriter = _Rewriter(path)
+    rewriter.mentions = Mentions()
+    return compile(rewriter.visit(tree), path, "exec", dont_inherit=True, optimize=0)
+
+
 def _inside(*nodes: Any) -> Iterator[Any]:
     """The nodes and their descendants, without the contents of inner functions and classes."""
     pending = list(nodes[::-1])

@@ -152,6 +152,8 @@ class _Server:
                 context.phase = OTHER
                 sys.stdout = self.discard
                 return falsify(request, self.loader.modules, lambda made_up: self.run(made_up, _first_order))
+            if request["op"] == "diagram":
+                return self.diagram(request)
             if request["op"] == "forget":
                 return _steps.forget_call(request)
             reached.clear()
@@ -185,9 +187,23 @@ class _Server:
             raise context.mistake
         traits = {"repeats": True, "labels": True, "probes": True, "compares": True, "interpreter": sys.executable}
         traits |= {"sources": True, "explains": True, "shows": True, "forgets": True, "falsifies": True}
+        traits["diagrams"] = True
         traits["store_actions"] = any(node._role._is_store for node in context.nodes)
         files = {"files": self.loader.texts, "inputs": self.loader.inputs}
         return {"version": VERSION, "model": model, **files, **traits}
+
+    def diagram(self, request: Json) -> Json:
+        from ._diagrams import diagram
+
+        def end_run() -> None:
+            self.ticks_left = self.ticks
+            self.globals.check()
+
+        sys.stdout = self.discard
+        self.ticks_left = self.ticks
+        answer = diagram(request, end_run)
+        self.ticks_left = None
+        return answer
 
     def unreached(self, request: Json) -> Json:
         from ._unreached import unreached

@@ -87,3 +87,26 @@ class Limits(Case):
                 self.assertEqual(process.wait(60), 130)
                 self.assertIn("reachable in 1 step", process.stdout.read())
                 self.assert_resumes(check)
+
+
+class Explanations(Case):
+    def test_the_point_of_no_return_costs_few_calls_after_a_short_search(self):
+        self.model("""
+            class Counter(Node):
+                n = 0
+                def start(self): self.set_timer(self.count)
+                def count(self):
+                    print("called")
+                    self.n += 1
+                    self.set_timer(self.count)
+            class Fuse(Node):
+                is_blown = False
+                def start(self): self.set_timer(self.blow)
+                def blow(self): self.is_blown = True
+            counter, fuse = Counter.one(), Fuse.one()
+            @always
+            def intact(): assert not fuse.is_blown
+        """)
+        process = self.start("check model.py --threads 1", stdout=-1, stderr=-1)
+        self.assertLess(process.communicate()[1].count("called"), 500)
+        self.assertEqual(process.returncode, 1)

@@ -136,6 +136,39 @@ class Reads(Case):
 
 
 class Names(Case):
+    def test_a_call_of_a_store_reads_no_field_of_a_client(self):
+        self.model("""
+            from quorate import stores
+            class Client(Node):
+                phase = value = 0
+                def start(self): self.set_timer(self.move)
+                def move(self): self.phase = self.value = 1
+            redis, db, clients = stores.Redis.one(), stores.Sql.one(), Client.many(6)
+            @always
+            def empty(): assert not redis.get("k") and not redis.data and not db.row("t", 1) and not db.select("t")
+        """)
+        # Steps that a property can see are explored in every order.
+        self.assertLess(self.report("check model.py --search commuting")["statistics"]["distinct"], 10)
+
+    def test_a_store_reads_what_its_subclass_overrides(self):
+        self.model("""
+            from quorate import stores
+            class Cached(stores.Redis):
+                cache = 0
+                def fill(self): self.cache = 1
+                @property
+                def _contents(self): return {"data": {"k": self.cache + client.bias}}
+            class Client(Node):
+                bias = 0
+                async def run(self):
+                    await redis.fill()
+                    self.bias = 1
+            redis, client = Cached.one(), Client.one()
+            @always
+            def small(): assert redis.data["k"] < 2
+        """)
+        self.quorate("check model.py", 1, "small is violated")
+
     def test_a_handler_does_not_make_a_property_read_the_history(self):
         self.model("""
             class Log(History):

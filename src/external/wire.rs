@@ -19,7 +19,7 @@ use crate::dynamic::{
     Setting, StoreSteps, Term,
 };
 use crate::model::{NetworkKind, ParamValue};
-use crate::system::{Caption, Caveat, Excerpt, Grounds, Lines, Rejections, ShownNode, Value};
+use crate::system::{Caption, Caveat, Diagram, Excerpt, Grounds, Lines, Rejections, ShownNode, Value};
 use crate::text::visible::visible;
 
 /// A table has a cell for each probe in a model's code.
@@ -134,6 +134,7 @@ impl Program {
             has_probes: offers("probes"),
             has_sources: offers("sources"),
             has_caveats: offers("caveats"),
+            has_diagrams: offers("diagrams"),
             compares: offers("compares"),
             forgets: offers("forgets"),
             shows: offers("shows"),
@@ -159,6 +160,7 @@ struct Instance {
     has_probes: bool,
     has_sources: bool,
     has_caveats: bool,
+    has_diagrams: bool,
     compares: bool,
     forgets: bool,
     shows: bool,
@@ -352,6 +354,14 @@ impl Handlers for Instance {
         self.call("judge", fields, "a string or null in `found`", |answer| {
             Some((optional_text(answer.get("found")?)?, items(&answer["read"]).map(<[Term]>::to_vec)))
         })
+    }
+
+    /// Without a diagram the search calls the condition, so a failure costs only time.
+    fn diagram(&self, request: &Term) -> Option<Diagram> {
+        let fields = request.fields().iter().cloned().chain([("op", "diagram".into())]);
+        let answer = self.has_diagrams.then(|| self.pool.call(&Term::record(fields)))?.ok()?;
+        let option_counts = items(&request["leaves"])?.iter().map(|leaf| items(&leaf["scene"]).map_or(0, <[_]>::len));
+        Diagram::new(parsed(&answer["root"])?, parsed(&answer["tests"])?, option_counts.collect())
     }
 
     fn record(&self, history: &Term, fact: &Term) -> Result<Term, String> {

@@ -14,7 +14,7 @@ use crate::simulate::{Hit, Progress, Quantity, Simulation, Stopped, WalkPlan, Wa
 use crate::sort::Arrange;
 use crate::spec::{CheckRequest, Expected, nearest};
 use crate::system::{ActionKind, Caveat, CaveatKind, Explain, PropertyCard, PropertySet, ShowsIn};
-use crate::trace::{Code, Trace, analysed, canonical, minimise};
+use crate::trace::{Bounds, Code, Trace, analysed_after_search, canonical, minimise};
 
 /// The depth of PCT that finds most of the library's deviations: `docs/performance.md` has the figures.
 pub(crate) const PCT_DEPTH: u32 = 5;
@@ -173,7 +173,7 @@ pub(crate) fn conclude_walks(
         return WalkResult::failed(check, NotWalked::Unsupported(Box::new(unsupported)));
     }
     let analysed_finding = |(found, path): (WalkFinding, Path)| {
-        let trace = analysed(found.trace, system, &path, Some(entry), NO_RETURN_STATES_MAX);
+        let trace = analysed_after_search(found.trace, system, &path, entry, NO_RETURN_STATES_MAX, &Bounds::NONE);
         WalkFinding { trace, ..found }
     };
     let walked = Walked {

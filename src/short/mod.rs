@@ -64,7 +64,8 @@
 //! | `properties more();` | an expression for further [`Property`](crate::model::Property)s in the long form: a `Vec<Property<Name>>` |
 //! | `impl { … }` | any other item of [`Protocol`](crate::model::Protocol). It replaces a generated one |
 //!
-//! The macro also defines `Role`, `Cx`, `State` and `Saved`, so a module has one protocol. It imports the
+//! The macro also defines `Role`, `Cx`, `State` and `Saved`, so a module has one protocol. If the protocol declares a
+//! `State` or a `Saved` of its own, the generated one is `NodeState` or `NodeSaved`. The macro imports the
 //! [`prelude`]. An enum without fields is `Copy`; give other data `#[derive(Copy)]` if you want that. Expressions can use `params`,
 //! `deviations`, and the roles and `let`s before them. A role stands for its id, or for the slice of its ids.
 //!

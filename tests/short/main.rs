@@ -11,6 +11,7 @@ mod counter;
 #[path = "../../examples/counter/src/bin/first.rs"]
 mod first_counter;
 mod kafka;
+mod names;
 mod notes;
 mod parts;
 mod python;

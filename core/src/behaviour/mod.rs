@@ -31,8 +31,8 @@ pub(crate) use self::typed::Erase;
 use crate::refusal::Breakdown;
 pub(crate) use crate::system::Mark;
 use crate::system::{
-    Caption, Caveat, Evidence, Grounds, Handler, Lane, Linearization, Omissions, Oversight, Rejections, ShownNode,
-    Value, ValuesOf,
+    Caption, Caveat, Diagram, Evidence, Grounds, Handler, Lane, Linearization, Omissions, Oversight, Rejections,
+    ShownNode, Value, ValuesOf,
 };
 
 /// An event for a node that is up.
@@ -122,6 +122,9 @@ pub(crate) struct NodeView {
     /// `None` if nothing was saved.
     pub(crate) storage: Option<u32>,
 }
+
+/// A node, and what it may be before and after a step.
+pub(crate) type LeafOptions = (usize, Vec<[NodeView; 2]>);
 
 /// A whole state, as properties see it.
 #[derive(Clone, Debug)]
@@ -227,6 +230,10 @@ pub(crate) trait Behaviour: Send + Sync {
     fn judge(&self, condition: usize, view: View<'_>) -> Option<Evidence>;
     /// Evaluates a step condition.
     fn judge_step(&self, condition: usize, before: View<'_>, after: View<'_>) -> Option<Evidence>;
+    /// The results of a condition for all options of some nodes. The rest is as in the worlds before and after a step.
+    fn diagram(&self, _condition: usize, _worlds: &[WorldView; 2], _leaves: &[LeafOptions]) -> Option<Diagram> {
+        None
+    }
     /// An observable's increment for a step; 0 for one that is read at the end.
     fn measure_step(&self, observable: usize, step: &StepView<'_>) -> f64;
     /// An observable's value in the last state of a run; 0 for one that counts steps.

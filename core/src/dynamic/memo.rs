@@ -8,7 +8,7 @@ use rustc_hash::{FxBuildHasher, FxHashMap};
 use super::read_tree::ReadTree;
 use super::{Event, Forgotten, Handlers, InFlight, Judgement, Outcome, Term};
 use crate::refusal::Breakdown;
-use crate::system::{Caption, ShownNode};
+use crate::system::{Caption, Diagram, ShownNode};
 
 /// Random walks find new values without end, so a table starts again at this size.
 const RESULTS_MAX: usize = 1 << 19;
@@ -145,6 +145,11 @@ impl Memoised {
         self.judgements.get_keeping((name, scene, before), false, &|(name, scene, before)| {
             attempt(|| self.code.judge_reading(name, scene, before.as_ref()))
         })
+    }
+
+    /// The search keeps the result. A request is too large to be a key.
+    pub(crate) fn diagram(&self, request: &Term) -> Option<Diagram> {
+        attempt(|| Ok(self.code.diagram(request))).ok()?
     }
 
     /// The states that handlers have returned so far, each with its node, and the histories.

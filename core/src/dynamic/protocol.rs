@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use super::{Description, Term};
 use crate::model::{NetworkKind, ParamValue};
-use crate::system::{Caption, Caveat, Excerpt, Grounds, Lines, Rejections, ShownNode};
+use crate::system::{Caption, Caveat, Diagram, Excerpt, Grounds, Lines, Rejections, ShownNode};
 
 /// A protocol whose parameters, deviations, roles and properties are known only at run time.
 pub trait DynamicProtocol: Send + Sync {
@@ -163,6 +163,12 @@ pub trait Handlers: Send + Sync {
     #[doc(hidden)]
     fn judge_reading(&self, condition: &str, scene: &Term, before: Option<&Term>) -> Result<Judgement, String> {
         Ok((self.judge(condition, scene, before)?, None))
+    }
+
+    /// The results of a condition for many scenes. The record has `condition`, `scene`, perhaps `before`, and `leaves`.
+    #[doc(hidden)]
+    fn diagram(&self, request: &Term) -> Option<Diagram> {
+        None
     }
 
     /// A form of an answer of the sequential object that is the same for all answers which count as equal.

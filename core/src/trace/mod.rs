@@ -39,7 +39,7 @@ mod text;
 mod whole;
 mod written;
 
-pub use analysis::analyse::{NO_RETURN_STATES_MAX, analysed, analysed_within};
+pub use analysis::analyse::{NO_RETURN_STATES_MAX, analysed, analysed_after_search, analysed_within};
 pub use analysis::bounds::Bounds;
 pub use analysis::contrast::{contrast, contrast_of, contrast_within};
 pub use analysis::no_return::{NoReturn, no_return, no_return_within};

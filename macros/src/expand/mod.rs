@@ -100,8 +100,9 @@ fn items(declaration: &Declaration) -> Vec<(&'static str, TokenStream)> {
         items.push(("network", quote!(fn network(&self) -> #model::NetworkKind { #model::NetworkKind::#kind })));
     }
     if declaration.actor().is_none() {
+        let state_type = declaration.generated("State");
         let tick = quote!(::quorate::short::generated::tick(self, id, state));
-        items.push(("tick_clock", quote!(fn tick_clock(&self, id: ::quorate::Id, state: &mut State) { #tick })));
+        items.push(("tick_clock", quote!(fn tick_clock(&self, id: ::quorate::Id, state: &mut #state_type) { #tick })));
     }
     items.extend(history(declaration));
     items

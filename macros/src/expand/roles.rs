@@ -81,6 +81,7 @@ pub(super) fn all(declaration: &Declaration) -> TokenStream {
 
 /// A struct for each role, and the enums `State` and `Saved`.
 fn states(declaration: &Declaration) -> TokenStream {
+    let [state_type, saved_type] = ["State", "Saved"].map(|name| declaration.generated(name));
     let (vis, generics) = (&declaration.vis, Generics::default());
     let tokens = |idents: Vec<&Ident>| idents.into_iter().map(ToTokens::into_token_stream).collect::<Vec<_>>();
     let own = structs(declaration).map(|(role, name)| {
@@ -99,9 +100,9 @@ fn states(declaration: &Declaration) -> TokenStream {
         quote!(#name { #(#fields),* })
     });
     let forms = names.iter().map(|name| (quote!(Self::#name), vec![quote!(0)]));
-    let rename_state = rename(declaration, &format_ident!("State"), &generics, forms);
+    let rename_state = rename(declaration, &state_type, &generics, forms);
     let forms = saving().map(|(role, name)| (quote!(Self::#name), tokens(saved(role))));
-    let rename_saved = rename(declaration, &format_ident!("Saved"), &generics, forms);
+    let rename_saved = rename(declaration, &saved_type, &generics, forms);
     let derives = derives(&[], TRAITS);
     quote! {
         #(#own)*
@@ -110,18 +111,19 @@ fn states(declaration: &Declaration) -> TokenStream {
         #derives
         #[serde(untagged)]
         #[allow(missing_docs, clippy::large_enum_variant)]
-        #vis enum State { #(#names(#names)),* }
+        #vis enum #state_type { #(#names(#names)),* }
         #rename_state
 
         /// The saved fields of a node, by its role.
         #derives
         #[allow(missing_docs, clippy::large_enum_variant)]
-        #vis enum Saved { #(#disks),* }
+        #vis enum #saved_type { #(#disks),* }
         #rename_saved
     }
 }
 
 fn behaviour(declaration: &Declaration, timer: &TokenStream, choice: &TokenStream) -> TokenStream {
+    let [state_type, saved_type] = ["State", "Saved"].map(|name| declaration.generated(name));
     let (protocol, generated, scope) = (&declaration.ident, quote!(::quorate::short::generated), scope(declaration));
     let all_ids = declaration.roles().map(ids);
     let initial = structs(declaration).map(|(role, name)| {
@@ -132,19 +134,19 @@ fn behaviour(declaration: &Declaration, timer: &TokenStream, choice: &TokenStrea
         let ids = ids(role);
         quote! {
             if let Some(index) = #ids.iter().position(|member| *member == id) {
-                return State::#name(#name { #(#fields),* });
+                return #state_type::#name(#name { #(#fields),* });
             }
         }
     });
     let saving = || structs(declaration).map(|(role, name)| (name, saved(role))).filter(|(_, saved)| !saved.is_empty());
     let save = saving().map(|(name, saved)| {
-        quote!(State::#name(node) => Some(Saved::#name { #(#saved: ::core::clone::Clone::clone(&node.#saved)),* }))
+        quote!(#state_type::#name(node) => Some(#saved_type::#name { #(#saved: ::core::clone::Clone::clone(&node.#saved)),* }))
     });
     let restore = saving().map(|(name, saved)| {
         let values: Vec<Ident> = (0..saved.len()).map(|ix| format_ident!("value{ix}")).collect();
-        quote!((State::#name(node), Saved::#name { #(#saved: #values),* }) => { #(node.#saved = #values;)* })
+        quote!((#state_type::#name(node), #saved_type::#name { #(#saved: #values),* }) => { #(node.#saved = #values;)* })
     });
-    let handlers = structs(declaration).map(|(_, name)| quote_spanned!(name.span()=> State::#name(node) => node));
+    let handlers = structs(declaration).map(|(_, name)| quote_spanned!(name.span()=> #state_type::#name(node) => node));
     quote! {
         #[automatically_derived]
         #[allow(unused_variables, unreachable_patterns, unreachable_code)]
@@ -152,8 +154,8 @@ fn behaviour(declaration: &Declaration, timer: &TokenStream, choice: &TokenStrea
             type Msg = Msg;
             type Timer = #timer;
             type Choice = #choice;
-            type State = State;
-            type Saved = Saved;
+            type State = #state_type;
+            type Saved = #saved_type;
             type Fact = <<Self as ::quorate::model::Protocol>::History as ::quorate::model::History>::Fact;
 
             fn ids_by_role(&self) -> ::std::vec::Vec<&[::quorate::Id]> {
@@ -161,21 +163,21 @@ fn behaviour(declaration: &Declaration, timer: &TokenStream, choice: &TokenStrea
                 ::std::vec![#(#all_ids),*]
             }
 
-            fn initial_state(&self, id: ::quorate::Id) -> State {
+            fn initial_state(&self, id: ::quorate::Id) -> #state_type {
                 #scope
                 #(#initial)*
                 ::core::unreachable!("each node has a role")
             }
 
-            fn saved_fields(state: &State) -> Option<Saved> {
+            fn saved_fields(state: &#state_type) -> Option<#saved_type> {
                 match state { #(#save,)* _ => None }
             }
 
-            fn restore(state: &mut State, saved: Saved) {
+            fn restore(state: &mut #state_type, saved: #saved_type) {
                 match (state, saved) { #(#restore)* _ => {} }
             }
 
-            fn handle(state: &mut State, input: #generated::Input<Self>, cx: &mut Cx<'_>) {
+            fn handle(state: &mut #state_type, input: #generated::Input<Self>, cx: &mut Cx<'_>) {
                 let node: &mut dyn Role = match state { #(#handlers,)* _ => return };
                 match input {
                     #generated::Input::Start => node.on_start(cx),

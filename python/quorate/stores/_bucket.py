@@ -72,11 +72,15 @@ class Bucket(Store):
 
     @local
     def get(self, key: str) -> Reply[Object | None]:
+        """The object, or None."""
         return command(self, _object, ("Get", key))
 
     @local
     def put(self, key: str, content: Any, *, if_match: Any = None, if_none_match: bool = False) -> Reply[Any]:
-        """The new tag. `if_match` is the tag that the object must have. With `if_none_match` it must be missing."""
+        """The new tag. `if_match` is the tag that the object must have. With `if_none_match` it must be missing.
+
+        Raises `PreconditionFailed` if the condition is false.
+        """
         if if_none_match and if_match is not None:
             refuse("`if_match` and `if_none_match` exclude each other")
         condition = ("IfNoneMatch",) if if_none_match else ("Always",) if if_match is None else ("IfMatch", if_match)
@@ -84,9 +88,10 @@ class Bucket(Store):
 
     @local
     def delete(self, key: str, *, if_match: Any = None) -> Reply[Any]:
+        """Deletes an object. With `if_match`, raises `PreconditionFailed` unless the object has that tag."""
         return command(self, _written, ("Delete", key, if_match))
 
     @local
     def list_keys(self, prefix: str = "") -> Reply[list[str]]:
-        """In their order."""
+        """The keys that begin with `prefix`, sorted."""
         return command(self, as_list, ("List", prefix))

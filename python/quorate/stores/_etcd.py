@@ -5,10 +5,10 @@ from __future__ import annotations
 from typing import Any, NamedTuple
 
 from .._ambient import has_token, note_order
-from .._context import refuse
-from .._environment import milliseconds
+from .._context import context, refuse
+from .._environment import milliseconds, settings
 from .._mentions import mentions
-from .._nodes import local
+from .._nodes import action, durable, label, local
 from .._values import decode, encode, known
 from ._node import Store, as_is, caveat, command, form, incomplete, only_remote
 from ._released import check_uses_as_pairs
@@ -146,15 +146,61 @@ class _KeyStream(Stream):
             caveat("warning", "`watch` has reported a longer key, unlike that of python-etcd3; use `watch_prefix`")
 
 
+class _Budget:
+    """What `expiries` adds to the role. Without that option its states have none of this."""
+
+    @action(when=lambda self: self.expiries_left, over=lambda self: self._expiring(), fair=False)
+    @label("lease {lease[0]} expires before its renewal")
+    def miss_renewal(self: Any, lease: Any) -> None:
+        self.expiries_left -= 1
+        self.expiry(("Lease", lease))
+
+
 class Etcd(Store):
-    """`Etcd.one(keys={"config": 1})`. A key is a string, or a tuple, which begins with a shorter one."""
+    """`Etcd.one(keys={"config": 1})`. A key is a string, or a tuple, which begins with a shorter one.
+
+    Without timed mode a lease may expire at any moment. With `expiries`, that happens only so often in a run. Otherwise
+    a lease then lasts until its client loses the connection.
+    """
 
     _kind = "etcd"
     _shown_as = {"stored": "keys"}
+    _has_budget = False
 
     @classmethod
-    def _configure(cls, keys: Any = None) -> dict[str, Any]:
-        return {"_first_commands": [_txn([], [("put", key, value)]) for key, value in dict.items(keys or {})]}
+    def _configure(cls, keys: Any = None, expiries: int | None = None) -> dict[str, Any]:
+        given = {"_first_commands": [_txn([], [("put", key, value)]) for key, value in dict.items(keys or {})]}
+        if expiries is None:
+            return given
+        # A subclass may have a field of this name.
+        if "expiries" in cls._fields:
+            return {**given, "expiries": cls._with_firsts({"expiries": expiries})._fields["expiries"]}
+        if type(expiries) is not int or expiries < 0:
+            refuse(f"`expiries` is a whole number from 0, not {expiries!r}")
+        budget = {"expiries_left": durable(expiries), "miss_renewal": _Budget.miss_renewal}
+        return {**given, **budget, "_has_budget": True, "_is_connected": True}
+
+    @classmethod
+    def _omissions(cls) -> list[str]:
+        is_bounded = cls._has_budget and not settings.is_timed()
+        return ["leases that expire while their client is connected, beyond `Etcd.one(expiries=)`"] * is_bounded
+
+    def _expiring(self) -> list[Any]:
+        return [lease for lease, ttl in dict.items(self._contents["leases"]) if ttl is not None]
+
+    def _act(self, action: str, fields: dict[str, Any]) -> list[Any]:
+        """With a budget, the timer of a lease runs only from a lost connection to the next renewal."""
+        replies = super()._act(action, fields)
+        if not self._has_budget or settings.is_timed() or action == "restart":
+            return replies
+        for lease in self._expiring():
+            if action != "close":
+                renewal = ["set_timer", self._own_call(self.expiry, (("Lease", lease),))]
+                if any(effect[:2] == renewal and effect[2] for effect in context.effects):
+                    self.cancel_timer(self.expiry, ("Lease", lease))
+            elif "session" not in fields and lease[0] is self.sender:
+                self.set_timer(self.expiry, ("Lease", lease))
+        return replies
 
     @classmethod
     def _named(cls, value: Any) -> Any:
@@ -183,6 +229,7 @@ class Etcd(Store):
 
     @local
     def get(self, key: Any) -> Reply[KeyValue | None]:
+        """The key, or None."""
         return command(self, _only_key, _txn([], [("get", key)]))
 
     @local
@@ -194,24 +241,30 @@ class Etcd(Store):
 
     @local
     def get_response(self, key: Any) -> Reply[RangeResponse]:
+        """Like `get`, with the revision of the read."""
         return command(self, _response, _txn([], [("get", key)]))
 
     @local
     def get_prefix_response(self, key_prefix: Any) -> Reply[RangeResponse]:
+        """Like `get_prefix`, with the revision of the read."""
         return command(self, _response, _txn([], [("get_prefix", key_prefix)]))
 
     @local
     def put(self, key: Any, value: Any, lease: Any = None, if_modified: int | None = None) -> Reply[bool]:
-        """With `if_modified`, only if the key was last put in that revision, which is 0 for a missing key."""
+        """With `if_modified`, only if the key was last put in that revision, which is 0 for a missing key.
+
+        Returns whether it has written. Raises `LeaseNotFound` if the lease has ended.
+        """
         return command(self, _succeeded, _txn(_unchanged(key, if_modified), [("put", key, value, lease)]))
 
     @local
     def put_if_not_exists(self, key: Any, value: Any, lease: Any = None) -> Reply[bool]:
+        """Whether it has created the key. Raises `LeaseNotFound` if the lease has ended."""
         return command(self, _succeeded, _txn([(key, "created", "==", 0)], [("put", key, value, lease)]))
 
     @local
     def replace(self, key: Any, old: Any, new: Any) -> Reply[bool]:
-        """Puts `new` if the key has the value `old`."""
+        """Puts `new` if the key has the value `old`. Whether it has written."""
         return command(self, _succeeded, _txn([(key, "value", "==", old)], [("put", key, new)]))
 
     @local
@@ -221,6 +274,7 @@ class Etcd(Store):
 
     @local
     def delete_prefix(self, prefix: Any) -> Reply[int]:
+        """The number of keys that were deleted."""
         return command(self, _deleted, _txn([], [("delete_prefix", prefix)]))
 
     @local
@@ -240,11 +294,12 @@ class Etcd(Store):
 
     @local
     def keep_alive(self, lease: Any) -> Reply[Any]:
+        """Gives a lease its whole time again, and returns None. Raises `LeaseNotFound` if it has ended."""
         return command(self, as_is, ("KeepAlive", lease))
 
     @local
     def revoke(self, lease: Any) -> Reply[Any]:
-        """Ends a lease, and deletes its keys."""
+        """Ends a lease, and deletes its keys. Raises `LeaseNotFound` if it has ended already."""
         return command(self, as_is, ("Revoke", lease))
 
     @local

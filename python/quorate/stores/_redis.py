@@ -183,11 +183,12 @@ class Redis(Store):
     @local
     @formerly(key="name")
     def get(self, name: Any) -> Reply[Any]:
+        """The value, or None."""
         return command(self, as_is, ("GET", name))
 
     @local
     def mget(self, keys: Any, *args: Any) -> Reply[list[Any]]:
-        """`keys` is a list, or the first key."""
+        """`keys` is a list, or the first key. The values, with None for each missing key."""
         if type(keys) is tuple and not args:
             caveat("warning", "`mget` has taken a tuple for one key, and redis-py takes it for several; pass a list")
         names = *(keys if isinstance(keys, list) else [keys]), *args
@@ -195,15 +196,18 @@ class Redis(Store):
 
     @local
     def mset(self, mapping: dict[Any, Any]) -> Reply[bool]:
+        """Sets all keys of a dict in one step. Always True."""
         return command(self, _is_set, ("MSET", *_flat(mapping)))
 
     @local
     def getset(self, name: Any, value: Any) -> Reply[Any]:
+        """Sets the key. Returns its old value, or None."""
         return command(self, as_is, ("GETSET", name, value))
 
     @local
     @formerly(key="name")
     def getdel(self, name: Any) -> Reply[Any]:
+        """Deletes the key. Returns its old value, or None."""
         return command(self, as_is, ("GETDEL", name))
 
     if TYPE_CHECKING:
@@ -268,25 +272,30 @@ class Redis(Store):
 
     @local
     def setex(self, name: Any, time: Time, value: Any) -> Reply[bool]:
+        """Sets a key that lives `time` seconds. Always True."""
         return command(self, _is_set, ("SETEX", name, _whole(time, 1), value))
 
     @local
     def psetex(self, name: Any, time_ms: Time, value: Any) -> Reply[bool]:
+        """Sets a key that lives `time_ms` milliseconds. Always True."""
         return command(self, _is_set, ("PSETEX", name, _whole(time_ms, 1000), value))
 
     @local
     @formerly(key="name")
     def setnx(self, name: Any, value: Any) -> Reply[bool]:
+        """Sets the key if it is missing. Whether it was set."""
         return command(self, flag, ("SETNX", name, value))
 
     @local
     @formerly(key="name")
     def incr(self, name: Any, amount: int = 1) -> Reply[int]:
+        """The new number. A missing key counts as 0. Raises `ResponseError` if the value is no number."""
         return command(self, number, ("INCR", name) if amount == 1 else ("INCRBY", name, amount))
 
     @local
     @formerly(key="name")
     def decr(self, name: Any, amount: int = 1) -> Reply[int]:
+        """Like `incr`, and subtracts."""
         return command(self, number, ("DECR", name) if amount == 1 else ("DECRBY", name, amount))
 
     incrby = incr
@@ -294,39 +303,47 @@ class Redis(Store):
 
     @local
     def unlink(self, *names: Any) -> Reply[int]:
+        """Like `delete`."""
         return command(self, number, ("UNLINK", *names))
 
     @local
     def delete(self, *names: Any) -> Reply[int]:
+        """The number of keys that were deleted."""
         return command(self, number, ("DEL", *names))
 
     @local
     def exists(self, *names: Any) -> Reply[int]:
+        """How many of the keys exist."""
         return command(self, number, ("EXISTS", *names))
 
     @local
     @formerly(key="name", ex="time")
     def expire(self, name: Any, time: Time) -> Reply[bool]:
+        """Lets the key live `time` seconds from now. Whether it exists."""
         return command(self, flag, ("EXPIRE", name, _whole(time, 1)))
 
     @local
     @formerly(key="name", px="time")
     def pexpire(self, name: Any, time: Time) -> Reply[bool]:
+        """Like `expire`, in milliseconds."""
         return command(self, flag, ("PEXPIRE", name, _whole(time, 1000)))
 
     @local
     @formerly(key="name")
     def persist(self, name: Any) -> Reply[bool]:
+        """Removes the time to live. Whether the key had one."""
         return command(self, flag, ("PERSIST", name))
 
     @local
     @formerly(key="name", field="key")
     def hget(self, name: Any, key: Any) -> Reply[Any]:
+        """The value of a field of a hash, or None."""
         return command(self, as_is, ("HGET", name, key))
 
     @local
     @formerly(key="name")
     def hgetall(self, name: Any) -> Reply[dict[Any, Any]]:
+        """All fields of a hash. A missing key has none."""
         return command(self, _pairs, ("HGETALL", name))
 
     @local
@@ -339,57 +356,68 @@ class Redis(Store):
         mapping: dict[Any, Any] | None = None,
         items: list[Any] | None = None,
     ) -> Reply[int]:
+        """Sets one field, or those of `mapping`. Returns how many are new."""
         pair = () if key is None else (key, value)
         return command(self, number, ("HSET", name, *(items or ()), *pair, *_flat(mapping or {})))
 
     @local
     def hlen(self, name: Any) -> Reply[int]:
+        """The number of fields."""
         return command(self, number, ("HLEN", name))
 
     @local
     @formerly(key="name", field="key")
     def hsetnx(self, name: Any, key: Any, value: Any) -> Reply[bool]:
+        """Sets the field if it is missing. Whether it was set."""
         warn_of(FLAG)
         return command(self, flag, ("HSETNX", name, key, value))
 
     @local
     @formerly(key="name", field="key")
     def hincrby(self, name: Any, key: Any, amount: int = 1) -> Reply[int]:
+        """Like `incr`, for a field."""
         return command(self, number, ("HINCRBY", name, key, amount))
 
     @local
     @formerly(key="name", field="key")
     def hexists(self, name: Any, key: Any) -> Reply[bool]:
+        """Whether the hash has the field."""
         return command(self, flag, ("HEXISTS", name, key))
 
     @local
     @formerly(key="name")
     def hdel(self, name: Any, *keys: Any) -> Reply[int]:
+        """The number of fields that were deleted."""
         return command(self, number, ("HDEL", name, *keys))
 
     @local
     @formerly(key="name")
     def lpush(self, name: Any, *values: Any) -> Reply[int]:
+        """Puts each value at the start of a list. Returns the new length."""
         return command(self, number, ("LPUSH", name, *values))
 
     @local
     @formerly(key="name")
     def rpush(self, name: Any, *values: Any) -> Reply[int]:
+        """Appends the values to a list. Returns the new length."""
         return command(self, number, ("RPUSH", name, *values))
 
     @local
     @formerly(key="name")
     def lpop(self, name: Any) -> Reply[Any]:
+        """Removes the first item and returns it, or None."""
         return command(self, as_is, ("LPOP", name))
 
     @local
     @formerly(key="name")
     def rpop(self, name: Any) -> Reply[Any]:
+        """Removes the last item and returns it, or None."""
         return command(self, as_is, ("RPOP", name))
 
     @local
     @formerly(source="first_list", destination="second_list")
     def lmove(self, first_list: Any, second_list: Any, src: str = "LEFT", dest: str = "RIGHT") -> Reply[Any]:
+        """Moves an item from one end of a list to one end of another. Returns the item, or None."""
         return command(self, as_is, ("LMOVE", first_list, second_list, src, dest))
 
     @local
@@ -399,48 +427,57 @@ class Redis(Store):
 
     @local
     def brpop(self, keys: Any, timeout: float | None = 0) -> Reply[tuple[Any, Any] | None]:
+        """Like `blpop`, for the last item."""
         return command(self, as_is, ("BRPOP", *_keys(keys), _seconds(timeout)), blocks=True)
 
     @local
     def blmove(
         self, first_list: Any, second_list: Any, timeout: float, src: str = "LEFT", dest: str = "RIGHT"
     ) -> Reply[Any]:
+        """Like `lmove`, and waits for an item. None after `timeout` seconds; 0 waits forever."""
         return command(self, as_is, ("BLMOVE", first_list, second_list, src, dest, _seconds(timeout)), blocks=True)
 
     @local
     @formerly(key="name")
     def lrem(self, name: Any, count: int, value: Any) -> Reply[int]:
+        """Removes `count` equal items: from the end if it is negative, and all if it is 0. Returns their number."""
         return command(self, number, ("LREM", name, count, value))
 
     @local
     @formerly(key="name")
     def llen(self, name: Any) -> Reply[int]:
+        """The length of a list."""
         return command(self, number, ("LLEN", name))
 
     @local
     @formerly(key="name")
     def lrange(self, name: Any, start: int, end: int) -> Reply[list[Any]]:
+        """The items between two indices, including both. -1 is the last item."""
         return command(self, as_list, ("LRANGE", name, start, end))
 
     @local
     @formerly(key="name")
     def sadd(self, name: Any, *values: Any) -> Reply[int]:
+        """Adds members to a set. Returns how many are new."""
         return command(self, number, ("SADD", name, *values))
 
     @local
     @formerly(key="name")
     def srem(self, name: Any, *values: Any) -> Reply[int]:
+        """The number of members that were removed."""
         return command(self, number, ("SREM", name, *values))
 
     @local
     @formerly(key="name", member="value")
     def sismember(self, name: Any, value: Any) -> Reply[bool]:
+        """Whether the set has the value."""
         warn_of(FLAG)
         return command(self, flag, ("SISMEMBER", name, value))
 
     @local
     @formerly(key="name")
     def scard(self, name: Any) -> Reply[int]:
+        """The number of members."""
         return command(self, number, ("SCARD", name))
 
     @local
@@ -494,10 +531,10 @@ class Redis(Store):
 
     @label("DEL {key} if it is {value}")
     def compare_and_delete(self, key: Any, value: Any) -> Reply[bool]:
-        """The script that releases a lock only for its owner."""
+        """The script that releases a lock only for its owner. Whether the key had this value."""
         return bool(self.get(key) == value and self.delete(key))  # type: ignore[return-value]
 
     @label("PEXPIRE {key} {px} if it is {value}")
     def compare_and_expire(self, key: Any, value: Any, px: int) -> Reply[bool]:
-        """The script that renews a lock only for its owner."""
+        """The script that renews a lock only for its owner. Whether the key had this value."""
         return bool(self.get(key) == value and self.pexpire(key, px))  # type: ignore[return-value]

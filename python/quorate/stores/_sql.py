@@ -281,7 +281,7 @@ class Sql(Statements, Store):
         return self._contents  # type: ignore[no-any-return]
 
     def row(self, table: str, id: Any) -> Row | None:
-        """The committed row with this primary key, or None."""
+        """For properties. The committed row with this primary key, or None."""
         if context.phase is PROPERTY and type(rows := self.stored) is Encoded:
             return decode(_index(rows).get((table, id)))  # type: ignore[no-any-return]
         return self.rows.get((table, id))

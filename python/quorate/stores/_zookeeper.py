@@ -345,7 +345,10 @@ class ZooKeeper(Store):
         makepath: bool = False,
         include_data: bool = False,
     ) -> Any:
-        """The path of the new node, and with `include_data` its `ZnodeStat`. `sequence` appends ten digits."""
+        """The path of the new node, and with `include_data` its `ZnodeStat`. `sequence` appends ten digits.
+
+        Raises `NodeExistsError`, `NoNodeError` or `NoChildrenForEphemeralsError`.
+        """
         if acl is not None:
             refuse("the model of ZooKeeper lacks access control; leave out `acl`")
         if ephemeral or makepath:
@@ -364,11 +367,12 @@ class ZooKeeper(Store):
 
     @local
     def delete(self, path: str, version: int = -1) -> Reply[bool]:
+        """Returns True. Raises `NoNodeError`, `NotEmptyError`, or `BadVersionError` unless `version` is -1 or fits."""
         return _request(self, "done", ("Delete", _path(path), None if version == -1 else version))
 
     @local
     def set(self, path: str, value: Any, version: int = -1) -> Reply[ZnodeStat]:
-        """The new `ZnodeStat`."""
+        """The new `ZnodeStat`. Raises `NoNodeError`, or `BadVersionError` unless `version` is -1 or fits."""
         return _request(self, "stat", ("Set", _path(path), value, None if version == -1 else version))
 
     @local
@@ -378,7 +382,7 @@ class ZooKeeper(Store):
 
     @local
     def get(self, path: str, watch: Watcher = None) -> Reply[tuple[Any, ZnodeStat]]:
-        """The data and the `ZnodeStat`."""
+        """The data and the `ZnodeStat`. Raises `NoNodeError`."""
         return _read(self, "both", "Get", path, watch)
 
     if TYPE_CHECKING:
@@ -395,7 +399,7 @@ class ZooKeeper(Store):
 
     @local
     def get_children(self, path: str, watch: Watcher = None, include_data: bool = False) -> Reply[Any]:
-        """The names, unsorted. With `include_data`, also the `ZnodeStat` of the parent."""
+        """The names, unsorted. With `include_data`, also the `ZnodeStat` of the parent. Raises `NoNodeError`."""
         return _read(self, "both" if include_data else "value", "Children", path, watch)
 
     @local

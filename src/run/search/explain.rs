@@ -13,7 +13,7 @@ use crate::run::checked::CheckOutcome;
 use crate::run::confirm::caveats::confirmed;
 use crate::run::warning::Warning;
 use crate::system::{Caveat, CaveatKind};
-use crate::trace::{Bounds, NO_RETURN_STATES_MAX, analysed_within};
+use crate::trace::{Bounds, NO_RETURN_STATES_MAX, analysed_after_search};
 
 pub(super) fn explain(
     context: &Context<'_>,
@@ -62,7 +62,7 @@ fn analyse_failures(context: &Context<'_>, outcome: &mut CheckOutcome, runs: &[R
         let has_failed = outcome.failures.iter().any(|failure| failure.property_ix() == Some(property_ix));
         let (Some(trace), Some(path), true) = (trace, &run.path, has_failed) else { continue };
         let analyse =
-            || analysed_within(trace.clone(), &*run.system, path, Some(context.entry), NO_RETURN_STATES_MAX, bounds);
+            || analysed_after_search(trace.clone(), &*run.system, path, context.entry, NO_RETURN_STATES_MAX, bounds);
         if let Ok(analysed) = cancel::within(context.deadline(), analyse) {
             *trace = analysed;
         }

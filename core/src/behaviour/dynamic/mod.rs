@@ -19,8 +19,8 @@ use self::usage::Usage;
 use super::data::{AnyDatum, Data};
 use super::outline::{Declaration, Source};
 use super::{
-    Behaviour, Boot, Command, Declaring, Erased, Input, Kind, Mark, NodeView, Outline, Reaction, Reason, StepView,
-    View, WorldView,
+    Behaviour, Boot, Command, Declaring, Erased, Input, Kind, LeafOptions, Mark, NodeView, Outline, Reaction, Reason,
+    StepView, View, WorldView,
 };
 use crate::dynamic::memo::{Call, Memoised};
 use crate::dynamic::{Effect, Event, InFlight, Outcome, Term, name};
@@ -28,7 +28,7 @@ use crate::model::{ChoiceKey, Reductions, Rename, Renaming};
 use crate::refusal::{Breakdown, Refusal};
 use crate::running::caught;
 use crate::store::cast;
-use crate::system::{Caption, Evidence, Handler, Linearization, Omissions, Oversight, PropertyCard};
+use crate::system::{Caption, Diagram, Evidence, Handler, Linearization, Omissions, Oversight, PropertyCard};
 
 /// A save that changes more fields can be torn in too many ways.
 const TORN_FIELDS_MAX: usize = 10;
@@ -461,6 +461,10 @@ impl Behaviour for Dynamic {
 
     fn judge(&self, condition: usize, view: View<'_>) -> Option<Evidence> {
         self.reader(condition).judge(&self.data, view, None)
+    }
+
+    fn diagram(&self, condition: usize, worlds: &[WorldView; 2], leaves: &[LeafOptions]) -> Option<Diagram> {
+        self.reader(condition).diagram(&self.data, worlds, leaves)
     }
 
     fn judge_step(&self, condition: usize, before: View<'_>, after: View<'_>) -> Option<Evidence> {

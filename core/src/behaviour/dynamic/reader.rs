@@ -12,7 +12,7 @@ use stateright::actor::Envelope;
 
 use super::history::{Past, or_fail};
 use crate::behaviour::data::Data;
-use crate::behaviour::{ConditionInfo, Kind, NodeView, Reads, View};
+use crate::behaviour::{ConditionInfo, Kind, LeafOptions, NodeView, Reads, View, WorldView};
 use crate::dynamic::description::Condition;
 use crate::dynamic::memo::{Memo, Memoised};
 use crate::dynamic::read_tree::{Part, Place, ReadTree};
@@ -21,7 +21,7 @@ use crate::refusal::Breakdown;
 use crate::store::memo::PairMemo;
 use crate::store::table::Table;
 use crate::store::{Interner, cast};
-use crate::system::{Evidence, Grounds, PropertyKind};
+use crate::system::{Diagram, Evidence, Grounds, PropertyKind};
 
 /// The number of a field that a record lacks, and of the end of the messages.
 const ABSENT: u32 = u32::MAX;
@@ -128,6 +128,36 @@ impl Reader {
         let term = |view| Scene { reader: self, data, view, in_flight: OnceCell::new() }.term();
         let before = before.filter(|_| self.info().of_steps).map(term);
         self.code.code.grounds(&self.condition.name, &term(now), before.as_ref())
+    }
+
+    pub(super) fn diagram(&self, data: &Data, worlds: &[WorldView; 2], leaves: &[LeafOptions]) -> Option<Diagram> {
+        let ends: &[(&str, usize)] =
+            if self.info().of_steps { &[("before", 0), ("scene", 1)] } else { &[("scene", 1)] };
+        let leaf = |(node, options): &LeafOptions| {
+            let term = |view| self.node_term(self.readings.get(self.read(data, view)));
+            let lists =
+                ends.iter().map(|&(key, end)| (key, Term::List(options.iter().map(|it| term(it[end])).collect())));
+            Term::record(lists.chain([("node", Term::Int(*node as i64))]))
+        };
+        let mut request = vec![
+            ("condition", (&*self.condition.name).into()),
+            ("leaves", Term::List(leaves.iter().map(leaf).collect())),
+        ];
+        for &(key, end) in ends {
+            let scene = Scene { reader: self, data, view: View::World(&worlds[end]), in_flight: OnceCell::new() };
+            scene.check_history().ok()?;
+            request.push((key, scene.term()));
+        }
+        self.code.diagram(&Term::record(request))
+    }
+
+    fn node_term(&self, reading: &[u32]) -> Term {
+        let record = |numbers: &[u32]| {
+            let present = self.fields.iter().zip(numbers).filter(|(_, number)| **number != ABSENT);
+            Term::record(present.map(|(field, number)| (*field, self.tree.value(*number).clone())))
+        };
+        let disk = self.condition.reads_disk.then(|| ("disk", record(&reading[1 + self.fields.len()..])));
+        Term::record([("up", Term::Bool(reading[0] == 1)), ("fields", record(&reading[1..]))].into_iter().chain(disk))
     }
 
     fn evaluate_step(&self, now: &Scene<'_>, before: &Scene<'_>) -> Result<Option<String>, Breakdown> {
@@ -267,18 +297,8 @@ impl Scene<'_> {
     }
 
     fn term(&self) -> Term {
-        let Reader { condition, fields, tree, .. } = self.reader;
-        let record = |numbers: &[u32]| {
-            let present = fields.iter().zip(numbers).filter(|(_, number)| **number != ABSENT);
-            Term::record(present.map(|(field, number)| (*field, tree.value(*number).clone())))
-        };
-        let node = |node: usize| {
-            let reading = self.node(node);
-            let disk = condition.reads_disk.then(|| ("disk", record(&reading[1 + fields.len()..])));
-            Term::record(
-                [("up", Term::Bool(reading[0] == 1)), ("fields", record(&reading[1..]))].into_iter().chain(disk),
-            )
-        };
+        let Reader { condition, tree, .. } = self.reader;
+        let node = |node: usize| self.reader.node_term(self.node(node));
         let in_flight = || {
             // The numbers of messages depend on threads.
             let mut messages: Vec<Term> = self.in_flight().iter().map(|number| tree.value(*number).clone()).collect();

@@ -14,7 +14,7 @@ use self::rows::Rows;
 use super::rules::message_of;
 use super::steps::Steps;
 use crate::system::{
-    ActionKind, Budgets, Centre, Echo, FairInstance, Forgetting, FreeTimeouts, Part, StarRow, StarSystem, Word,
+    ActionKind, Budgets, Centre, Diagram, Echo, FairInstance, Forgetting, FreeTimeouts, Part, StarRow, StarSystem, Word,
 };
 
 /// A dynamic protocol keeps its results, and the full search needs most of them too. So little of that work is lost.
@@ -165,6 +165,30 @@ impl StarSystem for Star<'_> {
         }
         let of_hubs = self.parts.hubs().iter().flat_map(|hub| self.reading_of_node(property_ix, *hub, stage[*hub]));
         of_hubs.chain(judge.history_readings_of(property_ix, history)).collect()
+    }
+
+    fn has_diagrams(&self) -> bool {
+        self.steps.graphs().behaviour().is_dynamic()
+    }
+
+    fn diagrams(
+        &mut self,
+        property_ix: usize,
+        centres: [Centre; 2],
+        options: &[Vec<[Part; 2]>],
+    ) -> Option<Vec<Diagram>> {
+        let words = self.steps.words();
+        let worlds =
+            [0, 1].map(|end| words.world(&self.parts.project(centres[end], options.iter().map(|it| it[0][end]))));
+        let view = |part: Part| {
+            let (_, node, word) = self.parts.owner(part);
+            words.state(node, word).view()
+        };
+        let views = options.iter().map(|own| own.iter().map(|parts| parts.map(view)).collect());
+        let leaves: Vec<_> = self.leaves().iter().copied().zip(views).collect();
+        let [own, trigger] = self.steps.judge().conditions().of_property(property_ix);
+        let diagram = |condition| self.steps.graphs().behaviour().diagram(condition, &worlds, &leaves);
+        [own?].into_iter().chain(trigger).map(diagram).collect()
     }
 
     fn exchanges(&self) -> Vec<usize> {

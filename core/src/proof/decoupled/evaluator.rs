@@ -1,7 +1,7 @@
 //! What a property sees in the combinations of a decoupled state.
 //!
 //! Members of a leaf that have the same readings are the same to a property. So it is evaluated once for each
-//! combination of readings that the budgets afford.
+//! combination of readings that the budgets afford. Where those are many, a [diagram](super::diagrams) may spare most.
 
 use std::ops::ControlFlow::{self, Break, Continue};
 use std::rc::Rc;
@@ -9,10 +9,13 @@ use std::rc::Rc;
 use indexmap::IndexSet;
 use rustc_hash::{FxBuildHasher, FxHashMap, FxHashSet};
 
+use super::diagrams::Diagrams;
+use super::menus::{Item, Menu, Reading, Scene};
+use super::readings::Readings;
 use super::sets::{Member, SetIx};
 use super::space::{Branch, Passage, Space, State};
 use super::tables::{Stop, Tables};
-use crate::system::{Budgets, Centre, Part, PropertyKind, PropertySet, ShowsIn, Word};
+use crate::system::{Budgets, Centre, PropertyKind, PropertySet, ShowsIn, Word};
 
 /// What a property says of a state, or of a step.
 #[derive(Clone, Copy, Debug, Default, PartialEq)]
@@ -27,18 +30,8 @@ pub(super) struct Evaluation {
     pub(super) lapses: bool,
 }
 
-/// The number of a reading.
-type Reading = u32;
 /// The readings before and after a passage, and its cost.
 type Price = ([Reading; 2], Budgets);
-
-/// Passages of one leaf with distinct readings or costs.
-#[derive(Clone)]
-pub(super) struct Menu {
-    /// Equal for menus with the same readings and costs.
-    number: u32,
-    items: Rc<[([Reading; 2], Passage)]>,
-}
 
 /// Which passages of a set a menu has.
 #[derive(PartialEq, Eq, Hash)]
@@ -48,53 +41,42 @@ enum Motion {
     Branch(Centre, Rc<Branch>),
 }
 
-/// A state, or a step: the centre before and after it, the budgets for the leaves, and a menu for each leaf.
-pub(super) struct Scene {
-    pub(super) centres: [Centre; 2],
-    pub(super) left: Budgets,
-    pub(super) menus: Vec<Menu>,
+/// Whether the verifier of symmetry needs a combination, or a diagram has covered its images.
+#[derive(Clone, Copy, PartialEq)]
+enum Images {
+    Pending,
+    Compared,
 }
+
+/// By the readings of the centre and the leaves.
+type Evaluations = FxHashMap<Box<[[Reading; 2]]>, Evaluation>;
 
 /// The evaluator of one property.
 #[derive(Default)]
 pub(super) struct Evaluator {
-    property_ix: usize,
-    readings: IndexSet<Box<[u32]>, FxBuildHasher>,
-    of_parts: FxHashMap<Part, Reading>,
-    of_centres: FxHashMap<Centre, Reading>,
+    readings: Readings,
+    diagrams: Diagrams,
     menu_numbers: IndexSet<Box<[Price]>, FxBuildHasher>,
     menus: FxHashMap<(SetIx, Motion), Menu>,
-    /// By the readings of the centre and the leaves.
-    evaluations: FxHashMap<Box<[[Reading; 2]]>, Evaluation>,
+    /// By [`Images`].
+    evaluations: [Evaluations; 2],
     /// The scenes in which nothing was found.
     searched: FxHashSet<(Budgets, Box<[u32]>)>,
 }
 
 impl Evaluator {
     pub(super) fn new(property_ix: usize) -> Self {
-        Self { property_ix, ..Self::default() }
-    }
-
-    /// The reading of a part of this leaf, or else of a centre.
-    fn reading(&mut self, tables: &mut Tables<'_, '_>, leaf: Option<usize>, value: u32) -> Reading {
-        let known = if leaf.is_some() { &mut self.of_parts } else { &mut self.of_centres };
-        *known.entry(value).or_insert_with(|| {
-            let reading = match leaf {
-                Some(_) => tables.star().reading(self.property_ix, value).into(),
-                None => tables.star().reading_of_centre(self.property_ix, value).into(),
-            };
-            self.readings.insert_full(reading).0 as Reading
-        })
+        Self { readings: Readings::new(property_ix), ..Self::default() }
     }
 
     /// A menu of passages. With `only_changes`, those that change no reading are left out.
-    fn menu(&mut self, tables: &mut Tables<'_, '_>, leaf: usize, passages: &[Passage], only_changes: bool) -> Menu {
+    fn menu(&mut self, tables: &mut Tables<'_, '_>, passages: &[Passage], only_changes: bool) -> Menu {
         let read =
-            |it: &Passage| ([it.before.part, it.after.part].map(|part| self.reading(tables, Some(leaf), part)), *it);
+            |it: &Passage| ([it.before.part, it.after.part].map(|part| self.readings.of_part(tables, part)), *it);
         let mut all: Vec<_> =
             passages.iter().map(read).filter(|([one, other], _)| !only_changes || one != other).collect();
         all.sort_by_key(|(readings, passage)| (*readings, passage.after.cost));
-        let mut items: Vec<([Reading; 2], Passage)> = Vec::new();
+        let mut items: Vec<Item> = Vec::new();
         for (readings, passage) in all {
             let mut same = items.iter().rev().take_while(|(others, _)| *others == readings);
             if !same.any(|(_, other)| passage.after.cost.affords(other.after.cost)) {
@@ -108,14 +90,14 @@ impl Evaluator {
     fn known_menu(
         &mut self,
         space: &mut Space<'_, '_>,
-        (leaf, key): (usize, (SetIx, Motion)),
+        key: (SetIx, Motion),
         passages: impl FnOnce(&mut Space<'_, '_>) -> Result<Vec<Passage>, Stop>,
     ) -> Result<Menu, Stop> {
         if let Some(menu) = self.menus.get(&key) {
             return Ok(menu.clone());
         }
         let passages = passages(space)?;
-        let menu = self.menu(&mut space.tables, leaf, &passages, matches!(key.1, Motion::Local(_)));
+        let menu = self.menu(&mut space.tables, &passages, matches!(key.1, Motion::Local(_)));
         space.tables.hold(80 + size_of_val(&*menu.items));
         self.menus.insert(key, menu.clone());
         space.tables.spend(passages.len() as u64).map(|()| menu)
@@ -123,26 +105,18 @@ impl Evaluator {
 
     /// The scene in which every leaf stays.
     pub(super) fn scene(&mut self, space: &mut Space<'_, '_>, state: &State) -> Result<Scene, Stop> {
-        let menu = |(leaf, &set): (usize, &SetIx)| {
+        let menu = |&set: &SetIx| {
             let staying =
                 |space: &mut Space<'_, '_>| Ok(space.sets.get(set).iter().copied().map(Passage::staying).collect());
-            self.known_menu(space, (leaf, (set, Motion::None)), staying)
+            self.known_menu(space, (set, Motion::None), staying)
         };
-        let menus = state.sets.iter().enumerate().map(menu).collect::<Result<_, _>>()?;
+        let menus = state.sets.iter().map(menu).collect::<Result<_, _>>()?;
         Ok(Scene { centres: [state.centre; 2], left: state.left, menus })
     }
 
     /// The local moves of a set that change a reading.
-    pub(super) fn local_menu(
-        &mut self,
-        space: &mut Space<'_, '_>,
-        centre: Centre,
-        leaf: usize,
-        set: SetIx,
-    ) -> Result<Menu, Stop> {
-        self.known_menu(space, (leaf, (set, Motion::Local(centre))), |space| {
-            space.local_passages(centre, &space.sets.get(set))
-        })
+    pub(super) fn local_menu(&mut self, space: &mut Space<'_, '_>, centre: Centre, set: SetIx) -> Result<Menu, Stop> {
+        self.known_menu(space, (set, Motion::Local(centre)), |space| space.local_passages(centre, &space.sets.get(set)))
     }
 
     pub(super) fn branch_menu(
@@ -154,7 +128,7 @@ impl Evaluator {
         set: SetIx,
     ) -> Result<Menu, Stop> {
         let key = (set, Motion::Branch(centre, Rc::clone(branch)));
-        self.known_menu(space, (leaf, key), |space| space.passages(centre, branch, leaf, set))
+        self.known_menu(space, key, |space| space.passages(centre, branch, leaf, set))
     }
 
     /// The first combination with a wanted evaluation. A scene without one is not searched again, so later calls must want
@@ -166,17 +140,12 @@ impl Evaluator {
         is_wanted: &mut dyn FnMut(Evaluation) -> bool,
     ) -> Result<Option<(Vec<Passage>, Evaluation)>, Stop> {
         tables.spend(4 + scene.menus.len() as u64)?;
-        let centres = scene.centres.map(|centre| self.reading(tables, None, centre));
+        let centres = scene.centres.map(|centre| self.readings.of_centre(tables, centre));
         let key = (scene.left, centres.into_iter().chain(scene.menus.iter().map(|menu| menu.number)).collect());
         if self.searched.contains(&key) {
             return Ok(None);
         }
-        let mut stop = |_: &[[Reading; 2]], passages: &[Passage], evaluation| match is_wanted(evaluation) {
-            true => Break((passages.to_vec(), evaluation)),
-            false => Continue(()),
-        };
-        let found =
-            self.each(tables, scene, scene.left, (&mut vec![centres], &mut Vec::new()), &mut stop)?.break_value();
+        let found = self.first(tables, scene, is_wanted)?;
         if found.is_none() {
             tables.hold(48 + 4 * scene.menus.len());
             self.searched.insert(key);
@@ -199,20 +168,90 @@ impl Evaluator {
         if self.find(&mut space.tables, &scene, &mut |evaluation| is_wanted(evaluation))?.is_none() {
             return Ok(None);
         }
-        let (mut kept, centre) = (FxHashSet::default(), self.reading(&mut space.tables, None, state.centre));
+        let kept = self.wanted_readings(&mut space.tables, &scene, is_wanted)?;
+        space.tables.spend(8 * state.sets.len() as u64)?;
+        let mut narrow = state.clone();
+        for (leaf, set) in narrow.sets.iter_mut().enumerate() {
+            let is_kept =
+                |member: &Member| kept.contains(&(leaf, self.readings.of_part(&mut space.tables, member.part)));
+            *set = space.sets.number(space.sets.get(*set).iter().copied().filter(is_kept).collect());
+        }
+        Ok(Some(narrow))
+    }
+
+    fn first(
+        &mut self,
+        tables: &mut Tables<'_, '_>,
+        scene: &Scene,
+        is_wanted: &mut dyn FnMut(Evaluation) -> bool,
+    ) -> Result<Option<(Vec<Passage>, Evaluation)>, Stop> {
+        let mut stop = |_: &[[Reading; 2]], passages: &[Passage], evaluation| match is_wanted(evaluation) {
+            true => Break((passages.to_vec(), evaluation)),
+            false => Continue(()),
+        };
+        if let Some(sorter) = self.diagrams.sorter(tables, &mut self.readings, scene)? {
+            let examples = sorter.examples(tables, |_, _| true)?;
+            for (_, items) in &examples {
+                if let Break(found) = self.visit_example(tables, scene, items, &mut stop)? {
+                    return Ok(Some(found));
+                }
+            }
+            if examples.iter().all(|(sort, _)| sort.is_known()) {
+                return Ok(None);
+            }
+        }
+        Ok(self.visit_all(tables, scene, &mut stop)?.break_value())
+    }
+
+    /// The leaves with those of their readings that are in a combination with a wanted evaluation.
+    fn wanted_readings(
+        &mut self,
+        tables: &mut Tables<'_, '_>,
+        scene: &Scene,
+        is_wanted: &dyn Fn(Evaluation) -> bool,
+    ) -> Result<FxHashSet<(usize, Reading)>, Stop> {
+        let mut kept = FxHashSet::default();
         let mut keep = |readings: &[[Reading; 2]], _: &[Passage], evaluation| -> ControlFlow<()> {
             kept.extend(readings[1..].iter().map(|it| it[0]).enumerate().filter(|_| is_wanted(evaluation)));
             Continue(())
         };
-        let _ =
-            self.each(&mut space.tables, &scene, state.left, (&mut vec![[centre; 2]], &mut Vec::new()), &mut keep)?;
-        space.tables.spend(8 * state.sets.len() as u64)?;
-        let mut narrow = state.clone();
-        for (leaf, set) in narrow.sets.iter_mut().enumerate() {
-            let is_kept = |member: &Member| kept.contains(&(leaf, self.of_parts[&member.part]));
-            *set = space.sets.number(space.sets.get(*set).iter().copied().filter(is_kept).collect());
+        match self.diagrams.sorter(tables, &mut self.readings, scene)? {
+            Some(sorter) if sorter.examples(tables, |_, _| true)?.iter().all(|(sort, _)| sort.is_known()) => {
+                for (leaf, menu) in scene.menus.iter().enumerate() {
+                    for (read, _) in menu.items.iter() {
+                        for (_, items) in sorter.examples(tables, |other, item| other != leaf || item.0 == *read)? {
+                            _ = self.visit_example(tables, scene, &items, &mut keep)?;
+                        }
+                    }
+                }
+            }
+            Some(_) | None => _ = self.visit_all(tables, scene, &mut keep)?,
         }
-        Ok(Some(narrow))
+        Ok(kept)
+    }
+
+    /// Visits a combination that stands for its sort in a diagram.
+    fn visit_example<T>(
+        &mut self,
+        tables: &mut Tables<'_, '_>,
+        scene: &Scene,
+        items: &[Item],
+        visit: &mut Visit<'_, T>,
+    ) -> Result<ControlFlow<T>, Stop> {
+        let (mut readings, passages): (Vec<_>, Vec<_>) = items.iter().copied().unzip();
+        readings.insert(0, scene.centres.map(|centre| self.readings.of_centre(tables, centre)));
+        let evaluation = self.evaluation(tables, &readings, scene.centres, &passages, Images::Compared)?;
+        Ok(visit(&readings, &passages, evaluation))
+    }
+
+    fn visit_all<T>(
+        &mut self,
+        tables: &mut Tables<'_, '_>,
+        scene: &Scene,
+        visit: &mut Visit<'_, T>,
+    ) -> Result<ControlFlow<T>, Stop> {
+        let centres = scene.centres.map(|centre| self.readings.of_centre(tables, centre));
+        self.each(tables, scene, scene.left, (&mut vec![centres], &mut Vec::new()), visit)
     }
 
     /// Visits the combinations that begin with the chosen readings and passages.
@@ -226,8 +265,7 @@ impl Evaluator {
     ) -> Result<ControlFlow<T>, Stop> {
         let Some(menu) = scene.menus.get(passages.len()) else {
             tables.spend(2)?;
-            let parts = || passages.iter().map(|it| [it.before.part, it.after.part]).collect();
-            let evaluation = self.evaluation(tables, readings, scene.centres, parts)?;
+            let evaluation = self.evaluation(tables, readings, scene.centres, passages, Images::Pending)?;
             return Ok(visit(readings, passages, evaluation));
         };
         for (read, passage) in menu.items.iter() {
@@ -248,23 +286,25 @@ impl Evaluator {
         tables: &mut Tables<'_, '_>,
         readings: &[[Reading; 2]],
         centres: [Centre; 2],
-        parts: impl FnOnce() -> Box<[[Part; 2]]>,
+        passages: &[Passage],
+        images: Images,
     ) -> Result<Evaluation, Stop> {
-        if let Some(evaluation) = self.evaluations.get(readings) {
+        if let Some(evaluation) = self.evaluations[images as usize].get(readings) {
             return Ok(*evaluation);
         }
-        let parts = parts();
+        let property_ix = self.readings.property_ix();
+        let parts: Vec<_> = passages.iter().map(|it| [it.before.part, it.after.part]).collect();
         let ends = [0, 1].map(|end| {
             tables.star().join(centres[end], &parts.iter().map(|it| it[end]).collect::<Vec<_>>(), Budgets::ZERO)
         });
-        let evaluation = evaluate(tables, self.property_ix, &ends, readings.iter().any(|[one, other]| one != other));
-        if let Some(verifier) = tables.verifier() {
-            let own = PropertySet::EMPTY.with(self.property_ix);
+        let evaluation = evaluate(tables, property_ix, &ends, readings.iter().any(|[one, other]| one != other));
+        if let Some(verifier) = tables.verifier().filter(|_| images == Images::Pending) {
+            let own = PropertySet::EMPTY.with(property_ix);
             ends.iter().for_each(|state| verifier.add(own, state));
             verifier.add_step(own, &ends[0], &ends[1]);
         }
         tables.hold(64 + 8 * parts.len());
-        self.evaluations.insert(readings.into(), evaluation);
+        self.evaluations[images as usize].insert(readings.into(), evaluation);
         let work = tables.star().call_work();
         tables.spend(work).map(|()| evaluation)
     }

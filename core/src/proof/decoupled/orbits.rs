@@ -45,7 +45,7 @@ impl Orbits {
             (0..parts.len()).all(is_kept) && tables.exchanged_centre(centre, exchange) == centre
         });
         if !exchanges.is_empty() {
-            tables.use_symmetry();
+            tables.use_symmetry(&exchanges);
         }
         Self { exchanges, ..Self::default() }
     }

@@ -1,6 +1,7 @@
 //! One search with a fixed star, and the properties that show in a state or a step.
 
-use super::evaluator::{Evaluation, Evaluator, Scene};
+use super::evaluator::{Evaluation, Evaluator};
+use super::menus::Scene;
 use super::orbits::Orbits;
 use super::replay::run_to;
 use super::space::{Mover, Passage, Space, State};
@@ -132,7 +133,7 @@ impl<'r, 'a> Round<'r, 'a> {
 
     /// Compares all that the round has used with its images.
     pub(super) fn verify(&mut self) -> Result<(), Stop> {
-        self.space.tables.verify(self.orbits.exchanges())
+        self.space.tables.verify()
     }
 
     pub(super) fn find_in_state(
@@ -160,7 +161,7 @@ impl<'r, 'a> Round<'r, 'a> {
         let mut scenes = Vec::new();
         for (leaf, set) in state.sets.iter().enumerate() {
             let mut menus = still.menus.clone();
-            menus[leaf] = evaluator.local_menu(space, state.centre, leaf, *set)?;
+            menus[leaf] = evaluator.local_menu(space, state.centre, *set)?;
             scenes.push((Scene { menus, ..still }, Budgets::ZERO, &[][..]));
         }
         for edge in stored.edges(index) {

@@ -50,10 +50,11 @@ pub(super) struct Tables<'r, 'a> {
     rows: FxHashMap<Place, Rc<StarRow>>,
     echoed: FxHashMap<(Echo, Part), Part>,
     renewed: FxHashMap<Place, Box<[FairInstance]>>,
+    exchanges: Vec<usize>,
     /// By value and exchange.
     centre_images: FxHashMap<(Centre, usize), Centre>,
     part_images: FxHashMap<(Part, usize), Part>,
-    /// It has each state and step that was evaluated. `None` without exchanges.
+    /// It has each state and step that was evaluated without a diagram. `None` without exchanges.
     verifier: Option<Box<dyn ConditionVerifier + 'a>>,
     /// The number of centres that it has.
     verified_count: Centre,
@@ -81,6 +82,7 @@ impl<'r, 'a> Tables<'r, 'a> {
             rows,
             echoed,
             renewed,
+            exchanges: Vec::new(),
             centre_images,
             part_images,
             verifier: None,
@@ -167,8 +169,13 @@ impl<'r, 'a> Tables<'r, 'a> {
     }
 
     /// Keeps what [`verify`](Self::verify) needs, from now on.
-    pub(super) fn use_symmetry(&mut self) {
+    pub(super) fn use_symmetry(&mut self, exchanges: &[usize]) {
+        self.exchanges = exchanges.to_vec();
         self.verifier = self.system().condition_verifier();
+    }
+
+    pub(super) fn exchanges(&self) -> &[usize] {
+        &self.exchanges
     }
 
     pub(super) fn verifier(&mut self) -> Option<&mut (dyn ConditionVerifier + 'a)> {
@@ -176,8 +183,8 @@ impl<'r, 'a> Tables<'r, 'a> {
     }
 
     /// Compares the new calls of the model and the new results of conditions with their images.
-    pub(super) fn verify(&mut self, exchanges: &[usize]) -> Result<(), Stop> {
-        let pairs: Vec<_> = exchanges.iter().map(|exchange| self.pair(*exchange)).collect();
+    pub(super) fn verify(&mut self) -> Result<(), Stop> {
+        let pairs: Vec<_> = self.exchanges.iter().map(|exchange| self.pair(*exchange)).collect();
         let has = |guard| self.without != Some(guard);
         let Some(verifier) = self.verifier.as_deref_mut() else { return Ok(()) };
         let refuse = |pair: Option<_>| pair.map_or(Ok(()), |pair| Err(Stop::Asymmetry(pair)));

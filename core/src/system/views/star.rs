@@ -3,7 +3,7 @@
 //! A state is a [`Centre`], one [`Part`] for each leaf, and the [`Budgets`] that are left. The
 //! [decoupled search](crate::proof::decoupled) works on these.
 
-use crate::system::{FairInstance, Word};
+use crate::system::{Diagram, FairInstance, Word};
 
 /// The nodes of the centre, the messages between them, the history, and what the assumptions read of each leaf.
 pub type Centre = u32;
@@ -159,6 +159,18 @@ pub trait StarSystem {
 
     /// The same for two centres.
     fn reading_of_centre(&self, property_ix: usize, centre: Centre) -> Vec<u32>;
+
+    /// Whether the model may give [`diagrams`](Self::diagrams).
+    fn has_diagrams(&self) -> bool;
+
+    /// A diagram for the condition of a property, and one for its trigger. The centre and each option of each leaf have
+    /// both ends of a step, which are equal for a state.
+    fn diagrams(
+        &mut self,
+        property_ix: usize,
+        centres: [Centre; 2],
+        options: &[Vec<[Part; 2]>],
+    ) -> Option<Vec<Diagram>>;
 
     /// The leaves that may be interchangeable with the next one. Nothing is verified.
     fn exchanges(&self) -> Vec<usize>;

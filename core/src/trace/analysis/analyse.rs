@@ -1,11 +1,12 @@
 //! Adds the point of no return and the contrast to a trace.
 
 use super::contrast::{Likeness, follow};
+use super::no_return::{Effort, no_return_with};
 use crate::cluster::{Entry, Instance};
 use crate::engine::Path;
 use crate::model::NoOpDelivery;
 use crate::system::{Explain, Word};
-use crate::trace::{Bounds, NoReturn, Trace, contrast_within, no_return_within};
+use crate::trace::{Bounds, NoReturn, Trace, contrast_within};
 
 /// The default state limit of the search for a point of no return.
 pub const NO_RETURN_STATES_MAX: usize = 200_000;
@@ -32,7 +33,31 @@ pub fn analysed_within(
     states_max: usize,
     bounds: &Bounds<'_>,
 ) -> Trace {
-    let no_return = no_return_in_any_run(&trace, system, path, entry, states_max, bounds);
+    analyse(trace, system, path, entry, Effort::of_states(states_max), bounds)
+}
+
+/// Like [`analysed_within`], for a run that a search has just found in `system`. It costs little more than that search.
+#[doc(hidden)]
+pub fn analysed_after_search(
+    trace: Trace,
+    system: &dyn Explain,
+    path: &Path,
+    entry: &dyn Entry,
+    states_max: usize,
+    bounds: &Bounds<'_>,
+) -> Trace {
+    analyse(trace, system, path, Some(entry), Effort::of_states(states_max).after_search(system), bounds)
+}
+
+fn analyse(
+    trace: Trace,
+    system: &dyn Explain,
+    path: &Path,
+    entry: Option<&dyn Entry>,
+    effort: Effort,
+    bounds: &Bounds<'_>,
+) -> Trace {
+    let no_return = no_return_in_any_run(&trace, system, path, entry, effort, bounds);
     let correct = Instance { deviations: Vec::new(), ..trace.instance.clone() };
     let deviates = correct != trace.instance && bounds.should_continue();
     let correct = entry.filter(|_| deviates).and_then(|entry| entry.build(&correct).ok());
@@ -47,12 +72,12 @@ fn no_return_in_any_run(
     system: &dyn Explain,
     path: &Path,
     entry: Option<&dyn Entry>,
-    states_max: usize,
+    effort: Effort,
     bounds: &Bounds<'_>,
 ) -> Option<NoReturn> {
     let search = |system: &dyn Explain, path: &Path| {
         let property_ix = system.properties().iter().position(|card| card.name == trace.property)?;
-        no_return_within(system, path, property_ix, states_max, bounds)
+        no_return_with(system, path, property_ix, effort, bounds)
     };
     let Some(entry) = entry.filter(|_| !trace.instance.environment.consumes_no_ops()) else {
         return search(system, path);

@@ -40,12 +40,40 @@ pub fn no_return_within(
     states_max: usize,
     bounds: &Bounds<'_>,
 ) -> Option<NoReturn> {
+    no_return_with(system, path, property_ix, Effort::of_states(states_max), bounds)
+}
+
+/// How far the search may go.
+#[derive(Clone, Copy)]
+pub(super) struct Effort {
+    states_max: usize,
+    code_work_max: u64,
+}
+
+impl Effort {
+    pub(super) fn of_states(states_max: usize) -> Self {
+        Self { states_max, code_work_max: CODE_WORK_MAX }
+    }
+
+    /// Limits the calls of the model by those that a search has made in this system.
+    pub(super) fn after_search(self, searched: &dyn Explain) -> Self {
+        Self { code_work_max: (2 * searched.code_work()).clamp(CODE_WORK_MIN, CODE_WORK_MAX), ..self }
+    }
+}
+
+pub(super) fn no_return_with(
+    system: &dyn Explain,
+    path: &Path,
+    property_ix: usize,
+    effort: Effort,
+    bounds: &Bounds<'_>,
+) -> Option<NoReturn> {
     if system.properties()[property_ix].kind.is_witness() || !shows_in_a_state(system, path, property_ix) {
         return None;
     }
-    let affordable = affordable(states_max, system.word_count());
+    let affordable = affordable(effort.states_max, system.word_count());
     let doomed = HashMap::default();
-    let code_work_max = code_work(system) + CODE_WORK_MAX;
+    let code_work_max = code_work(system) + effort.code_work_max;
     let mut search =
         Search { system, property_ix, states_max: affordable, code_work_max, bounds, doomed, ahead: 0, iterations: 0 };
     for (ix, state) in path.states.iter().enumerate().rev().skip(1) {
@@ -64,6 +92,8 @@ const WORDS_MAX: usize = 1 << 25;
 /// Limit on the work in the model's code, in steps. The search may go far beyond the states of the check, and each new
 /// one may be a call of Python.
 const CODE_WORK_MAX: u64 = 1 << 23;
+/// What even the shortest search leaves for it: some hundred calls of Python, about the time that a model takes to load.
+const CODE_WORK_MIN: u64 = 1 << 20;
 
 fn code_work(system: &dyn Explain) -> u64 {
     system.code_work() + system.condition_work()
@@ -89,7 +119,7 @@ struct Search<'a> {
 }
 
 /// Iterations between checks of the limits.
-const LIMIT_CHECK_INTERVAL: usize = 64;
+const LIMIT_CHECK_INTERVAL: usize = 16;
 
 /// A state on the search stack, with its unvisited successors.
 struct Frame {

@@ -106,6 +106,13 @@ impl Keys {
         match (name.as_str(), args) {
             ("PING", []) => Ok(Reply::Status("PONG".to_owned())),
             ("DEL" | "UNLINK", [_, ..]) => count(args.iter().filter(|key| self.remove(key).is_some()).count()),
+            ("DELEX", [key]) => count(self.remove(key).is_some()),
+            ("DELEX", [key, test, value]) if matches!(test.upper().as_str(), "IFEQ" | "IFNE") => {
+                let Ok(old) = self.text(key) else {
+                    return error("ERR Key should be of string type if conditions are specified");
+                };
+                count((old.as_ref() == Some(value)) == (test.upper() == "IFEQ") && self.remove(key).is_some())
+            }
             ("EXISTS", [_, ..]) => count(args.iter().filter(|key| self.data.contains_key(key)).count()),
             ("EXPIRE" | "PEXPIRE", [key, amount]) => count(self.expire_in(key, time_to_live(amount, is_seconds)?)),
             ("PERSIST", [key]) => count(self.set_ttl(key, None).inspect(|_| self.touch(key)).is_some()),
@@ -269,10 +276,15 @@ impl Keys {
 
     fn set(&mut self, key: &Word, value: &Word, options: &[Word]) -> Executed {
         let (mut must_exist, mut gets, mut keeps_ttl, mut ttl) = (None, false, false, None);
+        let mut expected = None;
         let mut options = options.iter();
         while let Some(option) = options.next() {
             match option.upper().as_str() {
                 word @ ("NX" | "XX") if must_exist.is_none() => must_exist = Some(word == "XX"),
+                "IFEQ" if must_exist.is_none() && options.len() > 0 => {
+                    must_exist = Some(true);
+                    expected = options.next();
+                }
                 "GET" => gets = true,
                 "KEEPTTL" if ttl.is_none() => keeps_ttl = true,
                 word @ ("EX" | "PX") if ttl.is_none() && !keeps_ttl && options.len() > 0 => {
@@ -286,7 +298,8 @@ impl Keys {
             return error("ERR invalid expire time");
         }
         let old = if gets { Some(text_or_nil(self.text(key)?)) } else { None };
-        if must_exist.is_some_and(|must_exist| must_exist != self.data.contains_key(key)) {
+        let differs = expected.is_some() && self.text(key)?.as_ref() != expected;
+        if differs || must_exist.is_some_and(|must_exist| must_exist != self.data.contains_key(key)) {
             return Ok(old.unwrap_or(Reply::Nil));
         }
         if !keeps_ttl {

@@ -5,12 +5,15 @@
 //!
 //! | group | commands |
 //! |---|---|
-//! | keys | `DEL`, `UNLINK`, `EXISTS`, `EXPIRE`, `PEXPIRE`, `PERSIST`, `TTL`, `PTTL` |
+//! | keys | `DEL`, `DELEX`, `UNLINK`, `EXISTS`, `EXPIRE`, `PEXPIRE`, `PERSIST`, `TTL`, `PTTL` |
 //! | strings | `GET`, `MGET`, `GETDEL`, `SET`, `GETSET`, `SETNX`, `SETEX`, `PSETEX`, `MSET`, `INCR`, `DECR`, `INCRBY`, `DECRBY` |
 //! | hashes | `HGET`, `HEXISTS`, `HLEN`, `HGETALL`, `HSET`, `HSETNX`, `HINCRBY`, `HDEL` |
 //! | lists | `LPUSH`, `RPUSH`, `LPOP`, `RPOP`, `LMOVE`, `LREM`, `LLEN`, `LRANGE`, `BLPOP`, `BRPOP`, `BLMOVE` |
 //! | sets | `SADD`, `SREM`, `SISMEMBER`, `SCARD` |
 //! | sessions | `PING`, `WATCH`, `UNWATCH`, `PUBLISH`, `SUBSCRIBE` |
+//!
+//! `DELEX` with `IFEQ` or `IFNE`, and `SET` with `IFEQ`, are those of Redis 8.4. They also stand for the scripts that
+//! [release](Request::compare_and_delete) and [renew](Request::compare_and_expire) a lock on an older server.
 //!
 //! `TTL` and `PTTL` return the time that was set: a node cannot read how long its timer has run. For the same reason, a
 //! key expires at any moment within its time to live after a restart.
@@ -280,5 +283,26 @@ impl Store for Redis {
 
     fn changes_since(&self, before: &Self) -> String {
         crate::text::changes(&before.keys.data, &self.keys.data, ToString::to_string)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_the_owner_renews_and_releases_a_lock() {
+        let mut redis = Redis::default().with("lock", "mine");
+        let mut serve = |request| {
+            let mut effects = redis.serve(quorate::Id::from(0).into(), &request);
+            (effects.replies.remove(0).1, effects.timers)
+        };
+        let timer = |ms| vec![(Expiry::Key("lock".into()), ms)];
+        assert_eq!(serve(Request::compare_and_expire("lock", "yours", 9)), (Reply::Nil, vec![]));
+        assert_eq!(serve(Request::compare_and_expire("lock", "mine", 9)), (Reply::ok(), timer(Some(9..=9))));
+        assert_eq!(serve(Request::compare_and_delete("lock", "yours")), (Reply::Number(0), vec![]));
+        assert_eq!(serve(Request::compare_and_delete("lock", "mine")), (Reply::Number(1), timer(None)));
+        assert_eq!(serve(Request::compare_and_expire("lock", "mine", 9)), (Reply::Nil, vec![]));
+        assert_eq!(serve(Request::compare_and_delete("lock", "mine")), (Reply::Number(0), vec![]));
     }
 }

@@ -19,6 +19,25 @@ impl Request {
     pub fn command(words: impl IntoIterator<Item: Into<Word>>) -> Self {
         Self::Command(words.into_iter().map(Into::into).collect())
     }
+
+    /// Deletes a key only if it has this value, as the owner of a lock does. The reply is the number of deleted keys.
+    pub fn compare_and_delete(key: impl Into<Word>, value: impl Into<Word>) -> Self {
+        Self::Command(vec!["DELEX".into(), key.into(), "IFEQ".into(), value.into()])
+    }
+
+    /// Gives a key a new time to live only if it has this value. The reply is `OK`, or else nil.
+    pub fn compare_and_expire(key: impl Into<Word>, value: impl Into<Word>, ms: u32) -> Self {
+        let value = value.into();
+        Self::command([
+            "SET".into(),
+            key.into(),
+            value.clone(),
+            "IFEQ".into(),
+            value,
+            "PX".into(),
+            i64::from(ms).into(),
+        ])
+    }
 }
 
 /// A reply or an event, as RESP2 has them.
