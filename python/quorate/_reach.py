@@ -117,7 +117,7 @@ class Reach:
             self._pending.append(kinds["history"])
         elif kind is FunctionType:
             self._visit_function(value)
-        elif kind is Local:
+        elif kind in (Local, classmethod, staticmethod):
             self._pending.append(value.__wrapped__)
         elif kind is ModuleType:
             self._scopes.append((vars(value), _is_followed(value.__name__)))
@@ -154,7 +154,8 @@ class Reach:
                 self._pending.append(scope[name])
             for role in (it for it in self._roles if it._is_store):
                 self._of_nodes.update({name} & role._fields.keys())
-                self._pending += [vars(base)[name] for base in role.__mro__[:-1] if name in vars(base)]
+                members = [vars(base)[name] for base in role.__mro__[:-1] if name in vars(base)]
+                self._pending += [it for it in members if callable(it) or hasattr(type(it), "__get__")]
         for inner in code.co_consts:
             if isinstance(inner, CodeType):
                 self._scan_store(inner, scope)

@@ -121,6 +121,19 @@ class Diagrams(Case):
         leaves = [{"node": node + 1, **self.ends(card)} for node in range(clients)]
         return ask(op="diagram", condition=card["name"], leaves=leaves, **self.scenes(card, [0] * clients))
 
+    def test_a_call_of_a_store_reads_only_its_contents(self):
+        self.model("""
+            from quorate import stores
+            class Client(Node):
+                phase = value = key = 0
+            redis, db, etcd, bucket = stores.Redis.one(), stores.Sql.one(), stores.Etcd.one(), stores.Bucket.one()
+            clients = Client.many(param("clients", 2))
+            @always
+            def empty(): assert not (redis.get("k") or db.row("t", 1) or db.select("t") or etcd.keys or bucket.get("k"))
+        """)
+        _, (card,) = self.serve(clients=2)
+        self.assertEqual(card["reads"], ["stored"])
+
     def test_each_result_is_that_of_a_call(self):
         results = []
         for seed in range(3 * ROUNDS):

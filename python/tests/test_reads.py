@@ -136,20 +136,6 @@ class Reads(Case):
 
 
 class Names(Case):
-    def test_a_call_of_a_store_reads_no_field_of_a_client(self):
-        self.model("""
-            from quorate import stores
-            class Client(Node):
-                phase = value = 0
-                def start(self): self.set_timer(self.move)
-                def move(self): self.phase = self.value = 1
-            redis, db, clients = stores.Redis.one(), stores.Sql.one(), Client.many(6)
-            @always
-            def empty(): assert not redis.get("k") and not redis.data and not db.row("t", 1) and not db.select("t")
-        """)
-        # Steps that a property can see are explored in every order.
-        self.assertLess(self.report("check model.py --search commuting")["statistics"]["distinct"], 10)
-
     def test_a_store_reads_what_its_subclass_overrides(self):
         self.model("""
             from quorate import stores

@@ -1,6 +1,6 @@
 """The diagram of a loop, from those of its items. The code of `twins` calls this.
 
-That is right only if the items are independent: none changes what a later one can see, and each has an immutable result.
+That is right only if the items are independent: none changes what a later one can see, and each result is immutable.
 Every run is checked for both. A loop that fails the check runs as it is written, and all runs begin again.
 """
 
@@ -31,7 +31,7 @@ if TYPE_CHECKING:
 
 _COLLECTIONS_MAX = 256
 """A comprehension with more results has only its shorter ones. Few runs have a long list of leaders."""
-_SEQUENCES = (list, tuple, range, Set, dict, Dict, type({}.keys()), type({}.values()), type({}.items()))
+_SEQUENCES: Any = (list, tuple, range, Set, dict, Dict, type({}.keys()), type({}.values()), type({}.items()))
 _ARRANGERS = (zip, enumerate, itertools.combinations, itertools.pairwise, itertools.permutations, itertools.product)
 _ARRANGED_MAX = 10_000
 _IMMUTABLE = (type(None), bool, int, float, str, bytes, range, Recorder, View)

@@ -39,7 +39,7 @@ class OutOfWork(ModelError):
 
 def key_of(value: Any) -> Hashable | None:
     """Equal only for values that can replace each other, unlike 1 and True. None for one that may be mutable."""
-    kind = type(value)
+    kind: Any = type(value)
     if value is None or kind in (bool, int, str, bytes):
         return kind, value
     if issubclass(kind, (NodeId, Enum)):
