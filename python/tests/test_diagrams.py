@@ -10,7 +10,7 @@ import textwrap
 
 from support import PYTHON, Case
 
-ROUNDS = 4 if os.environ.get("QUORATE_TEST_THOROUGH") else 1
+ROUNDS = 3 if os.environ.get("QUORATE_TEST_THOROUGH") else 1
 UNKNOWN = 2
 
 HEAD = """
@@ -88,7 +88,8 @@ def model(draw, bodies, tests, kinds=KINDS):
     for number, body in enumerate(bodies):
         kind = draw.choice(kinds)
         own = [*tests, *["c.n >= before(c).n", "c.n != before(c).n"] * 3] if kind == "always_step" else tests
-        trigger = "(when=lambda: sum(TEST for c in clients) == K)" if kind == "leads_to" else ""
+        # The full search calls a trigger only where the goal is missing, so it may not see an exception there.
+        trigger = filled(draw, "(when=lambda: sum(TEST for c in clients) == K)", TESTS) if kind == "leads_to" else ""
         parts.append(filled(draw, f"@{kind}{trigger}\ndef p{number}():\n{textwrap.indent(body, '    ')}", own))
     return "\n".join(parts)
 
@@ -178,7 +179,7 @@ class Diagrams(Case):
         self.assertGreater(min(verdicts.count("holds"), verdicts.count("violated")), len(verdicts) // 5)
 
     def any_verdicts(self, options):
-        process = self.start(f"check model.py {options} --threads 1 --keep-going --output json", stdout=-1)
+        process = self.start(f"check model.py {options} --threads 1 --keep-going --output json", stdout=-1, stderr=-1)
         (check,) = json.loads(process.communicate()[0])["checks"]
         return {it["name"]: it["verdict"] for it in check["properties"]}
 

@@ -23,6 +23,8 @@ const MIXED_STEPS_MAX: u32 = 200;
 /// Work is counted in steps of the full search: for a step of a mixed walk, and for one of a burst.
 const MIXED_STEP_WORK: u64 = 200;
 const BURST_STEP_WORK: u64 = 3;
+/// With so many nodes, their readings hardly recur in a burst. About every other step then calls a condition.
+const MANY_NODES: usize = 10;
 /// A new node state costs about this many calls of the model.
 const VALUE_CALLS: u64 = 4;
 /// Where bursts apply, mixed walks get one part in so many of the work.
@@ -177,9 +179,11 @@ impl<'a> Walking<'a> {
             for (_, _, ix, path) in paths {
                 let _ = part.own(self.found()).contains(*ix) || self.task.confirm(part, *ix, path, &mut self.found);
             }
+            let has_slow_conditions = nodes.node_count() >= MANY_NODES && system.condition_work() > 0;
+            let step_work = if has_slow_conditions { nodes.call_work() / 2 } else { BURST_STEP_WORK };
             self.bursts.spend(
                 walk_count,
-                steps * BURST_STEP_WORK + (nodes.value_count() - value_count) * VALUE_CALLS * nodes.call_work(),
+                steps * step_work + (nodes.value_count() - value_count) * VALUE_CALLS * nodes.call_work(),
             );
             self.count(walk_count, steps);
             if !self.has_room(nodes.value_count(), bytes) {
