@@ -4,7 +4,7 @@
 //! does there, the faults of the run, and the step after which the violation is unavoidable. Equal steps do not show
 //! that the correct protocol has the violation too, so that claim needs a replay.
 
-use serde::Serialize;
+use serde::{Deserialize, Serialize};
 
 use crate::cluster::{Entry, Instance, find_entry};
 use crate::model::{Environment, FAULTS, WithinSteps};
@@ -20,7 +20,7 @@ const QUOTE_WIDTH_MAX: usize = 100;
 /// It may be a fork with a bug of its own, so no report calls it correct.
 const PLAIN: &str = "the protocol without the deviation";
 
-#[derive(Clone, Debug, Serialize)]
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub(crate) struct Cause {
     /// The text that follows "Cause:".
     pub(crate) sentence: String,
@@ -30,12 +30,17 @@ pub(crate) struct Cause {
     diverges: Option<usize>,
     /// The step after which the violation is unavoidable, unless it is the violating step itself.
     unavoidable: Option<usize>,
+    /// Whether the run is compared with a base, and not with the protocol without its deviations.
+    is_change: bool,
 }
 
 impl Cause {
+    /// The extension of the file beside a saved code that has the cause of its change.
+    pub(crate) const EXTENSION: &str = "cause";
+
     /// The cause of a violation that a base does not have. `diverges` is the first step at which the base differs.
-    pub(crate) fn of_change(sentence: &str, diverges: Option<usize>) -> Self {
-        Self { sentence: sentence.to_owned(), brief: Some(sentence.to_owned()), diverges, unavoidable: None }
+    pub(super) fn of_change(sentence: &str, diverges: Option<usize>) -> Self {
+        Self { sentence: sentence.to_owned(), brief: Some(sentence.to_owned()), diverges, unavoidable: None, is_change: true }
     }
 
     /// The cause of a counterexample; `None` for a witness. It says less if its protocol is not in the catalogue.
@@ -48,7 +53,7 @@ impl Cause {
             // Most refusals do not declare whether the model has a mistake, or has hit a limit of the tool.
             Some(Breakdown::Refusal(_)) => {
                 let sentence = "the model cannot be checked as it is written; this is no violation.".to_owned();
-                return Some(Self { brief: Some(sentence.clone()), sentence, diverges: None, unavoidable: None });
+                return Some(Self { brief: Some(sentence.clone()), sentence, ..Self::default() });
             }
             Some(Breakdown::Panic(message)) => Some(places_of_panic(message)).filter(|places| !places.is_empty()),
             None => None,
@@ -85,7 +90,7 @@ impl Cause {
             clauses.splice(..1, allows_faults.then(|| "the run needs no fault".to_owned()));
         }
         let brief = (!clauses.is_empty()).then(|| clauses.join("; ") + ".");
-        Some(Self { sentence, brief, diverges, unavoidable })
+        Some(Self { sentence, brief, diverges, unavoidable, is_change: false })
     }
 }
 

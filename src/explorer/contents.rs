@@ -1,5 +1,6 @@
 //! What the explorer offers.
 
+use crate::account::Cause;
 use crate::cluster::Entry;
 use crate::spec::{CheckRequest, Incident};
 
@@ -11,12 +12,14 @@ pub(crate) struct Offered<'c> {
     pub(crate) checks: Vec<CheckRequest>,
     /// The bug reports that some of the checks reproduce, each with the name of its spec.
     pub(crate) incidents: Vec<(String, Incident)>,
+    /// The code of a run that was compared with a base, and its cause.
+    pub(crate) change: Option<(String, Cause)>,
 }
 
 impl<'c> Offered<'c> {
     /// These protocols, without checks.
     pub(crate) fn of(catalogue: &'c [&'c dyn Entry]) -> Self {
-        Self { catalogue, checks: Vec::new(), incidents: Vec::new() }
+        Self { catalogue, checks: Vec::new(), incidents: Vec::new(), change: None }
     }
 }
 

@@ -152,8 +152,10 @@ impl<'c> Router<'c> {
             }
             ("insight", ..) => {
                 let run = run()?;
-                let trace = runs.analysed(&run);
-                let cause = trace.and_then(|trace| Cause::of(&trace, runs.labels(&run), self.contents.catalogue));
+                let cause = match &self.contents.change {
+                    Some((code, cause)) if *code == run.code() => Some(cause.clone()),
+                    _ => runs.analysed(&run).and_then(|it| Cause::of(&it, runs.labels(&run), self.contents.catalogue)),
+                };
                 Response::json(&json!({ "cause": cause }))
             }
             ("machine", ..) => {

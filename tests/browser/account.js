@@ -81,6 +81,7 @@ export default {
     s.write("pay.py", MISSPELT.replace("= -1", "= 2"));
     s.run("check pay.py --against old/pay.py --output html=page.html");
     await s.open("page.html");
+    await s.click(".checks a");
     await s.expect(".why .edit", "pay.py:10");
     await s.expect(".why .cause", "the base first differs at step 2");
   },

@@ -11,11 +11,11 @@ const SPEC = `protocol = "commit.py"
 [[check]]
 name = "plain"
 [[check]]
-name = "lossy"
-faults = { drops = 1 }
+name = "pause"
+faults = { pauses = 1 }
 [[check]]
-name = "anything goes"
-expect = { everywhere = "any" }
+name = "known bug"
+expect = { everywhere = "violated" }
 `;
 
 export default {
@@ -56,6 +56,8 @@ export default {
     await s.expect("#step-3 .tag", "base differs");
     const [cause] = await s.texts(".why .cause");
     assert.ok(stdout.replaceAll("`", "").replace(/\s+/g, " ").includes(cause), stdout);
+    await s.serve(stdout.match(/open: +quorate (.*)/)[1]);
+    await s.expect(".why .cause", cause);
   },
 
   async "a property is violated at its first step, although its evidence changes later"(s) {

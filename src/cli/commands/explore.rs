@@ -6,7 +6,7 @@ use std::path::PathBuf;
 use crate::cli::args::ExploreArgs;
 use crate::cli::loading::with_models;
 use crate::cli::models::Named;
-use crate::cli::saved::{Saved, is_run, load_one};
+use crate::cli::saved::{Saved, cause_beside, is_run, load_one};
 use crate::cli::stamps::Stamps;
 use crate::cli::watch::neighbours;
 use crate::cli::{Session, Streams};
@@ -144,7 +144,8 @@ fn open<'c>(session: &Session<'c>, args: &ExploreArgs, streams: &mut Streams<'_>
             Saved::Code(code) => code,
             Saved::Trace(found) => Code::of_trace(&found.trace, session.catalogue).map_err(Error::Gone)?,
         };
-        return Ok(Opened { code, contents: Offered::of(session.catalogue) });
+        let change = cause_beside(session, target).map(|cause| (code.clone(), cause));
+        return Ok(Opened { code, contents: Offered { change, ..Offered::of(session.catalogue) } });
     }
     Ok(Opened { code: String::new(), contents: with_specs(session, &find::target(workspace, target)?)? })
 }
@@ -153,7 +154,7 @@ fn with_specs<'c>(session: &Session<'c>, files: &[PathBuf]) -> Result<Offered<'c
     let specs = find::read_specs(session.workspace(), files)?;
     let incidents = specs.iter().filter_map(|spec| Some((spec.name(), spec.incident.clone()?))).collect();
     let checks = specs.into_iter().flat_map(|spec| spec.qualified().checks).collect();
-    Ok(Offered { catalogue: session.catalogue, checks, incidents })
+    Ok(Offered { catalogue: session.catalogue, checks, incidents, change: None })
 }
 
 /// The check that `quorate check` runs with the same options.

@@ -8,14 +8,15 @@ use crate::cli::args::logs::LimitArgs;
 use crate::cli::bounded::Bounded;
 use crate::cli::saved::{Replayed, read_one, replay_saved};
 use crate::cli::{Error, Session, Streams};
-use crate::cluster::Entry;
+use crate::cluster::{Entry, find_entry};
 use crate::exit::Exit;
 use crate::program;
 use crate::project::ModelOptions;
 use crate::project::models::is_spec;
 use crate::report::labelled_comparison;
 use crate::report::style::{FAINT, paint};
-use crate::report::traces::{Retold, TraceFormat, python_regression_test, python_test, rust_regression_test};
+use crate::report::traces::{Retold, TraceFormat, page_run, python_regression_test, python_test, rust_regression_test};
+use crate::report::viewer::Page;
 use crate::spec::CheckRequest;
 use crate::trace::{
     Code, Labels, NO_RETURN_STATES_MAX, Trace, analysed_within, minimise_within, story, story_labelled, test_source,
@@ -103,7 +104,11 @@ fn converted(session: &Session<'_>, source: &str, format: &TraceFormat) -> Resul
         system: &*replayed.system,
         path: &replayed.path,
     };
-    Ok((format.write)(retold))
+    Ok(match format.name {
+        // The whole cause needs the protocol without its deviations.
+        "html" => Page::of(page_run(retold, find_entry(session.catalogue, &trace.instance.protocol))).html(),
+        _ => (format.write)(retold),
+    })
 }
 
 fn as_test(session: &Session<'_>, source: &str, catalogue: &str) -> Result<String, Error> {

@@ -90,7 +90,8 @@ function useNavigation(searches, setNotice) {
 
   const followAddress = () => {
     const { code, searchFirst, number } = parseAddress();
-    const onlyRun = offline?.runs.length === 1 && offline.checks.length <= 1 && latest.current === 0;
+    const onlyRun = offline?.runs.length === 1 && offline.checks.length <= 1 && !offline.summary?.changes.length
+      && latest.current === 0;
     latest.current += 1;
     setNotice(null);
     if (place.searching) searches.stop();

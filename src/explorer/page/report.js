@@ -70,12 +70,16 @@ export function Report() {
   const checks = offline.checks.filter((check) => matches(check.title, check.words));
   const { passed = [], repeated = [], failed = [] } =
     Object.groupBy(checks, (check) => (check.expected ? "passed" : check.repeats ? "repeated" : "failed"));
-  const ofLevel = (...levels) => changes.filter(({ level }) => levels.includes(level))
-    .map((change) => html`<${Change} change=${change} />`);
-  const attention = [...ofLevel("error"), ...failed.map((check) => html`<${Failure} check=${check} />`), ...ofLevel("warning")];
+  const isNote = ({ level }) => !(level in TONES);
+  const changesThat = (test) => changes.filter(test).map((change) => html`<${Change} change=${change} />`);
+  const attention = [
+    ...changesThat((change) => !isNote(change) && change.leads),
+    ...failed.map((check) => html`<${Failure} check=${check} />`),
+    ...changesThat((change) => !isNote(change) && !change.leads),
+  ];
   const warnings = warningsOf(summary);
   const notes = caveats.filter((caveat) => !warnings.includes(caveat));
-  const harmless = ofLevel("note", "detail");
+  const harmless = changesThat(isNote);
   const linked = new Set([...offline.checks, ...changes].flatMap(runsOf));
   return html`<main class="start report">
     <header class=${TONES[summary?.tone]}>

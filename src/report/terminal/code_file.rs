@@ -6,8 +6,21 @@ use std::path::Path;
 
 use sha2::{Digest, Sha256};
 
+use crate::account::Cause;
+
 /// The folder of the files, below the working directory.
 const FOLDER: &str = ".quorate";
+
+/// Puts a cause beside the saved code `name`, or only removes that of an earlier check. The explorer has no base, so it
+/// could not compute the cause of a change.
+pub(super) fn set_cause(folder: &Path, name: &str, cause: Option<&Cause>) -> io::Result<()> {
+    let file = folder.join(name).with_extension(Cause::EXTENSION);
+    match (fs::remove_file(&file), cause) {
+        (Err(error), _) if error.kind() != io::ErrorKind::NotFound => Err(error),
+        (_, Some(cause)) => File::create_new(file)?.write_all(serde_json::to_string(cause)?.as_bytes()),
+        (_, None) => Ok(()),
+    }
+}
 
 /// Writes `content` to a file that is named after its hash, and returns the file's path from `folder`.
 pub(super) fn save(folder: &Path, content: &str, extension: &str) -> io::Result<String> {

@@ -2,8 +2,8 @@
 
 use std::path::Path;
 
-use super::code_file::save;
-use crate::account::{Finding, deviations};
+use super::code_file::{save, set_cause};
+use crate::account::{Cause, Finding, deviations};
 use crate::cluster::{Entry, find_entry};
 use crate::report::style::{FAINT, paint};
 use crate::run::Unsupported;
@@ -127,7 +127,13 @@ impl<'a> Layout<'a> {
 
     /// The name of a file with this code, or the code itself if no file can be written.
     pub(in crate::report) fn short_name(self, code: &str) -> String {
-        self.saved(code, "q1").unwrap_or_else(|| code.to_owned())
+        self.name_with_cause(code, None)
+    }
+
+    /// The same for a run that the explorer must show with this cause.
+    pub(in crate::report) fn name_with_cause(self, code: &str, cause: Option<&Cause>) -> String {
+        let has_cause = |name: &String| self.folder.is_some_and(|folder| set_cause(folder, name, cause).is_ok());
+        self.saved(code, "q1").filter(has_cause).unwrap_or_else(|| code.to_owned())
     }
 
     /// The name of a file with this content, if one can be written.

@@ -138,7 +138,7 @@ function tagsOf(run, row, cause) {
   const flags = run.diagram.flags.filter((flag) => flag.row === row);
   const flag = flags.find((one) => one.property === run.goal?.property) ?? flags.find((one) => !one.witness);
   return [
-    cause?.diverges === row && ["warn", run.change ? "base differs" : "deviation"],
+    cause?.diverges === row && ["warn", cause.is_change ? "base differs" : "deviation"],
     cause?.unavoidable === row && ["warn", "unavoidable"],
     run.diagram.loop_to === row - 1 && ["warn", "loop starts"],
     row === run.steps.length && run.diagram.loop_to !== null && ["warn", `↻ back to step ${run.diagram.loop_to + 1}`],

@@ -12,6 +12,7 @@ import { groupWith, nodeAt } from "quorate/fields";
 // In pixels.
 const GAP = 10;
 const SLOT = 21;
+const TONES = [3, 6, 5, 4, 2, 1];
 
 /** @type {WeakMap<Run, Bar[][]>} */
 const cache = new WeakMap();
@@ -60,8 +61,15 @@ export function leasesOf(run) {
   return byLane;
 }
 
+/** The CSS class for each name of a bar. @type {(run: Run) => Map<string, string>} */
+export function leaseTones(run) {
+  const names = new Set(leasesOf(run).flat().map(({ name }) => name));
+  return new Map([...names].map((name, at) => [name, `tone-${TONES[at % TONES.length]}`]));
+}
+
 /** @param {{ run: Run, grid: Grid, isVisible(from: number, to: number): boolean }} props */
 export function Leases({ run, grid, isVisible }) {
+  const tones = leaseTones(run);
   return grid.lanes.flatMap((lane) => {
     const bars = leasesOf(run)[lane];
     const width = Math.min(SLOT, (grid.laneWidth - 2 * GAP) / (1 + Math.max(0, ...bars.map(({ slot }) => slot))));
@@ -69,7 +77,7 @@ export function Leases({ run, grid, isVisible }) {
       const x = grid.x(lane) + GAP + slot * width;
       // Folded rows share a line, and the last one speaks for it.
       const numbers = new Map(left.flatMap((text, at) => (text === left[at - 1] ? [] : [[grid.y(from + at), text]])));
-      return html`<g class="lease" data-lane=${lane} data-name=${name}>
+      return html`<g class=${`lease ${tones.get(name)}`} data-lane=${lane} data-name=${name}>
         <title>${run.nodes[lane]}: ${name}</title>
         <rect x=${x} y=${grid.y(from) - 7} width=${width * 0.8} height=${Math.max(14, grid.y(to) - grid.y(from))} rx="3" />
         ${width > 10 && [...numbers].map(([y, text]) => html`<text x=${x + width * 0.4} y=${y + 4}>${text}</text>`)}

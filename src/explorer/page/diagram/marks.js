@@ -1,9 +1,13 @@
 // The marks of steps, and their legend. Each has its own shape, so none depends on colour.
 
-import { html } from "quorate/words";
-import { leasesOf } from "quorate/diagram/leases";
+import { cut, html } from "quorate/words";
+import { leaseTones } from "quorate/diagram/leases";
+
+/** The bars that the legend names. */
+const LEASES_MAX = 6;
 
 const crash = () => html`<rect x="-8" y="-8" width="16" height="16" rx="4" /><path d="M-4 -4l8 8m0 -8l-8 8" />`;
+const bar = () => html`<rect x="-5" y="-9" width="10" height="18" rx="3" />`;
 const play = () => html`<path d="M-5 -7.5L8 0L-5 7.5z" />`;
 
 /** By kind of step: the CSS class, the word in the legend, and the shape. */
@@ -26,11 +30,10 @@ const MARKS = {
   drift: ["drift", "clock drift", () => html`<path d="M-8 2q4 -8 8 0t8 0" />`],
   corrupt: ["corrupt", "corruption", () => html`<path d="M0 -8.5L8.5 6.5H-8.5z" />`],
   save: ["save", "save", () => html`<path d="M-4 -3.5h6l2 2v5.5h-8zM-2 4v-3h4v3" />`],
-  record: ["record", "recorded in the history", () => html`<circle r="9" />`],
+  record: ["record", "history", () => html`<circle r="9" />`],
 };
 
 const LINES = {
-  lease: ["lease", "what is left of a timer (in ticks) or a countdown", () => html`<rect x="-5" y="-9" width="10" height="18" rx="3" />`],
   drop: ["arrow drop", "lost", () => html`<path class="cross" d="M-5 -5l10 10m0 -10l-10 10" />`],
   duplicate: ["arrow", "duplicated", () => html`<path d="M-9 2h18M-9 -2h18" />`],
   fly: ["", "still in flight", () => html`<path class="fly" d="M-9 -4l18 8" />`],
@@ -49,8 +52,10 @@ export function Legend({ run }) {
   const kinds = new Set([...diagram.events, ...diagram.arrows].map(({ kind }) => (kind === "lost" ? "drop" : kind)));
   if (diagram.events.some((event) => event.saves)) kinds.add("save");
   if (run.explanation?.records?.some(Boolean)) kinds.add("record");
-  if (leasesOf(run).flat().length > 0) kinds.add("lease");
   const entries = Object.entries({ ...MARKS, ...LINES }).filter(([kind]) => kinds.has(kind));
+  for (const [name, tone] of [...leaseTones(run)].slice(0, LEASES_MAX)) {
+    entries.push([`lease ${name}`, [`lease ${tone}`, cut(name, 30), bar]]);
+  }
   return html`<ul class="legend" aria-label="Legend">${entries.map(([kind, [name, word, shape]]) => html`
     <li key=${kind}>
       <svg width="20" height="20" viewBox="-10 -10 20 20" aria-hidden="true"><g

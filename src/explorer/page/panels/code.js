@@ -80,11 +80,12 @@ export function Code({ run, row, diverges }) {
   const { excerpts, rows, is_traced: isTraced, deviations } = run.sources;
   const { shown, note } = rowToShow(run, row, rows);
   const handlers = (rows[shown] ?? []).map((index) => html`<${Listing} excerpt=${excerpts[index]} isTraced=${isTraced} />`);
+  const hasArms = rows[shown]?.some((index) => excerpts[index].ran.length > 0);
   const uses = deviations.map((excerpt) => html`<${Listing} excerpt=${excerpt} isDeviation />`);
   return html`<section class="panel code" aria-label="Source">
     <header>
       <h2>Source <small>${row ? `of step ${row}` : "of the start"}</small></h2>
-      <small>${isTraced ? "Marked lines have run" : "Marked lines match the event"}</small>
+      ${isTraced ? html`<small>Marked lines have run</small>` : hasArms && html`<small>Marked lines match the event</small>`}
     </header>
     <div class="scroll" tabindex="0" ref=${ref}>
       ${note && html`<p class="hint">${note}</p>`}

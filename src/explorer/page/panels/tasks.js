@@ -24,7 +24,7 @@ export function Tasks({ run, row, lanes, heading }) {
       <td class=${equal(was, is) ? "" : "changed"} data-waits=${run.nodes[lane]}>
         ${command ? html`<code class="command">${command}</code>` : is.length === 0 && html`<span class="none">—</span>`}
         ${is.map(({ name, file, line, text, locals, awaits }) => html`
-          <div class="wait" title=${`${file}:${line}\n${text}`}><i>${name}:${line}</i> ${awaits && html`<b>waits for ${awaits.join(", ")} </b>`}${text}</div>
+          <div class="wait" title=${`${file}:${line}\n${text}`}>${awaits && html`<b>waits for ${awaits.join(", ")} </b>`}<i>${name}:${line}</i> ${text}</div>
           <${Variables} locals=${locals} before=${was.filter((old) => old.name === name).flatMap((old) => old.locals)} />`)}
       </td>
     </tr>`;
