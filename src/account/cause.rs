@@ -40,7 +40,13 @@ impl Cause {
 
     /// The cause of a violation that a base does not have. `diverges` is the first step at which the base differs.
     pub(super) fn of_change(sentence: &str, diverges: Option<usize>) -> Self {
-        Self { sentence: sentence.to_owned(), brief: Some(sentence.to_owned()), diverges, unavoidable: None, is_change: true }
+        Self {
+            sentence: sentence.to_owned(),
+            brief: Some(sentence.to_owned()),
+            diverges,
+            unavoidable: None,
+            is_change: true,
+        }
     }
 
     /// The cause of a counterexample; `None` for a witness. It says less if its protocol is not in the catalogue.

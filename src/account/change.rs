@@ -1,6 +1,6 @@
 //! What every format says about a change.
 
-use super::cause::{effect, faults, only_ignored_messages_wait, quote};
+use super::cause::{Cause, effect, faults, only_ignored_messages_wait, quote};
 use super::finding::Finding;
 use super::run::RunResult;
 use crate::caveats::{Kind, Level};
@@ -105,6 +105,20 @@ impl<'a> ChangeAccount<'a> {
     /// The neighbour of a check that the edit breaks.
     pub(crate) fn regression(&self) -> Option<&'a Regression> {
         if let Topic::Survey(survey) = self.topic { survey.regression.as_ref() } else { None }
+    }
+
+    /// The cause of its counterexample.
+    pub(crate) fn cause(&self) -> Option<Cause> {
+        let shown = match self.topic {
+            Topic::Change(change) => &change.shown,
+            Topic::Survey(survey) => &survey.regression.as_ref()?.shown,
+        };
+        let Shown::Violation { divergence, .. } = shown else { return None };
+        let step = match divergence {
+            Divergence::Effects { step, .. } | Divergence::NotPossible { step } => Some(*step),
+            _ => None,
+        };
+        Some(Cause::of_change(&self.sentence, step))
     }
 
     /// Why the place may be wrong.

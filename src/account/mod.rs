@@ -47,4 +47,6 @@ pub(crate) use setting::setting;
 pub(crate) use shared::Shared;
 pub(crate) use unstarted::unstarted;
 pub(crate) use walks::WalkAccount;
+#[cfg(feature = "commands")]
+pub(crate) use whole::changes;
 pub(crate) use whole::{Account, CheckAccount};

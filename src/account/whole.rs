@@ -51,7 +51,7 @@ pub(crate) struct CheckAccount<'a> {
     findings: OnceCell<Vec<Finding<'a>>>,
 }
 
-pub(super) fn changes<'a>(run: &RunResult<'a>) -> Vec<ChangeAccount<'a>> {
+pub(crate) fn changes<'a>(run: &RunResult<'a>) -> Vec<ChangeAccount<'a>> {
     let changes = run.followup.changes().iter().map(|change| ChangeAccount::of(change, run));
     let surveys = run.followup.surveys().iter().map(|survey| ChangeAccount::of_survey(survey, run));
     let mut all: Vec<_> = changes.chain(surveys).collect();

@@ -4,7 +4,6 @@ use serde::Deserialize;
 use serde_json::Value as Json;
 
 use super::Session;
-#[cfg(feature = "explorer")]
 use crate::account::Cause;
 use crate::cluster::Instance;
 use crate::engine::Path;
@@ -80,7 +79,6 @@ pub(crate) fn load(session: &Session<'_>, source: &str) -> Result<Vec<Saved>, Er
 }
 
 /// The cause that `check --against` has saved beside the code in the file `source`.
-#[cfg(feature = "explorer")]
 pub(crate) fn cause_beside(session: &Session<'_>, source: &str) -> Option<Cause> {
     let file = format!("{}.{}", source.strip_suffix(".q1")?, Cause::EXTENSION);
     serde_json::from_str(&session.workspace().read(file.as_ref()).ok()?.text).ok()

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 use std::path::Path;
 
-use crate::account::{RunResult, failing_traces};
+use crate::account::{RunResult, changes, failing_traces};
 use crate::cli::{Error, Session, Streams};
 use crate::project::files::{self, free_name, slug};
 use crate::report::style::{FAINT, paint};
@@ -41,10 +41,11 @@ pub(crate) fn write_artifacts<'r>(
         folder.write(check, trace, "json", &trace.to_json())?;
         folder.write(check, trace, "md", &labelled_page(trace, &title, run.catalogue))?;
     }
+    let changes = changes(run);
     let failing = run.checks.iter().map(|checked| (checked, failing_traces(checked)));
     for (checked, traces) in failing.chain(regressions(run).map(|checked| (checked, checked.traces().collect()))) {
         for trace in traces {
-            if let Some(html) = trace_page(run, checked, trace) {
+            if let Some(html) = trace_page(run, checked, trace, &changes) {
                 pages.push(Artifact { trace, file: folder.write(&checked.check, trace, "html", &html)? });
             }
         }

@@ -45,11 +45,14 @@ fn change(message: &ChangeAccount<'_>, layout: Layout<'_>, is_printed: bool) -> 
         body.extend(message.doubt().map(|doubt| format!("{}\n", paint(FAINT, doubt))));
     }
     body.push('\n');
+    // This also saves the cause for a run that is printed above.
+    let name = |code: &str| layout.name_with_cause(code, message.cause().as_ref());
+    let open = message.finding.as_ref().and_then(|finding| finding.open_command(name));
     match &message.finding {
         Some(_) if is_printed && message.regression().is_none() => body += &paragraph("cause:", &message.sentence),
-        Some(finding @ Finding { trace, labels, .. }) => {
+        Some(Finding { trace, labels, .. }) => {
             body += &(brief_labelled(trace, labels, width) + &paragraph("cause:", &message.sentence));
-            if let Some(command) = finding.open_command(|code| layout.short_name(code)) {
+            if let Some(command) = open {
                 body += &format!("{}  {command}\n", paint(FAINT, "open:"));
             }
         }

@@ -4,9 +4,7 @@
 
 use std::time::Instant;
 
-use crate::account::{
-    Account, Cause, ChangeAccount, CheckAccount, RunResult, Tone, diff, failing_traces, open_command,
-};
+use crate::account::{Account, ChangeAccount, CheckAccount, RunResult, Tone, diff, failing_traces, open_command};
 use crate::exit::Exit;
 use crate::report::numbers::counted;
 use crate::report::traces::{Retold, page_run};
@@ -22,7 +20,8 @@ const EXPECTED_MAX: usize = 40;
 
 pub(in crate::report) fn report(account: &Account<'_>) -> String {
     let mut runs = Runs { run: &account.run, traces: Vec::new(), pages: Vec::new() };
-    let changes = account.changes.iter().map(|one| change(one, &mut runs)).collect();
+    let leading = account.changes_around_failures().0.len();
+    let changes = account.changes.iter().enumerate().map(|(ix, one)| change(one, ix < leading, &mut runs)).collect();
     let checks = account.failures_first().into_iter().map(|check| row(check, &mut runs)).collect();
     let summary = Some(summary(account, changes));
     Page { title: "quorate check".to_owned(), runs: runs.pages, checks, summary }.html()
@@ -75,16 +74,17 @@ impl<'a> Runs<'a> {
     }
 }
 
-fn change<'a>(change: &'a ChangeAccount<'_>, runs: &mut Runs<'a>) -> PageChange {
+fn change<'a>(change: &'a ChangeAccount<'_>, leads: bool, runs: &mut Runs<'a>) -> PageChange {
     let checked = change.regression().map_or(&runs.run.checks[change.check_ixs[0]], |regression| &regression.checked);
     let links = runs.link(checked, change.finding.iter().map(|finding| finding.trace).collect(), FAILURES_MAX);
     for ix in &links.runs {
-        runs.pages[*ix].explanation.cause = Some(Cause::of_change(&change.sentence, None));
+        runs.pages[*ix].explanation.cause = change.cause();
     }
     PageChange {
         word: change.word,
         title: change.title.clone(),
         level: change.level,
+        leads,
         place: change.place.map(|place| format!("{}:{}", place.file, place.line)),
         diff: change.place.map(diff).unwrap_or_default(),
         verdicts: change.verdicts.clone(),
@@ -96,8 +96,17 @@ fn change<'a>(change: &'a ChangeAccount<'_>, runs: &mut Runs<'a>) -> PageChange 
 
 /// The offline page of one trace of a check; `None` if the trace does not replay.
 #[cfg(feature = "commands")]
-pub(crate) fn trace_page(run: &RunResult<'_>, checked: &CheckResult, trace: &Trace) -> Option<String> {
-    Some(Page::of(replayed(run, checked, trace)?).html())
+pub(crate) fn trace_page(
+    run: &RunResult<'_>,
+    checked: &CheckResult,
+    trace: &Trace,
+    changes: &[ChangeAccount<'_>],
+) -> Option<String> {
+    let mut page = replayed(run, checked, trace)?;
+    if let Some(change) = changes.iter().find(|it| it.finding.as_ref().is_some_and(|finding| finding.trace == trace)) {
+        page.explanation.cause = change.cause();
+    }
+    Some(Page::of(page).html())
 }
 
 fn replayed(run: &RunResult<'_>, checked: &CheckResult, trace: &Trace) -> Option<PageRun> {
@@ -142,7 +151,7 @@ fn row<'a>(check: &'a CheckAccount<'_>, runs: &mut Runs<'a>) -> PageCheck {
         status: plain(&status_word(checked)),
         words: if reasons.is_empty() { passed(checked) } else { reasons.join("; ") },
         tone: check.tone,
-        repeats: check.is_explained,
+        repeats: check.is_explained || check.repeats(),
         caveats: check.notable().cloned().collect(),
         links,
     }

@@ -134,6 +134,8 @@ pub(crate) struct PageChange {
     pub(crate) word: &'static str,
     pub(crate) title: String,
     pub(crate) level: Level,
+    /// Whether it comes before the failed checks.
+    pub(crate) leads: bool,
     /// The file and the line of the edit.
     pub(crate) place: Option<String>,
     pub(crate) diff: Vec<String>,
