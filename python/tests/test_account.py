@@ -216,7 +216,7 @@ class Caveats(Reports):
         self.quorate(command, 1, "client bob: ./add.sh with two clients 1 request ann -> server: INCR")
         self.quorate(f"check {self.program()}", 0, "counter two clients", "holds up to a bound")
         self.quorate(f"{command} --verbose", 1, "checked counter; two clients")
-        self.quorate(f"{command} --output markdown", 1, "participant n1 as bob", "n0->>n2: INCR")
+        self.quorate(f"{command} --output markdown", 1, "participant n1 as bob", "n0->>n2: 1. INCR")
 
     def test_the_cause_from_a_base_is_in_every_format(self) -> None:
         source = """

@@ -47,9 +47,9 @@ class Runs(Case):
         self.copy("tests/runs/trap.py")
         sequel = "deliver worker1 -> lock0: take()"
         self.quorate("check trap.py --output json=r.json", 1, "after 2 steps", sequel, "the run stands still", WAITS)
-        self.quorate("trace show r.json", 0, sequel, WAITS)
-        self.quorate("trace convert r.json --to mermaid", 0, "6. take()")
-        self.quorate("replay r.json", 0, "all 2 steps")
+        self.quorate("trace show r.json --load trap.py", 0, sequel, WAITS)
+        self.quorate("trace convert r.json --load trap.py --to mermaid", 0, "6. take()")
+        self.quorate("replay r.json --load trap.py", 0, "all 2 steps")
 
     def test_task_that_keeps_running_in_a_trap_is_not_waiting(self):
         model = self.copy("tests/runs/trap.py")

@@ -10,7 +10,7 @@ use crate::report::traces::{TRACE_FORMATS, TraceFormat};
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum TraceCommand {
-    /// Print each step, when the violation becomes unavoidable, and where the correct protocol behaves differently
+    /// Print each step, when the violation becomes unavoidable, and where a deviation first acts
     Show {
         /// A trace, a JSON report with one trace, or a code (`q1:…`)
         #[arg(value_name = "FILE|CODE")]

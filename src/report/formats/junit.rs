@@ -41,7 +41,7 @@ pub(in crate::report) fn report(account: &Account<'_>) -> String {
     text
 }
 
-fn suite(account: &Account<'_>, protocol: &str, checks: &[&CheckAccount<'_>], text: &mut String) {
+fn suite<'a>(account: &Account<'a>, protocol: &str, checks: &[&CheckAccount<'a>], text: &mut String) {
     let own = || checks.iter().copied().filter(|check| check.result.check.instance.protocol == protocol);
     let (failures, errors) = counts(own().map(|check| check.result));
     let elapsed_us = own().map(|check| elapsed_us(check.result)).sum();
@@ -56,14 +56,14 @@ fn suite(account: &Account<'_>, protocol: &str, checks: &[&CheckAccount<'_>], te
     *text += "  </testsuite>\n";
 }
 
-fn case(account: &Account<'_>, of_check: &CheckAccount<'_>, text: &mut String) {
+fn case<'a>(account: &Account<'a>, of_check: &CheckAccount<'a>, text: &mut String) {
     let CheckAccount { result: checked, reasons, .. } = of_check;
     let check = &checked.check;
     let class = quoted(&format!("quorate.{}", check.instance.protocol));
     let time = seconds(elapsed_us(checked));
     let _ = write!(text, "    <testcase classname={class} name={} time=\"{time}\"", quoted(&check.name));
     // A change is described once, in the check that shows it best.
-    let is_first = |change: &&ChangeAccount<'_>| std::ptr::eq(&account.checks[change.check_ixs[0]], of_check);
+    let is_first = |change: &&ChangeAccount<'_>| std::ptr::eq(account.checks[change.check_ixs[0]].result, *checked);
     let (own, others): (Vec<_>, Vec<_>) = account.changes_of(of_check).partition(is_first);
     let mut remarks: Vec<String> = own.iter().flat_map(|change| change.summary()).collect();
     remarks.extend(others.iter().map(|change| change.title.clone()));

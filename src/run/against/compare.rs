@@ -6,7 +6,7 @@ use std::time::Duration;
 use indexmap::IndexMap;
 
 use super::case::{Base, Case, Subject, guarded, timer};
-use super::group::{Change, changes};
+use super::group::{Change, grouped};
 use super::survey::{Survey, Surveyor};
 use crate::project::Workspace;
 use crate::run::board::Job;
@@ -64,7 +64,7 @@ pub(crate) fn compare(
     let uncompared = comparison.skipped.iter().map(|(ix, _)| (*ix, Rank::of_check(&results[*ix])));
     let ranks = cases.iter().map(|case| (case.subject.ix, case.rank())).chain(uncompared);
     let with_bug: Vec<usize> = ranks.filter(|(_, rank)| rank.is_bug()).map(|(ix, _)| ix).collect();
-    comparison.changes = changes(cases);
+    comparison.changes = grouped(cases);
     let edits = comparison.uncaught_edits(bases, jobs, &with_bug);
     let time = neighbour_time / edits.len().max(1) as u32;
     let surveyor = Surveyor { bases, jobs, results, runner, workspace, time };

@@ -25,7 +25,7 @@ struct Group<'a> {
 }
 
 /// `cases` and the result have the worst first.
-pub(super) fn changes(cases: Vec<Case<'_>>) -> Vec<Change> {
+pub(super) fn grouped(cases: Vec<Case<'_>>) -> Vec<Change> {
     let mut groups: Vec<Group<'_>> = Vec::new();
     for case in cases {
         let own: Vec<usize> =

@@ -184,12 +184,12 @@ mod tests {
             1  deliver   client0 -> server: Acquire { ttl_ms: 500 }  last_token 0 -> 1
             2  LOST      server -> client1: Granted { token: 1, to: client0 }
             3  deliver   server -> client0: Granted { token: 1, to: client0 }
-                             records client0; Waiting -> Holding(1)
+                                                                     records client0; Waiting -> Holding(1)
             4  CRASH     server
             5  restart   server                                      holder client0 -> none
             6  deliver   client1 -> server: Acquire { ttl_ms: 500 }  holder none -> client1
             7  deliver   server -> client1: Granted { token: 1, to: client1 }
-                             records client1; Waiting -> Holding(1)
+                                                                     records client1; Waiting -> Holding(1)
         ");
     }
 
