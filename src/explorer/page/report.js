@@ -84,7 +84,7 @@ export function Report() {
   return html`<main class="start report">
     <header class=${TONES[summary?.tone]}>
       <h1>${summary?.result ?? title}</h1>
-      ${summary && html`<p>${summary.totals}</p><p><code>${summary.command}</code></p>`}
+      ${summary && html`<p>${summary.totals}</p>`}
       ${offline.checks.length > 1 && field}
     </header>
     ${attention.length + warnings.length > 0 && html`<h2>Needs attention</h2>`}

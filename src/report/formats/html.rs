@@ -42,7 +42,7 @@ fn summary(account: &Account<'_>, changes: Vec<PageChange>) -> PageSummary {
         caveat
     });
     let totals = plain(&total_line(account)).trim().to_owned();
-    PageSummary { tone, result, totals, command: account.run.command.to_owned(), changes, caveats: caveats.collect() }
+    PageSummary { tone, result, totals, changes, caveats: caveats.collect() }
 }
 
 /// The runs of a report, each once.

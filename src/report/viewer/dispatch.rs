@@ -128,7 +128,7 @@ impl Actor for Server {
     }
 }
 
-impl Server {
+impl Voter for Server {
     fn step(&self, msg: Msg) {
         match msg {
             Msg::Vote(Vote::Yes) => self.commit(),

@@ -123,7 +123,6 @@ pub(crate) struct PageSummary {
     pub(crate) tone: Tone,
     pub(crate) result: &'static str,
     pub(crate) totals: String,
-    pub(crate) command: String,
     /// Against a base, the worst first.
     pub(crate) changes: Vec<PageChange>,
     pub(crate) caveats: Vec<Caveat>,

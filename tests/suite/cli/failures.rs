@@ -40,7 +40,7 @@ fn a_red_row_opens_its_counterexample_with_one_click() {
     let browser = Browser::without_network();
     browser.open(&format!("file://{}/report.html", project.folder.display()));
     browser.expect(".checks li", "FAILEDturnstile: broken 0");
-    browser.expect(".passed tr:last-child", "Open with");
+    browser.expect(".passed tbody tr:last-child", "Open with");
     browser.click(".checks li");
     browser.expect("[aria-selected=true] .tag.bad", "one-at-a-time");
     browser.expect(".middle > .why .cause", "let-all-in first acts at step");

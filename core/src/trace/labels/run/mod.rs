@@ -4,7 +4,6 @@ mod notes;
 
 use indexmap::IndexMap;
 
-use self::notes::{Note, Replayed};
 use super::captions::Captions;
 use super::clock::Moment;
 use super::effects::{Effect, Ranking, Verb};
@@ -48,6 +47,25 @@ pub struct Labels {
     /// The initial state of the correct protocol.
     correct_start: Option<Snapshot>,
     end: End,
+}
+
+/// What is said beside one step.
+#[derive(Debug)]
+struct Note {
+    text: String,
+    /// Whether it says something that the changes of the step do not: the protocol's own words, or the time left.
+    is_own: bool,
+    /// What the step records in the history. The text may leave that out.
+    record: Option<String>,
+}
+
+/// A run in its system.
+#[derive(Clone, Copy)]
+struct Replayed<'a> {
+    system: &'a dyn Explain,
+    path: &'a Path,
+    /// In timed mode.
+    tick_ms: Option<u32>,
 }
 
 impl std::fmt::Debug for Labels {

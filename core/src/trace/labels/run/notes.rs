@@ -2,10 +2,9 @@
 
 use rustc_hash::FxHashSet;
 
-use super::Labels;
-use crate::engine::Path;
+use super::{Labels, Note, Replayed};
 use crate::system::words::for_display;
-use crate::system::{Action, ActionKind, Explain, Lane, Meaning, Snapshot, Successors};
+use crate::system::{Action, ActionKind, Lane, Meaning, Snapshot, Successors};
 use crate::trace::labels::abbreviation::Use;
 use crate::trace::labels::arrivals::arrivals;
 use crate::trace::labels::clock::moments;
@@ -13,25 +12,6 @@ use crate::trace::labels::effects::Verb;
 use crate::trace::labels::records::Record;
 use crate::trace::record::part_changes;
 use crate::trace::{Change, Contrast, Part, Step, Trace};
-
-/// What is said beside one step.
-#[derive(Debug)]
-pub(super) struct Note {
-    pub(super) text: String,
-    /// Whether it says something that the changes of the step do not: the protocol's own words, or the time left.
-    pub(super) is_own: bool,
-    /// What the step records in the history. The text may leave that out.
-    pub(super) record: Option<String>,
-}
-
-/// A run in its system.
-#[derive(Clone, Copy)]
-pub(super) struct Replayed<'a> {
-    pub(super) system: &'a dyn Explain,
-    pub(super) path: &'a Path,
-    /// In timed mode.
-    pub(super) tick_ms: Option<u32>,
-}
 
 impl Labels {
     pub(super) fn with_steps(
