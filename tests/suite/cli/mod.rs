@@ -122,7 +122,7 @@ fn stable(text: &str) -> String {
     let mut words: Vec<String> = text.split(' ').map(str::to_owned).collect();
     for ix in 1..words.len() {
         let unit = words[ix].trim_end_matches(|c: char| !c.is_alphabetic());
-        let unit = unit.split(['\n', ';', ',']).next().unwrap_or_default();
+        let unit = unit.split(['\n', ';', ',', '"']).next().unwrap_or_default();
         let is_number = |word: &str| !word.is_empty() && word.chars().all(|c| c.is_ascii_digit() || ".,".contains(c));
         if units.contains(&unit) && is_number(&words[ix - 1]) {
             words[ix - 1] = "0.00".to_owned();
