@@ -20,7 +20,7 @@
 //! | `whole` | mapping a path of a reduced system to the full one |
 //! | `labels/` | short texts for messages, timers, choices and steps |
 //! | `text/` | the numbered story, in full and in about ten lines; the instance in one sentence |
-//! | `analysis/` | minimisation, the canonical order, the point of no return and the contrast |
+//! | `analysis/` | minimisation, the canonical order, the point of no return, the contrast, and the sequel of a trap |
 
 mod analysis;
 mod causes;
@@ -39,7 +39,7 @@ mod text;
 mod whole;
 mod written;
 
-pub use analysis::analyse::{NO_RETURN_STATES_MAX, analysed, analysed_within};
+pub use analysis::analyse::{NO_RETURN_STATES_MAX, analysed, analysed_after_search, analysed_within};
 pub use analysis::bounds::Bounds;
 pub use analysis::contrast::{contrast, contrast_of, contrast_within};
 pub use analysis::no_return::{NoReturn, no_return, no_return_within};
@@ -62,7 +62,8 @@ pub use whole::{in_whole, until_stuck};
 pub use written::Written;
 #[doc(hidden)]
 pub use {
-    labels::{Phrase, shown_snapshot},
+    analysis::sequel::with_sequel,
+    labels::{Moment, Phrase, calls as shown_calls, shown_snapshot},
     text::brief::step_lines,
     text::story::{event_of, standstill},
 };

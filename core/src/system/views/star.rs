@@ -3,7 +3,7 @@
 //! A state is a [`Centre`], one [`Part`] for each leaf, and the [`Budgets`] that are left. The
 //! [decoupled search](crate::proof::decoupled) works on these.
 
-use crate::system::{FairInstance, Word};
+use crate::system::{Diagram, FairInstance, Word};
 
 /// The nodes of the centre, the messages between them, the history, and what the assumptions read of each leaf.
 pub type Centre = u32;
@@ -160,6 +160,18 @@ pub trait StarSystem {
     /// The same for two centres.
     fn reading_of_centre(&self, property_ix: usize, centre: Centre) -> Vec<u32>;
 
+    /// Whether the model may give [`diagrams`](Self::diagrams).
+    fn has_diagrams(&self) -> bool;
+
+    /// A diagram for the condition of a property, and one for its trigger. The centre and each option of each leaf have
+    /// both ends of a step, which are equal for a state.
+    fn diagrams(
+        &mut self,
+        property_ix: usize,
+        centres: [Centre; 2],
+        options: &[Vec<[Part; 2]>],
+    ) -> Option<Vec<Diagram>>;
+
     /// The leaves that may be interchangeable with the next one. Nothing is verified.
     fn exchanges(&self) -> Vec<usize>;
 
@@ -174,6 +186,9 @@ pub trait StarSystem {
 
     /// For tests: from now on, centres lack what the assumptions read of the leaves.
     fn ignore_assumed_readings(&mut self);
+
+    /// For tests: from now on, an echo does not depend on what the assumptions read of its leaf.
+    fn share_all_echoes(&mut self);
 
     /// The work of calling the model's code once, in steps of the full search.
     fn call_work(&self) -> u64;
