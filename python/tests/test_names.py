@@ -55,10 +55,10 @@ class Names(Case):
                 def ball(self):
                     spawn(self.hit())
                 async def hit(self):
-                    await self.peers[0].ball()
+                    spawn(self.peers[0].ball())
             Player.many(2)
             """)
-        self.assertLess(self.states("--network fifo --timing '{mode=\"timed\",delay=0}' --max-states 5000"), 500)
+        self.assertLess(self.states("--network fifo --max-states 500"), 100)
 
 
 class Messages(Case):
@@ -77,7 +77,7 @@ class Messages(Case):
     def test_a_model_that_grows_forever_names_the_cause(self):
         for line, cause in [
             ("await backend.echo(unique_token())", "calls of `unique_token()` in the loop at model.py:"),
-            ("tries += await backend.echo(1)", "`tries` in the loop at model.py:"),
+            ("tries += 1; await sleep(1)", "`tries` in the loop at model.py:"),
             ("await etcd.put('k', 1)", "the revision of etcd"),
         ]:
             self.model(model(["pass"], (1, f"tries = 0\nwhile True:\n    {line}")) + "etcd = stores.Etcd.one()")
