@@ -4,7 +4,7 @@
 //! does there, the faults of the run, and the step after which the violation is unavoidable. Equal steps do not show
 //! that the correct protocol has the violation too, so that claim needs a replay.
 
-use serde::Serialize;
+use serde::{Deserialize, Serialize};
 
 use crate::cluster::{Entry, Instance, find_entry};
 use crate::model::{Environment, FAULTS, WithinSteps};
@@ -17,8 +17,10 @@ use crate::trace::{Contrast, Ending, Labels, NoReturn, Outcome, Phrase, Replay, 
 /// Faults that are named; the others are counted.
 const FAULTS_MAX: usize = 3;
 const QUOTE_WIDTH_MAX: usize = 100;
+/// It may be a fork with a bug of its own, so no report calls it correct.
+const PLAIN: &str = "the protocol without the deviation";
 
-#[derive(Clone, Debug, Serialize)]
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub(crate) struct Cause {
     /// The text that follows "Cause:".
     pub(crate) sentence: String,
@@ -28,9 +30,25 @@ pub(crate) struct Cause {
     diverges: Option<usize>,
     /// The step after which the violation is unavoidable, unless it is the violating step itself.
     unavoidable: Option<usize>,
+    /// Whether the run is compared with a base, and not with the protocol without its deviations.
+    is_change: bool,
 }
 
 impl Cause {
+    /// The extension of the file beside a saved code that has the cause of its change.
+    pub(crate) const EXTENSION: &str = "cause";
+
+    /// The cause of a violation that a base does not have. `diverges` is the first step at which the base differs.
+    pub(super) fn of_change(sentence: &str, diverges: Option<usize>) -> Self {
+        Self {
+            sentence: sentence.to_owned(),
+            brief: Some(sentence.to_owned()),
+            diverges,
+            unavoidable: None,
+            is_change: true,
+        }
+    }
+
     /// The cause of a counterexample; `None` for a witness. It says less if its protocol is not in the catalogue.
     pub(crate) fn of(trace: &Trace, labels: &Labels, catalogue: &[&dyn Entry]) -> Option<Self> {
         if trace.verdict != Outcome::Violated {
@@ -41,7 +59,7 @@ impl Cause {
             // Most refusals do not declare whether the model has a mistake, or has hit a limit of the tool.
             Some(Breakdown::Refusal(_)) => {
                 let sentence = "the model cannot be checked as it is written; this is no violation.".to_owned();
-                return Some(Self { brief: Some(sentence.clone()), sentence, diverges: None, unavoidable: None });
+                return Some(Self { brief: Some(sentence.clone()), sentence, ..Self::default() });
             }
             Some(Breakdown::Panic(message)) => Some(places_of_panic(message)).filter(|places| !places.is_empty()),
             None => None,
@@ -78,7 +96,7 @@ impl Cause {
             clauses.splice(..1, allows_faults.then(|| "the run needs no fault".to_owned()));
         }
         let brief = (!clauses.is_empty()).then(|| clauses.join("; ") + ".");
-        Some(Self { sentence, brief, diverges, unavoidable })
+        Some(Self { sentence, brief, diverges, unavoidable, is_change: false })
     }
 }
 
@@ -99,7 +117,7 @@ fn deviation(trace: &Trace, labels: &Labels, catalogue: &[&dyn Entry]) -> Option
     Some(match labels.contrast() {
         None => format!("the protocol has the deviation {name}"),
         Some(Contrast::Never) => match violates_correct_protocol(trace, catalogue) {
-            Some(true) => format!("{name} changes no step of this run, and the correct protocol has the violation too"),
+            Some(true) => format!("{name} changes no step of this run, and {PLAIN} has the violation too"),
             Some(false) => {
                 format!(
                     "{name} changes no step of this run, but without it the run does not violate {}",
@@ -115,18 +133,18 @@ fn deviation(trace: &Trace, labels: &Labels, catalogue: &[&dyn Entry]) -> Option
             None => format!("{name} changes the initial state"),
         },
         Some(Contrast::StillPossible { action }) => {
-            format!("{name} ends the run where the correct protocol continues with {}", quote(&labels.text(action)))
+            format!("{name} ends the run where {PLAIN} continues with {}", quote(&labels.text(action)))
         }
         Some(Contrast::NotPossible { step, action: action @ Action::Deliver { .. }, .. })
             if only_ignored_messages_wait(environment) =>
         {
-            first(*step, format!("the correct protocol ignores {}", quote(&labels.action(action).subject())))
+            first(*step, format!("{PLAIN} ignores {}", quote(&labels.action(action).subject())))
         }
         Some(Contrast::NotPossible { step, action: Action::TearSave { .. }, .. }) => {
-            first(*step, "the correct protocol cannot lose this data".to_owned())
+            first(*step, format!("{PLAIN} cannot lose this data"))
         }
         Some(Contrast::NotPossible { step, action, .. }) => {
-            first(*step, format!("the correct protocol does not allow {}", quote(&labels.text(action))))
+            first(*step, format!("{PLAIN} does not allow {}", quote(&labels.text(action))))
         }
         Some(Contrast::Otherwise { step, there }) => {
             first(*step, difference(labels.steps().get(step.checked_sub(1)?)?, there, labels))
@@ -169,15 +187,11 @@ fn difference(actual: &Step, correct: &Step, labels: &Labels) -> String {
     let node = actual.action.place().unwrap_or("the network");
     match labels.differing_phrases(actual, correct) {
         [Some(extra), Some(missing)] => {
-            format!(
-                "{node} {} and the correct protocol {}",
-                effect(&extra, Some(&missing)),
-                effect(&missing, Some(&extra))
-            )
+            format!("{node} {} and {PLAIN} {}", effect(&extra, Some(&missing)), effect(&missing, Some(&extra)))
         }
-        [Some(extra), None] => format!("{node} {} and the correct protocol does not", effect(&extra, None)),
-        [None, Some(missing)] => format!("the correct protocol also {}", effect(&missing, None)),
-        [None, None] => format!("the correct protocol takes {} differently", quote(&labels.text(&actual.action))),
+        [Some(extra), None] => format!("{node} {} and {PLAIN} does not", effect(&extra, None)),
+        [None, Some(missing)] => format!("{PLAIN} also {}", effect(&missing, None)),
+        [None, None] => format!("{PLAIN} takes {} differently", quote(&labels.text(&actual.action))),
     }
 }
 

@@ -31,8 +31,8 @@ pub(crate) use self::typed::Erase;
 use crate::refusal::Breakdown;
 pub(crate) use crate::system::Mark;
 use crate::system::{
-    Caption, Caveat, Evidence, Grounds, Handler, Lane, Linearization, Omissions, Oversight, Rejections, ShownNode,
-    Value, ValuesOf,
+    Caption, Caveat, Diagram, Evidence, Grounds, Handler, Lane, Linearization, Omissions, Oversight, Rejections,
+    ShownNode, Value, ValuesOf,
 };
 
 /// An event for a node that is up.
@@ -122,6 +122,9 @@ pub(crate) struct NodeView {
     /// `None` if nothing was saved.
     pub(crate) storage: Option<u32>,
 }
+
+/// A node, and what it may be before and after a step.
+pub(crate) type LeafOptions = (usize, Vec<[NodeView; 2]>);
 
 /// A whole state, as properties see it.
 #[derive(Clone, Debug)]
@@ -227,6 +230,10 @@ pub(crate) trait Behaviour: Send + Sync {
     fn judge(&self, condition: usize, view: View<'_>) -> Option<Evidence>;
     /// Evaluates a step condition.
     fn judge_step(&self, condition: usize, before: View<'_>, after: View<'_>) -> Option<Evidence>;
+    /// The results of a condition for all options of some nodes. The rest is as in the worlds before and after a step.
+    fn diagram(&self, _condition: usize, _worlds: &[WorldView; 2], _leaves: &[LeafOptions]) -> Option<Diagram> {
+        None
+    }
     /// An observable's increment for a step; 0 for one that is read at the end.
     fn measure_step(&self, observable: usize, step: &StepView<'_>) -> f64;
     /// An observable's value in the last state of a run; 0 for one that counts steps.
@@ -245,8 +252,8 @@ pub(crate) trait Behaviour: Send + Sync {
     }
     /// Whether a timer, an option or a message has this mark.
     fn has_mark(&self, input: Input, mark: Mark) -> bool;
-    /// The [owner](Mark::Owner) of an option.
-    fn owner(&self, _option: Input) -> Option<usize> {
+    /// A number for the key of a choice together with the [owner](Mark::Owner) of one of its options.
+    fn owner(&self, _key: u32, _option: Input) -> Option<u32> {
         None
     }
     /// The simpler state of a node, unless it is down, and what is left of a message to it or from it, if that belongs
@@ -282,6 +289,9 @@ pub(crate) trait Declaring {
     fn has_former_options(&self) -> bool;
     /// An option as an earlier version of the model saved it.
     fn former_option(&self, option: Input) -> Option<Value>;
+
+    /// The internal counters in a state of a node, each with its name for readers.
+    fn counters(&self, node: usize, state: u32) -> Vec<(&str, i64)>;
     fn fields(&self, node: usize) -> &[String];
     fn name_for_readers(&self, node: usize, name: &str) -> Option<&str>;
     fn token_words(&self, tag: &str) -> Option<&str>;

@@ -5,8 +5,8 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use super::{Description, Term};
-use crate::model::{NetworkKind, ParamValue};
-use crate::system::{Caption, Caveat, Excerpt, Grounds, Lines, Rejections, ShownNode};
+use crate::model::{Edition, NetworkKind, ParamValue};
+use crate::system::{Caption, Caveat, Diagram, Excerpt, Grounds, Lines, Rejections, ShownNode};
 
 /// A protocol whose parameters, deviations, roles and properties are known only at run time.
 pub trait DynamicProtocol: Send + Sync {
@@ -56,6 +56,8 @@ pub struct Setting {
     pub is_timed: Option<bool>,
     /// The tick, if it is one of the `finer_ticks_ms` that the protocol declares.
     pub tick_ms: Option<u32>,
+    /// The edition, if the protocol declares `editions`.
+    pub edition: Edition,
 }
 
 /// The code of one instance. Nodes are numbered from 0, in the order of the roles.
@@ -163,6 +165,12 @@ pub trait Handlers: Send + Sync {
     #[doc(hidden)]
     fn judge_reading(&self, condition: &str, scene: &Term, before: Option<&Term>) -> Result<Judgement, String> {
         Ok((self.judge(condition, scene, before)?, None))
+    }
+
+    /// The results of a condition for many scenes. The record has `condition`, `scene`, perhaps `before`, and `leaves`.
+    #[doc(hidden)]
+    fn diagram(&self, request: &Term) -> Option<Diagram> {
+        None
     }
 
     /// A form of an answer of the sequential object that is the same for all answers which count as equal.

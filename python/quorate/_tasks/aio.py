@@ -46,7 +46,7 @@ class timeout:  # noqa: N801
             emit("cancel_timer", task.event("Timeout", len(task.deadlines)))
             task.cancels -= has_expired
             if has_expired and task.cancels <= cancels and isinstance(error, CancelledError):
-                raise TimeoutError
+                raise TimeoutError from error
         return Ready()
 
 
@@ -85,6 +85,7 @@ def wait_for(work: Awaitable[Value], timeout: float | None) -> Awaitable[Value]:
 
 
 class _Gather(Wait):
+    is_passive = True
     is_cancelled = False
 
     def __init__(self, futures: tuple[Future, ...], returns_exceptions: bool) -> None:

@@ -13,6 +13,7 @@ from .._values import (
     find,
 )
 from .loop import COUNTS, Loop
+from .names import MAIN
 from .task import Task
 from .waits import Future, running
 
@@ -28,11 +29,12 @@ class Reader:
 
     def __init__(self, node: Any, state: Json) -> None:
         self.node, self.state, self.loop = node, state, Loop()
+        self.parts = [state, *(group for _, group in state["dormant"]["#map"])] if "dormant" in state else [state]
         self.table = {repr(name): contents for name, contents in self.entries("shared")}
         self.made: dict[Any, Any] = {}
 
     def entries(self, name: str) -> Any:
-        return self.state[name]["#map"] if name in self.state else ()
+        return [entry for part in self.parts if name in part for entry in part[name]["#map"]]
 
     def read(self) -> Loop:
         running.loop = loop = self.loop
@@ -40,6 +42,8 @@ class Reader:
             if name in self.state:
                 value = decode(self.state[name])
                 setattr(loop, name, dict(dict.items(value)) if isinstance(value, dict) else value)
+        if type(self.state.get("closed_sessions")) is int:
+            loop.closed_sessions = {MAIN: self.state["closed_sessions"]}
         if "abandoned" in self.state:
             loop.calls.open.update(dict.fromkeys(items_of(decode(self.state["abandoned"]))))
         handles = [(self.follow(path), contents) for path, contents in self.entries("handles")]

@@ -174,6 +174,9 @@ class _Client:
         return self.suspend() + self.enter("LOST") + self.enter("CONNECTED")
 
     def stop(self) -> list[tuple[str, Any]]:
+        if settings.has_former_rules():
+            self.expire()
+            return []
         self.session_number += 1
         self.watches = []
         due = self.enter("LOST")
@@ -190,7 +193,7 @@ class _Client:
         """Calls those that are plain methods, and removes one that returns True. Returns the other callbacks."""
         others = []
         for name, argument in due:
-            if type(argument) is WatchedEvent or name in mentions.coroutines:
+            if type(argument) is WatchedEvent or name in mentions.coroutines or settings.has_former_rules():
                 others.append((name, argument))
             elif name in self.listeners and getattr(running.node, name)(argument) is True:
                 self.listeners.remove(name)
@@ -345,7 +348,10 @@ class ZooKeeper(Store):
         makepath: bool = False,
         include_data: bool = False,
     ) -> Any:
-        """The path of the new node, and with `include_data` its `ZnodeStat`. `sequence` appends ten digits."""
+        """The path of the new node, and with `include_data` its `ZnodeStat`. `sequence` appends ten digits.
+
+        Raises `NodeExistsError`, `NoNodeError` or `NoChildrenForEphemeralsError`.
+        """
         if acl is not None:
             refuse("the model of ZooKeeper lacks access control; leave out `acl`")
         if ephemeral or makepath:
@@ -364,11 +370,12 @@ class ZooKeeper(Store):
 
     @local
     def delete(self, path: str, version: int = -1) -> Reply[bool]:
+        """Returns True. Raises `NoNodeError`, `NotEmptyError`, or `BadVersionError` unless `version` is -1 or fits."""
         return _request(self, "done", ("Delete", _path(path), None if version == -1 else version))
 
     @local
     def set(self, path: str, value: Any, version: int = -1) -> Reply[ZnodeStat]:
-        """The new `ZnodeStat`."""
+        """The new `ZnodeStat`. Raises `NoNodeError`, or `BadVersionError` unless `version` is -1 or fits."""
         return _request(self, "stat", ("Set", _path(path), value, None if version == -1 else version))
 
     @local
@@ -378,7 +385,7 @@ class ZooKeeper(Store):
 
     @local
     def get(self, path: str, watch: Watcher = None) -> Reply[tuple[Any, ZnodeStat]]:
-        """The data and the `ZnodeStat`."""
+        """The data and the `ZnodeStat`. Raises `NoNodeError`."""
         return _read(self, "both", "Get", path, watch)
 
     if TYPE_CHECKING:
@@ -395,7 +402,7 @@ class ZooKeeper(Store):
 
     @local
     def get_children(self, path: str, watch: Watcher = None, include_data: bool = False) -> Reply[Any]:
-        """The names, unsorted. With `include_data`, also the `ZnodeStat` of the parent."""
+        """The names, unsorted. With `include_data`, also the `ZnodeStat` of the parent. Raises `NoNodeError`."""
         return _read(self, "both" if include_data else "value", "Children", path, watch)
 
     @local
@@ -445,7 +452,8 @@ class ZooKeeper(Store):
     def miss_pings(self) -> None:
         self.expiries_left -= 1
         self._save()
-        self.choose(self.expiry, [(how, it) for how in ("Session", "Connection") for it in self._live_sessions()])
+        ways = ("Session",) if settings.has_former_rules() else ("Session", "Connection")
+        self.choose(self.expiry, [(how, it) for how in ways for it in self._live_sessions()])
 
     def expiry(self, timer: Any) -> None:
         """An expiry closes the connection. Open calls get `ConnectionLoss`, and later ones `SessionExpiredError`.
@@ -516,7 +524,8 @@ class ZooKeeper(Store):
         (fields,) = value.values()
         due = []
         if value == NOTICE:
-            _fail_open_calls(node.sender, are_answered=False)
+            if not settings.has_former_rules():
+                _fail_open_calls(node.sender, are_answered=False)
             due = client.suspend()
         elif RETURN in value and fields["call"] == "Start":
             due = client.start()

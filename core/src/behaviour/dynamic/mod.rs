@@ -1,5 +1,6 @@
 //! The behaviour of a [dynamic protocol](crate::dynamic). All its values are terms.
 
+mod counters;
 mod declaring;
 mod history;
 mod reader;
@@ -8,7 +9,7 @@ mod usage;
 
 use std::any::Any;
 use std::cmp::Ordering;
-use std::sync::Arc;
+use std::sync::{Arc, Mutex, PoisonError};
 
 use indexmap::IndexSet;
 use stateright::actor::{Envelope, Id};
@@ -19,8 +20,8 @@ use self::usage::Usage;
 use super::data::{AnyDatum, Data};
 use super::outline::{Declaration, Source};
 use super::{
-    Behaviour, Boot, Command, Declaring, Erased, Input, Kind, Mark, NodeView, Outline, Reaction, Reason, StepView,
-    View, WorldView,
+    Behaviour, Boot, Command, Declaring, Erased, Input, Kind, LeafOptions, Mark, NodeView, Outline, Reaction, Reason,
+    StepView, View, WorldView,
 };
 use crate::dynamic::memo::{Call, Memoised};
 use crate::dynamic::{Effect, Event, InFlight, Outcome, Term, name};
@@ -28,7 +29,7 @@ use crate::model::{ChoiceKey, Reductions, Rename, Renaming};
 use crate::refusal::{Breakdown, Refusal};
 use crate::running::caught;
 use crate::store::cast;
-use crate::system::{Caption, Evidence, Handler, Linearization, Omissions, Oversight, PropertyCard};
+use crate::system::{Caption, Diagram, Evidence, Handler, Linearization, Omissions, Oversight, PropertyCard};
 
 /// A save that changes more fields can be torn in too many ways.
 const TORN_FIELDS_MAX: usize = 10;
@@ -46,6 +47,8 @@ struct Dynamic {
     /// The fields that need a sync in some role.
     buffered: Vec<&'static str>,
     usage: Usage,
+    /// The key of each choice with each owner of its options.
+    owners: Mutex<IndexSet<(u32, Term)>>,
 }
 
 /// Erases the types of an instance.
@@ -65,6 +68,7 @@ pub(crate) fn erased(protocol: &'static str, code: Arc<Memoised>) -> Erased {
         assumptions: declared.assumptions.iter().map(reader).collect(),
         buffered: buffered.map(|field| name(field)).collect::<IndexSet<_>>().into_iter().collect(),
         usage: Usage::default(),
+        owners: Mutex::default(),
         members,
         code,
     }))
@@ -463,6 +467,10 @@ impl Behaviour for Dynamic {
         self.reader(condition).judge(&self.data, view, None)
     }
 
+    fn diagram(&self, condition: usize, worlds: &[WorldView; 2], leaves: &[LeafOptions]) -> Option<Diagram> {
+        self.reader(condition).diagram(&self.data, worlds, leaves)
+    }
+
     fn judge_step(&self, condition: usize, before: View<'_>, after: View<'_>) -> Option<Evidence> {
         self.reader(condition).judge(&self.data, after, Some(before))
     }
@@ -507,8 +515,9 @@ impl Behaviour for Dynamic {
         !matches!(self.mark(input, mark), None | Some(Term::Null | Term::Bool(false)))
     }
 
-    fn owner(&self, option: Input) -> Option<usize> {
-        if let Term::Node(node) = self.mark(option, Mark::Owner)? { Some(*node) } else { None }
+    fn owner(&self, key: u32, option: Input) -> Option<u32> {
+        let owner = self.mark(option, Mark::Owner)?.clone();
+        Some(self.owners.lock().unwrap_or_else(PoisonError::into_inner).insert_full((key, owner)).0 as u32)
     }
 
     fn forget(&self, node: usize, state: Option<u32>, message: u32) -> Option<[Option<u32>; 2]> {
