@@ -444,16 +444,19 @@ class ZooKeeper(Store):
         super().disconnected()
         self._notify((self.sender,), "RECONNECT")
 
-    def _live_sessions(self) -> list[Any]:
-        return [session for session, is_alive in dict.items(self._contents["sessions"]) if is_alive]
+    def _ways_to_expire(self) -> list[Any]:
+        live = [session for session, is_alive in dict.items(self._contents["sessions"]) if is_alive]
+        if settings.has_former_rules():
+            return [("Session", it) for it in live]
+        # The server learns of a session by its first request, and that may be the write whose answer is lost.
+        return [(how, it) for how in ("Session", "Connection") for it in live] or [("Nothing", None)]
 
-    @action(when=lambda self: self.expiries_left and self._live_sessions(), fair=False)
+    @action(when=lambda self: self.expiries_left and self._ways_to_expire(), fair=False)
     @label("misses the pings of a client")
     def miss_pings(self) -> None:
         self.expiries_left -= 1
         self._save()
-        ways = ("Session",) if settings.has_former_rules() else ("Session", "Connection")
-        self.choose(self.expiry, [(how, it) for how in ways for it in self._live_sessions()])
+        self.choose(self.expiry, self._ways_to_expire())
 
     def expiry(self, timer: Any) -> None:
         """An expiry closes the connection. Open calls get `ConnectionLoss`, and later ones `SessionExpiredError`.
@@ -463,7 +466,8 @@ class ZooKeeper(Store):
         how, session = timer
         if how == "Connection":
             self._notify(self._contents["ids"][session], "SUSPENDED")
-        super().expiry(("Session", session))
+        if how != "Nothing":
+            super().expiry(("Session", session))
 
     def execute(self, request: Any, form: Any, session: Any = None, opens: str | None = None) -> None:
         """While pings are missed, the next write is the last of its session: it takes effect, and its answer is lost.
@@ -488,6 +492,8 @@ class ZooKeeper(Store):
 
     @classmethod
     def _text(cls, what: str, value: Any) -> str:
+        if what == "timer" and value[0] == "Nothing":
+            return "the pings arrive again"
         if what == "timer" and value[0] == "Connection":
             return super()._text(what, ("Session", value[1])) + ", which closes its connection"
         return super()._text(what, value)
