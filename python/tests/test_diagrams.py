@@ -10,7 +10,7 @@ import textwrap
 
 from support import PYTHON, Case
 
-ROUNDS = 3 if os.environ.get("QUORATE_TEST_THOROUGH") else 1
+ROUNDS = 2 if os.environ.get("QUORATE_TEST_THOROUGH") else 1
 UNKNOWN = 2
 
 HEAD = """

@@ -14,6 +14,7 @@
 //!
 //! `DELEX` with `IFEQ` or `IFNE`, and `SET` with `IFEQ`, are those of Redis 8.4. They also stand for the scripts that
 //! [release](Request::compare_and_delete) and [renew](Request::compare_and_expire) a lock on an older server.
+//! `conform` does not send them.
 //!
 //! `TTL` and `PTTL` return the time that was set: a node cannot read how long its timer has run. For the same reason, a
 //! key expires at any moment within its time to live after a restart.
