@@ -10,6 +10,7 @@ import sys
 from . import _steps
 from ._context import HANDLER, LOADING, OTHER, PROPERTY, Cut, ModelError, context, own_places, refuse, source_line
 from ._declare import chosen
+from ._environment import settings
 from ._history import comparable, kinds
 from ._labels import declarations
 from ._load import Loader
@@ -18,6 +19,8 @@ from ._nodes import deliver, parameters
 from ._order import orders
 from ._probes import reached
 from ._properties import conditions, read
+from ._tasks import CancelledError
+from ._tasks.dormant import addressee
 from ._values import decode, encode, fields_of, restore
 
 TYPE_CHECKING = False
@@ -97,6 +100,18 @@ def _difference(request: Json, one: Json, other: Json) -> str:
     return "its effects differ" if one.get("effects") != other.get("effects") else "its results differ"
 
 
+def _remedies(error: BaseException, place: tuple[str, int]) -> str | None:
+    """For an exception that a fault has caused. None if the model has made it itself."""
+    if f"raise {type(error).__name__}" in source_line(*place):
+        return None
+    if isinstance(error, ConnectionError):
+        return "catch it around this call, or spare the server: a fault hits only the roles in its `of`"
+    if isinstance(error, TimeoutError):
+        other = "wait longer" if settings.is_timed() else "rule out early timeouts with `--timeouts 0`"
+        return f"catch it around the timeout of this call, or {other}"
+    return None
+
+
 class _Endless(ModelError):
     def __str__(self) -> str:
         return "it does not return; end this endless loop, or let it wait for a message or a timer"
@@ -156,6 +171,8 @@ class _Server:
                 return self.diagram(request)
             if request["op"] == "forget":
                 return _steps.forget_call(request)
+            if request["op"] == "addressee":
+                return {"task": addressee(request["value"])}
             reached.clear()
             if request["op"] == "source":
                 return self.source(request)
@@ -179,6 +196,7 @@ class _Server:
             refuse(f"this library has version {VERSION} of the protocol")
         chosen.update(params=request["params"], deviations=request["deviations"], network=request.get("network"))
         chosen.update(duplicates=request.get("duplicates"), timed=request.get("timed"), tick_ms=request.get("tick_ms"))
+        chosen.update(edition=request.get("edition"))
         self.loader, self.ticks_left = Loader(self.path, request["files"]), LOAD_TICKS
         context.texts = self.loader.texts
         model, self.globals = self.loader.load()
@@ -189,6 +207,7 @@ class _Server:
         traits |= {"sources": True, "explains": True, "shows": True, "forgets": True, "falsifies": True}
         traits["diagrams"] = True
         traits["store_actions"] = any(node._role._is_store for node in context.nodes)
+        traits["partial_steps"] = True
         files = {"files": self.loader.texts, "inputs": self.loader.inputs}
         return {"version": VERSION, "model": model, **files, **traits}
 
@@ -312,6 +331,10 @@ class _Server:
         place = {"file": context.files[own[-1][0]], "line": own[-1][1]} if own else {}
         if is_refusal and context.phase is not LOADING:
             return {"error": text, "refused": True, **place}
+        if own and context.phase is HANDLER and (remedies := _remedies(error, own[-1])):
+            # A deadline is raised at the head of its block, and its cause has the call.
+            waits = own_places(error.__cause__) if isinstance(error.__cause__, CancelledError) else []
+            return {"error": f"{text} ({source_line(*(waits or own)[-1])}); {remedies}", **place}
         return {"error": f"{text} ({source_line(*own[-1])})" if own else text, **place}
 
 

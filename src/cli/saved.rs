@@ -4,6 +4,7 @@ use serde::Deserialize;
 use serde_json::Value as Json;
 
 use super::Session;
+use crate::account::Cause;
 use crate::cluster::Instance;
 use crate::engine::Path;
 use crate::project::{Error, Workspace, find};
@@ -12,7 +13,7 @@ use crate::report::viewer::PAGE_DATA_TAG;
 use crate::run::share::Timings;
 use crate::spec::suggestion;
 use crate::system::Explain;
-use crate::trace::{Astray, CODE_PREFIX, Code, Labels, Trace, retake, settled};
+use crate::trace::{Astray, CODE_PREFIX, Code, Labels, Trace, instance_of_code, instance_of_trace, retake, settled};
 
 /// A trace, and its source for messages.
 pub(crate) struct Found {
@@ -54,6 +55,10 @@ pub(crate) fn is_run(target: &str) -> bool {
 
 /// The runs in a code, an address, or a file with a trace, a report, an offline page or a code.
 pub(crate) fn load(session: &Session<'_>, source: &str) -> Result<Vec<Saved>, Error> {
+    Ok(read(session, source)?.into_iter().map(|saved| saved.in_its_edition(session)).collect())
+}
+
+fn read(session: &Session<'_>, source: &str) -> Result<Vec<Saved>, Error> {
     if let Some(code) = code_in(source) {
         return Ok(vec![Saved::Code(code)]);
     }
@@ -77,13 +82,19 @@ pub(crate) fn load(session: &Session<'_>, source: &str) -> Result<Vec<Saved>, Er
     Ok(runs)
 }
 
+/// The cause that `check --against` has saved beside the code in the file `source`.
+pub(crate) fn cause_beside(session: &Session<'_>, source: &str) -> Option<Cause> {
+    let file = format!("{}.{}", source.strip_suffix(".q1")?, Cause::EXTENSION);
+    serde_json::from_str(&session.workspace().read(file.as_ref()).ok()?.text).ok()
+}
+
 /// The protocols of the runs in `source`. None if it is invalid, which [`load`] reports.
 pub(crate) fn protocols(session: &Session<'_>, source: &str) -> Vec<String> {
     let protocol = |saved| match saved {
         Saved::Trace(found) => Some(found.trace.instance.protocol),
         Saved::Code(code) => Some(Code::parse(&code).ok()?.instance.protocol),
     };
-    load(session, source).into_iter().flatten().filter_map(protocol).collect()
+    read(session, source).into_iter().flatten().filter_map(protocol).collect()
 }
 
 fn parse(text: &str, place: String) -> Result<Saved, Error> {
@@ -121,6 +132,28 @@ pub(crate) fn read_one(session: &Session<'_>, source: &str) -> Result<Found, Err
 }
 
 impl Saved {
+    /// An invalid code or an unknown protocol is reported where the run is used.
+    fn in_its_edition(mut self, session: &Session<'_>) -> Self {
+        let entry = |instance: &Instance| session.workspace().entry(&instance.protocol);
+        match &mut self {
+            Self::Trace(found) => {
+                if let Some(entry) = entry(&found.trace.instance) {
+                    found.trace.instance = instance_of_trace(&found.trace, entry);
+                }
+            }
+            Self::Code(text) => {
+                if let Ok(mut code) = Code::parse(text)
+                    && let Some(instance) = entry(&code.instance).map(|entry| instance_of_code(&code, entry))
+                    && instance != code.instance
+                {
+                    code.instance = instance;
+                    *text = code.text();
+                }
+            }
+        }
+        self
+    }
+
     pub(crate) fn into_trace(self, session: &Session<'_>) -> Result<Found, Error> {
         match self {
             Self::Trace(found) => Ok(*found),

@@ -6,8 +6,10 @@ from .._context import context, emit, refuse
 from .._environment import settings
 from .._frames import Frame, loose, resumable
 from .._mentions import is_expected, mentions
-from .._values import decode, decode_error, encode
+from .._values import Opaque, decode, decode_error, encode
 from .calls import Asking, Calls, answer
+from .dormant import dormant_groups
+from .names import MAIN, origin_of, origin_of_request, task_key
 from .task import Task, key_of
 from .waits import CancelledError, Choose, Future, current_loop, running
 
@@ -16,7 +18,7 @@ if TYPE_CHECKING:
     from collections.abc import Awaitable, Iterator
     from typing import Any
 
-    from .task import Key
+    from .names import Key, Origin
     from .writer import Writer
 
 COUNTS = ("restarts", "ticks", "tokens", "clients", "closed_sessions", "choices", "action_counts")
@@ -29,7 +31,7 @@ CANCELLED_MAX = 1
 
 def spawn(work: Awaitable[Any], name: str | None = None) -> Task:
     """Starts a coroutine or a call beside the running code. The result can be awaited and cancelled."""
-    return current_loop().spawn(work, name)  # type: ignore[no-any-return]
+    return current_loop().spawn(work, name, may_outlive=True)  # type: ignore[no-any-return]
 
 
 class Loop:
@@ -38,8 +40,10 @@ class Loop:
     def __init__(self) -> None:
         self.tasks: dict[Key, Task] = {}
         self.calls = Calls()
-        self.started: tuple[tuple[str, Any], ...] = ()
-        """The function and the sender of each task that this step has started."""
+        self.started: tuple[Key, ...] = ()
+        """The key of each task that this step has started."""
+        self.touched: list[Key] | None = []
+        """The keys on whose tasks this step depends, besides its addressee. None for all."""
         self.in_fields: dict[int, str] = {}
         """By the identity of each future that a field held before this step: the name of that field."""
         self.restarts = 0
@@ -49,8 +53,8 @@ class Loop:
         """How many unique tokens it has made since its last start."""
         self.clients: dict[Any, Any] = {}
         """By store: the state of its client library, if that has one."""
-        self.closed_sessions = 0
-        """The clients of the stores count them here, to name the next session."""
+        self.closed_sessions: dict[Key, int] = {}
+        """By task: its sessions whose requests may still arrive, so that their names must not come again."""
         self.choices: dict[str, Any] = {}
         """The options of each open `self.choose`, by its key."""
         self.action_counts: dict[str, int] = {}
@@ -58,10 +62,12 @@ class Loop:
     def write(self, writer: Writer) -> dict[str, Any]:
         """The loop as a part of the state of its node."""
         state = {name: encode(getattr(self, name)) for name in COUNTS if getattr(self, name)}
+        if self.closed_sessions.keys() == {MAIN}:
+            state["closed_sessions"] = self.closed_sessions[MAIN]
         tasks = []
         for task in self.ordered():
-            writer.owner = encode(task.key)
-            tasks.append([writer.owner, writer.attributes(task, ("key", "name"))])
+            writer.owner = task.key
+            tasks.append([encode(task.key), writer.attributes(task, ("key", "name"))])
         writer.owner = None
         by_path = sorted(([writer.path(it), it] for it in writer.of_fields.handles), key=lambda pair: repr(pair[0]))
         handles = [[path, writer.value(it) if writer.is_live(it) else writer.contents(it)] for path, it in by_path]
@@ -71,20 +77,50 @@ class Loop:
         for name, keys in (("abandoned", abandoned), ("excess", awaited & self.calls.excess)):
             if keys:
                 state[name] = {"#set": sorted(map(encode, keys), key=repr)}
-        maps = {"tasks": tasks, "handles": handles, "shared": writer.shared}
-        return {**state, **{name: {"#map": entries} for name, entries in maps.items() if entries}}
+        shared = writer.shared
+        dormant = []
+        for group in dormant_groups(self, writer):
+            names = sorted(map(encode, group), key=repr)
+            own = _maps(tasks=[it for it in tasks if it[0] in names], shared=[it for it in shared if it[0][0] in names])
+            dormant.append([{"#set": names}, own])
+            tasks = [it for it in tasks if it[0] not in names]
+            shared = [it for it in shared if it[0][0] not in names]
+        dormant.sort(key=lambda entry: repr(entry[0]))
+        return {**state, **_maps(tasks=tasks, handles=handles, shared=shared, dormant=dormant)}
+
+    def touch(self, key: Key | None = None) -> None:
+        """The step depends on the task with this key and on its calls, or else on all. They may be dormant."""
+        self.touched = None if key is None or self.touched is None else [*self.touched, key]
+
+    def session_name(self, *purpose: Any) -> tuple[Any, ...]:
+        """For the next session of the running task. Runs do not show an origin, which moves with every edit."""
+        key = running.task.key
+        task = (*key[:3], Opaque(encode(key))) if origin_of(key) else key
+        return self.restarts, task, self.closed_sessions.get(_counted_with(key), 0), *purpose
+
+    def retire_session(self, name: tuple[Any, ...]) -> None:
+        """Makes sure that no later session gets this name."""
+        task = name[1]
+        key = _counted_with(decode(task[-1].json) if origin_of(task) else task)
+        self.closed_sessions[key] = self.closed_sessions.get(key, 0) + 1
 
     def ordered(self) -> list[Task]:
         tasks = self.tasks
         return [*tasks.values()] if len(tasks) < 2 else [tasks[key] for key in sorted(tasks, key=repr)]
 
-    def spawn(self, work: Any, name: str | None = None) -> Future:
+    def spawn(self, work: Any, name: str | None = None, may_outlive: bool = False) -> Future:
         if isinstance(work, Future):
             work.start()
             return work
-        return self.add(work, name, running.task.key[1] if running.task else running.node.sender)
+        parent = running.task
+        sender = parent.key[1] if parent else running.node.sender
+        # A task that belongs to the node, such as a timer that each heartbeat starts again, must forget its request.
+        if may_outlive and running.node._fields:
+            return self.add(work, name, sender)
+        origin = origin_of(parent.key) if parent else running.reply and origin_of_request(running.reply)
+        return self.add(work, name, sender, origin)
 
-    def add(self, work: Any, name: str | None, sender: Any) -> Task:
+    def add(self, work: Any, name: str | None, sender: Any, origin: Origin = None) -> Task:
         """Makes a task, which has not run yet."""
         if len(self.tasks) >= TASKS_MAX:
             refuse(f"a node has more than {TASKS_MAX} tasks at once; let some end before others start")
@@ -93,17 +129,19 @@ class Loop:
         while not isinstance(inner, Frame) and inner.inner:
             inner = inner.inner
         task.name = name or (inner.plan.name.rpartition(".")[2].rstrip("'") if isinstance(inner, Frame) else "task")
-        while (task.name, sender, number) in self.tasks:
+        while task_key(task.name, sender, number, origin) in self.tasks:
             number += 1
-        task.key = task.name, sender, number
+        task.key = task_key(task.name, sender, number, origin)
         self.tasks[task.key] = task
-        self.started += ((task.name, sender),)
+        self.touch(task.key)
+        self.started += (task.key,)
         return task
 
     def run(self, task: Task, chosen: Any = None) -> None:
         """Runs a task up to its next suspension."""
         running.task, node, coroutine = task, running.node, task.coroutine
         assert coroutine is not None
+        key = task.key
         context.function = node._methods.get(task.name, context.function)
         if task.key[1] is not None:
             object.__setattr__(node, "sender", task.key[1])
@@ -128,7 +166,7 @@ class Loop:
             value, error = task.next_input()
         running.task = None
         if self.calls.begun:
-            self.calls.transmit(task)
+            self.calls.transmit(task, key)
 
     def end_cancelled(self, ready: list[Task]) -> None:
         """Runs the cancelled tasks that pile up, among those that were `ready` before this step.
@@ -137,7 +175,7 @@ class Loop:
         long before, and those orders are explored too.
         """
         for started in self.started:
-            pile = [it for it in ready if it.key and it.key[:2] == started and it.cancels and it.is_ready()]
+            pile = [it for it in ready if it.key and _are_alike(it.key, started) and it.cancels and it.is_ready()]
             for task in pile[CANCELLED_MAX:]:
                 self.run(task)
 
@@ -193,10 +231,14 @@ class Loop:
             return bool(sender._role._has_callbacks(self.clients[sender]) or self.calls.open)
         if settings.network() != "fifo" or settings.is_pool(sender, running.node.me):
             return False
-        return len(self.tasks) > 1 or bool(self.calls.open) or any(map(mentions.may_send, running.node._methods))
+        if len(self.tasks) > 1 or self.calls.open or any(map(mentions.may_send, running.node._methods)):
+            return True
+        self.touch()
+        return False
 
     def on_disconnect(self, peer: Any) -> None:
         """The connection is gone, and with it all requests and answers."""
+        self.touch()
         for key in sorted((key for key in self.calls.open if key[0] is peer), key=repr):
             self.calls.close(key, None, ConnectionError(f"the connection to {peer} is lost"))
         for task in self.ordered():
@@ -244,8 +286,21 @@ class Loop:
                 yield from self._leaves(part, seen)
 
 
+def _maps(**maps: list[Any]) -> dict[str, Any]:
+    return {name: {"#map": entries} for name, entries in maps.items() if entries}
+
+
+def _are_alike(one: Key, other: Key) -> bool:
+    return one[:2] == other[:2] and origin_of(one) == origin_of(other)
+
+
+def _counted_with(key: Key) -> Key:
+    """Version 0.4 has one count of closed sessions for all tasks."""
+    return MAIN if settings.has_former_names() else key
+
+
 def choice_key(key: Key) -> str:
-    name, _, number = key
+    name, _, number = key[:3]
     return "run" if name == "run" and not number else f"task {name}{f' {number}' if number else ''}".replace("(", "[")
 
 

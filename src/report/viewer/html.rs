@@ -123,7 +123,6 @@ pub(crate) struct PageSummary {
     pub(crate) tone: Tone,
     pub(crate) result: &'static str,
     pub(crate) totals: String,
-    pub(crate) command: String,
     /// Against a base, the worst first.
     pub(crate) changes: Vec<PageChange>,
     pub(crate) caveats: Vec<Caveat>,
@@ -134,6 +133,8 @@ pub(crate) struct PageChange {
     pub(crate) word: &'static str,
     pub(crate) title: String,
     pub(crate) level: Level,
+    /// Whether it comes before the failed checks.
+    pub(crate) leads: bool,
     /// The file and the line of the edit.
     pub(crate) place: Option<String>,
     pub(crate) diff: Vec<String>,
