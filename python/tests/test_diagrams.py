@@ -88,8 +88,7 @@ def model(draw, bodies, tests, kinds=KINDS):
     for number, body in enumerate(bodies):
         kind = draw.choice(kinds)
         own = [*tests, *["c.n >= before(c).n", "c.n != before(c).n"] * 3] if kind == "always_step" else tests
-        # The full search calls a trigger only where the goal is missing, so it may not see an exception there.
-        trigger = filled(draw, "(when=lambda: sum(TEST for c in clients) == K)", TESTS) if kind == "leads_to" else ""
+        trigger = filled(draw, "(when=lambda: sum(TEST for c in clients) == K)", tests) if kind == "leads_to" else ""
         parts.append(filled(draw, f"@{kind}{trigger}\ndef p{number}():\n{textwrap.indent(body, '    ')}", own))
     return "\n".join(parts)
 

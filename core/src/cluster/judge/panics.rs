@@ -12,7 +12,7 @@ use crate::behaviour::{Reads, View};
 use crate::cluster::nodes::Life;
 use crate::refusal::Breakdown;
 use crate::running::attempt;
-use crate::system::{Evidence, Word};
+use crate::system::{Evidence, PropertyKind, Word};
 
 /// The reading of a node if the reading code panics.
 const NOT_READ: u32 = u32::MAX;
@@ -165,7 +165,10 @@ impl Judge {
         if !self.some_failed() || !self.conditions.is_of_protocol(property_ix) {
             return None;
         }
+        // Where the goal holds, the trigger does not matter, and only some searches evaluate it.
+        let is_leads_to = self.conditions.cards[property_ix].kind == PropertyKind::LeadsTo;
         let trigger = self.conditions.triggers[property_ix];
+        let trigger = trigger.filter(|_| !is_leads_to || self.finds_in(state, property_ix));
         [Some(property_ix), trigger].into_iter().flatten().find_map(|ix| self.panic_of(state, ix))
     }
 
