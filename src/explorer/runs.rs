@@ -14,8 +14,8 @@ use crate::report::numbers::bytes;
 use crate::report::viewer::{Explanation, RunView, Sources};
 use crate::system::{Explain, PropertyKind, ShowsIn, Successors, Word};
 use crate::trace::{
-    Astray, Bounds, Code, Labels, NO_RETURN_STATES_MAX, NoReturn, Trace, analysed_within, contrast, retake, settled,
-    with_sequel,
+    Astray, Bounds, Code, Labels, NO_RETURN_STATES_MAX, NoReturn, Trace, analysed_within, contrast, instance_of_code,
+    retake, settled, with_sequel,
 };
 
 const RUNS_KEPT: usize = 64;
@@ -232,10 +232,11 @@ impl<'c> Runs<'c> {
         if let Some(run) = self.kept(text) {
             return Ok(run);
         }
-        let code = Code::parse(text).map_err(|error| HttpError::bad(error.to_string()))?;
+        let mut code = Code::parse(text).map_err(|error| HttpError::bad(error.to_string()))?;
         if code.step_count() > STEPS_MAX {
             return Err(HttpError::bad(format!("the run has more than {STEPS_MAX} steps")));
         }
+        code.instance = instance_of_code(&code, self.entry(&code.instance.protocol)?);
         let system = self.system(&code.instance)?;
         let meter = Meter::since(Resident::now(), Some(self.memory_bytes));
         let (path, astray) = code.follow_while(&*system, &|| !meter.is_exhausted());

@@ -26,6 +26,7 @@ mod analysis;
 mod causes;
 mod code;
 mod confirm;
+mod edition;
 mod endless;
 mod format;
 mod labels;
@@ -63,6 +64,7 @@ pub use written::Written;
 #[doc(hidden)]
 pub use {
     analysis::sequel::with_sequel,
+    edition::{instance_of_code, instance_of_trace},
     labels::{Moment, Phrase, calls as shown_calls, shown_snapshot},
     text::brief::step_lines,
     text::story::{event_of, standstill},
