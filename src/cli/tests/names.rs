@@ -33,10 +33,9 @@ fn names_neither_break_the_table_nor_forge_annotations() {
     let project = Project::new(&format!("{}{}", check(NAME), check("plain")));
     let ran = project.run_with(&[("GITHUB_ACTIONS", "true"), ("GITHUB_STEP_SUMMARY", "summary.md")], &["check"]);
     let commands: Vec<&str> = ran.out.lines().filter(|line| line.trim_start().starts_with("::")).collect();
-    assert!(!commands.is_empty());
-    for command in commands {
-        assert!(command.starts_with("::error file=specs/counters.toml,line="), "{command}");
-    }
+    let [first, repeated] = commands[..] else { panic!("{commands:?}") };
+    assert!(first.starts_with("::error file=specs/counters.toml,line="), "{first}");
+    assert!(repeated.starts_with("::error title=quorate::1 more check"), "{repeated}");
     assert!(!ran.out.contains('\u{9b}') && !project.read("summary.md").contains('\u{9b}'));
     // Both rows end in the same column.
     let rows = ran.out.lines().filter(|line| line.starts_with("  ") && line.ends_with("  FAILED"));
