@@ -64,9 +64,9 @@ pub fn calls(history: &Value) -> Vec<(&Value, usize, Call<Value, Value>)> {
 fn words(change: &Change) -> String {
     let place = place(change);
     let value = change.after.as_ref().or(change.before.as_ref()).and_then(|value| within(value, VALUE_CHARS_MAX));
-    let value = value.as_deref().unwrap_or("a long value");
     let list = place.strip_suffix(']').and_then(|rest| rest.rsplit_once('['));
     let list = list.filter(|(_, index)| index.parse::<usize>().is_ok()).map(|(list, _)| list);
+    let value = value.as_deref().unwrap_or(if list.is_some() { "an entry" } else { "a new value" });
     match (&change.before, &change.after, list) {
         (_, None, Some("")) => format!("the removal of {value}"),
         (_, None, Some(list)) => format!("the removal of {value} from {list}"),
