@@ -100,12 +100,12 @@ pub(crate) enum Command {
     /// Parameters and faults are those of the smallest check of that deviation in the project's specs. The options under
     /// "Model" replace them. The exit code is 1 if a deviation does not violate the property that it is meant to break.
     ///
-    /// A deviation is "caught" only if the correct protocol holds in a complete search. If a limit ends that search,
+    /// A deviation is "caught" only if the protocol holds without it in a complete search. If a limit ends that search,
     /// the report gives the depth that it reached.
     Variants(Box<VariantsArgs>),
     /// Find properties that cannot fail, and safeguards that nothing tests
     ///
-    /// Runs each check of a correct protocol again with every deviation, in the same instance, and shows for each property that
+    /// Runs each check without deviations again with every deviation, in the same instance, and shows for each property that
     /// holds which deviation breaks it. The exit code is 1 if nothing breaks a property: it may hold vacuously.
     ///
     /// `audit model.py` needs neither deviations nor a spec. It removes one condition, save or send at a time, and shows by

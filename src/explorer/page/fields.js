@@ -102,7 +102,7 @@ function readerOf(states) {
 }
 
 /**
- * The fields that make up the phase, and the word for each of their values. `docs/counterexamples.md` has the rules.
+ * The fields that make up the phase, and the word for each of their values. `docs/cli-and-formats.md` has the rules.
  * @type {(names: string[], valuesOf: (name: string) => Value[], nodes: string[], isStore: boolean)
  *   => { fields: string[], wordOf(value: Value | undefined, name: string): string }}
  */
