@@ -4,9 +4,10 @@
 //! are all in the model (`_tasks/dormant.py`): it keeps groups of dormant tasks apart in a state, each under the keys of
 //! its tasks, and says which keys a step has touched. A step that touches a missing group is repeated with it.
 
-use std::collections::HashMap;
 use std::hash::Hash;
 use std::sync::{PoisonError, RwLock};
+
+use indexmap::IndexMap;
 
 use crate::dynamic::{Event, Outcome, Term};
 
@@ -26,9 +27,9 @@ type Group = (Term, Term);
 /// The steps of one instance.
 #[derive(Default)]
 pub(super) struct PartialSteps {
-    addressees: RwLock<HashMap<Term, Term>>,
+    addressees: RwLock<IndexMap<Term, Term>>,
     /// By node, state without some groups, and event.
-    steps: RwLock<HashMap<(usize, Term, Event), PartialStep>>,
+    steps: RwLock<IndexMap<(usize, Term, Event), PartialStep>>,
 }
 
 impl PartialSteps {
@@ -68,7 +69,7 @@ impl PartialSteps {
 }
 
 fn remembered<K: Eq + Hash, V: Clone>(
-    table: &RwLock<HashMap<K, V>>,
+    table: &RwLock<IndexMap<K, V>>,
     key: K,
     compute: impl FnOnce() -> Result<V, String>,
 ) -> Result<V, String> {
