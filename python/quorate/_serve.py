@@ -318,6 +318,8 @@ class _Server:
             )
         is_refusal = isinstance(error, ModelError)
         text = str(error) if is_refusal else f"{type(error).__name__}: {error}".rstrip(": ")
+        if isinstance(error, NameError) and error.name in ("stores", *sys.modules["quorate"].__all__):
+            text += f"; add `from quorate import {error.name}`"
         places = []
         if context.function is not None:
             code = parameters(context.function)[0].__code__

@@ -62,6 +62,10 @@ class Names(Case):
 
 
 class Messages(Case):
+    def test_a_missing_import_is_named(self):
+        self.model("db = stores.Sql.one()")
+        self.quorate("check model.py", 2, "add `from quorate import stores`")
+
     def test_an_uncaught_connection_error_names_its_call_and_the_remedies(self):
         self.model(model(["pass"], (1, "await db.get('t', 0)")))
         self.quorate("check model.py --crashes 1", 1, "await db.get('t', 0)); catch it", "the roles in its `of`")

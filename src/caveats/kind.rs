@@ -95,7 +95,7 @@ kinds! {
         "use a larger instance, or allow the fault that it needs";
     KinderStore, "kinder-store", Warning,
         "The model of a store lacks a behaviour of its server that may matter here",
-        "turn that behaviour on, or make sure that the design does not depend on its absence";
+        "model that behaviour, or make sure that the design does not depend on its absence";
     SetupFailed, "setup-failed", Warning,
         "The setup of a check of programs has continued after an error",
         "fix the setup, or silence an error that is expected";
