@@ -20,7 +20,7 @@ A node writes each call as the tables show it. A property, or a method of a subc
 """
 STORES = {"Redis": "redis", "Sql": "db", "Etcd": "etcd", "ZooKeeper": "zk", "Queue": "queue", "Bucket": "bucket"}
 """With their usual variables."""
-HANDLERS = ("disconnected", "expiry", "miss_pings", "start")
+HANDLERS = ("disconnected", "execute", "expiry", "miss_pings", "start")
 """Public only because they handle a message or a timer."""
 FUNCTIONS = (ast.FunctionDef, ast.AsyncFunctionDef)
 

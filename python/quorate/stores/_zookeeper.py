@@ -449,7 +449,8 @@ class ZooKeeper(Store):
         if settings.has_former_rules():
             return [("Session", it) for it in live]
         # The server learns of a session by its first request, and that may be the write whose answer is lost.
-        return [(how, it) for how in ("Session", "Connection") for it in live] or [("Nothing", None)]
+        idle = [] if settings.has_former_names() else [("Nothing", None)]
+        return [(how, it) for how in ("Session", "Connection") for it in live] or idle
 
     @action(when=lambda self: self.expiries_left and self._ways_to_expire(), fair=False)
     @label("misses the pings of a client")
@@ -476,7 +477,7 @@ class ZooKeeper(Store):
         """
         choices = current_loop().choices
         session_id, (name, *_) = request
-        is_last = "expiry" in choices and name in ("Create", "Delete", "Set") and not settings.has_former_rules()
+        is_last = "expiry" in choices and name in ("Create", "Delete", "Set") and not settings.has_former_names()
         if not is_last or not self._contents["sessions"].get(self._session_of(session_id), True):
             return super().execute(request, form, session, opens)
         del choices["expiry"]
