@@ -56,7 +56,9 @@ pub(crate) use terminal::caveats::shared_caveats;
 pub(crate) use terminal::closing::closing_line;
 pub(crate) use terminal::detail::Layout;
 pub use terminal::detail::{Detail, counterexample};
-pub(crate) use terminal::failures::{failure_report, failure_reports};
+pub(crate) use terminal::failures::failure_report;
+#[cfg(feature = "commands")]
+pub(crate) use terminal::failures::failure_reports;
 pub(crate) use terminal::single::single_report;
 pub use terminal::table::Table;
 pub(crate) use terminal::table::{status_word, total_line};
