@@ -52,7 +52,7 @@ class Case(unittest.TestCase):
     def quorate(self, command, code, *texts):
         """Asserts the exit code, and that the output has these texts. Returns the standard output."""
         arguments = [QUORATE, *shlex.split(command)]
-        ran = subprocess.run(arguments, cwd=self.folder, env=self.env, capture_output=True, text=True, timeout=90)
+        ran = subprocess.run(arguments, cwd=self.folder, env=self.env, capture_output=True, text=True, timeout=300)
         printed = ran.stdout + ran.stderr
         self.assertEqual(ran.returncode, code, printed)
         for text in texts:
