@@ -111,3 +111,11 @@ fn all_searches_agree_on_tables() {
 fn all_searches_agree_on_twisted_tables_and_trios() {
     agree(&[Family::TwistedTables, Family::TwistedTrios], 80, &["reduced", "with symmetry"]);
 }
+
+#[test]
+fn a_goal_that_panics_for_one_client_has_a_run_to_that_panic() {
+    let case = Case::new(Family::Clients, 2_026_183_783_745, None).unwrap();
+    let mut tally = Tally::default();
+    compare(&case, case.those(|ix| case.name(ix) == "fragile"), Method::Decoupled, Reductions::NONE, &mut tally);
+    assert_eq!(tally.of("replayed liveness"), 1);
+}

@@ -119,10 +119,11 @@ impl<'r, 'a> Round<'r, 'a> {
             let shown = evaluation.shows.intersection(wanted);
             for ix in shown.iter() {
                 self.count_replay(ix);
-                // A goal that panics is violated where it does.
-                let path = path
-                    .clone()
-                    .and_then(|path| if shows_in == ShowsIn::Graph { Some(path) } else { settled(system, &path, ix) });
+                let path = path.clone().and_then(|path| match shows_in {
+                    // A goal that panics is violated where it does. The run may end in an image where it does not.
+                    ShowsIn::Graph => system.panics(path.states.last()?, ix).then_some(path),
+                    ShowsIn::State | ShowsIn::Step | ShowsIn::Deadlock => settled(system, &path, ix),
+                });
                 path.into_iter().for_each(|path| self.space.tables.offer(ix, path));
             }
             if !shown.intersection(self.space.tables.open()).is_empty() {
