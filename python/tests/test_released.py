@@ -2,13 +2,22 @@
 
 import json
 import shutil
+import sys
 
 from support import PYTHON, Case
 
 
 class Released(Case):
-    def assert_opens(self, release, has_other_states=False):
+    def copy_release(self, release):
         shutil.copytree(PYTHON / "tests/released" / release, self.folder, dirs_exist_ok=True)
+        # States have the numbers of functions, and from Python 3.12 on a comprehension is no function.
+        newer = self.folder / "saved-3.12"
+        if sys.version_info >= (3, 12) and newer.exists():
+            shutil.rmtree(self.folder / "saved")
+            newer.rename(self.folder / "saved")
+
+    def assert_opens(self, release, has_other_states=False):
+        self.copy_release(release)
         self.quorate("check spec.toml", 1, "violated")
         self.quorate("report merge share.json --load model.py", 1, "is violated after")
         for file in ["trace.json", "code.q1", "share.json"]:
@@ -43,13 +52,13 @@ class Released(Case):
         self.assert_opens("4372359c/connection")
 
     def test_a_checkpoint_with_former_names_can_be_resumed_twice(self):
-        shutil.copytree(PYTHON / "tests/released/4372359c/tasks", self.folder, dirs_exist_ok=True)
+        self.copy_release("4372359c/tasks")
         self.quorate("check model.py --resume saved --max-states 200", 3)
         self.quorate("check model.py --resume saved --trace-dir runs", 1)
         self.quorate(f"replay {next(self.folder.glob('runs/*.json'))} --load model.py", 0, "confirmed")
 
     def test_locks_pass_until_the_model_changes(self):
-        shutil.copytree(PYTHON / "tests/released/4372359c/locked", self.folder, dirs_exist_ok=True)
+        self.copy_release("4372359c/locked")
         self.quorate("check clock.toml", 0)
         for name in ("connections", "expiry", "sessions"):
             self.quorate(f"check {name}.toml", 0, "has the counts of quorate 0.4")
