@@ -5,9 +5,10 @@
 
 use std::collections::BTreeMap;
 
-use quorate::engine::Method;
+use quorate::engine::{Method, StopReason};
 use quorate::proof::decoupled::{Guard, Inspection, inspect};
-use quorate::system::{ActionKind, Feature, Word};
+use quorate::proof::{Ledger, Obstacle, Proof, WorkLimit, decidable};
+use quorate::system::{ActionKind, FairnessOverride, Feature, Word};
 use quorate_test_support::effort::is_thorough;
 
 use super::case::{Case, Graph, Mistake, Tally};
@@ -128,4 +129,24 @@ fn verdicts_agree_where_free_timers_add_millions_of_states() {
     assert_eq!(Decoupled::compare(&case, None, &mut tally), Ok(()));
     assert_eq!(tally.of("larger"), 1);
     assert!(tally.of("cleared") > 0 && tally.of("found") > 0, "{tally:?}");
+}
+
+/// Searches a small protocol in which free timers let a client repeat its request without end.
+fn search_piling_requests(work_max: u64) -> Proof {
+    let case = Decoupled::case(Family::TwistedClients, 2_026_183_807_331).unwrap();
+    let fairness = FairnessOverride::default();
+    let open = decidable(Decoupled::reduction(), &*case.system, fairness).unwrap();
+    let mut limit = WorkLimit::new(work_max);
+    Ledger::new(&*case.system, open, fairness, &mut limit).run(|ledger| Decoupled::reduction().prove(ledger))
+}
+
+#[test]
+fn messages_that_pile_up_count_as_work() {
+    let proof = search_piling_requests(WORK_MAX);
+    assert_eq!((proof.cut, proof.obstacle), (Some(StopReason::States), None));
+}
+
+#[test]
+fn the_search_gives_up_on_a_client_whose_messages_pile_up() {
+    assert_eq!(search_piling_requests(20 * WORK_MAX).obstacle, Some(Obstacle::LargeClient));
 }

@@ -76,6 +76,7 @@ impl<'a> Rows<'a> {
         let hubs = (0..parts.hubs().len()).map(|at| parts.hubs()[at]).collect::<smallvec::SmallVec<[usize; 8]>>();
         for node in owner.map(|it| it.1).into_iter().chain(hubs) {
             let (word, is_own) = (here.state[node], parts.leaf_of(node) == here.leaf);
+            row.flight_count += steps.words().inbox(node, word).len() as u32;
             if is_own {
                 row.conflict = row.conflict.or_else(|| awaited_leaf(steps, parts, node, word));
             } else if word == parts.stage(centre)[node] {

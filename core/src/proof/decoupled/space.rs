@@ -14,6 +14,9 @@ use crate::system::{Budgets, Centre, Echo, FairInstance, Part};
 
 /// A leaf with more members than this seems to have no end.
 const MEMBERS_MAX: usize = 1 << 17;
+/// So does one whose members have more messages in flight together. If messages pile up, memory grows with the square of
+/// the members, and would run out long before [`MEMBERS_MAX`].
+const FLIGHTS_MAX: usize = 1 << 24;
 const MEMO_BYTES: usize = 48;
 
 /// All states with this centre and one member of each set, as far as the budgets afford their costs together.
@@ -120,13 +123,19 @@ impl<'r, 'a> Space<'r, 'a> {
         };
         self.sets.get(set).iter().for_each(|member| add(&mut members, *member));
         let mut done = 0;
+        let mut flight_count = 0;
         while let Some(&Member { part, cost }) = members.get(done) {
-            for step in &self.tables.row(centre, Some(part))?.moves {
+            let row = self.tables.row(centre, Some(part))?;
+            for step in &row.moves {
                 if let Some(part) = step.part.filter(|_| self.tables.is_local(centre, step)) {
                     add(&mut members, Member { part, cost: cost.plus(step.cost) });
                 }
             }
-            done = if done < MEMBERS_MAX { done + 1 } else { return Err(Stop::LargeLeaf) };
+            done += 1;
+            flight_count += row.flight_count as usize;
+            if done > MEMBERS_MAX || flight_count > FLIGHTS_MAX {
+                return Err(Stop::LargeLeaf);
+            }
         }
         members.iter().for_each(|member| self.costs[member.part as usize].clear());
         self.tables.spend(2 * members.len() as u64)?;

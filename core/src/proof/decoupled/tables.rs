@@ -15,6 +15,8 @@ use crate::system::{
 /// The work between two reports, and that of one move of a new row, in steps of the full search.
 const REPORT_WORK: u64 = 1 << 14;
 const MOVE_WORK: u64 = 12;
+/// Copying this many messages is as much work as a move.
+const FLIGHTS_PER_MOVE: u32 = 32;
 /// A row with its key, and a move.
 const ROW_BYTES: usize = 160;
 const MOVE_BYTES: usize = size_of::<StarMove>();
@@ -137,7 +139,8 @@ impl<'r, 'a> Tables<'r, 'a> {
         self.rows.insert((centre, part), Rc::clone(&row));
         self.bytes += ROW_BYTES + MOVE_BYTES * row.moves.len();
         let calls = self.system().calls() - std::mem::replace(&mut self.calls, self.ledger.system().calls());
-        self.spend(MOVE_WORK * (1 + row.moves.len() as u64) + calls * self.star.call_work())?;
+        let move_work = MOVE_WORK * u64::from(1 + row.flight_count / FLIGHTS_PER_MOVE);
+        self.spend(move_work * (1 + row.moves.len() as u64) + calls * self.star.call_work())?;
         Ok(row)
     }
 

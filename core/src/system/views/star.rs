@@ -82,6 +82,8 @@ pub struct StarRow {
     pub(crate) ticked: Option<u32>,
     /// Whether a timer waits for a node that is up.
     pub(crate) is_waiting: bool,
+    /// The messages in flight in the part and the centre. Each move may copy them.
+    pub(crate) flight_count: u32,
     /// Two nodes that show that this is no star: the first sends to the second, or waits for it.
     pub(crate) conflict: Option<[usize; 2]>,
 }
