@@ -110,3 +110,21 @@ class Explanations(Case):
         process = self.start("check model.py --threads 1", stdout=-1, stderr=-1)
         self.assertLess(process.communicate()[1].count("called"), 500)
         self.assertEqual(process.returncode, 1)
+
+    def test_the_point_of_no_return_does_not_fill_the_memory_with_resent_messages(self):
+        self.model("""
+            class Server(Node):
+                total = 0
+                def add(self): self.total += 1
+            class Client(Node):
+                def start(self): self.resend()
+                def resend(self):
+                    send(server.add())
+                    self.set_timer(self.resend)
+            server, clients = Server.one(), Client.many(2)
+            @always
+            def counted_once(): assert server.total <= 2
+        """)
+        reports = [self.report(f"check model.py --search full --memory {memory}", 1) for memory in ("512M", "1G")]
+        smaller, larger = (report["properties"][0]["trace"]["no_return"]["unknown"] for report in reports)
+        self.assertEqual(smaller, larger)

@@ -5,7 +5,7 @@
 //! if every run hits it.
 //!
 //! The result is exact. Starting from the last state of the trace and moving backwards, the search looks for such a run
-//! among all states reachable without the violation. If it exceeds its limit, the result is "unknown".
+//! among all states reachable without the violation. If it exceeds a limit, the result is "unknown".
 
 use hashbrown::HashMap;
 use rustc_hash::FxBuildHasher;
@@ -89,6 +89,10 @@ pub(super) fn no_return_with(
 /// Limit on the total words of the states held: 128 MiB.
 const WORDS_MAX: usize = 1 << 25;
 
+/// Limit on the steps of one run that the search follows. A run that neither ends nor repeats usually keeps adding to a
+/// list, as when a node resends a message forever. Its memory then grows with the square of its steps, outside the words.
+const DEPTH_MAX: usize = 1 << 12;
+
 /// Limit on the work in the model's code, in steps. The search may go far beyond the states of the check, and each new
 /// one may be a call of Python.
 const CODE_WORK_MAX: u64 = 1 << 23;
@@ -167,7 +171,7 @@ impl Search<'_> {
                 Some(true) => {}
                 // The state is on the stack, so a run can loop forever.
                 Some(false) => return Some(false),
-                None if self.held() >= self.states_max => return None,
+                None if self.held() >= self.states_max || stack.len() >= DEPTH_MAX => return None,
                 None if !self.enter(next, &mut stack) => return Some(false),
                 None => {}
             }
