@@ -86,6 +86,27 @@ class Runs(Case):
         self.assertNotIn("fault", report)
         self.quorate("check model.py --loss 1", 1, "cause: the run needs no fault")
 
+    def test_the_cause_names_a_timeout_that_may_be_early(self):
+        self.model("""
+            class Bank(Node):
+                charged = 0
+                def charge(self):
+                    self.charged += 1
+            class Client(Node):
+                async def run(self):
+                    try:
+                        await wait_for(bank.charge(), 2)
+                    except TimeoutError:
+                        await bank.charge()
+            bank, client = Bank.one(), Client.one()
+            @always
+            def charged_once():
+                return bank.charged <= 1
+        """)
+        self.quorate("check model.py --timeouts 0", 0)
+        report = self.quorate("check model.py --timeouts unlimited", 1, "cause: timers may fire early")
+        self.assertNotIn("no fault", report)
+
     def test_the_cause_skips_equal_calls_in_both_branches_of_a_deviation(self):
         self.model("""
             from quorate import stores

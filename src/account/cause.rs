@@ -7,7 +7,7 @@
 use serde::{Deserialize, Serialize};
 
 use crate::cluster::{Entry, Instance, find_entry};
-use crate::model::{Environment, FAULTS, WithinSteps};
+use crate::model::{Budget, Environment, FAULTS, WithinSteps};
 use crate::running::places_of_panic;
 use crate::system::{Action, Breakdown, Meaning, StepKind};
 use crate::text::numbers::counted;
@@ -67,6 +67,9 @@ impl Cause {
         let panic = places.map(|places| format!("the code panics at {}", quote(&places.join(" or "))));
         let clauses = [panic, deviation(trace, labels, catalogue), faults(trace, labels, catalogue)];
         let mut clauses: Vec<String> = clauses.into_iter().flatten().collect();
+        if clauses.is_empty() {
+            clauses.extend(unbudgeted_timeout(trace, labels));
+        }
         let is_schedule_only = clauses.is_empty();
         if is_schedule_only && labels.breakdown().is_some() {
             clauses.push("the model's own code fails, with no injected fault".to_owned());
@@ -211,6 +214,18 @@ pub(super) fn faults(trace: &Trace, labels: &Labels, catalogue: &[&dyn Entry]) -
     parts.extend((others > 0).then(|| format!("and the run has {}", counted(others, "more fault"))));
     parts.extend((!forged.is_empty()).then(|| format!("faulty nodes forge {}", counted(forged.len() as u64, "step"))));
     (!parts.is_empty()).then(|| parts.join(", "))
+}
+
+/// The first timeout of a run, if early ones are unlimited. They then look like any other, so the run may need that fault.
+fn unbudgeted_timeout(trace: &Trace, labels: &Labels) -> Option<String> {
+    if trace.instance.environment.fault_options().timeouts.total != Budget::Unlimited {
+        return None;
+    }
+    let is_timeout = |step: &Step| {
+        matches!(step.action, Action::Timeout { .. }) && labels.meaning(&step.action) != Some(Meaning::Action)
+    };
+    let ix = trace.steps.iter().position(is_timeout)?;
+    Some(format!("timers may fire early, and the first one fires at step {}", ix + 1))
 }
 
 fn fault(kind: StepKind, action: &Action) -> String {
