@@ -12,7 +12,7 @@ pub enum Obstacle {
     #[error("it needs two clients that send each other no messages")]
     NoClients,
     /// The set of one leaf has passed its limit.
-    #[error("one client alone has too many states")]
+    #[error("one client alone has too many states, as when it resends a message forever")]
     LargeClient,
     /// Steps that only send never come to rest.
     #[error("answers cause new answers without end")]

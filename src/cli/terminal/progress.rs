@@ -6,7 +6,7 @@ use std::time::{Duration, Instant};
 use super::forecast::{Forecast, forecast};
 use crate::cli::{Session, Streams};
 use crate::engine::{Activity, Method, Phase, Stage, Statistics};
-use crate::report::numbers::{bytes, count};
+use crate::report::numbers::{bytes, count, counted};
 use crate::report::{cut, width as width_of};
 use crate::run::{Board, EventListener, Live, RunEvent};
 
@@ -91,13 +91,13 @@ fn line(board: &Board<'_>, width: usize, seconds: u64, turn: u64) -> Option<Stri
 
 fn described(Activity { method, stage, statistics, queued }: &Activity) -> String {
     let search = method.word();
-    let states = count(statistics.distinct);
+    let states = counted(statistics.distinct, "state");
     match stage {
         _ if *method == Method::Walks => format!("walking: {} steps", count(statistics.generated)),
         Stage::Learning => format!("{search} search: learning the steps of nodes"),
-        Stage::Searching => format!("{search} search: {states} states, {} queued", count(*queued)),
-        Stage::Verifying => format!("{search} search: {states} states, verifying symmetry"),
-        Stage::Liveness => format!("{search} search: {states} states, checking liveness"),
+        Stage::Searching => format!("{search} search: {states}, {} queued", count(*queued)),
+        Stage::Verifying => format!("{search} search: {states}, verifying symmetry"),
+        Stage::Liveness => format!("{search} search: {states}, checking liveness"),
     }
 }
 
