@@ -1,4 +1,4 @@
-//! Links to the pages of the repository lead somewhere: from other pages, and from messages and comments.
+//! The pages of the repository: their tables are whole, and links to them lead somewhere, also from messages and comments.
 
 use std::path::{Path, PathBuf};
 
@@ -135,4 +135,20 @@ fn the_readme_links_to_every_page_of_the_manual() {
     for page in pages().iter().filter(|page| page.starts_with("docs")) {
         assert!(linked.contains(page), "README.md lacks {}", page.display());
     }
+}
+
+/// Markdown has no way to continue a row, so a wrapped one is shown as two.
+#[test]
+fn each_row_of_a_table_is_one_line() {
+    let mut wrapped = Vec::new();
+    for page in pages() {
+        let text = read(&page);
+        for (event, place) in Parser::new_ext(&text, Options::ENABLE_TABLES).into_offset_iter() {
+            let row = text[place].trim();
+            if event == Event::Start(Tag::TableRow) && !row.ends_with('|') {
+                wrapped.push(format!("{}: {row}", page.display()));
+            }
+        }
+    }
+    assert!(wrapped.is_empty(), "these rows do not end on their line: {wrapped:#?}");
 }
