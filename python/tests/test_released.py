@@ -51,6 +51,17 @@ class Released(Case):
     def test_a_model_with_a_connection(self):
         self.assert_opens("4372359c/connection")
 
+    def test_the_same_models_from_release_0_5(self):
+        outer = self.folder
+        for name in ("tasks", "rows", "clock", "zookeeper", "connection"):
+            with self.subTest(name):
+                self.folder = outer / name
+                self.assert_opens(f"2dc55670/{name}")
+
+    def test_the_locks_of_release_0_5_pass(self):
+        self.copy_release("2dc55670/locked")
+        self.quorate("check clock.toml connections.toml expiry.toml sessions.toml", 0)
+
     def test_a_checkpoint_with_former_names_can_be_resumed_twice(self):
         self.copy_release("4372359c/tasks")
         self.quorate("check model.py --resume saved --max-states 200", 3)

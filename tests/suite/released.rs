@@ -84,8 +84,8 @@ fn a_file_of_every_kind_from_every_release_opens() {
         ("trace check log.ndjson --protocol counter --mapping mapping.toml", "accepted"),
     ];
     // The first release had neither shares nor logs.
-    for (release, command_count) in [("e25acfb", 5), ("f43c3a5", 8), ("9f4498df", 8), ("e6f1fd72", 8), ("4372359c", 8)]
-    {
+    let later = ["f43c3a5", "9f4498df", "e6f1fd72", "4372359c", "2dc55670"].map(|release| (release, commands.len()));
+    for (release, command_count) in [("e25acfb", 5)].into_iter().chain(later) {
         for (command, expected) in &commands[..command_count] {
             let scratch = tempfile::tempdir().unwrap();
             let words =

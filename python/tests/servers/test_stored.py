@@ -13,6 +13,7 @@ class StoredFormats(Case):
     def test_a_spec_its_share_and_its_trace(self):
         self.assert_opens("e6f1fd72")
         self.assert_opens("4372359c")
+        self.assert_opens("2dc55670")
 
     def assert_opens(self, release):
         shutil.copytree(PYTHON / "tests/released" / release, self.folder, dirs_exist_ok=True)
