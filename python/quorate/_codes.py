@@ -29,10 +29,13 @@ _ADDED = {
     "<quorate.stores._redis>": {"<module>._true_or_none", "<module>.Redis._name_assumptions"},
 }
 """The functions that 0.4 lacks. They and their inner functions get negative numbers."""
+_ADDED_LATER = {"<quorate.stores._redis>": {"<module>._comparison", "<module>.Redis.delex"}}
+"""The functions that 0.5 lacks too. Their numbers are far below those."""
 _RESERVED = {"<quorate.stores._released>": 19 if sys.version_info >= (3, 12) else 27}
 """How many more functions a module of 0.4 has at its end. From Python 3.12 on, a comprehension is none."""
 _numbers = count()
 _added_numbers = count(-1, -1)
+_later_numbers = count(-10_000, -1)
 
 
 def register(module: CodeType, scope: dict[str, Any]) -> None:
@@ -42,6 +45,8 @@ def register(module: CodeType, scope: dict[str, Any]) -> None:
     def add(code: CodeType, name: str, numbers: Iterator[int]) -> None:
         if name in added:
             numbers = _added_numbers
+        elif name in _ADDED_LATER.get(module.co_filename, ()):
+            numbers = _later_numbers
         number = code_numbers[id(code)] = next(numbers)
         codes[number] = (code, scope)
         for inner in code.co_consts:

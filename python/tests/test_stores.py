@@ -37,9 +37,22 @@ class Stores(StoreCase):
         )
         self.quorate("check model.py", 0)
 
+    def test_redis_compares_before_it_sets_or_deletes(self):
+        self.script(
+            "stores.Redis.one()",
+            """
+            assert await store.set("k", 1, ifeq=0) is None and await store.set("k", 0, ifne=0) is True
+            assert await store.set("k", 1, ifne=0) is None and await store.set("k", 1, ifeq=0, get=True) == 0
+            assert [await store.delex("k", ifeq=0), await store.delex("k", ifne=1)] == [0, 0]
+            assert [await store.delex("k", ifeq=1), await store.delex("k")] == [1, 0]
+            """,
+        )
+        self.quorate("check model.py", 0)
+
     def test_what_a_model_lacks_cannot_be_checked(self):
         for store, call, text in (
             ("Redis", 'execute_command("ZADD", "k", 1, "a")', "lacks the command `ZADD`"),
+            ("Redis", 'set("k", 1, nx=True, ifeq=2)', "only one of"),
             ("Redis", 'xread("k")', "xread"),
             ("Redis", 'set("k", [1])', "use a tuple"),
             ("Sql", 'insert("t", None)', "generated keys"),

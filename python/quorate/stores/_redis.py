@@ -104,6 +104,13 @@ def _seconds(timeout: float | None) -> int | str:
     return str(ms / 1000) if ms % 1000 else ms // 1000
 
 
+def _comparison(ifeq: Any, ifne: Any, has_other_condition: bool = False) -> list[Any]:
+    given = [pair for pair in (("IFEQ", ifeq), ("IFNE", ifne)) if pair[1] is not None]
+    if len(given) + has_other_condition > 1:
+        refuse("a command has one condition: pass only one of `nx`, `xx`, `ifeq` and `ifne`")
+    return [word for pair in given for word in pair]
+
+
 def _creation(key: Any, value: Any) -> tuple[Any, ...]:
     if not isinstance(value, dict | list | set):
         return "SET", key, value
@@ -236,7 +243,9 @@ class Redis(Store):
             xx: bool = ...,
             keepttl: bool = ...,
             *,
-            get: bool,
+            get: bool = ...,
+            ifeq: Any = ...,
+            ifne: Any = ...,
         ) -> Reply[Any]: ...
 
     @local
@@ -252,13 +261,19 @@ class Redis(Store):
         xx: bool = False,
         keepttl: bool = False,
         get: bool = False,
+        *,
+        ifeq: Any = None,
+        ifne: Any = None,
     ) -> Reply[Any]:
         """Whether the key was set, or with `get` its old value. It lives `ex` seconds, or `px` milliseconds.
 
-        Where redis-py returns None for a key that it has not set, this returns False, as version 0.3 did. A model that
+        `ifeq` sets it only if it has that value, and `ifne` only if it does not. Otherwise the result is None.
+
+        Where redis-py returns None because of `nx` or `xx`, this returns False, as version 0.3 did. A model that
         compares the result with None, and never with False, gets None.
         """
-        its_form: Any = as_is if get else _is_set
+        comparison = _comparison(ifeq, ifne, bool(nx or xx))
+        its_form: Any = as_is if get else _true_or_none if comparison else _is_set
         if (nx or xx) and not get:
             if expects_none():
                 its_form = _true_or_none
@@ -268,7 +283,7 @@ class Redis(Store):
         times = [
             word for pair in (("PX", _whole(px, 1000)), ("EX", _whole(ex, 1))) if pair[1] is not None for word in pair
         ]
-        return command(self, its_form, ("SET", name, value, *flags, *times))
+        return command(self, its_form, ("SET", name, value, *comparison, *flags, *times))
 
     @local
     def setex(self, name: Any, time: Time, value: Any) -> Reply[bool]:
@@ -310,6 +325,11 @@ class Redis(Store):
     def delete(self, *names: Any) -> Reply[int]:
         """The number of keys that were deleted."""
         return command(self, number, ("DEL", *names))
+
+    @local
+    def delex(self, name: Any, ifeq: Any = None, ifne: Any = None) -> Reply[int]:
+        """Deletes the key if its value is `ifeq`, or is not `ifne`. Returns 1 if it was deleted, or else 0."""
+        return command(self, number, ("DELEX", name, *_comparison(ifeq, ifne)))
 
     @local
     def exists(self, *names: Any) -> Reply[int]:

@@ -28,6 +28,7 @@ ARGUMENTS = {
     **dict.fromkeys(["ex", "px"], [None, None, 9_000_000]),
     **dict.fromkeys(["time", "time_ms"], [9_000_000, 9_000_000, 0]),
     **dict.fromkeys(["src", "dest"], ["LEFT", "RIGHT"]),
+    **dict.fromkeys(["ifeq", "ifne"], [None, None, None, "x", 7]),
     "keys": ["a", ["b", "c"], ["c", "a"]],
     "mapping": [{"a": 7}, {"b": "x", "c": "y"}],
     "items": [None, ["x", "y"]],
@@ -36,10 +37,11 @@ ARGUMENTS = {
 
 
 def parameters(function):
-    return list(inspect.signature(function).parameters.values())[1:]
+    """Without those that only a keyword can set."""
+    return [it for it in inspect.signature(function).parameters.values() if it.kind is not it.KEYWORD_ONLY][1:]
 
 
-def random_call(name, chance):
+def random_call(name, chance, compares):
     """The text of a call by the signature of redis-py: first arguments by their place, and the others by name."""
     known = parameters(getattr(redis.Redis, name))[: len(parameters(METHODS[name]))]
     if known[-1].kind is inspect.Parameter.VAR_POSITIONAL:
@@ -49,6 +51,8 @@ def random_call(name, chance):
     texts = [
         f"{it.name}=" * (place >= by_place) + repr(chance.choice(ARGUMENTS[it.name])) for place, it in enumerate(known)
     ]
+    if name == "set" and compares:
+        texts += [f"{it}={chance.choice(ARGUMENTS[it])!r}" for it in ("ifeq", "ifne")]
     return f"{name}({', '.join(texts)})"
 
 
@@ -88,6 +92,9 @@ class RedisPy(StoreCase):
     def test_random_calls_have_the_results_of_redis_py(self):
         warnings.simplefilter("ignore", DeprecationWarning)
         client = self.connect()
+        # Redis has `DELEX`, `IFEQ` and `IFNE` from version 8.4 on.
+        compares = tuple(map(int, client.info()["redis_version"].split("."))) >= (8, 4)
+        commands = [name for name in COMMANDS if compares or name != "delex"]
         answered = set()
         for seed in range(int(os.environ.get("QUORATE_TEST_PROGRAMS", "3"))):
             chance = random.Random(seed)
@@ -95,13 +102,13 @@ class RedisPy(StoreCase):
             client.flushall()
             # Mostly commands of one type in a row, since the others only fail.
             names = sorted(
-                [*COMMANDS, *["set"] * 4] * 3, key=lambda it: ({"b": "l", "r": "l"}.get(it[0], it[0]), chance.random())
+                [*commands, *["set"] * 4] * 3, key=lambda it: ({"b": "l", "r": "l"}.get(it[0], it[0]), chance.random())
             )
             for place, name in enumerate(names):
-                for call in ["delete('a', 'b', 'c')"] * (place % 15 == 0) + [random_call(name, chance)]:
+                for call in ["delete('a', 'b', 'c')"] * (place % 15 == 0) + [random_call(name, chance, compares)]:
                     try:
                         result = typed(eval(f"client.{call}"))
-                    except redis.DataError:
+                    except (redis.DataError, ValueError):
                         continue
                     except redis.ResponseError:
                         result = "error"
@@ -123,4 +130,4 @@ class RedisPy(StoreCase):
                 """
             self.script("stores.Redis.one()", body, f"timing(delay=0, tick=0.01)\nCALLS = (\n{listed})")
             self.quorate("check model.py --search full", 0)
-        self.assertEqual(sorted(answered), COMMANDS)
+        self.assertEqual(sorted(answered), commands)

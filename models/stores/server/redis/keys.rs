@@ -276,14 +276,15 @@ impl Keys {
 
     fn set(&mut self, key: &Word, value: &Word, options: &[Word]) -> Executed {
         let (mut must_exist, mut gets, mut keeps_ttl, mut ttl) = (None, false, false, None);
-        let mut expected = None;
+        // A value, and whether the old one must be equal to it.
+        let mut compared = None;
         let mut options = options.iter();
         while let Some(option) = options.next() {
+            let has_condition = must_exist.is_some() || compared.is_some();
             match option.upper().as_str() {
-                word @ ("NX" | "XX") if must_exist.is_none() => must_exist = Some(word == "XX"),
-                "IFEQ" if must_exist.is_none() && options.len() > 0 => {
-                    must_exist = Some(true);
-                    expected = options.next();
+                word @ ("NX" | "XX") if !has_condition => must_exist = Some(word == "XX"),
+                word @ ("IFEQ" | "IFNE") if !has_condition && options.len() > 0 => {
+                    compared = options.next().map(|value| (value, word == "IFEQ"));
                 }
                 "GET" => gets = true,
                 "KEEPTTL" if ttl.is_none() => keeps_ttl = true,
@@ -298,8 +299,11 @@ impl Keys {
             return error("ERR invalid expire time");
         }
         let old = if gets { Some(text_or_nil(self.text(key)?)) } else { None };
-        let differs = expected.is_some() && self.text(key)?.as_ref() != expected;
-        if differs || must_exist.is_some_and(|must_exist| must_exist != self.data.contains_key(key)) {
+        let is_allowed = match compared {
+            Some((value, must_be_equal)) => (self.text(key)?.as_ref() == Some(value)) == must_be_equal,
+            None => must_exist.is_none_or(|must_exist| must_exist == self.data.contains_key(key)),
+        };
+        if !is_allowed {
             return Ok(old.unwrap_or(Reply::Nil));
         }
         if !keeps_ttl {

@@ -12,7 +12,7 @@
 //! | sets | `SADD`, `SREM`, `SISMEMBER`, `SCARD` |
 //! | sessions | `PING`, `WATCH`, `UNWATCH`, `PUBLISH`, `SUBSCRIBE` |
 //!
-//! `DELEX` with `IFEQ` or `IFNE`, and `SET` with `IFEQ`, are those of Redis 8.4. They also stand for the scripts that
+//! `DELEX` and `SET` with `IFEQ` or `IFNE` are those of Redis 8.4. They also stand for the scripts that
 //! [release](Request::compare_and_delete) and [renew](Request::compare_and_expire) a lock on an older server.
 //! `conform` does not send them.
 //!
