@@ -95,7 +95,8 @@ impl Folder {
     /// Writes the manifest, and makes sure that it and all that was written before is on disk.
     pub(super) fn write_manifest(&self, text: &str) -> io::Result<()> {
         self.write(MANIFEST, [format!("{:08x}\n", crc32fast::hash(text.as_bytes())).as_bytes(), text.as_bytes()])?;
-        File::open(&self.path)?.sync_all()
+        // Only Unix opens a folder like a file.
+        if cfg!(unix) { File::open(&self.path)?.sync_all() } else { Ok(()) }
     }
 
     pub(super) fn read_manifest(&self) -> Result<String, CheckpointError> {
