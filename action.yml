@@ -5,7 +5,7 @@ inputs:
     description: The program to run, either quorate or your own with `quorate::cli::main`.
     default: quorate
   targets:
-    description: Specs and folders of specs. The default is all specs of the project.
+    description: Projects, specs and folders of specs. The default is the project at the root, or else all projects below it.
     default: ""
   size:
     description: small, standard, stress or all. The default is that of the profile, or small.
@@ -87,6 +87,8 @@ runs:
         if [ -n "$INPUT_MERGE" ]; then
           args=(report merge $INPUT_MERGE)
         else
+          # Outside a project, `check` without a target would run the specs that are built into the program.
+          [[ "$INPUT_TARGETS" = *[![:space:]]* || -d specs || -f quorate.toml ]] || INPUT_TARGETS=.
           args=(check $INPUT_TARGETS)
           # A checkout has only its own commit. A base that cannot be fetched must not keep the checks from running.
           if [[ "$INPUT_AGAINST" =~ ^[0-9a-f]{40,64}$ ]] && ! git cat-file -e "$INPUT_AGAINST" 2> /dev/null; then

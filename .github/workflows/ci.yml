@@ -1,7 +1,8 @@
-# `.ci/run` on every push, and each part of `.ci/long` at night.
+# `.ci/run` on each pull request and on `main`, and each part of `.ci/long` at night.
 name: ci
 on:
   push:
+    branches: [main]
   pull_request:
   schedule:
     - cron: "17 2 * * *"
@@ -16,7 +17,7 @@ jobs:
     runs-on: ubuntu-latest
     timeout-minutes: 90
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v7
       - uses: Swatinem/rust-cache@v2
       - run: .ci/run
 
@@ -26,7 +27,7 @@ jobs:
     outputs:
       all: ${{ steps.list.outputs.all }}
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v7
       - id: list
         run: echo "all=$(.ci/long --list | jq --raw-input . | jq --slurp --compact-output .)" >> "$GITHUB_OUTPUT"
 
@@ -39,7 +40,7 @@ jobs:
       matrix:
         part: ${{ fromJSON(needs.parts.outputs.all) }}
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v7
         with:
           # `semver` compares with an earlier commit.
           fetch-depth: 0

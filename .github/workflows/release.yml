@@ -26,8 +26,8 @@ jobs:
       QUORATE_ORIGIN: ${{ github.server_url }}/${{ github.repository }}#${{ github.sha }}
       TARGET: ${{ matrix.target }}
     steps:
-      - uses: actions/checkout@v4
-      - uses: actions/setup-python@v5
+      - uses: actions/checkout@v7
+      - uses: actions/setup-python@v7
         with:
           python-version: "3.12"
       # On Linux the action builds as root, and looks for `--out` from the wrong folder when it restores the owner.
@@ -44,7 +44,7 @@ jobs:
         if: runner.os != 'Windows'
       - run: cargo build --release --locked && .ci/archive dist "$TARGET" target/release/quorate.exe
         if: runner.os == 'Windows'
-      - uses: actions/upload-artifact@v4
+      - uses: actions/upload-artifact@v7
         with:
           name: ${{ matrix.target }}
           path: dist
@@ -55,7 +55,7 @@ jobs:
     permissions:
       contents: write
     steps:
-      - uses: actions/download-artifact@v4
+      - uses: actions/download-artifact@v8
         with:
           path: dist
           merge-multiple: true

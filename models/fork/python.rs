@@ -1,12 +1,10 @@
 //! `fork --python`: a protocol as one file in Python, with its spec and a workflow for CI.
 
-use std::fs;
 use std::io;
 use std::path::Path;
 
 use include_dir::{Dir, include_dir};
-use quorate::project::{Origin, project_settings};
-use quorate::report::command_line;
+use quorate::project::write_models;
 
 use super::specs::{self, ForkSpecs};
 
@@ -33,33 +31,14 @@ fn find(wanted: &str) -> io::Result<&'static str> {
 /// Writes the files into `folder`, which is relative to `base`. Returns what to print: the next commands.
 pub(super) fn write(protocol: &str, folder: Option<&Path>, origin: Option<&str>, base: &Path) -> io::Result<String> {
     let name = find(protocol)?;
-    let (workflow, note) = Origin::workflow_for_models(origin, base).map_err(io::Error::other)?;
-    let folder = folder.unwrap_or(Path::new(name));
-    let (root, shown) = (base.join(folder), folder.display().to_string());
-    if root.exists() && !root.read_dir().is_ok_and(|mut files| files.next().is_none()) {
-        return Err(io::Error::other(format!("{shown} exists, and is not an empty folder: choose another name")));
-    }
     let (model, spec) = (format!("{}.py", name.replace('-', "_")), format!("specs/{name}.toml"));
     let shipped = |path: &str| FILES.get_file(path).and_then(|file| file.contents_utf8()).unwrap_or_default();
     let ForkSpecs { required, original } = ForkSpecs::new(name, shipped(&spec), include_str!("python.toml"));
-    let settings = project_settings();
-    let files = [
-        (model.as_str(), shipped(&model)),
-        (&spec, &required),
-        (specs::ORIGINAL, &original),
-        (".gitignore", "/quorate-out\n/.quorate\n"),
-        (".github/workflows/check.yml", &workflow),
-        ("quorate.toml", &settings),
-    ];
-    for (path, contents) in files {
-        let file = root.join(path);
-        let written = fs::create_dir_all(file.parent().unwrap_or(&root)).and_then(|()| fs::write(&file, contents));
-        written.map_err(|error| io::Error::other(format!("cannot write {}: {error}", folder.join(path).display())))?;
-    }
-    let enter = command_line(["cd", &shown].into_iter());
-    Ok(format!(
-        "{shown} written, 6 files\n  {enter}\n  quorate check {model} --watch\n  quorate check\n\
+    let files = [(model.as_str(), shipped(&model)), (&spec, &required), (specs::ORIGINAL, &original)];
+    let next = format!(
+        "  quorate check {model} --watch\n  quorate check\n\
          The protocol is in {model}. `quorate check` runs {spec}, which any correct variant passes.\n\
-         After a change, `quorate check --against library` says what it has changed.\n{note}"
-    ))
+         After a change, `quorate check --against library` says what it has changed.\n"
+    );
+    write_models(base, folder.unwrap_or(Path::new(name)), &files, origin, &next).map_err(io::Error::other)
 }

@@ -277,13 +277,34 @@ class Bases(Repository):
 
 
 class Workflows(Repository):
-    def test_the_workflow_compares_with_the_first_parent(self):
-        workflow = (self.folder / ".github/workflows/check.yml").read_text()
-        self.assertIn("--git https://example.invalid/quorate --rev 1234 quorate-models", workflow)
-        self.edit(SAVE)
+    """`tests/workflows` follows whole workflows."""
+
+    def test_an_identical_base_does_not_run(self):
+        self.edit(("        self.save()\n", "        self.save()\n        print('saved by', __file__)\n"))
+        self.write("data.txt", "old")
         self.commit()
-        [against], [step] = re.findall("'(--against.*?)'", workflow), re.findall("run: (quorate .*)", workflow)
-        self.assertIn("::error file=demo.py,line=22", self.bash(step, AGAINST=against).stdout)
+        script = f"quorate check {CRASH} --against HEAD --neighbour-time 0 2>&1"
+        printed = self.bash(script).stdout
+        self.assertIn("1 unchanged", printed)
+        self.assertNotIn("quorate-base-", printed)
+        self.write("data.txt", "new")
+        self.assertIn("quorate-base-", self.bash(script).stdout)
+
+    def test_a_fork_adds_its_workflow_to_the_repository_that_tracks_it(self):
+        for command, name in ("fork --python", "one"), ("fork", "other"):
+            self.quorate(f"{command} paxos verify/{name}", 0, f"demo/.github/workflows/check-verify-{name}.yml written")
+        self.quorate("fork --python paxos quorate-out/ignored", 0, "6 files")
+        self.assertEqual(len(list(self.folder.glob(".github/workflows/*"))), 3)
+
+    def test_the_action_never_checks_the_built_in_specs(self):
+        self.edit(SAVE)
+        self.folder = self.folder.parent
+        script = textwrap.dedent((PYTHON.parent / "action.yml").read_text().split("run: |\n")[1])
+        inputs = {"INPUT_COMMAND": QUORATE, "INPUT_OUTPUT": "out", "GITHUB_OUTPUT": "outputs"}
+        self.assertIn("::error file=demo/specs/demo.toml", self.bash(script, **inputs).stdout)
+        self.assertIn("`quorate check demo`", self.bash("quorate check --share 400/400").stderr)
+        shutil.rmtree(self.folder / "demo")
+        self.assertEqual(self.bash(script, **inputs).returncode, 4)
 
     def test_the_action_fetches_the_base(self):
         base = self.git("rev-parse", "HEAD").strip()
@@ -302,14 +323,14 @@ class Workflows(Repository):
         self.env["PATH"] = f"{self.folder.parent / 'bin'}:{self.env['PATH']}"
         self.quorate("fork --python raft ../named --quorate https://example.invalid/q", 0, "6 files")
         workflow = (self.folder / "../named/.github/workflows/check.yml").read_text()
-        self.assertIn("--git https://example.invalid/q quorate-models", workflow)
+        self.assertIn('SOURCE: "https://example.invalid/q"', workflow)
         for command in ("fork --python raft", "new --python"):
             folder = self.folder.parent / command.split()[0]
             self.quorate(f"{command} {folder} --quorate {PYTHON.parent}", 0, "repository variable QUORATE_GIT")
             workflow = (folder / ".github/workflows/check.yml").read_text()
             self.assertNotIn(str(PYTHON.parent), workflow)
-            script = textwrap.dedent(workflow.split("run: |\n")[1].split("      - name")[0])
+            script = textwrap.dedent(workflow.split("run: |\n")[1].split("\n      #")[0])
             unset = self.bash(script, SOURCE="")
             self.assertEqual((unset.returncode, unset.stdout[:9]), (1, "::error::"))
-            printed = self.bash(script, SOURCE="https://example.invalid/q#12").stdout
-            self.assertIn("--git https://example.invalid/q --rev 12 quorate-models", printed)
+            printed = self.bash(script, SOURCE=f"{self.folder}#12").stdout
+            self.assertIn(f"--git {self.folder} --rev 12 quorate-models", printed)

@@ -71,6 +71,17 @@ class Needed(Project):
         self.assertEqual(self.ran(), "")
 
 
+class FromOutside(Project):
+    def test_a_model_has_the_settings_and_the_specs_of_its_project(self):
+        self.write("inner/c.py", MODEL)
+        self.write("inner/specs/c.toml", SPEC.format("c").replace("plain", "the inner check"))
+        self.write("inner/quorate.toml", '[profile.default]\noutput = "json=written.json"\n')
+        self.quorate("check inner/c.py", 1)
+        self.assertTrue((self.root / "inner/written.json").exists())
+        self.quorate("show inner/c.py --verbose", 0, "the inner check")
+        self.assertEqual(self.ran(), "")
+
+
 @unittest.skipUnless(hasattr(os, "geteuid"), "only Unix has this rule")
 class Foreign(Project):
     def give_away(self):
@@ -98,6 +109,13 @@ class Foreign(Project):
         self.assertEqual(self.ran(), "")
         self.quorate("check ../checks/a.toml", 0, "is ignored")
         self.assertEqual(self.ran(), "a")
+        self.assertFalse((self.root / "written.json").exists())
+
+    def test_a_model_does_not_get_its_settings_from_outside(self):
+        self.write("quorate.toml", '[profile.default]\noutput = "json=written.json"\n')
+        self.give_away()
+        self.write("quorate.toml", "")
+        self.quorate("check ../a.py", 1, "is ignored")
         self.assertFalse((self.root / "written.json").exists())
 
     def test_the_variable_allows_it(self):

@@ -182,6 +182,13 @@ impl Named {
             specs.extend(all.iter().map(|spec| (spec.clone(), of_project)));
             named.specs.extend(all);
         }
+        // The project of a model has other spellings of it.
+        for spec in named.models.iter().flat_map(|model| find::project_specs(workspace.around(&model.path))) {
+            if !named.specs.contains(&spec) {
+                specs.push((spec.clone(), None));
+                named.specs.push(spec);
+            }
+        }
         for (spec, is_needed) in specs {
             for (spelling, path) in models::in_spec(workspace, &spec) {
                 let is_needed = is_needed.or(protocols.iter().any(|name| has_name(&path, name)).then_some(false));

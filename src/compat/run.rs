@@ -36,6 +36,7 @@ pub(super) fn forward(listen: Listener<'_>, event: RunEvent<'_>, board: &Board<'
     match event {
         RunEvent::Tick => listen(Update::Tick, board),
         RunEvent::Note(note) => listen(Update::Note(note), board),
+        RunEvent::Ended(_) => {}
         RunEvent::Finished(result) => listen(Update::Finished(&result.clone().into()), board),
         RunEvent::Abandoned(results) => listen(Update::Abandoned(&released(results.to_vec())), board),
     }

@@ -4,19 +4,22 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Component, Path, PathBuf};
 
 use super::error::Error;
-use super::trust::is_same_file;
+use super::trust::{SAFE_ROOTS, is_same_file};
 use super::workspace::Workspace;
 use super::{left_out, models};
 use crate::program;
 use crate::sort::Arrange;
 use crate::spec::{self, CheckRequest, ParsedSpec, ProjectFile, Source, named, nearest};
+use crate::text::visible::visible;
 
 const SPECS: &str = "specs";
 const INCIDENTS: &str = "incidents";
 const ORIGINAL: &str = "original/checks.toml";
 const PROJECT: &str = "quorate.toml";
+/// Files in TOML that a folder of specs may also have.
+const SETTINGS: [&str; 3] = [PROJECT, "Cargo.toml", "pyproject.toml"];
 
-/// The project around the workspace's folder.
+/// The project around the workspace's target or folder.
 #[derive(Debug)]
 pub(crate) struct Root {
     /// Its folder, relative to the workspace's.
@@ -26,10 +29,11 @@ pub(crate) struct Root {
 }
 
 /// A project that is not used, because another user controls it.
+#[derive(PartialEq, Eq)]
 pub(crate) struct Foreign {
     pub(crate) root: PathBuf,
     /// The folder or the file that has another owner.
-    pub(crate) part: PathBuf,
+    part: PathBuf,
 }
 
 impl Foreign {
@@ -40,12 +44,47 @@ impl Foreign {
         is_same_file(path, &self.root)
             || !self.root.join(SPECS).is_symlink() && path.canonicalize().is_ok_and(is_in_specs)
     }
+
+    /// What to print. `fate` is what happens to the project, such as "ignored".
+    pub(crate) fn sentence(&self, fate: &str) -> String {
+        let [root, part] = [&self.root, &self.part].map(|path| visible(&path.display().to_string()).into_owned());
+        let advice = format!("if you trust its specs to run programs, name its specs, or set {SAFE_ROOTS}={root}");
+        format!("the project in {root} is {fate}: {part} belongs to another user\n  {advice}")
+    }
 }
 
-/// The nearest folder, here or above, that has `quorate.toml` or a specs folder, and how far above it is.
-fn nearest_root(workspace: Workspace<'_>) -> Option<(usize, &Path)> {
-    let is_root = |folder: &Path| folder.join(SPECS).is_dir() || folder.join(PROJECT).is_file();
-    workspace.folder.ancestors().enumerate().find(|(_, folder)| is_root(folder))
+/// Whether a folder has a `quorate.toml`, and that is not a spec with this name.
+fn has_settings(workspace: Workspace<'_>, folder: &Path) -> bool {
+    let file = folder.join(PROJECT);
+    workspace.path(&file).is_file() && has_checks(workspace, &file) != Some(true)
+}
+
+/// The nearest folder, at `path` or above, that has `quorate.toml` or a specs folder. It is spelled like `path`.
+fn root_above(workspace: Workspace<'_>, path: &Path) -> Option<PathBuf> {
+    let mut folder = without_dots(path);
+    while !has_settings(workspace, &folder) && !workspace.path(&folder).join(SPECS).is_dir() {
+        if folder.file_name().is_some() {
+            folder.pop();
+        } else {
+            workspace.path(&folder).canonicalize().ok()?.parent()?;
+            folder.push(Component::ParentDir);
+        }
+    }
+    Some(folder)
+}
+
+fn without_dots(path: &Path) -> PathBuf {
+    path.components().filter(|part| *part != Component::CurDir).collect()
+}
+
+/// The project of the target. That of the working directory stands in if there is none, or if only it has settings.
+fn nearest_root(workspace: Workspace<'_>) -> Option<PathBuf> {
+    let of_target = workspace.target.and_then(|target| {
+        let real = workspace.path(target).canonicalize().ok()?;
+        root_above(workspace, target).or_else(|| root_above(workspace, &real))
+    });
+    let roots = of_target.into_iter().chain(root_above(workspace, Path::new("")));
+    roots.min_by_key(|root| !has_settings(workspace, root))
 }
 
 /// Whether there is a project here or above, also one that may not be used.
@@ -55,14 +94,15 @@ pub(crate) fn is_in_project(workspace: Workspace<'_>) -> bool {
 
 /// The nearest project, if it may not be used.
 pub(crate) fn foreign_root(workspace: Workspace<'_>) -> Option<Foreign> {
-    let (_, root) = nearest_root(workspace)?;
-    Some(Foreign { part: workspace.trust.foreign_part(root, &[SPECS, PROJECT])?, root: root.to_owned() })
+    let root = workspace.path(nearest_root(workspace)?);
+    let root = root.canonicalize().unwrap_or(root);
+    let foreign = Foreign { part: workspace.trust.foreign_part(&root, &[SPECS, PROJECT])?, root };
+    workspace.target.is_none_or(|target| !foreign.is_named_by(&workspace.path(target))).then_some(foreign)
 }
 
 /// The nearest project, unless it is [foreign](foreign_root).
 pub(crate) fn root(workspace: Workspace<'_>) -> Result<Option<Root>, Error> {
-    let Some((ups, _)) = nearest_root(workspace).filter(|_| foreign_root(workspace).is_none()) else { return Ok(None) };
-    let folder: PathBuf = std::iter::repeat_n(Component::ParentDir, ups).collect();
+    let Some(folder) = nearest_root(workspace).filter(|_| foreign_root(workspace).is_none()) else { return Ok(None) };
     let file = folder.join(PROJECT);
     if !workspace.path(&file).is_file() {
         return Ok(Some(Root { folder, project: ProjectFile::default() }));
@@ -90,14 +130,15 @@ pub(crate) fn project_manifests(workspace: Workspace<'_>, root: Option<&Root>) -
         if workspace.path(&place).is_file() {
             files.push(place);
         } else {
-            files.extend(manifests_in(workspace, &place)?);
+            files.extend(walk(workspace, &place, &mut |_| true)?);
         }
     }
     if files.is_empty() && root.is_none() {
         files = shipped();
     }
     if files.is_empty() {
-        let folder = workspace.folder.display();
+        let named = workspace.target.map(|target| workspace.path(target));
+        let folder = named.as_deref().unwrap_or(workspace.folder).display();
         let message = format!(
             "nothing to check: no `{SPECS}` folder in {folder} or above\n  `quorate check PROTOCOL` checks a protocol without a spec; `quorate list` lists all protocols"
         );
@@ -147,10 +188,10 @@ fn places(workspace: Workspace<'_>, root: Option<&Root>) -> Vec<PathBuf> {
     }
 }
 
-/// The specs in a folder and in those below it, by name.
+/// The specs in a folder and in those below it, by name. It reads only the folders that `enters` accepts.
 ///
 /// Dotfiles are skipped, such as Emacs locks and macOS attribute files.
-pub(crate) fn manifests_in(workspace: Workspace<'_>, folder: &Path) -> Result<Vec<PathBuf>, Error> {
+fn walk(workspace: Workspace<'_>, folder: &Path, enters: &mut dyn FnMut(&Path) -> bool) -> Result<Vec<PathBuf>, Error> {
     let mut files = Vec::new();
     // Symlinks may form a cycle.
     let mut seen = BTreeSet::new();
@@ -158,12 +199,14 @@ pub(crate) fn manifests_in(workspace: Workspace<'_>, folder: &Path) -> Result<Ve
     while let Some(folder) = folders.pop() {
         let unreadable = |error| Error::File { verb: "read", path: folder.clone(), error };
         let path = workspace.path(&folder);
-        if !seen.insert(path.canonicalize().map_err(unreadable)?) {
+        if !seen.insert(path.canonicalize().map_err(unreadable)?) || !enters(&folder) {
             continue;
         }
         for member in path.read_dir().map_err(unreadable)? {
             let name = member.map_err(unreadable)?.file_name();
-            if name.as_encoded_bytes().starts_with(b".") {
+            let is_settings =
+                SETTINGS.iter().any(|other| name == *other) && has_checks(workspace, &folder.join(&name)) != Some(true);
+            if name.as_encoded_bytes().starts_with(b".") || is_settings {
                 continue;
             }
             let is_folder = path.join(&name).is_dir();
@@ -178,12 +221,79 @@ pub(crate) fn manifests_in(workspace: Workspace<'_>, folder: &Path) -> Result<Ve
     Ok(files)
 }
 
+/// A spec that a target names.
+pub(super) struct Located {
+    pub(super) file: PathBuf,
+    /// Where the search for its project starts. A project may list a spec that is outside of its folder.
+    pub(super) origin: PathBuf,
+}
+
+/// The specs in a folder and below it. Of a folder with `quorate.toml`, they are those that `check` runs inside it.
+fn specs_below(workspace: Workspace<'_>, top: &Path) -> Result<Vec<Located>, Error> {
+    let mut projects = Vec::new();
+    let mut has_project = false;
+    let mut loose = walk(workspace, top, &mut |folder| {
+        let path = workspace.path(folder);
+        has_project |= path.join(SPECS).is_dir() || has_settings(workspace, folder);
+        match has_settings(workspace, folder).then(|| root(workspace.around(folder))) {
+            Some(root) if !root.as_ref().is_ok_and(|root| places(workspace, root.as_ref()).is_empty()) => {
+                projects.push((folder.to_owned(), root));
+                false
+            }
+            // Cargo marks its output folder as a cache.
+            _ => folder == top || !path.join("CACHEDIR.TAG").exists(),
+        }
+    })?;
+    // A repository also has the settings of other tools. In a plain folder of specs, each file must be one.
+    let is_in_specs = |file: &Path| file.iter().any(|name| name == SPECS);
+    loose.retain(|file| !has_project || is_in_specs(file) || has_checks(workspace, file) != Some(false));
+    let mut all = Vec::from_iter(loose.into_iter().map(|file| Located { origin: file.clone(), file }));
+    for (folder, root) in projects {
+        let files = project_manifests(workspace.around(&folder), root?.as_ref())?;
+        all.extend(files.into_iter().map(|file| Located { file, origin: folder.clone() }));
+    }
+    all.arrange_by_key(|spec| spec.origin.clone());
+    Ok(all)
+}
+
+/// Whether a file has a list of checks. `None` if it is not valid TOML.
+fn has_checks(workspace: Workspace<'_>, file: &Path) -> Option<bool> {
+    let document: toml_edit::DocumentMut = workspace.read(file).ok()?.text.parse().ok()?;
+    Some(document.get("check").is_some_and(|checks| checks.get(0).is_some()))
+}
+
+/// A project in a folder below the working directory, if there is one nearby.
+pub(super) fn project_below(workspace: Workspace<'_>) -> Option<PathBuf> {
+    const DEPTH_MAX: usize = 4;
+    let has_specs = |folder: &Path| walk(workspace, &folder.join(SPECS), &mut |_| true).is_ok_and(|it| !it.is_empty());
+    let mut found = None;
+    let _ = walk(workspace, Path::new(""), &mut |folder| {
+        if found.is_none() && (has_settings(workspace, folder) || has_specs(folder)) {
+            found = Some(folder.to_owned());
+        }
+        found.is_none() && folder.iter().count() < DEPTH_MAX && workspace.path(folder).read_dir().is_ok()
+    });
+    found
+}
+
 /// The files named by a target that is not a protocol.
 pub(crate) fn target(workspace: Workspace<'_>, target: &str) -> Result<Vec<PathBuf>, Error> {
-    let path = workspace.path(target);
-    if path.is_dir() {
-        manifests_in(workspace, Path::new(target))
-    } else if path.exists() || shipped().iter().any(|file| file == Path::new(target)) {
+    Ok(locate(workspace, target)?.into_iter().map(|spec| spec.file).collect())
+}
+
+/// Like [`target`], with the way to the project of each file. A `quorate.toml` stands for its folder.
+pub(super) fn locate(workspace: Workspace<'_>, target: &str) -> Result<Vec<Located>, Error> {
+    let path = Path::new(target);
+    let folder =
+        path.parent().filter(|folder| path.ends_with(PROJECT) && has_settings(workspace, folder)).unwrap_or(path);
+    if workspace.path(folder).is_dir() {
+        return specs_below(workspace, folder);
+    }
+    Ok(files_named(workspace, target)?.into_iter().map(|file| Located { origin: file.clone(), file }).collect())
+}
+
+fn files_named(workspace: Workspace<'_>, target: &str) -> Result<Vec<PathBuf>, Error> {
+    if workspace.path(target).exists() || shipped().iter().any(|file| file == Path::new(target)) {
         // A pipe is as good as a file.
         Ok(vec![PathBuf::from(target)])
     } else if let Ok(name) = Path::new(target).strip_prefix(INCIDENTS) {

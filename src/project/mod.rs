@@ -22,7 +22,7 @@ pub use error::Error;
 pub use options::ModelOptions;
 pub use properties::SelectedProperties;
 pub(crate) use properties::unknown_target;
-pub use scaffold::{NewCrate, Origin, project_settings};
+pub use scaffold::{NewCrate, Origin, project_settings, write_models};
 pub use select::Selection;
 pub(crate) use select::{CheckPlan, Purpose};
 pub use workspace::Workspace;

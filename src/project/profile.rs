@@ -32,10 +32,15 @@ pub(crate) fn variable<'v>(variables: &'v Variables, name: &str) -> Option<&'v s
     variables.get(name).map(|value| value.trim()).filter(|value| !value.is_empty())
 }
 
+/// The name of the profile: the `chosen` one, or that in the environment.
+pub(super) fn name<'n>(chosen: Option<&'n str>, variables: &'n Variables) -> Option<&'n str> {
+    chosen.or_else(|| variable(variables, PROFILE))
+}
+
 /// The settings in `quorate.toml`. `chosen` names a profile.
 pub(super) fn of_project(chosen: Option<&str>, variables: &Variables, root: Option<&Root>) -> Result<Settings, Error> {
     let project = root.map(|root| &root.project);
-    let named = chosen.or_else(|| variable(variables, PROFILE)).map(|name| named(project, name)).transpose()?;
+    let named = name(chosen, variables).map(|name| named(project, name)).transpose()?;
     let default = project.and_then(|project| project.profiles.get("default"));
     let Settings { profile, levels } = named.iter().chain(default).fold(Settings::default(), Settings::or);
     Ok(Settings { profile: at_root(&profile, root), levels })

@@ -27,6 +27,7 @@ impl<'s> Recipes<'s> {
     /// The checks of the project, then those inside the program. Incidents are not recipes.
     pub(crate) fn of(workspace: Workspace<'s>, entry: &'s dyn Entry) -> Result<Self, Error> {
         let protocol = entry.card().name;
+        let workspace = workspace.around_model(entry);
         let own = find::all_specs(workspace)?;
         let mut files = if find::are_shipped(&own) { Vec::new() } else { own };
         // A variant may have removed a deviation or a property that this spec names.

@@ -1,10 +1,10 @@
 //! Selects checks: by target, name, size, tag and property.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 
 use super::error::Error;
-use super::find::{self, Root};
+use super::find::{self, Located, Root};
 use super::options::ModelOptions;
 use super::profile::{self, Variables};
 use super::properties::{Protocols, unknown_target};
@@ -14,6 +14,7 @@ use crate::caveats::Levels;
 use crate::cluster::Entry;
 use crate::engine::Method;
 use crate::spec::{CheckRequest, ParsedSpec, Profile, Settings, Size, nearest};
+use crate::text::shell::shell_word;
 
 /// Which checks to run, and with which settings. The default is all small checks of the project.
 #[derive(Clone, Debug, Default)]
@@ -123,17 +124,54 @@ impl Selection {
         Self { purpose, ..self }
     }
 
-    /// The settings that apply in a project.
-    pub(crate) fn settings(&self, root: Option<&Root>) -> Result<Profile, Error> {
-        let (of_project, of_command) = self.sources(root)?;
-        Ok(of_command.profile.or(&of_project.profile))
+    /// The settings of a run that has not started, and the `quorate.toml` that has them. Without a valid one, the
+    /// options and the variables still apply.
+    pub(crate) fn settings(&self, workspace: Workspace<'_>) -> Result<(Profile, Vec<PathBuf>), Error> {
+        let specs = self.specs(workspace, &mut |_| {}).unwrap_or_default();
+        let root = self.root_of_run(workspace, specs.iter().map(|spec| &*spec.origin)).ok().flatten();
+        let profile = self.of_command()?.profile.or(&self.of_project(root.as_ref())?.profile);
+        Ok((profile, find::project_file(workspace, root.as_ref())))
     }
 
-    /// The settings in `quorate.toml`, and those of the flags and the variables.
-    fn sources(&self, root: Option<&Root>) -> Result<(Settings, Settings), Error> {
+    /// The settings of the flags and the variables.
+    fn of_command(&self) -> Result<Settings, Error> {
         let flags = Settings { profile: self.overrides.clone(), levels: self.levels.clone() };
-        let of_command = flags.or(&profile::environment(&self.variables)?);
-        Ok((profile::of_project(self.profile.as_deref(), &self.variables, root)?, of_command))
+        Ok(flags.or(&profile::environment(&self.variables)?))
+    }
+
+    fn of_project(&self, root: Option<&Root>) -> Result<Settings, Error> {
+        profile::of_project(self.profile.as_deref(), &self.variables, root)
+    }
+
+    fn has_profile(&self, root: &Root) -> bool {
+        profile::name(self.profile.as_deref(), &self.variables).is_none_or(|it| root.project.profiles.contains_key(it))
+    }
+
+    /// The project whose settings apply to a target: its own, unless only the working directory has the profile.
+    fn root_of(&self, workspace: Workspace<'_>, target: &Path) -> Result<Option<Root>, Error> {
+        match find::root(workspace.around(target))? {
+            Some(own) if self.has_profile(&own) => Ok(Some(own)),
+            own => Ok(find::root(workspace)?.filter(|here| self.has_profile(here)).or(own)),
+        }
+    }
+
+    /// The project that sets the threads, the total time and the outputs: that of all targets, or else of the working
+    /// directory, or else of the first target.
+    fn root_of_run<'t>(
+        &self,
+        workspace: Workspace<'_>,
+        targets: impl Iterator<Item = &'t Path>,
+    ) -> Result<Option<Root>, Error> {
+        let mut roots = Vec::new();
+        for target in targets {
+            roots.extend(self.root_of(workspace, target)?);
+        }
+        roots.dedup_by_key(|root| workspace.path(&root.folder).canonicalize().ok());
+        if roots.len() == 1 {
+            return Ok(roots.pop());
+        }
+        let here = find::root(workspace)?.filter(|here| roots.is_empty() || self.has_profile(here));
+        Ok(here.or(roots.into_iter().next()))
     }
 
     /// Finds and reads the checks. `note` receives remarks for the user.
@@ -142,15 +180,25 @@ impl Selection {
         workspace: Workspace<'a>,
         note: &mut dyn FnMut(&str),
     ) -> Result<CheckPlan<'a>, Error> {
-        let root = find::root(workspace)?;
-        let (of_project, of_command) = self.sources(root.as_ref())?;
-        let mut profile = of_command.profile.or(&of_project.profile);
+        let of_command = self.of_command()?;
         profile::note_unknown(&self.variables, note);
+        let protocol = self.protocol(workspace)?;
+        let located = if protocol.is_some() { Vec::new() } else { self.specs(workspace, note)? };
+        let model_file = protocol.and_then(|name| workspace.entry(name)?.file()).map(Path::new);
+        let origins = located.iter().map(|spec| &*spec.origin).chain(model_file);
+        note_foreign(workspace, origins.clone(), note);
+        let root = self.root_of_run(workspace, origins)?;
+        let of_run = self.of_project(root.as_ref())?;
+        let profile = of_command.profile.clone().or(&of_run.profile);
         let mut inputs = find::project_file(workspace, root.as_ref());
         let (mut model, mut properties, mut incident) = (None, self.properties.clone(), None);
-        let is_size_chosen = profile.sizes.is_some();
         let mut larger_count = 0;
-        let mut checks = if let Some(protocol) = self.protocol(workspace)? {
+        let configured = |mut check: CheckRequest, profile: &Profile, of_project: &Settings| {
+            apply(profile, self.max_depth, &mut check);
+            check.levels = of_project.levels.clone().then(&check.levels).then(&of_command.levels);
+            check
+        };
+        let mut checks = if let Some(protocol) = protocol {
             if let Some(sentence) = workspace.entry(protocol).and_then(unknown_target) {
                 return Err(Error::Usage(sentence));
             }
@@ -158,9 +206,9 @@ impl Selection {
             let recipe = (self.purpose != Purpose::Walks).then(complete).flatten();
             let options;
             (options, properties) = recipe.unwrap_or((self.model.clone(), properties));
-            vec![model.insert(options).check(workspace, protocol)?]
+            vec![configured(model.insert(options).check(workspace, protocol)?, &profile, &of_run)]
         } else {
-            let files = self.files(workspace, root.as_ref(), note)?;
+            let files = Vec::from_iter(located.iter().map(|spec| spec.file.clone()));
             let specs = find::read_specs(workspace, &files)?;
             inputs.extend(files);
             let named = specs.iter().flat_map(|spec| &spec.checks).map(|check| check.instance.protocol.as_str());
@@ -170,20 +218,39 @@ impl Selection {
             if let ([spec @ ParsedSpec { incident: Some(_), .. }], false) = (&specs[..], self.purpose == Purpose::Walks)
             {
                 incident = Some(spec.clone());
-                profile.sizes.get_or_insert_with(|| spec.incident_sizes());
             }
-            // Locks are written by the names that the checks have in their files.
-            let checks = |spec: ParsedSpec| if self.purpose == Purpose::Locks { spec } else { spec.qualified() }.checks;
-            let all: Vec<CheckRequest> = specs.into_iter().flat_map(checks).collect();
-            let wanted = Wanted { names: &self.names, profile: &profile };
-            if !is_size_chosen {
-                larger_count = all.iter().filter(|check| wanted.lacks_only_size(check)).count();
+            let mut selected = Vec::new();
+            let mut left_out = Vec::new();
+            let mut last_profile = profile.clone();
+            for spec in specs {
+                let own = located.iter().find(|it| it.file.display().to_string() == spec.file);
+                let root = self.root_of(workspace, own.map_or(Path::new(""), |it| &it.origin))?;
+                inputs.extend(find::project_file(workspace, root.as_ref()));
+                let of_project = self.of_project(root.as_ref())?;
+                let mut profile = of_command.profile.clone().or(&of_project.profile);
+                let is_size_chosen = profile.sizes.is_some();
+                if incident.is_some() {
+                    profile.sizes.get_or_insert_with(|| spec.incident_sizes());
+                }
+                let wanted = Wanted { names: &self.names, profile: &profile };
+                // Locks are written by the names that the checks have in their files.
+                for check in if self.purpose == Purpose::Locks { spec } else { spec.qualified() }.checks {
+                    if wanted.takes(&check) {
+                        selected.push(configured(check, &profile, &of_project));
+                    } else {
+                        larger_count += usize::from(!is_size_chosen && wanted.lacks_only_size(&check));
+                        left_out.push(check);
+                    }
+                }
+                last_profile = profile;
             }
-            wanted.select(all)?
+            if selected.is_empty() {
+                let wanted = Wanted { names: &self.names, profile: &last_profile };
+                return Err(Error::NothingSelected(wanted.nothing_selected(&left_out)));
+            }
+            selected
         };
         for check in &mut checks {
-            apply(&profile, self.max_depth, check);
-            check.levels = of_project.levels.clone().then(&check.levels).then(&of_command.levels);
             check.lock.take_if(|_| self.purpose == Purpose::Locks);
             match self.method {
                 Some(method @ (Method::Reduced | Method::Commuting | Method::Decoupled | Method::Walks)) => {
@@ -226,28 +293,47 @@ impl Selection {
         }
     }
 
-    fn files(
-        &self,
-        workspace: Workspace<'_>,
-        root: Option<&Root>,
-        note: &mut dyn FnMut(&str),
-    ) -> Result<Vec<PathBuf>, Error> {
-        let mut files = if self.targets.is_empty() { find::project_manifests(workspace, root)? } else { Vec::new() };
+    fn specs(&self, workspace: Workspace<'_>, note: &mut dyn FnMut(&str)) -> Result<Vec<Located>, Error> {
+        let mut specs: Vec<Located> = Vec::new();
+        if self.targets.is_empty() {
+            let files = find::project_manifests(workspace, find::root(workspace)?.as_ref())?;
+            specs.extend(files.into_iter().map(|file| Located { file, origin: PathBuf::new() }));
+        }
         for target in &self.targets {
-            for file in find::target(workspace, target)? {
-                if !files.contains(&file) {
-                    files.push(file);
+            for spec in find::locate(workspace, target)? {
+                if specs.iter().all(|known| known.file != spec.file) {
+                    specs.push(spec);
                 }
             }
         }
-        if self.purpose == Purpose::Locks && find::are_shipped(&files) {
+        let are_shipped = specs.iter().any(|spec| find::are_shipped(std::slice::from_ref(&spec.file)));
+        if self.purpose == Purpose::Locks && are_shipped {
             return Err(Error::Usage("--update-lock cannot change built-in specs; name a file or a folder".to_owned()));
         }
-        if self.targets.is_empty() && find::are_shipped(&files) {
-            let count = files.len();
+        if self.targets.is_empty() && are_shipped {
+            // A green job is not read, so a note would hide that the repository's own specs have not run.
+            let is_job = ["CI", "GITHUB_ACTIONS"].iter().any(|name| profile::variable(&self.variables, name).is_some());
+            if let Some(below) = is_job.then(|| find::project_below(workspace)).flatten() {
+                let below = shell_word(&below.to_string_lossy());
+                return Err(Error::NothingSelected(format!(
+                    "nothing to check: no `specs` folder here or above\n  `quorate check {below}` checks that project, and `quorate check .` all below this folder"
+                )));
+            }
+            let count = specs.len();
             note(&format!("no `specs` folder here or above: these are the {count} specs inside this program"));
         }
-        Ok(files)
+        Ok(specs)
+    }
+}
+
+/// Names the projects of targets that belong to another user. The command line names that of the working directory.
+fn note_foreign<'t>(workspace: Workspace<'_>, targets: impl Iterator<Item = &'t Path>, note: &mut dyn FnMut(&str)) {
+    let mut named = Vec::from_iter(find::foreign_root(workspace));
+    for foreign in targets.filter_map(|target| find::foreign_root(workspace.around(target))) {
+        if !named.contains(&foreign) {
+            note(&foreign.sentence("ignored"));
+            named.push(foreign);
+        }
     }
 }
 
@@ -273,13 +359,6 @@ struct Wanted<'a> {
 }
 
 impl Wanted<'_> {
-    fn select(&self, checks: Vec<CheckRequest>) -> Result<Vec<CheckRequest>, Error> {
-        if !checks.iter().any(|check| self.takes(check)) {
-            return Err(Error::NothingSelected(self.nothing_selected(&checks)));
-        }
-        Ok(checks.into_iter().filter(|check| self.takes(check)).collect())
-    }
-
     fn takes(&self, check: &CheckRequest) -> bool {
         self.takes_size(check) && self.takes_tags(check) && self.takes_name(check)
     }

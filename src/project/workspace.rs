@@ -16,16 +16,28 @@ pub struct Workspace<'a> {
     pub(crate) catalogue: &'a [&'a dyn Entry],
     pub(super) folder: &'a Path,
     pub(super) trust: Trust<'a>,
+    /// The file or folder whose project is meant, if not that of `folder`.
+    pub(super) target: Option<&'a Path>,
 }
 
 impl<'a> Workspace<'a> {
     /// The project is the nearest folder with `quorate.toml` or `specs`: `folder`, or one above it.
     pub fn new(catalogue: &'a [&'a dyn Entry], folder: &'a Path) -> Self {
-        Self { catalogue, folder, trust: Trust::All }
+        Self { catalogue, folder, trust: Trust::All, target: None }
     }
 
     pub(crate) fn trusting(self, trust: Trust<'a>) -> Self {
         Self { trust, ..self }
+    }
+
+    /// The same with the project of a file or folder. Relative paths keep their meaning.
+    pub(crate) fn around(self, target: &'a Path) -> Self {
+        Self { target: Some(target), ..self }
+    }
+
+    /// The same with the project of a protocol, if that is a model in a file.
+    pub(crate) fn around_model(self, entry: &dyn Entry) -> Self {
+        entry.file().map_or(self, |file| self.around(Path::new(file)))
     }
 
     /// Looks up a protocol with [`named`].

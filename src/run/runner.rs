@@ -40,7 +40,9 @@ pub(crate) enum RunEvent<'a> {
     Tick,
     /// A remark for the user.
     Note(&'a str),
-    /// A check has ended. Checks are reported in the order of the jobs.
+    /// A check has ended just now.
+    Ended(&'a CheckResult),
+    /// The same once more, in the order of the jobs.
     Finished(&'a CheckResult),
     /// All checks have ended, some of them in a handler that does not return. The run cannot return either, so the
     /// listener must end the process. Only the command line abandons checks.
@@ -278,6 +280,7 @@ impl Results<'_, '_> {
     fn add(&mut self, ix: usize, checked: CheckResult) {
         self.board.ended.fetch_add(1, Ordering::Relaxed);
         self.tick();
+        (self.listen)(RunEvent::Ended(&checked), self.board);
         self.early.insert(ix, checked);
         while let Some(checked) = self.early.remove(&self.ordered.len()) {
             (self.listen)(RunEvent::Finished(&checked), self.board);

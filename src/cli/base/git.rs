@@ -18,6 +18,8 @@ pub(super) struct Checkout {
     /// The top of the working tree, without links.
     top: PathBuf,
     copy: TempDir,
+    /// The files of the folder that the copy is for, from the top, without documentation.
+    inner_files: Vec<PathBuf>,
 }
 
 /// A file of a tree.
@@ -82,6 +84,8 @@ impl Checkout {
         let is_large =
             |blobs: &[Blob]| blobs.len() > FILES_MAX || blobs.iter().map(|it| it.bytes).sum::<u64>() > BYTES_MAX;
         let inner = folder.strip_prefix(&top).unwrap_or(Path::new(""));
+        let is_inner = |path: &PathBuf| path.starts_with(inner) && path.extension().is_none_or(|it| it != "md");
+        let inner_files = blobs.iter().map(|blob| blob.path.clone()).filter(is_inner).collect();
         if is_large(&blobs) {
             blobs.retain(|blob| blob.path.starts_with(inner));
         }
@@ -91,7 +95,7 @@ impl Checkout {
         }
         let copy = tempfile::Builder::new().prefix("quorate-base-").tempdir().map_err(|error| error.to_string())?;
         write(folder, &mut blobs, copy.path()).map_err(|error| format!("cannot copy its files: {error}"))?;
-        Ok(Self { top, copy })
+        Ok(Self { top, copy, inner_files })
     }
 
     pub(super) fn top(&self) -> &Path {
@@ -102,6 +106,14 @@ impl Checkout {
     pub(super) fn has_other(&self, own: &Path) -> bool {
         let old = self.path(own).and_then(|old| std::fs::read(old).ok());
         old.is_some_and(|old| std::fs::read(own).is_ok_and(|new| new != old))
+    }
+
+    /// Whether the working tree has each file of the folder as the revision has it.
+    pub(super) fn has_same_folder(&self) -> bool {
+        self.inner_files.iter().all(|file| {
+            let [old, new] = [self.copy.path(), &self.top].map(|top| std::fs::read(top.join(file)).ok());
+            old.is_some() && old == new
+        })
     }
 
     /// Where a path of the working tree is in the copy.

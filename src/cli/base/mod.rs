@@ -178,9 +178,11 @@ fn of_model(session: &Session<'_>, entry: &dyn Entry, old: &Path, checkout: Opti
     let edits = if own.texts().is_empty() {
         // A model in another language may not report its files.
         let text = |path: &Path| Texts::from_iter(std::fs::read_to_string(path).map(|text| (name.to_owned(), text)));
-        Edits { folder, hunks: hunks(&text(old), &text(&session.folder.join(file))), source: None, are_hidden }
+        Edits { folder, hunks: hunks(&text(old), &text(&session.folder.join(file))), are_hidden, ..Edits::default() }
     } else {
-        Edits { folder, hunks: hunks(&texts, &own.texts()), source: Some(own), are_hidden }
+        // With other parameters the model may read other files, so its whole folder must be the same too.
+        let are_ruled_out = !are_hidden && texts == own.texts() && checkout.is_some_and(Checkout::has_same_folder);
+        Edits { folder, hunks: hunks(&texts, &own.texts()), source: Some(own), are_hidden, are_ruled_out }
     };
     Ok(Base { version, edits })
 }
@@ -210,6 +212,8 @@ fn of_library(
     // The copy is never built, so it needs no source of quorate, which may be gone.
     let words = ["fork", &name, "original", "--quorate=file:///unused"];
     let args: Vec<&str> = words.into_iter().chain(is_python.then_some("--python")).collect();
+    // A repository around the temporary folder must not get the workflow of the copy.
+    std::fs::create_dir_all(library.folder().join(".git")).map_err(|error| error.to_string())?;
     library.run(&args, Duration::ZERO, interrupt)?;
     let original = library.folder().join("original");
     let base = if is_python {

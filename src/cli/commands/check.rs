@@ -8,6 +8,7 @@ use crate::cli::args::CheckArgs;
 use crate::cli::base::Bases;
 use crate::cli::hardware::Acquired;
 use crate::cli::models::Named;
+use crate::cli::output::early::EarlyFailures;
 use crate::cli::output::finish::{Report, print_failure};
 use crate::cli::output::{Destination, Outputs, artifacts};
 use crate::cli::saved::timings;
@@ -15,14 +16,13 @@ use crate::cli::terminal::progress::shown;
 use crate::cli::{Session, Streams};
 use crate::engine::Paths;
 use crate::exit::Exit;
-use crate::project::{CheckPlan, Error, find};
+use crate::project::{CheckPlan, Error};
 use crate::report::Table;
 use crate::report::numbers::counted;
 use crate::run::share::Assignment;
 use crate::run::{
     EventListener, Followup, Job, RunEvent, Runner, against, causes, checkpoints, note_on_size, restrictions_of,
 };
-use crate::text::visible::visible;
 
 /// The default of `--neighbour-time`.
 const NEIGHBOUR_TIME: Duration = Duration::from_secs(30);
@@ -60,21 +60,16 @@ pub(super) fn check(session: &Session<'_>, args: &CheckArgs, streams: &mut Strea
         Table::for_checks(report.width(), selected.checks.iter().zip(cards.iter().map(Vec::as_slice)))
     });
     let run = |listen: EventListener<'_>| runner.hardware(acquired.hardware()).check_all(&jobs, listen);
-    let mut has_failed = false;
+    let mut early = EarlyFailures::new(&report);
     let checked = shown(session, streams, run, |update, board, streams| match update {
+        RunEvent::Ended(checked) => {
+            early.add(denied_so_far(checked), board, streams);
+        }
+        RunEvent::Tick => early.log_if_due(board, streams),
         RunEvent::Finished(checked) => {
             let checked = &denied_so_far(checked);
             if let Some(table) = &mut table {
                 outputs.text(streams, &table.row_of(checked));
-            } else if checked.exit() == Exit::Differs && !std::mem::replace(&mut has_failed, true) {
-                // The worst failure comes first, so all wait for the end. A person need not wait with them.
-                let (ended_count, count) = board.counts();
-                if session.live_width.is_some() && ended_count < count {
-                    streams.note(&format!(
-                        "`{}` has failed; Ctrl-C reports the checks so far",
-                        visible(&checked.check.name)
-                    ));
-                }
             }
             outputs.row(streams, checked);
             if !report.is_wanted(&outputs) {
@@ -87,8 +82,11 @@ pub(super) fn check(session: &Session<'_>, args: &CheckArgs, streams: &mut Strea
             let exit = report.finish(checked.to_vec(), Followup::NONE, &mut outputs, streams);
             streams.leave(exit);
         }
-        RunEvent::Tick | RunEvent::Note(_) => {}
+        RunEvent::Note(_) => {}
     });
+    if bases.is_some() || args.followup.counterexamples.is_some() {
+        early.log(streams);
+    }
     let base = args.followup.against.join(" and ");
     let followup = Followup {
         comparison: bases.map(|bases| {
@@ -113,12 +111,10 @@ pub(super) fn fail(
     if checked.is_empty() {
         return exit;
     }
-    // Without `quorate.toml`, the options and the variables still name reports.
-    let root = find::root(session.workspace()).ok().flatten();
-    let Ok(profile) = args.selection().variables(session.variables.clone()).settings(root.as_ref()) else {
+    let Ok((profile, mut inputs)) = args.selection().variables(session.variables.clone()).settings(session.workspace())
+    else {
         return exit;
     };
-    let mut inputs = find::project_file(session.workspace(), root.as_ref());
     inputs.extend(named.files().cloned());
     inputs.extend(checked.iter().filter_map(|checked| Some(PathBuf::from(&checked.check.place.as_ref()?.0))));
     match Outputs::open(session, profile.outputs.as_deref().unwrap_or_default(), &[], &inputs) {

@@ -119,6 +119,8 @@ fn stopped(streams: &mut Streams<'_>) -> Result<Exit, Error> {
 /// A protocol opens with a search, a trace at its last step, and specs with the list of their checks.
 fn open<'c>(session: &Session<'c>, args: &ExploreArgs, streams: &mut Streams<'_>) -> Result<Opened<'c>, Error> {
     let workspace = session.workspace();
+    let entry = args.target.as_deref().and_then(|target| workspace.entry(target));
+    let workspace = entry.map_or(workspace, |entry| workspace.around_model(entry));
     let of_project = || with_specs(session, &find::all_specs(workspace)?);
     // An invalid `quorate.toml` is an error, whatever the target.
     find::root(workspace)?;

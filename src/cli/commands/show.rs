@@ -13,7 +13,7 @@ pub(super) fn show(session: &Session<'_>, args: &ShowArgs, streams: &mut Streams
         FormatArg::Text => {
             let recipes = Recipes::as_far_as_readable(session.workspace(), entry);
             // An invalid spec must not hide the names needed to fix it.
-            let mut checks = find::checks(session.workspace()).unwrap_or_else(|_| {
+            let mut checks = find::checks(session.workspace().around_model(entry)).unwrap_or_else(|_| {
                 streams.note("the specs have errors, so no checks are listed; see `quorate check`");
                 Vec::new()
             });

@@ -37,9 +37,7 @@ pub(crate) fn write_artifacts<'r>(
 ) -> Result<(), Error> {
     let mut folder = Folder::make(session, folder)?;
     for (check, trace) in traces(run).filter(|(_, trace)| trace.verdict == Outcome::Violated) {
-        let title = format!("{}: {}", check.instance.protocol, check.name);
-        folder.write(check, trace, "json", &trace.to_json())?;
-        folder.write(check, trace, "md", &labelled_page(trace, &title, run.catalogue))?;
+        folder.write_violation(check, trace)?;
     }
     let changes = changes(run);
     let failing = run.checks.iter().map(|checked| (checked, failing_traces(checked)));
@@ -80,20 +78,33 @@ pub(crate) fn prepare(session: &Session<'_>, folder: &Path) -> Result<(), Error>
 }
 
 /// A folder that gives each file of this run a unique name.
-struct Folder<'s> {
+pub(super) struct Folder<'s> {
     session: &'s Session<'s>,
     path: &'s Path,
     taken: BTreeSet<String>,
 }
 
 impl<'s> Folder<'s> {
-    fn make(session: &'s Session<'s>, path: &'s Path) -> Result<Self, Error> {
+    pub(super) fn make(session: &'s Session<'s>, path: &'s Path) -> Result<Self, Error> {
         prepare(session, path)?;
         Ok(Self { session, path, taken: BTreeSet::new() })
     }
 
+    /// Writes a trace as JSON and as Markdown.
+    pub(super) fn write_violation(&mut self, check: &CheckRequest, trace: &Trace) -> Result<(), Error> {
+        let title = format!("{}: {}", check.instance.protocol, check.name);
+        self.write(check, trace, "json", &trace.to_json())?;
+        self.write(check, trace, "md", &labelled_page(trace, &title, self.session.catalogue)).map(drop)
+    }
+
     /// Writes a file, and returns its name.
-    fn write(&mut self, check: &CheckRequest, trace: &Trace, ending: &str, text: &str) -> Result<String, Error> {
+    pub(super) fn write(
+        &mut self,
+        check: &CheckRequest,
+        trace: &Trace,
+        ending: &str,
+        text: &str,
+    ) -> Result<String, Error> {
         let words = [&check.instance.protocol, &check.name, &trace.property];
         let stem = words.map(|word| slug(word)).join(".");
         let file = self.path.join(free_name(&stem, ending, &mut self.taken));

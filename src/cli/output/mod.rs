@@ -4,6 +4,7 @@
 //! replaces a file atomically. Later writes append to it.
 
 pub(super) mod artifacts;
+pub(super) mod early;
 pub(super) mod finish;
 mod github;
 mod repository;

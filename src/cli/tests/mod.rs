@@ -5,6 +5,7 @@ mod names;
 mod outputs;
 #[cfg(unix)]
 mod process;
+mod projects;
 mod protocol;
 
 use std::path::PathBuf;

@@ -2,7 +2,7 @@
 //!
 //! The test starts its own program again, as a child that runs one command line.
 
-use std::io::Read;
+use std::io::{BufRead, BufReader, Read};
 use std::process::{Child, Command, Stdio};
 use std::time::{Duration, Instant};
 
@@ -125,6 +125,23 @@ fn a_run_that_is_killed_leaves_the_old_report() {
     assert_eq!(project.read("report.json"), "old");
     let lines = project.read("lines.jsonl");
     assert!(lines.lines().all(|line| serde_json::from_str::<serde_json::Value>(line).is_ok()), "{lines}");
+}
+
+#[test]
+fn a_run_that_is_killed_has_written_a_failure_behind_an_unfinished_check() {
+    let project = Project::new(&format!("{LONG}{RED}"));
+    let mut running =
+        start(&project, &["check", "--threads=2", "--max-time=1m", "--artifacts=out", "--trace-dir=runs"]);
+    let lines = BufReader::new(running.0.stderr.take().unwrap()).lines().map(Result::unwrap);
+    let log: String = lines.take_while(|line| !line.contains("again:")).collect();
+    running.0.kill().unwrap();
+    assert_eq!(running.0.wait().unwrap().code(), None, "{log}");
+    assert!(log.contains("counters: red") && log.contains("is violated after"), "{log}");
+    for folder in ["out", "runs"] {
+        let mut files = project.path(folder).read_dir().unwrap().map(|file| file.unwrap().path());
+        let trace = files.find(|file| file.extension().unwrap() == "json").unwrap();
+        assert_eq!(project.run(&["replay", trace.to_str().unwrap()]).exit, Exit::Expected);
+    }
 }
 
 #[test]

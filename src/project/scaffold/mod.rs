@@ -4,6 +4,7 @@
 //! |---|---|
 //! | `origin` | where the crate gets quorate from |
 //! | `python` | a model in Python instead of a crate |
+//! | `workflow` | the workflow for CI, and its place in a repository |
 //! | `library` | a copy of the Python library, for editors |
 //! | `templates/` | the files of every such crate, and the protocol that `new` starts with |
 
@@ -12,12 +13,14 @@ pub(crate) mod library;
 mod origin;
 #[cfg(feature = "cli")]
 pub(crate) mod python;
+mod workflow;
 
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
 pub use origin::Origin;
 
+use self::workflow::{OWN_FILE, Workflow};
 use super::Error;
 use crate::caveats::Kind;
 
@@ -31,6 +34,54 @@ const RESERVED: &str = "abstract alloc as async await become box break build con
 #[doc(hidden)]
 pub fn project_settings() -> String {
     format!("[profile.default]\n{}", Kind::denied_in_new_projects())
+}
+
+/// Writes a project with models in Python into `folder`, which is relative to `base`. `files` are paths with their
+/// texts, and `origin` names where the workflow gets quorate. Returns what to print, with `next` after the `cd`.
+///
+/// # Errors
+/// If the folder is not empty, `origin` does not have quorate, or a file cannot be written.
+#[doc(hidden)]
+pub fn write_models(
+    base: &Path,
+    folder: &Path,
+    files: &[(&str, &str)],
+    origin: Option<&str>,
+    next: &str,
+) -> Result<String, Error> {
+    let (workflow, note) = Origin::find_workflow(origin, base)?;
+    let settings = project_settings();
+    let files = [files, &[(".gitignore", "/quorate-out\n/.quorate\n"), ("quorate.toml", &settings)]].concat();
+    Ok(write_project(base, folder, &files, &workflow)? + next + note)
+}
+
+/// Returns what to print, up to the command that enters the folder.
+fn write_project(base: &Path, folder: &Path, files: &[(&str, &str)], workflow: &Workflow) -> Result<String, Error> {
+    let root = base.join(folder);
+    let shown = folder.display().to_string();
+    if root.exists() && !root.read_dir().is_ok_and(|mut files| files.next().is_none()) {
+        return Err(Error::Usage(format!("{shown} exists, and is not an empty folder: choose another name")));
+    }
+    let write = |file: &str, text: &str| {
+        let path = root.join(file);
+        let written =
+            std::fs::create_dir_all(path.parent().unwrap_or(&root)).and_then(|()| std::fs::write(&path, text));
+        written.map_err(|error| Error::File { verb: "write", path: folder.join(file), error })
+    };
+    files.iter().try_for_each(|(file, text)| write(file, text))?;
+    let mut count = files.len();
+    let mut outside = String::new();
+    // The user of a `NewCrate` may bring another workflow.
+    if files.iter().all(|(file, _)| *file != OWN_FILE) {
+        if let Some(line) = workflow.add_to_repository(&root)? {
+            outside = line;
+        } else {
+            write(OWN_FILE, &workflow.alone())?;
+            count += 1;
+        }
+    }
+    let enter = crate::text::shell::command_line(["cd", &shown].into_iter());
+    Ok(format!("{outside}{shown} written, {count} files\n  {enter}\n"))
 }
 
 /// The files of a crate, before they are written.
@@ -63,16 +114,12 @@ impl NewCrate {
             return Err(Error::Usage(format!("`{name}` is reserved in Rust or by quorate: choose another name")));
         }
         let dependencies = vec![origin.dependency("quorate", r#", default-features = false, features = ["commands"]"#)];
-        let find_source = if origin.is_local() { include_str!("templates/find-source.yml") } else { "" };
-        let workflow =
-            include_str!("templates/workflow.yml").replace("PROGRAM", &name).replace("FIND_SOURCE\n", find_source);
         let new =
             Self { folder: folder.to_owned(), name, origin, dependencies, files: BTreeMap::new(), engine_level: "2" };
         Ok(new
             .file(".cargo/config.toml", include_str!("templates/config.toml"))
             .file("quorate.toml", project_settings())
-            .file(".gitignore", "/target\n/quorate-out\n/.quorate\n")
-            .file(".github/workflows/check.yml", workflow))
+            .file(".gitignore", "/target\n/quorate-out\n/.quorate\n"))
     }
 
     /// The name of the package.
@@ -112,28 +159,19 @@ impl NewCrate {
     }
 
     /// Writes the crate, relative to `base`. Returns what to print: the next commands, and a note if the crate builds on
-    /// this machine only.
+    /// this machine only. Inside a git repository, the workflow goes to the root of that.
     ///
     /// # Errors
     /// If the folder is not empty, or a file cannot be written.
     pub fn write(mut self, base: &Path) -> Result<String, Error> {
-        let (root, shown) = (base.join(&self.folder), self.folder.display().to_string());
-        if root.exists() && !root.read_dir().is_ok_and(|mut files| files.next().is_none()) {
-            return Err(Error::Usage(format!("{shown} exists, and is not an empty folder: choose another name")));
-        }
         let dependencies = self.dependencies.join("\n") + &self.origin.patches();
         let manifest = include_str!("templates/manifest.toml")
             .replace("ENGINE_LEVEL", self.engine_level)
             .replace("NAME", &self.name);
         self.files.insert("Cargo.toml".to_owned(), manifest.replace("DEPENDENCIES", &dependencies));
-        for (file, text) in &self.files {
-            let path = root.join(file);
-            let written =
-                std::fs::create_dir_all(path.parent().unwrap_or(&root)).and_then(|()| std::fs::write(&path, text));
-            written.map_err(|error| Error::File { verb: "write", path: self.folder.join(file), error })?;
-        }
-        let enter = crate::text::shell::command_line(["cd", &shown].into_iter());
-        let mut advice = format!("{shown} written, {} files\n  {enter}\n  cargo run --release\n", self.files.len());
+        let workflow = Workflow::of_crate(&self.name, self.origin.is_local());
+        let files = Vec::from_iter(self.files.iter().map(|(file, text)| (file.as_str(), text.as_str())));
+        let mut advice = write_project(base, &self.folder, &files, &workflow)? + "  cargo run --release\n";
         if self.origin.is_local() {
             advice +=
                 "note: the crate has quorate from a folder of this machine; for CI, name a git URL with `--quorate`\n";

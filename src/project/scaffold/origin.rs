@@ -4,8 +4,8 @@ use std::path::{Path, PathBuf};
 
 use toml_edit::{DocumentMut, Value};
 
+use super::workflow::Workflow;
 use crate::project::Error;
-use crate::text::shell::shell_word;
 
 /// The crates that `quorate` and `quorate-stores` depend on.
 const PACKAGES: [&str; 3] = ["quorate", "quorate-core", "quorate-macros"];
@@ -85,47 +85,39 @@ impl Origin {
     /// The text of a workflow for GitHub Actions that installs quorate from here, and checks models in Python.
     #[doc(hidden)]
     pub fn python_workflow(&self) -> String {
-        python_workflow(self.install_options().as_deref())
+        self.workflow().unwrap_or_else(|| Workflow::from_git(None)).alone()
     }
 
-    /// The options of `cargo install`, if they work on other machines.
-    fn install_options(&self) -> Option<String> {
+    /// The workflow for models in Python, if other machines can reach this source.
+    fn workflow(&self) -> Option<Workflow> {
         match &self.0 {
             Source::Git { url, revision } if !self.is_local() => {
-                let revision = revision.as_ref().map(|revision| format!(" --rev {}", shell_word(revision)));
-                Some(format!("--git {}{}", shell_word(url), revision.unwrap_or_default()))
+                let revision = revision.as_ref().map(|revision| format!("#{revision}")).unwrap_or_default();
+                Some(Workflow::from_git(Some(&format!("{url}{revision}"))))
             }
-            Source::Registry => Some(format!("--version {}", env!("CARGO_PKG_VERSION"))),
+            Source::Registry => Some(Workflow::from_registry()),
             Source::Checkout(_) | Source::Package(_) | Source::Git { .. } => None,
         }
     }
 
     /// The workflow of a folder with models in Python, and a note if it needs a setting. `named` and `base` are as for
     /// [`find`](Self::find). A model needs no source of quorate, and a binary from a wheel has none.
+    pub(super) fn find_workflow(named: Option<&str>, base: &Path) -> Result<(Workflow, &'static str), Error> {
+        let origin = Self::find(named, base);
+        let origin = if named.is_some() { Some(origin?) } else { origin.ok() };
+        let note = "note: the workflow needs a git URL of quorate: set the repository variable QUORATE_GIT, or name one \
+                    with `--quorate`\n";
+        Ok(origin.and_then(|origin| origin.workflow()).map_or_else(|| (Workflow::from_git(None), note), |it| (it, "")))
+    }
+
+    /// The text of that workflow and its note, for the protocol libraries of earlier releases.
     ///
     /// # Errors
     /// If a named folder does not have quorate.
     #[doc(hidden)]
     pub fn workflow_for_models(named: Option<&str>, base: &Path) -> Result<(String, &'static str), Error> {
-        let origin = Self::find(named, base);
-        let origin = if named.is_some() { Some(origin?) } else { origin.ok() };
-        let options = origin.and_then(|origin| origin.install_options());
-        let note = "note: the workflow needs a git URL of quorate: set the repository variable QUORATE_GIT, or name one \
-                    with `--quorate`\n";
-        Ok((python_workflow(options.as_deref()), if options.is_some() { "" } else { note }))
+        Self::find_workflow(named, base).map(|(workflow, note)| (workflow.alone(), note))
     }
-}
-
-/// Without `options`, the workflow takes a URL from a variable of the repository, and fails with advice if that is not set.
-fn python_workflow(options: Option<&str>) -> String {
-    let install = match options {
-        Some(options) => {
-            format!("        run: |\n          cargo install --locked --no-default-features {options} quorate-models\n")
-        }
-        None => include_str!("templates/install-from-variable.yml").to_owned(),
-    };
-    let key = if options.is_some() { "" } else { "-${{ vars.QUORATE_GIT }}" };
-    include_str!("templates/workflow-python.yml").replace("KEY", key).replace("INSTALL\n", &install)
 }
 
 fn by_path(path: &Path) -> String {

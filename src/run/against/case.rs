@@ -188,6 +188,9 @@ impl<'a> Subject<'a> {
     pub(super) fn case(self) -> Result<Option<Case<'a>>, String> {
         let Self { job, outcome, base, runner, .. } = self;
         let new = &Answers::of(&job.check, outcome);
+        if base.edits.are_ruled_out {
+            return if new.is_open() { Err("the new version is undecided".to_owned()) } else { Ok(None) };
+        }
         let time = BASE_TIME.max(Duration::from_micros(outcome.decisions.statistics().elapsed_us.saturating_mul(10)));
         let question = Question { job, new, runner, time, paths: Paths::None };
         let old = base.version.answers(question).map_err(|reason| format!("the base cannot run it: {reason}"))?;

@@ -21,6 +21,8 @@ pub(crate) struct Edits {
     pub(crate) source: Option<Box<dyn ModelSource>>,
     /// Whether the versions differ in data files, or in sources that are not at hand.
     pub(crate) are_hidden: bool,
+    /// Whether the versions are known to be the same, so that the base need not run.
+    pub(crate) are_ruled_out: bool,
 }
 
 /// A changed line.

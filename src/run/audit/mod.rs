@@ -170,7 +170,8 @@ fn checks(
         match workspace.entry(target) {
             Some(entry) => {
                 let of_entry = |check: &CheckRequest| check.instance.protocol == entry.card().name;
-                let of_specs: Vec<CheckRequest> = find::checks(workspace)?.into_iter().filter(of_entry).collect();
+                let of_specs: Vec<CheckRequest> =
+                    find::checks(workspace.around_model(entry))?.into_iter().filter(of_entry).collect();
                 if let Some(origin) = origin.filter(|origin| origin.is_any_given() || of_specs.is_empty()) {
                     checks.push(origin.check(workspace, entry.card().name)?);
                 }

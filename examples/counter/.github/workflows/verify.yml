@@ -1,7 +1,10 @@
-# Checks the protocol on every push. Failures come as annotations in the manifest, with the steps; the summary of the
+# Checks the protocol on each pull request and on `main`. Failures come as annotations in the manifest, with the steps; the summary of the
 # run has the verdict matrix and a diagram of each counterexample.
 name: verify
-on: [push, pull_request]
+on:
+  pull_request:
+  push:
+    branches: [main]
 
 jobs:
   quorate:
@@ -10,7 +13,7 @@ jobs:
       contents: read
       security-events: write
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v7
       - name: Build
         run: cargo build
       - name: Check
@@ -24,12 +27,12 @@ jobs:
           output: quorate-out
       - name: Code scanning
         if: always()
-        uses: github/codeql-action/upload-sarif@v3
+        uses: github/codeql-action/upload-sarif@v4
         with:
           sarif_file: quorate-out/quorate.sarif
       - name: Traces
         if: always()
-        uses: actions/upload-artifact@v4
+        uses: actions/upload-artifact@v7
         with:
           name: quorate
           path: quorate-out

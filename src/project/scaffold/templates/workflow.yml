@@ -1,34 +1,39 @@
-# Checks the specs on every push. A pull request is compared with its base, and a changed verdict is an annotation at the
+# Checks the specs of one project. A pull request is compared with its base, and a changed verdict is an annotation at the
 # changed line. The summary of the run has a diagram of each counterexample.
-name: check
-on: [push, pull_request]
+name: @NAME@
+on:
+  pull_request:
+  push:
+    branches: @BRANCHES@
 
 permissions:
   contents: read
 
+# A push to a pull request ends the run for its previous commit.
+concurrency:
+  group: ${{ github.workflow }}-${{ github.event.pull_request.number || github.run_id }}
+  cancel-in-progress: true
+
+env:
+  # The project, from the root of the repository.
+  FOLDER: @FOLDER@
+
 jobs:
   specs:
+    name: @NAME@
     runs-on: ubuntu-latest
     timeout-minutes: 45
+    defaults:
+      run:
+        working-directory: ${{ env.FOLDER }}
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v7
         with:
           # A pull request is checked out as a merge, whose first parent is the base.
           fetch-depth: 2
-FIND_SOURCE
-      - uses: Swatinem/rust-cache@v2
-      - name: Build the base
-        if: github.event_name == 'pull_request'
-        run: |
-          git checkout --quiet HEAD^
-          if cargo build -r; then
-            cp target/release/PROGRAM "$RUNNER_TEMP/base"
-            echo "AGAINST=--against=$RUNNER_TEMP/base --against=HEAD^" >> "$GITHUB_ENV"
-          fi
-          git checkout --quiet --force "$GITHUB_SHA"
-      - run: cargo run --release -- check $AGAINST --max-time 10m --total-time 30m --artifacts quorate-out
-      - if: failure()
-        uses: actions/upload-artifact@v4
+@STEPS@
+      - if: failure() || cancelled()
+        uses: actions/upload-artifact@v7
         with:
           name: counterexamples
-          path: quorate-out
+          path: ${{ env.FOLDER }}/quorate-out

@@ -112,7 +112,8 @@ impl SafeguardAudit<'_> {
         if !self.model.deviations().is_empty() {
             return Err(Error::Usage("`audit` runs each deviation in turn; remove --deviation".to_owned()));
         }
-        let mut checks = if self.model.is_any_given() { Vec::new() } else { find::checks(workspace)? };
+        let mut checks =
+            if self.model.is_any_given() { Vec::new() } else { find::checks(workspace.around_model(self.entry))? };
         checks.retain(|check| check.instance.protocol == name);
         if checks.is_empty() {
             let with = |fault| self.model.clone().set(fault, Some("1".to_owned())).check(workspace, name).ok();

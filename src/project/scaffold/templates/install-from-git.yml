@@ -1,0 +1,17 @@
+        env:
+          SOURCE: @SOURCE@
+          GH_TOKEN: ${{ github.token }}
+        run: |
+          if [ -z "$SOURCE" ]; then
+            echo "::error::Set the repository variable QUORATE_GIT to a git URL of quorate, with an optional #REVISION."
+            exit 1
+          fi
+          IFS='#' read -r url revision <<< "$SOURCE"
+          # A release of this revision has a wheel. Any other revision is compiled, without the protocols in Rust.
+          commit=$(git ls-remote "$url" "${revision:-HEAD}" | cut -f 1 | head -n 1)
+          tag=$(git ls-remote --tags "$url" 'v*' | grep -m 1 "^${commit:-$revision}" | sed 's|.*refs/tags/||; s|\^{}$||' || true)
+          if [ -n "$tag" ] && gh release download "$tag" --repo "$url" --pattern "*linux*$(uname -m).whl" --dir "$RUNNER_TEMP/wheel"; then
+            python3 -m pip install --no-index --target ~/quorate "$RUNNER_TEMP"/wheel/*.whl
+          else
+            cargo install --locked --no-default-features --root ~/quorate --git "$url" ${revision:+--rev "$revision"} quorate-models
+          fi
