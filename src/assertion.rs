@@ -38,7 +38,10 @@ pub fn assert_spec(folder: &str, file: &str, catalogue: &[&dyn Entry]) {
     let layout = report::Layout::new(report::Detail::Full, None, catalogue, None);
     let (exit, text) = match selection.plan(Workspace::new(catalogue, folder.as_ref()), &mut print) {
         Ok(selected) => {
-            let mut checked = Runner::for_plan(&selected).check_all(&Job::of_plan(&selected), &mut |_, _| {});
+            let runner = Runner::for_plan(&selected);
+            let jobs = Job::of_plan(&selected);
+            let _ceiling = runner.ceiling(&jobs);
+            let mut checked = runner.check_all(&jobs, &mut |_, _| {});
             let denials = denials(&RunResult::of_checks(&checked), false);
             deny(&mut checked, denials);
             let account = Account::of(RunResult::of_checks(&checked));

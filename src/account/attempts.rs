@@ -6,6 +6,7 @@ use crate::engine::{Attempt, StopReason, Verdict};
 use crate::run::CheckOutcome;
 use crate::spec::Expected;
 use crate::text::numbers::{count, counted};
+use crate::text::shell::shell_word;
 
 /// More properties than this are only counted.
 const NAMES_MAX: usize = 3;
@@ -38,6 +39,10 @@ fn sentence(attempt: &Attempt) -> String {
                 return all;
             }
             return format!("{all}; {} of them checked every kind of property", count(*general_walks));
+        }
+        Attempt::KeptOut { setting } => return format!("only the full search ran, because of {setting}"),
+        Attempt::Saved { folder } => {
+            return format!("to continue, repeat the command with --resume {}", shell_word(folder));
         }
         Attempt::Declined { search, reason } => (search, format!("does not apply: {reason}")),
         Attempt::GaveUp { search, reason } => (search, format!("gives up: {reason}")),

@@ -169,10 +169,15 @@ pub(crate) fn missed_witnesses(outcome: &CheckOutcome) -> impl Iterator<Item = C
 
 /// The caveats of a search that began after a step. Code that never ran is none: it may run on other paths.
 #[cfg(feature = "explorer")]
-pub(crate) fn onward_caveats(system: &dyn crate::system::Explain, check: &CheckRequest) -> Vec<Caveat> {
+pub(crate) fn onward_caveats(
+    system: &dyn crate::system::Explain,
+    check: &CheckRequest,
+    settlement: &crate::settle::Settlement,
+) -> Vec<Caveat> {
     let omissions = system.omissions(false);
-    let mut declared =
-        std::collections::BTreeSet::from_iter(omissions.raised.into_iter().map(crate::system::Caveat::unconfirmed));
+    let raised = omissions.raised.into_iter().filter(|it| it.kind() != system::CaveatKind::BoundReached);
+    let mut declared = std::collections::BTreeSet::from_iter(raised.map(system::Caveat::unconfirmed));
+    declared.extend(settlement.caveats().iter().cloned());
     declared.extend(system.declarations().into_iter().flat_map(|it| it.caveats(false)));
     let declared = declared.into_iter().map(|it| Caveat::of_warning(&Warning::Declared(it)));
     let settings = settings(check).map(|(sentence, _)| sentence).chain(omissions.notes);

@@ -164,7 +164,11 @@ impl From<&Outcome> for CheckOutcome {
         Self {
             properties,
             expected: outcome.expected.clone(),
-            decisions: (&outcome.exploration).into(),
+            #[expect(
+                clippy::disallowed_methods,
+                reason = "every released function that returns an exploration settles it"
+            )]
+            decisions: crate::settle::Verdicts::restored((&outcome.exploration).into()),
             traces: outcome.traces.clone(),
             failures: outcome.failures.clone(),
             fingerprint: outcome.fingerprint,
@@ -190,7 +194,7 @@ impl From<CheckOutcome> for Outcome {
                 card.about = format!("{}; {clause}", card.about);
             }
         }
-        Self { properties, expected, exploration: (&decisions).into(), traces, failures, fingerprint }
+        Self { properties, expected, exploration: (&*decisions).into(), traces, failures, fingerprint }
     }
 }
 

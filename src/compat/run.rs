@@ -55,6 +55,7 @@ impl Runner<'_> {
 
     /// Runs the checks, and returns their results in order.
     pub fn run(self, jobs: &[Job<'_>], listen: Listener<'_>) -> Vec<Checked> {
+        let _ceiling = self.ceiling(jobs);
         released(self.check_all(jobs, &mut |event, board| forward(listen, event, board)))
     }
 }

@@ -16,7 +16,7 @@
 //! | `runs` | replaying a code, and forking a run |
 //! | `comparison`, `settings` | the same schedule in another variant, or under other settings |
 //! | `export` | a run in other formats |
-//! | `searches`, `onward` | background searches, from the start or from a step |
+//! | `searches` | background searches, from the start or from a step |
 //! | `machine` | the state machine of a node |
 
 mod comparison;
@@ -26,7 +26,6 @@ mod guard;
 mod http;
 mod library;
 mod machine;
-mod onward;
 mod response;
 mod routes;
 mod runs;
@@ -129,8 +128,8 @@ impl<'c> Explorer<'c> {
         }
         listener.set_nonblocking(false)?;
         let (page, policy) = served();
-        let _ceiling = Ceiling::new(self.memory_bytes);
         let memory_bytes = Runner::default().memory(self.memory_bytes).allowance().memory_bytes.unwrap_or(u64::MAX);
+        let _ceiling = Ceiling::new(Some(memory_bytes));
         let revision = Revision { id: self::token(), error: self.error, follows_files: self.follows_files, is_current };
         let (is_over, guard) = (&AtomicBool::new(false), Guard::new(address.port(), token));
         let router = &Router::new(self.contents, memory_bytes, guard, page, is_over, revision);

@@ -160,7 +160,7 @@ impl<'c> Router<'c> {
             }
             ("machine", ..) => {
                 let run = run()?;
-                let (system, path) = runs.in_new_system(&run, run.path.steps.len())?;
+                let (system, path) = runs.in_new_system(&run)?;
                 Response::json(&machine(&*system, &path, index("node")?.unwrap_or(0))?)
             }
             ("compare", ..) => Response::json(&compare(runs, &*run()?, text("with"))?),
@@ -179,10 +179,10 @@ impl<'c> Router<'c> {
         let run = self.runs.open(&request.code)?;
         let entry = self.runs.entry(&run.instance.protocol)?;
         let check = request.check(entry, &run.instance, &self.contents.checks, self.runs.memory_bytes);
-        let onward = request.from.map(|at| self.runs.in_new_system(&run, at)).transpose()?;
+        let start = request.from.filter(|at| *at > 0).map(|at| run.start(at)).transpose()?;
         let (id, search) = self.searches.add()?;
-        scope.spawn(move || match onward {
-            Some((system, before)) => search.run_onward(&*system, &before, &check, &request, self.stopping),
+        scope.spawn(move || match start {
+            Some(start) => search.run_onward(&self.runs, entry, &start, &check, &request, self.stopping),
             None => search.run(&self.runs, entry, check, &request, self.stopping),
         });
         Response::json(&json!({ "check": id }))

@@ -12,6 +12,7 @@ use crate::memory::{Meter, Resident};
 use crate::model::Environment;
 use crate::report::numbers::bytes;
 use crate::report::viewer::{Explanation, RunView, Sources};
+use crate::settle::Start;
 use crate::system::{Explain, PropertyKind, ShowsIn, Successors, Word};
 use crate::trace::{
     Astray, Bounds, Code, Labels, NO_RETURN_STATES_MAX, NoReturn, Trace, analysed_within, contrast, instance_of_code,
@@ -97,6 +98,11 @@ impl Run {
     pub(super) fn state(&self, at: usize) -> Result<&[Word], HttpError> {
         let state = self.path.states.get(at).map(AsRef::as_ref);
         state.ok_or_else(|| HttpError::bad(format!("the run has only {} steps", self.path.steps.len())))
+    }
+
+    /// Its first `at` steps.
+    pub(super) fn start(&self, at: usize) -> Result<Start, HttpError> {
+        self.state(at).map(|_| Start::of(&*self.system, &self.path, at))
     }
 
     /// Finds the goal: the property that the code names, or else any that the run violates.
@@ -213,17 +219,14 @@ impl<'c> Runs<'c> {
         Ok(system)
     }
 
-    /// The first `at` steps of a run in a system of their own. A search would fill the tables of the cached one, and
-    /// labels take longer for each value in them.
-    pub(super) fn in_new_system(&self, run: &Run, at: usize) -> Result<(Box<dyn Explain>, Path), HttpError> {
-        run.state(at)?;
+    /// A run in a system of its own. A search would fill the tables of the cached one, and labels take longer for each
+    /// value in them.
+    pub(super) fn in_new_system(&self, run: &Run) -> Result<(Box<dyn Explain>, Path), HttpError> {
         let system = self.entry(&run.instance.protocol)?.build(&run.instance).map_err(HttpError::bad)?;
-        let (mut path, _) = Code::of(&*run.system, &run.path, &run.instance, "").follow_far(&*system);
-        if path.steps.len() < at {
+        let (path, _) = Code::of(&*run.system, &run.path, &run.instance, "").follow_far(&*system);
+        if path.steps.len() < run.path.steps.len() {
             return Err(HttpError::new(500, "the protocol's code behaves differently in a second replay"));
         }
-        path.states.truncate(at + 1);
-        path.steps.truncate(at);
         Ok((system, path))
     }
 

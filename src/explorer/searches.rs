@@ -9,30 +9,30 @@ use std::time::Duration;
 use serde::{Deserialize, Serialize};
 
 use super::library::default_instance;
-use super::onward::{Future, Onward};
 use super::response::HttpError;
 use super::runs::Runs;
 use crate::account::{Caveat, Tone, caveats, missed_witnesses, onward_caveats};
+use crate::auto;
 use crate::caveats::Kind;
 use crate::cluster::{Entry, Instance};
-use crate::engine::{Decisions, Ended, Limits, Path, Paths, Progress, Settings, Statistics, StopWhen, Verdict};
+use crate::engine::{Activity, Ended, Limits, Method, Paths, Progress, Settings, Statistics, StopWhen, Verdict};
 use crate::exit::Exit;
 use crate::model::Reductions;
 use crate::project::SelectedProperties;
-use crate::run::{CheckConclusion, CheckOutcome, CheckResult, Job, Runner};
+use crate::run::{CheckConclusion, Job, Runner};
+use crate::settle::{Start, Verdicts, answer};
 use crate::spec::{CheckRequest, Expected};
-use crate::system::{Explain, FairnessOverride, PropertyCard, PropertySet};
-use crate::trace::{Code, Trace};
+use crate::system::{FairnessOverride, PropertyCard, PropertySet};
+use crate::text::numbers::counted;
+use crate::trace::Trace;
 
 const NOT_BEGUN: &str = "incomplete: stopped before it began";
-const NEEDS_START: &str = "only a search from the start can decide it";
 const RUNNING_MAX: usize = 2;
 /// Searches whose results are kept.
 const KEPT_MAX: usize = 32;
-// The limits of one search, whatever the request says.
-const STATES_MAX: u64 = 20_000_000;
+const SECONDS_BY_DEFAULT: u64 = 300;
+/// The longest search, whatever the request says.
 const SECONDS_MAX: u64 = 3_600;
-const MEMORY_BYTES_MAX: u64 = 2 << 30;
 
 #[derive(Clone, Debug, Deserialize)]
 pub(super) struct SearchRequest {
@@ -50,11 +50,25 @@ pub(super) struct SearchRequest {
     pub(super) from: Option<usize>,
     /// With `from` and `first`: the property whose violation ends the search. Without it, any does.
     until: Option<String>,
+    /// As `--max-states`, it leaves only the full search.
     states: Option<u64>,
     seconds: Option<u64>,
 }
 
 impl SearchRequest {
+    /// Whether it looks for the run with which the page opens a check.
+    fn opens(&self) -> bool {
+        self.first && !self.every && self.from.is_none()
+    }
+
+    fn stop_when(&self, cards: &[PropertyCard]) -> StopWhen {
+        match cards.iter().position(|card| Some(&card.name) == self.until.as_ref()) {
+            _ if !self.first => StopWhen::Never,
+            Some(ix) => StopWhen::AllFound(PropertySet::EMPTY.with(ix)),
+            None => StopWhen::Violated,
+        }
+    }
+
     /// The check to run. An index from an old address is ignored if it now belongs to another instance.
     pub(super) fn check(
         &self,
@@ -70,13 +84,15 @@ impl SearchRequest {
         CheckRequest {
             programs: known.and_then(|check| check.programs.clone()),
             limits: Limits {
-                states: Some(self.states.unwrap_or(2_000_000).min(STATES_MAX)),
-                depth: known.and_then(|check| check.limits.depth),
-                time: Some(Duration::from_secs(self.seconds.unwrap_or(60).min(SECONDS_MAX))),
-                memory_bytes: Some(MEMORY_BYTES_MAX.min(memory_bytes / RUNNING_MAX as u64)),
+                states: self.states.or(known.and_then(|check| check.limits.states)),
+                depth: known.and_then(|check| check.limits.depth).filter(|_| self.from.is_none()),
+                time: Some(Duration::from_secs(self.seconds.unwrap_or(SECONDS_BY_DEFAULT).min(SECONDS_MAX))),
+                memory_bytes: Some(memory_bytes),
             },
             fairness: known.map_or_else(FairnessOverride::default, |check| check.fairness),
             reductions: known.map_or(Reductions::NONE, |check| check.reductions),
+            // The page opens with the run that `check` prints.
+            method: known.filter(|check| self.opens() && check.needs_full_search()).map(|_| Method::Full),
             undecided_allowed: true,
             levels: known.map(|check| check.levels.clone()).unwrap_or_default(),
             expect: known.map(|check| check.expect.clone()).unwrap_or_default(),
@@ -94,6 +110,8 @@ pub(super) struct Status {
     queued: u64,
     depth: u32,
     elapsed_us: u64,
+    /// What a search other than the full one is doing.
+    activity: Option<String>,
     /// Why it ended.
     ended: Option<String>,
     verdicts: Vec<PropertyResult>,
@@ -127,9 +145,16 @@ impl Status {
         Self { done: true, ended: Some(reason.to_owned()), ..Self::default() }
     }
 
-    fn finished(decisions: &Decisions, verdicts: Vec<PropertyResult>, caveats: Vec<Caveat>) -> Self {
+    fn finished(
+        decisions: &Verdicts,
+        cards: &[PropertyCard],
+        verdicts: Vec<PropertyResult>,
+        caveats: Vec<Caveat>,
+    ) -> Self {
+        let all = || cards.iter().enumerate().map(|(ix, card)| decisions.verdict(ix, card.kind));
+        let is_open = all().any(|verdict| matches!(verdict, Verdict::Undecided(_)));
         let ended = decisions.first().unsound.clone().unwrap_or_else(|| match decisions.first().ended {
-            Ended::Complete if !decisions.has_seen_all() => "the reduced search is complete".to_owned(),
+            Ended::Stopped | Ended::Cut(_) if !is_open => "every property was decided".to_owned(),
             Ended::Complete if caveats.iter().any(|caveat| caveat.kind == Kind::BoundReached) => {
                 "every state up to the bound was seen".to_owned()
             }
@@ -137,49 +162,33 @@ impl Status {
             Ended::Stopped => "stopped at the first violation".to_owned(),
             Ended::Cut(reason) => format!("incomplete: {reason}"),
         });
-        let tone = Tone::of(Exit::Expected, caveats.iter().filter(|caveat| !caveat.is_note()).count());
+        let exit = if is_open { Exit::Undecided } else { Exit::Expected };
+        let tone = Tone::of(exit, caveats.iter().filter(|caveat| !caveat.is_note()).count());
         Self { done: true, ended: Some(ended), verdicts, caveats, tone, ..Self::running(decisions.statistics(), 0) }
     }
 }
 
-fn result(runs: &Runs<'_>, checked: &CheckResult, outcome: &CheckOutcome, ix: usize) -> PropertyResult {
-    let (card, verdict, trace) = (&outcome.properties[ix], outcome.verdict(ix), outcome.traces[ix].as_ref());
+fn result(
+    runs: &Runs<'_>,
+    verdicts: &Verdicts,
+    ix: usize,
+    card: &PropertyCard,
+    trace: Option<&Trace>,
+) -> PropertyResult {
+    let verdict = verdicts.verdict(ix, card.kind);
     PropertyResult {
         property: card.name.clone(),
         kind: card.kind.word(),
         verdict: verdict.word(),
-        steps: outcome.steps(ix),
+        steps: verdicts.findings()[ix].as_ref().map(|finding| finding.depth),
         words: match (trace, verdict) {
             (Some(trace), _) => trace.evidence.clone(),
+            (None, _) if verdicts.cuts().leaves_open(ix) => verdicts.cuts().bounds().join("; "),
             (None, Verdict::Undecided(reason)) => reason.to_string(),
             (None, _) => card.about.clone(),
         },
         code: trace.and_then(|trace| runs.import(trace)),
-        not_tested: checked.not_tested(ix),
-    }
-}
-
-/// The result of a search that began after a step.
-fn onward_result(system: &dyn Explain, instance: &Instance, ix: usize, future: Future) -> PropertyResult {
-    let card = &system.properties()[ix];
-    let result = |verdict, words| PropertyResult {
-        property: card.name.clone(),
-        kind: card.kind.word(),
-        verdict,
-        steps: None,
-        words,
-        code: None,
         not_tested: None,
-    };
-    match future {
-        Future::Found(path) => PropertyResult {
-            steps: Some(path.steps.len() as u32),
-            code: Some(Code::of(system, &path, instance, &card.name).text()),
-            ..result(Verdict::Violated.word(), Trace::of(system, &path, instance, ix).evidence)
-        },
-        Future::Other(verdict @ Verdict::Undecided(reason)) => result(verdict.word(), reason.to_string()),
-        Future::Other(verdict) => result(verdict.word(), card.about.clone()),
-        Future::NeedsStart => result("undecided", NEEDS_START.to_owned()),
     }
 }
 
@@ -233,58 +242,72 @@ impl Search {
         request: &SearchRequest,
         stopping: &AtomicBool,
     ) {
-        let first = request.first;
         self.finish(|| {
-            let selected = expected_violations(entry, &check).filter(|_| first && !request.every);
+            let selected = expected_violations(entry, &check).filter(|_| request.opens());
             let entry = selected.as_ref().map_or(entry, |selected| selected as &dyn Entry);
             // An unexpected violation would be analysed before the search returns. The page requests that later.
             let is_wanted =
                 |card: &PropertyCard| card.kind.is_witness() && check.expected(card) == Expected::of_kind(card.kind);
             let others = entry.properties().into_iter().filter(|card| !is_wanted(card));
-            check.expect = others.map(|card| (card.name, Expected::Anything)).collect();
+            let others = Vec::from_iter(others.map(|card| card.name));
+            check.expect_anything(others.into_iter());
             let runner =
-                Runner::default().paths(Paths::All).stop_when(if first { StopWhen::Violated } else { StopWhen::Never });
-            let mut checked =
-                runner.falsifying().check_one(&Job::of(check, entry), &Reporter { search: self, stopping });
-            checked.apply_hints(entry, &[]);
+                Runner::default().like_check().paths(Paths::All).stop_when(request.stop_when(&entry.properties()));
+            let checked = runner.check_one(&Job::of(check, entry), &Reporter { search: self, stopping });
             match &checked.conclusion {
                 CheckConclusion::Searched(outcome) => {
-                    let verdicts = (0..outcome.properties.len()).map(|ix| result(runs, &checked, outcome, ix));
+                    let cards = outcome.properties.iter().enumerate();
+                    let shown = cards.filter(|(_, card)| request.from.is_none() || !card.kind.is_witness());
+                    let results = shown.map(|(ix, card)| PropertyResult {
+                        not_tested: checked.not_tested(ix),
+                        ..result(runs, &outcome.decisions, ix, card, outcome.traces[ix].as_ref())
+                    });
                     let caveats = missed_witnesses(outcome).chain(caveats(&checked)).collect();
-                    Status::finished(&outcome.decisions, verdicts.collect(), caveats)
+                    Status::finished(&outcome.decisions, &outcome.properties, results.collect(), caveats)
                 }
                 other => Status::failed(&other.error().map_or_else(|| NOT_BEGUN.to_owned(), |(_, reason)| reason)),
             }
         });
     }
 
-    /// Searches the states that can follow the path `before`, within the limits of `check`.
+    /// Runs the check on the runs that begin with `start`.
     pub(super) fn run_onward(
         &self,
-        system: &dyn Explain,
-        before: &Path,
+        runs: &Runs<'_>,
+        entry: &dyn Entry,
+        start: &Start,
         check: &CheckRequest,
         request: &SearchRequest,
         stopping: &AtomicBool,
     ) {
-        let cards = system.properties();
-        let stop_when = match cards.iter().position(|card| Some(&card.name) == request.until.as_ref()) {
-            _ if !request.first => StopWhen::Never,
-            Some(ix) => StopWhen::AllFound(PropertySet::EMPTY.with(ix)),
-            None => StopWhen::Violated,
-        };
-        let limits = Limits { depth: None, ..check.limits };
-        let settings = Settings { limits, stop_when, paths: Paths::Violations, ..Settings::default() };
-        self.finish(|| {
-            let onward = Onward::new(system, before);
-            let decisions = onward.search(&settings, &Reporter { search: self, stopping });
-            if let Some(refusal) = system.refusal() {
-                return Status::failed(&refusal.to_string());
+        let search = || {
+            let claims = entry.properties().into_iter().filter(|card| !card.kind.is_witness()).map(|card| card.name);
+            let system = entry.build_for(&Vec::from_iter(claims), &check.instance, Reductions::NONE)?;
+            let cards = system.properties();
+            let CheckRequest { limits, fairness, .. } = *check;
+            let stop_when = request.stop_when(cards);
+            let settings = Settings { limits, stop_when, fairness, paths: Paths::Violations, ..Settings::default() };
+            let method = if check.programs.is_some() { Method::Full } else { Method::Auto };
+            let question = check
+                .question(auto::Searches::new(entry, &check.instance).by(method), &*system, &settings)
+                .after(start);
+            let (verdicts, settlement) = answer(&question, &Reporter { search: self, stopping })?.into_parts();
+
+            let mut results = Vec::new();
+            for (ix, card) in cards.iter().enumerate().filter(|(_, card)| !card.kind.is_witness()) {
+                let searched = verdicts.deciding(ix).system.as_deref().unwrap_or(&*system);
+                if let Some(refusal) = searched.refusal() {
+                    return Err(refusal.to_string());
+                }
+                let environment = settlement.environment_of(ix).unwrap_or(&check.instance.environment).clone();
+                let instance = Instance { environment, ..check.instance.clone() };
+                let path = verdicts.findings()[ix].as_ref().and_then(|finding| finding.path.as_ref());
+                let trace = path.map(|path| Trace::of(searched, path, &instance, ix));
+                results.push(result(runs, &verdicts, ix, card, trace.as_ref()));
             }
-            let claims = (0..cards.len()).filter(|ix| !cards[*ix].kind.is_witness());
-            let verdicts = claims.map(|ix| onward_result(system, &check.instance, ix, onward.future(&decisions, ix)));
-            Status::finished(&decisions, verdicts.collect(), onward_caveats(system, check))
-        });
+            Ok(Status::finished(&verdicts, cards, results, onward_caveats(&*system, check, &settlement)))
+        };
+        self.finish(|| search().unwrap_or_else(|reason: String| Status::failed(&reason)));
     }
 
     fn finish(&self, search: impl FnOnce() -> Status) {
@@ -309,6 +332,15 @@ struct Reporter<'a> {
 impl Progress for Reporter<'_> {
     fn tick(&self, statistics: &Statistics, queued: u64) {
         self.search.publish(Status::running(statistics, queued));
+    }
+
+    fn activity(&self, Activity { method, statistics, .. }: Activity) {
+        let mut status = self.search.status.lock().unwrap_or_else(PoisonError::into_inner);
+        status.elapsed_us = statistics.elapsed_us;
+        status.activity = Some(match method {
+            Method::Walks => format!("random walks: {}", counted(statistics.generated, "step")),
+            _ => format!("{} search: {}", method.word(), counted(statistics.distinct, "state")),
+        });
     }
 
     fn interrupted(&self) -> bool {

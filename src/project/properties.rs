@@ -4,8 +4,10 @@ use std::collections::BTreeMap;
 
 use super::error::Error;
 use super::workspace::Workspace;
-use crate::cluster::{AssumptionCard, Entry, HANDLERS_BEHAVE, Instance, Roles};
-use crate::model::{Defaults, DeviationCard, Edition, Hints, NetworkKind, Parameter, ProtocolInfo, Reductions};
+use crate::cluster::{AnyCluster, AssumptionCard, Entry, HANDLERS_BEHAVE, Instance, Roles};
+use crate::model::{
+    Defaults, DeviationCard, Edition, Hints, LogInvariant, NetworkKind, Parameter, ProtocolInfo, Reductions,
+};
 use crate::spec::{CheckRequest, named, suggestion};
 use crate::system::{Action, Explain, ObservableCard, PropertyCard};
 
@@ -124,6 +126,7 @@ impl<'e> SelectedProperties<'e> {
     }
 }
 
+#[deny(clippy::missing_trait_methods)]
 impl Entry for SelectedProperties<'_> {
     fn card(&self) -> ProtocolInfo {
         self.entry.card()
@@ -195,6 +198,26 @@ impl Entry for SelectedProperties<'_> {
 
     fn shape(&self, instance: &Instance) -> Result<(NetworkKind, Roles), String> {
         self.entry.shape(instance)
+    }
+
+    fn log_invariants(&self) -> &'static [LogInvariant] {
+        self.entry.log_invariants()
+    }
+
+    fn overflow_probe(&self) -> Option<fn() -> u8> {
+        self.entry.overflow_probe()
+    }
+
+    fn build_cluster(&self, instance: &Instance) -> Result<AnyCluster, String> {
+        self.entry.build_cluster(instance)
+    }
+
+    fn cluster_builder(&self) -> Option<fn(&Instance) -> Result<AnyCluster, String>> {
+        self.entry.cluster_builder()
+    }
+
+    fn build(&self, instance: &Instance) -> Result<Box<dyn Explain>, String> {
+        self.build_reduced(instance, Reductions::NONE)
     }
 
     fn build_reduced(&self, instance: &Instance, reductions: Reductions) -> Result<Box<dyn Explain>, String> {

@@ -6,7 +6,7 @@ use std::time::{Duration, Instant};
 
 use super::interrupt::Interrupt;
 use crate::cluster::Entry;
-use crate::engine::{Activity, Checkpoints, Frontier, Phase, Progress, Statistics};
+use crate::engine::{Activity, Checkpoints, Frontier, Limits, Phase, Progress, Statistics};
 use crate::project::CheckPlan;
 use crate::running::{self, Call};
 use crate::spec::CheckRequest;
@@ -43,6 +43,15 @@ impl<'c> Job<'c> {
     #[must_use]
     pub fn checkpoints(self, checkpoints: Checkpoints) -> Self {
         Self { checkpoints: Some(checkpoints), ..self }
+    }
+
+    /// The same job with other limits. If it is repeated, it resumes the checkpoint of its last turn.
+    pub(super) fn for_turn(&self, limits: Limits, is_repeated: bool) -> Self {
+        let mut checkpoints = self.checkpoints.clone();
+        if let Some(own) = checkpoints.as_mut().filter(|it| is_repeated && Checkpoints::is_kept(&it.folder)) {
+            own.resume = Some(own.folder.clone());
+        }
+        Self { check: CheckRequest { limits, ..self.check.clone() }, checkpoints, ..*self }
     }
 
     fn node_name(&self, node: usize) -> String {

@@ -5,7 +5,7 @@ use std::time::Duration;
 use super::checked::CheckOutcome;
 use super::warning::Warning;
 use crate::cluster::Entry;
-use crate::engine::{Decisions, Ended, Limits, Method, Paths, Progress, Settings, StopReason, StopWhen, decide};
+use crate::engine::{Decisions, Ended, Limits, Method, Paths, Progress, Settings, StopReason, StopWhen, visit};
 use crate::spec::CheckRequest;
 use crate::system::{Census, Explain};
 
@@ -71,6 +71,6 @@ fn probe(check: &CheckRequest, entry: &dyn Entry, progress: &dyn Progress) -> Op
     let limits = Limits { memory_bytes: check.limits.memory_bytes, ..PROBE };
     let settings =
         Settings { threads: 1, limits, paths: Paths::None, stop_when: StopWhen::Never, ..Settings::default() };
-    let found = decide(&*system, &settings, progress);
-    system.census(found.has_seen_all().then_some(found.statistics().distinct))
+    let search = visit(&*system, &settings, progress);
+    system.census((search.ended == Ended::Complete).then_some(search.statistics.distinct))
 }

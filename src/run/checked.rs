@@ -7,8 +7,9 @@ use super::judge::Failure;
 use super::unsupported::Unsupported;
 use super::warning::Warning;
 use crate::caveats::Kind;
-use crate::engine::{Decisions, Verdict};
+use crate::engine::Verdict;
 use crate::exit::Exit;
+use crate::settle::Verdicts;
 use crate::spec::{CheckRequest, Expected};
 use crate::system::{ActionKind, Breakdown, Census, Fairness, Lines, Observation, PropertyCard, StepKind};
 use crate::trace::Trace;
@@ -67,7 +68,7 @@ pub(crate) struct CheckOutcome {
     /// The expected verdicts.
     pub(crate) expected: Vec<Expected>,
     /// The result of the search.
-    pub(crate) decisions: Decisions,
+    pub(crate) decisions: Verdicts,
     /// The trace of each finding that [`RunOptions::paths`](super::RunOptions::paths) selects.
     pub(crate) traces: Vec<Option<Trace>>,
     /// The differences from the expectations.
@@ -188,7 +189,7 @@ impl CheckResult {
 
 impl CheckOutcome {
     /// The bare verdicts, without traces, failures or warnings.
-    pub(super) fn new(properties: Vec<PropertyCard>, expected: Vec<Expected>, decisions: Decisions) -> Self {
+    pub(super) fn new(properties: Vec<PropertyCard>, expected: Vec<Expected>, decisions: Verdicts) -> Self {
         Self {
             traces: vec![None; properties.len()],
             properties,
@@ -214,7 +215,11 @@ impl CheckOutcome {
     }
 
     fn taken_steps(&self) -> Option<TakenSteps> {
-        if self.decisions.has_seen_all() { Some(TakenSteps::of(&self.decisions)) } else { self.sampled_steps.clone() }
+        if self.decisions.has_seen_all() {
+            Some(TakenSteps::of(self.decisions.first()))
+        } else {
+            self.sampled_steps.clone()
+        }
     }
 
     /// Whether the protocol behaved identically in two complete searches without violations. If so, a deviation enabled

@@ -19,6 +19,7 @@
 //! | `judge`, `warning`, `confirm`, `hints`, `untested`, `restrictions` | comparing results with expectations; what a check has not tested |
 //! | `rank` | which finding is the worst |
 //! | `census` | why a check is large, and what its model may have overlooked |
+//! | `neighbours` | the instances beside that of a check, for `audit` and `against` |
 //! | `variants`, `audit` | whether deviations break what they should; how much a green spec proves |
 //! | `against`, `causes`, `source` | what has changed since a base; further counterexamples; a model with edited source |
 //! | `share`, `worker`, `remote` | dividing a run among runners; checks and results as data for another process |
@@ -37,6 +38,7 @@ mod interrupt;
 mod judge;
 pub(crate) mod locks;
 mod memory;
+mod neighbours;
 mod rank;
 mod remote;
 mod restrictions;

@@ -14,8 +14,9 @@ use super::warning::{Warning, is_proved, may_be_the_claim};
 use crate::auto::Searches;
 use crate::cluster::{Entry, HANDLERS_BEHAVE, Instance};
 use crate::engine::{
-    Ended, Frontier, Limits, Method, Paths, Progress, Settings, Statistics, StopReason, StopWhen, Verdict, decide,
+    Ended, Frontier, Limits, Method, Paths, Progress, Settings, Statistics, StopReason, StopWhen, Verdict, visit,
 };
+use crate::settle::answer;
 use crate::spec::{CheckRequest, Expected};
 
 /// The calls of handlers are compared in the first levels, up to this many states, because all must be kept in memory.
@@ -183,7 +184,7 @@ impl Repetition<'_> {
             Settings { threads: self.threads, limits, paths: Paths::None, remember_all: true, ..Settings::default() };
         let calls = |instance: &Instance| {
             let system = self.entry.build_reduced(instance, check.reductions).ok()?;
-            let ended = decide(&*system, &settings, self.progress).first().ended;
+            let ended = visit(&*system, &settings, self.progress).ended;
             matches!(ended, Ended::Complete | Ended::Cut(StopReason::Depth | StopReason::States))
                 .then(|| system.hashed_calls())
         };
@@ -212,7 +213,7 @@ impl Repetition<'_> {
         let fingerprint = |instance: &Instance| {
             let system = self.entry.build_for(&[], instance, check.reductions).ok()?;
             let searches = Searches::new(self.entry, instance).by(Method::Reduced).compared();
-            searches.decide(&*system, &settings, self.progress).ok()?.fingerprint()
+            answer(&check.question(searches, &*system, &settings), self.progress).ok()?.decided().fingerprint()
         };
         // The reduced search may not end where only the commuting search has.
         let is_reduced =

@@ -14,7 +14,7 @@ use crate::memory::Ceiling;
 use crate::model::DeviationCard;
 use crate::project::recipes::Recipes;
 use crate::project::{Error, ModelOptions, Workspace};
-use crate::spec::{CheckRequest, Size};
+use crate::spec::{CheckRequest, Expected};
 
 /// Number of instances to try for a deviation, looking for one in which the correct protocol holds.
 const INSTANCES_MAX: usize = 3;
@@ -109,20 +109,16 @@ fn is_unfair(card: &DeviationCard, [plain, deviant]: &Pair) -> bool {
 /// The instance of a check without the deviation and with it.
 fn pair(card: &DeviationCard, check: &CheckRequest, given: Limits) -> [CheckRequest; 2] {
     let mut check = check.clone();
-    // Ignore the expectations and check every property.
-    check.expect.clear();
-    check.shapes.clear();
-    check.lock = None;
+    // Every property is checked. An expected violation stays, because it makes the assumptions part of the model.
+    check.loosen();
+    check.expect.retain(|_, expected| matches!(expected, Expected::Violated { .. }));
     let limits = &mut check.limits;
     limits.states = limits.states.into_iter().chain(given.states).min();
     limits.depth = given.depth.or(limits.depth);
     limits.time = given.time.or(limits.time);
     limits.memory_bytes = given.memory_bytes.or(limits.memory_bytes);
-    if given.memory_bytes.is_some() {
-        // Larger checks run one at a time, so each can have the whole limit.
-        check.size = Size::Standard;
-    }
     let mut plain = check.clone();
+    plain.expect.clear();
     plain.instance.deviations.clear();
     check.instance.deviations = vec![card.name.to_owned()];
     [plain, check]

@@ -13,7 +13,7 @@ use crate::simulate::tally::{self, Tally};
 use crate::simulate::{Hit, Progress, Quantity, Simulation, Stopped, WalkPlan, WalkSettings, WalkStrategy};
 use crate::sort::Arrange;
 use crate::spec::{CheckRequest, Expected, nearest};
-use crate::system::{ActionKind, Caveat, CaveatKind, Explain, PropertyCard, PropertySet, ShowsIn};
+use crate::system::{ActionKind, Caveat, CaveatKind, Explain, Feature, PropertyCard, PropertySet, ShowsIn};
 use crate::trace::{Bounds, Code, Trace, analysed_after_search, canonical, minimise};
 
 /// The depth of PCT that finds most of the library's deviations: `docs/performance.md` has the figures.
@@ -40,7 +40,7 @@ pub(crate) struct WalkResult {
     pub(crate) check: CheckRequest,
     /// The result, or why there is none.
     pub(crate) walked: Result<Walked, NotWalked>,
-    /// The bounds of the model at which walks were cut.
+    /// The bounds of the model at which walks were cut, and the runs that they lack.
     pub(crate) warnings: Vec<Warning>,
 }
 
@@ -162,7 +162,8 @@ pub(crate) fn conclude_walks(
     reporting: ReportOptions,
 ) -> WalkResult {
     let properties = system.properties().to_vec();
-    let bounds = if simulation.walks_cut > 0 { raised_bounds(system) } else { Vec::new() };
+    let mut caveats = if simulation.walks_cut > 0 { raised_bounds(system) } else { Vec::new() };
+    caveats.extend(missing_runs(system, &check.instance));
     let found = report_violations(system, &simulation, &check.instance, reporting);
     if let Some(sentence) = found.iter().find_map(|(_, path)| system.confirm_path(&path.states, &path.steps).err()) {
         return WalkResult::failed(check, NotWalked::Rejected(sentence));
@@ -183,7 +184,21 @@ pub(crate) fn conclude_walks(
         simulation,
         properties,
     };
-    WalkResult { check, walked: Ok(walked), warnings: bounds.into_iter().map(Warning::Declared).collect() }
+    WalkResult { check, walked: Ok(walked), warnings: caveats.into_iter().map(Warning::Declared).collect() }
+}
+
+/// The runs that `check` recovers in further searches, and that no walk takes.
+fn missing_runs(system: &dyn Explain, instance: &Instance) -> impl Iterator<Item = Caveat> {
+    let shortcuts = system.shortcuts();
+    let is_fair = system.properties().iter().any(|card| card.kind.assumes_fairness());
+    let has_budget = system.features().contains(&Feature::AwaitedTimeouts)
+        && instance.environment.fault_options().timeouts.total.bound().is_some();
+    let runs = [
+        (!shortcuts.finer_ticks_ms.is_empty(), "times between two ticks"),
+        (shortcuts.has_presumed_answer || is_fair && has_budget, "some timeouts whose answer never comes"),
+    ];
+    let missing = runs.into_iter().filter(|(is_missing, _)| *is_missing);
+    missing.map(|(_, runs)| Caveat::new(CaveatKind::NotExplored, format!("{runs}, which `check` covers")))
 }
 
 fn raised_bounds(system: &dyn Explain) -> Vec<Caveat> {

@@ -5,10 +5,11 @@ use std::fmt;
 use serde::{Deserialize, Serialize};
 
 use super::confirm::coverage::{Unused, after_proof};
-use crate::auto::Decided;
+use crate::auto::{Decided, Searches};
 use crate::caveats::{Kind, Level};
 use crate::cluster::Entry;
-use crate::engine::{Decisions, Limits, Method, Paths, Progress, Settings, Statistics, StopWhen, Verdict, decide};
+use crate::engine::{Decisions, Limits, Method, Paths, Progress, Settings, Statistics, StopWhen, Verdict};
+use crate::settle::answer;
 use crate::spec::CheckRequest;
 use crate::system::{
     ActionKind, Caveat, CaveatKind, Explain, Lines, Oversight, PropertyCard, PropertyKind, PropertySet, ShowsIn,
@@ -349,6 +350,7 @@ pub(super) fn no_deviation_breaks(
             fairness: check.fairness,
             remember_all: false,
         };
-        decide(&*system, &settings, progress).verdict(ix, cards[ix].kind) == Verdict::Holds
+        let answer = answer(&check.question(Searches::new(entry, &instance), &*system, &settings), progress);
+        answer.is_ok_and(|it| it.into_parts().0.verdict(ix, cards[ix].kind) == Verdict::Holds)
     })
 }

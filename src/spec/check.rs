@@ -6,11 +6,13 @@ use indexmap::IndexMap;
 use serde::{Deserialize, Serialize};
 
 use super::{Cell, Incident, Inherited, Programs, is_like};
+use crate::auto::Searches;
 use crate::caveats::Levels;
 use crate::cluster::Instance;
-use crate::engine::{Limits, Method, StopWhen};
+use crate::engine::{Limits, Method, Settings, StopWhen};
 use crate::model::Reductions;
-use crate::system::{FairnessOverride, PropertyCard, PropertyKind, PropertySet, ShowsIn};
+use crate::settle::Question;
+use crate::system::{Explain, FairnessOverride, PropertyCard, PropertyKind, PropertySet, ShowsIn};
 
 /// A spec: one file of checks, usually for one protocol.
 #[derive(Clone, Debug, PartialEq)]
@@ -177,13 +179,47 @@ impl CheckRequest {
         self.expect.get(&property.name).copied().unwrap_or(Expected::Anything)
     }
 
-    /// Whether it expects something that only the full search shows: counts, a shortest run, or the effect of a limit.
-    /// Programs have their own reduction.
+    /// Whether `auto` means only the full search. Programs have their own reduction.
     pub(crate) fn needs_full_search(&self) -> bool {
-        let is_exact = |expected: &Expected| expected.at_most_steps().is_some() || *expected == Expected::Undecided;
-        let is_limited = self.limits.states.is_some() || self.limits.depth.is_some();
-        let is_counted = self.lock.is_some() || !self.shapes.is_empty();
-        is_counted || self.expect.values().any(is_exact) || is_limited || self.programs.is_some()
+        self.settings_for_full_search().next().is_some() || self.programs.is_some()
+    }
+
+    /// Its settings that only the full search can follow: counts, a shortest run, or the effect of a limit.
+    pub(crate) fn settings_for_full_search(&self) -> impl Iterator<Item = &'static str> {
+        let expects = |is_meant: fn(&Expected) -> bool| self.expect.values().any(is_meant);
+        let settings = [
+            (self.limits.states.is_some(), "the limit on states (--max-states)"),
+            (self.limits.depth.is_some(), "the limit on depth (--max-depth)"),
+            (self.lock.is_some(), "the key `lock`"),
+            (!self.shapes.is_empty(), "an expected `shape`"),
+            (expects(|it| it.at_most_steps().is_some()), "an expected length"),
+            (expects(|it| *it == Expected::Undecided), "an expected `undecided`"),
+        ];
+        settings.into_iter().filter_map(|(is_set, setting)| is_set.then_some(setting))
+    }
+
+    /// The question that it asks of `system`, which `searches` can search.
+    pub(crate) fn question<'a>(
+        &self,
+        searches: Searches<'a>,
+        system: &'a dyn Explain,
+        settings: &'a Settings,
+    ) -> Question<'a> {
+        let cards = system.properties();
+        Question::new(searches, system, settings)
+            .guarding(PropertySet::of(cards.len(), |ix| self.expects_violation(&cards[ix].name)))
+            .accepting_cuts(self.levels.allows(crate::caveats::Kind::BoundReached))
+    }
+
+    /// Accepts any verdict of these properties, so that none is analysed. An expected violation stays, because it makes
+    /// the assumptions part of the model.
+    pub(crate) fn expect_anything(&mut self, properties: impl Iterator<Item = String>) {
+        self.loosen();
+        for name in properties {
+            if !self.expects_violation(&name) {
+                self.expect.insert(name, Expected::Anything);
+            }
+        }
     }
 
     /// Removes the counts, lengths and shapes that it expects.

@@ -46,7 +46,7 @@ mod untested;
 
 pub(crate) use check::{CheckRequest, ParsedSpec};
 pub use check::{Expected, Lock, Size};
-pub(crate) use environment::{FAULT_KEYS, Inherited, declared_environment};
+pub(crate) use environment::{Inherited, declared_environment};
 pub use incident::Incident;
 pub use lock::{Counted, lock};
 pub(crate) use manifest::parse;

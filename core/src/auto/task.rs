@@ -13,6 +13,7 @@ use crate::engine::{
     Activity, Decisions, Ended, Finding, Method, Path, Phase, Progress, SearchRun, Settings, Statistics, StopReason,
     StopWhen,
 };
+use crate::memory::Meter;
 use crate::model::{Environment, NoOpDelivery, Reductions};
 use crate::proof::{Obstacle, Proof, Reduction, decidable};
 use crate::system::{Explain, Omissions, Oversight, PropertyCard, PropertySet, Successors, Vacuity};
@@ -29,6 +30,8 @@ pub(super) struct Subject<'a> {
     pub(super) instance: &'a Instance,
     /// Whether the result needs a [fingerprint](Coverage::fingerprint).
     pub(super) is_compared: bool,
+    /// Whether each run of the instance is one of the system that is searched.
+    pub(super) has_all_runs: bool,
 }
 
 /// A check.
@@ -38,6 +41,7 @@ pub(super) struct Task<'a> {
     settings: &'a Settings,
     progress: &'a dyn Progress,
     started: Instant,
+    memory: Meter,
     /// The system without reductions, to which the paths of findings belong.
     shown: OnceLock<Arc<dyn Explain>>,
     /// The instance in which ignored messages are consumed, and its system. They are those of the commuting and the
@@ -85,6 +89,7 @@ impl<'a> Task<'a> {
             settings,
             progress,
             started: Instant::now(),
+            memory: Meter::start(settings.limits.memory_bytes),
             shown: OnceLock::new(),
             consuming: (Instance { environment, ..subject.instance.clone() }, OnceLock::new()),
             coverage: Mutex::default(),
@@ -101,6 +106,15 @@ impl<'a> Task<'a> {
 
     pub(super) fn progress(&self) -> &'a dyn Progress {
         self.progress
+    }
+
+    pub(super) fn memory(&self) -> &Meter {
+        &self.memory
+    }
+
+    /// Whether a finding of a reduction or a walk can be one of the check.
+    pub(super) fn takes_findings(&self) -> bool {
+        self.subject.has_all_runs
     }
 
     pub(super) fn cards(&self) -> &'a [PropertyCard] {
@@ -183,7 +197,7 @@ impl<'a> Task<'a> {
         }
         // The built-in property sees the panic of a witness only after the witness was evaluated.
         shown.findings(&taken.states[taken.steps.len()], self.all().filter(|ix| self.cards()[ix].kind.is_witness()));
-        let is_real = shown.confirm_path(&taken.states, &taken.steps).is_ok();
+        let is_real = self.takes_findings() && shown.confirm_path(&taken.states, &taken.steps).is_ok();
         found.0.extend(is_real.then_some((part.indices[property_ix], taken)));
         is_real
     }
@@ -255,7 +269,8 @@ impl<'a> Task<'a> {
         for (ix, path) in found.0.iter().filter(|(ix, _)| decided.contains(*ix)) {
             let kind = self.cards()[*ix].kind;
             let tries = AtomicI32::new(if kind.is_witness() { WITNESS_TRIES } else { VIOLATION_TRIES });
-            let should_continue = || tries.fetch_sub(1, Ordering::Relaxed) > 0 && self.check().is_ok();
+            let should_continue =
+                || tries.fetch_sub(1, Ordering::Relaxed) > 0 && self.check().is_ok() && self.memory.has_room_for(0);
             let bounds = Bounds::new(&should_continue, self.settings.limits.memory_bytes);
             let short = self.in_time(|| minimise_within(&**shown, path, self.instance_of(method).0, *ix, &bounds));
             let short = short.ok().filter(|short| shown.confirm_path(&short.states, &short.steps).is_ok());

@@ -1,13 +1,19 @@
 //! The full search, with the reductions and the walks beside it.
 
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Mutex, MutexGuard, OnceLock, PoisonError};
 use std::thread::Scope;
+use std::time::Instant;
 
 use super::allowance::{Allowance, Pace};
 use super::shares::{MEMORY_DIVISOR, Others};
 use super::task::Task;
-use crate::engine::{Beside, Decisions, Elsewhere, Outlook, StopReason, Turn, Verdict, decide_beside};
+use crate::engine::{
+    Beside, Checkpoints, Decisions, Elsewhere, Outlook, Resources, StopReason, Turn, Verdict, decide_with,
+};
+use crate::memory::Meter;
 use crate::parallel;
+use crate::system::PropertySet;
 
 /// The other searches cannot keep a smaller limit on memory.
 const OTHERS_BYTES_MIN: u64 = 1 << 20;
@@ -19,6 +25,8 @@ struct Together<'scope, 'env> {
     pace: Pace,
     allowance: Mutex<Allowance>,
     others: OnceLock<Mutex<Others<'scope>>>,
+    /// Whether they have had their turn with the memory.
+    has_finished: AtomicBool,
 }
 
 fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
@@ -30,6 +38,15 @@ impl<'scope> Together<'scope, '_> {
         lock(self.others.get_or_init(|| Mutex::new(Others::start(self.scope, self.task, self.pace))))
     }
 
+    /// Whether they should continue when the memory is full, of which the tables of the full search take `full_bytes`.
+    ///
+    /// The states may fill it before the others have had a share. If the protocol's code has filled it, they would only
+    /// add to that.
+    fn are_worth_a_turn(&self, full_bytes: u64) -> bool {
+        let states_bytes_min = (self.task.memory().limit_bytes() / MEMORY_DIVISOR).max(OTHERS_BYTES_MIN);
+        full_bytes >= states_bytes_min || self.others.get().is_some()
+    }
+
     /// Adds the results of the others to those of the full search. They continue if it has run out of memory.
     fn complete(self, decisions: &mut Decisions) {
         let task = self.task;
@@ -39,12 +56,9 @@ impl<'scope> Together<'scope, '_> {
             return;
         }
         let cut_by = |reason| open.filter(|ix| verdict(ix) == Verdict::Undecided(reason));
-        // The states may fill the memory before the others have had a share. If the protocol's code has filled it, they
-        // would only add to that.
-        let limit = task.settings().limits.memory_bytes.unwrap_or(u64::MAX);
-        let is_full_of_states = decisions.statistics().peak_bytes >= (limit / MEMORY_DIVISOR).max(OTHERS_BYTES_MIN);
-        if !cut_by(StopReason::Memory).is_empty() && (is_full_of_states || self.others.get().is_some()) {
-            parallel::with_threads(task.settings().threads, || self.others().finish(open));
+        let started = Instant::now();
+        if !cut_by(StopReason::Memory).is_empty() && self.are_worth_a_turn(decisions.statistics().peak_bytes) {
+            self.finish(open, true);
         }
         let Some(others) = self.others.into_inner() else { return };
         let others = others.into_inner().unwrap_or_else(PoisonError::into_inner);
@@ -53,35 +67,65 @@ impl<'scope> Together<'scope, '_> {
             decisions.add_attempts(others.attempts(others.undecided(cut)));
         }
         others.add_to(decisions, open);
-        decisions.first_mut().statistics.elapsed_us = task.elapsed_us();
+        decisions.first_mut().statistics.elapsed_us += started.elapsed().as_micros() as u64;
     }
 }
 
 impl Beside for Together<'_, '_> {
     fn turn(&self, outlook: Outlook<'_>) -> Turn<'_> {
         let open = outlook.open;
+        if self.pace.are_first && !self.has_finished.load(Ordering::Relaxed) {
+            return Turn::Idle(self.finish(open, true));
+        }
         let undecided = self.others.get().map_or(open, |others| lock(others).undecided(open));
         let allowed = lock(&self.allowance).update(outlook, undecided);
         if allowed == 0 && self.others.get().is_none() {
             return Turn::Idle(Elsewhere::default());
         }
-        if !self.others().has_portion(allowed) {
+        self.others().give_way(outlook);
+        if self.has_finished.load(Ordering::Relaxed) || !self.others().has_portion(allowed) {
             return Turn::Idle(self.others().decided());
         }
-        let full_bytes = outlook.statistics.peak_bytes;
+        let full_bytes = outlook.bytes;
         Turn::Busy(Box::new(move || {
             parallel::with_threads(self.task.settings().threads, || self.others().keep_up(allowed, open, full_bytes));
             self.others().decided()
         }))
     }
+
+    fn memory(&self) -> Option<&Meter> {
+        Some(self.task.memory())
+    }
+
+    fn can_finish(&self, outlook: Outlook<'_>) -> bool {
+        !self.has_finished.load(Ordering::Relaxed)
+            && (outlook.resumed_count > 0 || self.are_worth_a_turn(outlook.bytes))
+    }
+
+    fn finish(&self, open: PropertySet, is_alone: bool) -> Elsewhere {
+        self.has_finished.store(true, Ordering::Relaxed);
+        parallel::with_threads(self.task.settings().threads, || self.others().finish(self.scope, open, is_alone));
+        self.others().decided()
+    }
+
+    fn evict(&self) {
+        self.others.get().into_iter().for_each(|others| lock(others).evict());
+    }
 }
 
-pub(super) fn explore(task: &Task<'_>, pace: Pace) -> Decisions {
+pub(super) fn explore(
+    task: &Task<'_>,
+    pace: Pace,
+    checkpoints: Option<&Checkpoints>,
+    resources: Resources<'_>,
+) -> Result<Decisions, String> {
     std::thread::scope(|scope| {
+        let allowance = Mutex::new(Allowance::new(pace));
         let together =
-            Together { scope, task, pace, allowance: Mutex::new(Allowance::new(pace)), others: OnceLock::new() };
-        let mut decisions = decide_beside(task.system(), task.settings(), task.progress(), &together);
+            Together { scope, task, pace, allowance, others: OnceLock::new(), has_finished: AtomicBool::new(false) };
+        let mut decisions =
+            decide_with(task.system(), task.settings(), task.progress(), checkpoints, resources, Some(&together))?;
         together.complete(&mut decisions);
-        decisions
+        Ok(decisions)
     })
 }

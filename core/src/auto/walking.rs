@@ -103,6 +103,10 @@ impl<'a> Walking<'a> {
         }
     }
 
+    pub(super) fn is_stopped(&self) -> bool {
+        self.is_stopped
+    }
+
     /// Keeps their tables small from now on.
     pub(super) fn save_memory(&mut self) {
         self.table_bytes_max = TABLE_BYTES_MAX / 8;

@@ -13,7 +13,10 @@ use super::verify::Twins;
 use super::words::Words;
 use crate::behaviour::Behaviour;
 use crate::model::{Environment, NetworkKind, Reductions};
-use crate::system::Observation;
+use crate::system::{Explain, Observation};
+
+/// Builds the cluster of the same instance and properties in another environment, without reductions.
+type Rebuild = Box<dyn Fn(&Environment) -> Option<AnyCluster> + Send + Sync>;
 
 /// The transition system of any protocol in an environment. [The module documentation](super) defines the rules.
 ///
@@ -27,6 +30,7 @@ pub struct AnyCluster {
     pub(super) levels: Levels,
     /// Builds it with the [former names](crate::model::Edition::FormerNames) of its library.
     pub(super) former: Option<Box<dyn Fn() -> Option<Self> + Send + Sync>>,
+    pub(super) rebuild: Option<Rebuild>,
 }
 
 impl std::fmt::Debug for AnyCluster {
@@ -55,7 +59,34 @@ impl AnyCluster {
         }
         let judge = Judge::new(Words::new(graphs))?;
         let (steps, twins) = (Steps::new(judge), Twins::default());
-        Ok(Self { steps, measures, twins, observation: OnceLock::new(), levels: Levels::default(), former: None })
+        Ok(Self {
+            steps,
+            measures,
+            twins,
+            observation: OnceLock::new(),
+            levels: Levels::default(),
+            former: None,
+            rebuild: None,
+        })
+    }
+
+    /// The cluster that `system` is, if it is one.
+    pub(crate) fn of(system: &dyn Explain) -> Option<&Self> {
+        system.cluster()?.downcast_ref()
+    }
+
+    pub(crate) fn environment(&self) -> &Environment {
+        self.steps.rules().environment()
+    }
+
+    /// The same protocol and properties in another environment, without reductions.
+    pub(crate) fn in_environment(&self, environment: &Environment) -> Option<Self> {
+        match &self.rebuild {
+            Some(rebuild) => rebuild(environment),
+            // The assumptions are part of the behaviour.
+            None if environment.assume != self.environment().assume => None,
+            None => Self::new(Arc::clone(self.steps.graphs().behaviour()), environment, Reductions::NONE, None).ok(),
+        }
     }
 
     pub(crate) fn behaviour(&self) -> &dyn Behaviour {

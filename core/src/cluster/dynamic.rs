@@ -135,11 +135,17 @@ impl DynamicEntry {
         let behaviour = erased(self.name, self.checked_instance(instance)?)
             .select(&environment.protocol_assumptions(), properties)?;
         let cluster = AnyCluster::new(behaviour, environment, with, None)?;
-        let (entry, properties, instance) = (self.clone(), properties.map(<[_]>::to_vec), instance.clone());
+        let recipe = (self.clone(), properties.map(<[_]>::to_vec), instance.clone());
+        let (entry, properties, instance) = recipe.clone();
+        let rebuild = move |environment: &crate::model::Environment| {
+            let instance = Instance { environment: environment.clone(), ..instance.clone() };
+            entry.cluster(properties.as_deref(), &instance, Reductions::NONE).ok()
+        };
+        let (entry, properties, instance) = recipe;
         let former = move || {
             entry.cluster(properties.as_deref(), &entry.in_edition(&instance, Edition::FormerNames)?, with).ok()
         };
-        Ok(AnyCluster { former: Some(Box::new(former)), ..cluster })
+        Ok(AnyCluster { former: Some(Box::new(former)), rebuild: Some(Box::new(rebuild)), ..cluster })
     }
 }
 

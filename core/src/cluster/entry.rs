@@ -244,7 +244,14 @@ fn cluster(
     reductions: Reductions,
 ) -> Result<AnyCluster, String> {
     let behaviour = build(instance)?.select(&instance.environment.protocol_assumptions(), properties)?;
-    AnyCluster::new(behaviour, &instance.environment, reductions, None)
+    let built = AnyCluster::new(behaviour, &instance.environment, reductions, None)?;
+    let properties = properties.map(<[_]>::to_vec);
+    let instance = instance.clone();
+    let rebuild = move |environment: &Environment| {
+        let instance = Instance { environment: environment.clone(), ..instance.clone() };
+        cluster(build, properties.as_deref(), &instance, Reductions::NONE).ok()
+    };
+    Ok(AnyCluster { rebuild: Some(Box::new(rebuild)), ..built })
 }
 
 fn cluster_of_steps(build: Build, instance: &Instance) -> Result<AnyCluster, String> {

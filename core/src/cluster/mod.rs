@@ -246,7 +246,6 @@ mod dynamic;
 mod entry;
 mod explain;
 mod features;
-mod forward;
 mod import;
 mod judge;
 mod lookup;

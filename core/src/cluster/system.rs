@@ -5,7 +5,6 @@ use super::census::{census, oversights};
 use super::checkpoint::{follows_rules_of, restore, save};
 use super::declarations::former_action;
 use super::explain::{action, snapshot};
-use super::forward::forward;
 use super::judge::vacuity;
 use super::missed::Missed;
 use super::star::Star;
@@ -17,7 +16,7 @@ use crate::system::{
     Action, Batch, Census, ConditionVerifier, Declarations, Evidence, Explain, FairInstances, Feature, Label, Labeller,
     Linearization, NodeSystem, ObservableCard, Observation, Omissions, Oversight, Preserved, PropertyCard, PropertySet,
     SecondSearch, Shortcuts, Snapshot, StarSystem, Successors, SymmetryVerifier, TimerClaims, TransitionSystem,
-    Vacuity, Word,
+    Vacuity, Word, forward,
 };
 
 /// Each timer that waits for an answer looks ahead, in every state.
@@ -218,6 +217,10 @@ impl Explain for AnyCluster {
 
     fn with_former_names(&self) -> Option<Box<dyn Explain>> {
         Some(Box::new(self.former.as_ref()?()?))
+    }
+
+    fn cluster(&self) -> Option<&dyn std::any::Any> {
+        Some(self)
     }
 
     fn snapshot(&self, state: &[Word]) -> Snapshot {

@@ -3,6 +3,7 @@
 use super::engine::Exploration;
 use crate::auto::{Decided, Searches};
 use crate::engine::{Decisions, Progress, Settings};
+use crate::settle::{Question, answer};
 use crate::system::{Explain, Vacuity};
 
 /// The result of [`Searches`].
@@ -63,7 +64,7 @@ impl Searches<'_> {
         settings: &Settings,
         progress: &dyn Progress,
     ) -> Result<Searched, String> {
-        let decided = self.decide(system, settings, progress)?;
+        let decided = answer(&Question::new(*self, system, settings), progress)?.decided().clone();
         Ok(Searched { exploration: decided.decisions().into(), decided })
     }
 }

@@ -7,8 +7,9 @@ use std::sync::Arc;
 pub use crate::engine::StopReason as Cut;
 use crate::engine::{
     CheckpointError, Checkpoints, Decisions, Effort, Ended, Finding, Method, Progress, Resources, SearchRun, Settings,
-    Statistics, StopReason, Verdict, decide, decide_keeping, decide_with,
+    Statistics, StopReason, Verdict, decide_keeping,
 };
+use crate::settle::{Question, answer, answer_after};
 use crate::system::{Explain, PropertyKind, PropertySet};
 
 /// Marks the statistics of a commuting search, which has no levels and measures no time for its graph.
@@ -24,11 +25,13 @@ impl Method {
 /// Visits every reachable state of `system`, breadth first.
 ///
 /// The verdicts are about the model. Its author must check, with witnesses, that it matches the real protocol.
+/// As in `quorate check`, further searches recover the runs that the rules of a cluster discard, and a goal that is open
+/// at a bound is undecided. The assumptions of `system` count as part of the model.
 ///
 /// # Panics
 /// If the threads cannot be started.
 pub fn explore(system: &dyn Explain, settings: &Settings, progress: &dyn Progress) -> Exploration {
-    Exploration::from(&decide(system, settings, progress))
+    explore_with(system, settings, progress, None, Resources::default()).expect("only checkpoints and disks fail")
 }
 
 /// Like [`explore`], with checkpoints. They are written periodically, at a limit and on interruption, and can be
@@ -48,7 +51,8 @@ pub fn explore_keeping(
     progress: &dyn Progress,
     checkpoints: &Checkpoints,
 ) -> Result<Exploration, CheckpointError> {
-    Ok(Exploration::from(&decide_keeping(system, settings, progress, checkpoints)?))
+    let search = || decide_keeping(system, settings, progress, checkpoints).map(Into::into);
+    Ok(answer_after(&Question::of_system(system, settings), progress, search)?.decided().decisions().into())
 }
 
 /// Like [`explore_keeping`], with a disk and other processes.
@@ -63,7 +67,8 @@ pub fn explore_with(
     checkpoints: Option<&Checkpoints>,
     resources: Resources<'_>,
 ) -> Result<Exploration, String> {
-    Ok(Exploration::from(&decide_with(system, settings, progress, checkpoints, resources)?))
+    let question = Question::of_system(system, settings).with(checkpoints, resources);
+    Ok(answer(&question, progress)?.decided().decisions().into())
 }
 
 /// The result of a search.
@@ -77,7 +82,7 @@ pub struct Exploration {
     /// search.
     pub graph_cut: Option<StopReason>,
     /// The properties left undecided because [the system does not preserve
-    /// them](crate::system::TransitionSystem::preserves).
+    /// them](crate::system::TransitionSystem::preserves), or because a bound cuts runs before their goal.
     pub unpreserved: PropertySet,
     /// Another search, which decided properties that are in `unpreserved`. After a complete search, it is the second
     /// search for deadlocks and liveness. Otherwise it has another [`Method`], and may have a `future` itself. What it
@@ -171,6 +176,7 @@ impl fmt::Debug for FutureSearch {
 impl From<&Decisions> for Exploration {
     fn from(decisions: &Decisions) -> Self {
         let all = PropertySet::of(decisions.findings().len(), |_| true);
+        let cut = all.filter(|ix| decisions.cuts().leaves_open(ix) && decisions.findings()[ix].is_none());
         let link = |search: &SearchRun, future: Option<FutureSearch>| {
             let mut statistics = search.statistics.clone();
             if search.method == Method::Commuting {
@@ -185,7 +191,7 @@ impl From<&Decisions> for Exploration {
                 ended: search.ended,
                 findings: decisions.findings().to_vec(),
                 graph_cut: search.graph_cut,
-                unpreserved: all.without(search.answers),
+                unpreserved: all.without(search.answers).union(cut),
                 future,
                 refused: search.unsound.clone(),
                 statistics,

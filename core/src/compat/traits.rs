@@ -94,7 +94,7 @@ macro_rules! former_methods {
         }
     };
     (impl Explain) => {
-        fn future(&self) -> Option<Box<dyn SecondSearch + '_>> {
+        fn future(&self) -> Option<Box<dyn $crate::system::SecondSearch + '_>> {
             self.second_search()
         }
     };

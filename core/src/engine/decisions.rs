@@ -110,6 +110,10 @@ pub enum Attempt {
     Unconfirmed { search: Method, properties: Vec<String> },
     /// A limit has ended it. `states` are those of its last round.
     Unfinished { search: Method, states: u64, lacks_memory: bool },
+    /// A setting of the check has left only the full search.
+    KeptOut { setting: String },
+    /// The full search can continue from the checkpoints in this folder.
+    Saved { folder: String },
     /// Walks have found nothing. Only `general_walks` of them evaluate deadlocks, liveness and the messages in flight.
     Walked { walks: u64, general_walks: u64 },
 }

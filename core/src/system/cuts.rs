@@ -20,7 +20,7 @@ type State = Box<[Word]>;
 ///
 /// Everything else holds up to the bound. `may_continue` gets the number of states so far. If it ends the search, the
 /// property is undecided.
-pub fn is_cut_before_goal(
+pub(crate) fn is_cut_before_goal(
     system: &dyn TransitionSystem,
     property_ix: usize,
     may_continue: &dyn Fn(usize) -> bool,

@@ -42,6 +42,12 @@ pub trait Explain: TransitionSystem {
         None
     }
 
+    /// The `AnyCluster` that has exactly the runs of this system. That type belongs to a higher module.
+    #[doc(hidden)]
+    fn cluster(&self) -> Option<&dyn std::any::Any> {
+        None
+    }
+
     /// Describes the property's finding in `state`, if it has one.
     fn evidence(&self, state: &[Word], property: usize) -> Option<Evidence>;
 

@@ -15,6 +15,7 @@ mod declared;
 mod evidence;
 mod explain;
 mod fairness;
+mod forward;
 mod label;
 mod labeller;
 mod linearization;
@@ -35,8 +36,7 @@ pub(crate) use batch::{BATCH_STATES, BatchStep, Change, Column, Edit};
 #[doc(hidden)]
 pub use census::Lines;
 pub use census::{Census, Oversight, Variety};
-#[doc(hidden)]
-pub use cuts::is_cut_before_goal;
+pub(crate) use cuts::is_cut_before_goal;
 pub use deadlock::is_deadlock;
 pub(crate) use deadlock::{IDLE_STATES_MAX, deadlocked};
 pub(crate) use declared::Mark;
@@ -54,6 +54,7 @@ pub use explain::{Explain, SecondSearch, SecondSystems, is_wrong_start};
 #[doc(hidden)]
 pub use fairness::TimerClaims;
 pub use fairness::{FairClass, FairInstance, FairInstances, Fairness, FairnessOverride, Level};
+pub(crate) use forward::{forward, forward_group};
 pub use label::Label;
 pub use labeller::{Labelled, Labeller};
 pub use linearization::Linearization;

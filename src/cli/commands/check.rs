@@ -54,6 +54,7 @@ pub(super) fn check(session: &Session<'_>, args: &CheckArgs, streams: &mut Strea
     let folders = [args.search.checkpoint.as_ref(), args.search.resume.as_ref()];
     checkpoints::assign(session.workspace(), &mut jobs, folders, args.search.every, streams.err)?;
     let acquired = Acquired::new(session, &args.hardware, &mut runner, profile.memory_bytes, streams)?;
+    let _ceiling = runner.ceiling(&jobs);
     let report = Report { session, args, artifacts, local: Some((&selected, &acquired)), started, earlier_us: 0 };
     let mut table = (args.verbose && !is_ad_hoc).then(|| {
         let cards: Vec<_> = selected.checks.iter().map(|check| selected.entry(check).properties()).collect();

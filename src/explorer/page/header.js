@@ -42,6 +42,9 @@ function Verdict({ run, search }) {
   const proof = proofOf(run, search);
   if (proof && !isPlain(search)) return html`<span class="verdict warned">⚠ ${proof}</span>`;
   if (proof) return html`<span class="verdict proved">✓ ${proof}</span>`;
+  const undecided = search?.status?.verdicts.filter(({ verdict }) => verdict === "undecided").length;
+  const hasFailed = search?.status?.verdicts.some(({ verdict }) => verdict === "violated");
+  if (undecided && !hasFailed) return html`<span class="verdict warned">⚠ ${undecided} undecided</span>`;
   if (goal) return html`<span class="verdict seen">reached <b>${goal.property}</b></span>`;
   return html`<span class="verdict open">No violation in this run</span>`;
 }

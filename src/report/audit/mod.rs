@@ -87,13 +87,14 @@ fn beyond(audit: &Beyond, protocol: &str, is_verbose: bool) -> String {
         let (tried, check) = (counted(neighbours.len() as u64, "neighbour"), visible(&neighbours[0].check));
         let complete = neighbours.iter().filter(|neighbour| neighbour.complete).count();
         let _ = writeln!(text, "{}  {tried} of `{check}`, {complete} searched completely", paint(NAME, protocol));
-        for Neighbour { change, violations, command, .. } in neighbours {
+        for Neighbour { change, violations, command, beyond_bounds, .. } in neighbours {
+            let style = if *beyond_bounds { BAD } else { DOUBTFUL };
             for Violation { property, steps, documented_by } in violations {
                 let found = format!("{change}: {property} is violated in {}", counted((*steps).into(), "step"));
                 let _ = match documented_by {
                     Some(check) if is_verbose => writeln!(text, "  {found}, as in `{}`", visible(check)),
                     Some(_) => Ok(()),
-                    None => writeln!(text, "  {}\n    {command} --property {property}", paint(BAD, found)),
+                    None => writeln!(text, "  {}\n    {command} --property {property}", paint(style, found)),
                 };
             }
         }

@@ -6,7 +6,7 @@
 //! |---|---|
 //! | `compare`, `followup` | the comparison of all checks; what reports get of it |
 //! | `case`, `group` | the comparison of one check; the checks that share a cause |
-//! | `neighbours`, `survey` | the instances beside a check; searching them for what an edit breaks |
+//! | `survey` | searching the neighbours of a check for what an edit breaks |
 //! | `version`, `program` | running a check on a model of this process, or in another program |
 //! | `changed` | the verdicts and counts that differ |
 //! | `walker` | single steps of a version |
@@ -21,7 +21,6 @@ mod divergence;
 mod followup;
 mod group;
 mod locate;
-mod neighbours;
 mod program;
 mod runs;
 mod survey;

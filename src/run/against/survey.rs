@@ -1,7 +1,7 @@
 //! Looks beside the checks for an instance that an edit breaks.
 //!
 //! A spec has a few small instances, and many mistakes show only with one more node or one more fault. So each
-//! [neighbour](super::neighbours) of a check in which something holds is searched in the new version, in rounds of
+//! [neighbour](crate::run::neighbours) of a check in which something holds is searched in the new version, in rounds of
 //! growing effort. The base runs only where that finds a violation.
 
 use std::collections::BTreeMap;
@@ -12,7 +12,6 @@ use toml_edit::{InlineTable, Value};
 use super::case::{Base, Case, Shown, Subject, guarded, timer};
 use super::changed::{Changed, Flip};
 use super::locate::Place;
-use super::neighbours::{Neighbour, is_same, neighbours};
 use super::version::{Answer, Answers, Question};
 use crate::cluster::{Entry, HANDLERS_BEHAVE};
 use crate::engine::{Ended, Limits, Method, Paths, StopWhen, Verdict};
@@ -20,6 +19,7 @@ use crate::model::Reductions;
 use crate::project::{ModelOptions, SelectedProperties, Workspace, models};
 use crate::run::board::Job;
 use crate::run::checked::{CheckConclusion, CheckOutcome, CheckResult};
+use crate::run::neighbours::{Neighbour, is_same, neighbours};
 use crate::run::runner::Runner;
 use crate::sort::Arrange;
 use crate::spec::{CheckRequest, Expected, Size};

@@ -1,72 +1,26 @@
 //! Whether the properties of a check still hold just beyond its bounds.
 //!
-//! A neighbour of a check has one numeric parameter raised by one or two, or allows one more kind of fault once. Each
-//! neighbour is searched up to a limit, and then walked at random. A violation is *documented* if the spec has a check
-//! without deviations that makes the same kind of change and expects it.
+//! Each [neighbour](crate::run::neighbours) is searched up to a limit, and then walked at random. A violation is
+//! *documented* if the spec has a check without deviations that makes the same kind of change and expects it.
 
 use serde::Serialize;
 
 use super::probe::{Answer, Probe};
-use crate::cluster::{HANDLERS_BEHAVE, Instance};
+use crate::cluster::HANDLERS_BEHAVE;
 use crate::engine::Verdict;
-use crate::model::{FAULTS, Fault, ParamValue, Parameter, Reductions};
+use crate::model::Reductions;
 use crate::parallel;
 use crate::project::ModelOptions;
-use crate::spec::{CheckRequest, Expected, FAULT_KEYS};
+use crate::run::neighbours::{self, Change};
+use crate::spec::{CheckRequest, Expected};
+use crate::system::StepKind;
 
-/// How a neighbour differs from its check.
-enum Change {
-    Raise { parameter: Parameter, from: usize, to: usize },
-    Allow(Fault),
-}
-
-impl Change {
-    fn all(probe: Probe<'_>, instance: &Instance) -> Vec<Self> {
-        let mut changes = Vec::new();
-        for parameter in probe.entry.parameters() {
-            let Some(from) = count(instance, &parameter) else { continue };
-            changes.extend([1, 2].map(|by| Self::Raise { parameter: parameter.clone(), from, to: from + by }));
-        }
-        changes.extend(
-            FAULT_KEYS.iter().filter_map(|key| FAULTS.into_iter().find(|fault| fault.key == *key)).map(Self::Allow),
-        );
-        changes.retain(|change| !change.is_in(instance));
-        changes
-    }
-
-    fn apply(&self, instance: &mut Instance) {
-        match self {
-            Self::Raise { parameter, to, .. } => {
-                instance.params.insert(parameter.name.to_owned(), ParamValue::Count(*to));
-            }
-            Self::Allow(fault) => fault.allow_once(&mut instance.environment),
-        }
-    }
-
-    fn needs_crash(&self) -> bool {
-        matches!(self, Self::Allow(fault) if fault.needs_crash())
-    }
-
-    /// Whether `instance` raises the same parameter, or allows the same fault.
-    fn is_in(&self, instance: &Instance) -> bool {
-        match self {
-            Self::Raise { parameter, from, .. } => count(instance, parameter) > Some(*from),
-            Self::Allow(fault) => fault.total(&instance.environment).allows_any(),
-        }
-    }
-
-    fn label(&self) -> String {
-        match self {
-            Self::Raise { parameter, to, .. } => format!("{}={to}", parameter.name),
-            Self::Allow(fault) => format!("{}=1", fault.key),
-        }
-    }
-}
-
-fn count(instance: &Instance, parameter: &Parameter) -> Option<usize> {
-    match instance.params.get(parameter.name).cloned().unwrap_or_else(|| parameter.domain.default_value()) {
-        ParamValue::Count(count) => Some(count),
-        ParamValue::Flag(_) | ParamValue::Choice(_) => None,
+/// The change as an option.
+fn label(change: &Change) -> String {
+    match change {
+        Change::Parameter { parameter, to, .. } => format!("{}={to}", parameter.name),
+        Change::Fault { fault, from, role: None } => format!("{}={}", fault.key, from.saturating_add(1)),
+        Change::Fault { fault, from, role: Some(role) } => format!("{}={} of {role}", fault.key, from.max(&1)),
     }
 }
 
@@ -86,18 +40,29 @@ pub(super) fn audit(probe: Probe<'_>, selected: &[&CheckRequest], spec: &[&Check
             }
         }
         let unviolated = answers.into_iter().filter(|answer| answer.verdict != Verdict::Violated);
-        let mut properties: Vec<String> = unviolated.map(|answer| answer.property).collect();
-        let (of_disks, others): (Vec<_>, Vec<_>) =
-            Change::all(probe, &check.instance).into_iter().partition(Change::needs_crash);
-        for changes in [others, of_disks] {
-            let tried = parallel::map(changes.iter(), |change| try_one(probe, check, change, &properties, spec, walks));
-            for (change, neighbour) in changes.iter().zip(tried) {
+        let properties: Vec<String> = unviolated.map(|answer| answer.property).collect();
+        let try_all = |all: &[neighbours::Neighbour], properties: &[String]| {
+            parallel::map(all.iter(), |one| try_one(probe, check, one, properties, spec, walks))
+        };
+        let all = neighbours::neighbours(&check.instance, probe.entry);
+        let mut with_crash = None;
+        for (one, tried) in all.iter().zip(try_all(&all, &properties)) {
+            let Some(tried) = tried else { continue };
+            if let Change::Fault { fault, from: 0, .. } = one.change
+                && fault.step == Some(StepKind::Crash)
+            {
                 // What a crash alone breaks says nothing about the faults of disks.
-                if let (Change::Allow(Fault { key: "crashes", .. }), Some(neighbour)) = (change, &neighbour) {
-                    properties.retain(|name| neighbour.violations.iter().all(|found| found.property != *name));
-                }
-                neighbours.extend(neighbour);
+                let (_, surviving) = with_crash.get_or_insert_with(|| (fault, properties.clone()));
+                surviving.retain(|name| tried.violations.iter().all(|found| found.property != *name));
             }
+            neighbours.push(tried);
+        }
+        if let Some((crash, surviving)) = with_crash {
+            let mut instance = check.instance.clone();
+            crash.allow_once(&mut instance.environment);
+            let mut of_disks = neighbours::neighbours(&instance, probe.entry);
+            of_disks.retain(|one| matches!(one.change, Change::Fault { fault, .. } if fault.needs_crash()));
+            neighbours.extend(try_all(&of_disks, &surviving).into_iter().flatten());
         }
     }
     Beyond { violated, neighbours }
@@ -107,14 +72,13 @@ pub(super) fn audit(probe: Probe<'_>, selected: &[&CheckRequest], spec: &[&Check
 fn try_one(
     probe: Probe<'_>,
     check: &CheckRequest,
-    change: &Change,
+    neighbours::Neighbour { change, instance, .. }: &neighbours::Neighbour,
     properties: &[String],
     spec: &[&CheckRequest],
     walks: u64,
 ) -> Option<Neighbour> {
     // A reduction may be invalid under another fault.
-    let mut changed = CheckRequest { reductions: Reductions::NONE, ..check.clone() };
-    change.apply(&mut changed.instance);
+    let changed = CheckRequest { instance: instance.clone(), reductions: Reductions::NONE, ..check.clone() };
     let mut answers = probe.search(&changed, properties)?;
     let undecided = answers.iter().filter(|answer| matches!(answer.verdict, Verdict::Undecided(_)));
     let undecided: Vec<String> = undecided.map(|answer| answer.property.clone()).collect();
@@ -129,7 +93,8 @@ fn try_one(
     };
     Some(Neighbour {
         check: check.name.clone(),
-        change: change.label(),
+        change: label(change),
+        beyond_bounds: change.is_beyond_bounds(),
         complete: undecided.is_empty(),
         violations: answers.into_iter().filter(|answer| answer.verdict == Verdict::Violated).map(violation).collect(),
         command: ModelOptions::of(&changed, probe.entry).command(crate::program::target(probe.entry), &[]),
@@ -150,11 +115,13 @@ pub(crate) struct Violated {
     pub(crate) steps: u32,
 }
 
-/// A check with one larger parameter or one more fault.
+/// A check with one other parameter or one more fault.
 #[derive(Serialize)]
 pub(crate) struct Neighbour {
     pub(crate) check: String,
     pub(crate) change: String,
+    /// Whether it has a larger count or a new fault. Other changes may well break a correct design, and fail no audit.
+    pub(crate) beyond_bounds: bool,
     /// Whether the search decided every property.
     pub(crate) complete: bool,
     pub(crate) violations: Vec<Violation>,

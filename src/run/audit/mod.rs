@@ -57,7 +57,8 @@ impl AuditResult {
         match self {
             Self::Vacuity(audit) => audit.rows().values().map(vacuity::Row::exit).fold(Exit::Expected, Exit::and),
             Self::Beyond(audit) => {
-                let mut violations = audit.neighbours.iter().flat_map(|neighbour| &neighbour.violations);
+                let beyond = audit.neighbours.iter().filter(|neighbour| neighbour.beyond_bounds);
+                let mut violations = beyond.flat_map(|neighbour| &neighbour.violations);
                 if audit.violated.is_empty() && violations.all(|violation| violation.documented_by.is_some()) {
                     Exit::Expected
                 } else {

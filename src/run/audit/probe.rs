@@ -3,11 +3,13 @@
 use std::sync::OnceLock;
 use std::time::Duration;
 
+use crate::auto::Searches;
 use crate::cluster::Entry;
 use crate::engine::{self, Limits, Paths, StopWhen, Verdict};
 use crate::model::Refusal;
 use crate::run::runner::Runner;
 use crate::run::walks::PCT_DEPTH;
+use crate::settle;
 use crate::simulate::{WalkPlan, WalkSettings, WalkStrategy};
 use crate::spec::CheckRequest;
 use crate::system::{Explain, PropertySet};
@@ -64,7 +66,9 @@ impl Probe<'_> {
             fairness: check.fairness,
             remember_all: false,
         };
-        let found = engine::decide(&*system, &settings, &self.runner.interrupt());
+        let question = check.question(Searches::new(self.entry, &check.instance), &*system, &settings);
+        let (found, _) = settle::answer(&question, &self.runner.interrupt()).ok()?.into_parts();
+        found.searches().iter().filter_map(|search| search.system.as_deref()).for_each(|it| self.note_refusal(it));
         self.note_refusal(&*system);
         let answer = |ix: usize| Answer {
             property: cards[ix].name.clone(),

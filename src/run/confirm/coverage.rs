@@ -3,7 +3,7 @@
 //! These searches also call handlers where no run does, so their calls are no coverage. A line that they miss never
 //! runs. Every other line counts only if the full search or a walk has reached it.
 
-use crate::engine::{Decisions, Limits, Method, Paths, Progress, Settings, Silent, StopWhen, decide};
+use crate::engine::{Decisions, Ended, Limits, Method, Paths, Progress, Settings, Silent, StopWhen, visit};
 use crate::simulate::{WalkPlan, WalkSettings, WalkStrategy};
 use crate::system::{Explain, Lines, Oversight};
 
@@ -38,7 +38,7 @@ pub(in crate::run) fn after_proof(
         let limits = Limits { states: Some(STATES_MAX), ..Limits::default() };
         let settings =
             Settings { threads: 1, limits, paths: Paths::None, stop_when: StopWhen::Never, ..Settings::default() };
-        if decide(system, &settings, progress).has_seen_all() {
+        if visit(system, &settings, progress).ended == Ended::Complete {
             return Unused { certain: system.unused(), unconfirmed: Vec::new() };
         }
     }

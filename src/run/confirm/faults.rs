@@ -6,7 +6,7 @@
 use serde::{Deserialize, Serialize};
 
 use crate::cluster::Entry;
-use crate::engine::{Decisions, Limits, Method, Paths, Progress, Settings, StopWhen, decide};
+use crate::engine::{Decisions, Ended, Limits, Method, Paths, Progress, SearchRun, Settings, StopWhen, visit};
 use crate::model::{Clocks, Environment, FAULTS};
 use crate::spec::CheckRequest;
 use crate::system::{ActionKind, StepKind};
@@ -24,9 +24,9 @@ pub(crate) struct TakenSteps {
 }
 
 impl TakenSteps {
-    /// The first search of `decisions` must be a full one.
-    pub(in crate::run) fn of(decisions: &Decisions) -> Self {
-        Self { counts: decisions.statistics().actions, is_complete: decisions.has_seen_all() }
+    /// The search must be a full one.
+    pub(in crate::run) fn of(search: &SearchRun) -> Self {
+        Self { counts: search.statistics.actions, is_complete: search.ended == Ended::Complete }
     }
 
     /// `None` if the check allows no fault.
@@ -38,13 +38,13 @@ impl TakenSteps {
     ) -> Option<Self> {
         allowed(&check.instance.environment).next()?;
         if decisions.first().method == Method::Full {
-            return Some(Self::of(decisions));
+            return Some(Self::of(decisions.first()));
         }
         let system = entry.build_for(&[], &check.instance, check.reductions).ok()?;
         let limits = Limits { states: Some(STATES_MAX), ..Limits::default() };
         let settings =
             Settings { threads: 1, limits, paths: Paths::None, stop_when: StopWhen::Never, ..Settings::default() };
-        Some(Self::of(&decide(&*system, &settings, progress)))
+        Some(Self::of(&visit(&*system, &settings, progress)))
     }
 
     pub(in crate::run) fn is_complete(&self) -> bool {

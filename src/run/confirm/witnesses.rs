@@ -10,6 +10,7 @@ use crate::model::Reductions;
 use crate::run::checked::{CheckConclusion, CheckResult};
 use crate::run::judge::Failure;
 use crate::run::warning::Warning;
+use crate::settle::{Question, answer};
 use crate::system::PropertySet;
 
 /// The states of a full search and the steps of walks, for each option. All options get the small size first.
@@ -94,7 +95,8 @@ fn reached(
     let wanted = PropertySet::of(cards.len(), |ix| witnesses.contains(&cards[ix].name));
     let stop_when = StopWhen::AllFound(wanted);
     let settings = Settings { threads: 1, limits, stop_when, paths: Paths::None, ..Settings::default() };
-    let decided = Searches::new(entry, instance).by(method).decide(&*system, &settings, progress).ok()?;
-    let found = wanted.iter().filter(|ix| decided.decisions().findings()[*ix].is_some());
+    let question = Question::new(Searches::new(entry, instance).by(method), &*system, &settings);
+    let (verdicts, _) = answer(&question, progress).ok()?.into_parts();
+    let found = wanted.iter().filter(|ix| verdicts.findings()[*ix].is_some());
     Some(found.map(|ix| cards[ix].name.clone()).collect())
 }

@@ -11,7 +11,6 @@ use crate::system::{Explain, PropertyCard};
 pub(super) struct Built<'a> {
     /// With the reductions that the check asks for.
     pub(super) system: Box<dyn Explain>,
-    pub(super) method: Method,
     pub(super) searches: Searches<'a>,
     /// By property.
     pub(super) expected: Vec<Expected>,
@@ -26,20 +25,22 @@ pub(super) fn build<'a>(context: &Context<'a>) -> Result<Built<'a>, CheckConclus
     let system = entry.build_reduced(&check.instance, check.reductions).map_err(CheckConclusion::Rejected)?;
     let method = method_of(context)?;
     let searches = Searches::new(entry, &check.instance).by(method);
+    let searches = if context.policy.reduces_first { searches.reductions_first() } else { searches };
     let decidable = searches.decidable(&*system);
     let expected = |(property_ix, property): (usize, &PropertyCard)| match decidable.contains(property_ix) {
         true => check.expected(property),
         false => check.expected_of_unpreserved(property),
     };
     let expected = system.properties().iter().enumerate().map(expected).collect();
-    Ok(Built { system, method, searches, expected })
+    Ok(Built { system, searches, expected })
 }
 
 fn method_of(context: &Context<'_>) -> Result<Method, CheckConclusion> {
     let Context { check, options, policy, checkpoints, hardware, .. } = context;
     let has_equipment = checkpoints.is_some() || hardware.disk.is_some() || hardware.link.is_some() || options.audit;
     match check.method.unwrap_or(policy.method) {
-        Method::Auto if has_equipment || check.needs_full_search() => Ok(Method::Full),
+        Method::Auto if options.audit || check.needs_full_search() => Ok(Method::Full),
+        Method::Auto => Ok(Method::Auto),
         method if has_equipment && method != Method::Full => Err(CheckConclusion::Rejected(format!(
             "the search `{}` cannot use checkpoints, a disk, workers or --rerun-handlers",
             method.word()

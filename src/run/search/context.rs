@@ -38,10 +38,13 @@ pub(crate) struct Policy {
     pub(crate) census: CensusOf,
     /// Whether to ask if the invariants that hold could fail.
     pub(crate) falsifies: bool,
+    /// Whether `auto` runs the reductions before the full search.
+    pub(crate) reduces_first: bool,
 }
 
 impl Policy {
-    pub(crate) const PLAIN: Self = Self { method: Method::Full, census: CensusOf::None, falsifies: false };
+    pub(crate) const PLAIN: Self =
+        Self { method: Method::Full, census: CensusOf::None, falsifies: false, reduces_first: false };
 }
 
 /// A check that has started.

@@ -37,5 +37,5 @@ fn former_counts(context: &Context<'_>, locked: Lock) -> Option<Lock> {
     let mut context = Context { check: &check, checkpoints: None, ..*context };
     context.options.paths = Paths::None;
     let built = build(&context).ok()?;
-    lockable_counts(explore(&context, &built).ok()?.decisions())
+    lockable_counts(explore(&context, &built).ok()?.decided().decisions())
 }

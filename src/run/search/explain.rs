@@ -39,10 +39,8 @@ pub(super) fn explain(
         analyse_failures(context, outcome, runs, &Bounds::new(&should_continue, check.limits.memory_bytes));
     }
     // A check expects the depths of its search, but reports give the lengths of the runs that they show.
-    for (finding, run) in outcome.decisions.findings_mut().iter_mut().zip(runs) {
-        if let (Some(finding), Some(path)) = (finding, &run.path) {
-            finding.depth = path.steps.len() as u32;
-        }
+    for (property_ix, run) in runs.iter().enumerate() {
+        run.path.iter().for_each(|path| outcome.decisions.set_length(property_ix, path.steps.len()));
     }
 }
 

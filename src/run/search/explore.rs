@@ -4,32 +4,29 @@ use serde_json::{Value as Json, json};
 
 use super::build::Built;
 use super::context::Context;
-use crate::auto::Decided;
 use crate::cluster::{Entry, original_name};
-use crate::engine::{Checkpoints, Method, Resources, Settings, StopWhen, Workers, decide_with};
+use crate::engine::{Checkpoints, Resources, Settings, StopWhen, Workers};
 use crate::model::Edition;
 use crate::run::checked::CheckConclusion;
 use crate::run::worker;
+use crate::settle::{Answer, answer};
 use crate::spec::CheckRequest;
 use crate::system::PropertyCard;
 
-pub(super) fn explore(context: &Context<'_>, built: &Built<'_>) -> Result<Decided, CheckConclusion> {
+pub(super) fn explore(context: &Context<'_>, built: &Built<'_>) -> Result<Answer, CheckConclusion> {
     let Context { check, entry, hardware, progress, .. } = *context;
     let system = &*built.system;
     let properties = system.properties();
     let settings = settings_of(context, built);
-    if built.method != Method::Full {
-        return built.searches.decide(system, &settings, progress).map_err(CheckConclusion::Rejected);
-    }
     let checkpoints = context.checkpoints.clone();
     let checkpoints = checkpoints.map(|it| Checkpoints { identity: identity(check, entry, properties), ..it });
-    let job = worker::describe(check, entry, properties);
+    let job = hardware.link.map(|_| worker::describe(check, entry, properties)).unwrap_or_default();
     let resources = Resources { disk: hardware.disk, workers: hardware.link.map(|link| Workers { link, job: &job }) };
-    let decisions = decide_with(system, &settings, progress, checkpoints.as_ref(), resources);
-    decisions.map(Decided::from).map_err(CheckConclusion::Rejected)
+    let question = check.question(built.searches, system, &settings).with(checkpoints.as_ref(), resources);
+    answer(&question, progress).map_err(CheckConclusion::Rejected)
 }
 
-pub(super) fn settings_of(context: &Context<'_>, built: &Built<'_>) -> Settings {
+fn settings_of(context: &Context<'_>, built: &Built<'_>) -> Settings {
     let Context { check, options, .. } = *context;
     Settings {
         threads: options.threads,

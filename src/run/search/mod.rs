@@ -2,12 +2,12 @@
 
 mod build;
 mod context;
+mod crowding;
 mod editions;
 mod explain;
 mod explore;
 mod judge;
 mod replay;
-mod settle;
 mod survey;
 
 use std::time::Instant;
@@ -21,16 +21,16 @@ use self::explain::explain;
 use self::explore::explore;
 use self::judge::judge;
 use self::replay::replay;
-use self::settle::settle;
 use self::survey::survey;
 use super::checked::{CheckConclusion, CheckOutcome, CheckResult};
 use super::judge::{Failure, failures_of};
 use crate::cluster::{Entry, handlers_behave};
-use crate::engine::{Checkpoints, Decisions, Ended, Method, Progress, SearchRun, Statistics, StopReason};
+use crate::engine::{Checkpoints, Progress, Statistics, StopReason};
 use crate::memory::Resident;
 use crate::model::Edition;
+use crate::settle::Verdicts;
 use crate::spec::{CheckRequest, Expected};
-use crate::system::{PropertyCard, PropertySet};
+use crate::system::PropertyCard;
 
 /// Runs a check of the protocol of `entry`. The identity of the checkpoints is derived from the check.
 pub(crate) fn search_with(
@@ -71,23 +71,21 @@ pub(crate) fn search_with(
 }
 
 fn conclude(context: &Context<'_>) -> CheckConclusion {
-    match take_steps(context) {
+    match crowding::with_room_for_reductions(context, take_steps) {
         Ok(outcome) => CheckConclusion::Searched(Box::new(outcome)),
         Err(without_verdicts) => without_verdicts,
     }
 }
 
 fn take_steps(context: &Context<'_>) -> Result<CheckOutcome, CheckConclusion> {
-    let mut built = build(context)?;
+    let built = build(context)?;
     let build_time = context.started.elapsed();
 
-    let mut decided = explore(context, &built)?;
+    let answer = explore(context, &built)?;
     let searched_at = Instant::now();
-    let settled = settle(context, &mut built, &mut decided);
-    let (mut outcome, remarks) = survey(context, &built, decided);
-    settled.amend(&mut outcome.warnings);
+    let (mut outcome, remarks) = survey(context, &built, answer);
 
-    let runs = replay(context, built.system, &settled, &mut outcome)?;
+    let runs = replay(context, built.system, &remarks.settlement, &mut outcome)?;
     // Only now, because a refusal that `replay` finds comes with its run.
     let declared = remarks.declared.map_err(CheckConclusion::of_breakdown)?;
 
@@ -97,7 +95,7 @@ fn take_steps(context: &Context<'_>) -> Result<CheckOutcome, CheckConclusion> {
     explain(context, &mut outcome, &runs, remarks.raised, declared);
 
     // A search measures its own time, which includes that before a checkpoint.
-    outcome.decisions.first_mut().statistics.elapsed_us += (build_time + searched_at.elapsed()).as_micros() as u64;
+    outcome.decisions.add_time(build_time + searched_at.elapsed());
     Ok(outcome)
 }
 
@@ -123,8 +121,7 @@ pub(super) fn unfinished(
     cut: StopReason,
 ) -> CheckOutcome {
     let expected: Vec<Expected> = properties.iter().map(|property| check.expected(property)).collect();
-    let search = SearchRun::new(Method::Full, Ended::Cut(cut), PropertySet::ALL, statistics);
-    let decisions = Decisions::new(search, vec![None; properties.len()]);
+    let decisions = Verdicts::undecided(properties.len(), statistics, cut);
     let failures = failures_of(&properties, &expected, None, &decisions);
     CheckOutcome { failures, ..CheckOutcome::new(properties, expected, decisions) }
 }

@@ -3,13 +3,13 @@
 use std::sync::Arc;
 
 use super::context::Context;
-use super::settle::Settled;
 use crate::cluster::Instance;
 use crate::engine::{Method, Path};
 use crate::model::{Environment, NoOpDelivery, Refusal};
 use crate::proof::Reduction;
 use crate::run::checked::{CheckConclusion, CheckOutcome};
 use crate::run::unsupported::Unsupported;
+use crate::settle::Settlement;
 use crate::system::{Declarations, Explain, PropertyKind};
 use crate::trace::{Trace, in_whole, until_stuck};
 
@@ -27,7 +27,7 @@ pub(super) struct ReplayedRun {
 pub(super) fn replay(
     context: &Context<'_>,
     searched: Box<dyn Explain>,
-    settled: &Settled,
+    settlement: &Settlement,
     outcome: &mut CheckOutcome,
 ) -> Result<Vec<ReplayedRun>, CheckConclusion> {
     let Context { check, entry, .. } = *context;
@@ -44,7 +44,7 @@ pub(super) fn replay(
             return ReplayedRun {
                 system: Arc::clone(own),
                 path,
-                instance: instance_of(search.method, settled.instance_of(property_ix).unwrap_or(&check.instance)),
+                instance: instance_of(search.method, &check.instance, settlement.environment_of(property_ix)),
             };
         }
         if !Arc::ptr_eq(&searched, &whole) {
@@ -80,8 +80,9 @@ impl ReplayedRun {
 }
 
 /// The instance of a search that has built its own system. The full search does so only to consume ignored messages.
-fn instance_of(method: Method, of_check: &Instance) -> Instance {
+fn instance_of(method: Method, of_check: &Instance, further: Option<&Environment>) -> Instance {
+    let environment = further.unwrap_or(&of_check.environment);
     let consumes = method == Method::Full || <dyn Reduction>::named(method).is_some_and(|it| it.card().consumes_no_ops);
-    let no_op = if consumes { NoOpDelivery::Consume } else { of_check.environment.no_op };
-    Instance { environment: Environment { no_op, ..of_check.environment.clone() }, ..of_check.clone() }
+    let no_op = if consumes { NoOpDelivery::Consume } else { environment.no_op };
+    Instance { environment: Environment { no_op, ..environment.clone() }, ..of_check.clone() }
 }

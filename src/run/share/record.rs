@@ -227,6 +227,8 @@ impl OutcomeRecord {
         for search in searches {
             decisions.add(search?);
         }
+        #[expect(clippy::disallowed_methods, reason = "the runner of the share has settled them")]
+        let decisions = crate::settle::Verdicts::restored(decisions);
         Ok(CheckOutcome {
             properties,
             expected,

@@ -64,7 +64,9 @@ impl Levels {
     /// Called after a level, with the number of states so far.
     pub(crate) fn add(&self, words: &Words, distinct: u64) {
         let (mut levels, sizes) = (self.all(), Sizes::now(words, distinct));
-        if levels.len() < LEVELS_MAX && sizes.are_small() {
+        // A second search of the same system repeats the first levels.
+        let is_new = levels.last().is_none_or(|last| last.distinct < distinct);
+        if is_new && levels.len() < LEVELS_MAX && sizes.are_small() {
             levels.push(sizes);
         }
     }

@@ -5,12 +5,11 @@ use std::sync::Arc;
 use super::certainty::Certainty;
 use crate::behaviour::{Reads, View};
 use crate::cluster::any::AnyCluster;
-use crate::cluster::forward::forward;
 use crate::cluster::rules::message_of;
 use crate::cluster::steps::read_moves;
 use crate::system::{
-    Action, ActionKind, Evidence, Explain, FairInstance, FairInstances, Fairness, PropertyCard, PropertySet, Snapshot,
-    StepKind, Successors, TimerClaims, TransitionSystem, Word,
+    self, ActionKind, Batch, Explain, FairInstance, FairInstances, Fairness, Feature, Label, NodeSystem, PropertySet,
+    StarSystem, StepKind, Successors, TimerClaims, TransitionSystem, Word, forward, forward_group,
 };
 
 /// With more messages in flight that may be gone, a condition that reads them is assumed to find something.
@@ -91,19 +90,47 @@ impl<'a> Cautious<'a> {
     }
 }
 
+#[deny(clippy::missing_trait_methods)]
 impl TransitionSystem for Cautious<'_> {
-    forward! {
-        fn word_count(&self) -> usize;
+    forward_group!(any: tables);
+    forward! { |this| this.any;
         fn initial(&self) -> Vec<Box<[Word]>>;
-        fn properties(&self) -> &[PropertyCard];
-        fn step_findings(&self, before: &[Word], after: &[Word], open: PropertySet) -> PropertySet;
-        fn is_exempt(&self, state: &[Word], property_ix: usize) -> bool;
-        fn panics(&self, state: &[Word], property_ix: usize) -> bool;
-        fn is_idle(&self, before: &[Word], after: &[Word]) -> bool;
-        fn preserves(&self, property_ix: usize) -> bool;
-        fn is_quotient(&self) -> bool;
-        fn represent(&self, state: &mut [Word]);
-        fn table_bytes(&self) -> usize;
+        fn confirm_path(&self, states: &[Box<[Word]>], steps: &[usize]) -> Result<(), String>;
+    }
+
+    // No search expands this view. It has the states of a finished one, which has also decided whether time can stall.
+
+    fn expand_batch(&self, _: &mut Batch) -> bool {
+        false
+    }
+
+    fn features(&self) -> Vec<Feature> {
+        vec![Feature::NoActors]
+    }
+
+    fn nodes(&self) -> Option<Box<dyn NodeSystem + '_>> {
+        None
+    }
+
+    fn star(&self, _: &[usize]) -> Option<Box<dyn StarSystem + '_>> {
+        None
+    }
+
+    fn may_idle(&self, _: &[Word]) -> bool {
+        false
+    }
+
+    fn can_stall(&self) -> bool {
+        false
+    }
+
+    fn is_urgent(&self, _: &[Word]) -> bool {
+        false
+    }
+
+    fn labelled(&self, state: &[Word], out: &mut Successors, labels: &mut Vec<Label>) {
+        self.any.labelled(state, out, labels);
+        self.successors(state, out);
     }
 
     fn findings(&self, state: &[Word], open: PropertySet) -> PropertySet {
@@ -146,11 +173,8 @@ impl TransitionSystem for Cautious<'_> {
     }
 }
 
+#[deny(clippy::missing_trait_methods)]
 impl Explain for Cautious<'_> {
-    forward! {
-        fn action(&self, state: &[Word], index: usize) -> Action;
-        fn snapshot(&self, state: &[Word]) -> Snapshot;
-        fn evidence(&self, state: &[Word], property: usize) -> Option<Evidence>;
-        fn step_evidence(&self, before: &[Word], after: &[Word], property: usize) -> Option<Evidence>;
-    }
+    forward_group!(any: explanations);
+    forward_group!(no other systems);
 }

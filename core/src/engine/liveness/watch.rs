@@ -21,7 +21,8 @@ impl Watch<'_> {
     /// Checks that `bytes` more fit within the memory limit.
     pub(in super::super) fn room_for(&self, bytes: usize) -> Result<(), StopReason> {
         let fits = self.limits.memory_bytes.is_none_or(|limit| self.bytes + bytes as u64 <= limit);
-        if fits { Ok(()) } else { Err(StopReason::Memory) }
+        // About half of them are allocated by now.
+        if fits && self.memory.has_room_for(bytes / 2) { Ok(()) } else { Err(StopReason::Memory) }
     }
 
     pub(in super::super) fn check(&self) -> Result<(), StopReason> {

@@ -2,6 +2,9 @@
 //!
 //! They get a turn before each level. With several threads the level is expanded during that turn, and is discarded if
 //! the turn ends the check. So the verdicts and the counts are those of one thread.
+//!
+//! When the memory is short, the full search frees its set, and the others finish. It then builds the set again from its
+//! levels, and continues alone.
 
 use std::sync::mpsc::{Receiver, channel};
 use std::sync::{Mutex, PoisonError};
@@ -17,9 +20,7 @@ use crate::system::PropertySet;
 impl Search<'_> {
     /// Gives the others their turn, and computes the next level unless enough is decided.
     pub(super) fn expand_beside(&mut self, depth: usize) -> Result<Vec<Block>, Halt> {
-        let open = self.without_finding().intersection(self.wanted);
-        let outlook = Outlook { system: self.system, statistics: &self.statistics, open };
-        let turn = self.others.map(|others| others.turn(outlook));
+        let turn = self.others.map(|others| others.turn(self.outlook()));
         let is_busy = matches!(turn, Some(Turn::Busy(_)));
         std::thread::scope(|scope| {
             match turn {
@@ -31,6 +32,9 @@ impl Search<'_> {
                     scope.spawn(move || sender.send(work()));
                     self.turn = Some(Mutex::new(receiver));
                 }
+            }
+            if self.elsewhere.lacks_memory && self.turn.is_none() && !self.found_enough() {
+                self.yield_memory();
             }
             if self.found_enough() {
                 return Err(StopReason::Stopped.into());
@@ -48,6 +52,53 @@ impl Search<'_> {
             self.await_turn()?;
             next
         })
+    }
+
+    fn outlook(&self) -> Outlook<'_> {
+        Outlook {
+            system: self.system,
+            statistics: &self.statistics,
+            open: self.without_finding().intersection(self.wanted),
+            resumed_count: self.resumed_count,
+            bytes: self.effort.bytes(),
+            can_offload: self.space.room.disk.is_some() || self.leader.is_some(),
+        }
+    }
+
+    /// Whether it can discard its set and the unfinished level, and build both again.
+    pub(super) fn can_pause(&self) -> bool {
+        self.leader.is_none() && self.needs_levels()
+    }
+
+    /// Lets the others finish with the memory that this search can spare. Returns `false` if they have nothing to do.
+    pub(super) fn yield_memory(&mut self) -> bool {
+        let Some(others) = self.others.filter(|others| others.can_finish(self.outlook())) else { return false };
+        if self.can_pause() {
+            self.space.drop_set();
+            self.needs_set = true;
+        }
+        // They may take long.
+        self.keep();
+        self.elsewhere = others.finish(self.outlook().open, self.can_pause());
+        self.progress.phase(Phase::Search);
+        true
+    }
+
+    /// Checks the limit on memory between two rounds, given the bytes of the tables.
+    pub(super) fn check_memory(&mut self, bytes: u64) -> Result<(), StopReason> {
+        let memory = self.space.room.memory;
+        if bytes > memory.limit_bytes() {
+            return Err(StopReason::Memory);
+        }
+        if !memory.is_exhausted() && !self.elsewhere.lacks_memory {
+            return Ok(());
+        }
+        self.await_turn()?;
+        // A level that cannot be repeated waits for the others.
+        if self.can_pause() || !self.yield_memory() {
+            return Err(StopReason::Memory);
+        }
+        if self.found_enough() { Err(StopReason::Stopped) } else { Ok(()) }
     }
 
     /// Ends the level if the turn is over, and has decided enough.

@@ -42,6 +42,11 @@ impl<'a> Search<'a> {
         }
         self.leader = None;
         self.space.drop_set();
+        // The graph of states may need all the memory.
+        if let Some(others) = self.others.filter(|_| ended == Ended::Complete && self.space.room.memory.is_half_used())
+        {
+            others.evict();
+        }
         if let Ended::Cut(reason) = ended {
             self.look_at_limit(reason);
         }
@@ -244,8 +249,12 @@ impl<'a> Search<'a> {
 
     /// The graph of these levels, and its bytes, including the system's tables.
     pub(super) fn build_graph(&mut self, levels: Vec<Arc<Level>>) -> Result<(Graph<'a>, u64), StopReason> {
-        let bytes = (Graph::bytes_for(&levels, &self.space.packing) + self.system.table_bytes()) as u64;
-        if self.settings.limits.memory_bytes.is_some_and(|limit| bytes > limit) {
+        let graph_bytes = Graph::bytes_for(&levels, &self.space.packing);
+        let bytes = (graph_bytes + self.system.table_bytes()) as u64;
+        // The graph takes the place of the levels that nothing else holds.
+        let freed: usize = levels.iter().filter(|level| Arc::strong_count(level) == 1).map(|level| level.bytes()).sum();
+        let memory = self.space.room.memory;
+        if bytes > memory.limit_bytes() || !memory.has_room_for(graph_bytes - freed) {
             return Err(StopReason::Memory);
         }
         self.statistics.peak_bytes = self.statistics.peak_bytes.max(bytes);

@@ -7,6 +7,7 @@ use super::super::exploration::{Finding, Paths, StopReason};
 use super::super::level::{Chunk, Level};
 use super::super::retrace::{Target, retrace};
 use super::Search;
+use crate::memory::Meter;
 use crate::parallel;
 use crate::system::{Explain, PropertySet, SecondSearch, Successors, Word, deadlocked};
 
@@ -31,10 +32,12 @@ impl Search<'_> {
             }
             // Every deadlock is one in the cautious system too, so one pass serves both.
             let mut found = match second {
-                Some(second) => {
-                    deadlocks(second.cautious(), level, open, idle_max, &|state| !second.surely_goes_on(state))
+                Some(second) => deadlocks(second.cautious(), level, open, idle_max, watch.memory, &|state| {
+                    !second.surely_goes_on(state)
+                })?,
+                None => {
+                    deadlocks(self.system, level, open, idle_max, watch.memory, &|state| self.system.may_idle(state))?
                 }
-                None => deadlocks(self.system, level, open, idle_max, &|state| self.system.may_idle(state)),
             };
             for (properties, state) in &mut found {
                 let Some(second) = second else { break };
@@ -65,9 +68,14 @@ fn deadlocks(
     level: &Level,
     open: PropertySet,
     idle_max: usize,
+    memory: &Meter,
     candidate: &(dyn Fn(&[Word]) -> bool + Sync),
-) -> Vec<Deadlock> {
+) -> Result<Vec<Deadlock>, StopReason> {
     let find = |chunk: Chunk<'_>| {
+        // The last level of an unfinished search has steps that the tables lack.
+        if memory.is_exhausted() {
+            return Err(StopReason::Memory);
+        }
         let (mut found, mut successors) = (Vec::new(), Successors::default());
         chunk.for_each(false, &mut |state| {
             if candidate(state) {
@@ -75,7 +83,7 @@ fn deadlocks(
                 found.extend((!properties.is_empty()).then(|| (properties, state.into())));
             }
         });
-        found
+        Ok(found)
     };
-    parallel::map(level.chunks(), find).into_iter().flatten().collect()
+    Ok(parallel::map(level.chunks(), find).into_iter().collect::<Result<Vec<_>, _>>()?.concat())
 }

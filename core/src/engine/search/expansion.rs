@@ -111,10 +111,7 @@ impl Search<'_> {
         }
         self.progress.reached_limit().map_or(Ok(()), Err)?;
         self.check_states(frontier.next)?;
-        let memory = self.space.room.memory;
-        if effort.bytes() > memory.limit_bytes() || memory.is_exhausted() {
-            return Err(StopReason::Memory);
-        }
+        self.check_memory(effort.bytes())?;
         let is_late = self.settings.limits.time.is_some_and(|limit| self.started.elapsed() > limit);
         if is_late { Err(StopReason::Time) } else { Ok(()) }
     }

@@ -1,6 +1,7 @@
 //! What the full search and the searches beside it know of each other.
 
 use super::super::exploration::Statistics;
+use crate::memory::Meter;
 use crate::system::{Explain, PropertySet};
 
 /// The properties that other searches have decided.
@@ -11,6 +12,8 @@ pub(crate) struct Elsewhere {
     pub(crate) cleared: PropertySet,
     /// Whether the check may stop with their findings.
     pub(crate) is_enough: bool,
+    /// Whether they need the memory of the full search to continue.
+    pub(crate) lacks_memory: bool,
 }
 
 /// Where a full search stands before a level. A second search begins again at depth 0.
@@ -20,6 +23,12 @@ pub(crate) struct Outlook<'a> {
     pub(crate) statistics: &'a Statistics,
     /// The properties that it searches for, and that have no finding.
     pub(crate) open: PropertySet,
+    /// The states that come from a checkpoint.
+    pub(crate) resumed_count: u64,
+    /// The bytes of its tables in this process.
+    pub(crate) bytes: u64,
+    /// Whether it has a disk or workers for its states.
+    pub(crate) can_offload: bool,
 }
 
 /// What the other searches do beside one level.
@@ -32,6 +41,25 @@ pub(crate) enum Turn<'a> {
 /// The other searches.
 pub(crate) trait Beside: Sync {
     fn turn(&self, outlook: Outlook<'_>) -> Turn<'_>;
+
+    /// The meter that they share with the full search.
+    fn memory(&self) -> Option<&Meter> {
+        None
+    }
+
+    /// Whether [`finish`](Self::finish) may decide something, or free memory.
+    fn can_finish(&self, _outlook: Outlook<'_>) -> bool {
+        false
+    }
+
+    /// Works for as long as one of the `open` properties may be proved, and then frees all memory. `is_alone` is whether
+    /// the full search has freed its set.
+    fn finish(&self, _open: PropertySet, _is_alone: bool) -> Elsewhere {
+        Elsewhere::default()
+    }
+
+    /// Frees their memory. They start again if the full search runs out of it.
+    fn evict(&self) {}
 }
 
 impl<F: Fn(&Statistics, PropertySet) -> Elsewhere + Sync> Beside for F {

@@ -34,6 +34,7 @@ impl Search<'_> {
             self.space.compact();
         }
         self.space.drop_set();
+        self.resumed_count = statistics.distinct;
         self.earlier_us = statistics.elapsed_us;
 
         let mut replayed = std::mem::take(&mut self.space.levels);

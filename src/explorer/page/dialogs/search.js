@@ -11,7 +11,7 @@ import { Dialog } from "quorate/dialogs/dialogs";
 const VERDICTS = ["violated", "undecided", "unreachable", "holds", "reachable"];
 
 /** The search that opens a check. It stops at the first violation. */
-export const OPENING_SEARCH = { first: true, states: 20_000_000, seconds: 300 };
+export const OPENING_SEARCH = { first: true, seconds: 300 };
 
 export const NO_VIOLATION = "No violation found";
 
@@ -66,11 +66,11 @@ export function bestResult({ error, verdicts, distinct, ended }) {
 }
 
 function Progress({ search }) {
-  const { distinct = 0, depth = 0, queued = 0, elapsed_us: micros = 0, done, ended } = search.status ?? {};
-  const used = Math.max(distinct / search.limits.states, micros / 1e6 / search.limits.seconds);
-  const rest = done ? ended : `${queued.toLocaleString("en")} queued`;
+  const { distinct = 0, depth = 0, queued = 0, elapsed_us: micros = 0, done, ended, activity } = search.status ?? {};
+  const used = micros / 1e6 / search.limits.seconds;
+  const rest = done ? ended : activity ?? `${queued.toLocaleString("en")} queued`;
   return html`
-    ${isRunning(search) && html`<progress aria-label="Share of the limits used" value=${used} />`}
+    ${isRunning(search) && html`<progress aria-label="Share of the time limit used" value=${used} />`}
     <p class="progress">${plural(distinct, "state")}, depth ${depth}, ${(micros / 1e6).toFixed(1)} s, ${rest}</p>`;
 }
 
@@ -82,13 +82,13 @@ export function Searching({ setting, search, stop }) {
     <${Progress} search=${search} />
     <p class="row">
       <button type="button" onClick=${stop}>Stop</button>
-      <small>Limits: ${plural(search.limits.states, "state")}, ${search.limits.seconds} s</small>
+      <small>Time limit: ${search.limits.seconds} s</small>
     </p>
   </main>`;
 }
 
 export function Check({ run, open, close, search, start, stop }) {
-  const [limits, setLimits] = useState({ states: 1_000_000, seconds: 60 });
+  const [limits, setLimits] = useState({ seconds: OPENING_SEARCH.seconds });
   const running = isRunning(search);
   const field = (name, label) => html`
     <label>${label} <input type="number" min="1" value=${limits[name]} disabled=${running}
@@ -98,19 +98,19 @@ export function Check({ run, open, close, search, start, stop }) {
   return html`<${Dialog} title="Check this instance" close=${close} wide>
     <p>${run.setting}</p>
     <div class="row">
-      ${field("states", "State limit")}${field("seconds", "Time limit (s)")}
+      ${field("seconds", "Time limit (s)")}
       ${running
         ? html`<button type="button" onClick=${stop}>Stop</button>`
         : html`<button type="button" class="primary" onClick=${again}>${search ? "Run again" : "Start"}</button>`}
     </div>
     ${search?.error ? html`
       <p class="wrong" role="alert">${search.error}</p>` : search && html`<${Progress} search=${search} />`}
-    <table class=${isPlain(search) ? "verdicts plain" : "verdicts"}><tbody>${verdicts.map(({ property, verdict, code, steps, words }) => html`
-      <tr key=${property} class=${verdict}>
+    <table class=${isPlain(search) ? "verdicts plain" : "verdicts"}><tbody>${verdicts.map(({ property, verdict, code, steps, words, not_tested: untested }) => html`
+      <tr key=${property} class=${untested ? "untested" : verdict}>
         <td>${code ? html`
           <button type="button" class="link" onClick=${() => open(code)}>${property}</button>` : property}</td>
-        <td class="verdict">${verdict}${steps !== null && ` in ${plural(steps, "step")}`}</td>
-        <td>${cut(words, 160)}</td>
+        <td class="verdict">${untested ? "not tested" : verdict}${steps !== null && ` in ${plural(steps, "step")}`}</td>
+        <td>${cut(untested ?? words, 160)}</td>
       </tr>`)}</tbody></table>
     <${Caveats} of=${search?.status} />
   <//>`;

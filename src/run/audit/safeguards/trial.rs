@@ -10,7 +10,7 @@ use crate::engine::{Ended, Limits, Method, Paths, StopReason, StopWhen, Verdict}
 use crate::run::board::Job;
 use crate::run::checked::{CheckConclusion, CheckOutcome, CheckResult};
 use crate::run::runner::Runner;
-use crate::spec::{CheckRequest, Expected};
+use crate::spec::CheckRequest;
 use crate::trace::Labels;
 
 const FEW_STATES: u64 = 2_000;
@@ -92,10 +92,8 @@ pub(super) fn search(
 /// Searches for all properties of a check, whatever it expects.
 fn by(check: &CheckRequest, entry: &dyn Entry, time: Duration, stop_when: StopWhen, runner: Runner<'_>) -> CheckResult {
     let mut check = CheckRequest { method: check.method.or(Some(Method::Full)), ..check.clone() };
-    check.loosen();
-    // An expected verdict is not analysed.
     let names = entry.properties().into_iter().map(|card| card.name).chain([HANDLERS_BEHAVE.to_owned()]);
-    check.expect = names.map(|name| (name, Expected::Anything)).collect();
+    check.expect_anything(names);
     check.limits.time = Some(time);
     runner.paths(Paths::Violations).stop_when(stop_when).check_one(&Job::of(check, entry), &runner.interrupt())
 }

@@ -3,13 +3,13 @@
 //! The first search keeps the long tick. It finds most violations, in fewer steps, and it is the unit of the check's
 //! delays, pauses and skew.
 
-use super::inquiry::{Further, Inquiry, Quota, bound};
+use super::further::{Further, Quota};
+use super::inquiry::{Inquiry, bound};
 use crate::model::{Clocks, Environment, Time};
-use crate::run::warning::Warning;
 use crate::system::{Caveat, CaveatKind, PropertySet};
 
 pub(super) fn refine(inquiry: &mut Inquiry<'_>) {
-    let environment = &inquiry.context.check.instance.environment;
+    let environment = &inquiry.searcher.environment();
     let quota = Quota::after(inquiry.system, inquiry.decisions.statistics());
     for tick_ms in inquiry.system.shortcuts().finer_ticks_ms {
         let doubted = inquiry.cleared();
@@ -23,11 +23,11 @@ pub(super) fn refine(inquiry: &mut Inquiry<'_>) {
             inquiry.adopt(&further, if is_too_large { found } else { doubted });
             for name in found.iter().map(|ix| &inquiry.system.properties()[ix].name) {
                 let phrase = format!("ticks of {tick_ms} ms in the run for {name}");
-                inquiry.settled.warnings.push(Warning::Declared(Caveat::new(CaveatKind::Assumes, phrase)));
+                inquiry.settlement.caveats.push(Caveat::new(CaveatKind::Assumes, phrase));
             }
         }
         if is_too_large {
-            let searched_ms = inquiry.widest.0.environment.timing().map_or(0, |timing| timing.tick_ms);
+            let searched_ms = inquiry.widest.0.timing().map_or(0, |timing| timing.tick_ms);
             let seconds = f64::from(tick_ms) / 1000.0;
             let phrase = format!("the clock shows only multiples of {searched_ms} ms (`timing(tick={seconds})`)");
             return inquiry.cut(bound(phrase), PropertySet::EMPTY);

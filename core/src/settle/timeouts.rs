@@ -40,7 +40,7 @@ fn search_with(inquiry: &mut Inquiry<'_>, look_ahead: LookAhead, doubted: Proper
     if doubted.is_empty() {
         return doubted;
     }
-    let environment = inquiry.context.check.instance.environment.clone();
+    let environment = inquiry.searcher.environment();
     let further = inquiry.search(environment.with_fault_options(|it| it.look_ahead = look_ahead), doubted, None);
     if let Some(further) = &further {
         inquiry.adopt(further, doubted);

@@ -1,0 +1,101 @@
+//! The verdicts of a check while further searches test them.
+
+use super::further::{Further, Quota, Searcher};
+use super::verdicts::Settlement;
+use crate::engine::{Decisions, Settings, StopWhen, Verdict};
+use crate::model::{Environment, NoOpDelivery};
+use crate::system::{Caveat, CaveatKind, Explain, PropertySet};
+
+const NEEDS_START: &str = "some runs can be searched only from the initial state";
+
+pub(super) struct Inquiry<'a> {
+    pub(super) searcher: &'a Searcher<'a>,
+    pub(super) system: &'a dyn Explain,
+    pub(super) decisions: &'a mut Decisions,
+    /// The caveats that handlers have raised in any of the searches.
+    pub(super) raised: Vec<Caveat>,
+    /// The environment with the most runs that was searched, and its number of states.
+    pub(super) widest: (Environment, u64),
+    pub(super) settlement: Settlement,
+}
+
+impl<'a> Inquiry<'a> {
+    pub(super) fn new(
+        searcher: &'a Searcher<'a>,
+        decisions: &'a mut Decisions,
+        raised: Vec<Caveat>,
+        lifted: PropertySet,
+    ) -> Self {
+        let widest = (searcher.environment(), decisions.statistics().distinct);
+        let settlement = Settlement { lifted, ..Settlement::default() };
+        Self { searcher, system: searcher.question.system, decisions, raised, widest, settlement }
+    }
+
+    pub(super) fn with_verdict(&self, is_wanted: impl Fn(Verdict) -> bool) -> PropertySet {
+        with_verdict(self.system, self.decisions, is_wanted)
+    }
+
+    /// The properties whose verdicts rest on all runs.
+    pub(super) fn cleared(&self) -> PropertySet {
+        self.with_verdict(|verdict| matches!(verdict, Verdict::Holds | Verdict::Unreachable))
+            .without(self.settlement.lifted)
+    }
+
+    /// Searches the model in an environment with more runs, to test the verdicts of the `doubted` properties.
+    pub(super) fn search(
+        &mut self,
+        environment: Environment,
+        doubted: PropertySet,
+        quota: Option<Quota>,
+    ) -> Option<Further> {
+        let violated = self.with_verdict(|verdict| verdict == Verdict::Violated);
+        let settings = self.searcher.question.settings;
+        let stop_when = match settings.stop_when {
+            // It would stop at the violation that is known.
+            _ if !violated.without(doubted).is_empty() => StopWhen::AllFound(doubted),
+            of_check => of_check,
+        };
+        // These are the rules in their plain form, which needs no second search.
+        let environment = Environment { no_op: NoOpDelivery::Consume, ..environment };
+        let further = self.searcher.search(environment, &Settings { stop_when, ..settings.clone() }, quota);
+        if further.is_none() && self.searcher.question.start.is_some() {
+            self.cut(bound(NEEDS_START), doubted.intersection(self.cleared()));
+        }
+        further
+    }
+
+    /// Takes the verdicts of these properties from a further search.
+    pub(super) fn adopt(&mut self, further: &Further, properties: PropertySet) {
+        let cards = self.system.properties();
+        let verdict = |decisions: &Decisions, ix: usize| decisions.verdict(ix, cards[ix].kind);
+        let changed = properties.filter(|ix| verdict(self.decisions, ix) != verdict(&further.decisions, ix));
+        self.decisions.adopt(&further.decisions, changed, &further.system);
+        self.settlement.environments.push((changed, further.environment.clone()));
+        if further.decisions.has_seen_all() {
+            self.raised.extend(further.system.omissions(true).raised);
+            self.widest = (further.environment.clone(), further.decisions.statistics().distinct);
+            self.settlement.oversights = Some([further.system.unused(), further.system.oversights(true)].concat());
+        } else if !changed.is_empty() {
+            self.settlement.oversights = Some(further.system.oversights(false));
+        }
+    }
+
+    /// Records that a bound has cut runs, and leaves the `open` properties undecided.
+    pub(super) fn cut(&mut self, bound: Caveat, open: PropertySet) {
+        self.decisions.cuts_mut().add(bound.text(), open);
+        self.settlement.caveats.push(bound);
+    }
+}
+
+pub(super) fn bound(phrase: impl Into<String>) -> Caveat {
+    Caveat::new(CaveatKind::BoundReached, phrase)
+}
+
+pub(super) fn with_verdict(
+    system: &dyn Explain,
+    decisions: &Decisions,
+    is_wanted: impl Fn(Verdict) -> bool,
+) -> PropertySet {
+    let cards = system.properties();
+    PropertySet::of(cards.len(), |ix| is_wanted(decisions.verdict(ix, cards[ix].kind)))
+}

@@ -1,0 +1,113 @@
+//! The results of [`answer`](super::answer).
+
+use std::ops::Deref;
+use std::time::Duration;
+
+use crate::auto::Decided;
+use crate::engine::{Attempt, Decisions, Ended, Method, SearchRun, Statistics, StopReason};
+use crate::model::Environment;
+use crate::system::{Caveat, Oversight, PropertySet};
+
+/// Decisions that account for the discarded runs. Reports and pages accept no others, and cannot change a verdict.
+#[derive(Clone, Debug)]
+pub struct Verdicts(Decisions);
+
+impl Deref for Verdicts {
+    type Target = Decisions;
+
+    fn deref(&self) -> &Decisions {
+        &self.0
+    }
+}
+
+impl Verdicts {
+    /// Those of a search that has decided nothing.
+    pub fn undecided(property_count: usize, statistics: Statistics, reason: StopReason) -> Self {
+        let search = SearchRun::new(Method::Full, Ended::Cut(reason), PropertySet::ALL, statistics);
+        Self(Decisions::new(search, vec![None; property_count]))
+    }
+
+    /// Verdicts that were settled earlier, and then stored or converted. Clippy asks each caller for its reason.
+    pub fn restored(decisions: Decisions) -> Self {
+        Self(decisions)
+    }
+
+    /// Adds work outside of the searches to the time of the check.
+    pub fn add_time(&mut self, time: Duration) {
+        self.0.first_mut().statistics.elapsed_us += time.as_micros() as u64;
+    }
+
+    /// Records that the check has taken at least this much memory.
+    pub fn raise_peak(&mut self, bytes: u64) {
+        let peak = &mut self.0.first_mut().statistics.peak_bytes;
+        *peak = bytes.max(*peak);
+    }
+
+    /// Adds to the reasons why properties are undecided.
+    pub fn add_attempt(&mut self, attempt: Attempt) {
+        self.0.add_attempts(vec![attempt]);
+    }
+
+    /// Gives the finding of a property the length of the run that is shown for it.
+    pub fn set_length(&mut self, property_ix: usize, step_count: usize) {
+        if let Some(finding) = &mut self.0.findings_mut()[property_ix] {
+            finding.depth = step_count as u32;
+        }
+    }
+}
+
+/// What the further searches have learned besides verdicts.
+#[derive(Debug, Default)]
+pub struct Settlement {
+    /// Their environments, each with the properties whose verdicts it has changed.
+    pub(super) environments: Vec<(PropertySet, Environment)>,
+    pub(super) caveats: Vec<Caveat>,
+    pub(super) lifted: PropertySet,
+    /// What the last further search has not seen happen either.
+    pub(super) oversights: Option<Vec<Oversight>>,
+}
+
+impl Settlement {
+    /// The environment to which the finding of a property belongs, if a further search has made it.
+    pub fn environment_of(&self, property_ix: usize) -> Option<&Environment> {
+        self.environments.iter().rfind(|(changed, _)| changed.contains(property_ix)).map(|(_, environment)| environment)
+    }
+
+    /// The bounds that real runs reach, and what the verdicts assume.
+    pub fn caveats(&self) -> &[Caveat] {
+        &self.caveats
+    }
+
+    /// The properties that hold because they were proved without the assumptions.
+    pub fn lifted(&self) -> PropertySet {
+        self.lifted
+    }
+
+    /// Whether a further search has seen what the first one has missed.
+    pub fn refutes(&self, oversight: &Oversight) -> bool {
+        self.oversights.as_ref().is_some_and(|oversights| !oversights.contains(oversight))
+    }
+}
+
+/// The verdicts on a question, and what they rest on.
+#[derive(Debug)]
+pub struct Answer {
+    decided: Decided,
+    settlement: Settlement,
+}
+
+impl Answer {
+    pub(super) fn new(decided: Decided, settlement: Settlement) -> Self {
+        Self { decided, settlement }
+    }
+
+    /// The verdicts, with what the proofs of the reductions have covered.
+    pub fn decided(&self) -> &Decided {
+        &self.decided
+    }
+
+    /// The verdicts, and the rest.
+    pub fn into_parts(self) -> (Verdicts, Settlement) {
+        (Verdicts(self.decided.into_decisions()), self.settlement)
+    }
+}

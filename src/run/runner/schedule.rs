@@ -1,0 +1,211 @@
+//! Which check runs next, and with how much time and memory.
+//!
+//! There is one queue. Small checks run side by side, and divide the threads and the memory. Larger ones run alone. A
+//! check returns to the queue if its turn was too small, so neither threads nor other checks change its verdict:
+//!
+//! - If it lacked memory beside others, it runs again alone.
+//! - Under a limit on the total time, each check first gets a short turn. Those that need more then get equal shares of
+//!   what is left, and finally what the others have not used.
+//!
+//! A check starts again in each turn, unless it has checkpoints. Suspending it would keep its memory from the others.
+
+use std::collections::BTreeSet;
+use std::time::Duration;
+
+use crate::engine::Limits;
+use crate::spec::Size;
+
+/// Checks run side by side only if each gets this much memory.
+const LANE_BYTES_MIN: u64 = 64 << 20;
+/// A first turn is this fraction of an equal share, within these bounds.
+const FIRST_TURN_DIVISOR: u32 = 8;
+const FIRST_TURN_MIN: Duration = Duration::from_secs(1);
+const FIRST_TURN_MAX: Duration = Duration::from_secs(10);
+/// A handler that does not return may hold up the queue for this fraction of the time that is left.
+const PATIENCE_DIVISOR: u32 = 5;
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+enum Round {
+    Short,
+    EqualShares,
+    Rest,
+}
+
+/// A check in the queue, which is ordered by these fields.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+struct Waiting {
+    round: Round,
+    is_alone: bool,
+    job_ix: usize,
+    /// The time that was not enough for it.
+    spent: Duration,
+    is_repeated: bool,
+}
+
+/// One attempt at a check.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct Turn {
+    pub(super) job_ix: usize,
+    pub(super) limits: Limits,
+    /// How many checks divide the threads and the memory.
+    pub(super) lane_count: usize,
+    /// After this time, it may be abandoned in a handler that does not return.
+    pub(super) patience: Option<Duration>,
+    pub(super) is_repeated: bool,
+    waiting: Waiting,
+    /// Its time, if that is less than the check could have.
+    shortened: Option<Duration>,
+}
+
+pub(super) struct Schedule {
+    /// By job.
+    limits: Vec<Limits>,
+    lanes_max: usize,
+    memory_bytes: Option<u64>,
+    queue: BTreeSet<Waiting>,
+    running_count: usize,
+    /// That of the running turns.
+    lane_count: usize,
+}
+
+impl Schedule {
+    /// At most `lanes_max` checks run at once, in `memory_bytes` together.
+    pub(super) fn new(
+        checks: impl Iterator<Item = (Size, Limits)>,
+        lanes_max: usize,
+        memory_bytes: Option<u64>,
+    ) -> Self {
+        let waiting = |job_ix, size| Waiting {
+            round: Round::Short,
+            is_alone: size != Size::Small,
+            job_ix,
+            spent: Duration::ZERO,
+            is_repeated: false,
+        };
+        let (queue, limits) = checks.enumerate().map(|(ix, (size, limits))| (waiting(ix, size), limits)).unzip();
+        let lanes_max = (memory_bytes.unwrap_or(u64::MAX) / LANE_BYTES_MIN).clamp(1, lanes_max as u64) as usize;
+        Self { limits, lanes_max, memory_bytes, queue, running_count: 0, lane_count: 1 }
+    }
+
+    /// The turn that can begin now. `left` is the rest of the total time.
+    pub(super) fn next(&mut self, left: Option<Duration>) -> Option<Turn> {
+        // Less time than before would not help.
+        self.queue.retain(|it| !it.is_repeated || left.is_none_or(|left| left > it.spent));
+        let waiting = *self.queue.first()?;
+        let alone_count = self.queue.iter().filter(|it| it.is_alone).count();
+        let small_count = self.queue.len() - alone_count;
+        if self.running_count == 0 {
+            self.lane_count = if waiting.is_alone { 1 } else { self.lanes_max.min(small_count) };
+        } else if waiting.is_alone || self.running_count == self.lane_count {
+            return None;
+        }
+        self.queue.pop_first();
+
+        // The turns that follow each other in one lane, from this one on.
+        let turn_count = (alone_count + small_count.div_ceil(self.lanes_max)) as u32;
+        let has_free_lanes = alone_count == 0 && self.running_count + small_count <= self.lane_count;
+        let time = left.filter(|_| !has_free_lanes && !self.queue.is_empty()).and_then(|left| {
+            let share = left / turn_count.max(2);
+            match waiting.round {
+                Round::Short => Some((share / FIRST_TURN_DIVISOR).clamp(FIRST_TURN_MIN, FIRST_TURN_MAX).min(left / 2)),
+                // With too many checks for the time, it is better to finish some than none.
+                Round::EqualShares => Some(share.max(2 * waiting.spent)),
+                Round::Rest => None,
+            }
+        });
+        let own = self.limits[waiting.job_ix];
+        let whole_time = own.time.into_iter().chain(left).min();
+        let shortened = time.filter(|time| Some(*time) < whole_time);
+        let lane_bytes = self.memory_bytes.map(|bytes| bytes / self.lane_count as u64);
+        let patience = shortened.zip(left).map(|(time, left)| time.max(left / PATIENCE_DIVISOR));
+        self.running_count += 1;
+        Some(Turn {
+            job_ix: waiting.job_ix,
+            limits: Limits {
+                time: shortened.or(own.time),
+                memory_bytes: own.memory_bytes.into_iter().chain(lane_bytes).min(),
+                ..own
+            },
+            lane_count: self.lane_count,
+            patience: patience.into_iter().chain(whole_time).min(),
+            is_repeated: waiting.is_repeated,
+            waiting,
+            shortened,
+        })
+    }
+
+    /// Ends a turn for good.
+    pub(super) fn close(&mut self) {
+        self.running_count -= 1;
+    }
+
+    /// Ends a turn that has taken `elapsed`. Returns whether its check is in the queue again.
+    pub(super) fn end(&mut self, turn: &Turn, elapsed: Duration, lacked_memory: bool) -> bool {
+        self.close();
+        let mut waiting = turn.waiting;
+        waiting.is_alone |= lacked_memory && turn.lane_count > 1;
+        if let Some(spent) = turn.shortened.filter(|time| elapsed >= *time) {
+            waiting.round = if waiting.round == Round::Short { Round::EqualShares } else { Round::Rest };
+            waiting.spent = spent;
+        }
+        waiting != turn.waiting && self.queue.insert(Waiting { is_repeated: true, ..waiting })
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    const MEMORY: u64 = 1 << 30;
+    const ENDLESS: u64 = 1 << 20;
+
+    /// Runs checks, each with its size, seconds and bytes, on a simulated clock. Returns which of them finish.
+    fn finished(checks: &[(Size, u64, u64)], threads: usize, seconds: Option<u64>) -> Vec<bool> {
+        let mut schedule = Schedule::new(checks.iter().map(|it| (it.0, Limits::default())), threads, Some(MEMORY));
+        let mut finished = vec![false; checks.len()];
+        let mut running = Vec::new();
+        let mut now = Duration::ZERO;
+        loop {
+            let left = seconds.map(|seconds| Duration::from_secs(seconds) - now);
+            while let Some(turn) = schedule.next(left) {
+                let needed = Duration::from_secs(checks[turn.job_ix].1);
+                let time = turn.limits.time.or(left).map_or(needed, |time| time.min(needed));
+                running.push((now + time, time, time == needed, turn));
+            }
+            assert!(running.iter().map(|it| threads / it.3.lane_count).sum::<usize>() <= threads);
+            assert!(running.iter().map(|it| it.3.limits.memory_bytes.unwrap()).sum::<u64>() <= MEMORY);
+            running.sort_by_key(|it| std::cmp::Reverse(it.0));
+            let Some((end, time, had_time, turn)) = running.pop() else { return finished };
+            now = end;
+            let lacked_memory = turn.limits.memory_bytes < Some(checks[turn.job_ix].2);
+            finished[turn.job_ix] |= had_time && !lacked_memory;
+            schedule.end(&turn, time, lacked_memory);
+        }
+    }
+
+    #[test]
+    fn a_check_gets_all_memory_with_any_number_of_threads() {
+        let checks = [MEMORY, 1, MEMORY + 1, MEMORY, 1].map(|bytes| (Size::Small, 1, bytes));
+        for threads in [1, 2, 256] {
+            assert_eq!(finished(&checks, threads, None), [true, true, false, true, true]);
+        }
+    }
+
+    #[test]
+    fn endless_checks_starve_no_other() {
+        for threads in [1, 2, 3, 8] {
+            for sizes in 0..32 {
+                let seconds = [ENDLESS, 100, ENDLESS, 1, 100];
+                let size = |ix: usize| if sizes >> ix & 1 == 1 { Size::Standard } else { Size::Small };
+                let checks: Vec<_> = (0..5).map(|ix| (size(ix), seconds[ix], 1)).collect();
+                assert_eq!(finished(&checks, threads, Some(600)), seconds.map(|it| it != ENDLESS), "{threads} {sizes}");
+            }
+        }
+    }
+
+    #[test]
+    fn first_turns_cost_little_of_the_total_time() {
+        assert_eq!(finished(&[(Size::Small, 500, 1), (Size::Small, 5, 1)], 1, Some(600)), [true; 2]);
+        assert_eq!(finished(&[(Size::Small, 50, 1); 10], 1, Some(600)), [true; 10]);
+    }
+}
