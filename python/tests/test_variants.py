@@ -102,7 +102,7 @@ class Ranking(Reports):
                 self.assertEqual(reports[name].count("bounded is violated after"), 1, reports[name])
             self.assertEqual(reports["sarif"].count("codeFlows"), 1)
 
-    def test_short_checks_overtake_endless_ones(self):
+    def test_an_endless_check_starves_no_other(self):
         self.write("counter.py", COUNTER)
         self.write("s.toml", spec("counter.py", 'name = "long"\nparams.endless = true', 'name = "short"'))
         self.quorate("check s.toml --threads 1 --total-time 8s --output json=r.json", 3)

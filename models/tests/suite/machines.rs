@@ -9,7 +9,7 @@ use tempfile::TempDir;
 
 const SECRET: &str = "a secret for these tests";
 /// 292,414 states. Workers join a search at 32,768.
-const LARGE: &str = "two-phase-commit -p participants=3 --property agreement";
+const LARGE: &str = "two-phase-commit -p participants=3 --property agreement --search full";
 
 struct Folder(TempDir);
 

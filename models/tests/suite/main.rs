@@ -56,6 +56,7 @@ mod progress;
 mod raft;
 mod reach;
 mod released;
+mod resources;
 mod runners;
 mod searches;
 mod small_checks;

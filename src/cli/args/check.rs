@@ -202,8 +202,7 @@ pub(crate) struct SearchArgs {
     /// Undecided properties end the run with exit code 3 (refused), or are ignored (allowed) [default: refused]
     #[arg(long, value_name = "WORD")]
     pub(crate) undecided: Option<UndecidedArg>,
-    /// Memory limit for each check: `512M`, `2G` [default: three quarters of the free memory, shared by the checks that
-    /// run at the same time]
+    /// Memory limit for the run, with all its checks: `512M`, `2G` [default: three quarters of the free memory]
     #[arg(long, value_name = "SIZE", value_parser = expected(spec::size))]
     pub(crate) memory: Option<u64>,
     /// After the search, run the protocol's code again, and report handlers that are not deterministic and types whose
@@ -315,6 +314,9 @@ pub(crate) struct AuditArgs {
     /// failures come with a crash, and power failures are tried only if the protocol declares the parts of its storage.
     /// Each instance is searched up to the limits, and then gets random walks. The exit code is 1 if there is a
     /// violation that no check expects.
+    ///
+    /// It also tries each number lowered by one, each other option, and one more of a fault that the check has. These may
+    /// well break a correct design, so their violations are listed and do not change the exit code.
     #[arg(long)]
     pub(crate) beyond: bool,
     /// With `--beyond`: random walks through each instance that is too large to search

@@ -35,7 +35,7 @@ pub(crate) struct FollowupArgs {
     pub(crate) against: Vec<String>,
     /// With --against: the time for searching beside the checks, if an edit makes none fail [default: 30s]
     ///
-    /// A neighbour of a check in which nothing is violated has one more or one less of a parameter, another option, or
+    /// A neighbour of a check in which nothing is violated has a parameter changed by -1, +1 or +2, another option, or
     /// one more fault. Each is searched in the new version: exhaustively and by random walks, with growing limits.
     /// Where that finds a violation, the base gets this time again. The first neighbour in which the base holds is
     /// reported as a warning, with the check to add to the spec. `0` searches none.

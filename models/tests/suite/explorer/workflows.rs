@@ -89,6 +89,22 @@ fn a_check_is_searched_and_opens_its_violation_or_its_longest_witness() {
     browser.until("document.querySelector('.searching progress')?.value > 0");
     browser.click(".searching button");
     browser.expect(".alert", "incomplete");
+    browser.expect(".top .verdict.warned", "undecided");
+    browser.assert_quiet();
+}
+
+#[test]
+fn paxos_with_a_crash_is_proved_without_touching_a_limit() {
+    let text = "protocol = 'paxos'\n[[check]]\nname = 'a crash'\nfaults.crashes = 1\n".to_owned();
+    let checks = spec::read(Source::file("paxos.toml".to_owned(), text), CATALOGUE).unwrap().checks;
+    let server = Server::with_checks(CATALOGUE, checks);
+    let browser = Browser::start();
+    browser.open(&server.page(""));
+    browser.click(".checks li");
+    browser.expect(".searching .progress", " search: ");
+    // This waits for the end of the search, which may take longer than the browser would.
+    server.get("/api/checks/1");
+    browser.expect(".top .verdict.proved", "properties hold");
     browser.assert_quiet();
 }
 

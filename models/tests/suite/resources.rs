@@ -1,0 +1,50 @@
+//! A checkpoint, a disk, workers, threads or a tight limit on memory lose no verdict.
+
+use std::path::Path;
+use std::process::Command;
+
+use serde_json::Value as Json;
+
+/// The full search would need gigabytes.
+const REDUCIBLE: &str = "paxos -p acceptors=5 -p learners=0 --property agreement --memory 256M";
+
+/// The exit code, and the report of the first check.
+fn check(folder: &Path, args: &str) -> (i32, Json) {
+    let mut command = Command::new(env!("CARGO_BIN_EXE_quorate"));
+    let output = command.args(["check", "--output=json"]).args(args.split(' ')).current_dir(folder).output().unwrap();
+    let report = serde_json::from_slice::<Json>(&output.stdout);
+    (output.status.code().unwrap(), report.unwrap_or_else(|_| panic!("{output:?}"))["checks"][0].take())
+}
+
+#[test]
+fn the_reductions_work_with_every_resource_and_after_a_resume() {
+    let folder = tempfile::tempdir().unwrap();
+    let (exit, report) = check(folder.path(), &format!("{REDUCIBLE} --checkpoint saved --max-states 50000"));
+    let notes = report["caveats"].to_string();
+    assert!(exit == 3 && notes.contains("(--max-states)") && notes.contains("with --resume "), "{notes}");
+    for resource in ["--resume saved", "--disk states", "--workers 2"] {
+        let (exit, report) = check(folder.path(), &format!("{REDUCIBLE} {resource}"));
+        assert!(exit == 0 && report["properties"][0]["search"].is_string(), "{resource}: {report}");
+    }
+}
+
+#[cfg(target_os = "linux")]
+#[test]
+fn searches_take_turns_in_a_memory_that_only_one_of_them_fits_into() {
+    let folder = tempfile::tempdir().unwrap();
+    let args = "two-phase-commit -p participants=5 --crashes 1 --property agreement --memory 128M";
+    let (exit, report) = check(folder.path(), args);
+    let peak = report["statistics"]["peak_bytes"].as_u64().unwrap() >> 20;
+    assert!(exit == 0 && (64..=160).contains(&peak), "{report}");
+}
+
+#[test]
+fn a_check_that_lacks_memory_beside_others_runs_again_alone() {
+    let folder = tempfile::tempdir().unwrap();
+    let large = "name = 'large'\nproperties = ['election-safety']\nsearch = 'full'";
+    let small = "name = 'small'\nproperties = ['election-safety']\nparams = { terms = 1, candidates = 1 }";
+    let spec = format!("protocol = 'raft'\n[[check]]\n{large}\n[[check]]\n{small}\n");
+    std::fs::write(folder.path().join("spec.toml"), spec).unwrap();
+    let (exit, report) = check(folder.path(), "spec.toml --memory 128M --threads 256");
+    assert!(exit == 0 && report["statistics"]["peak_bytes"].as_u64() > Some(64 << 20), "{report}");
+}
