@@ -128,12 +128,12 @@ class Catalog:
         if name := min(_calls(statement.lower()) & self._remedies.keys(), default=None):
             raise Refused(f"{name} is not explored; {self._remedies[name]}")
 
-    def _expanded(self, code: str, follows_writes: bool) -> str:
+    def _expanded(self, code: str, follows_writes: bool, follows_calls: bool = True) -> str:
         """With the code of all that it names, directly or not."""
         parts = {code}
         while True:
             code = " ".join(parts)
-            found = {self._functions.get(name, "") for name in _calls(code)}
+            found = {self._functions.get(name, "") for name in _calls(code) if follows_calls}
             for texts in [self._on_read, self._on_write] if follows_writes and _WRITE.search(code) else [self._on_read]:
                 found |= {texts.get(name, "") for name in _words(code)}
             if found <= parts:
@@ -162,7 +162,8 @@ class Catalog:
             footprint,
             written=frozenset(_words(code) if _WRITE.search(code) else ()),
             joins_in_write=bool(_CHANGE.search(code) and _SOURCE.search(code)),
-            reads_clock=bool(sql.CLOCK.search(re.sub(r'"\w+"', "?", self._expanded(own, False)))),
+            # A function that reads it gets a warning instead.
+            reads_clock=bool(sql.CLOCK.search(re.sub(r'"\w+"', "?", self._expanded(own, False, follows_calls=False)))),
             compounds=compounds,
             caveats=list(self._caveats(code)),
             sets_sequence="setval" in _calls(code),
@@ -183,7 +184,9 @@ class Catalog:
         if found := re.search(sql.RANDOM, body):
             yield Caveat("warning", f"the function `{function}` calls {found[1]}(), whose values are not explored")
         if not self._has_ticks and sql.CLOCK.search(body):
-            yield Caveat("warning", f"the function `{function}` reads the server's clock; {TICKS_REMEDY}")
+            yield Caveat(
+                "warning", f"the function `{function}` reads the server's clock, which stands still; {TICKS_REMEDY}"
+            )
 
     def _footprint(self, statement: str) -> Footprint:
         if _CONTROL.match(statement) or sql.is_harmless(statement, False):

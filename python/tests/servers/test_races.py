@@ -221,6 +221,11 @@ class Long(Shells):
         self.spec([psql("select add()"), psql(batch)], schema=f"{SCHEMA}; {function}")
         self.check(0, "the function `add` ran as one step", f"the batch `{batch}` ran as one step")
 
+    def test_clock_in_a_function_stands_still_with_a_warning(self):
+        function = "create function touch() returns void language sql as $$ update item set until = now() $$"
+        self.spec([psql("select touch()")] * 2, schema=f"{SCHEMA}; {function}")
+        self.check(0, "the function `touch` reads the server's clock, which stands still")
+
     def test_clock_in_a_view_needs_ticks(self):
         self.spec([psql("table due")], schema=f"{SCHEMA}; create view due as select id from item where until < now()")
         self.check(2, "reads the server's clock")
