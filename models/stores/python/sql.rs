@@ -62,10 +62,20 @@ impl Sql {
         replies.into()
     }
 
+    /// Whether a table has several rows, whose order depends on a unique token.
+    fn orders_tokens(&self, table: &'static str) -> bool {
+        self.database.keys(table).nth(1).is_some()
+            && self.database.keys(table).any(|key| matches!(key, Value::Other(key) if has_token(key)))
+    }
+
     /// Whether a statement locks all its rows in one step.
     fn is_atomic(&self) -> bool {
         self.is_former || self.is_in_script
     }
+}
+
+fn has_token(key: &Term) -> bool {
+    key.get("UniqueToken").is_some() || matches!(key, Term::Tuple(parts) if parts.iter().any(has_token))
 }
 
 /// A `SELECT` has `ORDER BY id`.
@@ -185,6 +195,10 @@ impl Hosted for Sql {
         let any = |test: fn(&Reply) -> bool| replies.iter().any(|(_, reply)| test(reply));
         let waits = || self.database.waits();
         Caveat::those([
+            (
+                matches!(statement, Some(Statement::Rows(it)) if it.verb.is_insert() && self.orders_tokens(it.table)),
+                Caveat::NotExplored("other orders of the keys or texts that are made of unique tokens"),
+            ),
             (
                 waits().any(|one| waits().any(|other| one.0 != other.0 && one.1 == other.1)),
                 Caveat::Kinder("statements that wait for one transaction continue in order; in PostgreSQL they race"),

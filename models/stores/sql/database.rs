@@ -131,6 +131,12 @@ impl Database {
         self.conflicts.is_doomed(Xid::Open(session.into()))
     }
 
+    /// The primary keys of a table that some transaction may see.
+    #[cfg(feature = "python")]
+    pub(crate) fn keys(&self, table: &'static str) -> impl Iterator<Item = Value> {
+        self.tables.keys(table)
+    }
+
     pub(crate) fn committed(&self) -> impl Iterator<Item = (&'static str, &Row)> {
         self.tables.committed()
     }

@@ -69,6 +69,12 @@ pub(super) struct Cursor {
 }
 
 impl Tables {
+    /// The primary keys that some transaction may see.
+    #[cfg(feature = "python")]
+    pub(super) fn keys(&self, table: &'static str) -> impl Iterator<Item = Value> {
+        self.0.keys().filter(move |(other, _)| *other == table).map(|(_, key)| *key)
+    }
+
     pub(super) fn put(&mut self, table: &'static str, row: Row) {
         self.0.insert((table, row.key()), vec![Version::new(row, Xid::ANCIENT, false)]);
     }

@@ -5,7 +5,6 @@ from __future__ import annotations
 from functools import wraps
 from types import FunctionType
 
-from .._ambient import has_token, note_order
 from .._context import PROPERTY, context, refuse, suggestion
 from .._nodes import Ref, actions, background, labels, local
 from .._values import Encoded, decode, known
@@ -76,8 +75,6 @@ def _rows(verb: Any, table: str, id: Any, where: Where = None, columns: Any = No
     """A statement on rows, as the store reads it."""
     if not (where is None or callable(where) or isinstance(where, dict)) or callable(id) or isinstance(id, dict):
         refuse("after the table comes the `id` of a row, and then `where`: a dict, or a function of the row")
-    if has_token(id):
-        note_order()
     equal, test = (where, None) if isinstance(where, dict) else ({}, where and _function("where", where))
     values = {name: it for name, it in dict.items(columns or {}) if not callable(it)}
     computed = {name: _function("set", it) for name, it in dict.items(columns or {}) if callable(it)}
