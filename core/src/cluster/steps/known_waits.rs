@@ -6,6 +6,7 @@ use std::hash::BuildHasher;
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
 use rustc_hash::{FxBuildHasher, FxHashMap};
+use smallvec::SmallVec;
 
 use crate::system::Word;
 
@@ -14,7 +15,8 @@ const SHARD_COUNT: usize = 32;
 /// A full shard starts again. All together take about 20 MiB.
 const SHARD_ENTRIES_MAX: usize = 7 << 10;
 
-type Shard = FxHashMap<Box<[Word]>, Outlook>;
+/// Most keys are inline, because a large search fills and clears each shard many times.
+type Shard = FxHashMap<SmallVec<[Word; 12]>, Outlook>;
 
 /// The result of one look-ahead.
 #[derive(Clone, Copy)]
@@ -38,7 +40,7 @@ impl KnownWaits {
         if shard.len() >= SHARD_ENTRIES_MAX {
             shard.clear();
         }
-        shard.insert(key.into(), outlook);
+        shard.insert(SmallVec::from_slice(key), outlook);
     }
 
     /// A table uses the lowest and the highest bits of a hash, so the shard comes from others.
