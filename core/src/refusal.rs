@@ -16,12 +16,14 @@ pub struct Refusal {
     line: Option<u32>,
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     is_mistake: bool,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    tick_ms: Option<u32>,
 }
 
 impl Refusal {
     /// `reason` says what cannot be explored, and what to do instead.
     pub fn new(reason: impl Into<String>) -> Self {
-        Self { reason: reason.into(), file: None, line: None, is_mistake: false }
+        Self { reason: reason.into(), file: None, line: None, is_mistake: false, tick_ms: None }
     }
 
     /// Sets the place in the model's code. Lines count from 1.
@@ -47,6 +49,19 @@ impl Refusal {
     #[doc(hidden)]
     pub fn is_mistake(&self) -> bool {
         self.is_mistake
+    }
+
+    /// Names a shorter tick with which the model can take the step.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn needing_tick(self, tick_ms: Option<u32>) -> Self {
+        Self { tick_ms, ..self }
+    }
+
+    /// See [`needing_tick`](Self::needing_tick).
+    #[doc(hidden)]
+    pub fn needed_tick_ms(&self) -> Option<u32> {
+        self.tick_ms
     }
 
     /// What cannot be explored, and the remedy.

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from ._context import HANDLER, Cut, context, emit, refuse
-from ._environment import settings
+from ._environment import between, settings
 from ._tasks.waits import current_loop, running
 from ._values import known
 
@@ -63,6 +63,10 @@ def now_ms() -> int:
 
     It needs `timing(delay=..., horizon=...)`. A run that reads it after the horizon is cut, and the verdict says so.
     """
+    return _read_clock(1)
+
+
+def _read_clock(unit_ms: int) -> int:
     if context.phase is not HANDLER:
         refuse("only a handler has a clock; keep what it has read in a field")
     if settings.horizon_ms is None or settings.tick_ms is None:
@@ -72,9 +76,12 @@ def now_ms() -> int:
         bound = Cut(f"the clock is read after {settings.horizon_ms / 1000:g} s (`timing(horizon=)`)")
         context.mistake = context.mistake or bound
         raise bound
-    return ms
+    # The source does not show this reading, so no search has the times between the ticks.
+    if unit_ms % settings.exact_tick_ms:
+        emit("caveat", "not-explored", between(settings.tick_ms))
+    return ms // unit_ms
 
 
 def now() -> int:
     """Like `now_ms`, in whole seconds, rounded down."""
-    return now_ms() // 1000
+    return _read_clock(1000)

@@ -6,7 +6,7 @@ import ast
 from math import gcd
 
 from ._clock import exact_tick_ms, finer_ticks_ms
-from ._context import context, only_while_loading, refuse
+from ._context import ModelError, TickTooLong, context, only_while_loading, refuse
 from ._declare import chosen, declared
 from ._frames import plans
 from ._mentions import mentions
@@ -26,17 +26,23 @@ class Settings:
         """The longest delay of a message. None if time is not modelled."""
         self.tick_ms: int | None = None
         self.is_tick_inferred = False
+        self.exact_tick_ms = 1
+        """The tick that the readings of the clock need, as far as the source shows them."""
         self.horizon_ms: int | None = None
         """Up to when the clock can be read."""
         self.has_tokens = False
         self.timeouts: int | str = 1
         self.has_timeouts = False
+        self.replaces_reads = False
+        """Whether a retry replaces a read that has timed out."""
         self.late = 2
         self.durations_ms: set[int] = set()
         self.connections: set[tuple[str, str]] = set()
         """Pairs of roles, each in ascending order."""
         self.servers: dict[tuple[str, str], str] = {}
         """By such a pair: the role that `connect` has named second."""
+        self.callers_only: set[tuple[str, str]] = set()
+        """Each is a role that counts as the client of a connection, and its server."""
         self.pools: set[tuple[str, str]] = set()
 
     def network(self) -> str:
@@ -49,9 +55,13 @@ class Settings:
     def is_timed(self) -> bool:
         return self.delay_ms is not None if chosen.get("timed") is None else bool(chosen["timed"])
 
+    def has_former_calls(self) -> bool:
+        """Whether reads and sessions are named as in version 0.5, for the files that it has written."""
+        return chosen.get("edition") is not None
+
     def has_former_names(self) -> bool:
         """Whether tasks, calls and sessions are numbered as in version 0.4, for the files that it has written."""
-        return chosen.get("edition") is not None
+        return chosen.get("edition") in ("former-names", "former-rules")
 
     def has_former_rules(self) -> bool:
         """Whether the search only counts the states of version 0.4, for a lock. It gives no verdict."""
@@ -94,7 +104,7 @@ def timing(
 
     With `delay`, the check is timed: durations count, and a message takes at most this many seconds. The `tick` is by
     default the greatest common divisor of all durations. Otherwise `timeouts` says how often in a run a call may time
-    out although its answer could still come. The search is cut where a loop repeats a call to a peer that has more
+    out although its answer could still come. The search is cut where a loop repeats a write to a peer that has more
     than `late` abandoned ones, and the report then says so.
 
     `horizon` is the number of seconds up to which `now()` can be read. Unless `tick` is given, a check that finds
@@ -147,13 +157,15 @@ def pool(one: Any | Sequence[Any], other: Any | Sequence[Any]) -> None:
 
 
 def _tick_ms() -> int:
-    """A duration that is known only at run time is checked against the tick when its timer is set."""
+    """The tick to begin with. `check_duration` compares each timer with it, and asks for a shorter one."""
+    mistake = context.mistake
     for path, node, unit in mentions.durations:
         parts = list(ast.walk(node))
         if not any(isinstance(it, ast.Call | ast.Await | ast.NamedExpr | ast.Yield) for it in parts):
             try:
                 value = eval(compile(ast.Expression(node), path, "eval"), mentions.scopes[path])
-            except Exception:
+            except (Exception, ModelError):
+                context.mistake = mistake
                 value = [it.value for it in parts if isinstance(it, ast.Constant)]
             numbers = value if isinstance(value, list | tuple) else [value]
             settings.durations_ms.update(round(it * unit) for it in numbers if type(it) in (int, float) and it < 1e12)
@@ -163,8 +175,12 @@ def _tick_ms() -> int:
 def check_duration(ms: int) -> None:
     """Rounding would add runs that the model's times rule out, and so could report a false violation."""
     if settings.is_tick_inferred and settings.tick_ms and ms % settings.tick_ms:
-        tick = gcd(ms, settings.tick_ms) / 1000
-        refuse(f"{ms / 1000:g} s is no multiple of the {settings.tick_ms} ms tick; add `tick={tick:g}` to `timing`")
+        tick_ms = gcd(ms, settings.tick_ms)
+        problem = f"{ms / 1000:g} s is no multiple of the {settings.tick_ms} ms tick"
+        message = f"{problem}; add `tick={tick_ms / 1000:g}` to `timing`"
+        if _is_tick_free():
+            raise TickTooLong(message, tick_ms)
+        refuse(message)
 
 
 def _asymmetries() -> list[str]:
@@ -193,16 +209,25 @@ def _connection(pair: tuple[str, str], callers: list[str]) -> dict[str, Any]:
         called = [server for client, server in (pair, pair[::-1]) if client in callers and _is_called(server)]
         if called:
             connection["server"] = called[0] if len(called) == 1 else settings.servers[pair]
+            settings.callers_only.add(pair if pair[1] == connection["server"] else (pair[1], pair[0]))
     return connection
 
 
+def _is_tick_free() -> bool:
+    """To an `on_tick`, a shorter tick would be a faster clock."""
+    return settings.is_tick_inferred and not any(_counts_ticks(node._role) for node in context.nodes)
+
+
+def between(tick_ms: int) -> str:
+    """What a search with this tick leaves out."""
+    return f"times of the clock that are no multiple of {tick_ms} ms (`timing(tick=)`)"
+
+
 def _describe_clock(tick_ms: int, keys: dict[str, Any]) -> None:
-    # To an `on_tick`, a shorter tick would be a faster clock.
-    is_free = settings.is_tick_inferred and not any(_counts_ticks(node._role) for node in context.nodes)
-    keys["timing"]["finer_ticks_ms"] = finer = finer_ticks_ms(tick_ms) if is_free else []
-    finest = min([tick_ms, *finer])
-    if finest != exact_tick_ms(finest):
-        keys["not_explored"].append(f"times of the clock that are no multiple of {finest} ms (`timing(tick=)`)")
+    settings.exact_tick_ms = exact_tick_ms(tick_ms)
+    keys["timing"]["finer_ticks_ms"] = finer_ticks_ms(tick_ms) if _is_tick_free() else []
+    if not _is_tick_free() and tick_ms != settings.exact_tick_ms:
+        keys["not_explored"].append(between(tick_ms))
 
 
 def _counts_ticks(role: Any) -> bool:
@@ -233,6 +258,18 @@ def describe(callers: list[str]) -> dict[str, Any]:
         ],
     }
     settings.has_timeouts = mentions.uses("wait_for", "timeout")
+    # With unlimited timeouts, searches apply that cannot replace a message.
+    is_unlimited = (
+        settings.timeouts == "unlimited" if chosen.get("unlimited_timeouts") is None else chosen["unlimited_timeouts"]
+    )
+    if (
+        callers
+        and settings.has_timeouts
+        and (settings.is_timed() or not is_unlimited)
+        and not settings.has_former_calls()
+    ):
+        settings.replaces_reads = True
+        keys["marks"].append("slot")
     settings.has_tokens = mentions.uses("unique_token")
     if settings.has_tokens:
         makers = [node._role_name for node in context.nodes if node._role._has_own_code()]
@@ -245,7 +282,7 @@ def describe(callers: list[str]) -> dict[str, Any]:
         settings.is_tick_inferred = settings.tick_ms is None
         settings.tick_ms = chosen.get("tick_ms") or settings.tick_ms or _tick_ms()
         keys["timing"] = {"tick_ms": settings.tick_ms, "delay_ms": settings.delay_ms, "choices": "at-once"}
-        keys["timing"]["last_tick"] = settings.last_tick()
+        keys["timing"].update(last_tick=settings.last_tick(), divisible=_is_tick_free())
         if settings.horizon_ms is not None:
             _describe_clock(settings.tick_ms, keys)
     keys = {key: value for key, value in keys.items() if value}

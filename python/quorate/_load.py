@@ -15,10 +15,11 @@ from ._codes import register
 from ._context import context, only_while_loading, refuse
 from ._counters import counters
 from ._declare import declared
+from ._environment import settings
 from ._frames import new_frame, plans
 from ._inputs import Inputs
 from ._labels import declarations
-from ._mentions import mentions
+from ._mentions import global_names, mentions
 from ._mistakes import mistakes, raise_mistake, unsuppressed
 from ._nodes import Durable, prepare
 from ._properties import conditions
@@ -83,6 +84,8 @@ def run_module(source: str, path: str, scope: dict[str, Any]) -> None:
     scope["__builtins__"] = _BUILTINS
     code = compile_model(source, path)
     register(code, scope)
+    if path in context.files:
+        mentions.globals[path] = global_names(code)
     exec(code, scope)
 
 
@@ -92,9 +95,15 @@ def _callers() -> list[str]:
     if not (mentions.awaits_calls or spawns):
         return []
     owners = {name for plan in plans if plan.path in context.files for name in plan.name.split(".")}
-    nodes = [node for node in context.nodes if not node._role._is_store]
-    has_tasks = [spawns or any(base.__name__ in owners for base in node._role.__mro__) for node in nodes]
-    return list(dict.fromkeys(node._role_name for node, it in zip(nodes, has_tasks, strict=True) if it))
+
+    def has_tasks(role: Any) -> bool:
+        """A coroutine may be outside of its class."""
+        return any(
+            it.__name__ in owners for it in (role.__mro__ if settings.has_former_calls() else mentions.globals_of(role))
+        )
+
+    roles = {node._role_name: node._role for node in context.nodes if not node._role._is_store}
+    return [name for name, role in roles.items() if spawns or has_tasks(role)]
 
 
 class Loader:

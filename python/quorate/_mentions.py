@@ -2,8 +2,11 @@
 
 from __future__ import annotations
 
+import dis
 import sys
-from types import FunctionType
+from types import CodeType, FunctionType, ModuleType
+
+from ._context import ModelError
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
@@ -34,16 +37,39 @@ class Mentions:
         """Whether it awaits anything but a choice, a sleep or a condition."""
         self.scopes: dict[str, dict[str, Any]] = {}
         """The globals of each file."""
+        self.globals: dict[str, set[str]] = {}
+        """By file: the global variables that it reads."""
 
     def uses(self, *names: str) -> bool:
-        """Whether the model calls one of these functions of the library, under any name."""
-        for scope in self.scopes.values():
-            used = [scope[name] for name in self.called if type(scope.get(name)) in (FunctionType, type)]
-            if any(it.__name__ in names and it.__module__.startswith("quorate.") for it in used):
+        """Whether the model may call one of these functions of the library: under any name, or as a value."""
+        for path, scope in self.scopes.items():
+            if any(is_of_library(scope.get(name), *names) for name in self.globals[path]):
                 return True
-            if any(name in names and scope.get(owner) is sys.modules["quorate"] for owner, name in self.attributes):
+            modules = [(scope.get(owner), name) for owner, name in self.attributes if name in names]
+            if any(type(it) is ModuleType and is_of_library(getattr(it, name, None), name) for it, name in modules):
                 return True
         return False
+
+    def globals_of(self, role: Any) -> list[Any]:
+        """The functions and classes that the code of a role names, directly or through those of the model."""
+        found = [role]
+        for value in found:
+            if isinstance(value, type):
+                is_own = any(value.__module__ == scope["__name__"] for scope in self.scopes.values())
+                named = [*value.__bases__, *vars(value).values()] if is_own else []
+            elif value.__code__.co_filename in self.scopes:
+                named = [value.__globals__.get(name) for name in global_names(value.__code__)]
+                modules = [it for it in self.scopes.values() if any(sys.modules[it["__name__"]] is m for m in named)]
+                named += [it for scope in modules for it in scope.values()]
+            else:
+                continue
+            for it in named:
+                if issubclass(type(it), FunctionType | type) and it not in found:
+                    found.append(it)
+        return found
+
+    def may_read(self, attribute: str) -> bool:
+        return "getattr" in self.names or any(name == attribute for _, name in self.attributes)
 
     def has_name(self, name: str) -> bool:
         """Whether the model reads a variable or an attribute with this name."""
@@ -57,9 +83,19 @@ class Mentions:
 mentions = Mentions()
 
 
+def global_names(code: CodeType) -> set[str]:
+    """The global variables that this code or its inner functions read."""
+    own = {it.argval for it in dis.get_instructions(code) if it.opname in ("LOAD_GLOBAL", "LOAD_NAME")}
+    return own.union(*(global_names(it) for it in code.co_consts if type(it) is CodeType))
+
+
+def is_of_library(value: Any, *names: str) -> bool:
+    return type(value) in (FunctionType, type) and value.__name__ in names and value.__module__.startswith("quorate.")
+
+
 def is_expected(error: BaseException) -> bool:
     """Whether an exception is part of the protocol, and goes to the caller. Others are reported at once."""
-    if not isinstance(error, Exception) or isinstance(error, AssertionError):
+    if not isinstance(error, Exception) or isinstance(error, AssertionError | ModelError):
         return False
     if type(error).__module__.partition(".")[0] not in sys.stdlib_module_names or isinstance(error, OSError):
         return True

@@ -7,7 +7,7 @@ from __future__ import annotations
 
 import sys
 
-from ._context import HANDLER, LOADING, ModelError, context
+from ._context import HANDLER, LOADING, Lacking, ModelError, context
 from ._mentions import mentions
 
 TYPE_CHECKING = False
@@ -24,6 +24,8 @@ def mistakes(caught: Any = Exception) -> tuple[type[BaseException], ...]:
     if context.phase is LOADING or not issubclass(Exception, caught):
         return ()
     raised = type(sys.exc_info()[1])
+    if raised is Lacking and "AttributeError" in mentions.names:
+        return ()
     if raised not in _TYPOS and mentions.has_name(raised.__name__):
         return (ModelError,)
     typos = _TYPOS if context.phase is HANDLER else _TYPOS_OF_READERS

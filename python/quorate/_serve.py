@@ -8,7 +8,19 @@ import signal
 import sys
 
 from . import _steps
-from ._context import HANDLER, LOADING, OTHER, PROPERTY, Cut, ModelError, context, own_places, refuse, source_line
+from ._context import (
+    HANDLER,
+    LOADING,
+    OTHER,
+    PROPERTY,
+    Cut,
+    ModelError,
+    TickTooLong,
+    context,
+    own_places,
+    refuse,
+    source_line,
+)
 from ._declare import chosen
 from ._environment import settings
 from ._history import comparable, kinds
@@ -196,7 +208,7 @@ class _Server:
             refuse(f"this library has version {VERSION} of the protocol")
         chosen.update(params=request["params"], deviations=request["deviations"], network=request.get("network"))
         chosen.update(duplicates=request.get("duplicates"), timed=request.get("timed"), tick_ms=request.get("tick_ms"))
-        chosen.update(edition=request.get("edition"))
+        chosen.update(edition=request.get("edition"), unlimited_timeouts=request.get("unlimited_timeouts"))
         self.loader, self.ticks_left = Loader(self.path, request["files"]), LOAD_TICKS
         context.texts = self.loader.texts
         model, self.globals = self.loader.load()
@@ -332,7 +344,8 @@ class _Server:
         text = text[:1000].encode(errors="replace").decode()
         place = {"file": context.files[own[-1][0]], "line": own[-1][1]} if own else {}
         if is_refusal and context.phase is not LOADING:
-            return {"error": text, "refused": True, **place}
+            tick = {"tick_ms": error.tick_ms} if isinstance(error, TickTooLong) else {}
+            return {"error": text, "refused": True, **place, **tick}
         if own and context.phase is HANDLER and (remedies := _remedies(error, own[-1])):
             # A deadline is raised at the head of its block, and its cause has the call.
             waits = own_places(error.__cause__) if isinstance(error.__cause__, CancelledError) else []

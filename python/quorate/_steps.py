@@ -14,6 +14,8 @@ from ._tasks.loop import Loop, choice_key
 from ._tasks.names import origin_of_message, origin_of_request
 from ._tasks.orphans import forget
 from ._tasks.reader import Reader
+from ._tasks.repeats import verified
+from ._tasks.sessions import rename_apart
 from ._tasks.task import Task, key_of
 from ._tasks.waits import Wait, running
 from ._tasks.writer import Writer
@@ -71,7 +73,7 @@ def step(request: Json) -> Json:
             "`on_tick` may only change fields that no `until` and no guard reads, and those cannot wait for `now()`; "
             "use `sleep` or a timer"
         )
-    outcome = {"state": _state(node, loop), "effects": _effects()}
+    outcome = verified(request, {"state": _state(node, loop), "effects": _effects()})
     if not me._role._is_store:
         # A client library that this step has made wakes all tasks.
         if "partial" in request and loop.touched is not None and not (loop.clients or is_bounded(request)):
@@ -233,6 +235,9 @@ def _state(node: Any, loop: Loop) -> Json:
     seen = Seen()
     state, writer = fields_of(node, seen), Writer(node, seen)
     tasks = loop.write(writer)
+    if rename_apart(loop.opened, writer):
+        loop.opened = []
+        return _state(node, loop)
     for value, place in list(loose.values()):
         if not writer.holds(value):
             value.dropped(place)

@@ -87,9 +87,9 @@ class Cuts(Case):
         self.check("lookahead_liveness.py", VIOLATED, "served is violated")
 
     def test_a_deadline_repairs_no_starvation(self) -> None:
-        for name in ("deadline_spin.py", "deadline_retry.py"):
+        for name, of_decoupled in ("deadline_spin.py", UNDECIDED), ("deadline_retry.py", VIOLATED):
             self.check(name, VIOLATED, "gets-lock is violated")
-            self.check(f"{name} --search decoupled", UNDECIDED)
+            self.check(f"{name} --search decoupled", of_decoupled)
 
     def test_a_deadline_that_ends_the_starvation_reaches_the_goal(self) -> None:
         gives_up = {"                return\n": "                return\n        self.has_lock = True\n"}
@@ -105,7 +105,7 @@ class Cuts(Case):
         self.check("tick_check_then_write.py", VIOLATED, "ticks of 1000 ms")
         self.check("tick_strict_ms.py", VIOLATED, "ticks of 500 ms")
         self.check("tick_strict_ms.py", VIOLATED, edits={"< expires": "< expires - 800"})
-        self.check("tick_strict_ms.py", HOLDS, "no multiple of 500 ms", edits={"< expires": "<= expires - 1000"})
+        self.check("tick_strict_ms.py", HOLDS, "no multiple of 10 ms", edits={"< expires": "<= expires - 1000"})
 
     def test_a_refinement_judges_its_start_without_a_step(self) -> None:
         for search in ("full", "decoupled"):

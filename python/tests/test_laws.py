@@ -15,10 +15,11 @@ from typing import Any
 
 from laws import real
 from laws.contention import Contention
+from laws.rewrites import REWRITES
 from laws.services import PROGRAMS, Services
 from support import Case
 
-LAWS = 15
+LAWS = 17
 FILES = -(-int(os.environ.get("QUORATE_TEST_SERVICES", 1)) // (LAWS * PROGRAMS))
 STATES_MAX = 200_000
 FIRST_SEED = int(os.environ.get("QUORATE_TEST_SEED", 0))
@@ -102,6 +103,27 @@ class Comparison(Case):
 
 
 class Laws(Comparison):
+    @law
+    def test_a_rewrite_changes_no_verdict(self, random: Random) -> None:
+        model = any_services(random).model(timing=random.choice(["late=1", "late=1, delay=0"]))
+        fault = any_fault(random)
+        original = self.check(model, fault)
+        for rewrite in random.sample(REWRITES, 3):
+            model = rewrite(model)
+        self.assertEqual(self.check(model, fault).verdicts, original.verdicts, self.context)
+
+    @law
+    def test_a_retry_that_replaces_its_read_changes_no_verdict(self, random: Random) -> None:
+        services = Services(random, has_store=True, is_connected=random.random() < 0.3, polls=True)
+        model = services.model(timing=random.choice(["late=2, timeouts=3", "late=2, delay=1, tick=1"]))
+        fault = random.choice([it for it in FAULTS if "partitions" not in it]).format(1)
+        options = f"{fault} --network {random.choice(['unordered', 'fifo'])}"
+        kept = self.check(f"import quorate\nquorate._declare.chosen['edition'] = 'former-calls'\n{model}", options)
+        replaced = self.check(model, options)
+        self.assert_kept(kept, replaced)
+        self.assert_not_hidden(replaced, kept)
+        self.assert_alike(replaced, self.check(model, options, "decoupled"))
+
     @law
     def test_a_timed_violation_is_an_untimed_one(self, random: Random) -> None:
         services = any_services(random)

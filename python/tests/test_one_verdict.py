@@ -136,4 +136,6 @@ class OneVerdict(Case):
         """)
         explorer = Explorer(self, "model.py")
         (run,) = (it["code"] for it in explorer.search(explorer.start())["verdicts"] if it["code"])
-        self.assertEqual(claims(explorer.search(run, 2)), {"flashes": "holds", "answered": "violated", BUILT_IN: "holds"})
+        self.assertEqual(
+            claims(explorer.search(run, 2)), {"flashes": "holds", "answered": "violated", BUILT_IN: "holds"}
+        )

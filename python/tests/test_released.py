@@ -1,6 +1,5 @@
 """The files that each release wrote for a model still open. Never change them."""
 
-import json
 import shutil
 import sys
 
@@ -16,7 +15,7 @@ class Released(Case):
             shutil.rmtree(self.folder / "saved")
             newer.rename(self.folder / "saved")
 
-    def assert_opens(self, release, has_other_states=False):
+    def assert_opens(self, release):
         self.copy_release(release)
         self.quorate("check spec.toml", 1, "violated")
         self.quorate("report merge share.json --load model.py", 1, "is violated after")
@@ -24,10 +23,6 @@ class Released(Case):
             self.quorate(f"replay {file} --load model.py", 0, "confirmed")
         resumed = self.report("check model.py --resume saved", 1)
         widths = self.report("check model.py", 1)["statistics"]["widths"]
-        if has_other_states:
-            (stored,) = json.loads((self.folder / "share.json").read_text())["checks"]
-            steps = json.loads((self.folder / "trace.json").read_text())["steps"]
-            widths = stored["statistics"]["widths"][: len(steps) + 1]
         self.assertEqual(resumed["statistics"]["widths"], widths)
 
     def test_a_model_with_handlers(self):
@@ -37,10 +32,10 @@ class Released(Case):
         self.assert_opens("e6f1fd72")
 
     def test_a_model_with_several_tasks_and_sql_sessions(self):
-        self.assert_opens("4372359c/tasks", has_other_states=True)
+        self.assert_opens("4372359c/tasks")
 
     def test_a_model_that_writes_several_rows(self):
-        self.assert_opens("4372359c/rows", has_other_states=True)
+        self.assert_opens("4372359c/rows")
 
     def test_a_model_with_a_clock(self):
         self.assert_opens("4372359c/clock")
@@ -67,6 +62,12 @@ class Released(Case):
         self.quorate("check model.py --resume saved --max-states 200", 3)
         self.quorate("check model.py --resume saved --trace-dir runs", 1)
         self.quorate(f"replay {next(self.folder.glob('runs/*.json'))} --load model.py", 0, "confirmed")
+
+    def test_a_checkpoint_that_cannot_be_continued_stays_whole(self):
+        self.copy_release("4372359c/zookeeper")
+        files = {it: it.read_bytes() for it in self.folder.glob("saved/*/*")}
+        self.quorate("check model.py --resume saved --search full --max-states 3", 3, "stays as it is")
+        self.assertEqual({it: it.read_bytes() for it in self.folder.glob("saved/*/*")}, files)
 
     def test_locks_pass_until_the_model_changes(self):
         self.copy_release("4372359c/locked")

@@ -65,7 +65,7 @@ kinds! {
         "fix the model or the property, or add a deviation that breaks it";
     BoundReached, "bound-reached", Warning,
         "A bound of the model has cut some runs",
-        "raise the bound, or allow `bound-reached` to accept what holds up to it";
+        "give a retry loop a last attempt (`for _ in range(2)`), raise any other bound, or allow `bound-reached`";
     NeverRan, "never-ran", Warning,
         "No step of any check has reached some lines of the model",
         "allow more faults or use a larger instance, or remove the code";

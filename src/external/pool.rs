@@ -46,6 +46,8 @@ impl CallError {
             (Term::Bool(true), ..) => Refusal::new(text),
             _ => return Some(Self::Model(text)),
         };
+        let tick_ms = if let Term::Int(ms @ 1..) = answer["tick_ms"] { ms.try_into().ok() } else { None };
+        let refusal = refusal.needing_tick(tick_ms);
         Some(Self::Refusal(if answer["mistake"] == Term::Bool(true) { refusal.by_mistake() } else { refusal }))
     }
 

@@ -14,7 +14,8 @@ use crate::system::{Caveat, CaveatKind};
 const KEYS: &str =
     "assumptions buffered connections faults history marks network object pools properties timeouts timing";
 /// Each mark, and the values that can have it.
-const MARKS: [(&str, &str); 4] = [("~excess", MESSAGE), ("~optional", TIMER), ("~owner", OPTION), ("~urgent", OPTION)];
+const MARKS: [(&str, &str); 5] =
+    [("~excess", MESSAGE), ("~optional", TIMER), ("~owner", OPTION), ("~slot", MESSAGE), ("~urgent", OPTION)];
 const MESSAGE: &str = "a message";
 const OPTION: &str = "an option";
 const TIMER: &str = "a timer";

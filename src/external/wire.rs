@@ -85,6 +85,7 @@ impl DynamicProtocol for Program {
         let mut keys = vec![("network", json!(setting.network))];
         keys.extend(setting.has_duplicates.then(|| ("duplicates", json!(true))));
         keys.extend(setting.is_timed.map(|is_timed| ("timed", json!(is_timed))));
+        keys.extend(setting.has_unlimited_timeouts.map(|is_unlimited| ("unlimited_timeouts", json!(is_unlimited))));
         keys.extend(setting.tick_ms.map(|tick_ms| ("tick_ms", json!(tick_ms))));
         keys.extend((setting.edition != Edition::Current).then(|| ("edition", json!(setting.edition))));
         self.describe(params, deviations, keys)

@@ -28,6 +28,7 @@ pub(crate) use self::data::Kind;
 use self::outline::Declaration;
 pub(crate) use self::outline::{ConditionInfo, MemberInfo, Outline, Reads};
 pub(crate) use self::typed::Erase;
+use crate::dynamic::Term;
 use crate::refusal::Breakdown;
 pub(crate) use crate::system::Mark;
 use crate::system::{
@@ -254,6 +255,10 @@ pub(crate) trait Behaviour: Send + Sync {
     fn has_mark(&self, input: Input, mark: Mark) -> bool;
     /// A number for the key of a choice together with the [owner](Mark::Owner) of one of its options.
     fn owner(&self, _key: u32, _option: Input) -> Option<u32> {
+        None
+    }
+    /// The value of a message's [`Mark::Slot`].
+    fn slot(&self, _message: u32) -> Option<&Term> {
         None
     }
     /// The simpler state of a node, unless it is down, and what is left of a message to it or from it, if that belongs

@@ -12,11 +12,14 @@ use super::steps::Steps;
 use super::verify::Twins;
 use super::words::Words;
 use crate::behaviour::Behaviour;
-use crate::model::{Environment, NetworkKind, Reductions};
+use crate::model::{Edition, Environment, NetworkKind, Reductions};
 use crate::system::{Explain, Observation};
 
 /// Builds the cluster of the same instance and properties in another environment, without reductions.
 type Rebuild = Box<dyn Fn(&Environment) -> Option<AnyCluster> + Send + Sync>;
+
+/// Builds a cluster again in an edition of its model's library.
+type InEdition = dyn Fn(Edition) -> Option<AnyCluster> + Send + Sync;
 
 /// The transition system of any protocol in an environment. [The module documentation](super) defines the rules.
 ///
@@ -28,8 +31,7 @@ pub struct AnyCluster {
     /// What the comparison of twins has shown, once it has passed.
     pub(super) observation: OnceLock<Observation>,
     pub(super) levels: Levels,
-    /// Builds it with the [former names](crate::model::Edition::FormerNames) of its library.
-    pub(super) former: Option<Box<dyn Fn() -> Option<Self> + Send + Sync>>,
+    pub(super) editions: Option<Box<InEdition>>,
     pub(super) rebuild: Option<Rebuild>,
 }
 
@@ -65,7 +67,7 @@ impl AnyCluster {
             twins,
             observation: OnceLock::new(),
             levels: Levels::default(),
-            former: None,
+            editions: None,
             rebuild: None,
         })
     }

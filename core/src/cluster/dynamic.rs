@@ -81,16 +81,25 @@ impl DynamicEntry {
         let code = self.instance(instance)?;
         let declared = &code.code.description().0;
         let edition = instance.environment.fault_options().edition;
-        let usual =
-            Setting { network: declared.network, has_duplicates: false, is_timed: None, tick_ms: None, edition };
+        let usual = Setting {
+            network: declared.network,
+            has_duplicates: false,
+            is_timed: None,
+            has_unlimited_timeouts: None,
+            tick_ms: None,
+            edition,
+        };
         let mut setting = Setting { network: instance.environment.network, ..usual };
         if declared.reads_setting {
             let is_timed = instance.environment.timing().is_some();
             setting.has_duplicates = instance.environment.duplicates.total.allows_any();
             setting.is_timed = (is_timed == (declared.defaults().time == Time::Asynchronous)).then_some(is_timed);
+            let is_unlimited = instance.environment.fault_options().timeouts.total.bound().is_none();
+            let is_other = declared.timeouts.is_some_and(|usual| usual.bound().is_none() != is_unlimited);
+            setting.has_unlimited_timeouts = (declared.editions && is_other).then_some(is_unlimited);
         }
         let tick_ms = instance.environment.timing().map(|timing| timing.tick_ms);
-        setting.tick_ms = tick_ms.filter(|ms| declared.finer_ticks_ms().contains(ms));
+        setting.tick_ms = tick_ms.filter(|ms| declared.takes_tick(*ms));
         if declared.reads_network && setting != usual || setting.tick_ms.is_some() || edition != Edition::Current {
             self.instance_on(instance, Some(setting))
         } else {
@@ -142,10 +151,9 @@ impl DynamicEntry {
             entry.cluster(properties.as_deref(), &instance, Reductions::NONE).ok()
         };
         let (entry, properties, instance) = recipe;
-        let former = move || {
-            entry.cluster(properties.as_deref(), &entry.in_edition(&instance, Edition::FormerNames)?, with).ok()
-        };
-        Ok(AnyCluster { former: Some(Box::new(former)), rebuild: Some(Box::new(rebuild)), ..cluster })
+        let in_edition =
+            move |edition| entry.cluster(properties.as_deref(), &entry.in_edition(&instance, edition)?, with).ok();
+        Ok(AnyCluster { editions: Some(Box::new(in_edition)), rebuild: Some(Box::new(rebuild)), ..cluster })
     }
 }
 

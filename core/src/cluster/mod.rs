@@ -158,6 +158,12 @@
 //! Both the limit of 256 states and that fairness can discard runs. Where they do, a check searches again: without the
 //! limit, or with timers that also fire for free on each weakly fair loop on which they stay set.
 //!
+//! # Repeated reads
+//!
+//! A message of a dynamic protocol may name a *slot*. Sending it removes the messages with that slot between the two
+//! nodes, in both directions, even if it is lost itself. That is no fault. The Python library gives a read and its answer
+//! one slot, so a retry replaces the attempt that its caller has given up.
+//!
 //! # Time
 //!
 //! By default time is *asynchronous*: a timer may fire at any moment, a message may be delayed forever, and the range

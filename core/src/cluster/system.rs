@@ -11,7 +11,9 @@ use super::star::Star;
 use super::steps::Shortcut;
 use super::unlinked::Unlinked;
 use super::verify::{Verifier, audit, confirm_reductions};
+use crate::model::Edition;
 use crate::refusal::{Breakdown, Refusal};
+use crate::running::caught;
 use crate::system::{
     Action, Batch, Census, ConditionVerifier, Declarations, Evidence, Explain, FairInstances, Feature, Label, Labeller,
     Linearization, NodeSystem, ObservableCard, Observation, Omissions, Oversight, Preserved, PropertyCard, PropertySet,
@@ -200,7 +202,14 @@ impl TransitionSystem for AnyCluster {
     }
 
     fn can_restore_tables(&self, saved: &[u32]) -> bool {
+        // A failed attempt leaves values behind, so each one gets a cluster of its own.
+        let fits = |edition| {
+            let cluster = self.editions.as_ref().and_then(|build| build(edition));
+            cluster.is_some_and(|cluster| matches!(caught(|| restore(&cluster.steps, saved)), Ok(Ok(()))))
+        };
+        // The tables of a model that has changed fit no edition, and restoring them reports that.
         follows_rules_of(self.steps.words(), saved)
+            && (fits(Edition::Current) || !Edition::OF_RELEASES.into_iter().any(fits))
     }
 }
 
@@ -215,8 +224,9 @@ impl Explain for AnyCluster {
         former_action(&self.steps, state, index)
     }
 
-    fn with_former_names(&self) -> Option<Box<dyn Explain>> {
-        Some(Box::new(self.former.as_ref()?()?))
+    fn with_former_names(&self) -> Vec<Box<dyn Explain>> {
+        let formers = Edition::OF_RELEASES.into_iter().filter_map(|edition| self.editions.as_ref()?(edition));
+        formers.map(|former| Box::new(former) as Box<dyn Explain>).collect()
     }
 
     fn cluster(&self) -> Option<&dyn std::any::Any> {

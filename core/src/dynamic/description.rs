@@ -237,6 +237,13 @@ impl Declared {
         self.timing.as_ref().filter(|timing| timing.last_tick > 0).map(|timing| (timing.tick_ms, timing.last_tick))
     }
 
+    /// Whether the model can describe itself again with this shorter tick.
+    pub(crate) fn takes_tick(&self, ms: u32) -> bool {
+        let divides =
+            |timing: &DefaultTiming| timing.divisible && ms < timing.tick_ms && timing.tick_ms.is_multiple_of(ms);
+        self.finer_ticks_ms().contains(&ms) || self.timing.as_ref().is_some_and(divides)
+    }
+
     pub(crate) fn finer_ticks_ms(&self) -> &[u32] {
         self.timing.as_ref().map_or(&[], |timing| &timing.finer_ticks_ms)
     }

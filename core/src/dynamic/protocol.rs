@@ -54,7 +54,10 @@ pub struct Setting {
     pub has_duplicates: bool,
     /// Whether it is timed, if the protocol declares the opposite.
     pub is_timed: Option<bool>,
-    /// The tick, if it is one of the `finer_ticks_ms` that the protocol declares.
+    /// Whether early timeouts are unlimited, if the protocol declares `editions` and the opposite.
+    #[doc(hidden)]
+    pub has_unlimited_timeouts: Option<bool>,
+    /// The tick, if it is a shorter one that the protocol accepts.
     pub tick_ms: Option<u32>,
     /// The edition, if the protocol declares `editions`.
     pub edition: Edition,

@@ -16,6 +16,9 @@ pub(super) struct DefaultTiming {
     /// Divisors of the tick with which the clocks show further values, in descending order.
     #[serde(default)]
     pub(super) finer_ticks_ms: Vec<u32>,
+    /// Whether any divisor of the tick can take its place.
+    #[serde(default)]
+    pub(super) divisible: bool,
     /// The longest delay of a message.
     delay_ms: Option<u32>,
     #[serde(default)]

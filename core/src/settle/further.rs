@@ -44,6 +44,13 @@ pub(super) struct Further {
 }
 
 impl Further {
+    /// Whether the question's own limit on states has ended it, and not the quota.
+    pub(super) fn is_at_limit(&self, limits: &Limits, quota: Quota) -> bool {
+        self.decisions.first().ended == Ended::Cut(StopReason::States)
+            && limits.states.is_some_and(|states| states <= quota.states)
+            && self.system.code_work() <= quota.code_work
+    }
+
     pub(super) fn is_too_large(&self) -> bool {
         matches!(self.decisions.first().ended, Ended::Cut(StopReason::States | StopReason::Depth))
     }

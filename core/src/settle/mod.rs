@@ -26,6 +26,7 @@ use self::further::Searcher;
 use self::inquiry::Inquiry;
 pub use self::onward::Start;
 pub use self::question::Question;
+pub use self::ticks::with_tick;
 pub use self::verdicts::{Answer, Settlement, Verdicts};
 use crate::auto::Decided;
 use crate::engine::{Ending, Finding, Path, Progress};

@@ -36,10 +36,10 @@ pub trait Explain: TransitionSystem {
         None
     }
 
-    /// The same system with the names that a release wrote into traces, if those were different.
+    /// The same system with the names that each release wrote into traces, if those may differ.
     #[doc(hidden)]
-    fn with_former_names(&self) -> Option<Box<dyn Explain>> {
-        None
+    fn with_former_names(&self) -> Vec<Box<dyn Explain>> {
+        Vec::new()
     }
 
     /// The `AnyCluster` that has exactly the runs of this system. That type belongs to a higher module.

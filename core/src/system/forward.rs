@@ -79,8 +79,8 @@ macro_rules! forward_group {
             None
         }
 
-        fn with_former_names(&self) -> Option<Box<dyn system::Explain>> {
-            None
+        fn with_former_names(&self) -> Vec<Box<dyn system::Explain>> {
+            Vec::new()
         }
 
         fn cluster(&self) -> Option<&dyn std::any::Any> {

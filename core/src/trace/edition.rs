@@ -24,9 +24,14 @@ pub fn instance_of_code(code: &Code, entry: &dyn Entry) -> Instance {
 
 /// `impossible` returns the first step of the run that a system cannot take.
 fn furthest(stored: &Instance, entry: &dyn Entry, impossible: &dyn Fn(&dyn Explain) -> Option<usize>) -> Instance {
-    let fits_better = |former: &Instance| {
-        let Ok(Some(step)) = entry.build(stored).map(|system| impossible(&*system)) else { return false };
-        entry.build(former).is_ok_and(|system| impossible(&*system).is_none_or(|later| later > step))
-    };
-    entry.in_edition(stored, Edition::FormerNames).filter(fits_better).unwrap_or_else(|| stored.clone())
+    let progress = |instance: &Instance| Some(impossible(&*entry.build(instance).ok()?).unwrap_or(usize::MAX));
+    let mut best = stored.clone();
+    for former in Edition::OF_RELEASES.into_iter().filter_map(|edition| entry.in_edition(stored, edition)) {
+        match progress(&best) {
+            None | Some(usize::MAX) => break,
+            steps if progress(&former) > steps => best = former,
+            Some(_) => {}
+        }
+    }
+    best
 }

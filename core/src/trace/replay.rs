@@ -75,8 +75,8 @@ pub fn replay(system: &dyn Explain, trace: &Trace, property_ix: usize) -> Replay
     if has_all_steps(&replayed) {
         return replayed;
     }
-    let former = system.with_former_names().map(|former| retake(&*former, trace, property_ix).0);
-    former.filter(has_all_steps).unwrap_or(replayed)
+    let formers = system.with_former_names().into_iter();
+    formers.map(|former| retake(&*former, trace, property_ix).0).find(has_all_steps).unwrap_or(replayed)
 }
 
 /// Like [`replay`], but also returns the path if it is confirmed. So it tries no other system for an older trace.

@@ -2,7 +2,8 @@
 
 A request has a tag under `await`, which its answer repeats. It names the task and its position, with a number if that
 is in use. A call that is abandoned keeps its tag in use until the answer has come. A counter would make the states of
-a retry loop infinite, and reusing a tag at once would give a later call the answer to an earlier one.
+a retry loop infinite, and reusing a tag at once would give a later call the answer to an earlier one. Only a
+read can do that: see `repeats`.
 """
 
 from __future__ import annotations
@@ -13,7 +14,8 @@ from .._frames import loose, model_place, position, refuse_at
 from .._order import Set, items_of
 from .._values import Opaque, decode, encode, encode_error, encode_named
 from .identity import identity
-from .names import call_tag, hanging_up, place_of
+from .names import call_tag, hanging_up, is_of_read, place_of
+from .repeats import as_read
 from .waits import RETURN, CancelledError, Future, current_loop, running
 
 TYPE_CHECKING = False
@@ -206,12 +208,15 @@ class Calls:
         place = position(task.coroutine if task else None)
         for asking, to, request in begun:
             tags = {key[1]: it for key, it in self.open.items() if key[0] is to}
-            number = 0
-            while (tag := call_tag(place, number, task_key)) in tags or hanging_up(tag) in tags:
-                number += 1
+            if read := as_read(task, place, to, request, tags):
+                tag, request = read
+            else:
+                number = 0
+                while (tag := call_tag(place, number, task_key)) in tags or hanging_up(tag) in tags:
+                    number += 1
             key = to, tag, *(identity(task, request) if settings.may_copy(running.node.me, to) else ())
-            abandoned = [place_of(other) for other, it in tags.items() if it is None]
-            if len(abandoned) > settings.late and place in abandoned:
+            abandoned = [place_of(other) for other, it in tags.items() if it is None and not is_of_read(other)]
+            if not read and len(abandoned) > settings.late and place in abandoned:
                 self.excess.add(key)
                 emit(*bound_reached())
                 emit("note", f"calls {to} again, and may repeat that any number of times")

@@ -12,6 +12,7 @@ from __future__ import annotations
 from .._environment import settings
 from .._values import decode, encode
 from .names import task_of
+from .sessions import of_tasks, task_of_session
 from .task import key_of
 from .waits import RETURN
 
@@ -40,6 +41,8 @@ def dormant_groups(loop: Any, writer: Writer) -> list[set[Key]]:
     if not idle or loop.clients or writer.node._is_store or settings.has_former_names():
         return []
     ties = [*writer.ties, *((key, key if key in idle else None) for key in loop.tasks)]
+    # A later task with the same key must see that the name is held.
+    ties += [(owner, task_of_session(session.name)) for session, owner in of_tasks(writer)]
     for key, asking in loop.calls.open.items():
         if id(asking) in writer.seen:
             ties.append((writer.seen[id(asking)][2], None if key in loop.calls.excess else task_of(key[1])))

@@ -13,6 +13,7 @@ from .._values import decode
 from .calls import EXCESS, bound_reached
 from .identity import canonical
 from .names import place_of
+from .repeats import SLOT
 from .waits import RETURN
 
 TYPE_CHECKING = False
@@ -75,6 +76,7 @@ def _queued(request: Json, outcome: Json, waiting_in: tuple[str, ...]) -> Json |
             # A session has the name of its task, and no task is kept for this request.
             if call == RETURN or "await" not in sent or _opens_session(to, sent) and not settings.has_former_rules():
                 return None
+            sent.pop(SLOT, None)
             effects.append(["send", to, {call: {**sent, EXCESS: True}}])
         elif kind not in _OF_WAITING:
             return None

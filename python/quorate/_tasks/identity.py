@@ -30,7 +30,7 @@ def identity(task: Task | None, request: dict[str, Any]) -> tuple[Any, ...]:
     """The node that the task serves, those in the arguments, and a checksum. Empty if the tag is used only once."""
     if task is not None and task.key is None:  # It has ended, and has left a call behind.
         task = None
-    if task is not None and task.is_main() and not _is_in_loop(task):
+    if task is not None and not may_recur(task):
         return ()
     seen = Seen()
     origin: list[Any] = [request, fields_of(running.node, seen), running.loop.action_counts]
@@ -43,6 +43,11 @@ def identity(task: Task | None, request: dict[str, Any]) -> tuple[Any, ...]:
     (arguments,) = request.values()
     nodes = [decode(it) for _, it in sorted(arguments.items()) if isinstance(it, dict) and "#node" in it]
     return running.node.sender if task is None else task.key[1], *nodes, checksum
+
+
+def may_recur(task: Task) -> bool:
+    """Whether a task with this key can come to this position again."""
+    return not task.is_main() or _is_in_loop(task)
 
 
 def _is_in_loop(task: Task) -> bool:

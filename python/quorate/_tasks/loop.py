@@ -10,6 +10,7 @@ from .._values import Opaque, decode, decode_error, encode
 from .calls import Asking, Calls, answer
 from .dormant import dormant_groups
 from .names import MAIN, origin_of, origin_of_request, task_key
+from .sessions import Named, task_of_session
 from .task import Task, key_of
 from .waits import CancelledError, Choose, Future, current_loop, running
 
@@ -42,6 +43,8 @@ class Loop:
         self.calls = Calls()
         self.started: tuple[Key, ...] = ()
         """The key of each task that this step has started."""
+        self.opened: list[Named] = []
+        """The sessions that this step has made."""
         self.touched: list[Key] | None = []
         """The keys on whose tasks this step depends, besides its addressee. None for all."""
         self.in_fields: dict[int, str] = {}
@@ -100,8 +103,7 @@ class Loop:
 
     def retire_session(self, name: tuple[Any, ...]) -> None:
         """Makes sure that no later session gets this name."""
-        task = name[1]
-        key = _counted_with(decode(task[-1].json) if origin_of(task) else task)
+        key = _counted_with(task_of_session(name))
         self.closed_sessions[key] = self.closed_sessions.get(key, 0) + 1
 
     def ordered(self) -> list[Task]:
@@ -216,8 +218,8 @@ class Loop:
     def _can_be_seen(self, asking: Asking | None) -> bool:
         """Whether other code can learn that a call is done before the task that awaits it has continued."""
         # With `shield`, the task itself can look at the call after its deadline.
-        is_at_hand = id(asking) in self.in_fields or "shield" in mentions.called
-        return is_at_hand and any(name in ("cancel", "done", "result") for _, name in mentions.attributes)
+        is_at_hand = id(asking) in self.in_fields or mentions.uses("shield")
+        return is_at_hand and any(map(mentions.may_read, ("cancel", "done", "result")))
 
     def _can_be_overtaken(self, sender: Any) -> bool:
         """A task continues some time after its answer has arrived, and a later message may be handled first.
@@ -239,6 +241,10 @@ class Loop:
     def on_disconnect(self, peer: Any) -> None:
         """The connection is gone, and with it all requests and answers."""
         self.touch()
+        is_called = any(key[0] is peer for key in self.calls.open)
+        if is_called and (peer._role_name, running.node.me._role_name) in settings.callers_only:
+            advice = "name it second in `connect`"
+            emit("caveat", "not-explored", f"further calls that fail while a {peer._role_name} is down; {advice}")
         for key in sorted((key for key in self.calls.open if key[0] is peer), key=repr):
             self.calls.close(key, None, ConnectionError(f"the connection to {peer} is lost"))
         for task in self.ordered():

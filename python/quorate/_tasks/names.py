@@ -27,6 +27,7 @@ if TYPE_CHECKING:
     Origin = tuple[Any, ...] | None
 
 MAIN = ("run", None, 0)
+_READ = "#read"
 _CALLERS_MAX = 3
 """How many tasks of a chain of calls an origin names."""
 
@@ -73,6 +74,15 @@ def _callers(tag: Tag) -> list[Key]:
 def call_tag(place: str, number: int, key: Key | None) -> Tag:
     text = f"{place}#{number}" if number else place
     return text if key is None or key == MAIN or settings.has_former_names() else (text, key)
+
+
+def read_tag(place: str, number: int, signature: str, key: Key) -> Tag:
+    """Reads have tags of their own, which a retry may take again."""
+    return call_tag(f"{place}{_READ}{signature}", number, key)
+
+
+def is_of_read(tag: Tag) -> bool:
+    return _READ in (tag if isinstance(tag, str) else tag[0])
 
 
 def task_of(tag: Tag) -> Key | None:

@@ -14,6 +14,7 @@ from .._context import context
 from .._environment import settings
 from .._mentions import mentions
 from .calls import EXCESS, HANG_UP
+from .repeats import SLOT
 from .waits import RETURN
 
 TYPE_CHECKING = False
@@ -42,9 +43,9 @@ def forget(tasks: Json | None, peer: int, is_received: bool, message: Json) -> t
     rest = [it for it in abandoned if it != key or is_stale]
     if is_received:
         return _abandoning(tasks, rest), None
-    # A hang-up finds its blocking call by the tag.
+    # A hang-up finds its blocking call by the tag, and a retry its read.
     role = context.nodes[peer]._role
-    needs_tag = name == HANG_UP or name in role._blocking or EXCESS in fields
+    needs_tag = name == HANG_UP or name in role._blocking or EXCESS in fields or SLOT in fields
     if needs_tag or _may_be_held(role, name, fields) or key == orphan or not is_stale and orphan in abandoned:
         return None
     untagged = {field: value for field, value in fields.items() if field != "~id"}

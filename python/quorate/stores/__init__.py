@@ -41,7 +41,7 @@ else:
         """Each start compiles what it imports, so ZooKeeper waits for its first use."""
         if name not in __all__:
             if _context.context.phase in (_context.HANDLER, _context.PROPERTY) and not name.startswith("_"):
-                _context.refuse(f"`stores` lacks `{name}`{_context.suggestion(name, __all__)}")
+                raise _context.Lacking(f"`stores` lacks `{name}`{_context.suggestion(name, __all__)}")
             raise AttributeError(f"module 'quorate.stores' has no attribute {name!r}")
         from . import _zookeeper
 

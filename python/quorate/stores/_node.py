@@ -9,7 +9,7 @@ from __future__ import annotations
 import json
 import re
 
-from .._context import HANDLER, PROPERTY, context, emit, refuse, suggestion
+from .._context import HANDLER, PROPERTY, Lacking, context, emit, refuse, suggestion
 from .._environment import settings
 from .._nodes import Node, Ref, durable, replace_choices
 from .._tasks import answer, defer
@@ -123,7 +123,7 @@ def _missing_attribute(value: Any, name: str) -> Any:
     if name.startswith("_"):
         raise AttributeError(name)
     has = [it for it in dir(type(value)) if it[0] != "_" and it not in dir(tuple)]
-    refuse(f"the model's `{type(value).__name__}` lacks `{name}`; it has {', '.join(has)}")
+    raise Lacking(f"the model's `{type(value).__name__}` lacks `{name}`; it has {', '.join(has)}")
 
 
 class _Script:
@@ -234,7 +234,7 @@ class Store(Node):
     @classmethod
     def _unknown(cls, name: str) -> str:
         near = super()._unknown(name) or "; add it as a method of a subclass, from the commands that it has"
-        refuse(f"the model of `{cls.__name__}` lacks `{name}`{near}")
+        raise Lacking(f"the model of `{cls.__name__}` lacks `{name}`{near}")
 
     @classmethod
     def _configure(cls) -> Json:

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from .._context import refuse, suggestion
+from .._context import Lacking, refuse, suggestion
 from .._environment import milliseconds, note_duration
 from .._nodes import Local, label, local
 from .._order import items_of
@@ -149,11 +149,9 @@ class Redis(Store):
 
     @classmethod
     def _unknown(cls, name: str) -> str:
-        return (
-            refuse(f"the model of Redis lacks `{name}`; {_INSTEAD[name]}")
-            if name in _INSTEAD
-            else super()._unknown(name)
-        )
+        if name in _INSTEAD:
+            raise Lacking(f"the model of Redis lacks `{name}`; {_INSTEAD[name]}")
+        return super()._unknown(name)
 
     @classmethod
     def _configure(cls, data: Any = None, ttl: Any = None, durability: str = "none") -> dict[str, Any]:

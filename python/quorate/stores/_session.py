@@ -5,6 +5,7 @@ from __future__ import annotations
 from .._context import refuse
 from .._nodes import Generic, local
 from .._tasks import CancelledError, send, shield, spawn
+from .._tasks.sessions import Named
 from .._tasks.waits import current_loop, running
 from ._node import form, incomplete
 
@@ -26,11 +27,8 @@ def ignored(_: Any) -> None:
 
 
 @incomplete
-class Session:
+class Session(Named):
     """A connection of one task. A driver closes it if a call on it is abandoned, and never uses it again."""
-
-    is_replaced = False
-    """Whether its task has opened another in its place."""
 
     def __init__(self, store: Any, *purpose: Any) -> None:
         if running.task is None:
@@ -38,6 +36,7 @@ class Session:
         self.store = store
         self.name = current_loop().session_name(*purpose)
         self.is_open = True
+        current_loop().opened.append(self)
 
     async def call(self, its_form: Callable[..., Any], request: Any, *arguments: Any, opens: Any = "never") -> Any:
         """`opens` is "once" or "again" for the first command: whether one of that name may be open."""
@@ -94,7 +93,7 @@ class Stream(Generic[Event]):
 
 
 async def open_stream(store: Any, request: Any, its_form: Callable[..., Any], kind: type[Stream] = Stream) -> Stream:
-    """A task that opens the same stream again ends the earlier one, so that a loop has finitely many states."""
+    """A task that opens the same stream again ends the earlier one, unless its node still holds that."""
     session = Session(store, request)
     await session.call(ignored, request, opens="again")
     return kind(session, its_form.__name__)

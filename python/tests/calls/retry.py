@@ -4,7 +4,10 @@ from quorate import Node, eventually, wait_for
 
 
 class Server(Node):
+    is_pinged = False
+
     def ping(self):
+        self.is_pinged = True
         return True
 
 

@@ -67,12 +67,13 @@ def _caught(lines: list[str], error: str) -> list[str]:
 class Services:
     """The programs of one file."""
 
-    def __init__(self, random: Random, *, has_store: bool, is_connected: bool) -> None:
+    def __init__(self, random: Random, *, has_store: bool, is_connected: bool, polls: bool = False) -> None:
         self._random = random
         self._has_store = has_store
         self._is_connected = is_connected
         self._methods: list[str] = []
-        self.programs = [self._method(self._block(random.choice([1, 1, 2]))) for _ in range(PROGRAMS)]
+        blocks = (self._poll() if polls else self._block(random.choice([1, 1, 2])) for _ in range(PROGRAMS))
+        self.programs = [self._method(block) for block in blocks]
         """The name of each one's method."""
 
     def client(self) -> str:
@@ -116,6 +117,17 @@ class Services:
     def _simple(self) -> list[str]:
         sleep = f"await sleep({self._random.randint(1, 3)})"
         return [self._random.choice([sleep, f"await {self._call()}", f"if await {self._call()}: {_MARK}"])]
+
+    def _poll(self) -> list[str]:
+        """A loop that repeats a read, between writes that change its answer."""
+        read, write = self._random.choice(
+            [("server.get()", "server.put(True)"), ("redis.get('k')", "redis.set('k', 1)")]
+        )
+        before = self._random.choice(["pass", f"send({write})"])
+        missed = self._random.choice(["await sleep(1)", f"{_MARK}; break", f"{_MARK}; await {write}"])
+        late = self._random.choice(["pass", _MARK, f"await {write}"])
+        attempt = [f"if await wait_for({read}, {self._random.randint(1, 3)}): break", missed]
+        return [before, "while True:", *_indented(["try:", *_indented(attempt), f"except TimeoutError: {late}"])]
 
     def _block(self, depth: int) -> list[str]:
         if not depth:

@@ -1,7 +1,7 @@
-//! Accepts the locks and the checkpoints that version 0.4 wrote for a model in Python.
+//! Accepts the locks that earlier versions wrote for a model in Python.
 //!
-//! Neither file names its version. So where one does not fit, it is tried with a former [`Edition`] of the library. A
-//! model that has changed fits neither.
+//! A lock does not name its version. So where one does not fit, it is tried with each former [`Edition`] of the library.
+//! A model that has changed fits none.
 
 use super::build::build;
 use super::context::Context;
@@ -12,26 +12,25 @@ use crate::run::checked::CheckOutcome;
 use crate::run::judge::{Failure, lockable_counts};
 use crate::spec::{CheckRequest, Lock};
 
-/// The same check in another edition, if its model has editions.
-pub(super) fn in_edition(context: &Context<'_>, edition: Edition) -> Option<CheckRequest> {
-    let instance = context.entry.in_edition(&context.check.instance, edition)?;
-    Some(CheckRequest { instance, ..context.check.clone() })
-}
+const VERSIONS: [(&str, Edition); 2] = [("0.5", Edition::FormerCalls), ("0.4", Edition::FormerRules)];
 
-/// Removes the failure of a lock that has the counts of version 0.4. The verdicts stay those of today's rules.
+/// Removes the failure of a lock that has the counts of an earlier version. The verdicts stay those of today's rules.
 pub(super) fn accept_former_lock(context: &Context<'_>, outcome: &mut CheckOutcome) {
     // A check that fails anyway is not worth a second search.
     if let [Failure::CountMoved { locked, .. }] = outcome.failures[..]
-        && former_counts(context, locked) == Some(locked)
+        && let Some((version, _)) = VERSIONS.iter().find(|(_, it)| former_counts(context, *it, locked) == Some(locked))
     {
         outcome.failures.clear();
-        let note = "the lock has the counts of quorate 0.4, which take a second search; run `check --update-lock`";
-        context.progress.note(note.to_owned());
+        let remedy = "run `check --update-lock`";
+        context
+            .progress
+            .note(format!("the lock has the counts of quorate {version}, which take a second search; {remedy}"));
     }
 }
 
-fn former_counts(context: &Context<'_>, locked: Lock) -> Option<Lock> {
-    let mut check = in_edition(context, Edition::FormerRules)?;
+fn former_counts(context: &Context<'_>, edition: Edition, locked: Lock) -> Option<Lock> {
+    let instance = context.entry.in_edition(&context.check.instance, edition)?;
+    let mut check = CheckRequest { instance, ..context.check.clone() };
     // A search with more states cannot match, and may be far larger than today's.
     check.limits.states = Some(locked.states.saturating_add(1));
     let mut context = Context { check: &check, checkpoints: None, ..*context };

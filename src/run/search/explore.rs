@@ -6,7 +6,6 @@ use super::build::Built;
 use super::context::Context;
 use crate::cluster::{Entry, original_name};
 use crate::engine::{Checkpoints, Resources, Settings, StopWhen, Workers};
-use crate::model::Edition;
 use crate::run::checked::CheckConclusion;
 use crate::run::worker;
 use crate::settle::{Answer, answer};
@@ -45,9 +44,7 @@ fn settings_of(context: &Context<'_>, built: &Built<'_>) -> Settings {
 /// The settings that must match for a checkpoint to be resumed.
 fn identity(check: &CheckRequest, entry: &dyn Entry, properties: &[PropertyCard]) -> Json {
     let properties: Vec<String> = properties.iter().map(|card| format!("{} ({:?})", card.name, card.kind)).collect();
-    // A checkpoint of a former edition does not name it.
-    let current = entry.in_edition(&check.instance, Edition::Current);
-    let mut identity = json!({ "instance": current.as_ref().unwrap_or(&check.instance), "properties": properties });
+    let mut identity = json!({ "instance": check.instance, "properties": properties });
     identity["instance"]["protocol"] = original_name(entry).into();
     if let Some(revision) = entry.revision(&check.instance) {
         identity["revision"] = revision.into();

@@ -9,6 +9,7 @@ mod explore;
 mod judge;
 mod replay;
 mod survey;
+mod tick;
 
 use std::time::Instant;
 
@@ -16,18 +17,18 @@ use self::build::build;
 use self::context::Context;
 pub use self::context::RunOptions;
 pub(crate) use self::context::{Hardware, Policy};
-use self::editions::{accept_former_lock, in_edition};
+use self::editions::accept_former_lock;
 use self::explain::explain;
 use self::explore::explore;
 use self::judge::judge;
 use self::replay::replay;
 use self::survey::survey;
+use self::tick::with_needed_tick;
 use super::checked::{CheckConclusion, CheckOutcome, CheckResult};
 use super::judge::{Failure, failures_of};
 use crate::cluster::{Entry, handlers_behave};
 use crate::engine::{Checkpoints, Progress, Statistics, StopReason};
 use crate::memory::Resident;
-use crate::model::Edition;
 use crate::settle::Verdicts;
 use crate::spec::{CheckRequest, Expected};
 use crate::system::PropertyCard;
@@ -57,15 +58,8 @@ pub(crate) fn search_with(
         resident: Resident::now(),
     };
     let conclusion = conclude(&context);
-    let resumes = context.checkpoints.as_ref().is_some_and(|it| it.resume.is_some());
-    if resumes
-        && matches!(conclusion, CheckConclusion::Rejected(_))
-        && let Some(check) = in_edition(&context, Edition::FormerNames)
-    {
-        let conclusion = conclude(&Context { check: &check, ..context });
-        if !matches!(conclusion, CheckConclusion::Rejected(_)) {
-            return CheckResult { check, conclusion };
-        }
+    if let Some(finer) = with_needed_tick(&context, &conclusion) {
+        return search_with(finer, entry, options, policy, None, hardware, progress);
     }
     CheckResult { check, conclusion }
 }

@@ -144,6 +144,7 @@ impl Dynamic {
             Mark::Urgent => "~urgent",
             Mark::Owner => "~owner",
             Mark::Excess => "~excess",
+            Mark::Slot => "~slot",
         };
         self.payload(input).fields().first()?.1.get(field)
     }
@@ -513,6 +514,10 @@ impl Behaviour for Dynamic {
 
     fn has_mark(&self, input: Input, mark: Mark) -> bool {
         !matches!(self.mark(input, mark), None | Some(Term::Null | Term::Bool(false)))
+    }
+
+    fn slot(&self, message: u32) -> Option<&Term> {
+        self.mark(Input::Message(message), Mark::Slot).filter(|slot| !matches!(slot, Term::Null | Term::Bool(false)))
     }
 
     fn owner(&self, key: u32, option: Input) -> Option<u32> {

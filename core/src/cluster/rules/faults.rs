@@ -3,7 +3,7 @@
 use super::clock::first_word;
 use super::split::WHOLE;
 use super::targets::Targets;
-use crate::behaviour::Outline;
+use crate::behaviour::{Mark, Outline};
 use crate::model::{Clocks, Environment, NetworkKind};
 use crate::system::{StepKind, Word};
 
@@ -89,7 +89,11 @@ impl Layout {
             clocks,
             first_clock: first_word(kind),
             budgets,
-            free_kinds: if outline.connections.is_empty() { free_kinds } else { 0 },
+            free_kinds: if outline.connections.is_empty() && !outline.marks.contains(&Mark::Slot) {
+                free_kinds
+            } else {
+                0
+            },
         }
     }
 

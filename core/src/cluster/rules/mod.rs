@@ -43,6 +43,7 @@ pub(crate) struct Rules {
     has_timeouts: bool,
     look_ahead: LookAhead,
     has_excess: bool,
+    has_slots: bool,
     has_urgent_options: bool,
     drops_stale: bool,
     tracked: Option<Messages>,
@@ -62,6 +63,11 @@ impl Rules {
         let (has_connections, has_timeouts) = (!outline.connections.is_empty(), targets.awaiting.contains(&true));
         if has_connections && environment.network == NetworkKind::Duplicating {
             return Err("this protocol has connections, which need the network `fifo` or `unordered`".to_owned());
+        }
+        // The reductions that keep the messages themselves know no slots, and decline both timeouts and ticks.
+        let has_slots = outline.marks.contains(&Mark::Slot);
+        if has_slots && !has_timeouts && environment.timing().is_none() {
+            return Err("the mark `slot` needs timed mode, or a budget of timeouts".to_owned());
         }
         if let Some(ms) = outline.clock_tick_ms
             && environment.timing().is_none_or(|timing| timing.tick_ms != ms)
@@ -97,6 +103,7 @@ impl Rules {
             has_timeouts,
             look_ahead: options.look_ahead,
             has_excess: outline.marks.contains(&Mark::Excess),
+            has_slots,
             has_urgent_options: outline.marks.contains(&Mark::Urgent),
             drops_stale: reductions.stale_messages,
             tracked,
@@ -178,6 +185,11 @@ impl Rules {
     /// Whether messages may be [beyond a bound](Mark::Excess).
     pub(crate) fn has_excess(&self) -> bool {
         self.has_excess
+    }
+
+    /// Whether messages can [replace](Mark::Slot) earlier ones.
+    pub(crate) fn has_slots(&self) -> bool {
+        self.has_slots
     }
 
     pub(crate) fn within_steps(&self) -> WithinSteps {

@@ -1,6 +1,7 @@
 //! What steps do to [connections](crate::cluster#connections). They change the inboxes of both ends.
 
 use super::moves::Move;
+use super::repeats::remove_replaced;
 use crate::cluster::nodes::NodeGraphs;
 use crate::cluster::rules::{Flights, message_of};
 use crate::cluster::words::Words;
@@ -34,7 +35,10 @@ impl<'a> Connections<'a> {
         }
         for (peer, bundle) in step.sends().filter(|(peer, _)| channels.are_connected(node, *peer)) {
             let is_refused = channels.serves(peer, node) && self.words.state(peer, nodes[peer]).is_down();
-            if !self.is_closed(node, word, step, peer) || is_refused && self.has_messages_of(peer, nodes[peer], node) {
+            let is_carried =
+                !self.is_closed(node, word, step, peer) || is_refused && self.has_messages_of(peer, nodes[peer], node);
+            remove_replaced(self.words, node, peer, bundle, nodes);
+            if is_carried {
                 nodes[peer] = self.words.put(peer, nodes[peer], bundle);
             }
             if is_refused {

@@ -12,6 +12,7 @@ mod labels;
 mod liveness;
 mod moves;
 mod prospects;
+mod repeats;
 mod rows;
 mod shortcuts;
 mod timeouts;

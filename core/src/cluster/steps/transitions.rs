@@ -6,6 +6,7 @@ use super::Steps;
 use super::connections::Connections;
 use super::global::{GlobalStep, edit_nodes};
 use super::moves::{Delivery, Head, Move, Moves, delivered, read_moves, take_first};
+use super::repeats::remove_replaced;
 use crate::cluster::rules::{Cost, WHOLE};
 use crate::cluster::words::Row;
 use crate::model::InFlightAcrossSides;
@@ -105,14 +106,14 @@ impl Steps {
             out.abandon();
             return false;
         }
-        if self.rules().has_connections() || self.rules().has_timeouts() {
+        if self.rules().has_connections() || self.rules().has_timeouts() || self.rules().has_slots() {
             self.edit_coupled(node, step, split, state, out);
             return self.record(step, state, out);
         }
         self.apply_paid(node, step, split, state, out)
     }
 
-    /// Edits the words of the nodes for a step that may also close connections, or free the timers of other nodes.
+    /// Edits the words of the nodes for a step that may also close connections, replace messages or free timers.
     #[cold]
     fn edit_coupled(&self, node: usize, step: &Move<'_>, split: Word, state: &[Word], out: &mut Successors) {
         let (words, connections) = (self.words(), Connections::of(self.words()));
@@ -120,6 +121,7 @@ impl Steps {
         next[node] = step.word;
         connections.carry(node, state[node], step, &mut next);
         for (receiver, bundle) in step.sends().filter(|(to, _)| !self.graphs().channels().are_connected(node, *to)) {
+            remove_replaced(words, node, receiver, bundle, &mut next);
             if split == WHOLE || !self.is_lost_between(split, node, receiver) {
                 next[receiver] = words.add(receiver, next[receiver], bundle);
             }

@@ -59,7 +59,7 @@ pub struct FaultOptions {
     pub edition: Edition,
 }
 
-/// How much of version 0.4 the Python library imitates.
+/// How much of the earlier versions the Python library imitates.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 #[doc(hidden)]
@@ -67,11 +67,18 @@ pub enum Edition {
     /// Nothing.
     #[default]
     Current,
-    /// Tasks, calls and sessions are numbered in the order of their start. That adds states, and changes no verdict.
+    /// Version 0.5: no read replaces another, and a session may get the name of one that is still held.
+    FormerCalls,
+    /// Version 0.4: tasks, calls and sessions are also numbered in the order of their start.
     /// A write of SQL locks its rows in one step, with a warning.
     FormerNames,
     /// It also follows the rules that were corrected since. This is for counts, and never for verdicts.
     FormerRules,
+}
+
+impl Edition {
+    /// Those in which a stored run or checkpoint may have been written, latest first.
+    pub(crate) const OF_RELEASES: [Self; 2] = [Self::FormerCalls, Self::FormerNames];
 }
 
 /// How thoroughly a cluster looks for the timeouts that [need no budget](crate::cluster#timeouts).

@@ -12,4 +12,6 @@ pub(crate) enum Mark {
     Owner,
     /// A message beyond a bound. One in flight stands for any number of equal ones.
     Excess,
+    /// A message that replaces those between the same two nodes which have the same value in this mark.
+    Slot,
 }
