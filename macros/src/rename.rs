@@ -25,10 +25,7 @@ pub(crate) fn derive(input: &DeriveInput) -> syn::Result<TokenStream> {
 
 /// Renames every field of every form.
 pub(crate) fn implementation(ident: &Ident, generics: &Generics, forms: impl IntoIterator<Item = Form>) -> TokenStream {
-    let arms = forms.into_iter().map(|(path, fields)| {
-        let values: Vec<Ident> = (0..fields.len()).map(|ix| format_ident!("value{ix}")).collect();
-        quote!(#path { #(#fields: ref #values),* } => #path { #(#fields: Rename::rename(#values, names)),* })
-    });
+    let arms = arms(forms, |value| quote!(Rename::rename(#value, names)));
     let mut generics = generics.clone();
     generics.type_params_mut().for_each(|param| param.bounds.push(parse_quote!(::quorate::model::Rename)));
     let (introduced, used, bounds) = generics.split_for_impl();
@@ -43,4 +40,42 @@ pub(crate) fn implementation(ident: &Ident, generics: &Generics, forms: impl Int
             }
         }
     }
+}
+
+/// An expression that renames a value with `Rename`, or else with `Permute`, or else clones it.
+pub(crate) fn permuted(value: &Ident) -> TokenStream {
+    quote!({
+        #[allow(unused_imports)]
+        use ::quorate::short::generated::{ByClone as _, ByPermute as _, ByRename as _};
+        (&&&::quorate::short::generated::Permuting(#value)).quorate_permuted(quorate_names)
+    })
+}
+
+/// Like [`implementation`], for a symmetry that is only guessed. The fields need no trait.
+pub(crate) fn guess(ident: &Ident, generics: &Generics, forms: impl IntoIterator<Item = Form>) -> TokenStream {
+    let arms = arms(forms, permuted);
+    let mut generics = generics.clone();
+    for param in generics.type_params_mut() {
+        param.bounds.push(parse_quote!(::quorate::model::Permute));
+        param.bounds.push(parse_quote!(::core::clone::Clone));
+    }
+    let (introduced, used, bounds) = generics.split_for_impl();
+    quote! {
+        #[automatically_derived]
+        #[allow(unused_variables, deprecated, clippy::init_numbered_fields, clippy::needless_borrow)]
+        impl #introduced ::quorate::model::Permute for #ident #used #bounds {
+            fn permute(&self, quorate_names: &::quorate::model::Renaming<'_>) -> Self {
+                match *self { #(#arms,)* }
+            }
+        }
+    }
+}
+
+/// The arms of a `match` that builds each form again, from the `image` of each field.
+fn arms(forms: impl IntoIterator<Item = Form>, image: fn(&Ident) -> TokenStream) -> impl Iterator<Item = TokenStream> {
+    forms.into_iter().map(move |(path, fields)| {
+        let values: Vec<Ident> = (0..fields.len()).map(|ix| format_ident!("value{ix}")).collect();
+        let images = values.iter().map(image);
+        quote!(#path { #(#fields: ref #values),* } => #path { #(#fields: #images),* })
+    })
 }

@@ -145,6 +145,11 @@ impl Declaration {
         self.roles().find(|role| role.ident == *ident)
     }
 
+    /// The roles that the reductions try as symmetric, if the protocol declares none.
+    pub(crate) fn guessed_symmetric(&self) -> impl Iterator<Item = &Role> {
+        self.roles().filter(|role| role.count.is_some() && self.symmetric.is_empty() && self.actor().is_none())
+    }
+
     /// The type of the actors, if they are written by hand.
     pub(crate) fn actor(&self) -> Option<&Type> {
         self.roles().next().filter(|role| matches!(role.body, RoleBody::Actor(_))).map(|role| &role.ty)

@@ -56,7 +56,7 @@
 //! | `calls Register;` | the history is the calls of a [`Sequential`](crate::model::Sequential) object |
 //! | `network Fifo;` | the [network](crate::model::NetworkKind) that the protocol assumes |
 //! | `connect client, server => Msg::Closed;` | the nodes of two roles have [connections](crate::model::Protocol::closed), and get this notice when one closes. The network becomes `Fifo` |
-//! | `symmetric client;` | roles whose nodes are interchangeable. Declared data gets its [`Rename`](crate::model::Rename) |
+//! | `symmetric client;` | roles whose nodes are interchangeable, for `--reduce symmetry`. Without this part, the faster searches try each role. Declared data gets its [`Rename`](crate::model::Rename) |
 //! | `always name(server, client) { … }` | a property |
 //! | `refines name(server) -> Commit { … }` | a [`Refinement`]: the body maps the nodes to an [`Abstract`] state |
 //! | `assume name(server) { … }` | an [assumption](crate::model::Assumption) that a check can name |
@@ -92,8 +92,12 @@
 //! The evidence is the fields that the body names. For a sentence of your own, write `-> Option<Evidence>` before the
 //! body, and return what a [long property](crate::model::Property) returns.
 //!
-//! A body that uses only fields and the standard library is evaluated once for each value of those fields. One that
-//! calls your own functions or methods, or compares two plain variables, reads whole nodes.
+//! A body is evaluated once for each value of the fields that it takes from nodes. It reads whole nodes if it compares
+//! two, or passes one to your own function or method. So pass the fields instead.
+//!
+//! In `always_step` the body must also be plainly true when its fields do not change, as `n.after.term >= n.before.term`
+//! is. Otherwise it reads whole nodes, to see every step. It is enough to start it with `n.after.term == n.before.term ||`.
+//!
 //! `in_flight`, or `history` together with a role, is evaluated
 //! in every state, and the reduced search cannot decide it.
 //!
@@ -111,6 +115,7 @@
 mod context;
 mod found;
 mod member;
+mod permuting;
 mod refinement;
 mod seen;
 mod setup;
@@ -136,6 +141,7 @@ pub mod generated {
     pub use super::context::{Input, Roles};
     pub use super::found::Found;
     pub use super::member::{current, facts, tick};
+    pub use super::permuting::{ByClone, ByPermute, ByRename, Permuting};
     pub use super::seen::{change, each_change, seen};
     pub use super::setup::{Initial, NextIds};
 }

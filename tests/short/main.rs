@@ -7,6 +7,7 @@
 
 #[path = "../../examples/counter/src/lib.rs"]
 mod counter;
+mod derived;
 #[allow(dead_code, reason = "its `main`")]
 #[path = "../../examples/counter/src/bin/first.rs"]
 mod first_counter;

@@ -2,7 +2,7 @@
 
 Usage: service.py PROGRAM
 
-`.ci/example` runs it. The crate is built in the profile `dev` in CARGO_TARGET_DIR, where the engine is compiled already.
+`.ci/example` runs it. The crate is built in the profile `dev` in CARGO_TARGET_DIR, which has the engine already.
 """
 
 import os

@@ -223,6 +223,11 @@ pub(crate) trait Behaviour: Send + Sync {
     /// A linearization of the client calls in a history.
     fn linearization(&self, history: u32) -> Option<Linearization>;
 
+    /// See [`Protocol::is_tested_by`](crate::model::Protocol::is_tested_by).
+    fn is_tested_by(&self, _property: &str, _node: usize) -> bool {
+        false
+    }
+
     /// A condition's reading of one node. Each condition numbers its readings separately.
     fn read(&self, condition: usize, node: usize, view: NodeView) -> u32;
     /// The same for the history, for a condition that reads [both](Reads::NodesAndHistory).

@@ -84,7 +84,7 @@ pub(crate) struct Outline {
     pub(crate) finer_ticks_ms: Vec<u32>,
     /// The reductions that the protocol supports.
     pub(crate) reductions: Reductions,
-    /// Groups of interchangeable members; `None` if the instance declares no symmetry.
+    /// Groups of interchangeable members. They are a guess unless `reductions` has symmetry.
     pub(crate) groups: Option<Vec<Vec<usize>>>,
     /// Whether recording a fact can fail, which is a violation even if no condition reads the history.
     pub(crate) has_fallible_history: bool,

@@ -78,7 +78,11 @@ pub(crate) trait Erase: Protocol {
             properties: Self::properties(),
             assumptions: Self::assumptions(),
             observables: Self::observables(),
-            symmetry: if const { Self::REDUCTIONS.symmetry } { self.symmetry() } else { None },
+            symmetry: if const { Self::REDUCTIONS.symmetry } {
+                self.symmetry()
+            } else {
+                Self::GUESSED_SYMMETRY.map(|guess| guess(&self))
+            },
             parts: self.storage_parts(),
         };
         Erased(Box::new((self, tables)))
@@ -503,6 +507,10 @@ impl<P: Protocol> Behaviour for Typed<P> {
         P::linearization(self.history(history))
     }
 
+    fn is_tested_by(&self, property: &str, node: usize) -> bool {
+        self.0.is_tested_by(property, Id::from(node))
+    }
+
     fn read(&self, condition: usize, node: usize, view: NodeView) -> u32 {
         let node = self.node(node, view);
         match self.condition(condition) {
@@ -573,7 +581,7 @@ impl<P: Protocol> Behaviour for Typed<P> {
     }
 
     fn rename(&self, kind: Kind, number: u32, images: &[u8]) -> u32 {
-        if const { !P::REDUCTIONS.symmetry } {
+        if const { !P::REDUCTIONS.symmetry && P::GUESSED_SYMMETRY.is_none() } {
             return number;
         }
         let (Some(symmetry), names) = (&self.1.symmetry, Renaming::new(images)) else { return number };

@@ -74,7 +74,7 @@ pub use role::{Commands, Role};
 pub use roster::{Member, Roster};
 pub use values::gather::Gather;
 pub use values::ids::Ids;
-pub use values::rename::{Rename, Renaming};
+pub use values::rename::{Permute, Rename, Renaming};
 
 pub use crate::compat::steps::{SAVE_KEY, SYNC_PREFIX};
 pub use crate::refusal::Refusal;

@@ -199,6 +199,10 @@ pub trait Protocol: Sized + Send + Sync + 'static {
         None
     }
 
+    /// What the reductions try and verify if no symmetry is declared. The full search never uses it.
+    #[doc(hidden)]
+    const GUESSED_SYMMETRY: Option<fn(&Self) -> Symmetry<Self>> = None;
+
     /// Whether delivering `message` to `node` has no effect now and will never have one, not even after a crash and a
     /// restart. Only checks with the reduction `stale-messages` use it, and they [confirm](crate::cluster) it. Stale
     /// messages are then not in flight, so a property that reads the complete state
@@ -215,6 +219,12 @@ pub trait Protocol: Sized + Send + Sync + 'static {
     /// evaluated all the same.
     fn applies(&self, property: &str) -> bool {
         true
+    }
+
+    /// Whether each change of this node tests the `always_step` property with this name, even if its reading stays.
+    #[doc(hidden)]
+    fn is_tested_by(&self, property: &str, node: Id) -> bool {
+        false
     }
 
     /// Which properties are about a feature or a fault that is off, and why the defaults are violated, if they are.
@@ -428,7 +438,7 @@ pub enum Reading<P: Protocol> {
     PerStep(OfStep<P>),
 }
 
-type Renamer<T> = fn(&T, &Renaming<'_>) -> T;
+pub(super) type Renamer<T> = fn(&T, &Renaming<'_>) -> T;
 
 /// Which members of a protocol are interchangeable, and how its values are renamed.
 ///

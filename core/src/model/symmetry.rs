@@ -4,6 +4,7 @@ use std::fmt;
 
 use stateright::actor::{Actor, Id};
 
+use super::protocol::Renamer;
 use super::{History, Protocol, Rename, Renaming, Roster, Symmetry};
 
 impl<P: Protocol> Symmetry<P> {
@@ -44,23 +45,41 @@ impl<P: Protocol> Symmetry<P> {
             storage: Rename::rename,
             message: Rename::rename,
             timer: Rename::rename,
-            options: |options, names| renamed_options(options, names),
+            options: |options, names| Self::renamed_options(options, names, Rename::rename),
             history: Rename::rename,
             fact: Rename::rename,
         }
     }
-}
 
-/// Sorted options, such as one for each member, stay sorted after renaming.
-fn renamed_options<R: Rename + Ord>(options: &[R], names: &Renaming<'_>) -> Vec<R> {
-    let (mut renamed, is_sorted) = (Vec::with_capacity(options.len()), options.is_sorted());
-    // There are few, and a sort would be compiled for each protocol.
-    for option in options {
-        let option = option.rename(names);
-        let at = if is_sorted { renamed.partition_point(|other| *other <= option) } else { renamed.len() };
-        renamed.insert(at, option);
+    /// Like [`of_groups`](Self::of_groups), with a function for each kind of value.
+    #[doc(hidden)]
+    #[allow(clippy::too_many_arguments, reason = "only `protocol!` calls it")]
+    pub fn guessed(
+        groups: &[&[Id]],
+        state: Renamer<<P::Actor as Actor>::State>,
+        storage: Renamer<<P::Actor as Actor>::Storage>,
+        message: Renamer<<P::Actor as Actor>::Msg>,
+        timer: Renamer<<P::Actor as Actor>::Timer>,
+        options: Renamer<Vec<<P::Actor as Actor>::Random>>,
+        history: Renamer<P::History>,
+        fact: Renamer<<P::History as History>::Fact>,
+    ) -> Self {
+        let groups = groups.iter().filter(|group| group.len() > 1).map(|group| group.to_vec()).collect();
+        Self { groups, state, storage, message, timer, options, history, fact }
     }
-    renamed
+
+    /// Sorted options, such as one for each member, stay sorted after renaming.
+    #[doc(hidden)]
+    pub fn renamed_options<R: Ord>(options: &[R], names: &Renaming<'_>, rename: Renamer<R>) -> Vec<R> {
+        let (mut renamed, is_sorted) = (Vec::with_capacity(options.len()), options.is_sorted());
+        // There are few, and a sort would be compiled for each protocol.
+        for option in options {
+            let option = rename(option, names);
+            let at = if is_sorted { renamed.partition_point(|other| *other <= option) } else { renamed.len() };
+            renamed.insert(at, option);
+        }
+        renamed
+    }
 }
 
 impl<P: Protocol> fmt::Debug for Symmetry<P> {

@@ -5,7 +5,8 @@ use quote::{ToTokens, format_ident, quote};
 use syn::punctuated::Punctuated;
 use syn::{Attribute, Generics, Ident, Item, ItemEnum, Path, Token, Type, Visibility, parse_quote};
 
-use crate::rename::{Form, implementation, members};
+use crate::reads::Words;
+use crate::rename::{Form, guess, implementation, members};
 use crate::syntax::{Declaration, Listed, kebab, summary};
 
 /// The traits of every value in a state. Messages, timers and choices are also ordered.
@@ -93,13 +94,17 @@ fn data(declaration: &Declaration, mut item: Item) -> TokenStream {
             vis.clone_from(&declaration.vis);
         }
     };
+    // A pattern may not compile for such a type, and a guess must not add an error.
+    let words = Words::of(item.to_token_stream());
+    let is_unusual = ["cfg", "packed"].iter().any(|word| words.names(&format_ident!("{word}")));
+    let is_renamed = !is_unusual || !declaration.symmetric.is_empty();
     let ordered = TRAITS.into_iter().chain(["PartialOrd", "Ord"]);
     let (derives, rename) = match &mut item {
         Item::Enum(item) => {
             widen(&mut item.vis);
             let forms = item.variants.iter().map(|variant| (&variant.ident, &variant.fields));
             let forms = forms.map(|(variant, fields)| (quote!(Self::#variant), members(fields)));
-            let rename = rename(declaration, &item.ident, &item.generics, forms);
+            let rename = rename(declaration, &item.ident, &item.generics, forms).filter(|_| is_renamed);
             if is_param(declaration, &item.ident) {
                 let choice = choice_param(item);
                 return quote!(#choice #rename);
@@ -116,7 +121,7 @@ fn data(declaration: &Declaration, mut item: Item) -> TokenStream {
                 field.vis = parse_quote!(pub(crate));
             }
             let rename = rename(declaration, &item.ident, &item.generics, [(quote!(Self), members(&item.fields))]);
-            (derives(&item.attrs, ordered), rename)
+            (derives(&item.attrs, ordered), rename.filter(|_| is_renamed))
         }
         Item::Type(item) => {
             widen(&mut item.vis);
@@ -142,12 +147,19 @@ fn choice_param(item: &ItemEnum) -> TokenStream {
     quote!(::quorate::choice_param! { #derives #(#attrs)* #vis enum #ident { #(#options),* } })
 }
 
-/// Implements `Rename` if the protocol has a symmetry.
+/// Implements `Rename` if the protocol declares a symmetry, and `Permute` if one is guessed.
 pub(super) fn rename(
     declaration: &Declaration,
     ident: &Ident,
     generics: &Generics,
     forms: impl IntoIterator<Item = Form>,
 ) -> Option<TokenStream> {
+    if declaration.guessed_symmetric().next().is_some() {
+        // With a lifetime or an associated type, a field may lack the trait that the compiler chooses for it.
+        let is_plain = generics.type_params().all(|param| param.bounds.is_empty())
+            && generics.lifetimes().next().is_none()
+            && generics.where_clause.is_none();
+        return is_plain.then(|| guess(ident, generics, forms));
+    }
     (!declaration.symmetric.is_empty()).then(|| implementation(ident, generics, forms))
 }

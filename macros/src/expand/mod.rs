@@ -15,6 +15,7 @@ use quote::{format_ident, quote, quote_spanned};
 use syn::spanned::Spanned;
 use syn::{Ident, ImplItem};
 
+use crate::rename::permuted;
 use crate::syntax::{Connection, Declaration, History, RoleBody, Setup, kebab, summary};
 
 pub(crate) fn protocol(declaration: &Declaration) -> TokenStream {
@@ -94,6 +95,8 @@ fn items(declaration: &Declaration) -> Vec<(&'static str, TokenStream)> {
         let roles = quote!(#model::Symmetry::of_roles(&#model::Protocol::roster(self), &[#(#roles),*]));
         items.push(("symmetry", quote!(fn symmetry(&self) -> Option<#model::Symmetry<Self>> { Some(#roles) })));
     }
+    items.extend(guessed_symmetry(declaration).map(|item| ("GUESSED_SYMMETRY", item)));
+    items.extend(conditions::is_tested_by(declaration).map(|item| ("is_tested_by", item)));
     let is_connected = !declaration.connections.is_empty();
     items.extend(is_connected.then(|| ("closed", closed(declaration))));
     if let Some(kind) = declaration.network.clone().or_else(|| is_connected.then(|| format_ident!("Fifo"))) {
@@ -106,6 +109,26 @@ fn items(declaration: &Declaration) -> Vec<(&'static str, TokenStream)> {
     }
     items.extend(history(declaration));
     items
+}
+
+fn guessed_symmetry(declaration: &Declaration) -> Option<TokenStream> {
+    let model = quote!(::quorate::model);
+    let groups: Vec<TokenStream> = declaration.guessed_symmetric().map(roles::ids).collect();
+    let image = permuted(&format_ident!("value"));
+    let renamer = quote!(|value, quorate_names| #image);
+    (!groups.is_empty()).then(|| {
+        quote! {
+            #[allow(clippy::needless_borrow)]
+            const GUESSED_SYMMETRY: Option<fn(&Self) -> #model::Symmetry<Self>> = Some(|protocol| {
+                #model::Symmetry::<Self>::guessed(
+                    &[#(#groups),*],
+                    #renamer, #renamer, #renamer, #renamer,
+                    |options, names| #model::Symmetry::<Self>::renamed_options(options, names, #renamer),
+                    #renamer, #renamer,
+                )
+            });
+        }
+    })
 }
 
 fn closed(declaration: &Declaration) -> TokenStream {

@@ -6,6 +6,7 @@ use std::time::{Duration, Instant};
 use super::forecast::{Forecast, forecast};
 use crate::cli::{Session, Streams};
 use crate::engine::{Activity, Method, Phase, Stage, Statistics};
+use crate::exit::Exit;
 use crate::report::numbers::{bytes, count, counted};
 use crate::report::{cut, width as width_of};
 use crate::run::{Board, EventListener, Live, RunEvent};
@@ -20,8 +21,17 @@ const SILENCE: Duration = Duration::from_millis(300);
 /// A run that takes this long is worth the time to optimise the engine.
 const WORTH_OPTIMISING: Duration = Duration::from_secs(10);
 
+/// The level at which a crate from `new` compiles the engine.
+const QUICK_LEVEL: &str = "z";
+
 /// What to do about an engine that was compiled at this level, if it is slow.
 fn speed_note(opt_level: &str) -> Option<String> {
+    if opt_level == QUICK_LEVEL {
+        return Some(format!(
+            "this engine is built for quick compiles, and one line makes its searches about four times as fast\n  \
+             in Cargo.toml, change `quorate-core = {{ opt-level = \"{QUICK_LEVEL}\"` to `quorate-core = {{ opt-level = 2`"
+        ));
+    }
     (!["2", "3"].contains(&opt_level)).then(|| {
         format!(
             "searches are several times as fast if quorate-core has opt-level 2, and not {opt_level}\n  \
@@ -40,7 +50,10 @@ pub(crate) fn shown<'w, T>(
     let mut line = Line { live_width: session.live_width, started: Instant::now(), last: None, on_screen: 0 };
     let mut speed_note = speed_note(quorate_core::OPT_LEVEL);
     let result = run(&mut |update, board| {
-        if let Some(note) = speed_note.take_if(|_| line.started.elapsed() > WORTH_OPTIMISING) {
+        let is_cut = matches!(update, RunEvent::Ended(it) if matches!(it.exit(), Exit::Undecided | Exit::Interrupted));
+        let is_quick = quorate_core::OPT_LEVEL == QUICK_LEVEL;
+        let patience = if is_cut && is_quick { SILENCE } else { WORTH_OPTIMISING };
+        if let Some(note) = speed_note.take_if(|_| line.started.elapsed() > patience) {
             line.clear(streams.err);
             streams.note(&note);
         }
@@ -265,6 +278,15 @@ mod tests {
             row[..written.len()].copy_from_slice(&written);
         }
         assert!(screen.contains("1,000,000 distinct") && row.iter().all(|letter| *letter == ' '), "{screen:?}");
+    }
+
+    #[test]
+    fn the_note_quotes_the_line_of_a_new_crate() {
+        let folder = tempfile::tempdir().unwrap();
+        let session = Session { folder: folder.path().to_owned(), ..Session::new(&[]) };
+        session.run(["new", "design"], &mut Vec::new(), &mut Vec::new());
+        let manifest = std::fs::read_to_string(folder.path().join("design/Cargo.toml")).unwrap();
+        assert!(manifest.contains(speed_note(QUICK_LEVEL).unwrap().split('`').nth(1).unwrap()), "{manifest}");
     }
 
     #[test]

@@ -93,7 +93,11 @@ fn is_small(subject: &Subject) -> bool {
 impl Case {
     /// With a reduction, the system is one that it takes as it is. `None` if it takes none, or the size is wrong.
     pub fn new(family: Family, seed: u64, reduction: Option<&dyn Reduction>) -> Option<Self> {
-        let mut subject = family.draw(seed);
+        Self::of(family, seed, family.draw(seed), reduction)
+    }
+
+    /// The same for a protocol from elsewhere. `family` and `seed` name it.
+    pub fn of(family: Family, seed: u64, mut subject: Subject, reduction: Option<&dyn Reduction>) -> Option<Self> {
         if reduction.is_some_and(|it| it.card().consumes_no_ops) {
             subject.instance.environment.no_op = NoOpDelivery::Consume;
         }

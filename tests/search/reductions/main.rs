@@ -8,6 +8,7 @@
 //! | `inspected` | the closer comparison of one reduction, which must fail without any one of its guards |
 //! | `reduced`, `commuting`, `decoupled` | what that comparison is for each |
 //! | `lopsided` | an election whose symmetry has one small flaw |
+//! | `short` | random protocols in `protocol!`, whose symmetry and readings the macro derives |
 //! | `manual` | the table of features against searches |
 //! | `asserted` | the same tests as a module of `quorate-core`, whose unit tests have debug assertions |
 //!
@@ -23,6 +24,7 @@ mod inspected;
 mod lopsided;
 mod manual;
 mod reduced;
+mod short;
 mod verdicts;
 
 /// This build takes one in so many of the random cases.

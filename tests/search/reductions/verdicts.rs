@@ -12,7 +12,7 @@ use super::THINNING;
 use super::case::{CUT_STATES, Case, Mistake, Tally};
 use super::generators::{Dice, Family, Subject};
 
-fn compare(case: &Case, open: PropertySet, method: Method, reductions: Reductions, tally: &mut Tally) {
+pub fn compare(case: &Case, open: PropertySet, method: Method, reductions: Reductions, tally: &mut Tally) {
     let Subject { entry, instance, .. } = &case.subject;
     let names: Vec<String> = open.iter().map(|ix| case.name(ix).to_owned()).collect();
     let Ok(system) = entry.build_for(&names, instance, reductions) else { return };

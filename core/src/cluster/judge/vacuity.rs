@@ -31,6 +31,7 @@ pub(crate) fn vacuity(judge: &Judge, property_ix: usize) -> Option<Vacuity> {
         PropertyKind::Always if condition.info.reads != Reads::History => None,
         PropertyKind::Always if has_no_answer(judge, condition) => Some(Vacuity::NoCallReturns),
         PropertyKind::Always => is_constant().then_some(Vacuity::HistoryUnchanged),
+        PropertyKind::AlwaysStep if has_unread_step(judge, &conditions.cards[property_ix].name) => None,
         PropertyKind::AlwaysStep => is_constant().then_some(Vacuity::NoStep),
         PropertyKind::NoDeadlock => {
             (is_constant() && !judge.finds_in(start, property_ix)).then_some(Vacuity::NothingPending)
@@ -62,17 +63,29 @@ fn never_found(condition: &CachedCondition) -> bool {
 fn is_constant(judge: &Judge, condition: &CachedCondition, start: &[Word]) -> bool {
     match condition.info.reads {
         Reads::History => judge.graphs().histories().all(|history| history == judge.words.history_of(start)),
-        Reads::Nodes => judge.readings(condition, start).into_iter().enumerate().all(|(node, first)| {
-            // Every table has the state of a node before it starts.
-            let occurs = |state: &u32| {
-                judge.rules().targets().crashing[node] || *judge.graphs().state(node, *state) != NodeState::down(None)
-            };
-            (0..judge.graphs().state_count(node) as u32)
-                .filter(occurs)
-                .all(|state| judge.reading(condition, node, state) == first)
-        }),
+        Reads::Nodes => judge
+            .readings(condition, start)
+            .into_iter()
+            .enumerate()
+            .all(|(node, first)| states(judge, node).all(|state| judge.reading(condition, node, state) == first)),
         Reads::NodesAndHistory | Reads::World => false,
     }
+}
+
+/// Whether a node has changed whose every change tests this property.
+fn has_unread_step(judge: &Judge, property: &str) -> bool {
+    let graphs = judge.graphs();
+    (0..judge.rules().node_count()).filter(|node| graphs.behaviour().is_tested_by(property, *node)).any(|node| {
+        let mut values = states(judge, node).map(|state| graphs.state(node, state).life);
+        values.next().is_some_and(|first| values.any(|value| value != first))
+    })
+}
+
+/// The states of a node. Its table also has the state before it starts.
+fn states(judge: &Judge, node: usize) -> impl Iterator<Item = u32> {
+    (0..judge.graphs().state_count(node) as u32).filter(move |state| {
+        judge.rules().targets().crashing[node] || *judge.graphs().state(node, *state) != NodeState::down(None)
+    })
 }
 
 /// Whether a condition looks for a linearization, and never among calls that have an answer. It may skip some histories,

@@ -113,7 +113,7 @@ impl NodeGraphs {
         let groups = match &behaviour.outline().groups {
             _ if behaviour.is_dynamic() => vec![(0..members.len()).collect()],
             // Twins are compared only along the steps that a search has taken.
-            Some(groups) if behaviour.outline().reductions.symmetry && !self.has_real_nodes() => groups.clone(),
+            Some(groups) if !self.has_real_nodes() => groups.clone(),
             Some(_) | None => Vec::new(),
         };
         let pairs = groups.iter().flat_map(|group: &Vec<usize>| group.windows(2)).map(|pair| [pair[0], pair[1]]);

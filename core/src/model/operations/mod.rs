@@ -31,7 +31,7 @@ use serde::ser::SerializeStruct;
 use serde::{Serialize, Serializer};
 use stateright::actor::Id;
 
-use super::{Datum, Gather, History, Rename, Renaming};
+use super::{Datum, Gather, History, Permute, Rename, Renaming};
 use crate::system::words::is_for_display;
 use crate::system::{Linearization, Value};
 
@@ -102,27 +102,34 @@ pub enum CallFact<O, A> {
     Returned(Id, A),
 }
 
-impl<O: Rename, A: Rename> Rename for Operations<O, A> {
-    fn rename(&self, names: &Renaming<'_>) -> Self {
-        Self(self.0.rename(names))
-    }
-}
-
-impl<O: Rename, A: Rename> Rename for Call<O, A> {
-    fn rename(&self, names: &Renaming<'_>) -> Self {
-        let Self { operation, after, answer } = self;
-        Self { operation: operation.rename(names), after: after.rename(names), answer: answer.rename(names) }
-    }
-}
-
-impl<O: Rename, A: Rename> Rename for CallFact<O, A> {
-    fn rename(&self, names: &Renaming<'_>) -> Self {
-        match self {
-            Self::Invoked(client, operation) => Self::Invoked(names.id(*client), operation.rename(names)),
-            Self::Returned(client, answer) => Self::Returned(names.id(*client), answer.rename(names)),
+macro_rules! renamed_calls {
+    ($Trait:ident, $method:ident) => {
+        impl<O: $Trait, A: $Trait> $Trait for Operations<O, A> {
+            fn $method(&self, names: &Renaming<'_>) -> Self {
+                Self(self.0.$method(names))
+            }
         }
-    }
+
+        impl<O: $Trait, A: $Trait> $Trait for Call<O, A> {
+            fn $method(&self, names: &Renaming<'_>) -> Self {
+                let Self { operation, after, answer } = self;
+                Self { operation: operation.$method(names), after: after.$method(names), answer: answer.$method(names) }
+            }
+        }
+
+        impl<O: $Trait, A: $Trait> $Trait for CallFact<O, A> {
+            fn $method(&self, names: &Renaming<'_>) -> Self {
+                match self {
+                    Self::Invoked(client, operation) => Self::Invoked(names.id(*client), operation.$method(names)),
+                    Self::Returned(client, answer) => Self::Returned(names.id(*client), answer.$method(names)),
+                }
+            }
+        }
+    };
 }
+
+renamed_calls!(Rename, rename);
+renamed_calls!(Permute, permute);
 
 impl<O, A> Default for Operations<O, A> {
     fn default() -> Self {

@@ -62,6 +62,12 @@ impl FromIterator<Id> for Ids {
     }
 }
 
+impl super::rename::Permute for Ids {
+    fn permute(&self, names: &Renaming<'_>) -> Self {
+        self.rename(names)
+    }
+}
+
 impl Rename for Ids {
     fn rename(&self, names: &Renaming<'_>) -> Self {
         self.iter().map(|id| names.id(id)).collect()

@@ -50,6 +50,21 @@ pub trait Rename {
     fn rename(&self, names: &Renaming<'_>) -> Self;
 }
 
+/// [`Rename`] for the data of a `protocol!` that declares no symmetry. Its author may implement that trait, so the
+/// macro cannot.
+#[doc(hidden)]
+pub trait Permute {
+    /// The value with renamed members.
+    #[must_use]
+    fn permute(&self, names: &Renaming<'_>) -> Self;
+}
+
+impl Permute for Id {
+    fn permute(&self, names: &Renaming<'_>) -> Self {
+        self.rename(names)
+    }
+}
+
 impl Rename for Id {
     fn rename(&self, names: &Renaming<'_>) -> Self {
         names.id(*self)
@@ -63,77 +78,92 @@ macro_rules! nameless {
             fn rename(&self, _: &Renaming<'_>) -> Self {
                 self.clone()
             }
+        }
+
+        impl Permute for $nameless {
+            fn permute(&self, _: &Renaming<'_>) -> Self {
+                self.clone()
+            }
         })*
     };
 }
 
 nameless!((), bool, char, i8, i16, i32, i64, isize, u8, u16, u32, u64, usize, String, &'static str);
+nameless!(i128, u128, std::time::Duration);
 
-impl<T: Rename> Rename for Option<T> {
-    fn rename(&self, names: &Renaming<'_>) -> Self {
-        self.as_ref().map(|value| value.rename(names))
-    }
+/// Implements one of the two traits for the containers of the standard library.
+macro_rules! containers {
+    ($Trait:ident, $method:ident) => {
+        impl<T: $Trait> $Trait for Option<T> {
+            fn $method(&self, names: &Renaming<'_>) -> Self {
+                self.as_ref().map(|value| value.$method(names))
+            }
+        }
+
+        impl<T: $Trait> $Trait for Box<T> {
+            fn $method(&self, names: &Renaming<'_>) -> Self {
+                Self::new((**self).$method(names))
+            }
+        }
+
+        impl<T: $Trait> $Trait for Vec<T> {
+            fn $method(&self, names: &Renaming<'_>) -> Self {
+                self.iter().map(|value| value.$method(names)).collect()
+            }
+        }
+
+        impl<T: $Trait> $Trait for VecDeque<T> {
+            fn $method(&self, names: &Renaming<'_>) -> Self {
+                self.iter().map(|value| value.$method(names)).collect()
+            }
+        }
+
+        impl<T: $Trait, const N: usize> $Trait for [T; N] {
+            fn $method(&self, names: &Renaming<'_>) -> Self {
+                self.each_ref().map(|value| value.$method(names))
+            }
+        }
+
+        impl<T: $Trait + Ord> $Trait for BTreeSet<T> {
+            fn $method(&self, names: &Renaming<'_>) -> Self {
+                self.iter().map(|value| value.$method(names)).gather()
+            }
+        }
+
+        impl<K: $Trait + Ord, V: $Trait> $Trait for BTreeMap<K, V> {
+            fn $method(&self, names: &Renaming<'_>) -> Self {
+                self.iter().map(|(key, value)| (key.$method(names), value.$method(names))).gather()
+            }
+        }
+
+        impl<A: $Trait, B: $Trait> $Trait for (A, B) {
+            fn $method(&self, names: &Renaming<'_>) -> Self {
+                (self.0.$method(names), self.1.$method(names))
+            }
+        }
+
+        impl<A: $Trait, B: $Trait, C: $Trait> $Trait for (A, B, C) {
+            fn $method(&self, names: &Renaming<'_>) -> Self {
+                (self.0.$method(names), self.1.$method(names), self.2.$method(names))
+            }
+        }
+
+        impl<A: $Trait, B: $Trait, C: $Trait, D: $Trait> $Trait for (A, B, C, D) {
+            fn $method(&self, names: &Renaming<'_>) -> Self {
+                (self.0.$method(names), self.1.$method(names), self.2.$method(names), self.3.$method(names))
+            }
+        }
+
+        impl<M: $Trait> $Trait for Envelope<M> {
+            fn $method(&self, names: &Renaming<'_>) -> Self {
+                Self { src: names.id(self.src), dst: names.id(self.dst), msg: self.msg.$method(names) }
+            }
+        }
+    };
 }
 
-impl<T: Rename> Rename for Box<T> {
-    fn rename(&self, names: &Renaming<'_>) -> Self {
-        Self::new((**self).rename(names))
-    }
-}
-
-impl<T: Rename> Rename for Vec<T> {
-    fn rename(&self, names: &Renaming<'_>) -> Self {
-        self.iter().map(|value| value.rename(names)).collect()
-    }
-}
-
-impl<T: Rename> Rename for VecDeque<T> {
-    fn rename(&self, names: &Renaming<'_>) -> Self {
-        self.iter().map(|value| value.rename(names)).collect()
-    }
-}
-
-impl<T: Rename, const N: usize> Rename for [T; N] {
-    fn rename(&self, names: &Renaming<'_>) -> Self {
-        self.each_ref().map(|value| value.rename(names))
-    }
-}
-
-impl<T: Rename + Ord> Rename for BTreeSet<T> {
-    fn rename(&self, names: &Renaming<'_>) -> Self {
-        self.iter().map(|value| value.rename(names)).gather()
-    }
-}
-
-impl<K: Rename + Ord, V: Rename> Rename for BTreeMap<K, V> {
-    fn rename(&self, names: &Renaming<'_>) -> Self {
-        self.iter().map(|(key, value)| (key.rename(names), value.rename(names))).gather()
-    }
-}
-
-impl<A: Rename, B: Rename> Rename for (A, B) {
-    fn rename(&self, names: &Renaming<'_>) -> Self {
-        (self.0.rename(names), self.1.rename(names))
-    }
-}
-
-impl<A: Rename, B: Rename, C: Rename> Rename for (A, B, C) {
-    fn rename(&self, names: &Renaming<'_>) -> Self {
-        (self.0.rename(names), self.1.rename(names), self.2.rename(names))
-    }
-}
-
-impl<A: Rename, B: Rename, C: Rename, D: Rename> Rename for (A, B, C, D) {
-    fn rename(&self, names: &Renaming<'_>) -> Self {
-        (self.0.rename(names), self.1.rename(names), self.2.rename(names), self.3.rename(names))
-    }
-}
-
-impl<M: Rename> Rename for Envelope<M> {
-    fn rename(&self, names: &Renaming<'_>) -> Self {
-        Self { src: names.id(self.src), dst: names.id(self.dst), msg: self.msg.rename(names) }
-    }
-}
+containers!(Rename, rename);
+containers!(Permute, permute);
 
 /// Implements [`Rename`] for structs and enums, as `#[derive(quorate::Rename)]` does. List all of their fields.
 /// `no ids in` is for types that contain no member, even if their fields lack the trait.
