@@ -70,6 +70,8 @@ OTHERS = [
     "boxes = [[c.n] for c in clients]\nboxes[0].append(1)\nreturn sum(map(sum, boxes)) <= LIMIT",
     "return max(c.n == 1 or c.n - 1 for c in clients) is True",
     "return sum(c.n / 10 for c in clients) != 0.3",
+    "n = 0\ntry:\n    for c in clients:\n        n += 1\n        if TEST:\n            return True\n    return True\n"
+    "finally:\n    assert n != 2",
 ]
 """Their items depend on each other, or on their order."""
 KINDS = ["always", "always_step", "no_deadlock", "eventually", "eventually_always", "always_possible", "leads_to"]
@@ -200,6 +202,37 @@ class Diagrams(Case):
                 def loses(): assert not any(c.n == 3 and c.index == {index} for c in clients)
             """)
             self.quorate("check model.py --search decoupled", 1, "loses is violated")
+
+    def test_a_diagram_that_a_call_contradicts_is_dropped(self):
+        # The diagram says that the property is violated everywhere, so one example would stand for all combinations.
+        wrong = "from quorate._diagrams.forest import Forest; Forest.export = lambda *_: {'root': 1, 'tests': []}"
+        for head in ("", wrong):
+            self.model(f"""
+                {head}
+                class Server(Node):
+                    def fetch(self): return "job"
+                class Worker(Node):
+                    busy = False
+                    async def run(self):
+                        await server.fetch()
+                        self.busy = True
+                        await server.fetch()
+                        self.busy = False
+                server, workers = Server.one(), Worker.many(8)
+                @always
+                def not_only_the_last_idle():
+                    scanned = 0
+                    try:
+                        for worker in workers:
+                            scanned += 1
+                            if not worker.busy:
+                                return True
+                        scanned = 0
+                        return True
+                    finally:
+                        assert scanned < len(workers)
+            """)
+            self.quorate("check model.py --search decoupled", 1, "not-only-the-last-idle is violated")
 
     def test_twenty_clients_need_few_calls(self):
         self.model("""

@@ -46,13 +46,18 @@ if not _quorate_end:
     for TARGET in _quorate_all:
         pass
 elif _quorate_end[0] == "return":
+    ({others}) = [None] * {other_count}
+    del ({others}), ({carried})
     return _quorate_end[1]
 else:
     ({carried}) = _quorate_end[1]
     ({others}) = [None] * {other_count}
     del ({others})
 """
-"""Variables that are not carried from item to item are unbound, so a wrong choice of them ends in a `NameError`."""
+"""Variables that are not carried from item to item are unbound, so a wrong choice of them ends in a `NameError`.
+
+A `return` carries none, and a `finally` may still read them.
+"""
 
 
 @contextmanager

@@ -2,7 +2,8 @@
 //!
 //! A model may give a [`Diagram`] of a condition, for one centre and all readings of the leaves so far. Two beginnings
 //! of combinations that lead to the same vertex have the same future, so only the cheaper one is continued. The diagram
-//! only sorts combinations: what the property says of each sort still comes from a call of the condition.
+//! only sorts combinations: what the property says of each sort still comes from a call of the condition. If that
+//! contradicts the diagram, the search starts again without diagrams of the property.
 //!
 //! The verifier of symmetry would enumerate the images of each combination. So it does not get these, and each diagram
 //! is compared with those of the images of its centre instead.
@@ -71,6 +72,11 @@ impl Sort {
     pub(super) fn is_known(&self) -> bool {
         !self.vertices.contains(&Diagram::UNKNOWN)
     }
+
+    /// Whether each condition has evidence: for each choice of ends, that of the property and then its trigger.
+    pub(super) fn results(&self) -> Option<SmallVec<[bool; 4]>> {
+        self.is_known().then(|| self.vertices.iter().map(|vertex| *vertex == Diagram::EVIDENCE).collect())
+    }
 }
 
 impl Diagrams {
@@ -85,7 +91,7 @@ impl Diagrams {
             Some(Hindrance::Asymmetry(pair)) if scene.combination_count(|_| false) > ASYMMETRIC_COMBINATIONS_MAX => {
                 return Err(Stop::Asymmetry(pair));
             }
-            None if tables.star().has_diagrams() && is_large(tables, readings, scene) => {}
+            None if tables.has_diagrams(readings.property_ix()) && is_large(tables, readings, scene) => {}
             _ => return Ok(None),
         }
         // A condition on steps is also called for each end alone.

@@ -9,7 +9,7 @@ use std::rc::Rc;
 use indexmap::IndexSet;
 use rustc_hash::{FxBuildHasher, FxHashMap, FxHashSet};
 
-use super::diagrams::Diagrams;
+use super::diagrams::{Diagrams, Sort};
 use super::menus::{Item, Menu, Reading, Scene};
 use super::readings::Readings;
 use super::sets::{Member, SetIx};
@@ -28,6 +28,26 @@ pub(super) struct Evaluation {
     pub(super) asks: bool,
     /// Whether the step ends the trigger without reaching the goal.
     pub(super) lapses: bool,
+}
+
+impl Evaluation {
+    /// Whether it follows from the [results](Sort::results) of diagrams. These know no result where a condition fails.
+    fn agrees_with(self, results: &[bool], property_ix: usize, kind: PropertyKind, is_step: bool) -> bool {
+        match kind.shows_in() {
+            ShowsIn::State | ShowsIn::Step => self.shows.contains(property_ix) == results[0],
+            ShowsIn::Deadlock => is_step || self.misses == results[0],
+            ShowsIn::Graph => {
+                let (before, after) = results.split_at(results.len() / 2);
+                let waits = |results: &[bool]| !results.contains(&false);
+                match is_step {
+                    true => self.lapses == (waits(before) && after[0] && !waits(after)),
+                    false => {
+                        self.shows.is_empty() && self.misses == before[0] && (self.misses && self.asks) == waits(before)
+                    }
+                }
+            }
+        }
+    }
 }
 
 /// The readings before and after a passage, and its cost.
@@ -191,8 +211,8 @@ impl Evaluator {
         };
         if let Some(sorter) = self.diagrams.sorter(tables, &mut self.readings, scene)? {
             let examples = sorter.examples(tables, |_, _| true)?;
-            for (_, items) in &examples {
-                if let Break(found) = self.visit_example(tables, scene, items, &mut stop)? {
+            for example in &examples {
+                if let Break(found) = self.visit_example(tables, scene, example, &mut stop)? {
                     return Ok(Some(found));
                 }
             }
@@ -219,8 +239,8 @@ impl Evaluator {
             Some(sorter) if sorter.examples(tables, |_, _| true)?.iter().all(|(sort, _)| sort.is_known()) => {
                 for (leaf, menu) in scene.menus.iter().enumerate() {
                     for (read, _) in menu.items.iter() {
-                        for (_, items) in sorter.examples(tables, |other, item| other != leaf || item.0 == *read)? {
-                            _ = self.visit_example(tables, scene, &items, &mut keep)?;
+                        for example in sorter.examples(tables, |other, item| other != leaf || item.0 == *read)? {
+                            _ = self.visit_example(tables, scene, &example, &mut keep)?;
                         }
                     }
                 }
@@ -235,12 +255,18 @@ impl Evaluator {
         &mut self,
         tables: &mut Tables<'_, '_>,
         scene: &Scene,
-        items: &[Item],
+        (sort, items): &(Sort, Vec<Item>),
         visit: &mut Visit<'_, T>,
     ) -> Result<ControlFlow<T>, Stop> {
         let (mut readings, passages): (Vec<_>, Vec<_>) = items.iter().copied().unzip();
         readings.insert(0, scene.centres.map(|centre| self.readings.of_centre(tables, centre)));
         let evaluation = self.evaluation(tables, &readings, scene.centres, &passages, Images::Compared)?;
+        let property_ix = self.readings.property_ix();
+        let kind = tables.system().properties()[property_ix].kind;
+        let is_step = readings.iter().any(|[one, other]| one != other);
+        if sort.results().is_some_and(|results| !evaluation.agrees_with(&results, property_ix, kind, is_step)) {
+            return Err(Stop::WrongDiagram(property_ix));
+        }
         Ok(visit(&readings, &passages, evaluation))
     }
 

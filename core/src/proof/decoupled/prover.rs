@@ -36,6 +36,7 @@ pub(super) fn prove(
     // The pairs of nodes that are not exchanged.
     let mut apart = Vec::new();
     let mut doubted = PropertySet::EMPTY;
+    let mut misdrawn = PropertySet::EMPTY;
     // The initial state.
     ledger.statistics().distinct = 1;
     loop {
@@ -50,7 +51,7 @@ pub(super) fn prove(
         }
         ledger.enter(Stage::Searching);
         let mut search = || {
-            let mut round = Round::new(Space::new(Tables::new(ledger, &mut *star, free, without)), &apart)?;
+            let mut round = Round::new(Space::new(Tables::new(ledger, &mut *star, free, without, misdrawn)), &apart)?;
             round.search(doubted)?;
             round.space.tables.enter(Stage::Liveness);
             if free == FreeTimeouts::Never && has_endless_wait(&mut round)? {
@@ -82,6 +83,7 @@ pub(super) fn prove(
                 hubs.extend(star.resolve(conflict));
                 free = FreeTimeouts::Never;
             }
+            Err(Stop::WrongDiagram(property_ix)) => misdrawn = misdrawn.with(property_ix),
             Err(Stop::Doubt(some)) => doubted = some,
             Err(Stop::Asymmetry(pair)) => apart.push(pair),
             Err(Stop::ExchangingTail) => apart.extend(star.leaves().windows(2).map(|pair| [pair[0], pair[1]])),

@@ -35,6 +35,8 @@ pub(super) enum Stop {
     EndlessWait,
     /// These properties need a round that keeps all calls. That one ends with none, once it has findings for them.
     Doubt(PropertySet),
+    /// A call has contradicted a diagram of the property with this index.
+    WrongDiagram(usize),
     /// One leaf alone has too many states.
     LargeLeaf,
     /// No property is open.
@@ -49,6 +51,8 @@ pub(super) struct Tables<'r, 'a> {
     star: &'r mut dyn StarSystem,
     free: FreeTimeouts,
     without: Option<Guard>,
+    /// The properties whose diagrams are wrong.
+    misdrawn: PropertySet,
     rows: FxHashMap<Place, Rc<StarRow>>,
     echoed: FxHashMap<(Echo, Part), Part>,
     renewed: FxHashMap<Place, Box<[FairInstance]>>,
@@ -73,6 +77,7 @@ impl<'r, 'a> Tables<'r, 'a> {
         star: &'r mut dyn StarSystem,
         free: FreeTimeouts,
         without: Option<Guard>,
+        misdrawn: PropertySet,
     ) -> Self {
         let (rows, echoed, renewed, centre_images, part_images) = Default::default();
         let calls = ledger.system().calls();
@@ -81,6 +86,7 @@ impl<'r, 'a> Tables<'r, 'a> {
             star,
             free,
             without,
+            misdrawn,
             rows,
             echoed,
             renewed,
@@ -94,6 +100,10 @@ impl<'r, 'a> Tables<'r, 'a> {
             bytes: 0,
             queued: 0,
         }
+    }
+
+    pub(super) fn has_diagrams(&self, property_ix: usize) -> bool {
+        self.star.has_diagrams() && !self.misdrawn.contains(property_ix)
     }
 
     pub(super) fn system(&self) -> &'a dyn Explain {

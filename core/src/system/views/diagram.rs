@@ -18,6 +18,8 @@ pub struct Diagram {
 }
 
 impl Diagram {
+    /// The result where the condition has evidence.
+    pub(crate) const EVIDENCE: Vertex = 1;
     /// The result where only a call of the condition can tell.
     pub const UNKNOWN: Vertex = 2;
 
