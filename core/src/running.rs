@@ -20,6 +20,9 @@ pub enum Handler {
     OnTimeout,
     OnRandom,
     Other,
+    /// A property or an assumption. Like the next, it belongs to no node.
+    Condition,
+    Record,
 }
 
 /// A call that has not returned yet.
@@ -198,6 +201,8 @@ pub fn calls() -> Vec<Call> {
             3 => Handler::OnTimeout,
             4 => Handler::OnRandom,
             5 => Handler::Other,
+            6 => Handler::Condition,
+            7 => Handler::Record,
             _ => return None,
         };
         let word = word >> HANDLER_BITS;
@@ -222,6 +227,8 @@ impl Handler {
             Self::OnTimeout => "on_timeout",
             Self::OnRandom => "on_random",
             Self::Other => "the protocol's code",
+            Self::Condition => "a property or an assumption",
+            Self::Record => "the history's `record`",
         }
     }
 }

@@ -149,9 +149,10 @@ fn deviation(trace: &Trace, labels: &Labels, catalogue: &[&dyn Entry]) -> Option
         Some(Contrast::NotPossible { step, action, .. }) => {
             first(*step, format!("{PLAIN} does not allow {}", quote(&labels.text(action))))
         }
-        Some(Contrast::Otherwise { step, there }) => {
-            first(*step, difference(labels.steps().get(step.checked_sub(1)?)?, there, labels))
-        }
+        Some(Contrast::Otherwise { step, there }) => first(
+            *step,
+            difference(labels.steps().iter().chain(labels.sequel()).nth(step.checked_sub(1)?)?, there, labels),
+        ),
     })
 }
 

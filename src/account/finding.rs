@@ -85,7 +85,7 @@ impl<'a> Finding<'a> {
     /// Its evidence, its cause, and the command that opens it: a line each.
     pub(crate) fn explanation(&self) -> Vec<String> {
         // A refusal is the reason of its check already.
-        let evidence = self.labels.refusal().is_none().then(|| self.trace.evidence.clone());
+        let evidence = self.labels.refusal().is_none().then(|| self.labels.evidence(self.trace).to_owned());
         let cause = self.cause.as_ref().map(|cause| format!("Cause: {}", cause.sentence));
         let open = self.open_command(str::to_owned).map(|command| format!("Open: {command}"));
         [evidence, cause, open].into_iter().flatten().collect()

@@ -181,6 +181,11 @@ impl<'s> Board<'s> {
                 let runs_programs = job.check.programs.is_some();
                 let sentence = if runs_programs {
                     format!("the set-up or a step of the programs has taken {waited} so far")
+                } else if matches!(call.handler, running::Handler::Condition | running::Handler::Record) {
+                    let code = call.handler.word();
+                    format!(
+                        "{code} has not returned for {waited}: if it ends in each reachable state, use `--search full`"
+                    )
                 } else {
                     let (handler, node) = (call.handler.word(), job.node_name(call.node));
                     format!("`{handler}` of {node} has not returned for {waited}: it may never end")

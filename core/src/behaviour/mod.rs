@@ -216,8 +216,10 @@ pub(crate) trait Behaviour: Send + Sync {
     fn select_facts(&self, facts: u32, readers: &[&str]) -> Option<u32>;
     /// The history after some facts.
     fn record(&self, history: u32, facts: u32) -> u32;
-    /// How the code of a [fallible](Outline::has_fallible_history) history has failed, if it has.
-    fn history_failure(&self, _history: u32) -> Option<Breakdown> {
+    /// How the code of a history has failed, if it has.
+    fn history_failure(&self, history: u32) -> Option<Breakdown>;
+    /// `None` if [`select_facts`](Self::select_facts) rests on no declaration, and keeps each fact that can fail.
+    fn drafts(&self) -> Option<&dyn Drafts> {
         None
     }
     /// A linearization of the client calls in a history.
@@ -288,6 +290,18 @@ pub(crate) trait Behaviour: Send + Sync {
     fn is_dynamic(&self) -> bool {
         false
     }
+}
+
+/// A made-up history. It has no number, so it leaves nothing in the tables.
+pub(crate) type Draft = Box<dyn std::any::Any>;
+
+/// The code of a history and its conditions, for made-up histories.
+pub(crate) trait Drafts {
+    fn first(&self) -> Draft;
+    /// `None` if recording the facts panics.
+    fn after(&self, draft: &Draft, facts: Option<u32>) -> Option<Draft>;
+    /// Whether a condition has evidence in `after`, or in the step to it. `readings` are by node, if it reads nodes.
+    fn finds(&self, condition: usize, readings: &[u32], before: &Draft, after: &Draft) -> bool;
 }
 
 /// The part of a behaviour behind [`Declarations`](crate::system::Declarations). A model that fails in one of these

@@ -52,6 +52,8 @@ pub(crate) struct Outline {
     pub(crate) assumptions: Vec<&'static str>,
     /// The conditions of those that are [guards](crate::model::Protocol::GUARDS).
     pub(crate) guards: Vec<usize>,
+    /// See [`RETRY_BOUND`](crate::model::Protocol::RETRY_BOUND).
+    pub(crate) retry_bound: Option<&'static str>,
     /// The conditions of the properties; then the triggers; then those of the assumptions.
     pub(crate) conditions: Vec<ConditionInfo>,
     /// By condition: where the protocol declares it.
@@ -86,7 +88,7 @@ pub(crate) struct Outline {
     pub(crate) reductions: Reductions,
     /// Groups of interchangeable members. They are a guess unless `reductions` has symmetry.
     pub(crate) groups: Option<Vec<Vec<usize>>>,
-    /// Whether recording a fact can fail, which is a violation even if no condition reads the history.
+    /// Whether recording a fact is expected to fail, so that every search records from the start.
     pub(crate) has_fallible_history: bool,
     /// Whether the observer is off, so that the history stays the first one.
     pub(crate) skips_observer: bool,
@@ -133,6 +135,7 @@ pub(crate) enum Declaration<'a> {
         card: &'a ObservableCard,
         counts_steps: bool,
     },
+    RetryBound(Option<&'static str>),
     StoragePart(&'static str),
     Connection(usize, usize),
     Pool(usize, usize),
@@ -186,6 +189,7 @@ impl Outline {
                 Declaration::Observable { card, counts_steps } => {
                     outline.observables.push((card.clone(), counts_steps));
                 }
+                Declaration::RetryBound(name) => outline.retry_bound = name,
                 Declaration::StoragePart(name) => outline.storage_parts.push(name),
                 Declaration::Connection(one, other) => outline.connections.push((one, other)),
                 Declaration::Pool(one, other) => outline.pools.push((one, other)),

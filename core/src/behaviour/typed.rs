@@ -14,14 +14,16 @@ use stateright::actor::{Actor, Command as ActorCommand, Envelope, Id, Out};
 use super::data::{AnyDatum, Cast, Data};
 use super::outline::{Declaration, Source};
 use super::{
-    Behaviour, Command, ConditionInfo, Erased, Input, Kind, Mark, NodeView, Outline, Reaction, Reads, Reason, StepView,
-    View, WorldView,
+    Behaviour, Command, ConditionInfo, Draft, Drafts, Erased, Input, Kind, Mark, NodeView, Outline, Reaction, Reads,
+    Reason, StepView, View, WorldView,
 };
 use crate::model::encoding::with_topology;
 use crate::model::{
     Assumption, Cause, ChoiceKey, Condition, History, Node, Observable, Property, Protocol, Reading, Renaming, Roster,
     Step, StepCondition, StoragePart, Symmetry, World,
 };
+use crate::refusal::Breakdown;
+use crate::running::attempt;
 use crate::store::{AnyValue, cast};
 use crate::system::words;
 use crate::system::{Caption, Compiled, Evidence, Handler, Linearization, Meaning, Omissions, Value};
@@ -38,6 +40,17 @@ type FactOf<P> = <<P as Protocol>::History as History>::Fact;
 /// A pair and not a struct: the compiler puts generic code into the unit of the first type that it is about. With a
 /// struct the code of all protocols would be one unit, which is compiled again when any of them changes.
 type Typed<P> = (P, Tables<P>);
+
+/// A history, and the facts on which its `record` has panicked. It then stays as it was before them.
+///
+/// The message of the panic is computed again, because it could not be renamed.
+type Past<P> = (<P as Protocol>::History, Option<Box<Vec<FactOf<P>>>>);
+
+/// [`attempt`], compiled only once.
+#[inline(never)]
+fn breakdown_of(run: &mut dyn FnMut()) -> Option<Breakdown> {
+    attempt(run).err()
+}
 
 struct Tables<P: Protocol> {
     untyped: Box<(Outline, Data)>,
@@ -173,8 +186,26 @@ trait Run<P: Protocol>: Behaviour {
         Stored::stored(self.data(), Kind::Facts, number)
     }
 
-    fn history(&self, number: u32) -> &P::History {
+    fn past(&self, number: u32) -> &Past<P> {
         Stored::stored(self.data(), Kind::History, number)
+    }
+
+    fn history(&self, number: u32) -> &P::History {
+        &self.past(number).0
+    }
+
+    #[inline(never)]
+    fn recorded(history: &P::History, facts: &[FactOf<P>]) -> Result<P::History, Breakdown> {
+        let mut next = history.clone();
+        let breakdown = breakdown_of(&mut || {
+            for fact in facts {
+                next.record(fact);
+            }
+        });
+        match breakdown {
+            Some(breakdown) => Err(breakdown),
+            None => Ok(next),
+        }
     }
 
     fn datum(kind: Kind, value: &dyn Any) -> &dyn AnyDatum;
@@ -195,7 +226,7 @@ impl<P: Protocol> Run<P> for Typed<P> {
             Kind::Timer => cast::<TimerOf<P>>(value),
             Kind::Options => cast::<Vec<RandomOf<P>>>(value),
             Kind::Facts => cast::<Vec<FactOf<P>>>(value),
-            Kind::History => cast::<P::History>(value),
+            Kind::History => &cast::<Past<P>>(value).0,
         }
     }
 
@@ -293,6 +324,36 @@ impl<P: Protocol> Run<P> for Typed<P> {
 
 const OTHER_VIEW: &str = "a condition is given what it reads";
 
+impl<P: Protocol> Drafts for Typed<P> {
+    fn first(&self) -> Draft {
+        Box::new(self.0.history())
+    }
+
+    fn after(&self, draft: &Draft, facts: Option<u32>) -> Option<Draft> {
+        let facts = match facts {
+            Some(facts) => &self.facts(facts)[..],
+            None => &[],
+        };
+        match Self::recorded(cast(&**draft), facts) {
+            Ok(next) => Some(Box::new(next)),
+            Err(_) => None,
+        }
+    }
+
+    fn finds(&self, condition: usize, readings: &[u32], before: &Draft, after: &Draft) -> bool {
+        let before = cast::<P::History>(&**before);
+        let after = cast::<P::History>(&**after);
+        match self.condition(condition) {
+            Condition::History(find) => find(&self.0, after).is_some(),
+            Condition::Step(StepCondition::History(find)) => before != after && find(&self.0, before, after).is_some(),
+            Condition::Nodes(nodes) => {
+                nodes.judge(&self.0, &[readings, &[nodes.history_reading(&self.0, after)]].concat()).is_some()
+            }
+            Condition::World(_) | Condition::Step(_) => unreachable!("{OTHER_VIEW}"),
+        }
+    }
+}
+
 impl<P: Protocol> Behaviour for Typed<P> {
     fn outline(&self) -> &Outline {
         &self.1.untyped.0
@@ -320,6 +381,7 @@ impl<P: Protocol> Behaviour for Typed<P> {
                 is_guard: P::GUARDS.contains(&assumption.name),
             });
         }
+        add(Declaration::RetryBound(P::RETRY_BOUND));
         for Observable { card, reading } in &self.1.observables {
             add(Declaration::Observable { card, counts_steps: matches!(reading, Reading::PerStep(_)) });
         }
@@ -464,7 +526,8 @@ impl<P: Protocol> Behaviour for Typed<P> {
     }
 
     fn first_history(&self) -> u32 {
-        self.data().number(Kind::History, &self.0.history())
+        let first: Past<P> = (self.0.history(), None);
+        self.data().number(Kind::History, &first)
     }
 
     fn observe(&self, steps: &[StepView<'_>]) -> Option<u32> {
@@ -492,11 +555,21 @@ impl<P: Protocol> Behaviour for Typed<P> {
     }
 
     fn record(&self, history: u32, facts: u32) -> u32 {
-        let mut next = self.history(history).clone();
-        for fact in self.facts(facts) {
-            next.record(fact);
-        }
+        let (before, None) = self.past(history) else { return history };
+        let next: Past<P> = match Self::recorded(before, self.facts(facts)) {
+            Ok(next) => (next, None),
+            Err(_) => (before.clone(), Some(Box::new(self.facts(facts).clone()))),
+        };
         self.data().number(Kind::History, &next)
+    }
+
+    fn history_failure(&self, history: u32) -> Option<Breakdown> {
+        let (before, Some(facts)) = self.past(history) else { return None };
+        Self::recorded(before, facts).err()
+    }
+
+    fn drafts(&self) -> Option<&dyn Drafts> {
+        Some(self)
     }
 
     fn omissions(&self, is_complete: bool) -> Omissions {
@@ -585,6 +658,13 @@ impl<P: Protocol> Behaviour for Typed<P> {
             return number;
         }
         let (Some(symmetry), names) = (&self.1.symmetry, Renaming::new(images)) else { return number };
+        let renamed_facts = |facts: &[FactOf<P>]| {
+            let mut renamed = Vec::new();
+            for fact in facts {
+                renamed.push((symmetry.fact)(fact, &names));
+            }
+            renamed
+        };
         match kind {
             Kind::State => self.data().number(Kind::State, &(symmetry.state)(self.state(number), &names)),
             Kind::Storage => self.data().number(Kind::Storage, &(symmetry.storage)(self.storage(number), &names)),
@@ -595,14 +675,16 @@ impl<P: Protocol> Behaviour for Typed<P> {
             }
             Kind::Timer => self.data().number(Kind::Timer, &(symmetry.timer)(self.timer(number), &names)),
             Kind::Options => self.data().number(Kind::Options, &(symmetry.options)(self.options(number), &names)),
-            Kind::Facts => {
-                let mut facts = Vec::new();
-                for fact in self.facts(number) {
-                    facts.push((symmetry.fact)(fact, &names));
-                }
-                self.data().number(Kind::Facts, &facts)
+            Kind::Facts => self.data().number(Kind::Facts, &renamed_facts(self.facts(number))),
+            Kind::History => {
+                let (history, failed) = self.past(number);
+                let failed = match failed {
+                    Some(facts) => Some(Box::new(renamed_facts(facts))),
+                    None => None,
+                };
+                let renamed: Past<P> = ((symmetry.history)(history, &names), failed);
+                self.data().number(Kind::History, &renamed)
             }
-            Kind::History => self.data().number(Kind::History, &(symmetry.history)(self.history(number), &names)),
         }
     }
 

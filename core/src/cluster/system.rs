@@ -165,6 +165,7 @@ impl TransitionSystem for AnyCluster {
             has_stopped_time: self.steps.shortcuts().contains(Shortcut::StoppedTime),
             finer_ticks_ms: outline.finer_ticks_ms.clone(),
             plain_assumptions: outline.plain_assumptions(),
+            retry_bound: outline.retry_bound,
         }
     }
 

@@ -127,12 +127,20 @@ pub struct Decisions {
     findings: Vec<Option<Finding>>,
     cuts: Cuts,
     attempts: Vec<Attempt>,
+    /// The properties whose runs are shown with more steps than were found.
+    lengthened: PropertySet,
 }
 
 impl Decisions {
     /// The result of one search. `findings` is indexed by property.
     pub fn new(search: SearchRun, findings: Vec<Option<Finding>>) -> Self {
-        Self { searches: vec![search], findings, attempts: Vec::new(), cuts: Cuts::default() }
+        Self {
+            searches: vec![search],
+            findings,
+            attempts: Vec::new(),
+            lengthened: PropertySet::EMPTY,
+            cuts: Cuts::default(),
+        }
     }
 
     /// What the other searches have done for the undecided properties.
@@ -273,7 +281,18 @@ impl Decisions {
             && finding.depth <= search.statistics.depth
             && kind != PropertyKind::AlwaysPossible;
         let is_whole = search.ended == Ended::Complete && search.graph_cut.is_none();
-        kind.shows_in() != ShowsIn::Graph || is_whole || is_inside
+        !self.lengthened.contains(property_ix) && (kind.shows_in() != ShowsIn::Graph || is_whole || is_inside)
+    }
+
+    /// Notes that the run of a property is shown with fewer faults and more steps.
+    pub(crate) fn note_lengthened(&mut self, property_ix: usize) {
+        self.lengthened = self.lengthened.with(property_ix);
+    }
+
+    /// Removes a finding that is none. No search then answers for its property.
+    pub(crate) fn withdraw(&mut self, property_ix: usize) {
+        self.findings[property_ix] = None;
+        self.searches.iter_mut().for_each(|search| search.answers = search.answers.filter(|ix| ix != property_ix));
     }
 
     /// For a property that a limit left undecided: the number of steps from the start within which nothing was found.

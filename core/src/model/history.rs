@@ -18,7 +18,9 @@ pub trait History: Clone + Eq + Hash + fmt::Debug + Serialize + Send + Sync + 's
     /// What can be recorded.
     type Fact: Datum;
 
-    /// Records `fact`.
+    /// Records `fact`. A panic in a run violates `handlers-behave`.
+    ///
+    /// A proof also calls it with facts in an order that no run has. It may panic there, but it must return.
     fn record(&mut self, fact: &Self::Fact);
 }
 

@@ -147,7 +147,9 @@ pub trait Protocol: Sized + Send + Sync + 'static {
     /// the facts that a selected condition reads, and fewer histories make far fewer states. The full search records
     /// all.
     ///
-    /// A "holds" of the reduced search rests on this: a condition must give the same result without the other facts.
+    /// A condition must give the same result without the other facts. A proof tests that on random sequences of the
+    /// facts that it has seen, and records all facts for a condition that fails. The test can miss a mistake, so list the
+    /// facts that a condition ignores, and return `true` for any other fact or name.
     fn reads_fact(name: &str, fact: &<Self::History as History>::Fact) -> bool {
         let _ = (name, fact);
         true
@@ -236,6 +238,13 @@ pub trait Protocol: Sized + Send + Sync + 'static {
     /// client is down". Every assumption disables the steps that break it. But a run that is stuck behind any other
     /// one is no counterexample to a property that a check also proves without that assumption.
     const GUARDS: &'static [&'static str] = &[];
+
+    /// For a model that bounds retries which the real system repeats without limit: the name of the assumption that
+    /// they suffice. It is broken where a node has no retry left, and waits for a message that is lost.
+    ///
+    /// A run that loses a message and breaks it is no counterexample to liveness, and no deadlock. If there is no other,
+    /// the property is undecided.
+    const RETRY_BOUND: Option<&'static str> = None;
 
     /// Assumptions that a check can make by name: runs that violate them are ignored. They are the same for every
     /// instance.

@@ -55,6 +55,10 @@ pub struct Ledger<'a> {
     proof: Proof,
     verifier: Option<Box<dyn SymmetryVerifier + 'a>>,
     unreported_work: u64,
+    /// Whether the search leaves out facts.
+    selects_facts: bool,
+    /// Whether it has ended because it needs more of them.
+    lacks_facts: bool,
 }
 
 impl<'a> Ledger<'a> {
@@ -65,13 +69,31 @@ impl<'a> Ledger<'a> {
         fairness: FairnessOverride,
         supervisor: &'a mut dyn Supervisor,
     ) -> Self {
-        Self { system, fairness, supervisor, open, proof: Proof::default(), verifier: None, unreported_work: 0 }
+        Self {
+            system,
+            fairness,
+            supervisor,
+            open,
+            proof: Proof::default(),
+            verifier: None,
+            unreported_work: 0,
+            selects_facts: false,
+            lacks_facts: false,
+        }
     }
 
-    /// Runs a search until it ends, or until a limit cancels it between two calls of the model.
-    pub fn run(mut self, search: impl FnOnce(&mut Self) -> Result<(), StopReason>) -> Proof {
+    /// Runs a search until it ends, or until a limit cancels it between two calls of the model. It starts again if it
+    /// has left out facts that matter.
+    pub fn run(mut self, mut search: impl FnMut(&mut Self) -> Result<(), StopReason>) -> Proof {
+        let repeated = || loop {
+            let ended = search(&mut self);
+            if !std::mem::take(&mut self.lacks_facts) {
+                break ended;
+            }
+            self.open = self.open.union(std::mem::take(&mut self.proof.unreal));
+        };
         // The numbers of values must not depend on threads, because the work of a reduction depends on them.
-        let ended = crate::cancel::within(None, || crate::parallel::alone(|| search(&mut self)));
+        let ended = crate::cancel::within(None, || crate::parallel::alone(repeated));
         Proof { cut: ended.map_or_else(|cancelled| Some(cancelled.into()), Result::err), ..self.proof }
     }
 
@@ -100,6 +122,15 @@ impl<'a> Ledger<'a> {
     /// Closes those of the properties that are open, as proved. A later limit does not undo that.
     pub(super) fn clear(&mut self, properties: PropertySet) -> Result<(), StopReason> {
         let properties = properties.intersection(self.open);
+        // A missing fact can also cause findings that no run has.
+        let tested = properties.union(self.proof.unreal);
+        if self.selects_facts
+            && !tested.is_empty()
+            && self.system.nodes().is_some_and(|it| !it.test_unread_facts(tested))
+        {
+            self.lacks_facts = true;
+            return Err(StopReason::Reduced);
+        }
         if !properties.is_empty() {
             self.supervisor.cleared(properties, &self.proof)?;
         }
@@ -146,7 +177,9 @@ impl<'a> Ledger<'a> {
         Ok(refuted)
     }
 
+    /// A search that records only some facts calls this before it clears a property.
     pub(super) fn note_skipped_facts(&mut self, has_skipped: bool) {
+        self.selects_facts = true;
         self.proof.has_skipped_facts |= has_skipped;
     }
 

@@ -64,13 +64,19 @@ impl<'a> Inquiry<'a> {
         further
     }
 
-    /// Takes the verdicts of these properties from a further search.
-    pub(super) fn adopt(&mut self, further: &Further, properties: PropertySet) {
+    /// Takes the verdicts of these properties from a further search. Returns those that have changed.
+    pub(super) fn adopt_verdicts(&mut self, further: &Further, properties: PropertySet) -> PropertySet {
         let cards = self.system.properties();
         let verdict = |decisions: &Decisions, ix: usize| decisions.verdict(ix, cards[ix].kind);
         let changed = properties.filter(|ix| verdict(self.decisions, ix) != verdict(&further.decisions, ix));
         self.decisions.adopt(&further.decisions, changed, &further.system);
         self.settlement.environments.push((changed, further.environment.clone()));
+        changed
+    }
+
+    /// Like [`adopt_verdicts`](Self::adopt_verdicts), for a search that has all runs of the earlier ones.
+    pub(super) fn adopt(&mut self, further: &Further, properties: PropertySet) {
+        let changed = self.adopt_verdicts(further, properties);
         if further.decisions.has_seen_all() {
             self.raised.extend(further.system.omissions(true).raised);
             self.widest = (further.environment.clone(), further.decisions.statistics().distinct);

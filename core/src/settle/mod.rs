@@ -7,6 +7,7 @@
 //! |---|---|
 //! | `assumptions` | that an assumption blocks |
 //! | `missed` | after a given start, in which an ignored message is gone |
+//! | `retries` | in which a node retries once more than the model allows |
 //! | `timeouts` | in which a timeout is free that the search has charged to the budget |
 //! | `ticks` | in which a clock is read between two ticks |
 //! | `bounds` | beyond a bound of the model |
@@ -18,6 +19,7 @@ mod inquiry;
 mod missed;
 mod onward;
 mod question;
+mod retries;
 mod ticks;
 mod timeouts;
 mod verdicts;
@@ -56,6 +58,7 @@ pub(crate) fn answer_after<E>(
         judge_start(&mut inquiry);
     }
     missed::consume(&mut inquiry);
+    retries::judge(&mut inquiry);
     timeouts::free(&mut inquiry);
     ticks::refine(&mut inquiry);
     bounds::judge(&mut inquiry);

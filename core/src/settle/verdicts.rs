@@ -48,6 +48,11 @@ impl Verdicts {
         self.0.add_attempts(vec![attempt]);
     }
 
+    /// Notes that the run of a property is shown with fewer faults and more steps than the shortest one.
+    pub fn note_lengthened(&mut self, property_ix: usize) {
+        self.0.note_lengthened(property_ix);
+    }
+
     /// Gives the finding of a property the length of the run that is shown for it.
     pub fn set_length(&mut self, property_ix: usize, step_count: usize) {
         if let Some(finding) = &mut self.0.findings_mut()[property_ix] {

@@ -6,7 +6,7 @@
 
 use rustc_hash::FxHashSet;
 
-use super::rng::WalkRng;
+use crate::rng::WalkRng;
 use crate::system::{ActionKind, Label, Successors};
 
 /// One in so many messages ends its burst early.

@@ -5,10 +5,10 @@ use rustc_hash::FxBuildHasher;
 
 use super::coverage::Coverage;
 use super::endless::Endless;
-use super::rng::WalkRng;
 use super::settings::{Quantity, WalkSettings};
 use super::strategy::Chooser;
 use crate::engine::{Ending, Path};
+use crate::rng::WalkRng;
 use crate::system::{
     ActionKind, Explain, FairnessOverride, Label, PropertyKind, PropertySet, ShowsIn, Successors, Word, is_wrong_start,
 };

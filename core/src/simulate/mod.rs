@@ -16,7 +16,6 @@
 //! | file | contains |
 //! |---|---|
 //! | `settings` | the settings of a simulation, and its result |
-//! | `rng` | reproducible random numbers |
 //! | `strategy` | how a step is chosen: uniform, weighted, by priority, by coverage |
 //! | `priority` | PCT, and its bound |
 //! | `burst` | walks in bursts |
@@ -33,7 +32,6 @@ mod coverage;
 mod endless;
 mod estimate;
 mod priority;
-mod rng;
 mod rounds;
 mod settings;
 mod strategy;
@@ -42,10 +40,10 @@ pub mod tally;
 #[cfg(test)]
 mod tests;
 
+pub(crate) use crate::rng::WalkRng;
 pub(crate) use burst::Burst;
 pub use estimate::{Estimate, Interval, Quantile};
 pub use priority::Bound;
-pub(crate) use rng::WalkRng;
 pub use settings::{Covered, Freshness, Hit, Precision, Progress, Quantity, Simulation, Stopped, Weights};
 #[doc(hidden)]
 pub use {

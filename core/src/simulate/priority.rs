@@ -15,7 +15,7 @@ use hashbrown::HashMap;
 use rustc_hash::FxBuildHasher;
 use serde::Serialize;
 
-use super::rng::WalkRng;
+use crate::rng::WalkRng;
 use crate::system::Label;
 
 /// The probability with which one walk finds a bug.

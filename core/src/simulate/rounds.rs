@@ -13,12 +13,12 @@ use super::course::{Course, End, PropertyGroups, WalkContext, path};
 use super::coverage::Coverage;
 use super::estimate::Estimate;
 use super::priority::Bound;
-use super::rng::{PILOTS, WalkRng};
 use super::settings::{Freshness, Hit, Precision, Progress, Quantity, Simulation, Stopped, WalkSettings, WalkStrategy};
 use crate::cancel::{self, Cancelled};
 use crate::engine::{Limits, Path};
 use crate::memory::Meter;
 use crate::parallel;
+use crate::rng::{PILOTS, WalkRng};
 use crate::system::{Explain, FairnessOverride, ObservableKind, PropertySet};
 
 /// Walks of the first round. Rounds grow with the run: a short run wastes little, and a long one seldom waits for the

@@ -3,8 +3,8 @@
 use super::burst::Bursting;
 use super::coverage::Coverage;
 use super::priority::Priorities;
-use super::rng::WalkRng;
 use super::settings::{WalkStrategy, Weights};
+use crate::rng::WalkRng;
 use crate::system::{ActionKind, Label, Successors};
 
 /// The choices of one walk.

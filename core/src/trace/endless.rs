@@ -120,7 +120,17 @@ pub(super) fn trapped(system: &dyn Explain, path: &Path, property_ix: usize) -> 
     if path.ending != engine::Ending::Trap {
         return Ok(());
     }
-    let start = path.states.last().expect("a path has at least one state").clone();
+    confirm_trap(system, path.states.last().expect("a path has at least one state"), property_ix, TRAP_STATES_MAX)
+}
+
+/// Like [`trapped`], for one state and with a limit on the states after it.
+pub(super) fn confirm_trap(
+    system: &dyn Explain,
+    start: &[Word],
+    property_ix: usize,
+    states_max: usize,
+) -> Result<(), String> {
+    let start = Box::<[Word]>::from(start);
     if system.is_exempt(&start, property_ix) {
         return Err("the property does not apply to the last state".to_owned());
     }
@@ -130,8 +140,8 @@ pub(super) fn trapped(system: &dyn Explain, path: &Path, property_ix: usize) -> 
         if system.evidence(&state, property_ix).is_none() {
             return Err("the goal is still reachable".to_owned());
         }
-        if seen.len() > TRAP_STATES_MAX {
-            return Err(format!("more than {TRAP_STATES_MAX} states are reachable from there; run the check again"));
+        if seen.len() > states_max {
+            return Err(format!("more than {states_max} states are reachable from there; run the check again"));
         }
         system.successors(&state, &mut successors);
         if successors.may_escape() {

@@ -64,6 +64,7 @@ pub use written::Written;
 #[doc(hidden)]
 pub use {
     analysis::sequel::with_sequel,
+    analysis::stuck::without_needless_faults,
     edition::{instance_of_code, instance_of_trace},
     labels::{Moment, Phrase, calls as shown_calls, shown_snapshot},
     text::brief::step_lines,

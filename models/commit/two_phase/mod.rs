@@ -39,7 +39,7 @@ mod coordinator;
 mod participant;
 mod properties;
 
-use quorate::model::{Environment, Facts, Gather, Hints, SaveCompletion, Step};
+use quorate::model::{Assumption, Environment, Facts, Gather, Hints, SaveCompletion, Step};
 use quorate::{Id, Rename};
 use serde::Serialize;
 
@@ -230,6 +230,12 @@ quorate::protocol! {
     }
 
     impl {
+        const RETRY_BOUND: Option<&'static str> = Some("enough-resends");
+
+        fn assumptions() -> Vec<Assumption<Self>> {
+            vec![properties::enough_resends()]
+        }
+
         fn observe(&self, step: &Step<'_, TwoPhaseActor>, facts: &mut Facts<Fact>) {
             properties::observe(self.coordinator, step, facts);
         }

@@ -3,10 +3,12 @@
 //! Properties are numbered as in [BHG] 7.3.
 
 use quorate::Id;
-use quorate::model::{Cause, Facts, Node, Property, Step, World};
+use quorate::model::{Assumption, Cause, Condition, Facts, Node, Property, Step, World};
 use quorate::system::Evidence;
 
-use super::{Fact, Ledger, Msg, Overdue, ParticipantState, Pick, Record, State, TwoPhase, TwoPhaseActor};
+use super::{
+    CoordinatorState, Fact, Ledger, Msg, Overdue, ParticipantState, Pick, Record, State, TwoPhase, TwoPhaseActor,
+};
 use crate::commit::decision::{Outcome, Vote};
 use crate::commit::ledger::{Excuse, Offence};
 use crate::commit::properties::{self, Deciding, Judged};
@@ -24,6 +26,31 @@ impl Judged for TwoPhase {
     fn ledger(history: &Ledger) -> &Ledger {
         history
     }
+}
+
+/// The protocol repeats queries and outcomes without limit. A model with neither is a protocol without retransmission.
+pub(super) fn enough_resends() -> Assumption<TwoPhase> {
+    let broken = Condition::by_world(|protocol: &TwoPhase, world: &World<'_, TwoPhase>| {
+        let Some(State::Coordinator(CoordinatorState::Decided { resends_left: 0, unsent, .. })) =
+            world.nodes[COORDINATOR].state
+        else {
+            return None;
+        };
+        let is_stranded = |node: &&Node<'_, TwoPhaseActor>| {
+            matches!(node.state, Some(State::Participant(ParticipantState::Prepared { queries_left: 0, .. })))
+                && !unsent.contains(&node.id)
+                && !world.in_flight.iter().any(|it| match it.msg {
+                    Msg::Query => it.src == node.id && it.dst == protocol.coordinator,
+                    Msg::Commit | Msg::Abort => it.dst == node.id,
+                    Msg::Undecided => it.dst == node.id && !protocol.params.cooperative,
+                    _ => false,
+                })
+        };
+        let stranded =
+            world.nodes.iter().find(is_stranded).filter(|_| protocol.params.queries + protocol.params.resends > 0)?;
+        Some(Evidence::new(format!("{:?} would have to ask once more", stranded.id)))
+    });
+    Assumption::new("enough-resends", "The last of the `queries` or `resends` brings a participant the outcome", broken)
 }
 
 /// Pushes the facts of a step: votes and reasons first, since what is decided in the same step may rest on

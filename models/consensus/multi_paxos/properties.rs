@@ -42,7 +42,10 @@ fn quorum(it: &MultiPaxos) -> usize {
 }
 
 pub(super) fn reads_fact(name: &str, fact: &Fact) -> bool {
+    // Every property reads a new kind of fact, until it is listed here.
+    let is_listed = matches!(fact, Fact::Voted(..) | Fact::Executed(..) | Fact::Call(..));
     match name {
+        _ if !is_listed => true,
         "agreement" | "chosen" | "carried-over" | "hole-filled" | "chosen-twice" => matches!(fact, Fact::Voted(..)),
         "validity" => matches!(fact, Fact::Voted(..) | Fact::Call(_)),
         "executed-chosen" => matches!(fact, Fact::Voted(..) | Fact::Executed(..)),

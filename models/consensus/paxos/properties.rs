@@ -36,7 +36,10 @@ pub(super) fn all() -> Vec<Property<Paxos>> {
 }
 
 pub(super) fn reads_fact(name: &str, fact: &Fact) -> bool {
+    // Every property reads a new kind of fact, until it is listed here.
+    let is_listed = matches!(fact, Fact::Proposed(..) | Fact::Promised(..) | Fact::Voted(..) | Fact::Learned(..));
     match name {
+        _ if !is_listed => true,
         "agreement" | "validity" | "terminates" | "chosen" | "carried-over" => matches!(fact, Fact::Voted(..)),
         "learner-consistency" | "learner-agreement" | "learnable" => {
             matches!(fact, Fact::Voted(..) | Fact::Learned(..))

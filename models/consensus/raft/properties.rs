@@ -85,7 +85,29 @@ pub(super) fn all() -> Vec<Property<Raft>> {
 }
 
 pub(super) fn reads_fact(name: &str, fact: &Fact) -> bool {
+    // Every property reads a new kind of fact, until it is listed here.
+    let is_listed = matches!(
+        fact,
+        Fact::Won(..)
+            | Fact::Voted(..)
+            | Fact::Committed(..)
+            | Fact::Truncated
+            | Fact::Undone
+            | Fact::SteppedDown
+            | Fact::Installed
+            | Fact::Asked(..)
+            | Fact::Answered(..)
+            | Fact::Silent(..)
+            | Fact::Stood(..)
+            | Fact::Call(..)
+            | Fact::Breach(..)
+            | Fact::Contact(..)
+            | Fact::PassedCheck(..)
+            | Fact::ContactsExpired(..)
+            | Fact::Used(..)
+    );
     match name {
+        _ if !is_listed => true,
         "election-safety" | "elected" => matches!(fact, Fact::Won(..)),
         "votes-once" => matches!(fact, Fact::Voted(..)),
         "leader-append-only" | "commit-monotone" | "leader-recognised" => matches!(fact, Fact::Breach(_)),

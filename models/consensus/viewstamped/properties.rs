@@ -44,7 +44,13 @@ pub(super) fn all() -> Vec<Property<Viewstamped>> {
 }
 
 pub(super) fn reads_fact(name: &str, fact: &Fact) -> bool {
+    // Every property reads a new kind of fact, until it is listed here.
+    let is_listed = matches!(
+        fact,
+        Fact::Committed(..) | Fact::Began(..) | Fact::Dropped | Fact::Transferred | Fact::Fell(..) | Fact::Call(..)
+    );
     match name {
+        _ if !is_listed => true,
         "agreement" | "executed-once" | "committed" | "committed-later" => matches!(fact, Fact::Committed(..)),
         "committed-kept" | "kept" => matches!(fact, Fact::Committed(..) | Fact::Began(..)),
         "view-monotone" => matches!(fact, Fact::Fell(..)),

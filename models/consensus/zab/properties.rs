@@ -68,7 +68,21 @@ pub(super) fn all() -> Vec<Property<Zab>> {
 }
 
 pub(super) fn reads_fact(name: &str, fact: &Fact) -> bool {
+    // Every property reads a new kind of fact, until it is listed here.
+    let is_listed = matches!(
+        fact,
+        Fact::Led(..)
+            | Fact::Delivered(..)
+            | Fact::Broadcast(..)
+            | Fact::Accepted(..)
+            | Fact::Dropped
+            | Fact::Voted(..)
+            | Fact::Elected(..)
+            | Fact::Joined(..)
+            | Fact::Call(..)
+    );
     match name {
+        _ if !is_listed => true,
         "leadership" => matches!(fact, Fact::Led(..)),
         "agreement" | "delivered" | "next-epoch-delivers" | "kept" => matches!(fact, Fact::Delivered(..)),
         "delivered-kept" => matches!(fact, Fact::Delivered(..) | Fact::Led(..)),

@@ -58,7 +58,7 @@
 mod client;
 mod properties;
 
-use quorate::model::{Cause, Facts, History, Role, Step};
+use quorate::model::{Assumption, Cause, Facts, History, Role, Step};
 use quorate::{Id, Out};
 use serde::Serialize;
 
@@ -125,6 +125,12 @@ quorate::protocol! {
 
     impl {
         const ALIASES: &'static [&'static str] = &["redis-setnx"];
+
+        const RETRY_BOUND: Option<&'static str> = Some("enough-resends");
+
+        fn assumptions() -> Vec<Assumption<Self>> {
+            vec![properties::enough_resends()]
+        }
 
         fn observe(&self, step: &Step<'_, Member>, facts: &mut Facts<KeyChange>) {
             self.facts_of(step, facts);

@@ -1,10 +1,10 @@
 //! The properties, with the evidence that they report.
 
 use quorate::Id;
-use quorate::model::{Node, Property, World};
+use quorate::model::{Assumption, Condition, Node, Property, World};
 use quorate::system::Evidence;
 
-use super::{Ledger, Member, Phase, RedisSetnxNoOwner, State, held};
+use super::{Ledger, Member, Msg, Phase, RedisSetnxNoOwner, State, held};
 use crate::locks::exclusion::mutual_exclusion;
 use crate::locks::ownership::WrongDelete;
 use crate::locks::properties::{deadlock_free, lockout_free};
@@ -26,6 +26,28 @@ fn phase(node: &Node<'_, Member>) -> Option<Phase> {
 fn clients(phases: &[Option<Phase>], fits: impl Fn(Phase) -> bool) -> Vec<Id> {
     let fitting = |phase: &Option<Phase>| phase.is_some_and(&fits);
     phases.iter().enumerate().filter(|(_, phase)| fitting(phase)).map(|(ix, _)| Id::from(ix)).collect()
+}
+
+/// A library that resends never waits forever, but the model's client does after its last resend.
+pub(super) fn enough_resends() -> Assumption<RedisSetnxNoOwner> {
+    let broken = Condition::by_world(|protocol: &RedisSetnxNoOwner, world: &World<'_, RedisSetnxNoOwner>| {
+        let last_connection = Some(protocol.params.resends as u8).filter(|resends| *resends > 0)?;
+        let is_stranded = |node: &&Node<'_, Member>| {
+            matches!(node.state, Some(State::Client(client)) if client.resends_left == 0)
+                && matches!(phase(node), Some(Phase::Acquiring | Phase::Releasing))
+                && !world.in_flight.iter().any(|it| match it.msg {
+                    Msg::Request(request) => it.src == node.id && request.call.connection == last_connection,
+                    Msg::Answer(answer) => it.dst == node.id && answer.call.connection == last_connection,
+                })
+        };
+        let stranded = world.nodes.iter().find(is_stranded)?;
+        Some(Evidence::new(format!("{:?} would have to send its command once more", stranded.id)))
+    });
+    Assumption::new(
+        "enough-resends",
+        "A client that has spent its `resends` loses no message that it waits for",
+        broken,
+    )
 }
 
 fn safety() -> Vec<Property<RedisSetnxNoOwner>> {

@@ -20,7 +20,7 @@ use quorate::{Id, Out};
 use serde::Serialize;
 use stateright::actor::model_timeout;
 
-use super::properties::{self, ZookeeperClients};
+use super::properties::{self, Wait, ZookeeperClients};
 use super::{Fact, Ledger, Line, LockClient, Member, Outlook, Saved, State, Timer, ledger, mark, numbering};
 use crate::locks::properties::{
     Lock, Stance, StateOf, all_done, believes, contention, deadlock_free, handover, lockout_free, mutual_exclusion,
@@ -139,12 +139,14 @@ quorate::protocol! {
         }
 
         const GUARDS: &'static [&'static str] = &["timely-sessions", "patient-clients"];
+        const RETRY_BOUND: Option<&'static str> = Some("enough-resends");
 
         fn assumptions() -> Vec<Assumption<Self>> {
             let calls = |world: &World<'_, Self>| {
                 world.in_flight.iter().filter_map(|envelope| properties::call_of(&envelope.msg)).collect()
             };
-            vec![properties::timely_sessions(), properties::patient_clients(calls)]
+            let stranded = |world: &World<'_, Self>| properties::stranded(&world.nodes, &world.in_flight, wait_of);
+            vec![properties::timely_sessions(), properties::patient_clients(calls), properties::enough_resends(stranded)]
         }
 
         fn hints(_: &Self::Params, _: &Environment) -> Hints {
@@ -459,6 +461,20 @@ fn prefix(path: Path) -> Option<crate::stores::zookeeper::Mark> {
     match path {
         Path::Queued { prefix, .. } => prefix,
         Path::Plain(_) => None,
+    }
+}
+
+fn wait_of(me: &ClientState) -> Option<(Line, Wait)> {
+    match me.phase {
+        Phase::Watching(path) => Some((me.line, Wait::Event(path))),
+        Phase::Creating
+        | Phase::Seeking
+        | Phase::Listing
+        | Phase::Asking(_)
+        | Phase::Leaving
+        | Phase::Writing
+        | Phase::Deleting { .. } => Some((me.line, Wait::Reply)),
+        _ => None,
     }
 }
 

@@ -12,6 +12,7 @@ use quorate::spec::Check;
 use quorate::system::{ShowsIn, Successors, TransitionSystem, Word};
 use quorate_models::CATALOGUE;
 
+use crate::binary::{Empty, assert_check};
 use crate::library::manifest;
 
 /// Larger checks are left out.
@@ -107,4 +108,44 @@ fn a_client_that_retries_forever_is_a_cycle_and_a_violation() {
 
     let args = ["check", "optimistic", "-p", "scheme=compare", "--deviation", "retry-with-old-value"];
     assert_eq!(quorate::cli::run(CATALOGUE, args, &mut Vec::new(), &mut Vec::new()), Exit::Differs);
+}
+
+#[test]
+fn spent_resends_are_a_bound_and_no_violation() {
+    for check in [
+        "zookeeper-queue -p clients=1 -p resends=1 -p sessions_end=false --loss 1 --property no-waiter",
+        "zookeeper-queue -p sessions_end=false --loss 1 --property no-waiter,lockout-free",
+        "zookeeper-lock -p clients=1 -p resends=1 -p sessions_end=false --loss 1 --property deadlock-free",
+        "two-phase-commit -p participants=1 --loss 2 --property termination",
+        "redis-setnx-no-owner -p clients=1 -p resends=1 -p tries=1 --loss 1 --property no-waiter",
+    ] {
+        assert_check(check, 3, &["no resend is left", "--assume enough-resends"]);
+        assert_check(&format!("{check} --assume enough-resends"), 0, &[]);
+    }
+}
+
+#[test]
+fn spent_resends_hide_no_other_violation() {
+    let check = "zookeeper-queue -p sessions_end=false --loss 1 --property no-waiter --deviation";
+    assert_check(&format!("{check} no-recheck"), 1, &["no-recheck first acts"]);
+    assert_check(&format!("{check} no-mark -p clients=1 -p resends=1"), 1, &["no-mark first acts"]);
+}
+
+#[test]
+fn a_deviation_that_acts_after_the_trap_is_named_with_its_victim() {
+    let check = "zookeeper-queue --deviation no-recheck -p sessions_end=false --property no-waiter";
+    assert_check(check, 1, &["no-recheck first acts at step 17", "client1 waits, forever"]);
+}
+
+#[test]
+fn a_counterexample_to_liveness_has_no_needless_fault() {
+    let empty = Empty::new("needless-faults");
+    // One lost message blocks a client. A shortest run also ends the other client by a fault.
+    for (property, search) in [("no-waiter", "walks"), ("lockout-free", "walks"), ("lockout-free", "full")] {
+        let check =
+            format!("check etcd-lock --loss 2 --crashes 1 --max-states 100000 --property {property} --search {search}");
+        let (_, out, _) = empty.run(&Vec::from_iter(check.split(' ')));
+        let cause = out.split_once("cause:").expect(&out).1.split("open:").next().unwrap();
+        assert!(cause.matches("lost").count() == 1 && !cause.contains("crash"), "{out}");
+    }
 }

@@ -165,7 +165,7 @@ fn counterexample(finding: &Finding<'_>, links: &str) -> String {
     let fence = "`".repeat(longest_run(&story, '`').max(2) + 1);
     format!(
         "{}\n\n{}{links}```mermaid\n{}```\n\n<details><summary>Step by step</summary>\n\n{fence}text\n{story}{fence}\n\n</details>\n",
-        cell(&trace.evidence),
+        cell(labels.evidence(trace)),
         finding.cause.as_ref().map(cause).unwrap_or_default(),
         mermaid(trace, labels)
     )

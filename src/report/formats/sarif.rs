@@ -291,7 +291,7 @@ fn flow(place: &Json, finding: &Finding<'_>) -> Vec<Json> {
         flow.push(at(format!("{word}: {text}"), flow.len() + 1, "essential"));
     }
     let last = flow.len() + 1;
-    flow.push(at(finding.trace.evidence.clone(), last, "essential"));
+    flow.push(at(finding.labels.evidence(finding.trace).to_owned(), last, "essential"));
     if flow.len() > FLOW_MAX {
         let middle = FLOW_MAX / 2 - 1..flow.len() - FLOW_MAX / 2;
         let gap = at(format!("{} steps are left out", middle.len()), middle.start + 1, "essential");

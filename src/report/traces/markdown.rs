@@ -30,7 +30,7 @@ fn compose(retold: Retold<'_>, labels: &Labels, diagram: Option<String>, story: 
     };
     let mut text = format!(
         "### {verdict} after {steps} step{plural}\n\n{}\n\n- **Claim:** {}\n- **Checked:** {}\n",
-        prose(&trace.evidence),
+        prose(labels.evidence(trace)),
         prose(&trace.claim),
         prose(&labels.setting(&trace.instance)),
     );

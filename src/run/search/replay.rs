@@ -3,6 +3,7 @@
 use std::sync::Arc;
 
 use super::context::Context;
+use crate::cancel;
 use crate::cluster::Instance;
 use crate::engine::{Method, Path};
 use crate::model::{Environment, NoOpDelivery, Refusal};
@@ -10,8 +11,9 @@ use crate::proof::Reduction;
 use crate::run::checked::{CheckConclusion, CheckOutcome};
 use crate::run::unsupported::Unsupported;
 use crate::settle::Settlement;
+use crate::spec::Expected;
 use crate::system::{Declarations, Explain, PropertyKind};
-use crate::trace::{Trace, in_whole, until_stuck};
+use crate::trace::{Bounds, Trace, in_whole, until_stuck, without_needless_faults};
 
 /// The path to the finding of one property, if one was recorded, and the unreduced system to which it belongs.
 pub(super) struct ReplayedRun {
@@ -55,17 +57,36 @@ pub(super) fn replay(
         }
         ReplayedRun { system: Arc::clone(&whole), path, instance: check.instance.clone() }
     };
-    let runs: Vec<ReplayedRun> = (0..outcome.properties.len()).map(run_of).collect();
+    let mut runs: Vec<ReplayedRun> = (0..outcome.properties.len()).map(run_of).collect();
 
     let refused = outcome.violated().filter_map(|ix| runs[ix].unsupported(ix, refusal.as_ref()));
     if let Some(first) = refused.min_by_key(|one| one.trace.as_ref().map_or(usize::MAX, |trace| trace.steps.len())) {
         return Err(CheckConclusion::Unsupported(Box::new(first)));
+    }
+    // A check that expects a violation may also expect the shape of its shortest run.
+    let unexpected = outcome.violated().filter(|ix| !matches!(outcome.expected[*ix], Expected::Violated { .. }));
+    for ix in Vec::from_iter(unexpected) {
+        let Some(path) = runs[ix].without_needless_faults(context, ix) else { continue };
+        if runs[ix].path.as_ref().is_some_and(|found| found.steps.len() < path.steps.len()) {
+            outcome.decisions.note_lengthened(ix);
+        }
+        runs[ix].path = Some(path);
     }
     outcome.traces = runs.iter().enumerate().map(|(property_ix, run)| run.trace(property_ix)).collect();
     Ok(runs)
 }
 
 impl ReplayedRun {
+    fn without_needless_faults(&self, context: &Context<'_>, property_ix: usize) -> Option<Path> {
+        let path = self.path.as_ref()?;
+        let progress = context.progress;
+        let should_continue = || !progress.interrupted();
+        let bounds = Bounds::new(&should_continue, context.check.limits.memory_bytes);
+        let remove =
+            || without_needless_faults(&*self.system, path, property_ix, &|it| context.entry.is_fault(it), &bounds);
+        cancel::within(context.deadline(), remove).ok()?
+    }
+
     fn trace(&self, property_ix: usize) -> Option<Trace> {
         Some(Trace::of(&*self.system, self.path.as_ref()?, &self.instance, property_ix))
     }

@@ -19,7 +19,7 @@ impl Judge {
         // This comes last, because evaluating the others may reveal a panic.
         let built_in = conditions.cards.len() - 1;
         let has_failed = (self.some_failed()
-            || conditions.of_history.contains(built_in) && self.breakdown_of_history(state).is_some())
+            || self.graphs().has_failed_history() && self.breakdown_of_history(state).is_some())
             && open.contains(built_in)
             && self.failure(state).is_some();
         let found = if has_failed { found.with(built_in) } else { found };

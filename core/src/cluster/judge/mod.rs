@@ -6,6 +6,7 @@ mod images;
 mod panics;
 mod readings;
 mod symmetry;
+mod unread;
 mod vacuity;
 
 use std::sync::atomic::{AtomicBool, AtomicU32, AtomicU64, Ordering};
@@ -13,11 +14,14 @@ use std::sync::atomic::{AtomicBool, AtomicU32, AtomicU64, Ordering};
 use self::conditions::Conditions;
 pub use self::conditions::{HANDLERS_BEHAVE, handlers_behave};
 pub(crate) use self::images::ConditionImages;
+use self::unread::UnreadFacts;
 pub(crate) use self::vacuity::vacuity;
 use super::nodes::NodeGraphs;
 use super::orbits::{OrbitTables, Orbits};
 use super::rules::{Layout, Rules};
 use super::words::Words;
+use crate::refusal::Breakdown;
+use crate::store::table::Table;
 use crate::store::{Chunks, Pages};
 
 /// The conditions of a cluster, and what they have read.
@@ -25,6 +29,9 @@ pub(crate) struct Judge {
     words: Words,
     orbit_tables: OrbitTables,
     conditions: Conditions,
+    unread: UnreadFacts,
+    /// By history. Each costs a panic to compute.
+    history_failures: Table<Option<Box<Breakdown>>>,
     /// By node.
     nodes: Vec<NodeReadings>,
     /// Number of conditions that read nodes.
@@ -63,6 +70,8 @@ impl Judge {
             has_panicked: AtomicBool::new(false),
             evaluation_count: words.graphs().behaviour().is_dynamic().then(AtomicU64::default),
             conditions,
+            unread: UnreadFacts::default(),
+            history_failures: Table::default(),
             words,
         };
         match judge.conditions.assume_any().then(|| judge.broken_assumption(&judge.words.initial())).flatten() {
@@ -73,6 +82,10 @@ impl Judge {
 
     pub(crate) fn conditions(&self) -> &Conditions {
         &self.conditions
+    }
+
+    pub(crate) fn unread_facts(&self) -> &UnreadFacts {
+        &self.unread
     }
 
     /// See [`TransitionSystem::condition_work`](crate::system::TransitionSystem::condition_work).

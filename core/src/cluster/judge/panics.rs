@@ -11,7 +11,7 @@ use super::conditions::CachedCondition;
 use crate::behaviour::{Reads, View};
 use crate::cluster::nodes::Life;
 use crate::refusal::Breakdown;
-use crate::running::attempt;
+use crate::running::{Handler, attempt};
 use crate::system::{Evidence, PropertyKind, Word};
 
 /// The reading of a node if the reading code panics.
@@ -46,6 +46,7 @@ impl Judge {
             return Err(not_read());
         }
         crate::cancel::point();
+        let _running = self.graphs().enter(Handler::Condition);
         attempt(|| self.graphs().behaviour().judge_step(ix, before, after))
     }
 
@@ -91,6 +92,7 @@ impl Judge {
             return Err(not_read());
         }
         crate::cancel::point();
+        let _running = self.graphs().enter(Handler::Condition);
         attempt(|| self.graphs().behaviour().judge(condition_ix, view))
     }
 
@@ -112,6 +114,7 @@ impl Judge {
     #[cold]
     pub(super) fn read_history(&self, remembered: &CachedCondition, history: Word) -> u32 {
         let history = self.graphs().history(history);
+        let _running = self.graphs().enter(Handler::Condition);
         attempt(|| self.graphs().behaviour().read_history(remembered.ix, history)).unwrap_or_else(|panic| {
             self.note_panic(remembered, &panic);
             NOT_READ
@@ -179,7 +182,9 @@ impl Judge {
     }
 
     pub(super) fn breakdown_of_history(&self, state: &[Word]) -> Option<Breakdown> {
-        let breakdown = self.graphs().behaviour().history_failure(self.words.history_of(state));
+        let repeat = || self.graphs().behaviour().history_failure(self.words.history_of(state)).map(Box::new);
+        let breakdown =
+            self.history_failures.get_or_set(state[self.layout().history()] as usize, repeat).as_deref().cloned();
         breakdown.inspect(|breakdown| self.graphs().note_refusal(breakdown))
     }
 

@@ -103,7 +103,7 @@ impl NodeGraphs {
     pub(crate) fn import_history(&self, from: &Self, history: Word) -> Word {
         match self.behaviour.outline().skips_observer {
             true => self.first_history(),
-            false => self.histories.intern(self.import_value(from, Kind::History, from.history(history))),
+            false => self.history_word(self.import_value(from, Kind::History, from.history(history))),
         }
     }
 
@@ -140,7 +140,7 @@ impl NodeGraphs {
 
     /// The same for a history.
     pub(crate) fn history_under(&self, images: &[u8], history: Word) -> Word {
-        let rename = || self.histories.intern(self.rename(Kind::History, self.history(history), images));
+        let rename = || self.history_word(self.rename(Kind::History, self.history(history), images));
         // Each condition asks for all images of all histories, so those of one history share a line of the cache.
         let Some([node, _]) = exchanged_pair(images).filter(|[one, other]| one + 1 == *other) else { return rename() };
         let cell = self.exchanged_histories.cell(history as usize * images.len() + node as usize);
@@ -194,7 +194,7 @@ impl NodeGraphs {
         }
         let images = group.images(permutation);
         let renamed = self.rename(Kind::History, *self.histories.get(history), images);
-        let number = self.histories.intern(renamed);
+        let number = self.history_word(renamed);
         self.journal.add(Logged::Renamed { what: Renamed::History, number: history, permutation, image: number });
         number
     }

@@ -41,7 +41,7 @@ impl NodeGraphs {
 
     /// The history's word before any node starts.
     pub(crate) fn first_history(&self) -> Word {
-        self.histories.intern(self.behaviour.first_history())
+        self.history_word(self.behaviour.first_history())
     }
 
     /// The effect of `event` on `node` in the given state. The handler runs on first use, or on every use if the node's
@@ -142,8 +142,9 @@ impl NodeGraphs {
     #[inline]
     pub(crate) fn record(&self, history: Word, facts: u32) -> Word {
         self.recorded.get_or_compute(history, facts, || {
+            let _running = self.enter(crate::running::Handler::Record);
             let next = self.behaviour.record(*self.histories.get(history), *self.facts.get(facts));
-            let after = self.histories.intern(next);
+            let after = self.history_word(next);
             self.journal.add(Logged::Recorded { history, facts, after });
             after
         })

@@ -77,6 +77,7 @@ pub(crate) struct NodeGraphs {
     calls: AtomicU64,
     /// Whether any handler has failed.
     failed: AtomicBool,
+    has_failed_history: AtomicBool,
     /// The least refusal that a handler or a condition has raised.
     refusal: Mutex<Option<Refusal>>,
     /// The first sign that the declared symmetry is wrong.
@@ -105,6 +106,7 @@ impl NodeGraphs {
             queries: Queries::default(),
             calls: AtomicU64::new(0),
             failed: AtomicBool::new(false),
+            has_failed_history: AtomicBool::new(false),
             refusal: Mutex::default(),
             asymmetry: OnceLock::new(),
             real_nodes: OnceLock::new(),
@@ -113,6 +115,11 @@ impl NodeGraphs {
             rules,
             behaviour,
         }
+    }
+
+    /// Notes that this thread runs a condition or the history, so that a limit can end a check in which that hangs.
+    pub(crate) fn enter(&self, code: running::Handler) -> running::Running {
+        running::enter(self.running_key, 0, code)
     }
 
     pub(crate) fn channels(&self) -> &Channels {
@@ -252,6 +259,20 @@ impl NodeGraphs {
     pub(crate) fn note_refusal(&self, breakdown: &Breakdown) {
         let mut least = self.refusal.lock().unwrap_or_else(PoisonError::into_inner);
         *least = least.take().into_iter().chain(breakdown.refusal().cloned()).min();
+    }
+
+    /// The word of a history, from its number in the behaviour.
+    fn history_word(&self, history: u32) -> Word {
+        if !self.has_failed_history() && self.behaviour.history_failure(history).is_some() {
+            self.has_failed_history.store(true, Ordering::Relaxed);
+        }
+        self.histories.intern(history)
+    }
+
+    /// Whether the code of any history has failed. Until then, a change of the history matters only to its readers.
+    #[inline]
+    pub(crate) fn has_failed_history(&self) -> bool {
+        self.has_failed_history.load(Ordering::Relaxed)
     }
 
     fn note_failed(&self, failed: bool) {

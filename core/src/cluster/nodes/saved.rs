@@ -158,7 +158,7 @@ impl NodeGraphs {
         }
         facts.settle(|value| self.facts.intern(value), fact_sums, |facts| self.sum_of_value(Kind::Facts, *facts))?;
         let sum = |history: &u32| self.sum_of_value(Kind::History, *history);
-        histories.settle(|value| self.histories.intern(value), history_sums, sum)
+        histories.settle(|value| self.history_word(value), history_sums, sum)
     }
 
     fn replay(&self, entry: Logged<'_>, restored: &mut Restored) -> Restore {

@@ -152,7 +152,7 @@ impl Steps {
             let before = words[at][usize::from(step.state_ix)];
             edit.word = self.graphs().record(before, edit.word);
             step.change = step.change.max(Change::of(before, edit.word));
-            step.visible |= is_read & (edit.word != before);
+            step.visible |= (is_read || self.graphs().has_failed_history()) & (edit.word != before);
         }
         edits[at].append(&mut pending[at]);
     }

@@ -162,7 +162,7 @@ impl Steps {
             let at = self.layout().history();
             let word = self.graphs().record(state[at], facts);
             if word != state[at] {
-                visible |= self.judge.conditions().read_history(out.asked());
+                visible |= self.judge.conditions().read_history(out.asked()) | self.graphs().has_failed_history();
                 out.edit(at, word);
             }
         }

@@ -22,6 +22,8 @@ use crate::system::{Delivery, PropertySet, Word};
 pub(super) struct Scope {
     /// The invariants and witnesses, and the liveness properties, which are violated wherever their code panics.
     pub(super) in_states: PropertySet,
+    /// The properties that may be evaluated in states that no run has.
+    pub(super) speculated: PropertySet,
     /// The step properties, and the liveness properties that need each change of their readings.
     pub(super) watched: PropertySet,
     /// The other properties that assume fairness.
@@ -87,7 +89,7 @@ pub(super) struct Chooser {
 
 impl Chooser {
     pub(super) fn new(scope: Scope) -> Self {
-        let (harmless, diamonds) = (Harmless::new(scope.in_states), Diamonds::new(scope.goals));
+        let (harmless, diamonds) = (Harmless::new(scope.in_states, scope.speculated), Diamonds::new(scope.goals));
         Self { scope, harmless, diamonds, places: Vec::new(), outlooks: Vec::new(), candidates: Vec::new() }
     }
 

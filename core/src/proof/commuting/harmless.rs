@@ -1,5 +1,8 @@
 //! Whether a step keeps every finding of the invariants and witnesses, and every panic of a goal, whatever the other
 //! nodes show.
+//!
+//! This calls conditions on combinations of nodes that no run has, where a correct one may never return: it follows
+//! parents, and meets a cycle. So the [prover](super::prover) chooses the properties for which it takes that risk.
 
 use indexmap::IndexMap;
 use rustc_hash::FxBuildHasher;
@@ -28,6 +31,8 @@ struct Change {
 pub(super) struct Harmless {
     /// The properties that the full search evaluates in every state.
     properties: PropertySet,
+    /// A step that changes the readings of any other counts as harmful.
+    speculated: PropertySet,
     /// By property and node: a slot for each reading.
     samples: IndexMap<(usize, usize), IndexMap<Readings, SlotId, FxBuildHasher>, FxBuildHasher>,
     /// How many of the reached slots are in the samples.
@@ -37,8 +42,8 @@ pub(super) struct Harmless {
 }
 
 impl Harmless {
-    pub(super) fn new(properties: PropertySet) -> Self {
-        Self { properties, samples: IndexMap::default(), sampled_count: 0, changes: IndexMap::default() }
+    pub(super) fn new(properties: PropertySet, speculated: PropertySet) -> Self {
+        Self { properties, speculated, samples: IndexMap::default(), sampled_count: 0, changes: IndexMap::default() }
     }
 
     pub(super) fn is_harmless(
@@ -49,6 +54,9 @@ impl Harmless {
     ) -> bool {
         let Step { from, to, changes, .. } = *graphs.step(step);
         let changed = changes.intersection(self.properties);
+        if !changed.without(self.speculated).is_empty() {
+            return false;
+        }
         // The graphs do not say which histories can occur.
         if !changed.intersection(conditions.of_history()).is_empty() && !graphs.lacks(Guard::OtherHistories) {
             return false;

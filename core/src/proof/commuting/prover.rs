@@ -25,6 +25,9 @@ const BATCHES_MAX: usize = 100;
 /// A round confirms its answers at this many states, and whenever they have grown by the factor.
 const FIRST_CONFIRMED_STATES: usize = 500;
 const CONFIRMED_FACTOR: usize = 3;
+/// Compiled code cannot be interrupted. Its invariants are never evaluated in made-up states, which costs little. Its
+/// goals are once a round has this many states: the round could be a hundred times as large otherwise.
+const SPECULATING_STATES_MIN: usize = 4_000;
 /// A round replays at most this many findings of one property.
 const REPLAYS_MAX: u32 = 8;
 /// The work between two reports, in steps of the full search.
@@ -78,7 +81,8 @@ pub fn inspect(
         is_symmetric = !model.images.valid().is_empty();
     };
     let ledger = Ledger::new(system, open, FairnessOverride::default(), &mut limit);
-    let proof = ledger.run(|ledger| Prover::new(ledger, tuning).prove(&mut look_up));
+    let proof =
+        ledger.run(|ledger| Prover { speculated: PropertySet::ALL, ..Prover::new(ledger, tuning) }.prove(&mut look_up));
     let (cleared, state_count) = (proof.cleared, proof.statistics.distinct);
     proof.cut.is_none().then_some(Inspection {
         accepted: open,
@@ -95,6 +99,8 @@ struct Prover<'p, 'a> {
     tuning: Tuning,
     /// The liveness properties that need each change of their readings.
     watched: PropertySet,
+    /// See [`Scope::speculated`].
+    speculated: PropertySet,
     /// The verifier of calls, and the deliveries that it has listed. `None` until it is needed.
     calls: Option<(Box<dyn SymmetryVerifier + 'a>, Vec<Irregular>)>,
     /// The work of the current graphs that was reported.
@@ -103,12 +109,22 @@ struct Prover<'p, 'a> {
 
 impl<'p, 'a> Prover<'p, 'a> {
     fn new(ledger: &'p mut Ledger<'a>, tuning: Tuning) -> Self {
-        Self { ledger, tuning, watched: PropertySet::EMPTY, calls: None, reported_work: 0 }
+        Self {
+            ledger,
+            tuning,
+            watched: PropertySet::EMPTY,
+            speculated: PropertySet::EMPTY,
+            calls: None,
+            reported_work: 0,
+        }
     }
 
     /// Calls `inspect` after each round that counts.
     fn prove(mut self, inspect: &mut dyn FnMut(&mut Model<'_>)) -> Result<(), StopReason> {
         let nodes = self.ledger.system().nodes().expect("the search applies");
+        if nodes.ends_endless_calls() {
+            self.speculated = PropertySet::ALL;
+        }
         while !self.ledger.open().is_empty() {
             self.run(&*nodes.events(self.ledger.open()), inspect)?;
         }
@@ -210,7 +226,7 @@ impl<'p, 'a> Prover<'p, 'a> {
             .without(self.watched);
         let watched = self.watched.intersection(self.ledger.open()).union(self.that_show_in(ShowsIn::Step));
         let in_states = self.that_show_in(ShowsIn::State).union(self.that_show_in(ShowsIn::Graph));
-        Scope { in_states, watched, goals }
+        Scope { in_states, speculated: self.speculated, watched, goals }
     }
 
     fn learn(&mut self, model: &mut Model<'_>) -> Result<(), StopReason> {
@@ -270,7 +286,7 @@ impl<'p, 'a> Prover<'p, 'a> {
                 return Ok(false);
             } else if round.stored.len() >= *due {
                 *due *= CONFIRMED_FACTOR;
-                if !self.confirm(&mut round)? {
+                if !self.confirm(&mut round)? || self.begins_to_speculate(&round) {
                     return Ok(false);
                 }
             }
@@ -279,6 +295,18 @@ impl<'p, 'a> Prover<'p, 'a> {
                 return self.conclude(&mut round, sighted);
             }
         }
+    }
+
+    /// Whether the round should start again, because steps that change the readings of goals may now come first.
+    fn begins_to_speculate(&mut self, round: &Round<'_, '_>) -> bool {
+        // It would not help a goal that reads the history, or one that is watched.
+        let goals =
+            self.that_show_in(ShowsIn::Graph).without(round.model.conditions.of_history()).without(self.watched);
+        let begins = round.stored.len() >= SPECULATING_STATES_MIN && !goals.without(self.speculated).is_empty();
+        if begins {
+            self.speculated = self.speculated.union(goals);
+        }
+        begins
     }
 
     /// Decides what a finished round can decide. Returns whether it counts.

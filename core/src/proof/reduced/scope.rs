@@ -54,10 +54,12 @@ pub fn inspect(
 ) -> Option<(Proof, Vec<(usize, Path)>)> {
     let fairness = FairnessOverride::default();
     let open = open.intersection(decidable(&Reduced, system, fairness).ok()?);
-    let nodes = system.nodes()?;
     let tuning = Tuning { without, walks_max: 1, scouts_max: 0, round_work_min: 1 << 10 };
     let mut limit = WorkLimit::new(work_max);
     let ledger = Ledger::new(system, open, fairness, &mut limit);
-    let proof = ledger.run(|ledger| prove_with(ledger, &*nodes, nodes.exchanges(), tuning));
+    let proof = ledger.run(|ledger| {
+        let nodes = system.nodes().expect("the search applies");
+        prove_with(ledger, &*nodes, nodes.exchanges(), tuning)
+    });
     Some((proof, limit.into_found()))
 }

@@ -13,6 +13,8 @@ pub struct Shortcuts {
     pub finer_ticks_ms: Vec<u32>,
     /// The assumptions that are not declared as [guards](crate::model::Protocol::GUARDS).
     pub plain_assumptions: Vec<&'static str>,
+    /// See [`RETRY_BOUND`](crate::model::Protocol::RETRY_BOUND).
+    pub retry_bound: Option<&'static str>,
 }
 
 impl Shortcuts {

@@ -68,11 +68,18 @@ pub trait NodeSystem: Sync {
     /// Whether a fact was left out only because the protocol says that no condition reads it.
     fn has_skipped_facts(&self) -> bool;
 
+    /// Tests that these properties and the assumptions do not depend on the facts that were left out for them. If that
+    /// fails, later views of the same system record those facts.
+    fn test_unread_facts(&self, properties: PropertySet) -> bool;
+
     /// The number of distinct node states and histories so far. It does not depend on threads.
     fn value_count(&self) -> u64;
 
     /// The work of calling the model's code once, in steps of the full search.
     fn call_work(&self) -> u64;
+
+    /// Whether a call of the model's code that never returns ends as a failure. Compiled code just hangs.
+    fn ends_endless_calls(&self) -> bool;
 
     /// A sentence that names the handler of a message, and the fields in which two words of its receiver differ.
     fn describe_change(&self, receipt: Receipt, words: [Word; 2]) -> String;

@@ -8,3 +8,4 @@ pub(super) mod no_return;
 pub(super) mod order;
 pub(super) mod sequel;
 pub(super) mod shrink;
+pub(super) mod stuck;

@@ -37,8 +37,8 @@ const LIMIT_CHECK_INTERVAL: usize = 64;
 /// Longer paths skip the removal of pairs, which is quadratic.
 const PAIR_STEPS_MAX: usize = 80;
 
-/// Shortens `path` while keeping a finding of the property, and puts it in [`canonical`] order. Liveness
-/// counterexamples, including lassos, are returned unchanged.
+/// Shortens `path` while keeping a finding of the property, and puts it in [`canonical`] order. A liveness
+/// counterexample loses its needless faults first, even if it then has more steps.
 ///
 /// # Panics
 /// If `path` is not a path of `system` that leads to a finding.
@@ -58,7 +58,7 @@ pub fn minimise_within(
     bounds: &Bounds<'_>,
 ) -> Path {
     if !shows_at_the_end(system, path, property_ix) {
-        return path.clone();
+        return super::stuck::shortened(system, path, property_ix, bounds);
     }
     let mut cache = TransitionCache::new(system, property_ix);
     let schedule = cache.numbers(path);

@@ -18,6 +18,8 @@ pub(super) struct End {
     pub(super) waits: Vec<(String, ShownTask)>,
     pub(super) blocked: Vec<BlockedStep>,
     pub(super) sequel: Option<Sequel>,
+    /// The evidence at the standstill. Where a trap begins, it may name a node that still finishes.
+    pub(super) evidence: Option<String>,
 }
 
 impl End {
@@ -46,7 +48,9 @@ impl End {
             None => Vec::new(),
         };
         let blocked = if is_endless && breakdown.is_none() { blocked_at_end(system, path) } else { Vec::new() };
-        Self { breakdown, has_failed_node, grounds, waits, blocked, sequel }
+        let evidence =
+            sequel.as_ref().and_then(|it| Some(system.evidence(it.path.states.last()?, property_ix)?.sentence));
+        Self { breakdown, has_failed_node, grounds, waits, blocked, sequel, evidence }
     }
 }
 

@@ -44,7 +44,7 @@ pub fn story_labelled(trace: &Trace, labels: &Labels) -> String {
     }
     lines.paragraph(0, "", &format!("{verdict}: {evidence}"));
     standstill(trace, labels).iter().for_each(|(word, text)| lines.paragraph(INDENT, &format!("  {word}"), text));
-    write_analysis(trace, &mut lines);
+    write_analysis(trace, labels, &mut lines);
     lines.finish()
 }
 
@@ -155,7 +155,7 @@ fn write_ending(ending: &Ending, step_count: usize, lines: &mut Lines) {
 
 /// When the violation becomes unavoidable, and how the run differs from one without the deviation, as far as that was
 /// computed.
-fn write_analysis(trace: &Trace, lines: &mut Lines) {
+fn write_analysis(trace: &Trace, labels: &Labels, lines: &mut Lines) {
     if let Some(no_return) = trace.no_return {
         let sentence = match no_return {
             NoReturn::Step(0) => "The violation is unavoidable from the start.".to_owned(),
@@ -169,7 +169,9 @@ fn write_analysis(trace: &Trace, lines: &mut Lines) {
         };
         lines.paragraph(0, "", &sentence);
     }
-    if let Some(contrast) = &trace.contrast {
+    // Only the labels know whether the deviation acts in the sequel.
+    let in_sequel = labels.contrast_in_full().filter(|_| trace.contrast == Some(Contrast::Never));
+    if let Some(contrast) = in_sequel.as_ref().or(trace.contrast.as_ref()) {
         let text = contrast.to_string();
         let mut text_lines = text.lines();
         let first = text_lines.next().unwrap_or_default();

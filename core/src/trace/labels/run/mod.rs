@@ -18,6 +18,7 @@ use crate::system::{
     StepKind, Value,
 };
 use crate::trace::analysis::contrast::{Likeness, contrast_of, follow, path_of};
+use crate::trace::analysis::sequel::Sequel;
 use crate::trace::record::{part_changes, step_between};
 use crate::trace::{Bounds, Change, Contrast, Ending, Part, Step, Trace, Written, contrast, setting, steps};
 
@@ -68,6 +69,14 @@ struct Replayed<'a> {
     tick_ms: Option<u32>,
 }
 
+/// A trace that ends in a trap, with the steps of its sequel.
+fn continued(system: &dyn Explain, trace: &Trace) -> Option<Trace> {
+    let trapped = (trace.ending == Some(crate::trace::Ending::Trap)).then(|| path_of(system, trace))??;
+    let path = Sequel::of(system, &trapped)?.path;
+    let states: Vec<Snapshot> = path.states.iter().map(|state| system.snapshot(state)).collect();
+    Some(Trace { steps: steps(system, &path, &states, &trace.instance), ..trace.clone() })
+}
+
 impl std::fmt::Debug for Labels {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         f.debug_struct("Labels").field("notes", &self.notes).finish_non_exhaustive()
@@ -81,8 +90,13 @@ impl Labels {
         let build = |instance: &Instance| entry?.build(instance).ok();
         let mut labels = Self { contrast: trace.contrast.clone(), ..Self::default() };
         let correct = Instance { deviations: Vec::new(), ..trace.instance.clone() };
+        let system = build(&trace.instance);
         if let Some(correct) = (correct != trace.instance).then(|| build(&correct)).flatten() {
-            let mut contrast = contrast(&*correct, trace);
+            let own = contrast(&*correct, trace);
+            // A run may be trapped before the deviation acts, because every continuation leads there.
+            let continued = system.as_deref().filter(|_| own == Contrast::Never).and_then(|it| continued(it, trace));
+            let mut contrast = continued.as_ref().map_or(own, |continued| contrast(&*correct, continued));
+            let trace = continued.as_ref().unwrap_or(trace);
             if let Contrast::Otherwise { step, there } = &mut contrast
                 && let Some(shown) = labels.step_in(&*correct, trace, *step)
             {
@@ -92,7 +106,7 @@ impl Labels {
             labels.correct_start = correct.initial().first().map(|state| shown_snapshot(&*correct, state).written());
             labels.captions.learn(correct.labeller().as_deref());
         }
-        labels.with_trace(trace, build(&trace.instance).as_deref())
+        labels.with_trace(trace, system.as_deref())
     }
 
     /// Like [`of`](Self::of), with the system of the trace. It should not have been searched, or this is slow.
@@ -246,8 +260,14 @@ impl Labels {
     pub fn verdict(&self, trace: &Trace) -> (String, String) {
         match self.refusal() {
             Some(refusal) => (format!("{} cannot be checked", trace.instance.protocol), refusal.to_string()),
-            None => (format!("{} is {}", trace.property, trace.verdict.word()), trace.evidence.clone()),
+            None => (format!("{} is {}", trace.property, trace.verdict.word()), self.evidence(trace).to_owned()),
         }
+    }
+
+    /// The evidence at the end of the run as it is shown, which is after its sequel.
+    #[doc(hidden)]
+    pub fn evidence<'a>(&'a self, trace: &'a Trace) -> &'a str {
+        self.end.evidence.as_ref().unwrap_or(&trace.evidence)
     }
 
     fn with_trace(mut self, trace: &Trace, system: Option<&dyn Explain>) -> Self {

@@ -1,0 +1,183 @@
+//! May a proof leave out facts? A test on made-up histories.
+//!
+//! A proof records only the facts that [`reads_fact`](crate::model::Protocol::reads_fact) names for its conditions, and
+//! none if they ignore the history. That is wrong if a condition depends on another fact, or if recording one panics.
+//! So both are tried on random sequences of the facts that the proof has seen. Real runs would not do: nearly all of
+//! them satisfy an invariant with and without a fact.
+//!
+//! A sequence that no run has may refute a correct declaration. That costs time, and changes no verdict.
+
+use std::sync::atomic::{AtomicBool, Ordering};
+
+use indexmap::IndexMap;
+
+use super::conditions::Conditions;
+use crate::behaviour::{Draft, Drafts, Kind};
+use crate::cluster::nodes::NodeGraphs;
+use crate::rng::WalkRng;
+use crate::running::{Handler, attempt, quietly};
+use crate::store::Interner;
+use crate::system::{PropertySet, ShowsIn, Value};
+
+const SEQUENCES: u64 = 200;
+const DRAWS_PER_SEQUENCE: usize = 40;
+/// Each further copy of a call would double the cost of linearizability.
+const COPIES_MAX: usize = 2;
+
+/// What the tests have refuted so far.
+#[derive(Default)]
+pub(crate) struct UnreadFacts {
+    can_panic: AtomicBool,
+    /// The properties and assumptions that depend on a fact which they are said to ignore.
+    misdeclared: Interner<String>,
+}
+
+impl UnreadFacts {
+    /// Whether recording a fact has panicked. The built-in property then reads all facts.
+    pub(crate) fn can_panic(&self) -> bool {
+        self.can_panic.load(Ordering::Relaxed)
+    }
+
+    /// Whether these properties and assumptions need all facts, whatever the protocol declares.
+    pub(crate) fn are_needed_by(&self, readers: &[&str]) -> bool {
+        self.can_panic()
+            || (0..self.misdeclared.len() as u32).any(|ix| readers.contains(&self.misdeclared.get(ix).as_str()))
+    }
+
+    /// See [`NodeSystem::test_unread_facts`](crate::system::NodeSystem::test_unread_facts).
+    pub(crate) fn test(&self, graphs: &NodeGraphs, conditions: &Conditions, properties: PropertySet) -> bool {
+        let Some(trial) = Trial::new(graphs).filter(|_| !self.can_panic()) else { return true };
+        let has_built_in = properties.iter().any(|ix| !conditions.is_of_protocol(ix));
+        // A history that has failed records nothing more, and the lack of a fact may be why it has.
+        if graphs.has_failed_history() || has_built_in && quietly(|| trial.panics()) {
+            self.can_panic.store(true, Ordering::Relaxed);
+            return false;
+        }
+        let of_property = |ix: usize| {
+            let card = &conditions.cards[ix];
+            let ends_runs = matches!(card.kind.shows_in(), ShowsIn::State | ShowsIn::Step);
+            conditions.of_property(ix).into_iter().flatten().map(move |ix| Reader { ix, name: &card.name, ends_runs })
+        };
+        let assumed = conditions.assumed_ix.clone().zip(&conditions.assumed);
+        let assumed = assumed.map(|(ix, name)| Reader { ix, name, ends_runs: true });
+        let known_count = self.misdeclared.len();
+        for reader in properties.iter().flat_map(of_property).chain(assumed) {
+            let is_declared = conditions.reads(reader.ix).has_history() && !self.are_needed_by(&[reader.name]);
+            if is_declared && quietly(|| trial.refutes(reader)) {
+                self.misdeclared.intern(reader.name.to_owned());
+            }
+        }
+        self.misdeclared.len() == known_count
+    }
+}
+
+/// A condition, with the name of its property or assumption.
+#[derive(Clone, Copy)]
+struct Reader<'a> {
+    ix: usize,
+    name: &'a str,
+    /// Whether nothing matters after its first finding.
+    ends_runs: bool,
+}
+
+struct Trial<'a> {
+    graphs: &'a NodeGraphs,
+    drafts: &'a dyn Drafts,
+    /// The facts of steps, grouped by their variants, so that a rare variant is drawn as often as a common one.
+    groups: Vec<Vec<u32>>,
+}
+
+impl<'a> Trial<'a> {
+    /// `None` if there is nothing to test.
+    fn new(graphs: &'a NodeGraphs) -> Option<Self> {
+        let behaviour = graphs.behaviour();
+        let drafts = behaviour.drafts()?;
+        let mut groups: IndexMap<Vec<String>, Vec<u32>> = IndexMap::new();
+        for facts in 0..behaviour.data().count(Kind::Facts) as u32 {
+            groups.entry(variants(behaviour.value(Kind::Facts, facts))).or_default().push(facts);
+        }
+        (!groups.is_empty()).then(|| Self { graphs, drafts, groups: groups.into_values().collect() })
+    }
+
+    /// Most sequences draw from few groups: a quorum takes many facts of one variant.
+    fn sequence(&self, rng: &mut WalkRng) -> Vec<u32> {
+        let group_count = 1 << rng.below(4);
+        let groups: Vec<_> = (0..group_count).map(|_| &self.groups[rng.below(self.groups.len())]).collect();
+        let mut sequence = Vec::new();
+        for _ in 0..DRAWS_PER_SEQUENCE {
+            let group = groups[rng.below(group_count)];
+            let facts = group[rng.below(group.len())];
+            if sequence.iter().filter(|other| **other == facts).count() < COPIES_MAX {
+                sequence.push(facts);
+            }
+        }
+        sequence
+    }
+
+    fn after(&self, draft: &Draft, facts: Option<u32>) -> Option<Draft> {
+        crate::cancel::point();
+        let _running = self.graphs.enter(Handler::Record);
+        self.drafts.after(draft, facts)
+    }
+
+    fn panics(&self) -> bool {
+        (0..SEQUENCES).any(|number| {
+            let sequence = self.sequence(&mut WalkRng::of(0, number));
+            // No condition is called here, so a short sequence can repeat.
+            let mut repeated = sequence.iter().cycle().take(DRAWS_PER_SEQUENCE);
+            repeated.try_fold(self.drafts.first(), |draft, facts| self.after(&draft, Some(*facts))).is_none()
+        })
+    }
+
+    fn refutes(&self, reader: Reader<'_>) -> bool {
+        self.groups.iter().flatten().any(|facts| self.selected(reader, *facts) != Some(*facts))
+            && (0..SEQUENCES).any(|number| self.differs(reader, &mut WalkRng::of(0, number)))
+    }
+
+    fn selected(&self, reader: Reader<'_>, facts: u32) -> Option<u32> {
+        self.graphs.behaviour().select_facts(facts, &[reader.name])
+    }
+
+    /// Whether the condition has another result with all facts of one sequence than with those that it is said to read.
+    fn differs(&self, reader: Reader<'_>, rng: &mut WalkRng) -> bool {
+        let mut whole = self.drafts.first();
+        let mut part = self.drafts.first();
+        for facts in self.sequence(rng) {
+            let Some(next_whole) = self.after(&whole, Some(facts)) else { continue };
+            let Some(next_part) = self.after(&part, self.selected(reader, facts)) else { return true };
+            let _running = self.graphs.enter(Handler::Condition);
+            let Ok(readings) = attempt(|| self.readings(reader, rng)) else { continue };
+            let finds = |before, after| attempt(|| self.drafts.finds(reader.ix, &readings, before, after)).ok();
+            let found = finds(&whole, &next_whole);
+            if found != finds(&part, &next_part) {
+                return true;
+            }
+            // A finding that both have would hide each later difference.
+            if !reader.ends_runs || found == Some(false) {
+                whole = next_whole;
+                part = next_part;
+            }
+        }
+        false
+    }
+
+    /// The reading of a random state of each node, if the condition reads nodes.
+    fn readings(&self, reader: Reader<'_>, rng: &mut WalkRng) -> Vec<u32> {
+        let behaviour = self.graphs.behaviour();
+        let reads_nodes = behaviour.outline().conditions[reader.ix].reads.has_nodes();
+        let read = |node| {
+            let state = rng.below(self.graphs.state_count(node)) as u32;
+            behaviour.read(reader.ix, node, self.graphs.state(node, state).view())
+        };
+        (0..self.graphs.rules().node_count()).filter(|_| reads_nodes).map(read).collect()
+    }
+}
+
+/// The names of the variants in a list of facts.
+fn variants(facts: Value) -> Vec<String> {
+    let Value::Seq(facts) = facts else { return Vec::new() };
+    let name = |fact| if let Value::Variant { name, .. } = fact { Some(name) } else { None };
+    let mut names: Vec<_> = facts.into_iter().filter_map(name).collect();
+    names.dedup();
+    names
+}

@@ -1,0 +1,138 @@
+//! A run that is stuck only because the model bounds retries which the real system repeats.
+//!
+//! The model [names the assumption](crate::model::Protocol::RETRY_BOUND) that its retries suffice. A run that loses a
+//! message and breaks it is withdrawn. Another run may show a real violation, so searches with fewer losses follow.
+//! A check that expects the violation takes the bound to be part of the system.
+
+use std::sync::Arc;
+
+use super::further::Further;
+use super::inquiry::{Inquiry, bound};
+use crate::engine::{Decisions, Limits, Path, Paths, Settings, StopReason, StopWhen, Verdict};
+use crate::model::{Budget, Environment, InFlightAcrossSides, InFlightAtCrash, NoOpDelivery};
+use crate::system::{Action, Explain, PropertySet, ShowsIn, Successors};
+use crate::trace::{blocked_at_end, with_sequel};
+
+/// The further searches rarely change a verdict, so they stay small unless the first one was large.
+const STATES_MIN: u64 = 200_000;
+const GROWTH_MAX: u64 = 4;
+
+pub(super) fn judge(inquiry: &mut Inquiry<'_>) {
+    let Some(retries) = Retries::of(inquiry) else { return };
+    let guarded = inquiry.searcher.question.guarded;
+    let cards = inquiry.system.properties();
+    let stuck = PropertySet::of(cards.len(), |ix| {
+        matches!(cards[ix].kind.shows_in(), ShowsIn::Deadlock | ShowsIn::Graph) && !guarded.contains(ix)
+    });
+    let doubted_in =
+        |inquiry: &Inquiry<'_>| stuck.filter(|ix| retries.may_explain(inquiry.system, inquiry.decisions, ix));
+    let mut doubted = doubted_in(inquiry);
+    if doubted.is_empty() {
+        return;
+    }
+    // The first search may have stopped at what is now no violation.
+    let stopped = inquiry.with_verdict(|verdict| verdict == Verdict::Undecided(StopReason::Stopped));
+    if !stopped.is_empty()
+        && inquiry.with_verdict(|verdict| verdict == Verdict::Violated) == doubted
+        && let Some(further) = search(inquiry, retries.environment.clone(), stopped)
+    {
+        inquiry.adopt(&further, stopped);
+        doubted = doubted_in(inquiry);
+    }
+    doubted.iter().for_each(|ix| inquiry.decisions.withdraw(ix));
+
+    // The assumption may also block the step of a real bug, such as a wait for a message that no node sends.
+    let mut lossless = retries.environment.clone();
+    lossless.loss.total = Budget::AtMost(0);
+    for environment in [lossless, retries.assumed.clone()] {
+        let is_assumed = environment == retries.assumed;
+        let Some(further) = search(inquiry, environment, doubted) else { continue };
+        let sure = doubted.filter(|ix| !retries.may_explain(&*further.system, &further.decisions, ix));
+        let violated = sure.filter(|ix| further.decisions.findings()[ix].is_some());
+        // What holds under the assumption holds up to the bound.
+        inquiry.adopt_verdicts(&further, if is_assumed { sure } else { violated });
+        doubted = doubted.without(violated);
+    }
+    if !doubted.is_empty() {
+        let phrase = format!("a message is lost, and no resend is left (`--assume {}` excludes that)", retries.name);
+        inquiry.cut(bound(phrase), doubted);
+    }
+}
+
+/// `None` if nothing is wanted.
+fn search(inquiry: &Inquiry<'_>, environment: Environment, wanted: PropertySet) -> Option<Further> {
+    let settings = inquiry.searcher.question.settings;
+    let paths = if settings.paths == Paths::None { Paths::Violations } else { settings.paths };
+    let states = STATES_MIN.max(GROWTH_MAX * inquiry.decisions.statistics().distinct);
+    let limits = Limits { states: settings.limits.states.or(Some(states)), ..settings.limits };
+    let settings = Settings { limits, stop_when: StopWhen::AllFound(wanted), paths, ..settings.clone() };
+    (!wanted.is_empty()).then(|| inquiry.searcher.search(environment, &settings, None))?
+}
+
+/// The assumption that retries suffice, in a check that can lose messages.
+struct Retries {
+    name: &'static str,
+    /// That of the check. Like that of each further search, it consumes ignored messages.
+    environment: Environment,
+    /// The same with the assumption, and its system.
+    assumed: Environment,
+    system: Arc<dyn Explain>,
+}
+
+impl Retries {
+    fn of(inquiry: &Inquiry<'_>) -> Option<Self> {
+        let name = inquiry.system.shortcuts().retry_bound?;
+        let environment = Environment { no_op: NoOpDelivery::Consume, ..inquiry.searcher.environment() };
+        let can_lose =
+            environment.loss.total.allows_any() || loses_at_crash(&environment) || loses_across_sides(&environment);
+        if !can_lose || environment.assume.iter().any(|it| it == name) {
+            return None;
+        }
+        let mut assumed = environment.clone();
+        assumed.assume.push(name.to_owned());
+        let system = inquiry.searcher.build(&assumed)?;
+        Some(Self { name, environment, assumed, system })
+    }
+
+    /// Whether a property has a finding that may be due to the bound.
+    fn may_explain(&self, searched: &dyn Explain, decisions: &Decisions, property_ix: usize) -> bool {
+        let Some(finding) = &decisions.findings()[property_ix] else { return false };
+        let Some(path) = &finding.path else { return true };
+        let system = decisions.deciding(property_ix).system.as_deref().unwrap_or(searched);
+        let whole = with_sequel(system, path);
+        let actions: Vec<_> =
+            whole.states.iter().zip(&whole.steps).map(|(state, index)| system.action(state, *index)).collect();
+        let is_blocked = |path: &Path| blocked_at_end(system, path).iter().any(|it| it.assumption == self.name);
+        actions.iter().any(|action| self.loses(action)) && !self.allows(&actions)
+            || is_blocked(path)
+            || is_blocked(&whole)
+    }
+
+    fn loses(&self, action: &Action) -> bool {
+        match action {
+            Action::Drop { .. } => true,
+            Action::Partition { .. } => loses_across_sides(&self.environment),
+            Action::Crash { .. } | Action::CrashWithin { .. } => loses_at_crash(&self.environment),
+            _ => false,
+        }
+    }
+
+    /// Whether these are the steps of a run under the assumption.
+    fn allows(&self, actions: &[Action]) -> bool {
+        let mut state = self.system.initial().swap_remove(0);
+        let mut successors = Successors::default();
+        actions.iter().all(|action| {
+            self.system.successors(&state, &mut successors);
+            let same = successors.iter().enumerate().find(|(index, _)| self.system.action(&state, *index) == *action);
+            same.map(|(_, successor)| successor.apply(&mut state)).is_some()
+        })
+    }
+}
+
+fn loses_at_crash(environment: &Environment) -> bool {
+    environment.crashes.total.allows_any() && environment.crashes.in_flight == InFlightAtCrash::Lost
+}
+
+fn loses_across_sides(environment: &Environment) -> bool {
+    environment.partitions.total.allows_any() && environment.partitions.in_flight == InFlightAcrossSides::Lost
+}
