@@ -45,6 +45,9 @@ class Rewrites(ShortcutCase):
     def test_each_model_has_its_verdict(self) -> None:
         self.assert_verdicts(str)
 
+    def test_a_diagram_has_the_verdict_of_the_small_instance(self) -> None:
+        self.check("finally_in_property.py", VIOLATED)
+
     def test_all_rewrites_together_change_no_verdict(self) -> None:
         self.assert_verdicts(rewritten)
 
