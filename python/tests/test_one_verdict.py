@@ -25,6 +25,8 @@ def named(verdicts, verdict):
 
 
 class OneVerdict(Case):
+    audit_states = 3000
+
     def output(self, command):
         printed, errors = self.start(f"{command} --output json", stdout=-1, stderr=-1).communicate()
         self.assertTrue(printed, errors)
@@ -59,7 +61,7 @@ class OneVerdict(Case):
             self.assertEqual(named(claims(onward), "violated") & named(expected, "holds"), set())
 
     def assert_audit(self, expected):
-        (audit,) = self.output("audit --beyond model.py --max-states 3000 --walks 1")
+        (audit,) = self.output(f"audit --beyond model.py --max-states {self.audit_states} --walks 1")
         self.assertEqual({it["property"] for it in audit["violated"]}, named(expected, "violated"))
 
     def assert_comparisons(self, source, expected):
@@ -107,6 +109,7 @@ class OneVerdict(Case):
 
     @slow
     def test_the_other_models_with_discarded_runs(self):
+        self.audit_states = 30_000
         self.assert_law_of("tick_check_then_write", "deadline_retry", "horizon_leak")
         # The audit's limit on states is too low for these.
         self.assert_law_of("lookahead_readers", "db_clock", "now_in_where", "now_in_set", has_audit=False)
