@@ -15,7 +15,9 @@ use crate::account::{Caveat, Tone, caveats, missed_witnesses, onward_caveats};
 use crate::auto;
 use crate::caveats::Kind;
 use crate::cluster::{Entry, Instance};
-use crate::engine::{Activity, Ended, Limits, Method, Paths, Progress, Settings, Statistics, StopWhen, Verdict};
+use crate::engine::{
+    Activity, Ended, Limits, Method, Paths, Progress, Settings, Statistics, StopReason, StopWhen, Verdict,
+};
 use crate::exit::Exit;
 use crate::model::Reductions;
 use crate::project::SelectedProperties;
@@ -118,6 +120,9 @@ pub(super) struct Status {
     caveats: Vec<Caveat>,
     /// The colour of what it has proved.
     tone: Tone,
+    /// Whether a violation has ended it before every property was decided.
+    #[serde(skip)]
+    has_stopped_early: bool,
 }
 
 #[derive(Clone, Debug, Serialize)]
@@ -139,6 +144,10 @@ impl Status {
     fn running(statistics: &Statistics, queued: u64) -> Self {
         let Statistics { distinct, generated, depth, elapsed_us, .. } = *statistics;
         Self { distinct, generated, queued, depth, elapsed_us, ..Self::default() }
+    }
+
+    fn finding_count(&self) -> usize {
+        self.verdicts.iter().filter(|result| result.steps.is_some()).count()
     }
 
     fn failed(reason: &str) -> Self {
@@ -164,7 +173,16 @@ impl Status {
         });
         let exit = if is_open { Exit::Undecided } else { Exit::Expected };
         let tone = Tone::of(exit, caveats.iter().filter(|caveat| !caveat.is_note()).count());
-        Self { done: true, ended: Some(ended), verdicts, caveats, tone, ..Self::running(decisions.statistics(), 0) }
+        let has_stopped_early = all().any(|verdict| verdict == Verdict::Undecided(StopReason::Stopped));
+        Self {
+            done: true,
+            ended: Some(ended),
+            has_stopped_early,
+            verdicts,
+            caveats,
+            tone,
+            ..Self::running(decisions.statistics(), 0)
+        }
     }
 }
 
@@ -251,23 +269,44 @@ impl Search {
             let others = entry.properties().into_iter().filter(|card| !is_wanted(card));
             let others = Vec::from_iter(others.map(|card| card.name));
             check.expect_anything(others.into_iter());
-            let runner =
-                Runner::default().like_check().paths(Paths::All).stop_when(request.stop_when(&entry.properties()));
-            let checked = runner.check_one(&Job::of(check, entry), &Reporter { search: self, stopping });
-            match &checked.conclusion {
-                CheckConclusion::Searched(outcome) => {
-                    let cards = outcome.properties.iter().enumerate();
-                    let shown = cards.filter(|(_, card)| request.from.is_none() || !card.kind.is_witness());
-                    let results = shown.map(|(ix, card)| PropertyResult {
-                        not_tested: checked.not_tested(ix),
-                        ..result(runs, &outcome.decisions, ix, card, outcome.traces[ix].as_ref())
-                    });
-                    let caveats = missed_witnesses(outcome).chain(caveats(&checked)).collect();
-                    Status::finished(&outcome.decisions, &outcome.properties, results.collect(), caveats)
-                }
-                other => Status::failed(&other.error().map_or_else(|| NOT_BEGUN.to_owned(), |(_, reason)| reason)),
+            let status = |stop_when| self.check(runs, &Job::of(check.clone(), entry), stop_when, request, stopping);
+            if request.first {
+                return status(request.stop_when(&entry.properties()));
             }
+            // The page shows the first violation at once, because the other properties may take very long.
+            let early = status(StopWhen::Violated);
+            if !early.has_stopped_early {
+                return early;
+            }
+            self.publish(Status { done: false, ended: None, ..early.clone() });
+            let whole = status(StopWhen::Never);
+            if whole.finding_count() < early.finding_count() { early } else { whole }
         });
+    }
+
+    fn check(
+        &self,
+        runs: &Runs<'_>,
+        job: &Job<'_>,
+        stop_when: StopWhen,
+        request: &SearchRequest,
+        stopping: &AtomicBool,
+    ) -> Status {
+        let runner = Runner::default().like_check().paths(Paths::All).stop_when(stop_when);
+        let checked = runner.check_one(job, &Reporter { search: self, stopping });
+        match &checked.conclusion {
+            CheckConclusion::Searched(outcome) => {
+                let cards = outcome.properties.iter().enumerate();
+                let shown = cards.filter(|(_, card)| request.from.is_none() || !card.kind.is_witness());
+                let results = shown.map(|(ix, card)| PropertyResult {
+                    not_tested: checked.not_tested(ix),
+                    ..result(runs, &outcome.decisions, ix, card, outcome.traces[ix].as_ref())
+                });
+                let caveats = missed_witnesses(outcome).chain(caveats(&checked)).collect();
+                Status::finished(&outcome.decisions, &outcome.properties, results.collect(), caveats)
+            }
+            other => Status::failed(&other.error().map_or_else(|| NOT_BEGUN.to_owned(), |(_, reason)| reason)),
+        }
     }
 
     /// Runs the check on the runs that begin with `start`.
@@ -331,7 +370,8 @@ struct Reporter<'a> {
 
 impl Progress for Reporter<'_> {
     fn tick(&self, statistics: &Statistics, queued: u64) {
-        self.search.publish(Status::running(statistics, queued));
+        let mut status = self.search.status.lock().unwrap_or_else(PoisonError::into_inner);
+        *status = Status { verdicts: std::mem::take(&mut status.verdicts), ..Status::running(statistics, queued) };
     }
 
     fn activity(&self, Activity { method, statistics, .. }: Activity) {

@@ -11,7 +11,6 @@
 //! | `former_names` | methods of systems under their former names |
 //! | `imports` | import cycles |
 //! | `manifests` | spec parsing and its error messages |
-//! | `one_verdict` | the released functions, on models with discarded runs |
 //! | `schema` | validation against JSON Schema and XML Schema |
 //! | `structure` | the size of folders, and where types have their methods |
 //! | `turnstile` | a protocol of one page, for tests that need one |
@@ -27,7 +26,6 @@ mod explorer;
 mod former_names;
 mod imports;
 mod manifests;
-mod one_verdict;
 mod released;
 mod schema;
 mod structure;

@@ -49,6 +49,7 @@ mod machines;
 mod manual;
 mod mutations;
 mod one_more;
+mod one_verdict;
 mod oracles;
 mod overflow;
 mod pages;

@@ -101,11 +101,18 @@ impl Schedule {
         }
         self.queue.pop_first();
 
-        // The turns that follow each other in one lane, from this one on.
-        let turn_count = (alone_count + small_count.div_ceil(self.lanes_max)) as u32;
+        // The turns of this round that follow each other in one lane, from this one on.
+        let of_round = |is_alone| {
+            self.queue
+                .iter()
+                .chain([&waiting])
+                .filter(|it| it.round == waiting.round && it.is_alone == is_alone)
+                .count()
+        };
+        let turn_count = (of_round(true) + (of_round(false) + self.running_count).div_ceil(self.lanes_max)) as u32;
         let has_free_lanes = alone_count == 0 && self.running_count + small_count <= self.lane_count;
         let time = left.filter(|_| !has_free_lanes && !self.queue.is_empty()).and_then(|left| {
-            let share = left / turn_count.max(2);
+            let share = left / turn_count;
             match waiting.round {
                 Round::Short => Some((share / FIRST_TURN_DIVISOR).clamp(FIRST_TURN_MIN, FIRST_TURN_MAX).min(left / 2)),
                 // With too many checks for the time, it is better to finish some than none.

@@ -10,6 +10,7 @@ use crate::run::interrupt::Until;
 use crate::run::warning::{Warning, is_proved, warnings_of};
 use crate::running::attempt;
 use crate::settle::{Answer, Settlement};
+use crate::spec::Expected;
 use crate::system::{Breakdown, Caveat, CaveatKind, Explain, Omissions};
 
 /// What the system says, and a later step must weigh.
@@ -75,6 +76,8 @@ fn ways_to_continue(context: &Context<'_>) -> impl Iterator<Item = Attempt> {
     let Context { check, options, policy, .. } = *context;
     let mut settings = Vec::new();
     match check.method {
+        // A spec that accepts an undecided check has chosen its limits on purpose.
+        _ if check.undecided_allowed || check.expect.values().any(|it| *it == Expected::Undecided) => {}
         _ if check.programs.is_some() || policy.method != Method::Auto => {}
         None | Some(Method::Auto | Method::Full) => {
             settings.extend((check.method == Some(Method::Full)).then_some("--search full"));

@@ -66,8 +66,12 @@ fn a_violation_beyond_the_bounds_is_red_until_a_check_expects_it() {
     for states in ["1", "10000"] {
         let ran = Project::with_spec("beyond-red", TWO).run(&["audit", "--beyond", "--max-states", states]);
         assert_eq!(ran.exit, Exit::Differs, "{}", ran.out);
-        assert!(ran.out.contains("quorate check turnstile --crashes 1 --property one-at-a-time"), "{}", ran.out);
-        assert!(ran.out.contains("12 neighbours of `two`") && !ran.out.contains("lost_saves"), "{}", ran.out);
+        assert!(
+            ran.out.contains(r#"turnstile --crashes '{ total = 1, of = ["server"] }' --property one-at-a-time"#),
+            "{}",
+            ran.out
+        );
+        assert!(ran.out.contains("16 neighbours of `two`") && !ran.out.contains("lost_saves"), "{}", ran.out);
     }
     let documented = ["crashes", "duplicates"]
         .map(|fault| format!("[[check]]\nname = \"{fault}\"\nfaults = {{ {fault} = 1 }}\n{VIOLATED}"));
@@ -96,7 +100,9 @@ fn every_fault_of_a_spec_is_tried_beyond_the_bounds() {
     let (calm, error) = (tried("calm"), project.run(&["check", "typo.toml"]).err);
     let faults: Vec<&str> = error.split_once("known: ").unwrap().1.split('`').skip(1).step_by(2).collect();
     assert!(faults.len() >= 10, "{error}");
-    faults.iter().for_each(|fault| assert!(calm.contains_key(&format!("{fault}=1")), "{fault}"));
+    faults
+        .iter()
+        .for_each(|fault| assert!(calm.keys().any(|change| change.starts_with(&format!("{fault}=1"))), "{fault}"));
     assert_eq!(calm["power_failures=1"], "kept");
     assert_eq!(tried("torn")["power_failures=1"], "kept", "it is tried beside a torn save");
 }

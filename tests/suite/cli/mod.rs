@@ -126,6 +126,7 @@ fn stable(text: &str) -> String {
         let is_number = |word: &str| !word.is_empty() && word.chars().all(|c| c.is_ascii_digit() || ".,".contains(c));
         if units.contains(&unit) && is_number(&words[ix - 1]) {
             words[ix - 1] = "0.00".to_owned();
+            words[ix] = words[ix].replacen("MiB", "KiB", 1);
         }
     }
     words.join(" ")

@@ -50,7 +50,6 @@ fn a_search_is_started_and_watched_and_its_violation_opened() {
     browser.expect(".why", "Not violated in this run.");
     browser.press(&["r"]);
     browser.until("document.querySelector('dialog .primary')");
-    browser.fill("dialog input", "2000");
     browser.click("dialog .primary");
     browser.until("document.querySelector('.verdicts .violated button')");
     browser.run("document.querySelector('.verdicts .violated button').click()");

@@ -10,6 +10,7 @@ use quorate_test_support::{everything, root};
 
 #[test]
 fn no_function_takes_a_discarded_run_for_a_proof() {
+    quorate::external::register_stores(quorate_stores::python::answer);
     let models = [
         ("tick_strict_ms.py", "violated"),
         ("deadline_spin.py", "violated"),
