@@ -165,7 +165,7 @@ fn quantile(sorted: &[f64], part: f64) -> Quantile {
 
 #[cfg(test)]
 mod tests {
-    use super::crate::rng::WalkRng;
+    use crate::rng::WalkRng;
     use super::*;
 
     #[test]

@@ -48,7 +48,7 @@ impl Pool<'_> {
                     let sender = sender.clone();
                     running.insert(turn.job_ix, turn);
                     scope.spawn(move || {
-                        drop(sender.send((turn.job_ix, catch_unwind(AssertUnwindSafe(|| self.take(&turn))))))
+                        drop(sender.send((turn.job_ix, catch_unwind(AssertUnwindSafe(|| self.take(&turn))))));
                     });
                 }
                 if running.is_empty() {

@@ -58,8 +58,8 @@ pub(crate) fn search_with(
         resident: Resident::now(),
     };
     let conclusion = conclude(&context);
-    if let Some(finer) = with_needed_tick(&context, &conclusion) {
-        return search_with(finer, entry, options, policy, None, hardware, progress);
+    if let Some((finer, checkpoints)) = with_needed_tick(&context, &conclusion) {
+        return search_with(finer, entry, options, policy, checkpoints, hardware, progress);
     }
     CheckResult { check, conclusion }
 }
