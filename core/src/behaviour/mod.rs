@@ -28,7 +28,6 @@ pub(crate) use self::data::Kind;
 use self::outline::Declaration;
 pub(crate) use self::outline::{ConditionInfo, MemberInfo, Outline, Reads};
 pub(crate) use self::typed::Erase;
-use crate::dynamic::Term;
 use crate::refusal::Breakdown;
 pub(crate) use crate::system::Mark;
 use crate::system::{
@@ -264,9 +263,9 @@ pub(crate) trait Behaviour: Send + Sync {
     fn owner(&self, _key: u32, _option: Input) -> Option<u32> {
         None
     }
-    /// The value of a message's [`Mark::Slot`].
-    fn slot(&self, _message: u32) -> Option<&Term> {
-        None
+    /// Whether two messages have the same value for [`Mark::Slot`].
+    fn have_same_slot(&self, _messages: [u32; 2]) -> bool {
+        false
     }
     /// The simpler state of a node, unless it is down, and what is left of a message to it or from it, if that belongs
     /// to a call which the node has abandoned.

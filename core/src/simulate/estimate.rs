@@ -165,8 +165,8 @@ fn quantile(sorted: &[f64], part: f64) -> Quantile {
 
 #[cfg(test)]
 mod tests {
-    use crate::rng::WalkRng;
     use super::*;
+    use crate::rng::WalkRng;
 
     #[test]
     fn wilson_interval_matches_published_values() {

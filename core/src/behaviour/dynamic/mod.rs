@@ -516,8 +516,9 @@ impl Behaviour for Dynamic {
         !matches!(self.mark(input, mark), None | Some(Term::Null | Term::Bool(false)))
     }
 
-    fn slot(&self, message: u32) -> Option<&Term> {
-        self.mark(Input::Message(message), Mark::Slot).filter(|slot| !matches!(slot, Term::Null | Term::Bool(false)))
+    fn have_same_slot(&self, messages: [u32; 2]) -> bool {
+        let [first, second] = messages.map(|message| self.mark(Input::Message(message), Mark::Slot));
+        first == second
     }
 
     fn owner(&self, key: u32, option: Input) -> Option<u32> {

@@ -1,5 +1,6 @@
 //! Messages that [replace](crate::cluster#repeated-reads) earlier ones.
 
+use crate::behaviour::{Input, Mark};
 use crate::cluster::rules::message_of;
 use crate::cluster::words::Words;
 use crate::system::Word;
@@ -10,12 +11,14 @@ pub(super) fn remove_replaced(words: &Words, node: usize, peer: usize, bundle: u
         return;
     }
     let graphs = words.graphs();
-    let slot_of = |receiver: usize, message: u32| graphs.behaviour().slot(graphs.message(receiver, message).message);
-    for slot in graphs.bundle(peer, bundle).iter().filter_map(|message| slot_of(peer, *message)) {
+    let behaviour = graphs.behaviour();
+    let sent = graphs.bundle(peer, bundle).iter().map(|message| graphs.message(peer, *message).message);
+    for repeat in sent.filter(|message| behaviour.has_mark(Input::Message(*message), Mark::Slot)) {
         for (sender, receiver) in [(node, peer), (peer, node)] {
             let is_replaced = |flight: &u32| {
                 let message = message_of(*flight);
-                graphs.sender(receiver, message) == sender && slot_of(receiver, message) == Some(slot)
+                graphs.sender(receiver, message) == sender
+                    && behaviour.have_same_slot([graphs.message(receiver, message).message, repeat])
             };
             let inbox = words.inbox(receiver, nodes[receiver]);
             if inbox.iter().any(is_replaced) {
