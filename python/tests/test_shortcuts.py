@@ -121,6 +121,7 @@ class Ticks(ShortcutCase):
             edits["overran = False"] = f"overran = False; pause_ms = {pause_ms}"
             self.check("margin_in_field.py --output json=report.json", code, edits=edits)
         self.quorate("replay report.json --load margin_in_field.py", 0, "confirmed")
+        self.check("margin_in_field.py --checkpoint saved", VIOLATED, edits=edits)
 
     def test_a_reading_that_the_source_does_not_show_is_named(self) -> None:
         hidden = {"now_ms()": "clock()", "timing(": "clock = lambda: globals()['now_ms']()\ntiming("}

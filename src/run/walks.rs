@@ -193,9 +193,13 @@ fn missing_runs(system: &dyn Explain, instance: &Instance) -> impl Iterator<Item
     let is_fair = system.properties().iter().any(|card| card.kind.assumes_fairness());
     let has_budget = system.features().contains(&Feature::AwaitedTimeouts)
         && instance.environment.fault_options().timeouts.total.bound().is_some();
+    let environment = &instance.environment;
+    let has_few_resends = shortcuts.retry_bound.is_some_and(|name| environment.assume.iter().all(|it| it != name))
+        && environment.loss.total.allows_any();
     let runs = [
         (!shortcuts.finer_ticks_ms.is_empty(), "times between two ticks"),
         (shortcuts.has_presumed_answer || is_fair && has_budget, "some timeouts whose answer never comes"),
+        (is_fair && has_few_resends, "whether a stuck run only lacks another resend"),
     ];
     let missing = runs.into_iter().filter(|(is_missing, _)| *is_missing);
     missing.map(|(_, runs)| Caveat::new(CaveatKind::NotExplored, format!("{runs}, which `check` covers")))

@@ -38,7 +38,7 @@ mod ids {
 
         fn on_timer(&mut self, _: Timer, cx: &mut Cx) {
             // Blocks can overlap only at their ends.
-            if self.used % BLOCK == 0 {
+            if self.used.is_multiple_of(BLOCK) {
                 cx.record(usize::from(cx.id()) * BLOCK + self.used);
             }
             self.used += 1;

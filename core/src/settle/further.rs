@@ -96,7 +96,7 @@ impl<'a> Searcher<'a> {
         Some(Further { environment, system, decisions })
     }
 
-    #[expect(clippy::disallowed_methods, reason = "these are the searches that settle")]
+    #[allow(clippy::disallowed_methods, reason = "these are the searches that settle")]
     pub(super) fn search_in(
         &self,
         system: &dyn Explain,

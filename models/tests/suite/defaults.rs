@@ -1,5 +1,7 @@
 //! `quorate check PROTOCOL` answers in its last line, and the options that it suggests do what it says.
 
+#![expect(clippy::disallowed_methods, reason = "these tests are about single searches")]
+
 use std::collections::{BTreeMap, BTreeSet};
 
 use quorate::cli::Session;

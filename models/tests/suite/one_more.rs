@@ -4,6 +4,8 @@
 //! or meets a bound, and its "holds" says nothing at larger sizes. A check with a real reason has the tag `exact-clients`,
 //! and the reason in a comment above it.
 
+#![expect(clippy::disallowed_methods, reason = "these tests are about single searches")]
+
 use quorate::auto::Searches;
 use quorate::cluster::{Entry, Instance};
 use quorate::engine::{Limits, Paths, Settings, Silent, StopWhen, Verdict};

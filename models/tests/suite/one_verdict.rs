@@ -39,7 +39,7 @@ fn no_function_takes_a_discarded_run_for_a_proof() {
         assert_eq!(explorations.map(|it| it.verdict(0, entry.properties()[0].kind).word()), [expected; 3], "{name}");
 
         let asserted = std::panic::catch_unwind(|| {
-            quorate::cli::assert_spec(folder.path().to_str().unwrap(), "spec.toml", &[], &[])
+            quorate::cli::assert_spec(folder.path().to_str().unwrap(), "spec.toml", &[], &[]);
         });
         assert_eq!(asserted.is_ok(), expected == "holds", "{name}");
     }

@@ -1,5 +1,7 @@
 //! Cut links, bounded partitions, failed saves and power failures: against the reference, and against known counts.
 
+#![expect(clippy::disallowed_methods, reason = "these tests are about single searches")]
+
 use proptest::collection::vec;
 use proptest::prelude::*;
 use quorate::cluster::Cluster;

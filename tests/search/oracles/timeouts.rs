@@ -1,5 +1,7 @@
 //! Timers that wait for an answer: against the reference, and on a client that retries.
 
+#![expect(clippy::disallowed_methods, reason = "these tests are about single searches")]
+
 use std::borrow::Cow;
 use std::cell::Cell;
 

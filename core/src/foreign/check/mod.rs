@@ -1,6 +1,6 @@
 //! Runs the engine with stateright's options, counts and conditions for stopping.
 
-#![expect(clippy::disallowed_methods, reason = "these checks follow the rules of stateright, which discard no run")]
+#![allow(clippy::disallowed_methods, reason = "these checks follow the rules of stateright, which discard no run")]
 
 mod monitor;
 mod run;
