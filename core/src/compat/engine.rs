@@ -26,7 +26,7 @@ impl Method {
 ///
 /// The verdicts are about the model. Its author must check, with witnesses, that it matches the real protocol.
 /// As in `quorate check`, further searches recover the runs that the rules of a cluster discard, and a goal that is open
-/// at a bound is undecided. The assumptions of `system` count as part of the model.
+/// at a bound is undecided. The assumptions and the boundary of `system` count as part of the model.
 ///
 /// # Panics
 /// If the threads cannot be started.

@@ -48,7 +48,7 @@
 //! | stateright | quorate |
 //! |---|---|
 //! | an action for which `next_state` is `None`, or that changes nothing | no step |
-//! | a state outside `within_boundary` | no state; an `eventually` is undecided if a run leaves the boundary before its goal |
+//! | a state outside `within_boundary` | no state; a run that leaves the boundary violates no `eventually`, and a check then calls that undecided |
 //! | `always`, `sometimes` | the same |
 //! | `eventually` | on every run that does not stop while a step is possible; cycles count, as do states with no step left |
 //! | a model without properties | every state is visited |

@@ -50,7 +50,8 @@ fn reached_bounds(inquiry: &Inquiry<'_>) -> Vec<Caveat> {
     let mut bounds = raised_in_runs(inquiry);
     bounds.extend(inquiry.system.shortcuts().stopped_time());
     // Only a cluster has assumptions, and it names its bounds.
-    if inquiry.system.declarations().is_none() && inquiry.decisions.statistics().ruled_out.iter().any(|it| *it > 0) {
+    let may_cut = inquiry.system.declarations().is_none() && !inquiry.searcher.question.accepts_boundary;
+    if may_cut && inquiry.decisions.statistics().ruled_out.iter().any(|it| *it > 0) {
         bounds.push(bound("a step leaves the boundary of the model"));
     }
     bounds

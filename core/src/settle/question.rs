@@ -14,6 +14,8 @@ pub struct Question<'a> {
     pub(super) start: Option<&'a Start>,
     pub(super) guarded: PropertySet,
     pub(super) accepts_cuts: bool,
+    /// Whether the boundary of a system defines its runs, and so cuts none.
+    pub(super) accepts_boundary: bool,
     /// `None` if only the system is known, which leaves the full search.
     searches: Option<Searches<'a>>,
     checkpoints: Option<&'a Checkpoints>,
@@ -23,10 +25,15 @@ pub struct Question<'a> {
 impl<'a> Question<'a> {
     /// `system` is unused, and belongs to the instance of `searches`.
     pub fn new(searches: Searches<'a>, system: &'a dyn Explain, settings: &'a Settings) -> Self {
-        Self { searches: Some(searches), guarded: PropertySet::EMPTY, ..Self::of_system(system, settings) }
+        Self {
+            searches: Some(searches),
+            guarded: PropertySet::EMPTY,
+            accepts_boundary: false,
+            ..Self::of_system(system, settings)
+        }
     }
 
-    /// For a caller that has built the system, whose assumptions are thus part of the model.
+    /// For a caller that has built the system, whose assumptions and boundary are thus part of the model.
     pub(crate) fn of_system(system: &'a dyn Explain, settings: &'a Settings) -> Self {
         Self {
             system,
@@ -34,6 +41,7 @@ impl<'a> Question<'a> {
             start: None,
             guarded: PropertySet::ALL,
             accepts_cuts: false,
+            accepts_boundary: true,
             searches: None,
             checkpoints: None,
             resources: Resources::default(),

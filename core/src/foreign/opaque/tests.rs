@@ -119,7 +119,7 @@ fn eventually_is_decided_on_the_graph() {
 fn a_run_that_leaves_the_boundary_does_not_stop_there() {
     let found = explore(&StaterightModel::new(Graph(&[(0, 2), (2, 4), (4, 10)])), &settings(1), &Silent);
     assert_eq!(found.statistics.distinct, 3);
-    assert!(matches!(found.verdict(0, PropertyKind::Eventually), Verdict::Undecided(_)));
+    assert_eq!(found.verdict(0, PropertyKind::Eventually), Verdict::Holds);
 }
 
 #[test]
