@@ -49,15 +49,14 @@ impl<'r> EarlyFailures<'r> {
         }
         if self.report.session.live_width.is_none() {
             self.waiting.push(checked);
-            self.log_if_due(board, streams);
-        } else if checked.exit() == Exit::Differs && !is_over(board) && !self.report.args.verbose {
+        } else if checked.exit() == Exit::Differs && open_count(board) > 1 && !self.report.args.verbose {
             streams.note(&format!("`{}` has failed; Ctrl-C reports the checks so far", visible(&checked.check.name)));
         }
     }
 
     /// Prints the waiting failures, unless the report is likely to follow at once.
     pub(crate) fn log_if_due(&mut self, board: &Board<'_>, streams: &mut Streams<'_>) {
-        if !is_over(board) && self.report.started.elapsed() > SHORT_RUN {
+        if open_count(board) > 0 && self.report.started.elapsed() > SHORT_RUN {
             self.log(streams);
         }
     }
@@ -71,7 +70,8 @@ impl<'r> EarlyFailures<'r> {
     }
 }
 
-fn is_over(board: &Board<'_>) -> bool {
+/// A check counts as open until its end has been announced.
+fn open_count(board: &Board<'_>) -> usize {
     let (ended_count, count) = board.counts();
-    ended_count >= count
+    count.saturating_sub(ended_count)
 }
