@@ -177,7 +177,7 @@ def check_duration(ms: int) -> None:
     if settings.is_tick_inferred and settings.tick_ms and ms % settings.tick_ms:
         tick_ms = gcd(ms, settings.tick_ms)
         problem = f"{ms / 1000:g} s is no multiple of the {settings.tick_ms} ms tick"
-        message = f"{problem}; add `tick={tick_ms / 1000:g}` to `timing`"
+        message = f"{problem}; add `tick={tick_ms / 1000:g}` to `timing`, or a longer tick, which rounds durations"
         if _is_tick_free():
             raise TickTooLong(message, tick_ms)
         refuse(message)

@@ -113,7 +113,7 @@ class Ticks(ShortcutCase):
         self.check("margin_in_field.py", VIOLATED, "ticks of 100 ms", edits={"2000": "200"})
 
     def test_the_result_names_the_shortest_tick(self) -> None:
-        self.check("margin_in_field.py", HOLDS, "no multiple of 10 ms", edits={"2000": "0"})
+        self.check("margin_in_field.py", HOLDS, "in every run with time in steps of 10 ms", edits={"2000": "0"})
 
     def test_a_computed_duration_shortens_the_tick(self) -> None:
         edits = {"sleep(0, at_most=10)": "sleep(self.pause_ms / SECOND)", "timing(": "SECOND = 1000\ntiming("}
@@ -123,9 +123,19 @@ class Ticks(ShortcutCase):
         self.quorate("replay report.json --load margin_in_field.py", 0, "confirmed")
         self.check("margin_in_field.py --checkpoint saved", VIOLATED, edits=edits)
 
+    def test_the_base_follows_a_run_with_a_shorter_tick(self) -> None:
+        self.write("base.py", (PYTHON / "tests/shortcuts/margin_in_field.py").read_text().replace(" > ends", " < 0"))
+        printed = self.check("margin_in_field.py --against base.py --neighbour-time 0", VIOLATED, "first differs")
+        self.assertNotIn("does not allow", printed)
+
     def test_a_reading_that_the_source_does_not_show_is_named(self) -> None:
         hidden = {"now_ms()": "clock()", "timing(": "clock = lambda: globals()['now_ms']()\ntiming("}
         self.check("margin_in_field.py", HOLDS, "no multiple of 10000 ms", edits=hidden)
+
+
+class Causes(ShortcutCase):
+    def test_a_timeout_that_the_crash_explains_is_no_second_fault(self) -> None:
+        self.assertNotIn("TIMEOUT", self.check("two_attempts.py --crashes 1", VIOLATED, "cause: redis crashes"))
 
 
 class Retries(ShortcutCase):

@@ -114,6 +114,7 @@ fn proof(holding: usize, outcome: &CheckOutcome, caveats: &[Caveat]) -> String {
         1 => format!("1 property holds {scope}"),
         _ => format!("{holding} properties hold {scope}"),
     };
+    sentence.extend(outcome.decisions.cuts().resolution_ms().map(|ms| format!(" with time in steps of {ms} ms")));
     let mut premises = Vec::new();
     let mut idle = Vec::new();
     for warning in caveats.iter().filter(|caveat| caveat.level > Level::Detail).filter_map(Caveat::warning) {

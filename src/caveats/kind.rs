@@ -65,7 +65,7 @@ kinds! {
         "fix the model or the property, or add a deviation that breaks it";
     BoundReached, "bound-reached", Warning,
         "A bound of the model has cut some runs",
-        "give a retry loop a last attempt (`for _ in range(2)`), raise any other bound, or allow `bound-reached`";
+        "give a retry loop a last attempt (without a timeout if it must succeed), raise any other bound, or allow `bound-reached`";
     NeverRan, "never-ran", Warning,
         "No step of any check has reached some lines of the model",
         "allow more faults or use a larger instance, or remove the code";

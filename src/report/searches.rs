@@ -29,6 +29,8 @@ fn is_any_violated(outcome: &CheckOutcome) -> bool {
 
 /// How the first search ended.
 pub(super) fn extent(outcome: &CheckOutcome) -> String {
+    let open = || (0..outcome.properties.len()).filter(|ix| matches!(outcome.verdict(*ix), Verdict::Undecided(_)));
+    let is_further_search_cut = open().any(|ix| matches!(outcome.decisions.deciding(ix).ended, Ended::Cut(_)));
     match (outcome.decisions.first().ended, outcome.decisions.first().method) {
         (Ended::Complete, Method::Reduced | Method::Commuting | Method::Decoupled) => {
             "the search is complete".to_owned()
@@ -36,8 +38,14 @@ pub(super) fn extent(outcome: &CheckOutcome) -> String {
         (Ended::Cut(StopReason::Reduced), Method::Reduced | Method::Commuting | Method::Decoupled) => {
             "the search gave up".to_owned()
         }
+        (Ended::Complete, _) if is_further_search_cut => "a further search was incomplete".to_owned(),
         (Ended::Complete, _) if outcome.has_reached_bound() => "every state up to the bound was seen".to_owned(),
         (Ended::Complete, _) => "every reachable state was seen".to_owned(),
+        (Ended::Stopped, _)
+            if !is_any_violated(outcome) && open().any(|ix| outcome.decisions.cuts().leaves_open(ix)) =>
+        {
+            "stopped at a run that reaches a bound".to_owned()
+        }
         (Ended::Stopped, _) if !is_any_violated(outcome) => "stopped when every property was decided".to_owned(),
         (Ended::Stopped, _) => StopReason::Stopped.to_string(),
         (Ended::Cut(StopReason::States), Method::Walks) => "the limit on steps was reached".to_owned(),

@@ -159,7 +159,9 @@ impl Trial<'_> {
             return Caught::Undecided;
         };
         if plain.is_same_run(deviant) {
-            return Caught::NeverActed;
+            // It may act beyond the bound.
+            let is_cut = (0..deviant.properties.len()).any(|ix| deviant.decisions.cuts().leaves_open(ix));
+            return if is_cut { Caught::Undecided } else { Caught::NeverActed };
         }
         let all = 0..deviant.properties.len();
         if let Some(property) = self.card.breaks {

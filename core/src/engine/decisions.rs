@@ -70,9 +70,20 @@ impl fmt::Debug for SearchRun {
 pub struct Cuts {
     bounds: Vec<String>,
     open: PropertySet,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    resolution_ms: Option<u32>,
 }
 
 impl Cuts {
+    /// The shortest tick that was searched, if the model can see times in between.
+    pub fn resolution_ms(&self) -> Option<u32> {
+        self.resolution_ms
+    }
+
+    pub(crate) fn set_resolution(&mut self, tick_ms: u32) {
+        self.resolution_ms = Some(tick_ms);
+    }
+
     /// Adds a bound, as a phrase that names its setting, and what it leaves undecided.
     pub fn add(&mut self, bound: impl Into<String>, open: PropertySet) {
         self.bounds.push(bound.into());

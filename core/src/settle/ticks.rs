@@ -40,6 +40,7 @@ pub(super) fn refine(inquiry: &mut Inquiry<'_>) {
             }
         }
         if is_too_large && is_optional {
+            inquiry.decisions.cuts_mut().set_resolution(searched_ms);
             let phrase = format!("times of the clock that are no multiple of {searched_ms} ms (`timing(tick=)`)");
             return inquiry.settlement.caveats.push(Caveat::new(CaveatKind::NotExplored, phrase));
         }

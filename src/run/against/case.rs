@@ -203,9 +203,13 @@ impl<'a> Subject<'a> {
     }
 
     fn diverge(self, trace: &Trace, labels: &Labels, other: &Version, instance: &Instance) -> Divergence {
-        // A counterexample of liveness may consume the messages that its check leaves in flight.
+        // A counterexample may come from a further search: with a shorter tick, or one that consumes ignored messages.
         let mut instance = instance.clone();
-        instance.environment.no_op = trace.instance.environment.no_op;
+        let found_in = &trace.instance.environment;
+        if instance.environment == self.job.check.instance.environment {
+            instance.environment = found_in.clone();
+        }
+        instance.environment.no_op = found_in.no_op;
         let follow = || {
             let mut own = Local::new(self.entry, &trace.instance)?;
             divergence::divergence(trace, labels, &mut own, &mut *other.walker(&instance, self.runner)?)

@@ -128,6 +128,16 @@ impl<'a> Minimiser<'a> {
         let faults = self.faults(&self.best);
         let Some(faults_max) = faults.len().checked_sub(1) else { return false };
         let schedule = self.cache.numbers(&self.best);
+        // A timeout is no fault if it follows a crash or a loss. So each fault is tried before the earlier ones.
+        for (rank, &at) in faults.iter().enumerate().skip(1) {
+            for &to in faults[..rank].iter().rev().chain(&[0]) {
+                let mut wanted = schedule.clone();
+                wanted[to..=at].rotate_right(1);
+                if self.adopt(&wanted, 0, faults_max, wanted.len() + ADDED_STEPS_MAX) {
+                    return true;
+                }
+            }
+        }
         // One fault may only undo another.
         let removals = faults.chunks(1).chain((faults_max > 0).then_some(&faults[..]));
         (0..CONTINUATIONS).any(|seed| {
