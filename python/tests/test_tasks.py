@@ -267,7 +267,8 @@ class Tasks(Case):
         self.check(model, HOLDS, "ticks of 200 ms")
         self.check(model, VIOLATED, "TimeoutError", options="-p work=7")
         self.check(model, HOLDS, "ticks of 50 ms", options="-p odd=true")
-        self.check(model, REFUSED, "add `tick=0.05`", options="-p odd=true --checkpoint saved")
+        self.check(model, HOLDS, "ticks of 50 ms", options="-p odd=true --checkpoint saved")
+        self.quorate("simulate model.py -p odd=true --walks 10", REFUSED, "add `tick=0.05`")
 
     def test_a_quorum_of_peers_is_symmetric_and_a_loop_over_them_is_named(self):
         model = """
