@@ -209,7 +209,8 @@ function RunPage({ navigation, searches, alert, fail, edition }) {
     (code === run.code ? select(Infinity) : visitFork(source.run(code), from, `search from step ${from}`));
   const searchFromHere = async () => {
     const until = run.properties.find(({ name, witness }) => name === chosen && !witness && name === run.wanted)?.name;
-    const { verdicts = [] } = await searches.start(run, { ...OPENING_SEARCH, check: opened.current, from: row, until });
+    const request = { ...OPENING_SEARCH, code: run.code, check: navigation.check, from: row, until };
+    const { verdicts = [] } = await searches.start(run, request);
     const found = verdicts.filter((one) => one.code).sort((a, b) => a.steps - b.steps);
     const best = found.find((one) => one.property === until) ?? found[0];
     if (best && shownCode.current === run.code) openFuture(best.code, row);
