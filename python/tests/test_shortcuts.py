@@ -211,7 +211,7 @@ etcd = Server.one()"""
 
     def test_the_advice_for_a_repeated_write_gives_a_verdict(self) -> None:
         edits = {self.READ: 'etcd.put("k", 1)', self.WRITE: "pass"}
-        self.check("poller.py -p followers=1 --crashes 1", UNDECIDED, "for _ in range(2)", edits=edits)
+        self.check("poller.py -p followers=1 --crashes 1", UNDECIDED, "a last attempt", edits=edits)
         edits["while not self.knows"] = "for _ in range(2)"
         edits["await sleep(1)"] = 'await sleep(1)\n        self.knows = await etcd.put("k", 1)'
         self.check(f"{self.COMMAND} --crashes 1", HOLDS, edits=edits)

@@ -92,13 +92,13 @@ export function Check({ run, open, close, search, start, stop }) {
   const running = isRunning(search);
   const field = (name, label) => html`
     <label>${label} <input type="number" min="1" value=${limits[name]} disabled=${running}
-    onInput=${(event) => setLimits({ ...limits, [name]: Number(event.currentTarget.value) || 1 })} /></label>`;
+    onInput=${(event) => setLimits({ ...limits, [name]: Number(event.currentTarget.value) || (name === "states" ? undefined : 1) })} /></label>`;
   const verdicts = VERDICTS.flatMap((word) => search?.status?.verdicts.filter((one) => one.verdict === word) ?? []);
   const again = () => start(run, { ...limits, check: search?.limits.check });
   return html`<${Dialog} title="Check this instance" close=${close} wide>
     <p>${run.setting}</p>
     <div class="row">
-      ${field("seconds", "Time limit (s)")}
+      ${field("states", "State limit")}${field("seconds", "Time limit (s)")}
       ${running
         ? html`<button type="button" onClick=${stop}>Stop</button>`
         : html`<button type="button" class="primary" onClick=${again}>${search ? "Run again" : "Start"}</button>`}
