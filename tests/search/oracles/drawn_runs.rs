@@ -15,7 +15,7 @@ use indexmap::IndexSet;
 use proptest::prelude::*;
 use proptest::test_runner::{Config, TestCaseResult, TestRunner};
 use quorate::cluster::{Cluster, Instance};
-use quorate::engine::{Ended, Exploration, Limits, Settings, Silent, Verdict, explore};
+use quorate::engine::{Ended, Exploration, Limits, Settings, Silent, Verdict, decide};
 use quorate::model::{
     Budget, Condition, Delay, Environment, NetworkKind, NoOpDelivery, Property, Protocol, Reductions, Time, Timing,
 };
@@ -394,7 +394,8 @@ fn compare_verdicts(
         };
         // Messages that wait can pile up without end.
         let limits = Limits { states: Some(2 * STATES_MAX as u64), depth: Some(60), ..Limits::default() };
-        let found = explore(&cluster, &Settings { fairness, limits, ..everything(1) }, &Silent);
+        #[allow(clippy::disallowed_methods, reason = "the naive judge also ignores the runs that a bound cuts")]
+        let found = Exploration::from(&decide(&cluster, &Settings { fairness, limits, ..everything(1) }, &Silent));
         let is_complete = found.ended == Ended::Complete && found.refused.is_none();
         for (ix, (property, is_found)) in properties.iter().zip(&expected).enumerate() {
             let case = format!("{} with {no_op:?} and {reductions:?}", property.card.name);
