@@ -1,6 +1,6 @@
 //! One protocol, with all that the full search knows of it.
 
-#![expect(clippy::disallowed_methods, reason = "these tests are about single searches")]
+#![allow(clippy::disallowed_methods, reason = "these tests are about single searches")]
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;

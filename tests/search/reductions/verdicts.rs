@@ -1,6 +1,6 @@
 //! Each search as a check runs it, on every family. Its verdicts must agree, and its findings must replay.
 
-#![expect(clippy::disallowed_methods, reason = "these tests are about single searches")]
+#![allow(clippy::disallowed_methods, reason = "these tests are about single searches")]
 
 use quorate::auto::Searches;
 use quorate::engine::{Ended, Limits, Method, Paths, Settings, Silent, Verdict};
