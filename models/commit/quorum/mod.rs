@@ -36,8 +36,9 @@
 //!
 //! A crash within a step. A write to the log and all messages that depend on it are one step. For safety this omits
 //! nothing, because a message that was never sent looks like one that never arrives. `progress` and `outcome-spreads`
-//! assume that the messages of a step reach all sites that are up. Both fail with `within_steps = "messages"` and in
-//! the check "a message is lost", because no site resends and elections are bounded. `agreement` holds in both cases.
+//! assume that the messages of a step reach all sites that are up. Both fail with `within_steps = "messages"`.
+//! Only a new election replaces a lost message, so a loss in the last one leaves both undecided. `agreement` holds in
+//! both cases.
 //!
 //! | file | what |
 //! |---|---|
@@ -49,7 +50,9 @@ mod site;
 
 use std::collections::BTreeSet;
 
-use quorate::model::{Deviations, Facts, Gather, Property, Protocol, ProtocolInfo, Reductions, Roster, Step, Symmetry};
+use quorate::model::{
+    Assumption, Deviations, Facts, Gather, Property, Protocol, ProtocolInfo, Reductions, Roster, Step, Symmetry,
+};
 use quorate::{Id, Rename, deviations, params};
 use serde::Serialize;
 
@@ -156,6 +159,7 @@ impl Protocol for QuorumCommit {
     };
 
     const REDUCTIONS: Reductions = Reductions::SYMMETRY;
+    const RETRY_BOUND: Option<&'static str> = Some("enough-resends");
 
     type Params = Params;
     type Deviation = Deviation;
@@ -196,6 +200,10 @@ impl Protocol for QuorumCommit {
     /// Participants are interchangeable: any may be a candidate, and an election goes to the one that a quorum joins.
     fn symmetry(&self) -> Option<Symmetry<Self>> {
         (!self.params.contested).then(|| Symmetry::of_roles(&self.roster(), &["participant"]))
+    }
+
+    fn assumptions() -> Vec<Assumption<Self>> {
+        vec![properties::enough_resends()]
     }
 
     fn properties() -> Vec<Property<Self>> {

@@ -1,7 +1,7 @@
 //! The observer, and the properties specific to this protocol.
 
 use quorate::Id;
-use quorate::model::{Cause, Facts, Node, Property, Step};
+use quorate::model::{Assumption, Cause, Condition, Facts, Node, Property, Step, World};
 use quorate::system::Evidence;
 
 use super::{Duty, Msg, Phase, QuorumCommit, Record, Site};
@@ -117,6 +117,47 @@ fn outcome_spreads() -> Property<QuorumCommit> {
                 "{waits:?} waits in election {number} and never learns the outcome from {who:?}"
             )))
         })
+    })
+}
+
+/// A new election replaces a lost message, and the protocol holds as many as it needs.
+pub(super) fn enough_resends() -> Assumption<QuorumCommit> {
+    let meaning =
+        "In the last of the `elections`, no message is lost between a candidate and a site that has joined it";
+    Assumption::new("enough-resends", meaning, Condition::by_world(last_election_stalls))
+}
+
+fn last_election_stalls(protocol: &QuorumCommit, world: &World<'_, QuorumCommit>) -> Option<Evidence> {
+    world.nodes.iter().find_map(|node| {
+        let record = node.state?.record;
+        let (number, elected) = record.elected;
+        let candidate = world.nodes[usize::from(elected)].state?;
+        if number <= protocol.params.elections || elected == node.id {
+            return None;
+        }
+        let between =
+            |src: Id, dst: Id| world.in_flight.iter().filter(move |it| it.src == src && it.dst == dst).map(|it| it.msg);
+        let mut requests = between(elected, node.id);
+        let mut replies = between(node.id, elected);
+        let stalls = match &candidate.duty {
+            // With `elections = 0` the protocol has no recovery.
+            Duty::Voting(_) => false,
+            Duty::Standing(joined) => {
+                !joined.contains_key(&node.id)
+                    && !replies.any(|msg| matches!(msg, Msg::Joined(it) if it.elected.0 == number))
+            }
+            Duty::Attempting(outcome, prepared) => {
+                !prepared.contains(&node.id)
+                    && !requests.any(|msg| msg == Msg::Prepare(number, *outcome))
+                    && !replies.any(|msg| msg == Msg::Prepared(number) || matches!(msg, Msg::Decide(_)))
+            }
+            Duty::None => {
+                candidate.record.phase.outcome().is_some()
+                    && record.phase.outcome().is_none()
+                    && !requests.any(|msg| matches!(msg, Msg::Decide(_)))
+            }
+        };
+        stalls.then(|| Evidence::new(format!("{:?} would need one more election", node.id)))
     })
 }
 

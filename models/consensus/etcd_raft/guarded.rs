@@ -2,9 +2,10 @@
 
 use quorate::Id;
 use quorate::model::{
-    self, Deviations, Environment, Facts, Hints, LogInvariant, ParamValue, Parameter, Property, Protocol, ProtocolInfo,
-    Roster, Step,
+    self, Assumption, Condition, Deviations, Environment, Facts, Hints, LogInvariant, ParamValue, Parameter, Property,
+    Protocol, ProtocolInfo, Roster, Step, World,
 };
+use quorate::system::Evidence;
 
 use super::Guards;
 pub use super::deviation::Deviation;
@@ -78,6 +79,7 @@ impl Protocol for GuardedEtcdRaft {
 
     const LOG_INVARIANTS: &'static [LogInvariant] =
         &[LogInvariant::one_node("election-safety", "role", "Leader", "durable.term")];
+    const RETRY_BOUND: Option<&'static str> = Some("enough-resends");
 
     type Params = Params;
     type Deviation = Deviation;
@@ -108,6 +110,11 @@ impl Protocol for GuardedEtcdRaft {
         let mut all = properties::all();
         all.push(Property::sometimes("guards-act", about).by_history(acted));
         all
+    }
+
+    fn assumptions() -> Vec<Assumption<Self>> {
+        let meaning = "A leader that has spent its `heartbeats` loses no message that a follower needs to catch up";
+        vec![Assumption::new("enough-resends", meaning, Condition::by_world(needs_heartbeat))]
     }
 
     fn hints(params: &Self::Params, _: &Environment) -> Hints {
@@ -152,4 +159,26 @@ impl Protocol for GuardedEtcdRaft {
         }
         action { Timer::Beat | Timer::Propose | Timer::Add(_) | Timer::Remove(_) | Timer::Apply | Timer::CheckQuorum }
     }
+}
+
+/// Only the reply to a heartbeat makes a leader repeat a probe, and etcd sends heartbeats without limit.
+fn needs_heartbeat(raft: &GuardedEtcdRaft, world: &World<'_, GuardedEtcdRaft>) -> Option<Evidence> {
+    let params = &raft.servers[0].params;
+    let latest = world.nodes.iter().filter_map(|node| Some(node.storage?.term)).max()?;
+    let leader = world.nodes.iter().find(|node| node.state.is_some_and(|it| it.leads() == Some(latest)))?;
+    let Role::Leader { progress, heartbeats } = &leader.state?.role else { return None };
+    if !params.bounded || *heartbeats < params.heartbeats {
+        return None;
+    }
+    let is_in_contact = |voter: Id| {
+        world.in_flight.iter().any(|it| match it.msg {
+            Msg::App { term, .. } | Msg::Heartbeat { term, .. } => term == latest && it.dst == voter,
+            Msg::AppResp { term, .. } | Msg::HeartbeatResp { term } => term == latest && it.src == voter,
+            _ => false,
+        })
+    };
+    let last_index = leader.state?.durable.log.last_index();
+    let mut behind = progress.iter().filter(|it| it.matched < last_index).map(|it| it.voter);
+    let voter = behind.find(|it| world.nodes[usize::from(*it)].state.is_some() && !is_in_contact(*it))?;
+    Some(Evidence::new(format!("{voter:?} would need one more heartbeat")))
 }

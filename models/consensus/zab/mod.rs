@@ -90,8 +90,8 @@ mod stored;
 
 use quorate::Id;
 use quorate::model::{
-    Cause, Deviations, Environment, Facts, Hints, NetworkKind, Node, Property, Protocol, ProtocolInfo, Reductions,
-    Retransmission, Roster, Step, Symmetry,
+    Assumption, Cause, Deviations, Environment, Facts, Hints, NetworkKind, Node, Property, Protocol, ProtocolInfo,
+    Reductions, Retransmission, Roster, Step, Symmetry,
 };
 use quorate::stateright::actor::Envelope;
 use quorate::system::Linearization;
@@ -244,6 +244,7 @@ impl Protocol for Zab {
     const REDUCTIONS: Reductions = Reductions::SYMMETRY.and(Reductions::STALE_MESSAGES);
     const RETRANSMISSION: Option<Retransmission<Self>> =
         Some(Retransmission::new("TCP retransmits the packets of open connections", retransmits));
+    const RETRY_BOUND: Option<&'static str> = Some("enough-resends");
 
     type Params = Params;
     type Deviation = Deviation;
@@ -314,6 +315,10 @@ impl Protocol for Zab {
 
     fn properties() -> Vec<Property<Self>> {
         properties::all()
+    }
+
+    fn assumptions() -> Vec<Assumption<Self>> {
+        vec![properties::enough_resends()]
     }
 
     fn hints(params: &Self::Params, _: &Environment) -> Hints {

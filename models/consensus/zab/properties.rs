@@ -3,13 +3,13 @@
 //! the witnesses.
 
 use quorate::Id;
-use quorate::model::{Node, Property};
+use quorate::model::{Assumption, Condition, Node, Property, World};
 use quorate::system::Evidence;
 
 use super::Zab;
 use super::ghost::{Fact, Ghost};
 use super::member::{Member, State};
-use super::message::{Epoch, Link, Txn, Zxid};
+use super::message::{Epoch, Link, Msg, Txn, Zxid};
 use super::state::{Phase, Progress, Role};
 use super::stored::Stored;
 use crate::consensus::tally::Tally;
@@ -250,6 +250,31 @@ fn unanswered(zab: &Zab, parts: &[Part]) -> Option<Evidence> {
     };
     let (client, request) = parts.iter().enumerate().find_map(open)?;
     Some(Evidence::new(format!("request {request} of {client:?} is never answered, although {primary:?} has a quorum")))
+}
+
+/// A connection that loses a packet breaks, and ZooKeeper then connects again without limit.
+pub(super) fn enough_resends() -> Assumption<Zab> {
+    let meaning = "A connection between servers that have spent their `attempts` loses no packet";
+    Assumption::new("enough-resends", meaning, Condition::by_world(last_connection_stalls))
+}
+
+fn last_connection_stalls(zab: &Zab, world: &World<'_, Zab>) -> Option<Evidence> {
+    let last_role = |id: Id| {
+        let server = world.nodes[usize::from(id)].state?.server()?;
+        (server.durable.attempt >= zab.params.attempts_of(id)).then_some(&server.role)
+    };
+    zab.server_ids().into_iter().find_map(|follower| {
+        let Role::Following { leader, link, sent, received, .. } = last_role(follower)? else { return None };
+        let Role::Leading { learners, .. } = last_role(*leader)? else { return None };
+        let learner = learners.get(&follower).filter(|learner| learner.link == *link)?;
+        let is_lost = |src: Id, dst: Id, number: usize| {
+            let mut packets = world.in_flight.iter().filter(|it| it.src == src && it.dst == dst);
+            !packets.any(|it| matches!(it.msg, Msg::Packet { link: of, seq, .. } if of == *link && seq == number))
+        };
+        let stalls = (*received..learner.sent).any(|number| is_lost(*leader, follower, number))
+            || (learner.received..*sent).any(|number| is_lost(follower, *leader, number));
+        stalls.then(|| Evidence::new(format!("{follower:?} would have to connect once more")))
+    })
 }
 
 fn delivered(_: &Zab, ghost: &Ghost) -> Option<Evidence> {

@@ -118,6 +118,9 @@ fn spent_resends_are_a_bound_and_no_violation() {
         "zookeeper-lock -p clients=1 -p resends=1 -p sessions_end=false --loss 1 --property deadlock-free",
         "two-phase-commit -p participants=1 --loss 2 --property termination",
         "redis-setnx-no-owner -p clients=1 -p resends=1 -p tries=1 --loss 1 --property no-waiter",
+        "zab -p servers=2 -p candidates=1 -p attempts=1 --loss 1 --property progress",
+        "quorum-commit -p participants=1 --loss 1 --property progress,outcome-spreads",
+        "etcd-raft --loss 1 --property catches-up",
     ] {
         assert_check(check, 3, &["no resend is left", "--assume enough-resends"]);
         assert_check(&format!("{check} --assume enough-resends"), 0, &[]);
@@ -129,6 +132,12 @@ fn spent_resends_hide_no_other_violation() {
     let check = "zookeeper-queue -p sessions_end=false --loss 1 --property no-waiter --deviation";
     assert_check(&format!("{check} no-recheck"), 1, &["no-recheck first acts"]);
     assert_check(&format!("{check} no-mark -p clients=1 -p resends=1"), 1, &["no-mark first acts"]);
+    for (check, deviation) in [
+        ("quorum-commit --property outcome-spreads", "keep-outcome"),
+        ("etcd-raft -p members=1 -p changes=2 --property catches-up", "rejection-ignored"),
+    ] {
+        assert_check(&format!("{check} --loss 1 --deviation {deviation}"), 1, &[&format!("{deviation} first acts")]);
+    }
 }
 
 #[test]
