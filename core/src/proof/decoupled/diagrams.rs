@@ -14,7 +14,7 @@ use indexmap::IndexMap;
 use rustc_hash::{FxBuildHasher, FxHashMap};
 use smallvec::SmallVec;
 
-use super::menus::{Item, Reading, Scene};
+use super::combinations::{Alternative, Product, Reading};
 use super::orbits::exchanged_leaf;
 use super::readings::Readings;
 use super::tables::{Stop, Tables};
@@ -30,7 +30,7 @@ const OPTIONS_PER_CALL: u64 = 2;
 /// Both ends of a step of a part or a centre, by their readings.
 type ByReadings<T> = IndexMap<[Reading; 2], [T; 2], FxBuildHasher>;
 
-/// Which ends of a scene a condition gets as the states before and after a step.
+/// Which ends of a product a condition gets as the states before and after a step.
 type Ends = [usize; 2];
 
 /// For each leaf, a list of its options.
@@ -53,10 +53,10 @@ pub(super) struct Diagrams {
     hindrance: Option<Hindrance>,
 }
 
-/// The diagrams that decide a scene.
+/// The diagrams that decide a product.
 pub(super) struct Sorter<'s> {
-    scene: &'s Scene,
-    /// For each choice of ends: the diagrams, and the option of each item of each menu.
+    product: &'s Product,
+    /// For each choice of ends: the diagrams, and the option of each item of each list of alternatives.
     views: Vec<(Rc<[Diagram]>, Options)>,
 }
 
@@ -80,18 +80,18 @@ impl Sort {
 }
 
 impl Diagrams {
-    /// `None` if the scene is small, or the model has no diagram of it.
+    /// `None` if the product is small, or the model has no diagram of it.
     pub(super) fn sorter<'s>(
         &mut self,
         tables: &mut Tables<'_, '_>,
         readings: &mut Readings,
-        scene: &'s Scene,
+        product: &'s Product,
     ) -> Result<Option<Sorter<'s>>, Stop> {
         match self.hindrance {
-            Some(Hindrance::Asymmetry(pair)) if scene.combination_count(|_| false) > ASYMMETRIC_COMBINATIONS_MAX => {
+            Some(Hindrance::Asymmetry(pair)) if product.combination_count(|_| false) > ASYMMETRIC_COMBINATIONS_MAX => {
                 return Err(Stop::Asymmetry(pair));
             }
-            None if tables.has_diagrams(readings.property_ix()) && is_large(tables, readings, scene) => {}
+            None if tables.has_diagrams(readings.property_ix()) && is_large(tables, readings, product) => {}
             _ => return Ok(None),
         }
         // A condition on steps is also called for each end alone.
@@ -102,8 +102,8 @@ impl Diagrams {
         };
         let mut views = Vec::new();
         for &ends in all_ends {
-            let options = self.options_of(tables, readings, scene, ends);
-            let centres = ends.map(|end| scene.centres[end]);
+            let options = self.options_of(tables, readings, product, ends);
+            let centres = ends.map(|end| product.centres[end]);
             let key = centres.map(|centre| readings.of_centre(tables, centre));
             let has_all = |diagram: &Diagram| {
                 options.iter().enumerate().all(|(leaf, own)| own.iter().all(|it| diagram.has_option(leaf, *it)))
@@ -112,27 +112,27 @@ impl Diagrams {
                 self.hindrance = self.add_orbit(tables, readings, ByReadings::from_iter([(key, centres)]))?.err();
             }
             if self.hindrance.is_some() {
-                return self.sorter(tables, readings, scene);
+                return self.sorter(tables, readings, product);
             }
             views.push((Rc::clone(&self.known[&key]), options));
         }
-        Ok(Some(Sorter { scene, views }))
+        Ok(Some(Sorter { product, views }))
     }
 
-    /// The option of each item of each menu.
+    /// The option of each item of each list of alternatives.
     fn options_of(
         &mut self,
         tables: &mut Tables<'_, '_>,
         readings: &mut Readings,
-        scene: &Scene,
+        product: &Product,
         ends: Ends,
     ) -> Options {
-        self.options.resize_with(scene.menus.len(), ByReadings::default);
-        let of_menu = |leaf: usize| {
-            let parts = scene.menus[leaf].items.iter().map(|(_, it)| [it.before.part, it.after.part]);
+        self.options.resize_with(product.leaves.len(), ByReadings::default);
+        let of_alternatives = |leaf: usize| {
+            let parts = product.leaves[leaf].items.iter().map(|(_, it)| [it.before.part, it.after.part]);
             parts.map(|parts| self.option(tables, readings, leaf, ends.map(|end| parts[end]))).collect()
         };
-        (0..scene.menus.len()).map(of_menu).collect()
+        (0..product.leaves.len()).map(of_alternatives).collect()
     }
 
     fn option(&mut self, tables: &mut Tables<'_, '_>, readings: &mut Readings, leaf: usize, parts: [Part; 2]) -> usize {
@@ -193,15 +193,15 @@ impl Diagrams {
 }
 
 /// Whether one diagram saves many calls, with those for the images that have the same centre.
-fn is_large(tables: &mut Tables<'_, '_>, readings: &mut Readings, scene: &Scene) -> bool {
+fn is_large(tables: &mut Tables<'_, '_>, readings: &mut Readings, product: &Product) -> bool {
     let keeps_centre = |exchange: usize| {
         tables.exchanges().contains(&exchange)
-            && scene.centres.into_iter().all(|centre| {
+            && product.centres.into_iter().all(|centre| {
                 let image = tables.exchanged_centre(centre, exchange);
                 readings.of_centre(tables, image) == readings.of_centre(tables, centre)
             })
     };
-    scene.combination_count(|_| true) > COMBINATIONS_MIN && scene.combination_count(keeps_centre) > COMBINATIONS_MIN
+    product.combination_count(|_| true) > COMBINATIONS_MIN && product.combination_count(keeps_centre) > COMBINATIONS_MIN
 }
 
 /// The beginning of a combination: the budgets that it leaves, and the index of an item for each leaf so far.
@@ -212,16 +212,16 @@ impl Sorter<'_> {
     pub(super) fn examples(
         &self,
         tables: &mut Tables<'_, '_>,
-        is_allowed: impl Fn(usize, &Item) -> bool,
-    ) -> Result<Vec<(Sort, Vec<Item>)>, Stop> {
-        let menus = &self.scene.menus;
+        is_allowed: impl Fn(usize, &Alternative) -> bool,
+    ) -> Result<Vec<(Sort, Vec<Alternative>)>, Stop> {
+        let leaves = &self.product.leaves;
         let start = Sort { vertices: self.diagrams().map(|(it, _)| it.root()).collect(), has_moved: false };
         let mut layer: IndexMap<Sort, Vec<Prefix>, FxBuildHasher> = IndexMap::default();
-        layer.insert(start, vec![(self.scene.left, SmallVec::new())]);
-        for (leaf, menu) in menus.iter().enumerate() {
-            tables.spend((2 * layer.len() * menu.items.len()) as u64)?;
+        layer.insert(start, vec![(self.product.left, SmallVec::new())]);
+        for (leaf, alternatives) in leaves.iter().enumerate() {
+            tables.spend((2 * layer.len() * alternatives.items.len()) as u64)?;
             for (sort, prefixes) in std::mem::take(&mut layer) {
-                for (ix, item) in menu.items.iter().enumerate().filter(|(_, item)| is_allowed(leaf, item)) {
+                for (ix, item) in alternatives.items.iter().enumerate().filter(|(_, item)| is_allowed(leaf, item)) {
                     for (left, taken) in &prefixes {
                         let Some(left) = left.minus(item.1.after.cost) else { continue };
                         let kept = layer.entry(self.next(&sort, leaf, ix)).or_default();
@@ -233,7 +233,9 @@ impl Sorter<'_> {
                 }
             }
         }
-        let items = |taken: &[u32]| menus.iter().zip(taken).map(|(menu, ix)| menu.items[*ix as usize]).collect();
+        let items = |taken: &[u32]| {
+            leaves.iter().zip(taken).map(|(alternatives, ix)| alternatives.items[*ix as usize]).collect()
+        };
         Ok(layer.into_iter().map(|(sort, prefixes)| (sort, items(&prefixes[0].1))).collect())
     }
 
@@ -242,7 +244,7 @@ impl Sorter<'_> {
     }
 
     fn next(&self, sort: &Sort, leaf: usize, item_ix: usize) -> Sort {
-        let [before, after] = self.scene.menus[leaf].items[item_ix].0;
+        let [before, after] = self.product.leaves[leaf].items[item_ix].0;
         let places = self.diagrams().zip(&sort.vertices);
         let vertices = places.map(|((it, options), vertex)| it.next(*vertex, leaf, options[leaf][item_ix])).collect();
         Sort { vertices, has_moved: sort.has_moved || before != after }

@@ -154,11 +154,11 @@ fn refute(round: &mut Round<'_, '_>, suspects: &[Tail], (property_ix, mut test):
         suspects.iter().filter_map(|tail| tail.states.iter().min_by_key(|(index, _)| *index)).collect();
     states.sort_by_key(|(index, _)| *index);
     for (index, state) in states.into_iter().take(REPLAYS_MAX) {
-        let Some(Unconfirmed { passages, end, .. }) = round.find_in_state(state, property_ix, &mut test)? else {
+        let Some(Unconfirmed { leaf_steps, end, .. }) = round.find_in_state(state, property_ix, &mut test)? else {
             continue;
         };
         let (system, path) =
-            (round.space.tables.system(), run_to(&mut round.space, &round.stored, *index, &passages, end)?);
+            (round.space.tables.system(), run_to(&mut round.space, &round.stored, *index, &leaf_steps, end)?);
         if path.is_none() {
             round.count_replay(property_ix);
         } else if let Some(path) = path.and_then(|path| with_ending(system, path, property_ix)) {

@@ -9,11 +9,11 @@ use std::rc::Rc;
 use indexmap::IndexSet;
 use rustc_hash::{FxBuildHasher, FxHashMap, FxHashSet};
 
+use super::combinations::{Alternative, Alternatives, Product, Reading};
 use super::diagrams::{Diagrams, Sort};
-use super::menus::{Item, Menu, Reading, Scene};
 use super::readings::Readings;
 use super::sets::{Member, SetIx};
-use super::space::{Branch, Passage, Space, State};
+use super::space::{Branch, LeafStep, Space, State};
 use super::tables::{Stop, Tables};
 use crate::system::{Budgets, Centre, PropertyKind, PropertySet, ShowsIn, Word};
 
@@ -50,10 +50,10 @@ impl Evaluation {
     }
 }
 
-/// The readings before and after a passage, and its cost.
+/// The readings before and after a leaf step, and its cost.
 type Price = ([Reading; 2], Budgets);
 
-/// Which passages of a set a menu has.
+/// The steps of a set among which alternatives are chosen.
 #[derive(PartialEq, Eq, Hash)]
 enum Motion {
     None,
@@ -76,11 +76,11 @@ type Evaluations = FxHashMap<Box<[[Reading; 2]]>, Evaluation>;
 pub(super) struct Evaluator {
     readings: Readings,
     diagrams: Diagrams,
-    menu_numbers: IndexSet<Box<[Price]>, FxBuildHasher>,
-    menus: FxHashMap<(SetIx, Motion), Menu>,
+    list_numbers: IndexSet<Box<[Price]>, FxBuildHasher>,
+    known: FxHashMap<(SetIx, Motion), Alternatives>,
     /// By [`Images`].
     evaluations: [Evaluations; 2],
-    /// The scenes in which nothing was found.
+    /// The products in which nothing was found.
     searched: FxHashSet<(Budgets, Box<[u32]>)>,
 }
 
@@ -89,85 +89,100 @@ impl Evaluator {
         Self { readings: Readings::new(property_ix), ..Self::default() }
     }
 
-    /// A menu of passages. With `only_changes`, those that change no reading are left out.
-    fn menu(&mut self, tables: &mut Tables<'_, '_>, passages: &[Passage], only_changes: bool) -> Menu {
+    /// The alternatives among these steps. With `only_changes`, those that change no reading are left out.
+    fn alternatives(
+        &mut self,
+        tables: &mut Tables<'_, '_>,
+        leaf_steps: &[LeafStep],
+        only_changes: bool,
+    ) -> Alternatives {
         let read =
-            |it: &Passage| ([it.before.part, it.after.part].map(|part| self.readings.of_part(tables, part)), *it);
+            |it: &LeafStep| ([it.before.part, it.after.part].map(|part| self.readings.of_part(tables, part)), *it);
         let mut all: Vec<_> =
-            passages.iter().map(read).filter(|([one, other], _)| !only_changes || one != other).collect();
-        all.sort_by_key(|(readings, passage)| (*readings, passage.after.cost));
-        let mut items: Vec<Item> = Vec::new();
-        for (readings, passage) in all {
+            leaf_steps.iter().map(read).filter(|([one, other], _)| !only_changes || one != other).collect();
+        all.sort_by_key(|(readings, leaf_step)| (*readings, leaf_step.after.cost));
+        let mut items: Vec<Alternative> = Vec::new();
+        for (readings, leaf_step) in all {
             let mut same = items.iter().rev().take_while(|(others, _)| *others == readings);
-            if !same.any(|(_, other)| passage.after.cost.affords(other.after.cost)) {
-                items.push((readings, passage));
+            if !same.any(|(_, other)| leaf_step.after.cost.affords(other.after.cost)) {
+                items.push((readings, leaf_step));
             }
         }
-        let key = items.iter().map(|(readings, passage)| (*readings, passage.after.cost)).collect();
-        Menu { number: self.menu_numbers.insert_full(key).0 as u32, items: items.into() }
+        let key = items.iter().map(|(readings, leaf_step)| (*readings, leaf_step.after.cost)).collect();
+        Alternatives { number: self.list_numbers.insert_full(key).0 as u32, items: items.into() }
     }
 
-    fn known_menu(
+    fn known_alternatives(
         &mut self,
         space: &mut Space<'_, '_>,
         key: (SetIx, Motion),
-        passages: impl FnOnce(&mut Space<'_, '_>) -> Result<Vec<Passage>, Stop>,
-    ) -> Result<Menu, Stop> {
-        if let Some(menu) = self.menus.get(&key) {
-            return Ok(menu.clone());
+        leaf_steps: impl FnOnce(&mut Space<'_, '_>) -> Result<Vec<LeafStep>, Stop>,
+    ) -> Result<Alternatives, Stop> {
+        if let Some(alternatives) = self.known.get(&key) {
+            return Ok(alternatives.clone());
         }
-        let passages = passages(space)?;
-        let menu = self.menu(&mut space.tables, &passages, matches!(key.1, Motion::Local(_)));
-        space.tables.hold(80 + size_of_val(&*menu.items));
-        self.menus.insert(key, menu.clone());
-        space.tables.spend(passages.len() as u64).map(|()| menu)
+        let leaf_steps = leaf_steps(space)?;
+        let alternatives = self.alternatives(&mut space.tables, &leaf_steps, matches!(key.1, Motion::Local(_)));
+        space.tables.hold(80 + size_of_val(&*alternatives.items));
+        self.known.insert(key, alternatives.clone());
+        space.tables.spend(leaf_steps.len() as u64).map(|()| alternatives)
     }
 
-    /// The scene in which every leaf stays.
-    pub(super) fn scene(&mut self, space: &mut Space<'_, '_>, state: &State) -> Result<Scene, Stop> {
-        let menu = |&set: &SetIx| {
+    /// The product in which every leaf stays.
+    pub(super) fn product(&mut self, space: &mut Space<'_, '_>, state: &State) -> Result<Product, Stop> {
+        let alternatives = |&set: &SetIx| {
             let staying =
-                |space: &mut Space<'_, '_>| Ok(space.sets.get(set).iter().copied().map(Passage::staying).collect());
-            self.known_menu(space, (set, Motion::None), staying)
+                |space: &mut Space<'_, '_>| Ok(space.sets.get(set).iter().copied().map(LeafStep::staying).collect());
+            self.known_alternatives(space, (set, Motion::None), staying)
         };
-        let menus = state.sets.iter().map(menu).collect::<Result<_, _>>()?;
-        Ok(Scene { centres: [state.centre; 2], left: state.left, menus })
+        let leaves = state.sets.iter().map(alternatives).collect::<Result<_, _>>()?;
+        Ok(Product { centres: [state.centre; 2], left: state.left, leaves })
     }
 
     /// The local moves of a set that change a reading.
-    pub(super) fn local_menu(&mut self, space: &mut Space<'_, '_>, centre: Centre, set: SetIx) -> Result<Menu, Stop> {
-        self.known_menu(space, (set, Motion::Local(centre)), |space| space.local_passages(centre, &space.sets.get(set)))
+    pub(super) fn local_alternatives(
+        &mut self,
+        space: &mut Space<'_, '_>,
+        centre: Centre,
+        set: SetIx,
+    ) -> Result<Alternatives, Stop> {
+        self.known_alternatives(space, (set, Motion::Local(centre)), |space| {
+            space.local_leaf_steps(centre, &space.sets.get(set))
+        })
     }
 
-    pub(super) fn branch_menu(
+    pub(super) fn branch_alternatives(
         &mut self,
         space: &mut Space<'_, '_>,
         centre: Centre,
         branch: &Rc<Branch>,
         leaf: usize,
         set: SetIx,
-    ) -> Result<Menu, Stop> {
+    ) -> Result<Alternatives, Stop> {
         let key = (set, Motion::Branch(centre, Rc::clone(branch)));
-        self.known_menu(space, key, |space| space.passages(centre, branch, leaf, set))
+        self.known_alternatives(space, key, |space| space.leaf_steps(centre, branch, leaf, set))
     }
 
-    /// The first combination with a wanted evaluation. A scene without one is not searched again, so later calls must want
+    /// The first combination with a wanted evaluation. A product without one is not searched again, so later calls must want
     /// no more, until [`forget`](Self::forget).
     pub(super) fn find(
         &mut self,
         tables: &mut Tables<'_, '_>,
-        scene: &Scene,
+        product: &Product,
         is_wanted: &mut dyn FnMut(Evaluation) -> bool,
-    ) -> Result<Option<(Vec<Passage>, Evaluation)>, Stop> {
-        tables.spend(4 + scene.menus.len() as u64)?;
-        let centres = scene.centres.map(|centre| self.readings.of_centre(tables, centre));
-        let key = (scene.left, centres.into_iter().chain(scene.menus.iter().map(|menu| menu.number)).collect());
+    ) -> Result<Option<(Vec<LeafStep>, Evaluation)>, Stop> {
+        tables.spend(4 + product.leaves.len() as u64)?;
+        let centres = product.centres.map(|centre| self.readings.of_centre(tables, centre));
+        let key = (
+            product.left,
+            centres.into_iter().chain(product.leaves.iter().map(|alternatives| alternatives.number)).collect(),
+        );
         if self.searched.contains(&key) {
             return Ok(None);
         }
-        let found = self.first(tables, scene, is_wanted)?;
+        let found = self.first(tables, product, is_wanted)?;
         if found.is_none() {
-            tables.hold(48 + 4 * scene.menus.len());
+            tables.hold(48 + 4 * product.leaves.len());
             self.searched.insert(key);
         }
         Ok(found)
@@ -184,11 +199,11 @@ impl Evaluator {
         state: &State,
         is_wanted: &dyn Fn(Evaluation) -> bool,
     ) -> Result<Option<State>, Stop> {
-        let scene = self.scene(space, state)?;
-        if self.find(&mut space.tables, &scene, &mut |evaluation| is_wanted(evaluation))?.is_none() {
+        let product = self.product(space, state)?;
+        if self.find(&mut space.tables, &product, &mut |evaluation| is_wanted(evaluation))?.is_none() {
             return Ok(None);
         }
-        let kept = self.wanted_readings(&mut space.tables, &scene, is_wanted)?;
+        let kept = self.wanted_readings(&mut space.tables, &product, is_wanted)?;
         space.tables.spend(8 * state.sets.len() as u64)?;
         let mut narrow = state.clone();
         for (leaf, set) in narrow.sets.iter_mut().enumerate() {
@@ -202,17 +217,17 @@ impl Evaluator {
     fn first(
         &mut self,
         tables: &mut Tables<'_, '_>,
-        scene: &Scene,
+        product: &Product,
         is_wanted: &mut dyn FnMut(Evaluation) -> bool,
-    ) -> Result<Option<(Vec<Passage>, Evaluation)>, Stop> {
-        let mut stop = |_: &[[Reading; 2]], passages: &[Passage], evaluation| match is_wanted(evaluation) {
-            true => Break((passages.to_vec(), evaluation)),
+    ) -> Result<Option<(Vec<LeafStep>, Evaluation)>, Stop> {
+        let mut stop = |_: &[[Reading; 2]], leaf_steps: &[LeafStep], evaluation| match is_wanted(evaluation) {
+            true => Break((leaf_steps.to_vec(), evaluation)),
             false => Continue(()),
         };
-        if let Some(sorter) = self.diagrams.sorter(tables, &mut self.readings, scene)? {
+        if let Some(sorter) = self.diagrams.sorter(tables, &mut self.readings, product)? {
             let examples = sorter.examples(tables, |_, _| true)?;
             for example in &examples {
-                if let Break(found) = self.visit_example(tables, scene, example, &mut stop)? {
+                if let Break(found) = self.visit_example(tables, product, example, &mut stop)? {
                     return Ok(Some(found));
                 }
             }
@@ -220,32 +235,32 @@ impl Evaluator {
                 return Ok(None);
             }
         }
-        Ok(self.visit_all(tables, scene, &mut stop)?.break_value())
+        Ok(self.visit_all(tables, product, &mut stop)?.break_value())
     }
 
     /// The leaves with those of their readings that are in a combination with a wanted evaluation.
     fn wanted_readings(
         &mut self,
         tables: &mut Tables<'_, '_>,
-        scene: &Scene,
+        product: &Product,
         is_wanted: &dyn Fn(Evaluation) -> bool,
     ) -> Result<FxHashSet<(usize, Reading)>, Stop> {
         let mut kept = FxHashSet::default();
-        let mut keep = |readings: &[[Reading; 2]], _: &[Passage], evaluation| -> ControlFlow<()> {
+        let mut keep = |readings: &[[Reading; 2]], _: &[LeafStep], evaluation| -> ControlFlow<()> {
             kept.extend(readings[1..].iter().map(|it| it[0]).enumerate().filter(|_| is_wanted(evaluation)));
             Continue(())
         };
-        match self.diagrams.sorter(tables, &mut self.readings, scene)? {
+        match self.diagrams.sorter(tables, &mut self.readings, product)? {
             Some(sorter) if sorter.examples(tables, |_, _| true)?.iter().all(|(sort, _)| sort.is_known()) => {
-                for (leaf, menu) in scene.menus.iter().enumerate() {
-                    for (read, _) in menu.items.iter() {
+                for (leaf, alternatives) in product.leaves.iter().enumerate() {
+                    for (read, _) in alternatives.items.iter() {
                         for example in sorter.examples(tables, |other, item| other != leaf || item.0 == *read)? {
-                            _ = self.visit_example(tables, scene, &example, &mut keep)?;
+                            _ = self.visit_example(tables, product, &example, &mut keep)?;
                         }
                     }
                 }
             }
-            Some(_) | None => _ = self.visit_all(tables, scene, &mut keep)?,
+            Some(_) | None => _ = self.visit_all(tables, product, &mut keep)?,
         }
         Ok(kept)
     }
@@ -254,55 +269,55 @@ impl Evaluator {
     fn visit_example<T>(
         &mut self,
         tables: &mut Tables<'_, '_>,
-        scene: &Scene,
-        (sort, items): &(Sort, Vec<Item>),
+        product: &Product,
+        (sort, items): &(Sort, Vec<Alternative>),
         visit: &mut Visit<'_, T>,
     ) -> Result<ControlFlow<T>, Stop> {
-        let (mut readings, passages): (Vec<_>, Vec<_>) = items.iter().copied().unzip();
-        readings.insert(0, scene.centres.map(|centre| self.readings.of_centre(tables, centre)));
-        let evaluation = self.evaluation(tables, &readings, scene.centres, &passages, Images::Compared)?;
+        let (mut readings, leaf_steps): (Vec<_>, Vec<_>) = items.iter().copied().unzip();
+        readings.insert(0, product.centres.map(|centre| self.readings.of_centre(tables, centre)));
+        let evaluation = self.evaluation(tables, &readings, product.centres, &leaf_steps, Images::Compared)?;
         let property_ix = self.readings.property_ix();
         let kind = tables.system().properties()[property_ix].kind;
         let is_step = readings.iter().any(|[one, other]| one != other);
         if sort.results().is_some_and(|results| !evaluation.agrees_with(&results, property_ix, kind, is_step)) {
             return Err(Stop::WrongDiagram(property_ix));
         }
-        Ok(visit(&readings, &passages, evaluation))
+        Ok(visit(&readings, &leaf_steps, evaluation))
     }
 
     fn visit_all<T>(
         &mut self,
         tables: &mut Tables<'_, '_>,
-        scene: &Scene,
+        product: &Product,
         visit: &mut Visit<'_, T>,
     ) -> Result<ControlFlow<T>, Stop> {
-        let centres = scene.centres.map(|centre| self.readings.of_centre(tables, centre));
-        self.each(tables, scene, scene.left, (&mut vec![centres], &mut Vec::new()), visit)
+        let centres = product.centres.map(|centre| self.readings.of_centre(tables, centre));
+        self.each(tables, product, product.left, (&mut vec![centres], &mut Vec::new()), visit)
     }
 
-    /// Visits the combinations that begin with the chosen readings and passages.
+    /// Visits the combinations that begin with the chosen readings and leaf steps.
     fn each<T>(
         &mut self,
         tables: &mut Tables<'_, '_>,
-        scene: &Scene,
+        product: &Product,
         left: Budgets,
-        (readings, passages): (&mut Vec<[Reading; 2]>, &mut Vec<Passage>),
+        (readings, leaf_steps): (&mut Vec<[Reading; 2]>, &mut Vec<LeafStep>),
         visit: &mut Visit<'_, T>,
     ) -> Result<ControlFlow<T>, Stop> {
-        let Some(menu) = scene.menus.get(passages.len()) else {
+        let Some(alternatives) = product.leaves.get(leaf_steps.len()) else {
             tables.spend(2)?;
-            let evaluation = self.evaluation(tables, readings, scene.centres, passages, Images::Pending)?;
-            return Ok(visit(readings, passages, evaluation));
+            let evaluation = self.evaluation(tables, readings, product.centres, leaf_steps, Images::Pending)?;
+            return Ok(visit(readings, leaf_steps, evaluation));
         };
-        for (read, passage) in menu.items.iter() {
-            let Some(left) = left.minus(passage.after.cost) else { continue };
+        for (read, leaf_step) in alternatives.items.iter() {
+            let Some(left) = left.minus(leaf_step.after.cost) else { continue };
             readings.push(*read);
-            passages.push(*passage);
-            if let Break(found) = self.each(tables, scene, left, (readings, passages), visit)? {
+            leaf_steps.push(*leaf_step);
+            if let Break(found) = self.each(tables, product, left, (readings, leaf_steps), visit)? {
                 return Ok(Break(found));
             }
             readings.pop();
-            passages.pop();
+            leaf_steps.pop();
         }
         Ok(Continue(()))
     }
@@ -312,14 +327,14 @@ impl Evaluator {
         tables: &mut Tables<'_, '_>,
         readings: &[[Reading; 2]],
         centres: [Centre; 2],
-        passages: &[Passage],
+        leaf_steps: &[LeafStep],
         images: Images,
     ) -> Result<Evaluation, Stop> {
         if let Some(evaluation) = self.evaluations[images as usize].get(readings) {
             return Ok(*evaluation);
         }
         let property_ix = self.readings.property_ix();
-        let parts: Vec<_> = passages.iter().map(|it| [it.before.part, it.after.part]).collect();
+        let parts: Vec<_> = leaf_steps.iter().map(|it| [it.before.part, it.after.part]).collect();
         let ends = [0, 1].map(|end| {
             tables.star().join(centres[end], &parts.iter().map(|it| it[end]).collect::<Vec<_>>(), Budgets::ZERO)
         });
@@ -336,8 +351,8 @@ impl Evaluator {
     }
 }
 
-/// It gets the readings of the centre and the leaves, the passages, and their evaluation.
-type Visit<'v, T> = dyn FnMut(&[[Reading; 2]], &[Passage], Evaluation) -> ControlFlow<T> + 'v;
+/// It gets the readings of the centre and the leaves, the leaf steps, and their evaluation.
+type Visit<'v, T> = dyn FnMut(&[[Reading; 2]], &[LeafStep], Evaluation) -> ControlFlow<T> + 'v;
 
 fn evaluate(
     tables: &Tables<'_, '_>,

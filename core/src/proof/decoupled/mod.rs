@@ -43,18 +43,18 @@
 //! |---|---|
 //! | `tables`, `sets` | the steps of each part, and the work; sets of parts with costs |
 //! | `space`, `stored`, `orbits` | states and their successors; their graph; interchangeable leaves |
-//! | `readings`, `menus` | what a property reads of parts and centres; the combinations that it can tell apart |
+//! | `readings`, `combinations` | what a property reads of parts and centres; the combinations that it can tell apart |
 //! | `evaluator`, `diagrams` | what it says of them; how a few of them stand for all |
 //! | `threads`, `tails` | where one leaf can stay forever, and where a run can |
 //! | `replay` | from a combination to a run of the real system |
 //! | `round`, `ends`, `prover` | one search; what needs its whole graph; the loop over rounds, and the result |
 //! | `guards` | the conditions that tests switch off |
 
+mod combinations;
 mod diagrams;
 mod ends;
 mod evaluator;
 mod guards;
-mod menus;
 mod orbits;
 mod prover;
 mod readings;

@@ -3,7 +3,7 @@
 use indexmap::IndexSet;
 use rustc_hash::{FxBuildHasher, FxHashMap};
 
-use super::menus::Reading;
+use super::combinations::Reading;
 use super::tables::Tables;
 use crate::system::{Centre, Part};
 

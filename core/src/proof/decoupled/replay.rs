@@ -8,7 +8,7 @@ use indexmap::IndexMap;
 use rustc_hash::{FxBuildHasher, FxHashMap};
 
 use super::sets::Member;
-use super::space::{Passage, Space};
+use super::space::{LeafStep, Space};
 use super::stored::{StateIx, Stored};
 use super::tables::{Stop, Tables};
 use crate::engine::Path;
@@ -29,24 +29,24 @@ struct Stage {
 }
 
 impl Stage {
-    /// The state after one passage of each leaf.
-    fn after(centre: Centre, passages: &[Passage], cost: Budgets) -> Self {
-        let cost = passages.iter().fold(cost, |sum, it| sum.plus(it.after.cost.beyond(it.before.cost)));
-        Self { centre, parts: passages.iter().map(|it| it.after.part).collect(), cost }
+    /// The state after one leaf step of each leaf.
+    fn after(centre: Centre, leaf_steps: &[LeafStep], cost: Budgets) -> Self {
+        let cost = leaf_steps.iter().fold(cost, |sum, it| sum.plus(it.after.cost.beyond(it.before.cost)));
+        Self { centre, parts: leaf_steps.iter().map(|it| it.after.part).collect(), cost }
     }
 }
 
-/// A run to the members before these passages, and then through the passages to a centre, by a branch with this cost.
+/// A run to the members before these leaf steps, and then through the leaf steps to a centre, by a branch with this cost.
 pub(super) fn run_to(
     space: &mut Space<'_, '_>,
     stored: &Stored,
     mut state: StateIx,
-    passages: &[Passage],
+    leaf_steps: &[LeafStep],
     (centre, cost): (Centre, Budgets),
 ) -> Result<Option<Path>, Stop> {
     // The last comes first.
-    let mut stages = vec![Stage::after(centre, passages, cost)];
-    let mut members: Vec<Member> = passages.iter().map(|it| it.before).collect();
+    let mut stages = vec![Stage::after(centre, leaf_steps, cost)];
+    let mut members: Vec<Member> = leaf_steps.iter().map(|it| it.before).collect();
     let mut centre = stored.state(state).centre;
     while let Some((parent, index)) = stored.parent(state) {
         for exchange in stored.edges(parent)[index].exchanges.iter().rev().map(|it| usize::from(*it)) {
@@ -63,7 +63,7 @@ pub(super) fn run_to(
         let (before, mut taken) = (stored.state(parent), Vec::new());
         let successor = space.successors(before)?.swap_remove(index);
         for leaf in 0..members.len() {
-            let entries = space.passages(before.centre, &successor.branch, leaf, before.sets[leaf])?;
+            let entries = space.leaf_steps(before.centre, &successor.branch, leaf, before.sets[leaf])?;
             members[leaf].cost = members[leaf].cost.plus(successor.spent[leaf]);
             let Some(entry) = walk_back(space, (centre, leaf), &entries, &mut members, &mut stages)? else {
                 return Ok(None);
@@ -75,7 +75,7 @@ pub(super) fn run_to(
     }
     let mut real = Replay::new(space.tables.system());
     for (leaf, part) in space.tables.star().divide(real.state()).1.into_iter().enumerate() {
-        let entry = Passage::staying(Member { part, cost: Budgets::ZERO });
+        let entry = LeafStep::staying(Member { part, cost: Budgets::ZERO });
         if walk_back(space, (centre, leaf), &[entry], &mut members, &mut stages)?.is_none() {
             return Ok(None);
         }
@@ -87,23 +87,23 @@ pub(super) fn run_to(
 fn walk_back(
     space: &mut Space<'_, '_>,
     (centre, leaf): (Centre, usize),
-    entries: &[Passage],
+    entries: &[LeafStep],
     members: &mut [Member],
     stages: &mut Vec<Stage>,
-) -> Result<Option<Passage>, Stop> {
+) -> Result<Option<LeafStep>, Stop> {
     let (goal, mut queue) = (members[leaf], VecDeque::from_iter(entries.iter().map(|it| (*it, true))));
-    let mut reached = IndexMap::<Member, (Passage, bool), FxBuildHasher>::default();
-    while let Some((passage, is_entry)) = queue.pop_front() {
-        if !goal.cost.affords(passage.after.cost) || reached.contains_key(&passage.after) {
+    let mut reached = IndexMap::<Member, (LeafStep, bool), FxBuildHasher>::default();
+    while let Some((leaf_step, is_entry)) = queue.pop_front() {
+        if !goal.cost.affords(leaf_step.after.cost) || reached.contains_key(&leaf_step.after) {
             continue;
         }
-        reached.insert(passage.after, (passage, is_entry));
-        if passage.after.part != goal.part {
-            queue.extend(space.local_passages(centre, &[passage.after])?.into_iter().map(|it| (it, false)));
+        reached.insert(leaf_step.after, (leaf_step, is_entry));
+        if leaf_step.after.part != goal.part {
+            queue.extend(space.local_leaf_steps(centre, &[leaf_step.after])?.into_iter().map(|it| (it, false)));
             continue;
         }
-        let mut last = (passage, is_entry);
-        while let (Passage { before, after, .. }, false) = last {
+        let mut last = (leaf_step, is_entry);
+        while let (LeafStep { before, after, .. }, false) = last {
             let parts = members.iter().map(|member| member.part).collect();
             stages.push(Stage { centre, parts, cost: after.cost.beyond(before.cost) });
             (members[leaf], last) = (before, reached[&before]);

@@ -1,10 +1,10 @@
 //! One search with a fixed star, and the properties that show in a state or a step.
 
+use super::combinations::Product;
 use super::evaluator::{Evaluation, Evaluator};
-use super::menus::Scene;
 use super::orbits::Orbits;
 use super::replay::run_to;
-use super::space::{Mover, Passage, Space, State};
+use super::space::{LeafStep, Mover, Space, State};
 use super::stored::{StateIx, Stored};
 use super::tables::Stop;
 use crate::system::{Budgets, Centre, Forgetting, PropertySet, ShowsIn};
@@ -17,7 +17,7 @@ const VERIFIED_STATES: usize = 64;
 
 /// A combination with its evaluation, and the centre and the cost of the branch if it is a step.
 pub(super) struct Unconfirmed {
-    pub(super) passages: Vec<Passage>,
+    pub(super) leaf_steps: Vec<LeafStep>,
     pub(super) evaluation: Evaluation,
     pub(super) end: (Centre, Budgets),
 }
@@ -113,9 +113,9 @@ impl<'r, 'a> Round<'r, 'a> {
                 ShowsIn::Deadlock => None,
             };
             self.asked = if is_asked { self.asked.with(property_ix) } else { self.asked };
-            let Some(Unconfirmed { passages, evaluation, end }) = candidate else { return Ok(()) };
+            let Some(Unconfirmed { leaf_steps, evaluation, end }) = candidate else { return Ok(()) };
             let (system, path) =
-                (self.space.tables.system(), run_to(&mut self.space, &self.stored, index, &passages, end)?);
+                (self.space.tables.system(), run_to(&mut self.space, &self.stored, index, &leaf_steps, end)?);
             let shown = evaluation.shows.intersection(wanted);
             for ix in shown.iter() {
                 self.count_replay(ix);
@@ -144,9 +144,13 @@ impl<'r, 'a> Round<'r, 'a> {
         is_wanted: &mut dyn FnMut(Evaluation) -> bool,
     ) -> Result<Option<Unconfirmed>, Stop> {
         let evaluator = &mut self.evaluators[property_ix];
-        let scene = evaluator.scene(&mut self.space, state)?;
-        let found = evaluator.find(&mut self.space.tables, &scene, is_wanted)?;
-        Ok(found.map(|(passages, evaluation)| Unconfirmed { passages, evaluation, end: (state.centre, Budgets::ZERO) }))
+        let product = evaluator.product(&mut self.space, state)?;
+        let found = evaluator.find(&mut self.space.tables, &product, is_wanted)?;
+        Ok(found.map(|(leaf_steps, evaluation)| Unconfirmed {
+            leaf_steps,
+            evaluation,
+            end: (state.centre, Budgets::ZERO),
+        }))
     }
 
     /// Looks at the local moves and the branches of a state that has its edges.
@@ -158,28 +162,32 @@ impl<'r, 'a> Round<'r, 'a> {
     ) -> Result<Option<Unconfirmed>, Stop> {
         let Self { space, stored, evaluators, .. } = self;
         let (state, evaluator) = (stored.state(index), &mut evaluators[property_ix]);
-        let still = evaluator.scene(space, state)?;
-        let mut scenes = Vec::new();
+        let still = evaluator.product(space, state)?;
+        let mut products = Vec::new();
         for (leaf, set) in state.sets.iter().enumerate() {
-            let mut menus = still.menus.clone();
-            menus[leaf] = evaluator.local_menu(space, state.centre, *set)?;
-            scenes.push((Scene { menus, ..still }, Budgets::ZERO, &[][..]));
+            let mut leaves = still.leaves.clone();
+            leaves[leaf] = evaluator.local_alternatives(space, state.centre, *set)?;
+            products.push((Product { leaves, ..still }, Budgets::ZERO, &[][..]));
         }
         for edge in stored.edges(index) {
-            let (branch, mut menus) = (&edge.branch, still.menus.clone());
+            let (branch, mut leaves) = (&edge.branch, still.leaves.clone());
             // Only a leaf's own step and a tick change what a property reads of it.
-            for leaf in (0..menus.len()).filter(|leaf| [Mover::Leaf(*leaf), Mover::Time].contains(&branch.mover)) {
-                menus[leaf] = evaluator.branch_menu(space, state.centre, branch, leaf, state.sets[leaf])?;
+            for leaf in (0..leaves.len()).filter(|leaf| [Mover::Leaf(*leaf), Mover::Time].contains(&branch.mover)) {
+                leaves[leaf] = evaluator.branch_alternatives(space, state.centre, branch, leaf, state.sets[leaf])?;
             }
             let left = state.left.beyond(branch.cost());
-            scenes.push((Scene { centres: [state.centre, branch.centre], left, menus }, branch.cost(), &branch.echoes));
+            products.push((
+                Product { centres: [state.centre, branch.centre], left, leaves },
+                branch.cost(),
+                &branch.echoes,
+            ));
         }
-        for (scene, cost, echoes) in scenes {
-            if let Some((mut passages, evaluation)) = evaluator.find(&mut space.tables, &scene, is_wanted)? {
+        for (product, cost, echoes) in products {
+            if let Some((mut leaf_steps, evaluation)) = evaluator.find(&mut space.tables, &product, is_wanted)? {
                 for &(leaf, echo) in echoes {
-                    passages[leaf].after.part = space.tables.echoed(echo, passages[leaf].before.part);
+                    leaf_steps[leaf].after.part = space.tables.echoed(echo, leaf_steps[leaf].before.part);
                 }
-                return Ok(Some(Unconfirmed { passages, evaluation, end: (scene.centres[1], cost) }));
+                return Ok(Some(Unconfirmed { leaf_steps, evaluation, end: (product.centres[1], cost) }));
             }
         }
         Ok(None)

@@ -56,7 +56,7 @@ impl Branch {
 
 /// What becomes of a member in one step.
 #[derive(Clone, Copy, Debug)]
-pub(super) struct Passage {
+pub(super) struct LeafStep {
     pub(super) before: Member,
     /// Its cost includes that of the step.
     pub(super) after: Member,
@@ -64,7 +64,7 @@ pub(super) struct Passage {
     pub(super) instance: Option<FairInstance>,
 }
 
-impl Passage {
+impl LeafStep {
     pub(super) fn staying(member: Member) -> Self {
         Self { before: member, after: member, instance: None }
     }
@@ -168,17 +168,17 @@ impl<'r, 'a> Space<'r, 'a> {
     }
 
     /// What a branch out of a centre does to the members of a leaf. Some may cost more than is left.
-    pub(super) fn passages(
+    pub(super) fn leaf_steps(
         &mut self,
         centre: Centre,
         branch: &Branch,
         leaf: usize,
         set: SetIx,
-    ) -> Result<Vec<Passage>, Stop> {
-        let mut passages = Vec::new();
+    ) -> Result<Vec<LeafStep>, Stop> {
+        let mut leaf_steps = Vec::new();
         for &before in self.sets.get(set).iter() {
             let mut add = |part: Part, cost, instance| {
-                passages.push(Passage { before, after: Member { part, cost: before.cost.plus(cost) }, instance });
+                leaf_steps.push(LeafStep { before, after: Member { part, cost: before.cost.plus(cost) }, instance });
             };
             if branch.mover == Mover::Leaf(leaf) {
                 for step in &self.tables.row(centre, Some(before.part))?.moves {
@@ -197,21 +197,21 @@ impl<'r, 'a> Space<'r, 'a> {
                 add(part, Budgets::ZERO, None);
             }
         }
-        Ok(passages)
+        Ok(leaf_steps)
     }
 
     /// The local moves of the members of a set.
-    pub(super) fn local_passages(&mut self, centre: Centre, members: &[Member]) -> Result<Vec<Passage>, Stop> {
-        let mut passages = Vec::new();
+    pub(super) fn local_leaf_steps(&mut self, centre: Centre, members: &[Member]) -> Result<Vec<LeafStep>, Stop> {
+        let mut leaf_steps = Vec::new();
         for &before in members {
             for step in &self.tables.row(centre, Some(before.part))?.moves {
                 if let Some(part) = step.part.filter(|_| self.tables.is_local(centre, step)) {
                     let after = Member { part, cost: before.cost.plus(step.cost) };
-                    passages.push(Passage { before, after, instance: Some(step.instance) });
+                    leaf_steps.push(LeafStep { before, after, instance: Some(step.instance) });
                 }
             }
         }
-        Ok(passages)
+        Ok(leaf_steps)
     }
 
     /// The members of a leaf after a branch that is not its own.
@@ -225,7 +225,7 @@ impl<'r, 'a> Space<'r, 'a> {
         if let Some(known) = known {
             return Ok(*known);
         }
-        let members = self.passages(centre, branch, leaf, set)?.iter().map(|it| it.after).collect();
+        let members = self.leaf_steps(centre, branch, leaf, set)?.iter().map(|it| it.after).collect();
         let passed = self.sets.number(members);
         match echo {
             Some(echo) => self.echoed.insert((echo, set), passed),

@@ -146,13 +146,13 @@ impl<'t> Tails<'t> {
                 let [from, to] =
                     [link.ends[0] * count + leaf, link.ends[1] * count + exchanges.clone().fold(leaf, exchanged_leaf)];
                 let label = Label { number: (number * count + leaf) as u32, exchanges: !edge.exchanges.is_empty() };
-                let passages = space.passages(state.centre, &edge.branch, leaf, *set)?;
-                for it in passages.iter().filter(|it| it.after.cost == it.before.cost) {
+                let leaf_steps = space.leaf_steps(state.centre, &edge.branch, leaf, *set)?;
+                for it in leaf_steps.iter().filter(|it| it.after.cost == it.before.cost) {
                     let part = exchanges.clone().fold(it.after.part, |part, it| space.tables.exchanged_part(part, it));
                     let instance = it.instance.or((edge.branch.mover == Mover::Time).then_some(TICK));
                     threads.add((from, it.before.part), (to, part), instance, Some(label));
                 }
-                space.tables.spend(2 * passages.len() as u64)?;
+                space.tables.spend(2 * leaf_steps.len() as u64)?;
             }
         }
         Ok(threads)

@@ -84,7 +84,7 @@ impl Threads {
                 threads.nodes.push((centre, member.part));
                 threads.arcs.push(Vec::new());
             }
-            for it in space.local_passages(centre, &members)?.iter().filter(|it| it.after.cost == it.before.cost) {
+            for it in space.local_leaf_steps(centre, &members)?.iter().filter(|it| it.after.cost == it.before.cost) {
                 threads.add((place, it.before.part), (place, it.after.part), it.instance, None);
             }
             space.tables.spend(6 * members.len() as u64)?;
