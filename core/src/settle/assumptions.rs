@@ -12,22 +12,22 @@ use crate::system::{CaveatKind, PropertySet, Shortcuts, ShowsIn};
 use crate::trace::blocked_at_end;
 
 /// Withdraws such violations, and returns their properties.
-pub(super) fn lift(searcher: &Searcher<'_>, decided: &mut Decided) -> Option<PropertySet> {
+pub(super) fn withdraw_stuck(searcher: &Searcher<'_>, decided: &mut Decided) -> Option<PropertySet> {
     let Question { system, settings, guarded, .. } = *searcher.question;
     if system.shortcuts().plain_assumptions.is_empty() {
         return None;
     }
     let cards = system.properties();
-    let liftable = PropertySet::of(cards.len(), |ix| {
+    let candidates = PropertySet::of(cards.len(), |ix| {
         matches!(cards[ix].kind.shows_in(), ShowsIn::Deadlock | ShowsIn::Graph) && !guarded.contains(ix)
     });
     let decisions = decided.decisions();
-    let stuck = liftable.filter(|ix| {
+    let stuck = candidates.filter(|ix| {
         let system = decisions.deciding(ix).system.as_deref().unwrap_or(system);
         let finding = decisions.findings()[ix].as_ref();
         finding.is_some_and(|it| it.path.as_ref().is_none_or(|path| !blocked_at_end(system, path).is_empty()))
     });
-    let proved = proved_without(searcher, decisions, stuck)?.intersection(liftable);
+    let proved = proved_without(searcher, decisions, stuck)?.intersection(candidates);
     if proved.intersection(stuck).is_empty() {
         return None;
     }
@@ -35,10 +35,10 @@ pub(super) fn lift(searcher: &Searcher<'_>, decided: &mut Decided) -> Option<Pro
     // The first search may have stopped at what is now no violation. It has no more states than the one above.
     let mut decisions =
         searcher.search_in(system, &Settings { stop_when: StopWhen::Never, ..settings.clone() }, None)?;
-    let lifted = proved.filter(|ix| decisions.findings()[ix].is_some());
-    lifted.iter().for_each(|ix| decisions.findings_mut()[ix] = None);
+    let withdrawn = proved.filter(|ix| decisions.findings()[ix].is_some());
+    withdrawn.iter().for_each(|ix| decisions.findings_mut()[ix] = None);
     *decided = decisions.into();
-    Some(lifted)
+    Some(withdrawn)
 }
 
 /// The properties that hold without the assumptions, and that no cut leaves open there. It

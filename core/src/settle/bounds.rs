@@ -10,7 +10,7 @@ use std::collections::BTreeSet;
 
 use super::assumptions::proved_without;
 use super::inquiry::{Inquiry, bound};
-use crate::system::{Caveat, CaveatKind, Explain, Reach};
+use crate::system::{Caveat, CaveatKind, Explain, PropertySet, Reach};
 
 /// After a proof by a reduction, the search for an open goal may still visit this many states.
 const GOAL_STATES_MIN: u64 = 2_000_000;
@@ -19,35 +19,45 @@ const REACH_STATES_MAX: usize = 500_000;
 
 pub(super) fn judge(inquiry: &mut Inquiry<'_>) {
     // A counterexample is real whatever else the search has left out.
-    let holding = inquiry.cleared();
-    if holding.is_empty() {
+    let proved = inquiry.proved();
+    if proved.is_empty() {
         return;
     }
     let bounds = reached_bounds(inquiry);
     if bounds.is_empty() {
         return;
     }
-    let searcher = inquiry.searcher;
-    let (environment, state_count) = &inquiry.widest;
-    // A state is visited with and without a request that waits.
-    let states_max = GOAL_STATES_MIN.max(2 * state_count) as usize;
-    let unreduced = searcher.build(environment);
-    let system = unreduced.as_deref().unwrap_or(inquiry.system);
-    let mut undecided = holding.filter(|ix| searcher.is_cut(system, ix, states_max));
-
+    let mut undecided = cut_before_goal(inquiry, proved);
     if inquiry.system.shortcuts().has_stopped_time {
-        // That cut comes only when no step is left. A step that could have waited may have reached the goal by then.
-        undecided = undecided.union(holding.filter(|ix| system.properties()[ix].kind.assumes_fairness()));
-        // An assumption has stopped time, so a proof without it needs no such run.
-        let proved = proved_without(searcher, inquiry.decisions, undecided).unwrap_or_default().intersection(undecided);
-        inquiry.settlement.lifted = inquiry.settlement.lifted.union(proved);
-        undecided = undecided.without(proved);
+        undecided = with_stopped_time(inquiry, proved, undecided);
     }
     bounds.into_iter().for_each(|bound| inquiry.cut(bound, undecided));
 }
 
+/// Those of the properties for which a run reaches a bound while it still waits for their goal.
+fn cut_before_goal(inquiry: &Inquiry<'_>, properties: PropertySet) -> PropertySet {
+    // A state is visited with and without a request that waits.
+    let states_max = GOAL_STATES_MIN.max(2 * inquiry.searched_state_count) as usize;
+    let unreduced = inquiry.searcher.build(&inquiry.searched_environment);
+    let system = unreduced.as_deref().unwrap_or(inquiry.system);
+    properties.filter(|ix| inquiry.searcher.is_cut(system, ix, states_max))
+}
+
+/// The undecided properties, if an assumption has forbidden the next tick of the clock.
+///
+/// Such a run is cut only when no other step is left. By then a step that could have waited may have reached the goal,
+/// so all fair liveness is in doubt. A proof without the assumption needs no such run, and removes the doubt.
+fn with_stopped_time(inquiry: &mut Inquiry<'_>, proved: PropertySet, undecided: PropertySet) -> PropertySet {
+    let doubted = undecided.union(proved.filter(|ix| inquiry.system.properties()[ix].kind.assumes_fairness()));
+    let proved_again = proved_without(inquiry.searcher, inquiry.decisions, doubted).unwrap_or_default();
+    let record = &mut inquiry.settlement.proved_without_assumptions;
+    *record = record.union(proved_again.intersection(doubted));
+    doubted.without(proved_again)
+}
+
+/// The bounds of the handlers, of the clock and of the system itself that a run has reached.
 fn reached_bounds(inquiry: &Inquiry<'_>) -> Vec<Caveat> {
-    let mut bounds = raised_in_runs(inquiry);
+    let mut bounds = bounds_of_handlers(inquiry);
     bounds.extend(inquiry.system.shortcuts().stopped_time());
     // Only a cluster has assumptions, and it names its bounds.
     let may_cut = inquiry.system.declarations().is_none() && !inquiry.searcher.question.accepts_boundary;
@@ -57,17 +67,18 @@ fn reached_bounds(inquiry: &Inquiry<'_>) -> Vec<Caveat> {
     bounds
 }
 
-/// The bounds that handlers have reached, without those that only an impossible call reaches.
-fn raised_in_runs(inquiry: &Inquiry<'_>) -> Vec<Caveat> {
-    let raised = inquiry.raised.iter().filter(|caveat| caveat.kind() == CaveatKind::BoundReached).cloned();
-    let raised = Vec::from_iter(BTreeSet::from_iter(raised));
-    let unreduced = (!raised.is_empty()).then(|| inquiry.searcher.build(&inquiry.widest.0)).flatten();
-    let Some(declarations) = unreduced.as_deref().and_then(Explain::declarations) else { return raised };
-    let reaches = declarations.reach(&raised, &inquiry.searcher.within(REACH_STATES_MAX));
+/// The bounds that handlers have reported. A search also calls handlers in states that no run has, so each report
+/// needs a real run. One that can be neither confirmed nor refuted counts.
+fn bounds_of_handlers(inquiry: &Inquiry<'_>) -> Vec<Caveat> {
+    let reported = inquiry.handler_caveats.iter().filter(|caveat| caveat.kind() == CaveatKind::BoundReached).cloned();
+    let reported = Vec::from_iter(BTreeSet::from_iter(reported));
+    let unreduced = (!reported.is_empty()).then(|| inquiry.searcher.build(&inquiry.searched_environment)).flatten();
+    let Some(declarations) = unreduced.as_deref().and_then(Explain::declarations) else { return reported };
+    let reaches = declarations.reach(&reported, &inquiry.searcher.within(REACH_STATES_MAX));
     let confirm = |(bound, reach): (Caveat, Reach)| match reach {
         Reach::Run(..) => Some(bound),
         Reach::Unknown => Some(bound.unconfirmed()),
         Reach::Never => None,
     };
-    raised.into_iter().zip(reaches).filter_map(confirm).collect()
+    reported.into_iter().zip(reaches).filter_map(confirm).collect()
 }

@@ -13,9 +13,10 @@ pub(super) struct Inquiry<'a> {
     pub(super) system: &'a dyn Explain,
     pub(super) decisions: &'a mut Decisions,
     /// The caveats that handlers have raised in any of the searches.
-    pub(super) raised: Vec<Caveat>,
-    /// The environment with the most runs that was searched, and its number of states.
-    pub(super) widest: (Environment, u64),
+    pub(super) handler_caveats: Vec<Caveat>,
+    /// Of the environments that were searched, the one with the most runs.
+    pub(super) searched_environment: Environment,
+    pub(super) searched_state_count: u64,
     pub(super) settlement: Settlement,
 }
 
@@ -23,12 +24,19 @@ impl<'a> Inquiry<'a> {
     pub(super) fn new(
         searcher: &'a Searcher<'a>,
         decisions: &'a mut Decisions,
-        raised: Vec<Caveat>,
-        lifted: PropertySet,
+        handler_caveats: Vec<Caveat>,
+        proved_without_assumptions: PropertySet,
     ) -> Self {
-        let widest = (searcher.environment(), decisions.statistics().distinct);
-        let settlement = Settlement { lifted, ..Settlement::default() };
-        Self { searcher, system: searcher.question.system, decisions, raised, widest, settlement }
+        let settlement = Settlement { proved_without_assumptions, ..Settlement::default() };
+        Self {
+            searcher,
+            system: searcher.question.system,
+            searched_environment: searcher.environment(),
+            searched_state_count: decisions.statistics().distinct,
+            decisions,
+            handler_caveats,
+            settlement,
+        }
     }
 
     pub(super) fn with_verdict(&self, is_wanted: impl Fn(Verdict) -> bool) -> PropertySet {
@@ -36,9 +44,9 @@ impl<'a> Inquiry<'a> {
     }
 
     /// The properties whose verdicts rest on all runs.
-    pub(super) fn cleared(&self) -> PropertySet {
+    pub(super) fn proved(&self) -> PropertySet {
         self.with_verdict(|verdict| matches!(verdict, Verdict::Holds | Verdict::Unreachable))
-            .without(self.settlement.lifted)
+            .without(self.settlement.proved_without_assumptions)
     }
 
     /// Searches the model in an environment with more runs, to test the verdicts of the `doubted` properties.
@@ -59,7 +67,7 @@ impl<'a> Inquiry<'a> {
         let environment = Environment { no_op: NoOpDelivery::Consume, ..environment };
         let further = self.searcher.search(environment, &Settings { stop_when, ..settings.clone() }, quota);
         if further.is_none() && self.searcher.question.start.is_some() {
-            self.cut(bound(NEEDS_START), doubted.intersection(self.cleared()));
+            self.cut(bound(NEEDS_START), doubted.intersection(self.proved()));
         }
         further
     }
@@ -78,8 +86,9 @@ impl<'a> Inquiry<'a> {
     pub(super) fn adopt(&mut self, further: &Further, properties: PropertySet) {
         let changed = self.adopt_verdicts(further, properties);
         if further.decisions.has_seen_all() {
-            self.raised.extend(further.system.omissions(true).raised);
-            self.widest = (further.environment.clone(), further.decisions.statistics().distinct);
+            self.handler_caveats.extend(further.system.omissions(true).raised);
+            self.searched_environment = further.environment.clone();
+            self.searched_state_count = further.decisions.statistics().distinct;
             self.settlement.oversights = Some([further.system.unused(), further.system.oversights(true)].concat());
         } else if !changed.is_empty() {
             self.settlement.oversights = Some(further.system.oversights(false));

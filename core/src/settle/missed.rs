@@ -10,7 +10,7 @@ use crate::system::ShowsIn;
 
 pub(super) fn consume(inquiry: &mut Inquiry<'_>) {
     let system = inquiry.system;
-    let doubted = inquiry.cleared().filter(|ix| {
+    let doubted = inquiry.proved().filter(|ix| {
         matches!(system.properties()[ix].kind.shows_in(), ShowsIn::Deadlock | ShowsIn::Graph)
             && inquiry.decisions.deciding(ix).method == Method::Full
     });

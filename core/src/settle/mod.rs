@@ -51,9 +51,9 @@ pub(crate) fn answer_after<E>(
     let searcher = Searcher::new(question, progress);
     let mut decided = search()?;
     let searched_at = std::time::Instant::now();
-    let lifted = assumptions::lift(&searcher, &mut decided).unwrap_or_default();
+    let proved_without_assumptions = assumptions::withdraw_stuck(&searcher, &mut decided).unwrap_or_default();
     let raised = decided.omissions(question.system).raised;
-    let mut inquiry = Inquiry::new(&searcher, decided.decisions_mut(), raised, lifted);
+    let mut inquiry = Inquiry::new(&searcher, decided.decisions_mut(), raised, proved_without_assumptions);
     if question.start.is_none() {
         judge_start(&mut inquiry);
     }
@@ -73,7 +73,7 @@ pub(crate) fn answer_after<E>(
 /// A step property may claim something of the initial state. The searches see that only in a step which it judges.
 fn judge_start(inquiry: &mut Inquiry<'_>) {
     let searched = inquiry.system;
-    for property_ix in inquiry.cleared().iter().filter(|ix| searched.properties()[*ix].kind == PropertyKind::AlwaysStep)
+    for property_ix in inquiry.proved().iter().filter(|ix| searched.properties()[*ix].kind == PropertyKind::AlwaysStep)
     {
         let system = inquiry.decisions.deciding(property_ix).system.as_deref().unwrap_or(searched);
         if let Some(start) = system.initial().into_iter().find(|start| is_wrong_start(system, start, property_ix)) {

@@ -17,13 +17,14 @@ pub(super) fn refine(inquiry: &mut Inquiry<'_>) {
     let environment = &inquiry.searcher.environment();
     let quota = Quota::after(inquiry.system, inquiry.decisions.statistics());
     for (rung, tick_ms) in inquiry.system.shortcuts().finer_ticks_ms.into_iter().enumerate() {
-        let doubted = inquiry.cleared();
+        let doubted = inquiry.proved();
         if doubted.is_empty() {
             return;
         }
-        let searched_ms = inquiry.widest.0.timing().map_or(0, |timing| timing.tick_ms);
+        let searched_ms = inquiry.searched_environment.timing().map_or(0, |timing| timing.tick_ms);
         let is_optional = rung > 0 && tick_ms < SECOND_MS;
-        let predicted_states = inquiry.widest.1.saturating_mul(u64::from(searched_ms.div_ceil(tick_ms)).pow(2));
+        let predicted_states =
+            inquiry.searched_state_count.saturating_mul(u64::from(searched_ms.div_ceil(tick_ms)).pow(2));
         let finer =
             with_tick(environment, tick_ms).filter(|_| !is_optional || predicted_states <= PREDICTED_STATES_MAX);
         let further = finer.and_then(|finer| inquiry.search(finer, doubted, Some(quota)));

@@ -13,9 +13,9 @@ pub(super) fn free(inquiry: &mut Inquiry<'_>) {
     if inquiry.decisions.searches().iter().any(|search| search.has_presumed_answer) {
         starved = starved.union(search_with(inquiry, LookAhead::Whole, resting_on_answers(inquiry)));
     }
-    let doubted = starved.intersection(inquiry.cleared());
+    let doubted = starved.intersection(inquiry.proved());
     // What remains needs endless faults, or has less than weak fairness.
-    let open = search_with(inquiry, LookAhead::Loops, doubted).intersection(doubted).intersection(inquiry.cleared());
+    let open = search_with(inquiry, LookAhead::Loops, doubted).intersection(doubted).intersection(inquiry.proved());
     if !open.is_empty() {
         inquiry.cut(bound(STARVED), open);
     }
@@ -24,15 +24,15 @@ pub(super) fn free(inquiry: &mut Inquiry<'_>) {
 /// The properties whose verdicts a further free timeout can change.
 fn resting_on_answers(inquiry: &Inquiry<'_>) -> PropertySet {
     // The decoupled search frees a timeout whenever it is in doubt.
-    let cleared = inquiry.cleared().filter(|ix| inquiry.decisions.deciding(ix).method != Method::Decoupled);
+    let proved = inquiry.proved().filter(|ix| inquiry.decisions.deciding(ix).method != Method::Decoupled);
     // It can also be the way out of a deadlock or a trap.
     let cards = inquiry.system.properties();
     let stuck = inquiry.with_verdict(|verdict| verdict == Verdict::Violated);
     let stuck = stuck.filter(|ix| matches!(cards[ix].kind, PropertyKind::NoDeadlock | PropertyKind::AlwaysPossible));
     if stuck.is_empty() {
-        return cleared;
+        return proved;
     }
-    cleared.union(stuck).union(inquiry.with_verdict(|verdict| verdict == Verdict::Undecided(StopReason::Stopped)))
+    proved.union(stuck).union(inquiry.with_verdict(|verdict| verdict == Verdict::Undecided(StopReason::Stopped)))
 }
 
 /// Decides the `doubted` properties again. Returns those that have a starved run there.
@@ -46,7 +46,7 @@ fn search_with(inquiry: &mut Inquiry<'_>, look_ahead: LookAhead, doubted: Proper
         inquiry.adopt(further, doubted);
     }
     if further.as_ref().is_none_or(|further| further.decisions.first().has_presumed_answer) {
-        inquiry.cut(bound(FAR), doubted.intersection(inquiry.cleared()));
+        inquiry.cut(bound(FAR), doubted.intersection(inquiry.proved()));
     }
     further.map_or(PropertySet::EMPTY, |further| starved_in(&further.decisions))
 }

@@ -67,7 +67,7 @@ pub struct Settlement {
     /// Their environments, each with the properties whose verdicts it has changed.
     pub(super) environments: Vec<(PropertySet, Environment)>,
     pub(super) caveats: Vec<Caveat>,
-    pub(super) lifted: PropertySet,
+    pub(super) proved_without_assumptions: PropertySet,
     /// What the last further search has not seen happen either.
     pub(super) oversights: Option<Vec<Oversight>>,
 }
@@ -84,8 +84,8 @@ impl Settlement {
     }
 
     /// The properties that hold because they were proved without the assumptions.
-    pub fn lifted(&self) -> PropertySet {
-        self.lifted
+    pub fn proved_without_assumptions(&self) -> PropertySet {
+        self.proved_without_assumptions
     }
 
     /// Whether a further search has seen what the first one has missed.

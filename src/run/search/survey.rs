@@ -96,10 +96,14 @@ fn ways_to_continue(context: &Context<'_>) -> impl Iterator<Item = Attempt> {
 fn amend(warnings: &mut Vec<Warning>, settlement: &Settlement, system: &dyn Explain) {
     warnings.retain(|warning| !matches!(warning, Warning::Oversight(it) if settlement.refutes(it)));
     warnings.extend(settlement.caveats().iter().cloned().map(Warning::Declared));
-    if !settlement.lifted().is_empty() {
+    if !settlement.proved_without_assumptions().is_empty() {
         warnings.push(Warning::CutRuns {
             assumptions: system.shortcuts().plain_assumptions.into_iter().map(str::to_owned).collect(),
-            properties: settlement.lifted().iter().map(|ix| system.properties()[ix].name.clone()).collect(),
+            properties: settlement
+                .proved_without_assumptions()
+                .iter()
+                .map(|ix| system.properties()[ix].name.clone())
+                .collect(),
         });
     }
 }
