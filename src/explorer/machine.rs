@@ -13,6 +13,7 @@ use super::response::HttpError;
 use crate::engine::Path;
 use crate::report::viewer::displayed;
 use crate::system::{Action, Explain, Payload, Successors, Value, Word};
+use crate::traversal::{Ended, Order, Traversal};
 
 const STATES_MAX: usize = 20_000;
 const NODE_STATES_MAX: usize = 2_000;
@@ -39,35 +40,40 @@ pub(super) fn machine(system: &dyn Explain, path: &Path, lane: usize) -> Result<
     let with_internals = system.declarations().filter(|it| it.has_internals());
     let mut of_node: IndexSet<Option<Value>> = IndexSet::new();
     let mut number = |state: &[Word]| of_node.insert_full(displayed(system, state).nodes.swap_remove(node).state).0;
-    let mut seen: IndexSet<Box<[Word]>> = path.states.iter().cloned().collect();
-    // By state in `seen`: the node's state in it.
-    let mut numbers: Vec<usize> = seen.iter().map(|state| number(state)).collect();
-    let (started, mut successors) = (Instant::now(), Successors::default());
-    let (mut edges, mut expanded, mut largest) = (BTreeSet::new(), 0, 0);
-    while expanded < seen.len() && seen.len() < STATES_MAX && largest < NODE_STATES_MAX && started.elapsed() < TIME_MAX
-    {
-        let (state, from) = (seen[expanded].clone(), numbers[expanded]);
-        system.successors(&state, &mut successors);
-        for (index, successor) in successors.iter().enumerate() {
-            let mut next = state.clone();
-            successor.apply(&mut next);
-            let (at, is_new) = seen.insert_full(next);
-            let action = system.action(&state, index);
+    let mut graph = Traversal::new(path.states.iter().cloned(), Order::BreadthFirst);
+    // By state of the graph: the node's state in it.
+    let mut numbers: Vec<usize> = graph.nodes().map(|state| number(state)).collect();
+    let started = Instant::now();
+    let mut successors = Successors::default();
+    let mut edges = BTreeSet::new();
+    let mut expanded = 0;
+    let mut largest = 0;
+    let may_continue = |count| count < STATES_MAX && started.elapsed() < TIME_MAX;
+    let ended = graph.search(may_continue, |state, graph| {
+        if largest >= NODE_STATES_MAX {
+            return Some(());
+        }
+        let from = numbers[graph.current()];
+        system.successors(state, &mut successors);
+        for (index, step) in successors.iter().enumerate() {
+            let (at, is_new) = graph.add(index, step.after(state));
+            let action = system.action(state, index);
             if is_new {
                 let is_elsewhere = action.place().is_some_and(|place| place != name);
-                numbers.push(if is_elsewhere { from } else { number(&seen[at]) });
+                numbers.push(if is_elsewhere { from } else { number(graph.node(at)) });
                 largest = largest.max(numbers[at]);
             }
             if numbers[at] != from {
                 let label =
-                    with_internals.map(|it| it.label(&state, index).unwrap_or_else(|| action.kind().word().to_owned()));
+                    with_internals.map(|it| it.label(state, index).unwrap_or_else(|| action.kind().word().to_owned()));
                 edges.insert((from, numbers[at], label.unwrap_or_else(|| event(&action))));
             }
         }
         expanded += 1;
-    }
+        None
+    });
     let states = of_node.into_iter().map(Vec::from_iter).collect();
-    Ok(Machine { states, edges, expanded, is_complete: expanded == seen.len() })
+    Ok(Machine { states, edges, expanded, is_complete: ended == Ended::Exhausted })
 }
 
 /// The kind of a message, a timer or an option, without its contents.

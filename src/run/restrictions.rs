@@ -1,7 +1,5 @@
 //! Limitations of a check that are known before the search.
 
-use std::collections::{BTreeSet, VecDeque};
-
 use super::checked::{CheckConclusion, CheckResult};
 use super::search::unfinished;
 use crate::auto::Searches;
@@ -9,6 +7,7 @@ use crate::cluster::Entry;
 use crate::engine::{Method, Statistics, StopReason};
 use crate::spec::CheckRequest;
 use crate::system::{ActionKind, Explain, Snapshot, Successors};
+use crate::traversal::{Order, Traversal};
 
 /// Number of states sampled to see how the protocol uses timers and storage.
 const STATES_MAX: usize = 300;
@@ -83,21 +82,20 @@ struct Seen {
 impl Seen {
     fn of(system: &dyn Explain) -> Self {
         let mut seen = Self::default();
-        let mut open: VecDeque<Box<[u32]>> = system.initial().into();
-        let mut known: BTreeSet<Box<[u32]>> = open.iter().cloned().collect();
         let mut successors = Successors::default();
-        while let Some(state) = open.pop_front() {
-            seen.look(&system.snapshot(&state));
-            system.successors(&state, &mut successors);
-            for successor in successors.iter() {
-                seen.tears |= successor.kind == ActionKind::TearSave;
-                let mut next = state.clone();
-                successor.apply(&mut next);
-                if known.len() < STATES_MAX && known.insert(next.clone()) {
-                    open.push_back(next);
+        let mut visits = 0..STATES_MAX;
+        Traversal::new(system.initial(), Order::BreadthFirst).search(
+            |_| visits.next().is_some(),
+            |state, graph| {
+                seen.look(&system.snapshot(state));
+                system.successors(state, &mut successors);
+                for (index, step) in successors.iter().enumerate() {
+                    seen.tears |= step.kind == ActionKind::TearSave;
+                    graph.add(index, step.after(state));
                 }
-            }
-        }
+                None::<()>
+            },
+        );
         seen
     }
 

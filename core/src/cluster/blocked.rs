@@ -1,10 +1,9 @@
 //! Names the steps that assumptions block, for a run that is stuck.
 
-use indexmap::IndexSet;
-
 use super::explain::{action_of_step, label_of_step};
 use super::steps::{Step, Steps, read_moves};
 use crate::system::{BlockedStep, Successors, Value, Word};
+use crate::traversal::{Order, Traversal};
 
 /// A trap can be large, and the nearest blocked steps explain it best.
 const STATES_MAX: usize = 10_000;
@@ -14,22 +13,23 @@ pub(super) fn blocked(steps: &Steps, states: &[Box<[Word]>], looks_ahead: bool) 
     if !steps.judge().conditions().assume_any() {
         return Vec::new();
     }
-    let mut ahead: IndexSet<Box<[Word]>> = states.iter().cloned().collect();
     let mut successors = Successors::default();
-    for at in 0..STATES_MAX {
-        let Some(state) = ahead.get_index(at).cloned() else { break };
-        let found = blocked_in(steps, &state);
-        if !found.is_empty() {
-            return found;
-        }
-        steps.successors(&state, &mut successors);
-        for (_, successor) in successors.ways_on().filter(|_| looks_ahead) {
-            let mut next = state.clone();
-            successor.apply(&mut next);
-            ahead.insert(next);
-        }
-    }
-    Vec::new()
+    let mut visits = 0..STATES_MAX;
+    let ended = Traversal::new(states.iter().cloned(), Order::BreadthFirst).search(
+        |_| visits.next().is_some(),
+        |state, graph| {
+            let found = blocked_in(steps, state);
+            if !found.is_empty() {
+                return Some(found);
+            }
+            steps.successors(state, &mut successors);
+            for (index, step) in successors.ways_on().filter(|_| looks_ahead) {
+                graph.add(index, step.after(state));
+            }
+            None
+        },
+    );
+    ended.found().unwrap_or_default()
 }
 
 fn blocked_in(steps: &Steps, state: &[Word]) -> Vec<BlockedStep> {

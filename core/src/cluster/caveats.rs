@@ -4,16 +4,15 @@
 //! a partition or an assumption forbids, and the reduced ones call handlers in states that no run has.
 
 use std::cell::Cell;
-use std::collections::VecDeque;
 
-use indexmap::IndexMap;
-use rustc_hash::{FxBuildHasher, FxHashSet};
+use rustc_hash::FxHashSet;
 
 use super::rules::WHOLE;
 use super::stepping::{Stepper, Trigger};
 use super::steps::Steps;
 use crate::behaviour::{Declaring, NodeView, Reason};
 use crate::system::{ActionKind, Caveat, Reach, Successors, Word};
+use crate::traversal::{Ended, Order, Traversal};
 
 /// Up to this many states the search is breadth-first, for short runs. Then it goes deep, where bounds are reached.
 const BROAD_STATES_MAX: usize = 50_000;
@@ -24,8 +23,6 @@ struct Search<'a> {
     caveats: &'a [Caveat],
     /// By caveat.
     runs: Vec<Option<Reach>>,
-    /// Each state with the index of its predecessor, and that of the step from there.
-    states: IndexMap<Box<[Word]>, Option<(usize, usize)>, FxBuildHasher>,
     /// The nodes and words in which no event raises a caveat that still lacks its run.
     quiet: FxHashSet<(usize, Word)>,
 }
@@ -37,36 +34,28 @@ pub(super) fn reach(
     caveats: &[Caveat],
     may_continue: &dyn Fn(usize) -> bool,
 ) -> Vec<Reach> {
-    let states = IndexMap::from_iter([(steps.words().initial(), None)]);
-    let mut search =
-        Search { steps, declaring, caveats, runs: vec![None; caveats.len()], states, quiet: FxHashSet::default() };
+    let mut graph = Traversal::new([steps.words().initial()], Order::BreadthFirstUpTo(BROAD_STATES_MAX));
+    let mut search = Search { steps, declaring, caveats, runs: vec![None; caveats.len()], quiet: FxHashSet::default() };
     let nodes = 0..steps.rules().node_count();
     for node in nodes.clone() {
         for ix in search.raised(node, Reason::Start, NodeView { state: None, storage: None }) {
-            search.runs[ix] = Some(search.run(0, None));
+            search.runs[ix] = Some(run(&graph, None));
         }
     }
-    let mut open = VecDeque::from([0]);
     let mut successors = Successors::default();
-    while search.runs.contains(&None) && may_continue(search.states.len()) {
-        let next = if search.states.len() < BROAD_STATES_MAX { open.pop_front() } else { open.pop_back() };
-        let Some(here) = next else { break };
-        let state = search.states.keys()[here].clone();
-        steps.successors(&state, &mut successors);
-        let targets = successors.iter().map(|successor| {
-            let mut target = state.clone();
-            successor.apply(&mut target);
-            target
-        });
-        let targets: Vec<_> = targets.collect();
-        nodes.clone().for_each(|node| search.visit(here, node, &targets));
-        for (index, target) in targets.into_iter().enumerate() {
-            let count = search.states.len();
-            search.states.entry(target).or_insert(Some((here, index)));
-            open.extend(count..search.states.len());
+    let ended = graph.search(may_continue, |state, graph| {
+        if !search.runs.contains(&None) {
+            return Some(());
         }
-    }
-    let otherwise = if open.is_empty() { Reach::Never } else { Reach::Unknown };
+        steps.successors(state, &mut successors);
+        let targets: Vec<_> = successors.iter().map(|step| step.after(state)).collect();
+        nodes.clone().for_each(|node| search.visit(graph, node, &targets));
+        for (index, target) in targets.into_iter().enumerate() {
+            graph.add(index, target);
+        }
+        None
+    });
+    let otherwise = if ended == Ended::Exhausted { Reach::Never } else { Reach::Unknown };
     search.runs.into_iter().map(|run| run.unwrap_or_else(|| otherwise.clone())).collect()
 }
 
@@ -78,8 +67,8 @@ impl Search<'_> {
     }
 
     /// Tries the events of a node, also those that change nothing. `targets` are the successors of the state.
-    fn visit(&mut self, here: usize, node: usize, targets: &[Box<[Word]>]) {
-        let state = &self.states.keys()[here];
+    fn visit(&mut self, graph: &Traversal<Box<[Word]>>, node: usize, targets: &[Box<[Word]>]) {
+        let state = graph.node(graph.current());
         let word = state[node];
         if self.quiet.contains(&(node, word)) {
             return;
@@ -99,24 +88,21 @@ impl Search<'_> {
         });
         let found: Vec<_> = taken.into_iter().map(|step| (raised(step.trigger), step.after)).collect();
         for (indices, after) in found {
-            let run = self.run(here, targets.iter().position(|target| *target == after).map(|index| (index, after)));
+            let run = run(graph, targets.iter().position(|target| *target == after).map(|index| (index, after)));
             for ix in indices {
                 self.runs[ix].get_or_insert_with(|| run.clone());
             }
         }
         self.quiet.extend(is_quiet.get().then_some((node, word)));
     }
+}
 
-    /// The run to a state, and through one more step.
-    fn run(&self, end: usize, last: Option<(usize, Box<[Word]>)>) -> Reach {
-        let (mut steps, mut states): (Vec<_>, Vec<_>) = last.into_iter().unzip();
-        states.push(self.states.keys()[end].clone());
-        for (earlier, index) in std::iter::successors(self.states[end], |(earlier, _)| self.states[*earlier]) {
-            states.push(self.states.keys()[earlier].clone());
-            steps.push(index);
-        }
-        states.reverse();
-        steps.reverse();
-        Reach::Run(states, steps)
+/// The run to the current state, and through one more step.
+fn run(graph: &Traversal<Box<[Word]>>, last: Option<(usize, Box<[Word]>)>) -> Reach {
+    let (mut states, mut steps) = graph.path_to(graph.current());
+    if let Some((index, state)) = last {
+        steps.push(index);
+        states.push(state);
     }
+    Reach::Run(states, steps)
 }

@@ -5,7 +5,8 @@
 
 use rustc_hash::FxHashSet;
 
-use super::{PropertyKind, PropertySet, Successor, Successors, TransitionSystem, Word};
+use super::{PropertyKind, PropertySet, Successors, TransitionSystem, Word};
+use crate::traversal::{Ended, Order, Traversal};
 
 type State = Box<[Word]>;
 
@@ -32,33 +33,28 @@ pub(crate) fn is_cut_before_goal(
     let own = PropertySet::EMPTY.with(property_ix);
     let mut exits = Exits { system, own, kind, may_continue, known: FxHashSet::default() };
     // Each state comes with whether a request was waiting before it. Depth first, because bounds are far from the start.
-    let mut open: Vec<(State, bool)> = system.initial().into_iter().map(|state| (state, false)).collect();
-    let mut seen: FxHashSet<_> = open.iter().cloned().collect();
+    let starts = system.initial().into_iter().map(|state| (state, false));
     let mut successors = Successors::default();
-    while let Some((state, was_asked)) = open.pop() {
-        if !may_continue(seen.len()) {
-            return true;
-        }
-        let is_missing = || !system.findings(&state, own).is_empty();
+    let ended = Traversal::new(starts, Order::DepthFirst).search(may_continue, |(state, was_asked), graph| {
+        let is_missing = || !system.findings(state, own).is_empty();
         if kind == PropertyKind::Eventually && !is_missing() {
-            continue;
+            return None;
         }
         let is_asked =
-            kind == PropertyKind::LeadsTo && is_missing() && (was_asked || !system.asks(&state, own).is_empty());
-        system.successors(&state, &mut successors);
+            kind == PropertyKind::LeadsTo && is_missing() && (*was_asked || !system.asks(state, own).is_empty());
+        system.successors(state, &mut successors);
         let is_open = match kind {
-            PropertyKind::NoDeadlock => successors.escapes() && !exits.exists_from(&state),
-            PropertyKind::AlwaysPossible => successors.may_escape() && !exits.exists_from(&state),
+            PropertyKind::NoDeadlock => successors.escapes() && !exits.exists_from(state),
+            PropertyKind::AlwaysPossible => successors.may_escape() && !exits.exists_from(state),
             PropertyKind::LeadsTo => successors.has_cut() && is_asked,
             _ => successors.has_cut() && is_missing(),
         };
-        if is_open {
-            return true;
+        for (index, step) in successors.iter().enumerate() {
+            graph.add(index, (step.after(state), is_asked));
         }
-        let next = successors.iter().map(|successor| (after(&state, successor), is_asked));
-        open.extend(next.filter(|next| seen.insert(next.clone())));
-    }
-    false
+        is_open.then_some(())
+    });
+    ended != Ended::Exhausted
 }
 
 /// Finds ways out of a deadlock or a trap that stay within the bounds.
@@ -74,27 +70,22 @@ struct Exits<'a> {
 impl Exits<'_> {
     fn exists_from(&mut self, start: &[Word]) -> bool {
         let is_of_deadlocks = self.kind == PropertyKind::NoDeadlock;
-        let mut open = vec![State::from(start)];
-        let mut seen: FxHashSet<_> = open.iter().cloned().collect();
         let mut successors = Successors::default();
-        while let Some(state) = open.pop().filter(|_| (self.may_continue)(seen.len())) {
-            if self.known.contains(&state)
-                || is_of_deadlocks && *state != *start && !self.system.is_idle(start, &state)
-                || self.system.findings(&state, self.own).is_empty()
-            {
-                self.known.insert(start.into());
-                return true;
-            }
-            self.system.successors(&state, &mut successors);
-            let ways = successors.ways_on().filter(|(_, step)| !is_of_deadlocks || step.is_onward());
-            open.extend(ways.map(|(_, step)| after(&state, step)).filter(|next| seen.insert(next.clone())));
-        }
-        false
+        let ended =
+            Traversal::new([State::from(start)], Order::DepthFirst).search(self.may_continue, |state, graph| {
+                if self.known.contains(state)
+                    || is_of_deadlocks && **state != *start && !self.system.is_idle(start, state)
+                    || self.system.findings(state, self.own).is_empty()
+                {
+                    self.known.insert(start.into());
+                    return Some(());
+                }
+                self.system.successors(state, &mut successors);
+                for (index, step) in successors.ways_on().filter(|(_, step)| !is_of_deadlocks || step.is_onward()) {
+                    graph.add(index, step.after(state));
+                }
+                None
+            });
+        ended == Ended::Found(())
     }
-}
-
-fn after(state: &[Word], successor: Successor<'_>) -> State {
-    let mut next = State::from(state);
-    successor.apply(&mut next);
-    next
 }

@@ -64,6 +64,14 @@ impl Successor<'_> {
             state[position as usize] = word;
         }
     }
+
+    /// The state that this step leads to from `state`.
+    #[doc(hidden)]
+    pub fn after(&self, state: &[Word]) -> Box<[Word]> {
+        let mut next = Box::from(state);
+        self.apply(&mut next);
+        next
+    }
 }
 
 impl Default for Successors {

@@ -4,8 +4,6 @@
 
 use std::collections::BTreeSet;
 
-use rustc_hash::FxHashSet;
-
 use super::{Ending, How, Kept};
 use crate::engine::{self, Path};
 use crate::refusal::Breakdown;
@@ -14,6 +12,7 @@ use crate::system::{
     Action, ActionKind, BlockedStep, Evidence, Explain, FairClass, Fairness, Level, Obligation, Obligations,
     PropertyKind, PropertySet, ShowsIn, Successors, Value, Word, is_deadlock, may_stop,
 };
+use crate::traversal::{Ended, Order, Traversal};
 
 /// The failure of the model's code that is the finding of a path. The goal or the trigger of a liveness property may fail
 /// anywhere on it.
@@ -134,28 +133,25 @@ pub(super) fn confirm_trap(
     if system.is_exempt(&start, property_ix) {
         return Err("the property does not apply to the last state".to_owned());
     }
-    let (mut seen, mut open) = (FxHashSet::from_iter([start.clone()]), vec![start]);
     let mut successors = Successors::default();
-    while let Some(state) = open.pop() {
-        if system.evidence(&state, property_ix).is_none() {
-            return Err("the goal is still reachable".to_owned());
-        }
-        if seen.len() > states_max {
-            return Err(format!("more than {states_max} states are reachable from there; run the check again"));
-        }
-        system.successors(&state, &mut successors);
-        if successors.may_escape() {
-            return Err("the goal may be reachable outside the explored states".to_owned());
-        }
-        for (_, successor) in successors.ways_on() {
-            let mut next = state.clone();
-            successor.apply(&mut next);
-            if seen.insert(next.clone()) {
-                open.push(next);
+    let ended = Traversal::new([start], Order::DepthFirst).search(
+        |count| count <= states_max,
+        |state, graph| {
+            if system.evidence(state, property_ix).is_none() {
+                return Some("the goal is still reachable");
             }
-        }
+            system.successors(state, &mut successors);
+            for (index, step) in successors.ways_on() {
+                graph.add(index, step.after(state));
+            }
+            successors.may_escape().then_some("the goal may be reachable outside the explored states")
+        },
+    );
+    match ended {
+        Ended::Found(objection) => Err(objection.to_owned()),
+        Ended::Limit => Err(format!("more than {states_max} states are reachable from there; run the check again")),
+        Ended::Exhausted => Ok(()),
     }
-    Ok(())
 }
 
 /// Finds an ending with which `path` is a counterexample or witness of the property, if there is one.

@@ -3,13 +3,15 @@
 //! A search reports the first state from which a goal is unreachable. The nodes are often still busy there, and what
 //! blocks them shows only later. The sequel is computed when a run is shown, so it changes no trace and no count.
 
-use indexmap::{IndexMap, IndexSet};
+use indexmap::IndexSet;
 
 use super::cache::State;
+use crate::components::{Arrival, Digraph, Tarjan};
 use crate::engine::{Ending, Path};
 use crate::running::{attempt, quietly};
 use crate::sort::Arrange;
 use crate::system::{Explain, Successors};
+use crate::traversal::{Order, Traversal};
 
 /// Each new state may be a call of Python, and every report repeats this search.
 const STATES_MAX: usize = 1_000;
@@ -32,57 +34,71 @@ impl Sequel {
     /// Continues without faults and optional steps. `None` if that takes too many states, or the model's code fails.
     pub(in crate::trace) fn of(system: &dyn Explain, path: &Path) -> Option<Self> {
         let start = path.states.last()?;
-        let (states, edges, first_final) = quietly(|| attempt(|| descend(system, start))).ok()??;
+        let mut descent =
+            Descent { system, states: IndexSet::from([start.clone()]), edges: Vec::new(), first_final: None };
+        quietly(|| attempt(|| Tarjan::default().search(&mut descent, 0).is_continue())).ok()?;
+        let first_final = descent.first_final?;
+        let (numbers, steps) = descent.shortest_path(first_final)?;
         let mut path = path.clone();
-        for edge in shortest(&edges, first_final) {
-            path.steps.push(edge.index);
-            path.states.push(states[edge.to].clone());
-        }
-        Some(Self { path, standstill: states.into_iter().skip(first_final).collect() })
+        path.steps.extend(steps);
+        path.states.extend(numbers[1..].iter().map(|number| descent.states[*number].clone()));
+        Some(Self { path, standstill: descent.states.into_iter().skip(first_final).collect() })
     }
 }
 
-/// A transition between states that are numbered in the order of their visits.
-#[derive(Clone, Copy)]
-struct Edge {
-    from: usize,
-    /// Among the successors of `from`.
-    index: usize,
-    to: usize,
+/// The graph of states up to its first complete component, which no step leaves.
+struct Descent<'a> {
+    system: &'a dyn Explain,
+    /// In the order of their visits.
+    states: IndexSet<State>,
+    /// By visited state: the index of each step that was followed, and its target.
+    edges: Vec<Vec<(usize, usize)>>,
+    /// The component has the states from this one on.
+    first_final: Option<usize>,
 }
 
-struct Frame {
-    state: usize,
-    /// The least state that it is known to reach.
-    low: usize,
-    untried: Vec<(usize, State)>,
+impl Descent<'_> {
+    /// The states and steps from the start into the component, over the edges that were followed.
+    fn shortest_path(&self, first_final: usize) -> Option<(Vec<usize>, Vec<usize>)> {
+        let ended = Traversal::new([0], Order::BreadthFirst).search(
+            |_| true,
+            |state, graph| {
+                for (index, target) in &self.edges[*state] {
+                    graph.add(*index, *target);
+                }
+                (*state >= first_final).then(|| graph.path_to(graph.current()))
+            },
+        );
+        ended.found()
+    }
 }
 
-/// Tarjan's search up to its first component, which no step leaves. It has the states from the returned number on.
-fn descend(system: &dyn Explain, start: &State) -> Option<(IndexSet<State>, Vec<Edge>, usize)> {
-    let mut states = IndexSet::from([start.clone()]);
-    let mut edges = Vec::new();
-    let mut stack = vec![Frame { state: 0, low: 0, untried: onward(system, start) }];
-    loop {
-        let frame = stack.last_mut()?;
-        let Some((index, next)) = frame.untried.pop() else {
-            let done = stack.pop()?;
-            if done.low == done.state {
-                return Some((states, edges, done.state));
-            }
-            let parent = stack.last_mut()?;
-            parent.low = parent.low.min(done.low);
-            continue;
-        };
-        if states.len() == STATES_MAX || system.has_failed_node(&next) {
-            return None;
+impl Digraph for Descent<'_> {
+    /// A state, and the steps that remain to be followed.
+    type Visit = (usize, Vec<(usize, State)>);
+
+    fn arrive(&mut self, node: u32, _: u32, _: Option<&mut Self::Visit>) -> Arrival<Self::Visit> {
+        let number = node as usize;
+        // No component is closed yet, so the place of a state is its number.
+        if number < self.edges.len() {
+            return Arrival::Open(node);
         }
-        let (to, is_new) = states.insert_full(next);
-        edges.push(Edge { from: frame.state, index, to });
-        frame.low = frame.low.min(to);
-        if is_new {
-            stack.push(Frame { state: to, low: to, untried: onward(system, &states[to]) });
+        if number == STATES_MAX || number > 0 && self.system.has_failed_node(&self.states[number]) {
+            return Arrival::Stop;
         }
+        self.edges.push(Vec::new());
+        Arrival::New((number, onward(self.system, &self.states[number])))
+    }
+
+    fn next_target(&mut self, (from, untried): &mut Self::Visit) -> Option<u32> {
+        let (index, next) = untried.pop().filter(|_| self.first_final.is_none())?;
+        let (target, _) = self.states.insert_full(next);
+        self.edges[*from].push((index, target));
+        Some(target as u32)
+    }
+
+    fn close(&mut self, (first, _): Self::Visit, _: &[u32]) {
+        self.first_final.get_or_insert(first);
     }
 }
 
@@ -92,25 +108,8 @@ fn onward(system: &dyn Explain, state: &State) -> Vec<(usize, State)> {
     system.successors(state, &mut successors);
     let mut steps = Vec::new();
     for (index, successor) in successors.iter().enumerate().filter(|(_, successor)| successor.is_onward()) {
-        let mut next = state.clone();
-        successor.apply(&mut next);
-        steps.push((system.action(state, index), index, next));
+        steps.push((system.action(state, index), index, successor.after(state)));
     }
     steps.arrange_by(|one, other| other.0.cmp(&one.0));
     steps.into_iter().map(|(_, index, next)| (index, next)).collect()
-}
-
-/// The fewest of these edges from state 0 to a state from `first_final` on.
-fn shortest(edges: &[Edge], first_final: usize) -> Vec<Edge> {
-    let mut reached_by: IndexMap<usize, Option<Edge>> = IndexMap::from([(0, None)]);
-    let mut at = 0;
-    while let Some((&state, _)) = reached_by.get_index(at).filter(|(state, _)| **state < first_final) {
-        for edge in edges.iter().filter(|edge| edge.from == state) {
-            reached_by.entry(edge.to).or_insert(Some(*edge));
-        }
-        at += 1;
-    }
-    let mut path = Vec::from_iter(std::iter::successors(reached_by[at], |edge| reached_by[&edge.from]));
-    path.reverse();
-    path
 }
