@@ -123,14 +123,14 @@ fn files_have_no_import_cycles() {
     }
 }
 
-/// The modules that `src/lib.rs` lists, each with the number of its row. Those that every module may use come last.
+/// The modules that `ARCHITECTURE.md` lists, each with the number of its row. Those that every module may use come last.
 fn stated_rows() -> BTreeMap<String, usize> {
-    let text = std::fs::read_to_string(root().join("src/lib.rs")).unwrap();
-    let mut paragraphs = text.split("//!\n").skip_while(|paragraph| !paragraph.starts_with("//! | module |"));
+    let text = std::fs::read_to_string(root().join("ARCHITECTURE.md")).unwrap();
+    let mut paragraphs = text.split("\n\n").skip_while(|paragraph| !paragraph.starts_with("| module | contains |"));
     let cells = paragraphs.next().unwrap().lines().map(|line| line.split('|').nth(1).unwrap());
     let mut rows = BTreeMap::new();
     for (row, text) in cells.enumerate().chain([(usize::MAX, paragraphs.next().unwrap())]) {
-        rows.extend(text.split('`').skip(1).step_by(2).map(|name| (name.trim_start_matches("mod@").to_owned(), row)));
+        rows.extend(text.split('`').skip(1).step_by(2).map(|name| (name.to_owned(), row)));
     }
     rows
 }
@@ -147,7 +147,7 @@ fn named_from_root(text: &str) -> BTreeSet<String> {
 }
 
 #[test]
-fn modules_keep_the_order_that_the_crate_states() {
+fn modules_keep_the_order_of_the_architecture() {
     let rows = stated_rows();
     let mut mistakes = BTreeSet::new();
     for folder in ["core/src", "src"] {
@@ -158,7 +158,7 @@ fn modules_keep_the_order_that_the_crate_states() {
                 continue;
             }
             let Some(own) = rows.get(&module) else {
-                mistakes.insert(format!("src/lib.rs does not list `{module}`"));
+                mistakes.insert(format!("ARCHITECTURE.md does not list `{module}`"));
                 continue;
             };
             let source = |end: &str| std::fs::read_to_string(root().join(format!("{folder}/{file}{end}")));
