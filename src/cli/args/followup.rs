@@ -17,20 +17,7 @@ pub(crate) struct FollowupArgs {
     /// this program; name the revision of that build too, to get the line. For a fork, `library` is the protocol that it
     /// was copied from, and `library:NAME` gives its name.
     ///
-    /// BASE is a file if one has that name, and otherwise a revision. An unknown revision is an error. A revision is
-    /// copied to a temporary folder; if it has more than 3,000 files or 32 MiB, only the model's folder is copied. An
-    /// executable may be from any release: it runs its own `check`, and its `explore` on the loopback interface. For
-    /// `library`, a fork in Rust needs `quorate` on the PATH.
-    ///
-    /// If several places have changed in Python, each is undone in memory until the check has the result of the base,
-    /// in up to 24 trials and 40 seconds. A trial that fails to load or raises does not count. If a single place has
-    /// changed and undoing it does not help, no line is named, since a data file may have changed. With several places
-    /// in Rust, or if none suffices alone, the line is a guess: it has the most words in common with the difference. A
-    /// file that is gone counts as renamed if a new one has half of its lines.
-    ///
-    /// The base has the limits of the check. Without `--max-time` it gets a minute, or ten times the time of the new
-    /// version. The search for a run that only one version allows gets 10 seconds for each change and 100,000 states
-    /// for each check. `--total-time` covers all of this.
+    /// The details and limits are in docs/cli-and-formats.md#comparing-two-versions.
     #[arg(long, value_name = "BASE")]
     pub(crate) against: Vec<String>,
     /// With --against: the time for searching beside the checks, if an edit makes none fail [default: 30s]
