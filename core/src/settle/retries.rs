@@ -13,7 +13,7 @@ use crate::model::{Budget, Environment, InFlightAcrossSides, InFlightAtCrash, No
 use crate::system::{Action, Explain, PropertySet, ShowsIn, Successors};
 use crate::trace::{blocked_at_end, with_sequel};
 
-/// The further searches rarely change a verdict, so they stay small unless the first one was large.
+/// The searches with fewer losses rarely change a verdict, so they stay small unless the first one was large.
 const STATES_MIN: u64 = 200_000;
 const GROWTH_MAX: u64 = 4;
 
@@ -34,7 +34,7 @@ pub(super) fn judge(inquiry: &mut Inquiry<'_>) {
     let stopped = inquiry.with_verdict(|verdict| verdict == Verdict::Undecided(StopReason::Stopped));
     if !stopped.is_empty()
         && inquiry.with_verdict(|verdict| verdict == Verdict::Violated) == doubted
-        && let Some(further) = search(inquiry, retries.environment.clone(), stopped)
+        && let Some(further) = search(inquiry, retries.environment.clone(), stopped, None)
     {
         inquiry.adopt(&further, stopped);
         doubted = doubted_in(inquiry);
@@ -44,9 +44,10 @@ pub(super) fn judge(inquiry: &mut Inquiry<'_>) {
     // The assumption may also block the step of a real bug, such as a wait for a message that no node sends.
     let mut lossless = retries.environment.clone();
     lossless.loss.total = Budget::AtMost(0);
+    let states_max = STATES_MIN.max(GROWTH_MAX * inquiry.decisions.statistics().distinct);
     for environment in [lossless, retries.assumed.clone()] {
         let is_assumed = environment == retries.assumed;
-        let Some(further) = search(inquiry, environment, doubted) else { continue };
+        let Some(further) = search(inquiry, environment, doubted, Some(states_max)) else { continue };
         let sure = doubted.filter(|ix| !retries.may_explain(&*further.system, &further.decisions, ix));
         let violated = sure.filter(|ix| further.decisions.findings()[ix].is_some());
         // What holds under the assumption holds up to the bound.
@@ -59,12 +60,16 @@ pub(super) fn judge(inquiry: &mut Inquiry<'_>) {
     }
 }
 
-/// `None` if nothing is wanted.
-fn search(inquiry: &Inquiry<'_>, environment: Environment, wanted: PropertySet) -> Option<Further> {
+/// `None` if nothing is wanted. A limit of the check replaces `states_max`.
+fn search(
+    inquiry: &Inquiry<'_>,
+    environment: Environment,
+    wanted: PropertySet,
+    states_max: Option<u64>,
+) -> Option<Further> {
     let settings = inquiry.searcher.question.settings;
     let paths = if settings.paths == Paths::None { Paths::Violations } else { settings.paths };
-    let states = STATES_MIN.max(GROWTH_MAX * inquiry.decisions.statistics().distinct);
-    let limits = Limits { states: settings.limits.states.or(Some(states)), ..settings.limits };
+    let limits = Limits { states: settings.limits.states.or(states_max), ..settings.limits };
     let settings = Settings { limits, stop_when: StopWhen::AllFound(wanted), paths, ..settings.clone() };
     (!wanted.is_empty()).then(|| inquiry.searcher.search(environment, &settings, None))?
 }

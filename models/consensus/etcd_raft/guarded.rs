@@ -113,7 +113,7 @@ impl Protocol for GuardedEtcdRaft {
     }
 
     fn assumptions() -> Vec<Assumption<Self>> {
-        let meaning = "A leader that has spent its `heartbeats` loses no message that a follower needs to catch up";
+        let meaning = "A leader loses no message to itself, and after its `heartbeats` none that a follower needs";
         vec![Assumption::new("enough-resends", meaning, Condition::by_world(needs_heartbeat))]
     }
 
@@ -167,9 +167,7 @@ fn needs_heartbeat(raft: &GuardedEtcdRaft, world: &World<'_, GuardedEtcdRaft>) -
     let latest = world.nodes.iter().filter_map(|node| Some(node.storage?.term)).max()?;
     let leader = world.nodes.iter().find(|node| node.state.is_some_and(|it| it.leads() == Some(latest)))?;
     let Role::Leader { progress, heartbeats } = &leader.state?.role else { return None };
-    if !params.bounded || *heartbeats < params.heartbeats {
-        return None;
-    }
+    let can_probe = |voter: Id| voter != leader.id && (!params.bounded || *heartbeats < params.heartbeats);
     let is_in_contact = |voter: Id| {
         world.in_flight.iter().any(|it| match it.msg {
             Msg::App { term, .. } | Msg::Heartbeat { term, .. } => term == latest && it.dst == voter,
@@ -179,6 +177,7 @@ fn needs_heartbeat(raft: &GuardedEtcdRaft, world: &World<'_, GuardedEtcdRaft>) -
     };
     let last_index = leader.state?.durable.log.last_index();
     let mut behind = progress.iter().filter(|it| it.matched < last_index).map(|it| it.voter);
-    let voter = behind.find(|it| world.nodes[usize::from(*it)].state.is_some() && !is_in_contact(*it))?;
+    let voter =
+        behind.find(|it| world.nodes[usize::from(*it)].state.is_some() && !can_probe(*it) && !is_in_contact(*it))?;
     Some(Evidence::new(format!("{voter:?} would need one more heartbeat")))
 }

@@ -121,10 +121,16 @@ fn spent_resends_are_a_bound_and_no_violation() {
         "zab -p servers=2 -p candidates=1 -p attempts=1 --loss 1 --property progress",
         "quorum-commit -p participants=1 --loss 1 --property progress,outcome-spreads",
         "etcd-raft --loss 1 --property catches-up",
+        "etcd-raft -p servers=2 -p heartbeats=1 --loss 1 --property catches-up",
     ] {
         assert_check(check, 3, &["no resend is left", "--assume enough-resends"]);
         assert_check(&format!("{check} --assume enough-resends"), 0, &[]);
     }
+}
+
+#[test]
+fn spent_resends_leave_safety_its_whole_search() {
+    assert_check("quorum-commit --loss 1", 3, &["result: undecided, because a bound cuts runs"]);
 }
 
 #[test]
