@@ -7,6 +7,7 @@ use std::path::Path;
 use std::sync::OnceLock;
 
 use crate::cluster::{Entry, find_entry};
+use crate::model::Protocol;
 use crate::sort::Arrange;
 #[cfg(feature = "commands")]
 use crate::subcommand::Subcommand;
@@ -23,6 +24,7 @@ pub struct Program {
     first_incidents: &'static [&'static str],
     sources: Option<Sources>,
     famous: &'static [Famous],
+    original: Option<fn() -> Box<dyn Entry>>,
     #[cfg(feature = "commands")]
     subcommands: Vec<Subcommand>,
 }
@@ -77,6 +79,14 @@ impl Program {
         let mut specs: Vec<_> = specs.into_iter().collect();
         specs.arrange();
         Self { specs, ..self }
+    }
+
+    /// The unchanged protocol of a short fork, which `check --against library` compares with. The changed lines come
+    /// from the copy of its source in the crate's folder `original`.
+    #[must_use]
+    pub fn forked_from<P: Protocol>(self) -> Self {
+        // As in `entry`, the entry of a protocol is an empty list of it.
+        Self { original: Some(|| Box::<[P; 0]>::new([])), ..self }
     }
 
     /// The specs that only a build with more features can check.
@@ -189,6 +199,12 @@ pub(crate) fn catalogue_path() -> &'static str {
 #[cfg(feature = "commands")]
 pub(crate) fn subcommands() -> &'static [Subcommand] {
     PROGRAM.get().map_or(&[], |program| &program.subcommands)
+}
+
+/// See [`Program::forked_from`].
+#[cfg_attr(not(feature = "commands"), allow(dead_code))]
+pub(crate) fn original() -> Option<Box<dyn Entry>> {
+    PROGRAM.get()?.original.map(|entry| entry())
 }
 
 /// The sources inside the program.

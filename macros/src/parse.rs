@@ -10,12 +10,13 @@ use syn::{
 };
 
 use crate::syntax::{
-    Connection, Declaration, Deviation, Field, History, KINDS, Listed, Param, Property, Role, RoleBody, Setup, hint,
+    Connection, Declaration, Deviation, Field, History, KINDS, Listed, Param, Property, Role, RoleBody, Setup, Timed,
+    hint,
 };
 
 const CARD: [&str; 5] = ["name", "title", "source", "modelled", "left_out"];
 
-const KEYWORDS: [&str; 17] = [
+const KEYWORDS: [&str; 18] = [
     "params",
     "deviations",
     "enum",
@@ -27,6 +28,7 @@ const KEYWORDS: [&str; 17] = [
     "history",
     "calls",
     "network",
+    "timed",
     "connect",
     "symmetric",
     "labels",
@@ -55,6 +57,7 @@ pub(crate) fn declaration(input: ParseStream<'_>) -> Result<(Declaration, Vec<Er
         setup: Vec::new(),
         history: None,
         network: None,
+        timed: None,
         connections: Vec::new(),
         symmetric: Vec::new(),
         labels: None,
@@ -135,10 +138,14 @@ fn part(input: ParseStream<'_>, into: &mut Declaration, single: &mut Vec<String>
             }
             into.setup.push(Setup::Require { condition, message });
         }
-        "role" => into.setup.push(Setup::Role(Box::new(role(input, attrs)?))),
+        "role" => {
+            let role = with_shared_fields(role(input, attrs)?, into)?;
+            into.setup.push(Setup::Role(Box::new(role)));
+        }
         "history" => into.history = Some(History::Facts(input.parse()?, assigned(input)?)),
         "calls" => into.history = Some(History::Calls(ended(input)?)),
         "network" => into.network = Some(ended(input)?),
+        "timed" => into.timed = Some(timed(input)?),
         "connect" => {
             let (one, _, other) = (input.parse()?, input.parse::<Token![,]>()?, input.parse()?);
             input.parse::<Token![=>]>()?;
@@ -256,6 +263,30 @@ fn role(input: ParseStream<'_>, attrs: Vec<Attribute>) -> Result<Role> {
         (None, None) => return Err(Error::new_spanned(ty, "expected the name of a new struct")),
     };
     Ok(Role { attrs, ident, ty, count, body })
+}
+
+/// A role that names the struct of an earlier role gets its fields.
+fn with_shared_fields(mut role: Role, declaration: &Declaration) -> Result<Role> {
+    if let RoleBody::State(name, fields) = &mut role.body
+        && let Some(first) = declaration.first_role_of(name).filter(|first| first.ident != role.ident)
+    {
+        if !fields.is_empty() {
+            let advice = "leave out the fields to share it, or choose another name";
+            return Err(Error::new(name.span(), format!("the role `{}` defines `{name}`: {advice}", first.ident)));
+        }
+        *fields = first.fields().to_vec();
+    }
+    Ok(role)
+}
+
+fn timed(input: ParseStream<'_>) -> Result<Timed> {
+    let place = input.span();
+    let settings = list(input, |input| Ok((input.parse::<Ident>()?, assigned(input)?)))?;
+    let value = |key: &str| settings.iter().find(|(name, _)| name == key)?.1.clone();
+    match (value("tick_ms"), value("delay"), settings.len()) {
+        (Some(tick_ms), Some(delay), 2) => Ok(Timed { tick_ms, delay }),
+        _ => Err(Error::new(place, "expected these two settings, as in `timed { tick_ms = 1000, delay = 1 }`")),
+    }
 }
 
 fn field(input: ParseStream<'_>) -> Result<Field> {

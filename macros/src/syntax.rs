@@ -24,6 +24,7 @@ pub(crate) struct Declaration {
     pub(crate) setup: Vec<Setup>,
     pub(crate) history: Option<History>,
     pub(crate) network: Option<Ident>,
+    pub(crate) timed: Option<Timed>,
     pub(crate) connections: Vec<Connection>,
     pub(crate) symmetric: Vec<Ident>,
     pub(crate) labels: Option<TokenStream>,
@@ -60,6 +61,13 @@ pub(crate) enum Setup {
     Role(Box<Role>),
 }
 
+/// The protocol's own timed mode.
+pub(crate) struct Timed {
+    pub(crate) tick_ms: Expr,
+    /// The most ticks that a message takes.
+    pub(crate) delay: Expr,
+}
+
 /// The connections between the nodes of two roles.
 pub(crate) struct Connection {
     pub(crate) roles: [Ident; 2],
@@ -82,6 +90,7 @@ pub(crate) enum RoleBody {
     Actor(Expr),
 }
 
+#[derive(Clone)]
 pub(crate) struct Field {
     pub(crate) attrs: Vec<Attribute>,
     pub(crate) is_saved: bool,
@@ -143,6 +152,11 @@ impl Declaration {
 
     pub(crate) fn role(&self, ident: &Ident) -> Option<&Role> {
         self.roles().find(|role| role.ident == *ident)
+    }
+
+    /// The role that defines a struct. Later roles may share it.
+    pub(crate) fn first_role_of(&self, name: &Ident) -> Option<&Role> {
+        self.roles().find(|role| matches!(&role.body, RoleBody::State(own, _) if own == name))
     }
 
     /// The roles that the reductions try as symmetric, if the protocol declares none.

@@ -7,6 +7,7 @@ mod modules;
 mod python;
 #[cfg(feature = "default")]
 mod rust;
+mod short;
 mod specs;
 
 use std::io;
@@ -22,7 +23,8 @@ pub(crate) const COMMAND: Subcommand = Subcommand::new(Args::command, run);
 /// Copy a protocol of the library into a folder of its own, to change it
 ///
 /// The folder is a crate with the protocol's source, the helpers that it uses, its spec, a test and a workflow for CI.
-/// With `--python` it has one short file, a spec and a workflow, and needs no compiler.
+/// With `--short` the crate has only the core algorithm, in one file. With `--python` the folder has such a file in
+/// Python, a spec and a workflow, and needs no compiler.
 ///
 /// The spec in `specs` has what any correct variant must satisfy. The checks of the original's deviations, limits and
 /// inner invariants are in `original`, and run only with `check original`.
@@ -33,6 +35,10 @@ struct Args {
     protocol: String,
     /// The folder to write, and the name of the crate [default: the name of the protocol]
     name: Option<PathBuf>,
+    /// Write one file of Rust actors: for paxos, raft, redis-lock, three-phase-commit, two-phase-commit and
+    /// version-column
+    #[arg(long, conflicts_with = "python")]
+    short: bool,
     /// Write one file in Python: for etcd-lock, lease-lock, paxos, raft, redis-lock, redlock, three-phase-commit,
     /// two-phase-commit, version-column and zookeeper-lock
     #[arg(long)]
@@ -46,10 +52,17 @@ fn run(invocation: &mut Invocation<'_>) -> io::Result<Exit> {
     let args = Args::from_arg_matches(invocation.args).map_err(io::Error::other)?;
     let advice = match args.python {
         true => python::write(&args.protocol, args.name.as_deref(), args.quorate.as_deref(), invocation.folder)?,
+        false if args.short => {
+            short::write(&args.protocol, args.name.as_deref(), args.quorate.as_deref(), invocation.folder)?
+        }
         #[cfg(feature = "default")]
         false => rust::write(&args.protocol, args.name, args.quorate.as_deref(), invocation.folder)?,
         #[cfg(not(feature = "default"))]
-        false => return Err(io::Error::other("this program is built without the whole library: add `--python`")),
+        false => {
+            return Err(io::Error::other(
+                "this program is built without the whole library: add `--short` or `--python`",
+            ));
+        }
     };
     write!(invocation.err, "{advice}")?;
     Ok(Exit::Expected)

@@ -18,7 +18,7 @@ fn names() -> impl Iterator<Item = &'static str> {
 }
 
 /// Names ignore case, `-` and `_`, as they do everywhere.
-fn find(wanted: &str) -> io::Result<&'static str> {
+pub(super) fn find(wanted: &str) -> io::Result<&'static str> {
     let plain = |name: &str| name.replace(['-', '_'], "").to_lowercase();
     names().find(|name| plain(name) == plain(wanted)).ok_or_else(|| {
         let all = names().collect::<Vec<_>>().join(", ");
@@ -28,12 +28,19 @@ fn find(wanted: &str) -> io::Result<&'static str> {
     })
 }
 
+fn shipped(path: &str) -> &'static str {
+    FILES.get_file(path).and_then(|file| file.contents_utf8()).unwrap_or_default()
+}
+
+pub(super) fn specs_of(name: &str) -> ForkSpecs {
+    ForkSpecs::new(name, shipped(&format!("specs/{name}.toml")), include_str!("python.toml"))
+}
+
 /// Writes the files into `folder`, which is relative to `base`. Returns what to print: the next commands.
 pub(super) fn write(protocol: &str, folder: Option<&Path>, origin: Option<&str>, base: &Path) -> io::Result<String> {
     let name = find(protocol)?;
     let (model, spec) = (format!("{}.py", name.replace('-', "_")), format!("specs/{name}.toml"));
-    let shipped = |path: &str| FILES.get_file(path).and_then(|file| file.contents_utf8()).unwrap_or_default();
-    let ForkSpecs { required, original } = ForkSpecs::new(name, shipped(&spec), include_str!("python.toml"));
+    let ForkSpecs { required, original } = specs_of(name);
     let files = [(model.as_str(), shipped(&model)), (&spec, &required), (specs::ORIGINAL, &original)];
     let next = format!(
         "  quorate check {model} --watch\n  quorate check\n\

@@ -19,9 +19,10 @@ pub(super) fn write(protocol: &str, folder: Option<PathBuf>, origin: Option<&str
         Copied::for_protocol(protocol).ok_or_else(|| io::Error::other(format!("`{protocol}` has no source here")))?;
     let source = copied.own_path();
     let advice = fill(new, protocol, copied).write(base).map_err(io::Error::other)?;
+    let short = super::short::mention(protocol).unwrap_or_default();
     Ok(format!(
         "{advice}The protocol is in {source}, and its checks are in specs/{protocol}.toml.\n\
-         After a change, `cargo run --release -- check --against library` says what it has changed.\n"
+         After a change, `cargo run --release -- check --against library` says what it has changed.\n{short}"
     ))
 }
 

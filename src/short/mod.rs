@@ -45,16 +45,18 @@
 //! | part | meaning |
 //! |---|---|
 //! | `name "…";` `title "…";` `source "…";` `modelled "…";` `left_out "…";` | the [card](crate::model::ProtocolInfo) |
-//! | `params { n = 3 in 1..=5, fenced = true, mode = Mode::Fast }` | the struct `Params`: numbers, flags, and enums of this declaration. `params Sizes { … }` gives it another name |
+//! | `params { n = 3 in 1..=5, fenced = true, mode = Mode::Fast }` | the struct `Params`: numbers, flags, and enums of this declaration. `params Sizes { … }` gives it another name, and `Figure8 = "figure-8"` in an enum names an option |
 //! | `deviations { NoSave breaks durable, Resend harmless }` | the enum `Deviation` |
 //! | `enum …`, `struct …`, `type …` | data, with the traits that a state needs. `Msg`, `Timer` and `Choice` are the inputs of handlers |
 //! | `let quorum: usize = params.n / 2 + 1;` | a field of the protocol |
 //! | `require quorum <= params.n, "…";` | refuses an instance, with a format string |
 //! | `role server: Server { saved term: u8, left: usize = params.n }` | a role with one node |
 //! | `role client: [Client; params.n] { … }` | a role with several nodes |
+//! | `role backup: Server;` | a role with the struct and the handlers of an earlier one |
 //! | `history BTreeSet<Fact>;` | what [`Context::record`] adds to: any [`History`](crate::model::History), with `= first` unless it has a default |
 //! | `calls Register;` | the history is the calls of a [`Sequential`](crate::model::Sequential) object |
 //! | `network Fifo;` | the [network](crate::model::NetworkKind) that the protocol assumes |
+//! | `timed { tick_ms = 1000, delay = 1 }` | the protocol assumes [timed mode](crate::model::Protocol::TIME): a message takes at most `delay` ticks, clocks are perfect, and a choice takes no time |
 //! | `connect client, server => Msg::Closed;` | the nodes of two roles have [connections](crate::model::Protocol::closed), and get this notice when one closes. The network becomes `Fifo` |
 //! | `symmetric client;` | roles whose nodes are interchangeable, for `--reduce symmetry`. Without this part, the faster searches try each role. Declared data gets its [`Rename`](crate::model::Rename) |
 //! | `always name(server, client) { … }` | a property |
@@ -105,7 +107,7 @@
 //!
 //! `role server: [MyActor; 3] = MyActor::new(index);` makes a role of any stateright actor. The expression can use
 //! every role, the node's `id` and `index`, and `peers`, a `Vec` of the other ids of its role. All roles then have that
-//! form and that type, and a condition sees each node as an `Option` of its state. `params MyParams;` and
+//! form and that type, and a condition reads each node with [`Seen::state`]. `params MyParams;` and
 //! `deviations MyDeviation;` name types from [`params!`](crate::params) and [`deviations!`](crate::deviations).
 //!
 //! Messages and timers need `Ord`, as in an `ActorModel`. If a type of the actor lacks `Eq` or `Serialize`, all are shown
@@ -123,7 +125,7 @@ mod setup;
 pub use context::Context;
 pub use member::Member;
 pub use refinement::{Abstract, Refinement};
-pub use seen::{Change, Seen};
+pub use seen::{Change, Seen, pairs};
 pub use setup::{NoChoice, NoTimer};
 
 /// The names that [`protocol!`](crate::protocol) imports, unless its roles are actors.

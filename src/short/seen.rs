@@ -27,6 +27,13 @@ impl<T> Seen<T> {
     }
 }
 
+impl<S> Seen<Option<S>> {
+    /// The state of a node whose role is an actor. `None` while it is down.
+    pub fn state(&self) -> Option<&S> {
+        self.fields.as_ref()
+    }
+}
+
 impl<T> Deref for Seen<T> {
     type Target = T;
 
@@ -49,6 +56,18 @@ pub struct Change<T> {
     pub before: T,
     /// The value after the step.
     pub after: T,
+}
+
+/// Each two items once, the earlier one first. It suits a condition such as "no two leaders have the same term".
+///
+/// ```
+/// # use quorate::short::pairs;
+/// assert_eq!(Vec::from_iter(pairs([1, 2, 3])), [(1, 2), (1, 3), (2, 3)]);
+/// ```
+pub fn pairs<T: Clone>(items: impl IntoIterator<Item = T>) -> impl Iterator<Item = (T, T)> {
+    let items = Vec::from_iter(items);
+    let places = (0..items.len()).flat_map(|later| (0..later).map(move |earlier| (earlier, later)));
+    places.map(move |(earlier, later)| (items[earlier].clone(), items[later].clone()))
 }
 
 /// The nodes with these ids. `view` gets the index of a node, and returns whether it is up, and its fields.

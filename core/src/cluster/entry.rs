@@ -370,7 +370,7 @@ impl<P: Protocol> Entry for [P; 0] {
     }
 
     fn defaults(&self, _: &Instance) -> Defaults {
-        Defaults::of_protocol(P::AWAITED.is_some())
+        Defaults::of_protocol(P::TIME, P::AWAITED.is_some())
     }
 
     fn build_reduced(&self, instance: &Instance, reductions: Reductions) -> Result<Box<dyn Explain>, String> {

@@ -8,7 +8,7 @@ use stateright::actor::{Actor, Envelope, Id};
 use super::Hints;
 use super::{
     Cause, Defaults, Deviation, Deviations, Environment, Facts, History, LogInvariant, NetworkKind, Node, Params,
-    ProtocolActor, Reductions, Renaming, Roster, Step, StoragePart,
+    ProtocolActor, Reductions, Renaming, Roster, Step, StoragePart, Time,
 };
 use crate::system::{Action, Evidence, Linearization, ObservableCard, Omissions, PropertyCard};
 
@@ -68,6 +68,9 @@ pub trait Protocol: Sized + Send + Sync + 'static {
         NetworkKind::Unordered
     }
 
+    /// The model of time that the protocol assumes. A check can choose another one.
+    const TIME: Time = Time::Asynchronous;
+
     /// The notice that both nodes get, as a message from the other, when their connection has closed. `None` if they
     /// have no connection. `one` has the lower id.
     ///
@@ -103,10 +106,10 @@ pub trait Protocol: Sized + Send + Sync + 'static {
     /// The messages that are retransmitted until they have an effect, if the protocol has no timers for that.
     const RETRANSMISSION: Option<Retransmission<Self>> = None;
 
-    /// The environment that the protocol assumes: its [network](Self::network), asynchronous time, and no faults
+    /// The environment that the protocol assumes: its [network](Self::network), its [time](Self::TIME), and no faults
     /// but one early timeout if timers [wait for answers](Self::AWAITED).
     fn environment(&self) -> Environment {
-        Defaults::of_protocol(Self::AWAITED.is_some())
+        Defaults::of_protocol(Self::TIME, Self::AWAITED.is_some())
             .applied_to(Environment { network: self.network(), ..Environment::default() })
     }
 

@@ -1,6 +1,6 @@
 //! A counter on a server. Clients read it, and increment it by compare-and-swap.
 //!
-//! The tutorial in `docs/rust.md` starts with `bin/first.rs`, which has a bug, and ends with this version.
+//! `bin/first.rs` is a first version, which loses updates. This one repairs it.
 
 quorate::protocol! {
     /// A counter with compare-and-swap.

@@ -10,7 +10,7 @@ quorate::protocol! {
     params { limit = 3 in 1..=9 }
     role server: Player = Player { first: None, limit: params.limit };
     role client: Player = Player { first: Some(server), limit: params.limit };
-    always in_step(server, client) { server.zip(**client).is_none_or(|(one, other)| one.abs_diff(other) <= 1) }
+    always in_step(server, client) { server.state().zip(client.state()).is_none_or(|(a, b)| a.abs_diff(*b) <= 1) }
 }
 
 pub struct Player {

@@ -3,7 +3,7 @@
 use proc_macro2::TokenStream;
 use quote::{ToTokens, format_ident, quote};
 use syn::punctuated::Punctuated;
-use syn::{Attribute, Generics, Ident, Item, ItemEnum, Path, Token, Type, Visibility, parse_quote};
+use syn::{Attribute, Expr, ExprLit, Generics, Ident, Item, ItemEnum, Lit, Path, Token, Type, Visibility, parse_quote};
 
 use crate::reads::Words;
 use crate::rename::{Form, guess, implementation, members};
@@ -141,7 +141,11 @@ fn choice_param(item: &ItemEnum) -> TokenStream {
     let ItemEnum { attrs, vis, ident, .. } = item;
     let derives = derives(attrs, ["PartialOrd", "Ord"]);
     let options = item.variants.iter().map(|variant| {
-        let (about, ident, name) = (summary(&variant.attrs, &variant.ident), &variant.ident, kebab(&variant.ident));
+        let (about, ident) = (summary(&variant.attrs, &variant.ident), &variant.ident);
+        let name = match &variant.discriminant {
+            Some((_, Expr::Lit(ExprLit { lit: Lit::Str(name), .. }))) => name.value(),
+            _ => kebab(ident),
+        };
         quote!(#[doc = #about] #ident = #name)
     });
     quote!(::quorate::choice_param! { #derives #(#attrs)* #vis enum #ident { #(#options),* } })

@@ -16,7 +16,7 @@ use syn::spanned::Spanned;
 use syn::{Ident, ImplItem};
 
 use crate::rename::permuted;
-use crate::syntax::{Connection, Declaration, History, RoleBody, Setup, kebab, summary};
+use crate::syntax::{Connection, Declaration, History, RoleBody, Setup, Timed, kebab, summary};
 
 pub(crate) fn protocol(declaration: &Declaration) -> TokenStream {
     let Declaration { attrs, vis, ident, overrides, labels, .. } = declaration;
@@ -97,6 +97,7 @@ fn items(declaration: &Declaration) -> Vec<(&'static str, TokenStream)> {
     }
     items.extend(guessed_symmetry(declaration).map(|item| ("GUESSED_SYMMETRY", item)));
     items.extend(conditions::is_tested_by(declaration).map(|item| ("is_tested_by", item)));
+    items.extend(declaration.timed.as_ref().map(|timed| ("TIME", time(timed))));
     let is_connected = !declaration.connections.is_empty();
     items.extend(is_connected.then(|| ("closed", closed(declaration))));
     if let Some(kind) = declaration.network.clone().or_else(|| is_connected.then(|| format_ident!("Fifo"))) {
@@ -129,6 +130,18 @@ fn guessed_symmetry(declaration: &Declaration) -> Option<TokenStream> {
             });
         }
     })
+}
+
+fn time(Timed { tick_ms, delay }: &Timed) -> TokenStream {
+    let model = quote!(::quorate::model);
+    quote! {
+        const TIME: #model::Time = #model::Time::Timed(#model::Timing {
+            tick_ms: ::core::num::NonZeroU32::new(#tick_ms).expect("`tick_ms` must be at least 1").get(),
+            delay: #model::Delay { at_least: 0, at_most: Some(#delay) },
+            clocks: #model::Clocks::Perfect,
+            choices: #model::Choosing::AtOnce,
+        });
+    }
 }
 
 fn closed(declaration: &Declaration) -> TokenStream {

@@ -23,7 +23,14 @@ pub(super) fn scope(declaration: &Declaration) -> TokenStream {
     }
 }
 
+/// Each struct once, with the role that defines it.
 fn structs(declaration: &Declaration) -> impl Iterator<Item = (&Role, &Ident)> {
+    with_structs(declaration)
+        .filter(|(role, name)| declaration.first_role_of(name).is_some_and(|first| first.ident == role.ident))
+}
+
+/// Each role, with the name of its struct.
+fn with_structs(declaration: &Declaration) -> impl Iterator<Item = (&Role, &Ident)> {
     declaration
         .roles()
         .filter_map(|role| if let RoleBody::State(name, _) = &role.body { Some((role, name)) } else { None })
@@ -126,7 +133,7 @@ fn behaviour(declaration: &Declaration, timer: &TokenStream, choice: &TokenStrea
     let [state_type, saved_type] = ["State", "Saved"].map(|name| declaration.generated(name));
     let (protocol, generated, scope) = (&declaration.ident, quote!(::quorate::short::generated), scope(declaration));
     let all_ids = declaration.roles().map(ids);
-    let initial = structs(declaration).map(|(role, name)| {
+    let initial = with_structs(declaration).map(|(role, name)| {
         let fields = role.fields().iter().map(|Field { ident, ty, initial, .. }| match initial {
             Some(value) => quote!(#ident: #value),
             None => quote_spanned!(ty.span()=> #ident: <#ty as ::quorate::short::generated::Initial>::initial()),

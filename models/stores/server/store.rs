@@ -3,6 +3,8 @@
 use std::fmt::Display;
 use std::ops::RangeInclusive;
 
+use quorate::short::Context;
+use quorate::short::generated::Roles;
 use serde::Serialize;
 
 use super::word::Word;
@@ -47,7 +49,7 @@ pub trait Store: Clone {
 }
 
 /// A timer of a store.
-#[derive(Clone, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, Serialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, Serialize, quorate::Rename)]
 #[serde(remote = "Self")]
 #[non_exhaustive]
 pub enum Expiry {
@@ -76,6 +78,22 @@ pub struct Effects<R, S = Session> {
     pub replies: Vec<(S, R)>,
     /// The timers to set, each with the range of its time in milliseconds, and those to cancel.
     pub timers: Vec<(Expiry, Option<RangeInclusive<u64>>)>,
+}
+
+impl<R> Effects<R> {
+    /// Sends the replies, and sets and cancels the timers, in a handler of `protocol!`. `message` and `timer` are
+    /// usually variants, as in `effects.apply(cx, Msg::Reply, Timer::Store)`.
+    pub fn apply<P: Roles>(self, cx: &mut Context<'_, P>, message: fn(R) -> P::Msg, timer: fn(Expiry) -> P::Timer) {
+        for (session, reply) in self.replies {
+            cx.send(session.client(), message(reply));
+        }
+        for (expiry, after_ms) in self.timers {
+            match after_ms {
+                Some(after_ms) => cx.set_timer_ms(timer(expiry), after_ms),
+                None => cx.cancel_timer(timer(expiry)),
+            }
+        }
+    }
 }
 
 impl<R, S> Default for Effects<R, S> {

@@ -6,6 +6,7 @@ use std::fmt::{self, Debug, Display, Formatter};
 use quorate::Id;
 #[cfg(feature = "python")]
 use quorate::dynamic::Term;
+use quorate::model::{Rename, Renaming};
 use serde::{Serialize, Serializer};
 
 use crate::objects::Content;
@@ -13,6 +14,14 @@ use crate::objects::Content;
 /// A key or a value: any bytes, or the name of a node. A number is its decimal digits, as in Redis.
 #[derive(Clone, PartialEq, Eq, Hash)]
 pub struct Word(Form);
+
+/// A `Vec` of [`Word`]s from values of different types, such as a command: `words!["EXPIRE", "lock", 30]`.
+#[macro_export]
+macro_rules! words {
+    ($($word:expr),* $(,)?) => {
+        ::std::vec![$($crate::server::Word::from($word)),*]
+    };
+}
 
 /// Words with bytes come first, in the order of their bytes.
 impl Ord for Word {
@@ -83,6 +92,16 @@ impl Word {
             return items.starts_with(first);
         }
         self == prefix || prefix.bytes().is_some_and(|prefix| self.bytes().unwrap_or_default().starts_with(prefix))
+    }
+}
+
+impl Rename for Word {
+    fn rename(&self, names: &Renaming<'_>) -> Self {
+        match self.0 {
+            Form::Node(node) => node.rename(names).into(),
+            Form::Token(client, round) => Self::token(client.rename(names), round),
+            _ => self.clone(),
+        }
     }
 }
 

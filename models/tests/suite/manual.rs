@@ -2,8 +2,8 @@
 //!
 //! A block marked `console` has commands after `$`, each with its output. A line `…` stands for lines that are left
 //! out: as many lines as are before it and after it are shown. `quorate` has the protocols of the library, and `cargo
-//! run --` is the program of `examples/counter`. `QUORATE_BLESS=1 cargo test --release --test suite manual` writes the
-//! outputs.
+//! run --` is the program of `examples/counter`. With `--release` it is the short fork of Paxos.
+//! `QUORATE_BLESS=1 cargo test --release --test suite manual` writes the outputs.
 
 use std::cell::RefCell;
 use std::io::Write;
@@ -13,7 +13,7 @@ use std::rc::Rc;
 
 use pulldown_cmark::{CodeBlockKind, Event, Options, Parser, Tag, TagEnd};
 use quorate::cli::Session;
-use quorate::cluster::Entry;
+use quorate::cluster::{Entry, entry};
 use quorate::spec::{self, Source};
 use quorate_models::CATALOGUE;
 use quorate_test_support::{blesses, root};
@@ -22,9 +22,10 @@ use crate::pages::{pages, read};
 
 #[path = "../../../examples/counter/src/lib.rs"]
 mod counter;
-#[allow(dead_code, reason = "its `main`")]
-#[path = "../../../examples/counter/src/bin/first.rs"]
-mod first_counter;
+#[path = "../../short/paxos.rs"]
+mod paxos;
+
+const SHORT_PAXOS: &[&dyn Entry] = &[entry::<paxos::Paxos>()];
 
 const ELISION: &str = "…";
 
@@ -78,6 +79,7 @@ impl Place {
                 }
             }
         }
+        std::fs::create_dir_all(folder.join("paxos")).unwrap();
         for file in python_examples() {
             std::fs::copy(&file, folder.join(file.file_name().unwrap())).unwrap();
         }
@@ -91,7 +93,7 @@ impl Place {
         let (catalogue, folder, args): (&[&dyn Entry], _, _) = match &words[..] {
             ["quorate", args @ ..] => (CATALOGUE, self.0.clone(), args),
             ["cargo", "run", "--", args @ ..] => (counter::CATALOGUE, self.0.join("examples/counter"), args),
-            ["cargo", "run", "--bin", "first", "--", args @ ..] => (first_counter::CATALOGUE, self.0.clone(), args),
+            ["cargo", "run", "--release", "--", args @ ..] => (SHORT_PAXOS, self.0.join("paxos"), args),
             _ => panic!("no program for `{command}`"),
         };
         let printed = Shared::default();
@@ -181,7 +183,7 @@ fn run_block(place: &Place, block: &str) -> String {
         // Only a process of its own knows the name of the program.
         let of_cargo = command
             .strip_prefix("cargo run --")
-            .map(|rest| rest.strip_prefix("bin first").map_or("counter", |_| "first"));
+            .map(|rest| rest.strip_prefix("release").map_or("counter", |_| "paxos"));
         let program = of_cargo.unwrap_or("quorate");
         let printed = place.run(command).replace("open:  quorate ", &format!("open:  {program} "));
         after += &format!("$ {command}\n{}", shown(&printed, now));
@@ -252,6 +254,10 @@ fn rust_in_the_manual_is_from_the_example() {
         "../../noraft/src/check.rs",
         "../../../tokio/examples/object-store/src/main.rs",
         "../../../tokio/examples/redis/src/main.rs",
+        "../../../models/fork/main.rs.in",
+        "../../../models/short/paxos.rs",
+        "../../../models/short/redis_lock.rs",
+        "../../../models/short/two_phase_commit.rs",
         "../../../models/locks/version_column.rs",
     ];
     let plain = |text: &str| text.lines().map(str::trim).collect::<Vec<_>>().join("\n");

@@ -102,6 +102,9 @@ impl Bases {
             let copy = |path: &Path| bases.checkouts.get(&folder)?.path(path);
             let base = match (&first.1, &own) {
                 (Named::Model(old), Some(_)) => of_model(session, entry, old, None),
+                (Named::Library(name), None) if program::original().is_some() => {
+                    of_original(session, name.as_ref().unwrap_or(protocol))
+                }
                 (Named::Library(name), _) => {
                     let (library, base) =
                         of_library(session, entry, name.as_deref()).map_err(|it| invalid(first.0, it))?;
@@ -190,6 +193,14 @@ fn of_model(session: &Session<'_>, entry: &dyn Entry, old: &Path, checkout: Opti
 /// The names and contents of the data files of a model. The two versions have them in different folders.
 fn data(model: &dyn ModelSource) -> BTreeSet<(Option<OsString>, Option<Vec<u8>>)> {
     model.data_files().iter().map(|file| (file.file_name().map(Into::into), std::fs::read(file).ok())).collect()
+}
+
+/// The base of a short fork. The library has only its text, so the fork has compiled it.
+fn of_original(session: &Session<'_>, name: &str) -> Result<Base, String> {
+    let original = program::original().filter(|original| original.card().name == name);
+    let original = original.ok_or_else(|| format!("this program was not forked from {}", visible(name)))?;
+    let folder = crate_folder(session);
+    Ok(Base { version: Version::Model(original), edits: rust_edits(session, &folder.join("original"), &folder) })
 }
 
 /// Forks the protocol again: a model in Python is then the base, and the sources of a crate give the changed lines.

@@ -14,8 +14,8 @@ pub struct Defaults {
 impl Defaults {
     /// Those of a Rust protocol. One early timeout is enough for a request that takes effect after its sender has given
     /// up.
-    pub(crate) fn of_protocol(awaits_answers: bool) -> Self {
-        Self { timeouts: Budget::AtMost(awaits_answers.into()), ..Self::default() }
+    pub(crate) fn of_protocol(time: Time, awaits_answers: bool) -> Self {
+        Self { time, timeouts: Budget::AtMost(awaits_answers.into()) }
     }
 
     /// The default budget of early timeouts in this model of time. Timed mode has none.

@@ -24,6 +24,16 @@ impl Ids {
         Self(self.0 | bit(id))
     }
 
+    /// Adds a member in place. Returns whether it is new.
+    ///
+    /// # Panics
+    /// If the id is 64 or more.
+    pub fn insert(&mut self, id: Id) -> bool {
+        let is_new = !self.contains(id);
+        *self = self.with(id);
+        is_new
+    }
+
     /// The union of two sets.
     #[must_use]
     pub fn union(self, others: Self) -> Self {

@@ -11,7 +11,7 @@ use crate::plain::plain;
 use crate::server::{Expiry, Word};
 
 /// A blocking command.
-#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+#[derive(Clone, Debug, PartialEq, Eq, Hash, quorate::Rename)]
 pub(super) struct Pop {
     /// The command that does the same without waiting.
     name: Word,
@@ -52,14 +52,14 @@ impl Pop {
 }
 
 /// A client that waits.
-#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+#[derive(Clone, Debug, PartialEq, Eq, Hash, quorate::Rename)]
 pub(super) struct Waiter<S> {
     pub(super) session: S,
     pub(super) pop: Pop,
     pub(super) timer: Option<Expiry>,
 }
 
-#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+#[derive(Clone, Debug, PartialEq, Eq, Hash, quorate::Rename)]
 pub(crate) struct Blocked<S> {
     /// Oldest first.
     waiters: Vec<Waiter<S>>,

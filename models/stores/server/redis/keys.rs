@@ -48,7 +48,7 @@ fn time_to_live(amount: &Word, is_seconds: bool) -> Executed<i64> {
     ms.map_or_else(|| error("ERR invalid expire time"), Ok)
 }
 
-#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, quorate::Rename)]
 #[serde(untagged)]
 pub(crate) enum Data {
     Text(Word),
@@ -69,7 +69,7 @@ impl Data {
     }
 }
 
-#[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Hash, quorate::Rename)]
 pub(crate) struct Keys {
     pub(crate) data: BTreeMap<Word, Data>,
     /// The time to live that each key was given, if any.

@@ -25,7 +25,7 @@ mod wire;
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use quorate::model::Refusal;
+use quorate::model::{Refusal, Rename, Renaming};
 
 use self::blocking::{Blocked, Pop, Waiter};
 pub(crate) use self::keys::{Data, Keys};
@@ -50,7 +50,7 @@ pub struct Redis<S = Session> {
     published: Vec<(Word, Word)>,
 }
 
-#[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Hash, quorate::Rename)]
 pub(crate) struct Watch {
     keys: BTreeSet<Word>,
     /// Whether one of them has been written.
@@ -73,6 +73,18 @@ impl<S> Default for Redis<S> {
     }
 }
 
+impl Rename for Redis {
+    fn rename(&self, names: &Renaming<'_>) -> Self {
+        Self {
+            keys: self.keys.rename(names),
+            watches: self.watches.rename(names),
+            subscriptions: self.subscriptions.rename(names),
+            blocked: self.blocked.rename(names),
+            published: self.published.rename(names),
+        }
+    }
+}
+
 impl<S: Clone + Ord> Redis<S> {
     /// The same server with one more string, for an initial state.
     #[must_use]
@@ -84,6 +96,11 @@ impl<S: Clone + Ord> Redis<S> {
     /// The string under a key.
     pub fn get(&self, key: impl Into<Word>) -> Option<&Word> {
         if let Data::Text(value) = self.keys.data.get(&key.into())? { Some(value) } else { None }
+    }
+
+    /// Whether a key has a value of any type.
+    pub fn exists(&self, key: impl Into<Word>) -> bool {
+        self.keys.data.contains_key(&key.into())
     }
 
     /// The keys that have a time to live.

@@ -5,7 +5,7 @@ use serde::Serialize;
 use crate::server::Word;
 
 /// What a client sends.
-#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize)]
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, quorate::Rename)]
 #[serde(remote = "Self")]
 pub enum Request {
     /// The name and the arguments of a command.
@@ -41,7 +41,7 @@ impl Request {
 }
 
 /// A reply or an event, as RESP2 has them.
-#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize)]
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, quorate::Rename)]
 #[serde(remote = "Self")]
 pub enum Reply {
     /// Nothing: the key does not exist, or a condition was not met.

@@ -1,0 +1,87 @@
+//! `fork --short`: a crate with one file of actors. It has the specs of the fork in Python.
+
+use std::io;
+use std::path::Path;
+
+use include_dir::{Dir, include_dir};
+use quorate::project::{NewCrate, Origin};
+use toml_edit::{DocumentMut, Item, value};
+
+use super::python;
+use super::specs::{self, ForkSpecs};
+
+/// The binary has only their text. The test `short_forks` compiles them.
+static FILES: Dir<'_> = include_dir!("$CARGO_MANIFEST_DIR/short");
+
+struct Short {
+    name: &'static str,
+    /// The type that its file declares.
+    protocol: &'static str,
+    uses_stores: bool,
+}
+
+const ALL: [Short; 6] = [
+    Short { name: "paxos", protocol: "Paxos", uses_stores: false },
+    Short { name: "raft", protocol: "Raft", uses_stores: false },
+    Short { name: "redis-lock", protocol: "RedisLock", uses_stores: true },
+    Short { name: "three-phase-commit", protocol: "ThreePhaseCommit", uses_stores: false },
+    Short { name: "two-phase-commit", protocol: "TwoPhaseCommit", uses_stores: false },
+    Short { name: "version-column", protocol: "VersionColumn", uses_stores: true },
+];
+
+fn find(wanted: &str) -> io::Result<&'static Short> {
+    python::find(wanted).ok().and_then(|name| ALL.iter().find(|short| short.name == name)).ok_or_else(|| {
+        let all = ALL.map(|short| short.name).join(", ");
+        io::Error::other(format!("`{wanted}` has no short version: choose one of {all}, or leave out `--short`"))
+    })
+}
+
+/// A line for the user of a full fork, if the protocol has a short one.
+#[cfg(feature = "default")]
+pub(super) fn mention(protocol: &str) -> Option<String> {
+    let name = find(protocol).ok()?.name;
+    Some(format!("For only the core algorithm, in one file: `quorate fork --short {name} short-{name}`.\n"))
+}
+
+/// Writes the crate into `folder`, which is relative to `base`. Returns what to print: the next commands.
+pub(super) fn write(protocol: &str, folder: Option<&Path>, origin: Option<&str>, base: &Path) -> io::Result<String> {
+    let Short { name, protocol, uses_stores } = *find(protocol)?;
+    let module = name.replace('-', "_");
+    let source = FILES.get_file(format!("{module}.rs")).and_then(|file| file.contents_utf8());
+    let source = source.expect("each short protocol has its file");
+    let ForkSpecs { required, original } = python::specs_of(name);
+    let origin = Origin::find(origin, base).map_err(io::Error::other)?;
+    let new = NewCrate::new(folder.unwrap_or(Path::new(name)), origin)
+        .map_err(io::Error::other)?
+        .file("src/main.rs", include_str!("main.rs.in").replace("MODULE", &module).replace("PROTOCOL", protocol))
+        .file(format!("src/{module}.rs"), source)
+        .file(format!("original/src/{module}.rs"), source)
+        .file(format!("specs/{name}.toml"), for_actors(&required, name))
+        .file(specs::ORIGINAL, for_actors(&original, name))
+        .file(".rustfmt.toml", "max_width = 120\nuse_small_heuristics = \"Max\"\n")
+        .file("LICENSE", include_str!(concat!("../", env!("SHIPPED_FOLDER"), "/LICENSE")));
+    let new = if uses_stores { new.with_stores() } else { new };
+    let advice = new.write(base).map_err(io::Error::other)?;
+    Ok(format!(
+        "{advice}The protocol is in src/{module}.rs, and its checks are in specs/{name}.toml.\n\
+         After a change, `cargo run --release -- check --against library` says what it has changed.\n"
+    ))
+}
+
+/// The spec of a file in Python, for the actors of the same protocol.
+fn for_actors(spec: &str, name: &str) -> String {
+    let mut spec: DocumentMut = spec.parse().expect("the shipped files are valid");
+    spec["protocol"] = value(name);
+    for check in spec["check"].as_array_of_tables_mut().into_iter().flat_map(|checks| checks.iter_mut()) {
+        // The actors declare no symmetry: the searches find it.
+        check.remove("reduce");
+        if let Some(allowed) = check.get_mut("allow").and_then(Item::as_table_like_mut) {
+            // Only the stores in Python give this warning.
+            allowed.remove("kinder-store");
+            if allowed.is_empty() {
+                check.remove("allow");
+            }
+        }
+    }
+    spec.to_string()
+}

@@ -1,0 +1,178 @@
+//! The files of `fork --short`, against the forks in Python. Only the tests compile them.
+//!
+//! Both forks get their specs from one source, so the expectations in `original` are the verdicts of the file in
+//! Python. `QUORATE_TEST_ALL_CHECKS=1` adds the checks tagged `thorough`.
+
+#![allow(clippy::unwrap_used, reason = "in a test a panic is the message")]
+#![allow(unreachable_pub, reason = "nothing of a test crate is public")]
+
+#[path = "../short/paxos.rs"]
+mod paxos;
+#[path = "../short/raft.rs"]
+mod raft;
+#[path = "../short/redis_lock.rs"]
+mod redis_lock;
+#[path = "../short/three_phase_commit.rs"]
+mod three_phase_commit;
+#[path = "../short/two_phase_commit.rs"]
+mod two_phase_commit;
+#[path = "../short/version_column.rs"]
+mod version_column;
+
+use std::collections::BTreeMap;
+use std::path::Path;
+use std::process::{Command, Output};
+
+use quorate::cli::Session;
+use quorate::cluster::{Entry, entry};
+use quorate::exit::Exit;
+use serde_json::Value;
+use tempfile::TempDir;
+use toml_edit::{Array, DocumentMut, value};
+
+const CATALOGUE: &[&dyn Entry] = &[
+    entry::<paxos::Paxos>(),
+    entry::<raft::Raft>(),
+    entry::<redis_lock::RedisLock>(),
+    entry::<three_phase_commit::ThreePhaseCommit>(),
+    entry::<two_phase_commit::TwoPhaseCommit>(),
+    entry::<version_column::VersionColumn>(),
+];
+
+fn takes_all() -> bool {
+    std::env::var_os("QUORATE_TEST_ALL_CHECKS").is_some()
+}
+
+fn quorate(folder: &Path, command: &str) -> Output {
+    Command::new(env!("CARGO_BIN_EXE_quorate")).current_dir(folder).args(command.split(' ')).output().unwrap()
+}
+
+/// A protocol, forked into the folders `short` and `python`.
+struct Forks {
+    name: &'static str,
+    folder: TempDir,
+}
+
+impl Forks {
+    fn all() -> impl Iterator<Item = Self> {
+        CATALOGUE.iter().map(|entry| {
+            let forks = Self { name: entry.card().name, folder: TempDir::new().unwrap() };
+            for kind in ["short", "python"] {
+                let output = quorate(forks.folder.path(), &format!("fork --{kind} {} {kind}", forks.name));
+                assert!(output.status.success(), "{output:?}");
+            }
+            forks
+        })
+    }
+
+    fn module(&self) -> String {
+        self.name.replace('-', "_")
+    }
+
+    fn read(&self, file: &str) -> String {
+        std::fs::read_to_string(self.folder.path().join("short").join(file)).unwrap()
+    }
+
+    /// What the short fork prints.
+    #[track_caller]
+    fn short(&self, command: &str, expected: Exit) -> String {
+        let session = Session { folder: self.folder.path().join("short"), ..Session::new(CATALOGUE) };
+        let (mut out, mut err) = (Vec::new(), Vec::new());
+        let exit = session.run(command.split_whitespace(), &mut out, &mut err);
+        let out = String::from_utf8(out).unwrap();
+        assert_eq!(exit, expected, "{}: {command}\n{out}{}", self.name, String::from_utf8_lossy(&err));
+        out
+    }
+
+    /// The JSON of both forks. `MODEL` in the command stands for the protocol.
+    fn both(&self, command: &str) -> [Value; 2] {
+        let command = |model: &str| command.replace("MODEL", model) + " --output json";
+        let short = self.short(&command(self.name), Exit::Expected);
+        let python = quorate(&self.folder.path().join("python"), &command(&format!("{}.py", self.module())));
+        assert!(python.status.success(), "{python:?}");
+        [serde_json::from_str(&short).unwrap(), serde_json::from_slice(&python.stdout).unwrap()]
+    }
+}
+
+/// One member of each item of a list, by the item's name.
+fn by_name<'a>(list: &'a Value, member: &str) -> BTreeMap<&'a str, &'a Value> {
+    list.as_array().unwrap().iter().map(|item| (item["name"].as_str().unwrap(), item.get(member).unwrap())).collect()
+}
+
+#[test]
+fn each_file_has_the_names_and_defaults_of_the_one_in_python() {
+    for forks in Forks::all() {
+        let [short, python] = forks.both("show MODEL");
+        let parts = [("roles", "count"), ("parameters", "default"), ("deviations", "breaks"), ("properties", "kind")];
+        for (list, member) in parts {
+            assert_eq!(by_name(&short[list], member), by_name(&python[list], member), "{}", forks.name);
+        }
+    }
+}
+
+#[test]
+fn each_file_has_the_verdicts_of_the_one_in_python() {
+    let selection = if takes_all() { "" } else { "--skip-tag thorough" };
+    for forks in Forks::all() {
+        forks.short(&format!("check original {selection}"), Exit::Expected);
+        let [short, python] = forks.both("check MODEL").map(|report| report["checks"][0]["properties"].clone());
+        assert_eq!(by_name(&short, "verdict"), by_name(&python, "verdict"), "{}", forks.name);
+    }
+}
+
+#[test]
+fn each_deviation_fails_a_check_of_the_users_spec_that_passes_without_it() {
+    for (forks, entry) in Forks::all().zip(CATALOGUE) {
+        let mut spec: DocumentMut = forks.read(&format!("specs/{}.toml", forks.name)).parse().unwrap();
+        let mut tags = String::new();
+        for deviation in entry.deviations() {
+            for check in spec["check"].as_array_of_tables_mut().unwrap().iter_mut() {
+                check["deviations"] = value(Array::from_iter([deviation.name]));
+            }
+            std::fs::write(forks.folder.path().join("short/wrong.toml"), spec.to_string()).unwrap();
+            let tag = format!(" --tag {}", deviation.name);
+            let printed = forks.short(&format!("check wrong.toml {tag}"), Exit::Differs);
+            assert!(printed.contains(" is violated"), "{printed}");
+            tags += &tag;
+        }
+        forks.short(&format!("check specs --deny warnings {}", if takes_all() { "" } else { &tags }), Exit::Expected);
+    }
+}
+
+#[test]
+fn each_file_is_short_and_its_commands_do_what_it_says() {
+    for (forks, entry) in Forks::all().zip(CATALOGUE) {
+        let source = forks.read(&format!("src/{}.rs", forks.module()));
+        assert!(source.lines().count() <= if forks.name == "raft" { 310 } else { 210 }, "{}", forks.name);
+        assert!(source.lines().nth(2).unwrap().starts_with("//! Why it works."));
+        assert!(entry.deviations().len() <= 3);
+        assert_eq!(source.contains("quorate_stores"), forks.read("Cargo.toml").contains("quorate-stores"));
+        let commands =
+            Vec::from_iter(source.lines().filter_map(|line| line.strip_prefix("//! cargo run --release --")));
+        assert!(!commands.is_empty());
+        for command in commands.into_iter().map(|command| command.replace('\'', "")) {
+            if let Some((command, property)) = command.split_once("# violates ") {
+                let printed = forks.short(command, Exit::Differs);
+                assert!(printed.contains(&format!("{property} is violated")), "{printed}");
+            } else if takes_all() {
+                forks.short(&command, Exit::Expected);
+            }
+        }
+    }
+}
+
+#[test]
+fn fork_names_the_protocols_that_have_a_short_version() {
+    let folder = TempDir::new().unwrap();
+    let printed = |command, code| {
+        let output = quorate(folder.path(), command);
+        assert_eq!(output.status.code(), Some(code), "{output:?}");
+        String::from_utf8(output.stderr).unwrap()
+    };
+    assert!(printed("fork --short redlock", 2).contains("`redlock` has no short version: choose one of paxos, raft"));
+    assert!(printed("fork --short --python paxos", 2).contains("cannot be used with"));
+    assert_eq!(folder.path().read_dir().unwrap().count(), 0);
+    assert!(printed("fork paxos", 0).contains("quorate fork --short paxos"));
+    assert!(!printed("fork zab", 0).contains("--short"));
+    assert!(printed("fork --short Two_Phase_Commit", 0).contains("src/two_phase_commit.rs"));
+}
