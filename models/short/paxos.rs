@@ -63,7 +63,8 @@ quorate::protocol! {
         let chosen = protocol.chosen(history);
         let first = chosen.first()?;
         let other = chosen.iter().find(|other| other.value != first.value)?;
-        Some(Evidence::new(format!("both {first:?} and {other:?} are chosen")))
+        let [first, other] = [first, other].map(|it| format!("value {} in ballot {}", it.value, it.ballot));
+        Some(Evidence::new(format!("{first} is chosen, and so is {other}")))
     }
     /// Every vote is for the value of a proposer.
     always validity(history, params) { history.iter().all(|(vote, _)| vote.value < params.proposers) }

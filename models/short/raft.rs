@@ -121,11 +121,12 @@ quorate::protocol! {
             2 * server.iter().filter(|s| s.term > leader.term || (s.term, s.voted_for) == vote).count() > server.len()
         })
     }
-    /// A follower has every entry that its leader counts it for, unless it has left the leader's term.
+    /// A follower that a leader counts for an entry has it in the leader's term, unless it has left that term.
     always match_accurate(server) {
         server.iter().filter(|s| s.state == State::Leader).all(|leader| {
             server.iter().filter(|s| s.term <= leader.term).all(|s| {
-                leader.match_index.get(&s.id()).is_none_or(|index| s.log.get(..*index) == leader.log.get(..*index))
+                let index = leader.match_index.get(&s.id()).copied().unwrap_or(0);
+                index == 0 || s.term == leader.term && s.log.get(..index) == leader.log.get(..index)
             })
         })
     }

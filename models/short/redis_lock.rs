@@ -47,18 +47,20 @@ quorate::protocol! {
     role client: [Client; params.clients] { saved starts: u8, phase: Phase = Phase::Asking }
     role store: Server {
         redis: Redis,
-        /// The client that has written the key. Only the history uses it.
+        /// The client that has created the key. Only the history uses it.
         owner: Option<Id>,
     }
     connect client, store => Msg::Closed;
 
-    enum Fact { Released, WrongDelete { by: Id, owner: Id } }
+    enum Fact { Released, WrongDelete { by: Id, owner: Id }, WrongRenewal { by: Id, owner: Id } }
     history BTreeSet<Fact>;
 
     /// At most one client believes that it has the lock.
     always mutual_exclusion(client) { client.iter().filter(|c| c.phase == Phase::Holding).count() <= 1 }
     /// A client deletes only its own key.
     always no_wrong_delete(history) { !history.iter().any(|fact| matches!(fact, Fact::WrongDelete { .. })) }
+    /// A client renews only its own key. This is for a variant with renewals.
+    always no_wrong_extend(history) { !history.iter().any(|fact| matches!(fact, Fact::WrongRenewal { .. })) }
     /// In the end, the key is gone.
     eventually_always no_orphan(store) { !store.redis.exists(KEY) }
     /// A client finds the lock taken.
@@ -138,20 +140,22 @@ impl Client {
 impl Role for Server {
     fn on_msg(&mut self, msg: Msg, cx: &mut Cx) {
         let client = cx.sender();
-        let before = self.redis.get(KEY).cloned();
+        let had_ttl = self.redis.expiring().any(|key| key.text() == Some(KEY));
         let effects = match msg {
             Msg::Request(request) => self.redis.serve(client.into(), &request),
             _ => self.redis.disconnect(client.into()),
         };
-        effects.apply(cx, Msg::Reply, Timer::Store);
         // Record what has happened to the key, whichever command has done it.
-        if !self.redis.exists(KEY) {
-            if let Some(owner) = self.owner.take() {
-                cx.record(if owner == client { Fact::Released } else { Fact::WrongDelete { by: client, owner } });
-            }
-        } else if self.owner.is_none() || self.redis.get(KEY) != before.as_ref() {
-            self.owner = Some(client);
+        let exists = self.redis.exists(KEY);
+        let is_renewed = had_ttl && effects.timers.iter().any(|(timer, _)| *timer == Expiry::Key(KEY.into()));
+        match self.owner {
+            Some(owner) if owner != client && !exists => cx.record(Fact::WrongDelete { by: client, owner }),
+            Some(owner) if owner != client && is_renewed => cx.record(Fact::WrongRenewal { by: client, owner }),
+            Some(_) if !exists => cx.record(Fact::Released),
+            _ => {}
         }
+        self.owner = exists.then(|| self.owner.unwrap_or(client));
+        effects.apply(cx, Msg::Reply, Timer::Store);
     }
 
     fn on_timer(&mut self, timer: Timer, cx: &mut Cx) {

@@ -6,7 +6,7 @@
 //! coordinator is down.
 //!
 //! Not modelled: the work of the transaction (a participant votes either way), other transactions, forgetting a
-//! finished transaction, and asking other participants for the outcome. A participant asks once after each start.
+//! finished transaction, and asking other participants for the outcome.
 //!
 //! ```text
 //! cargo run --release -- check two-phase-commit --crashes 1
@@ -15,6 +15,9 @@
 
 use Outcome::{Abort, Commit};
 use quorate::short::pairs;
+
+/// A real participant asks until it gets an answer. This bound is enough for one lost message.
+const INQUIRIES_MAX: usize = 2;
 
 quorate::protocol! {
     /// Two-phase commit.
@@ -42,7 +45,11 @@ quorate::protocol! {
     type Choice = Vote;
 
     role coordinator: Coordinator { saved has_begun: bool, saved outcome: Option<Outcome>, yes: Ids }
-    role participant: [Participant; params.participants] { saved is_prepared: bool, saved outcome: Option<Outcome> }
+    role participant: [Participant; params.participants] {
+        saved is_prepared: bool,
+        saved outcome: Option<Outcome>,
+        inquiries: usize,
+    }
 
     /// The participants that have voted Yes.
     history BTreeSet<Id>;
@@ -95,7 +102,7 @@ impl Role for Coordinator {
                 }
             }
             (None, Msg::Vote(Vote::No)) => self.decide(Abort, cx),
-            // A participant has waited too long, so stop waiting for the others.
+            // A participant has waited too long, so give up. Each inquiry gets an answer of its own.
             (None, Msg::Inquire) => {
                 self.decide(Abort, cx);
                 cx.reply(Msg::Decision(Abort));
@@ -155,6 +162,10 @@ impl Role for Participant {
             self.on_choice(Vote::No, cx);
         } else {
             cx.send(cx.coordinator, Msg::Inquire);
+            self.inquiries += 1;
+            if self.inquiries < INQUIRIES_MAX {
+                cx.set_timer(Timer::Timeout);
+            }
         }
     }
 }
@@ -162,6 +173,7 @@ impl Role for Participant {
 impl Participant {
     fn finish(&mut self, outcome: Outcome, cx: &mut Cx) {
         self.outcome = Some(outcome);
+        self.inquiries = 0;
         cx.cancel_timer(Timer::Timeout);
         cx.choose([]); // it is too late to vote
     }
