@@ -67,6 +67,7 @@ impl Caveat {
         match warning {
             Warning::Declared(declared) => caveat.run = declared.run().to_vec(),
             Warning::Idealised { command, .. } => caveat.command = Some(command.clone()),
+            Warning::NotBroken { command, .. } => caveat.command.clone_from(command),
             Warning::CannotFail { lines, .. } => {
                 caveat.lines = Some(lines.clone());
                 caveat.quotes.push(lines.clone());
@@ -105,7 +106,8 @@ impl Caveat {
     /// Its code, its run and its command. These lines must not be wrapped.
     pub(crate) fn exhibits(&self) -> Vec<String> {
         let quotes = self.quotes.iter().map(|lines| format!("--> {}:{}  {}", lines.file, lines.line, lines.text));
-        let command = self.command.iter().map(|command| format!("fails without that: {command}"));
+        let lead = if self.kind == Kind::NotBroken { "fails in" } else { "fails without that" };
+        let command = self.command.iter().map(|command| format!("{lead}: {command}"));
         quotes.chain(self.run.iter().cloned()).chain(command).collect()
     }
 

@@ -14,9 +14,6 @@ use crate::text::visible::visible;
 use crate::text::wrap::WIDTH;
 use crate::trace::{Labels, Phrase, Trace, brief_labelled};
 
-/// The verdicts that are shown; the others are counted.
-const LINES_MAX: usize = 6;
-
 /// What has happened between the base and the new version.
 #[derive(Clone, Copy)]
 pub(crate) enum Topic<'a> {
@@ -92,7 +89,7 @@ impl<'a> ChangeAccount<'a> {
                 _ => Level::Error,
             },
             place: change.place.as_ref(),
-            verdicts: verdicts(change, run, finding.as_ref().is_some_and(|it| it.labels.breakdown().is_some())),
+            verdicts: verdicts(change, run),
             rank: finding.as_ref().map_or(Rank::LAST, |it| Rank::of(checked, it.trace)),
             check_ixs,
             finding,
@@ -194,8 +191,28 @@ pub(crate) fn diff(Place { hunk, .. }: &Place) -> Vec<String> {
     removed.chain(hunk.added.iter().map(|line| signed('+', line))).collect()
 }
 
-/// After a failure of the model's code, the other verdicts are only counted.
-fn verdicts(change: &Change, run: &RunResult<'_>, is_failure: bool) -> Vec<String> {
+/// What a changed verdict means for the new version, the worst first.
+#[derive(PartialEq, Eq, PartialOrd, Ord)]
+enum Harm {
+    Violation,
+    LostProperty,
+    LostWitness,
+    None,
+}
+
+impl Harm {
+    fn of(flip: &Flip) -> Self {
+        match flip.after {
+            Some(Answer::Violated) => Self::Violation,
+            None => Self::LostProperty,
+            Some(Answer::Unreachable) => Self::LostWitness,
+            Some(Answer::Holds | Answer::Reachable | Answer::Undecided) => Self::None,
+        }
+    }
+}
+
+/// Every changed verdict, the worst first. Equally bad ones have the order in which the protocol declares them.
+fn verdicts(change: &Change, run: &RunResult<'_>) -> Vec<String> {
     let within = |check_ix: usize, more: usize| {
         let check = &run.checks[check_ix].check;
         let more = if more == 0 { String::new() } else { format!(" and {}", counted(more as u64, "more check")) };
@@ -213,15 +230,11 @@ fn verdicts(change: &Change, run: &RunResult<'_>, is_failure: bool) -> Vec<Strin
             None => flips.push((flip, changed.check_ix, 0)),
         }
     }
-    let shown = match (&change.shown, run.checks[change.checks[0].check_ix].outcome()) {
-        (Shown::Violation { property_ix, .. }, Some(outcome)) => Some(&outcome.properties[*property_ix].name),
-        _ => None,
-    };
-    flips.sort_by_key(|(flip, ..)| Some(&flip.property) != shown);
+    flips.sort_by_key(|(flip, check_ix, _)| {
+        (Harm::of(flip), run.checks[*check_ix].check.expect.get_index_of(&flip.property))
+    });
     let line = |(flip, check_ix, more): &(&Flip, usize, usize)| flipped(flip) + &within(*check_ix, *more);
-    let room = if is_failure { 1 } else { LINES_MAX };
-    let mut lines: Vec<String> = flips.iter().take(room).map(line).collect();
-    lines.extend((flips.len() > room).then(|| format!("and {}", counted((flips.len() - room) as u64, "more verdict"))));
+    let mut lines: Vec<String> = flips.iter().map(line).collect();
     let mut counts =
         change.checks.iter().filter(|it| it.flips.is_empty()).filter_map(|it| Some((it.check_ix, it.counts?)));
     if let Some((check_ix, [before, after])) = counts.next() {

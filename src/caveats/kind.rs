@@ -81,6 +81,9 @@ kinds! {
     MayNotAct, "may-not-act", Warning,
         "A deviation was not seen to act in a real run",
         "check a smaller instance with `--search full`";
+    NotBroken, "not-broken", Warning,
+        "Outside a spec: a property holds with a deviation that is declared to break it",
+        "this instance cannot show that bug: add the nodes, values or faults that it needs";
     Tested, "tested", Warning,
         "The check tests something that its `not_tested` names",
         "update the spec";

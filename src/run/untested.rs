@@ -16,6 +16,8 @@ use crate::cluster::{Entry, HANDLERS_BEHAVE, Instance};
 use crate::engine::{
     Ended, Frontier, Limits, Method, Paths, Progress, Settings, Statistics, StopReason, StopWhen, Verdict, visit,
 };
+use crate::project::Workspace;
+use crate::project::recipes::Recipes;
 use crate::settle::answer;
 use crate::spec::{CheckRequest, Expected};
 
@@ -64,6 +66,39 @@ impl CheckResult {
         let is_named = !named.is_empty() || !check.named_in_expect.is_empty();
         if !is_named && entry.properties().is_empty() && is_proved(&outcome.properties, &outcome.decisions) {
             outcome.warnings.push(Warning::NoProperty);
+        }
+    }
+
+    /// Warns of each deviation whose declared property holds, unless something else is violated. The same mistake in
+    /// the protocol itself would pass in this instance.
+    pub(super) fn warn_of_unbroken(&mut self, entry: &dyn Entry) {
+        let Self { check, conclusion: CheckConclusion::Searched(outcome) } = self else { return };
+        if !is_proved(&outcome.properties, &outcome.decisions) {
+            return;
+        }
+        for card in entry.deviations().iter().filter(|card| check.instance.deviations.iter().any(|it| it == card.name))
+        {
+            let declared = outcome.properties.iter().position(|it| Some(it.name.as_str()) == card.breaks);
+            if let Some(ix) = declared.filter(|ix| outcome.verdict(*ix) == Verdict::Holds) {
+                let property = outcome.properties[ix].name.clone();
+                outcome.warnings.push(Warning::NotBroken { deviation: card.name.to_owned(), property, command: None });
+            }
+        }
+    }
+
+    /// Gives each of those warnings the command that reveals its deviation, if a spec has another instance for it.
+    pub(crate) fn name_revealing_instances(&mut self, workspace: Workspace<'_>) {
+        let Self { check, conclusion: CheckConclusion::Searched(outcome) } = self else { return };
+        let Some(entry) = workspace.entry(&check.instance.protocol) else { return };
+        for warning in &mut outcome.warnings {
+            if let Warning::NotBroken { deviation, command, .. } = warning
+                && let Some(card) = entry.deviations().iter().find(|card| card.name == deviation)
+            {
+                let recipes = Recipes::as_far_as_readable(workspace, entry);
+                // A variant may have made the deviation harmless in the instance of the original.
+                let is_refuted = recipes.checks(card).iter().any(|known| known.instance == check.instance);
+                *command = recipes.command(card).filter(|_| !is_refuted);
+            }
         }
     }
 

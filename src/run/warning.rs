@@ -108,6 +108,9 @@ pub enum Warning {
     /// A made-up state that an invariant rejects.
     #[doc(hidden)]
     RulesOut { property: String, example: String },
+    /// A property holds with a deviation that is declared to break it. It does break it with `command`.
+    #[doc(hidden)]
+    NotBroken { deviation: String, property: String, command: Option<String> },
 }
 
 impl Warning {
@@ -139,6 +142,7 @@ impl Warning {
             Self::Idealised { .. } => Kind::Idealised,
             Self::CannotFail { .. } => Kind::CannotFail,
             Self::RulesOut { .. } => Kind::RulesOut,
+            Self::NotBroken { .. } => Kind::NotBroken,
         }
     }
 
@@ -195,6 +199,7 @@ impl Warning {
             | Self::Off { property, .. }
             | Self::Retransmission { property, .. }
             | Self::CannotFail { property, .. }
+            | Self::NotBroken { property, .. }
             | Self::RulesOut { property, .. } => Some(property),
             Self::Known { warning, .. } => warning.property(),
             _ => None,
@@ -252,6 +257,9 @@ impl fmt::Display for Warning {
                 }
             }
             Self::Known { warning, reason } => write!(f, "{warning}; as the spec says, {reason}"),
+            Self::NotBroken { deviation, property, .. } => {
+                write!(f, "{property} holds, although the deviation {deviation} is declared to break it")
+            }
             Self::Tested { name } => write!(f, "{name} is tested, although `not_tested` names it: remove it there"),
             Self::MayNotAct { deviations } => {
                 write!(

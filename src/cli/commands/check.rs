@@ -62,7 +62,7 @@ pub(super) fn check(session: &Session<'_>, args: &CheckArgs, streams: &mut Strea
     });
     let run = |listen: EventListener<'_>| runner.hardware(acquired.hardware()).check_all(&jobs, listen);
     let mut early = EarlyFailures::new(&report);
-    let checked = shown(session, streams, run, |update, board, streams| match update {
+    let mut checked = shown(session, streams, run, |update, board, streams| match update {
         RunEvent::Ended(checked) => {
             early.add(denied_so_far(checked), board, streams);
         }
@@ -85,6 +85,7 @@ pub(super) fn check(session: &Session<'_>, args: &CheckArgs, streams: &mut Strea
         }
         RunEvent::Note(_) => {}
     });
+    checked.iter_mut().for_each(|checked| checked.name_revealing_instances(session.workspace()));
     if bases.is_some() || args.followup.counterexamples.is_some() {
         early.log(streams);
     }

@@ -205,7 +205,10 @@ impl<'a> Runner<'a> {
                 // A repetition that was stopped finds nothing.
                 checked.compare_with_not_tested(!progress.interrupted());
             }
-            self.requires_tests.into_iter().for_each(|are_named| checked.require_tests(are_named));
+            if let Some(are_named) = self.requires_tests {
+                checked.warn_of_unbroken(entry);
+                checked.require_tests(are_named);
+            }
             if let CheckConclusion::Searched(outcome) = &mut checked.conclusion {
                 outcome.decisions.raise_peak(usage.peak_bytes());
             }
