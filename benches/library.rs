@@ -31,7 +31,7 @@ const SIZES: &[&str] = &[
     "redlock -p masters=5 --assume ttl-outlasts-owners",
     r#"lease-lock -p clients=6 -p guard=2 --timing {mode="timed",delay=1} --crashes {total=1,of=["client"]}"#,
     "optimistic -p clients=6",
-    "multi-paxos -p replicas=5 --property agreement",
+    "multi-paxos -p replicas=5 -p clients=2 -p slots=1 --property agreement",
     "two-phase-commit -p participants=5 --crashes 1 --property agreement",
     "three-phase-commit -p participants=5 --crashes 1 --property agreement",
     "raft -p servers=5 --property election-safety",

@@ -24,8 +24,8 @@ pub(crate) const COMMAND: Subcommand = Subcommand::new(Args::command, run);
 /// The folder is a crate with the protocol's source, the helpers that it uses, its spec, a test and a workflow for CI.
 /// With `--python` it has one short file, a spec and a workflow, and needs no compiler.
 ///
-/// The spec in `specs` has what any correct variant must satisfy. The checks of the original's deviations, limits and
-/// inner invariants are in `original`, and run only with `check original`.
+/// The spec in `specs` requires safety, progress and success, also in the instance of each known bug. The checks of the
+/// original's deviations, limits, inner invariants and other witnesses are in `original`, and run only with `check original`.
 #[derive(Parser)]
 #[command(name = "fork")]
 struct Args {

@@ -37,7 +37,7 @@ pub(super) fn write(protocol: &str, folder: Option<&Path>, origin: Option<&str>,
     let files = [(model.as_str(), shipped(&model)), (&spec, &required), (specs::ORIGINAL, &original)];
     let next = format!(
         "  quorate check {model} --watch\n  quorate check\n\
-         The protocol is in {model}. `quorate check` runs {spec}, which any correct variant passes.\n\
+         The protocol is in {model}. `quorate check` runs {spec}, which catches each known bug.\n\
          After a change, `quorate check --against library` says what it has changed.\n"
     );
     write_models(base, folder.unwrap_or(Path::new(name)), &files, origin, &next).map_err(io::Error::other)

@@ -1,9 +1,12 @@
 //! Derives the two specs of a fork from that of the library.
 //!
 //! The library's spec describes one protocol exactly: its counts, the effect of each deviation, and where it fails. A
-//! correct variant may differ in all three. So a fork requires only what *holds* without deviations.
+//! correct variant may differ in all three. So a fork requires only what *holds* without deviations. That includes the
+//! instance of each deviation, because a variant may make the same mistake.
 //!
-//! `rust.toml` and `python.toml` add what cannot be derived: which properties are inner ones, and larger checks.
+//! `rust.toml` and `python.toml` add what cannot be derived: which properties describe only the original, and larger checks.
+
+use std::collections::BTreeMap;
 
 use toml_edit::{Array, ArrayOfTables, DocumentMut, InlineTable, Item, Table, Value, value};
 
@@ -11,8 +14,9 @@ use toml_edit::{Array, ArrayOfTables, DocumentMut, InlineTable, Item, Table, Val
 pub(super) const ORIGINAL: &str = "original/checks.toml";
 
 const REQUIRED_HEAD: &str = "\
-# What any correct variant must satisfy. Each property must hold in each check, also one that you add.
+# What a variant must satisfy. Each property must hold, also one that you add, unless a check lists its `properties`.
 # A check skips the properties that the original violates there, and the witnesses that it does not reach.
+# A tag with the name of a deviation says that the check catches that bug.
 ";
 const INNER_HEAD: &str = "\n# These describe how the original works. `quorate check original` checks them.\n";
 const ORIGINAL_HEAD: &str = "\
@@ -22,7 +26,7 @@ const ORIGINAL_HEAD: &str = "\
 ";
 
 pub(super) struct ForkSpecs {
-    /// What any correct variant must satisfy.
+    /// What a variant must satisfy.
     pub(super) required: String,
     /// The library's spec, without counts.
     pub(super) original: String,
@@ -34,8 +38,7 @@ impl ForkSpecs {
         let original = without_counts(library_spec);
         let additions: DocumentMut = additions.parse().expect("the shipped files are valid");
         let added = |key: &str| additions.get(protocol)?.get(key);
-        let inner = added("inner").and_then(Item::as_array).into_iter().flatten();
-        let inner: Vec<&str> = inner.filter_map(Value::as_str).collect();
+        let inner = [words(added("inner")), words(added("incidental"))].concat();
 
         let mut required = format!("{REQUIRED_HEAD}protocol ={}\n", original["protocol"]);
         if !inner.is_empty() {
@@ -44,11 +47,14 @@ impl ForkSpecs {
         let rules = tables(original.get("not_tested"));
         let rules = rules.filter(|rule| rule["property"].as_str().is_none_or(|name| !inner.contains(&name)));
         required.extend(rules.map(|rule| format!("\n[[not_tested]]\n{rule}")));
-        let checks = tables(original.get("check")).filter_map(|check| requirement(check.clone(), &inner));
-        for check in checks.chain(tables(added("check")).cloned()) {
-            required += &format!("\n[[check]]\n{check}");
-            required.extend(tables(check.get("cells")).map(|cells| format!("\n[[check.cells]]\n{cells}")));
+        let (deviant, plain): (Vec<&Table>, Vec<&Table>) =
+            tables(original.get("check")).partition(|check| check.contains_key("deviations"));
+        let mut checks = Vec::from_iter(plain.into_iter().filter_map(|check| requirement(safe_cells(check), &inner)));
+        checks.extend(tables(added("check")).cloned());
+        for bug in deviant.into_iter().filter_map(|check| without_bug(check, &inner, added("bugs"))) {
+            add_once(&mut checks, bug);
         }
+        required.extend(checks.iter().map(|check| format!("\n[[check]]\n{check}")));
         Self { required, original: format!("{ORIGINAL_HEAD}{original}") }
     }
 }
@@ -73,6 +79,101 @@ fn tables_mut<'t>(parent: &'t mut Table, key: &str) -> impl Iterator<Item = &'t 
     parent.get_mut(key).and_then(Item::as_array_of_tables_mut).into_iter().flat_map(ArrayOfTables::iter_mut)
 }
 
+/// A string, or the strings of a list.
+fn words(item: Option<&Item>) -> Vec<&str> {
+    let listed = item.and_then(Item::as_array).into_iter().flatten().filter_map(Value::as_str);
+    item.and_then(Item::as_str).into_iter().chain(listed).collect()
+}
+
+/// Adds to a list the words that it lacks.
+fn extend_list(check: &mut Table, key: &str, added: &[&str]) {
+    for word in added {
+        let present = words(check.get(key));
+        if !present.contains(word) {
+            check[key] = value(Array::from_iter(present.into_iter().chain([*word])));
+        }
+    }
+}
+
+/// The properties that a check, or a group of its cells, expects to be violated.
+fn violated(table: &Table) -> Vec<&str> {
+    let verdicts = table.get("expect").and_then(Item::as_table_like).into_iter().flat_map(|it| it.iter());
+    verdicts.filter(|(_, verdict)| verdict.as_str() == Some("violated")).map(|(name, _)| name).collect()
+}
+
+/// The instance of a known bug, in which the properties that it breaks must hold. `None` if there are none.
+///
+/// `overrides` has other properties for some checks, by name.
+fn without_bug(deviant: &Table, inner: &[&str], overrides: Option<&Item>) -> Option<Table> {
+    let name = deviant["name"].as_str()?;
+    let mut broken = match overrides.and_then(|it| it.get(name)) {
+        None => tables(deviant.get("cells")).chain([deviant]).flat_map(violated).collect(),
+        listed => words(listed),
+    };
+    if broken.is_empty() {
+        return None;
+    }
+    broken.retain(|name| !inner.contains(name));
+    let mut check = deviant.clone();
+    // Without a size it is small, and the workflow runs only those.
+    check.retain(|key, _| !["deviations", "expect", "cells", "not_tested", "size", "tags"].contains(&key));
+    check["name"] = value(format!("known bug: {name}"));
+    extend_list(&mut check, "properties", if broken.is_empty() { &["always"] } else { &broken });
+    if let [deviation] = words(deviant.get("deviations"))[..]
+        && !broken.is_empty()
+    {
+        extend_list(&mut check, "tags", &[deviation]);
+    }
+    Some(check)
+}
+
+/// Adds the check of a bug, or lets a check of the same instance stand for it.
+fn add_once(checks: &mut Vec<Table>, bug: Table) {
+    let properties = words(bug.get("properties"));
+    let can_cover = |check: &&mut Table| {
+        instance(check) == instance(&bug)
+            && words(check.get("skip_properties")).iter().all(|name| !properties.contains(name))
+    };
+    let Some(check) = checks.iter_mut().find(can_cover) else { return checks.push(bug) };
+    if check.contains_key("properties") {
+        extend_list(check, "properties", &properties);
+    }
+    extend_list(check, "tags", &words(bug.get("tags")));
+}
+
+/// The keys that say what is searched, how, and at which size.
+fn instance(check: &Table) -> BTreeMap<&str, String> {
+    const OTHERS: [&str; 6] = ["name", "tags", "source", "expect", "properties", "skip_properties"];
+    check.iter().filter(|(key, _)| !OTHERS.contains(key)).map(|(key, item)| (key, item.to_string())).collect()
+}
+
+/// A sweep without the cells in which the original fails. A variant may be safe for more values.
+fn safe_cells(sweep: &Table) -> Table {
+    let mut check = sweep.clone();
+    check.remove("cells");
+    for cells in tables(sweep.get("cells")).filter(|cells| !violated(cells).is_empty()) {
+        // The cells meet all their conditions, so the opposite of one excludes them.
+        if let Some(condition) = words(cells.get("where")).last() {
+            extend_list(&mut check, "assume", &[&negated(condition)]);
+        }
+    }
+    check
+}
+
+/// A condition has one comparison, which the library's specs write between spaces.
+fn negated(condition: &str) -> String {
+    let opposite = |word| match word {
+        "==" => "!=",
+        "!=" => "==",
+        "<" => ">=",
+        ">=" => "<",
+        ">" => "<=",
+        "<=" => ">",
+        operand => operand,
+    };
+    Vec::from_iter(condition.split(' ').map(opposite)).join(" ")
+}
+
 /// Removes the counts, the former names, and the lengths and shapes of counterexamples.
 fn loosen(check: &mut Table) {
     check.remove("lock");
@@ -84,13 +185,6 @@ fn loosen(check: &mut Table) {
 
 /// The part of a check that holds. `None` if there is none.
 fn requirement(mut check: Table, inner: &[&str]) -> Option<Table> {
-    if check.contains_key("deviations") {
-        return None;
-    }
-    // Such a sweep shows up to which values the protocol is safe, and cannot select properties by cell.
-    if check.contains_key("cells") {
-        return Some(check);
-    }
     let expect = check.remove("expect").unwrap_or_default();
     let verdicts = expect.as_table_like().into_iter().flat_map(|table| table.iter());
     let verdicts: Vec<(&str, &str)> = verdicts.filter_map(|(name, verdict)| Some((name, verdict.as_str()?))).collect();

@@ -300,7 +300,10 @@ impl Protocol for Raft {
     }
 
     fn hints(params: &Self::Params, _: &Environment) -> Hints {
+        // A leader begins a change only after it has committed an entry of its own term.
+        let can_commit = params.requests > 0 || matches!(params.start, Start::Committed | Start::Removed);
         Hints::default()
+            .off_unless(params.membership == Membership::Fixed || can_commit, &["leader-completeness"], "-p requests=1")
             .off_unless(
                 params.reads || params.follower_reads || params.leases > 0,
                 &["reads-current", "reads-answered", "answered"],

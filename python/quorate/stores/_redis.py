@@ -15,9 +15,9 @@ from ._session import Session, ignored, open_stream
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
-    from collections.abc import Awaitable
+    from collections.abc import Awaitable, Callable
     from datetime import timedelta
-    from typing import Any, Literal, overload
+    from typing import Any, ClassVar, Literal, overload
 
     from .._types import Reply
     from ._session import Stream
@@ -146,6 +146,7 @@ class Redis(Store):
     _kind = "redis"
     _shown_as = {"stored": "data"}
     _method_caveat = None
+    _on_change: ClassVar[Callable[[Any, Any, Any, Any], object] | None] = None
 
     @classmethod
     def _unknown(cls, name: str) -> str:
@@ -154,7 +155,11 @@ class Redis(Store):
         return super()._unknown(name)
 
     @classmethod
-    def _configure(cls, data: Any = None, ttl: Any = None, durability: str = "none") -> dict[str, Any]:
+    def _configure(
+        cls, data: Any = None, ttl: Any = None, durability: str = "none", on_change: Any = None
+    ) -> dict[str, Any]:
+        if on_change is not None and not callable(on_change):
+            refuse("`on_change` is a method of the history, which takes `client, key, old, new`")
         if durability not in _DURABILITIES:
             refuse(f"`durability` is one of {', '.join(_DURABILITIES)}{suggestion(str(durability), _DURABILITIES)}")
         first = [_creation(key, value) for key, value in dict.items(data or {})]
@@ -163,7 +168,23 @@ class Redis(Store):
                 refuse("`ttl` gives keys of `data` their time to live, in whole milliseconds")
             note_duration(ms)
             first.append(("PEXPIRE", key, ms))
-        return {"_first_commands": first, "_durability": durability}
+        return {"_first_commands": first, "_durability": durability, "_on_change": on_change and staticmethod(on_change)}
+
+    def _act(self, action: str, fields: dict[str, Any]) -> list[Any]:
+        on_change = type(self)._on_change
+        if on_change is None or action == "restart":
+            return super()._act(action, fields)
+        old = self.data
+        replies = super()._act(action, fields)
+        new = self.data
+        for key in sorted({*dict.keys(old), *dict.keys(new)}, key=repr):
+            if old.get(key) != new.get(key):
+                on_change(self.sender, key, old.get(key), new.get(key))
+        return replies
+
+    def _only_action(self, tag: str) -> dict[str, Any] | None:
+        # What an observer records depends on the contents, and not only on the answer.
+        return None if type(self)._on_change else super()._only_action(tag)
 
     def _name_assumptions(self, has_crashed: bool) -> None:
         super()._name_assumptions(has_crashed)
