@@ -26,8 +26,8 @@ pub(crate) const COMMAND: Subcommand = Subcommand::new(Args::command, run);
 /// With `--short` the crate has only the core algorithm, in one file. With `--python` the folder has such a file in
 /// Python, a spec and a workflow, and needs no compiler.
 ///
-/// The spec in `specs` has what any correct variant must satisfy. The checks of the original's deviations, limits and
-/// inner invariants are in `original`, and run only with `check original`.
+/// The spec in `specs` requires safety, progress and success, also in the instance of each known bug. The checks of the
+/// original's deviations, limits, inner invariants and other witnesses are in `original`, and run only with `check original`.
 #[derive(Parser)]
 #[command(name = "fork")]
 struct Args {
