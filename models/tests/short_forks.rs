@@ -177,3 +177,11 @@ fn fork_names_the_protocols_that_have_a_short_version() {
     assert!(!printed("fork zab", 0).contains("--short"));
     assert!(printed("fork --short Two_Phase_Commit", 0).contains("src/two_phase_commit.rs"));
 }
+
+/// Five clients have 120 orders, so the limit suffices only if the search can exchange them inside Redis.
+#[test]
+fn the_clients_of_redis_are_symmetric_without_a_declaration() {
+    let forks = Forks::all().find(|forks| forks.name == "redis-lock").unwrap();
+    let options = "-p clients=5 --property mutual-exclusion --search decoupled --max-states 500";
+    forks.short(&format!("check redis-lock {options}"), Exit::Expected);
+}

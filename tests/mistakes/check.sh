@@ -32,6 +32,8 @@ mistake misspelt-keyword 's/always bounded/allways bounded/' 'allways' 'no part 
 mistake other-name-for-messages 's/Msg/Message/g' 'enum Message' 'the messages of a protocol are the type `Msg`'
 mistake no-history 's/bounded(leader,/bounded(history, leader,/' 'always' 'declare the history'
 mistake missing-comma 's/voted: bool/voted: bool count: u8/' 'role voter' 'expected `,`'
+mistake timed-without-tick 's/enum Timer/timed { delay = 1 } &/' 'timed {' 'as in `timed { tick_ms = 1000, delay = 1 }`'
+mistake struct-twice 's/always bounded/role spare: Voter { idle: bool } &/' 'role spare' 'the role `voter` defines `Voter`'
 mistake several-as-one 's/cx.send(cx.leader/cx.send(cx.voter/' 'cx.send(' 'expected `Id`, found `&[Id]`'
 
 cargo check --quiet --bins --keep-going --message-format short 2> errors.txt || true
