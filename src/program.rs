@@ -86,7 +86,7 @@ impl Program {
     #[must_use]
     pub fn forked_from<P: Protocol>(self) -> Self {
         // As in `entry`, the entry of a protocol is an empty list of it.
-        Self { original: Some(|| Box::<[P; 0]>::new([])), ..self }
+        Self { original: Some(|| Box::<[P; 0]>::default()), ..self }
     }
 
     /// The specs that only a build with more features can check.

@@ -5,7 +5,7 @@ use std::path::Path;
 
 use include_dir::{Dir, include_dir};
 use quorate::project::{NewCrate, Origin};
-use toml_edit::{DocumentMut, Item, value};
+use toml_edit::{ArrayOfTables, DocumentMut, Item, value};
 
 use super::python;
 use super::specs::{self, ForkSpecs};
@@ -72,7 +72,7 @@ pub(super) fn write(protocol: &str, folder: Option<&Path>, origin: Option<&str>,
 fn for_actors(spec: &str, name: &str) -> String {
     let mut spec: DocumentMut = spec.parse().expect("the shipped files are valid");
     spec["protocol"] = value(name);
-    for check in spec["check"].as_array_of_tables_mut().into_iter().flat_map(|checks| checks.iter_mut()) {
+    for check in spec["check"].as_array_of_tables_mut().into_iter().flat_map(ArrayOfTables::iter_mut) {
         // The actors declare no symmetry: the searches find it.
         check.remove("reduce");
         if let Some(allowed) = check.get_mut("allow").and_then(Item::as_table_like_mut) {

@@ -1,7 +1,7 @@
 //! The files of `fork --short`, against the forks in Python. Only the tests compile them.
 //!
 //! Both forks get their specs from one source, so the expectations in `original` are the verdicts of the file in
-//! Python. `QUORATE_TEST_ALL_CHECKS=1` adds the checks tagged `thorough`.
+//! Python. `QUORATE_TEST_ALL_CHECKS=1` adds the larger checks.
 
 #![allow(clippy::unwrap_used, reason = "in a test a panic is the message")]
 #![allow(unreachable_pub, reason = "nothing of a test crate is public")]
@@ -28,7 +28,7 @@ use quorate::cluster::{Entry, entry};
 use quorate::exit::Exit;
 use serde_json::Value;
 use tempfile::TempDir;
-use toml_edit::{Array, DocumentMut, value};
+use toml_edit::{Array, ArrayOfTables, DocumentMut, Item, Table, value};
 
 const CATALOGUE: &[&dyn Entry] = &[
     entry::<paxos::Paxos>(),
@@ -124,19 +124,27 @@ fn each_file_has_the_verdicts_of_the_one_in_python() {
 #[test]
 fn each_deviation_fails_a_check_of_the_users_spec_that_passes_without_it() {
     for (forks, entry) in Forks::all().zip(CATALOGUE) {
-        let mut spec: DocumentMut = forks.read(&format!("specs/{}.toml", forks.name)).parse().unwrap();
-        let mut tags = String::new();
+        let spec: DocumentMut = forks.read(&format!("specs/{}.toml", forks.name)).parse().unwrap();
+        let run = |check: &Table, expected| {
+            let mut spec = spec.clone();
+            spec["check"] = ArrayOfTables::from_iter([check.clone()]).into();
+            std::fs::write(forks.folder.path().join("short/one.toml"), spec.to_string()).unwrap();
+            forks.short("check one.toml --deny warnings", expected)
+        };
         for deviation in entry.deviations() {
-            for check in spec["check"].as_array_of_tables_mut().unwrap().iter_mut() {
+            let is_tagged = |check: &&Table| {
+                let mut tags = check.get("tags").and_then(Item::as_array).into_iter().flatten();
+                tags.any(|tag| tag.as_str() == Some(deviation.name))
+            };
+            let checks = Vec::from_iter(spec["check"].as_array_of_tables().unwrap().iter().filter(is_tagged).cloned());
+            assert!(!checks.is_empty(), "no check of {} is for {}", forks.name, deviation.name);
+            for mut check in checks.into_iter().take(if takes_all() { usize::MAX } else { 1 }) {
+                run(&check, Exit::Expected);
                 check["deviations"] = value(Array::from_iter([deviation.name]));
+                let printed = run(&check, Exit::Differs);
+                assert!(printed.contains(&format!("{} is violated", deviation.breaks.unwrap())), "{printed}");
             }
-            std::fs::write(forks.folder.path().join("short/wrong.toml"), spec.to_string()).unwrap();
-            let tag = format!(" --tag {}", deviation.name);
-            let printed = forks.short(&format!("check wrong.toml {tag}"), Exit::Differs);
-            assert!(printed.contains(" is violated"), "{printed}");
-            tags += &tag;
         }
-        forks.short(&format!("check specs --deny warnings {}", if takes_all() { "" } else { &tags }), Exit::Expected);
     }
 }
 

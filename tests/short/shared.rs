@@ -43,7 +43,7 @@ fn a_protocol_is_timed_unless_the_check_says_otherwise() {
     let printed = run(entry::<Watch>(), "check watch");
     assert_has(&printed, "trusted always");
     assert!(!printed.contains("violated"), "{printed}");
-    for options in ["-p patience=10-ms", "--timing asynchronous", "--timing {delay=2}"] {
+    for options in ["-p patience=10-ms", "--timing asynchronous", r#"--timing {mode="timed",delay=2}"#] {
         assert_has(&run(entry::<Watch>(), &format!("check watch {options}")), "trusted is violated");
     }
 }

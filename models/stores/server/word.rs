@@ -100,7 +100,9 @@ impl Rename for Word {
         match self.0 {
             Form::Node(node) => node.rename(names).into(),
             Form::Token(client, round) => Self::token(client.rename(names), round),
-            _ => self.clone(),
+            Form::Bytes(_) => self.clone(),
+            #[cfg(feature = "python")]
+            Form::Other(_) => self.clone(),
         }
     }
 }
