@@ -90,6 +90,26 @@ class Selection(Case):
         self.quorate("check s.toml --property used", 4, "each check leaves out `used`")
 
 
+class Unbroken(Case):
+    def test_a_deviation_whose_property_holds_gets_a_warning_outside_a_spec(self):
+        self.write("pool.py", POOL.replace("2 if DIRTY", "1 if DIRTY").replace('"starts-empty"', '"bounded"'))
+        check = "check pool.py --deviation dirty --property bounded --deny not-broken"
+        self.assertNotIn("fails in", self.quorate(f"{check} -p times=1", 3, "declared to break it"))
+        self.assertNotIn("not-broken", self.quorate(f"{check} -p times=2", 1))
+        self.write("s.toml", spec("pool.py", 'name = "a"\nparams.times = 1\ndeviations = ["dirty"]'))
+        self.quorate("check s.toml --property bounded --deny not-broken", 0)
+
+    def test_the_warning_names_an_instance_that_fails(self):
+        caveats = self.report("check multi-paxos --deviation minority -p replicas=2 --property agreement")["caveats"]
+        (command,) = [it["command"] for it in caveats if it["word"] == "not-broken"]
+        self.quorate(command.partition(" ")[2], 1, "agreement is violated")
+
+    def test_raft_without_a_possible_change_of_membership_is_not_tested(self):
+        check = "check raft -p servers=2 -p terms=1 -p membership=single --property leader-completeness"
+        self.quorate(f"{check} -p requests=0", 3, "it needs -p requests=1")
+        self.quorate(f"{check} -p requests=1", 0)
+
+
 class Ranking(Reports):
     def test_the_run_without_a_deviation_comes_first_and_once(self):
         self.write("pool.py", POOL)
@@ -101,6 +121,16 @@ class Ranking(Reports):
                 self.assertEqual(re.search("clean|soiled", reports[name])[0], "clean", name)
                 self.assertEqual(reports[name].count("bounded is violated after"), 1, reports[name])
             self.assertEqual(reports["sarif"].count("codeFlows"), 1)
+
+    def test_every_changed_verdict_is_named_and_the_worst_first(self):
+        many = "".join(f"\n    @always\n    def small{ix}():\n        assert pool.open < 3\n" for ix in range(6))
+        base = POOL.replace("self.open <= 2", "self.open < 2") + many
+        self.write("old/pool.py", base)
+        edited = base.replace("self.open < 2", "1 / (3 - self.open)").replace("return not pool.is_new", "return False")
+        self.write("pool.py", edited)
+        printed = self.quorate("check pool.py --keep-going --against old/pool.py", 1)
+        named = re.findall(r"^  (\S+): \w+ -> ", printed, re.M)
+        self.assertEqual(named, ["bounded", *(f"small{ix}" for ix in range(6)), "handlers-behave", "used"])
 
     def test_an_endless_check_starves_no_other(self):
         self.write("counter.py", COUNTER)
@@ -152,6 +182,35 @@ class Forks(Case):
         self.edit("\n\nclass Client", "PLAIN_DELETE = False\n\n\nclass Client")
         self.quorate("check --name pauses --name compare", 0)
         self.quorate("check original --name compare", 1, "but it holds")
+
+    def test_a_variant_may_lose_a_witness_but_must_succeed(self):
+        self.fork("paxos")
+        shortcut = "len(votes) >= MAJORITY and len(set(votes)) == 1"
+        self.edit("if votes and not", f"if {shortcut}:\n            return\n        if votes and not")
+        self.quorate("check --name 'one acceptor'", 0)
+        self.quorate("check original --name 'one acceptor'", 1, "carried-over")
+        self.edit(shortcut, "True")
+        self.quorate("check --name 'one acceptor' --property chosen", 1, "never reached")
+
+    def test_the_lock_sees_a_delete_in_a_transaction(self):
+        self.fork("redis-lock")
+        watch = 'watch = await redis.watch("lock")'
+        read = 'owner = await redis.get("lock")'
+        delete = ["if owner == token:", "  try:", '    await redis.multi(watch, ("delete", "lock"))']
+        lines = [f"{watch}; {read}", *delete, "  except stores.WatchError:", "    pass"]
+        self.edit("await redis.release(token)", f"\n{' ' * 12}".join(lines))
+        self.quorate("check --name 'nothing fails'", 0)
+        self.edit(f"{watch}; {read}", f"{read}; {watch}")
+        self.quorate("check --name 'nothing fails'", 1, "no-wrong-delete is violated")
+        self.edit("on_change=history.changed", "on_change=1")
+        self.quorate("check", 2, "`on_change` is a method of the history")
+
+    def test_a_sweep_keeps_the_values_for_which_the_original_is_safe(self):
+        self.quorate("fork outbox-cursor", 0)
+        self.folder /= "outbox-cursor"
+        printed = self.quorate("check --output json", 0)
+        self.assertIn("commit_within=2", printed)
+        self.assertNotIn("commit_within=3", printed)
 
     @slow
     def test_half_of_the_servers_may_commit_only_if_their_number_is_even(self):
