@@ -1,0 +1,195 @@
+//! The files of `fork --short`, against the forks in Python. Only the tests compile them.
+//!
+//! Both forks get their specs from one source, so the expectations in `original` are the verdicts of the file in
+//! Python. `QUORATE_TEST_ALL_CHECKS=1` adds the larger checks.
+
+#![allow(clippy::unwrap_used, reason = "in a test a panic is the message")]
+#![allow(unreachable_pub, reason = "nothing of a test crate is public")]
+
+#[path = "../short/paxos.rs"]
+mod paxos;
+#[path = "../short/raft.rs"]
+mod raft;
+#[path = "../short/redis_lock.rs"]
+mod redis_lock;
+#[path = "../short/three_phase_commit.rs"]
+mod three_phase_commit;
+#[path = "../short/two_phase_commit.rs"]
+mod two_phase_commit;
+#[path = "../short/version_column.rs"]
+mod version_column;
+
+use std::collections::BTreeMap;
+use std::path::Path;
+use std::process::{Command, Output};
+
+use quorate::cli::Session;
+use quorate::cluster::{Entry, entry};
+use quorate::exit::Exit;
+use serde_json::Value;
+use tempfile::TempDir;
+use toml_edit::{Array, ArrayOfTables, DocumentMut, Item, Table, value};
+
+const CATALOGUE: &[&dyn Entry] = &[
+    entry::<paxos::Paxos>(),
+    entry::<raft::Raft>(),
+    entry::<redis_lock::RedisLock>(),
+    entry::<three_phase_commit::ThreePhaseCommit>(),
+    entry::<two_phase_commit::TwoPhaseCommit>(),
+    entry::<version_column::VersionColumn>(),
+];
+
+fn takes_all() -> bool {
+    std::env::var_os("QUORATE_TEST_ALL_CHECKS").is_some()
+}
+
+fn quorate(folder: &Path, command: &str) -> Output {
+    Command::new(env!("CARGO_BIN_EXE_quorate")).current_dir(folder).args(command.split(' ')).output().unwrap()
+}
+
+/// A protocol, forked into the folders `short` and `python`.
+struct Forks {
+    name: &'static str,
+    folder: TempDir,
+}
+
+impl Forks {
+    fn all() -> impl Iterator<Item = Self> {
+        CATALOGUE.iter().map(|entry| {
+            let forks = Self { name: entry.card().name, folder: TempDir::new().unwrap() };
+            for kind in ["short", "python"] {
+                let output = quorate(forks.folder.path(), &format!("fork --{kind} {} {kind}", forks.name));
+                assert!(output.status.success(), "{output:?}");
+            }
+            forks
+        })
+    }
+
+    fn module(&self) -> String {
+        self.name.replace('-', "_")
+    }
+
+    fn read(&self, file: &str) -> String {
+        std::fs::read_to_string(self.folder.path().join("short").join(file)).unwrap()
+    }
+
+    /// What the short fork prints.
+    #[track_caller]
+    fn short(&self, command: &str, expected: Exit) -> String {
+        let session = Session { folder: self.folder.path().join("short"), ..Session::new(CATALOGUE) };
+        let (mut out, mut err) = (Vec::new(), Vec::new());
+        let exit = session.run(command.split_whitespace(), &mut out, &mut err);
+        let out = String::from_utf8(out).unwrap();
+        assert_eq!(exit, expected, "{}: {command}\n{out}{}", self.name, String::from_utf8_lossy(&err));
+        out
+    }
+
+    /// The JSON of both forks. `MODEL` in the command stands for the protocol.
+    fn both(&self, command: &str) -> [Value; 2] {
+        let command = |model: &str| command.replace("MODEL", model) + " --output json";
+        let short = self.short(&command(self.name), Exit::Expected);
+        let python = quorate(&self.folder.path().join("python"), &command(&format!("{}.py", self.module())));
+        assert!(python.status.success(), "{python:?}");
+        [serde_json::from_str(&short).unwrap(), serde_json::from_slice(&python.stdout).unwrap()]
+    }
+}
+
+/// One member of each item of a list, by the item's name. Python cannot observe a renewal in Redis.
+fn by_name<'a>(list: &'a Value, member: &str) -> BTreeMap<&'a str, &'a Value> {
+    let shared = list.as_array().unwrap().iter().filter(|item| item["name"] != "no-wrong-extend");
+    shared.map(|item| (item["name"].as_str().unwrap(), item.get(member).unwrap())).collect()
+}
+
+#[test]
+fn each_file_has_the_names_and_defaults_of_the_one_in_python() {
+    for forks in Forks::all() {
+        let [short, python] = forks.both("show MODEL");
+        let parts = [("roles", "count"), ("parameters", "default"), ("deviations", "breaks"), ("properties", "kind")];
+        for (list, member) in parts {
+            assert_eq!(by_name(&short[list], member), by_name(&python[list], member), "{}", forks.name);
+        }
+    }
+}
+
+#[test]
+fn each_file_has_the_verdicts_of_the_one_in_python() {
+    let selection = if takes_all() { "" } else { "--skip-tag thorough" };
+    for forks in Forks::all() {
+        forks.short(&format!("check original {selection}"), Exit::Expected);
+        let [short, python] = forks.both("check MODEL").map(|report| report["checks"][0]["properties"].clone());
+        assert_eq!(by_name(&short, "verdict"), by_name(&python, "verdict"), "{}", forks.name);
+    }
+}
+
+#[test]
+fn each_deviation_fails_a_check_of_the_users_spec_that_passes_without_it() {
+    for (forks, entry) in Forks::all().zip(CATALOGUE) {
+        let spec: DocumentMut = forks.read(&format!("specs/{}.toml", forks.name)).parse().unwrap();
+        let run = |check: &Table, expected| {
+            let mut spec = spec.clone();
+            spec["check"] = ArrayOfTables::from_iter([check.clone()]).into();
+            std::fs::write(forks.folder.path().join("short/one.toml"), spec.to_string()).unwrap();
+            forks.short("check one.toml --deny warnings", expected)
+        };
+        for deviation in entry.deviations() {
+            let is_tagged = |check: &&Table| {
+                let mut tags = check.get("tags").and_then(Item::as_array).into_iter().flatten();
+                tags.any(|tag| tag.as_str() == Some(deviation.name))
+            };
+            let checks = Vec::from_iter(spec["check"].as_array_of_tables().unwrap().iter().filter(is_tagged).cloned());
+            assert!(!checks.is_empty(), "no check of {} is for {}", forks.name, deviation.name);
+            for mut check in checks.into_iter().take(if takes_all() { usize::MAX } else { 1 }) {
+                run(&check, Exit::Expected);
+                check["deviations"] = value(Array::from_iter([deviation.name]));
+                let printed = run(&check, Exit::Differs);
+                assert!(printed.contains(&format!("{} is violated", deviation.breaks.unwrap())), "{printed}");
+            }
+        }
+    }
+}
+
+#[test]
+fn each_file_is_short_and_its_commands_do_what_it_says() {
+    for (forks, entry) in Forks::all().zip(CATALOGUE) {
+        let source = forks.read(&format!("src/{}.rs", forks.module()));
+        assert!(source.lines().count() <= if forks.name == "raft" { 320 } else { 210 }, "{}", forks.name);
+        assert!(source.lines().nth(2).unwrap().starts_with("//! Why it works."));
+        assert!(entry.deviations().len() <= 3);
+        assert_eq!(source.contains("quorate_stores"), forks.read("Cargo.toml").contains("quorate-stores"));
+        let commands =
+            Vec::from_iter(source.lines().filter_map(|line| line.strip_prefix("//! cargo run --release --")));
+        assert!(!commands.is_empty());
+        for command in commands.into_iter().map(|command| command.replace('\'', "")) {
+            if let Some((command, property)) = command.split_once("# violates ") {
+                let printed = forks.short(command, Exit::Differs);
+                assert!(printed.contains(&format!("{property} is violated")), "{printed}");
+            } else if takes_all() {
+                forks.short(&command, Exit::Expected);
+            }
+        }
+    }
+}
+
+#[test]
+fn fork_names_the_protocols_that_have_a_short_version() {
+    let folder = TempDir::new().unwrap();
+    let printed = |command, code| {
+        let output = quorate(folder.path(), command);
+        assert_eq!(output.status.code(), Some(code), "{output:?}");
+        String::from_utf8(output.stderr).unwrap()
+    };
+    assert!(printed("fork --short redlock", 2).contains("`redlock` has no short version: choose one of paxos, raft"));
+    assert!(printed("fork --short --python paxos", 2).contains("cannot be used with"));
+    assert_eq!(folder.path().read_dir().unwrap().count(), 0);
+    assert!(printed("fork paxos", 0).contains("quorate fork --short paxos"));
+    assert!(!printed("fork zab", 0).contains("--short"));
+    assert!(printed("fork --short Two_Phase_Commit", 0).contains("src/two_phase_commit.rs"));
+}
+
+/// Five clients have 120 orders, so the limit suffices only if the search can exchange them inside Redis.
+#[test]
+fn the_clients_of_redis_are_symmetric_without_a_declaration() {
+    let forks = Forks::all().find(|forks| forks.name == "redis-lock").unwrap();
+    let options = "-p clients=5 --property mutual-exclusion --search decoupled --max-states 500";
+    forks.short(&format!("check redis-lock {options}"), Exit::Expected);
+}
