@@ -20,6 +20,9 @@ fn names() -> impl Iterator<Item = &'static str> {
 /// Names ignore case, `-` and `_`, as they do everywhere.
 fn find(wanted: &str) -> io::Result<&'static str> {
     let plain = |name: &str| name.replace(['-', '_'], "").to_lowercase();
+    let mut topics = crate::questions::CHAPTERS.iter().flat_map(|chapter| chapter.topics);
+    let topic = topics.find(|topic| topic.names.iter().any(|name| plain(name) == plain(wanted)));
+    let wanted = topic.map_or(wanted, |topic| topic.protocol);
     names().find(|name| plain(name) == plain(wanted)).ok_or_else(|| {
         let all = names().collect::<Vec<_>>().join(", ");
         io::Error::other(format!(

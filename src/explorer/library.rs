@@ -1,11 +1,11 @@
-//! The famous bugs, incidents, checks and protocols on the home page.
+//! The famous bugs, questions, incidents, checks and protocols on the home page.
 
 use serde::Serialize;
 
 use super::contents::Offered;
 use crate::cluster::{Entry, Instance};
 use crate::model::Environment;
-use crate::program::{Famous, famous};
+use crate::program::{Famous, chapters, topic};
 pub(super) use crate::spec::declared_environment;
 use crate::spec::{Expected, Incident};
 use crate::trace::{Code, setting};
@@ -14,6 +14,7 @@ use crate::trace::{Code, setting};
 pub(super) struct Library<'c> {
     quorate: &'static str,
     famous: Vec<FamousCard>,
+    questions: Vec<QuestionCard>,
     incidents: Vec<IncidentCard<'c>>,
     checks: Vec<CheckCard>,
     protocols: Vec<ProtocolCard>,
@@ -25,6 +26,28 @@ struct FamousCard {
     story: &'static str,
     /// An index into the checks.
     check: usize,
+}
+
+#[derive(Debug, Serialize)]
+struct QuestionCard {
+    chapter: &'static str,
+    protocol: &'static str,
+    question: &'static str,
+    answer: &'static str,
+    /// An index into the checks.
+    check: usize,
+    /// The property whose verdict is the answer.
+    property: &'static str,
+    verdict: &'static str,
+    command: String,
+    #[serde(skip)]
+    famous: Option<Famous>,
+}
+
+impl QuestionCard {
+    fn famous(&self) -> Option<FamousCard> {
+        self.famous.map(|Famous { title, story }| FamousCard { title, story, check: self.check })
+    }
 }
 
 #[derive(Debug, Serialize)]
@@ -55,6 +78,8 @@ struct CheckCard {
 #[derive(Debug, Serialize)]
 struct ProtocolCard {
     name: &'static str,
+    /// Its other usual names, such as `2pc`.
+    names: &'static [&'static str],
     title: &'static str,
     family: Option<&'static str>,
     /// The file of a model that is not part of the program.
@@ -91,19 +116,38 @@ impl<'c> Library<'c> {
                 code: Code::of_start(&check.instance),
             }
         });
-        let with_check = |bug: &Famous| {
-            let mut checks = contents.checks.iter();
-            let check = checks.position(|check| check.instance.protocol == bug.protocol && check.name == bug.check)?;
-            Some(FamousCard { title: bug.title, story: bug.story, check })
-        };
+        let questions = questions(contents);
         Self {
             quorate: env!("CARGO_PKG_VERSION"),
-            famous: famous().iter().filter_map(with_check).collect(),
+            famous: questions.iter().filter_map(QuestionCard::famous).collect(),
+            questions,
             incidents: contents.incidents.iter().filter_map(|named| incident(contents, named)).collect(),
             checks: checks.collect(),
             protocols: contents.catalogue.iter().map(|entry| protocol(*entry)).collect(),
         }
     }
+}
+
+/// The questions whose checks are offered.
+fn questions(contents: &Offered<'_>) -> Vec<QuestionCard> {
+    let mut cards = Vec::new();
+    for (chapter, topic) in chapters().iter().flat_map(|it| it.topics.iter().map(|topic| (it.title, topic))) {
+        cards.extend(topic.questions.iter().filter_map(|question| {
+            let mut checks = contents.checks.iter();
+            Some(QuestionCard {
+                chapter,
+                protocol: topic.protocol,
+                question: question.text,
+                answer: question.answer,
+                check: checks.position(|it| it.instance.protocol == topic.protocol && it.name == question.check)?,
+                property: question.property,
+                verdict: question.verdict.word(),
+                command: topic.command(question),
+                famous: question.famous,
+            })
+        }));
+    }
+    cards
 }
 
 fn incident<'c>(contents: &'c Offered<'_>, (name, incident): &'c (String, Incident)) -> Option<IncidentCard<'c>> {
@@ -136,6 +180,7 @@ fn protocol(entry: &dyn Entry) -> ProtocolCard {
     let deviations = entry.deviations().iter().map(|card| variant(card.name, card.about, card.breaks));
     ProtocolCard {
         name: card.name,
+        names: topic(card.name).map_or(&[], |topic| topic.names),
         title: card.title,
         family: entry.family(),
         file: entry.file(),

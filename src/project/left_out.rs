@@ -4,10 +4,11 @@ use std::path::Path;
 
 use super::error::Error;
 use super::text::Text;
-use crate::program::{LeftOut, left_out};
+use crate::program::{LeftOut, left_out, usually_called};
 
 /// The error for the name of such a protocol, or of one of its incidents.
 pub(super) fn by_name(name: &str) -> Option<Error> {
+    let name = usually_called(name).unwrap_or(name);
     let is_named = |it: &&LeftOut| it.protocol == name || Path::new(it.file).file_stem() == Some(name.as_ref());
     left_out().iter().find(is_named).map(error)
 }

@@ -6,7 +6,8 @@ use super::error::Error;
 use super::text::Text;
 use super::trust::Trust;
 use super::{files, left_out};
-use crate::cluster::{Entry, accepted_names, find_entry};
+use crate::cluster::{Entry, accepted_names};
+use crate::program::protocol_named;
 use crate::spec::{named, suggestion};
 use crate::text::visible::visible;
 
@@ -40,17 +41,18 @@ impl<'a> Workspace<'a> {
         entry.file().map_or(self, |file| self.around(Path::new(file)))
     }
 
-    /// Looks up a protocol with [`named`].
+    /// Looks up a protocol with [`protocol_named`]. A file or folder hides a usual name, such as `redis`.
     pub(crate) fn entry(self, name: &str) -> Option<&'a dyn Entry> {
-        find_entry(self.catalogue, named(name, accepted_names(self.catalogue))?)
+        let is_hidden = || named(name, accepted_names(self.catalogue)).is_none() && self.path(name).exists();
+        protocol_named(self.catalogue, name).filter(|_| !is_hidden())
     }
 
-    /// The protocol with this name or former name. Case does not matter, nor `_` in place of `-`.
+    /// The protocol with this name, former name or usual name. Case does not matter, nor `_` in place of `-`.
     ///
     /// # Errors
     /// If there is none, with the nearest known name.
     pub fn protocol(self, name: &str) -> Result<&'a dyn Entry, Error> {
-        self.entry(name).ok_or_else(|| {
+        protocol_named(self.catalogue, name).ok_or_else(|| {
             if name.ends_with(".py") {
                 let advice = "a model is a program, so it runs only if you name its file: add `--load FILE`";
                 return Error::Usage(format!("the model `{}` is not loaded\n  {advice}", visible(name)));

@@ -12,11 +12,12 @@ use super::sweep::{self, Cell};
 use super::untested::{self, Rule};
 use super::{
     CheckRequest, Expected, Lock, Mistakes, ParsedSpec, Size, Source, environment, expect, fairness, instance, levels,
-    named, properties,
+    properties,
 };
 use crate::cluster::{Entry, Instance, accepted_names, find_entry};
 use crate::engine::{Limits, Method};
 use crate::model::{ParamValue, Reductions};
+use crate::program::protocol_named;
 
 const MANIFEST_KEYS: &[&str] = &["protocol", "incident", "skip_properties", "not_tested", "deny", "allow", "check"];
 const CHECK_KEYS: &[&str] = &[
@@ -130,7 +131,7 @@ fn runs_programs(check: &Node) -> bool {
 
 fn protocol<'c>(reader: &mut Reader, node: &Node, catalogue: &[&'c dyn Entry]) -> Option<&'c dyn Entry> {
     let name = reader.text(node)?;
-    let found = named(name, accepted_names(catalogue)).and_then(|name| find_entry(catalogue, name));
+    let found = protocol_named(catalogue, name);
     if found.is_none() {
         reader.unknown(&node.span, "protocol", name, catalogue.iter().map(|entry| entry.card().name));
     }

@@ -2,11 +2,16 @@
 //!
 //! The program registers them once, when it starts. Every module may read them.
 
+mod questions;
+
 use std::ffi::OsStr;
 use std::path::Path;
 use std::sync::OnceLock;
 
-use crate::cluster::{Entry, find_entry};
+use quorate_core::nearest::named;
+
+pub use self::questions::{Chapter, Famous, Question, Topic};
+use crate::cluster::{Entry, accepted_names, find_entry};
 use crate::sort::Arrange;
 #[cfg(feature = "commands")]
 use crate::subcommand::Subcommand;
@@ -22,7 +27,7 @@ pub struct Program {
     left_out: Vec<LeftOut>,
     first_incidents: &'static [&'static str],
     sources: Option<Sources>,
-    famous: &'static [Famous],
+    chapters: &'static [Chapter],
     #[cfg(feature = "commands")]
     subcommands: Vec<Subcommand>,
 }
@@ -37,18 +42,6 @@ pub(crate) struct Sources {
     /// The folder of the crate in its repository.
     pub(crate) folder: &'static str,
     pub(crate) files: Files,
-}
-
-/// A well-known bug, with which the explorer's start page opens.
-#[doc(hidden)]
-#[derive(Clone, Copy, Debug)]
-pub struct Famous {
-    pub title: &'static str,
-    /// What goes wrong, in a sentence or two.
-    pub story: &'static str,
-    pub protocol: &'static str,
-    /// The name of the check that shows it.
-    pub check: &'static str,
 }
 
 /// A built-in spec whose protocol is not in this build.
@@ -101,11 +94,11 @@ impl Program {
         Self { sources: Some(Sources { krate, folder, files }), ..self }
     }
 
-    /// The bugs with which the explorer's start page opens.
+    /// The textbook questions that the built-in specs answer, and the usual names of their protocols.
     #[doc(hidden)]
     #[must_use]
-    pub fn famous(self, famous: &'static [Famous]) -> Self {
-        Self { famous, ..self }
+    pub fn questions(self, chapters: &'static [Chapter]) -> Self {
+        Self { chapters, ..self }
     }
 
     /// Adds a subcommand. It also appears in the help, the completions and the man pages.
@@ -196,9 +189,28 @@ pub(crate) fn sources() -> Option<&'static Sources> {
     PROGRAM.get()?.sources.as_ref()
 }
 
-/// The bugs for the explorer's start page.
-pub(crate) fn famous() -> &'static [Famous] {
-    PROGRAM.get().map_or(&[], |program| program.famous)
+/// See [`Program::questions`].
+pub(crate) fn chapters() -> &'static [Chapter] {
+    PROGRAM.get().map_or(&[], |program| program.chapters)
+}
+
+fn topics() -> impl Iterator<Item = &'static Topic> {
+    chapters().iter().flat_map(|chapter| chapter.topics)
+}
+
+/// The questions and usual names of a protocol.
+pub(crate) fn topic(protocol: &str) -> Option<&'static Topic> {
+    topics().find(|topic| topic.protocol == protocol)
+}
+
+/// The name of the protocol that textbooks call `name`.
+pub(crate) fn usually_called(name: &str) -> Option<&'static str> {
+    topics().find(|topic| named(name, topic.names.iter().copied()).is_some()).map(|topic| topic.protocol)
+}
+
+/// The protocol that a user means: by its name, a former name, or else a usual name.
+pub(crate) fn protocol_named<'c>(catalogue: &[&'c dyn Entry], name: &str) -> Option<&'c dyn Entry> {
+    find_entry(catalogue, named(name, accepted_names(catalogue)).or_else(|| usually_called(name))?)
 }
 
 /// The specs inside the program, by file name.

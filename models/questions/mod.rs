@@ -1,0 +1,24 @@
+//! The textbook questions, each with the small check of the shipped specs that answers it.
+//!
+//! `show`, `check`, the explorer's start page and `docs/questions.md` all use this list. The test `questions` compares it
+//! with the specs.
+
+mod commit;
+mod consensus;
+mod gossip;
+mod locks;
+mod optimistic;
+mod replication;
+mod services;
+
+use quorate::cli::Chapter;
+
+pub(crate) const CHAPTERS: &[Chapter] = &[
+    Chapter { title: "Commit", topics: commit::TOPICS },
+    Chapter { title: "Consensus", topics: consensus::TOPICS },
+    Chapter { title: "Replication", topics: replication::TOPICS },
+    Chapter { title: "Gossip", topics: gossip::TOPICS },
+    Chapter { title: "Locks", topics: locks::TOPICS },
+    Chapter { title: "Optimistic locks", topics: optimistic::TOPICS },
+    Chapter { title: "Services", topics: services::TOPICS },
+];
