@@ -91,6 +91,7 @@ pub static CATALOGUE: &[&dyn Entry] = &[
     #[cfg(feature = "consensus")] entry::<consensus::Paxos>(),
     #[cfg(feature = "gallery")] entry::<gallery::PaxosAcceptUnconditional>(),
     #[cfg(feature = "gallery")] entry::<gallery::PaxosDecideOnPromise>(),
+    #[cfg(feature = "consensus")] entry::<consensus::PaxosDuel>(),
     #[cfg(feature = "gallery")] entry::<gallery::PaxosNoQuorum>(),
     #[cfg(feature = "gallery")] entry::<gallery::PaxosNumberVsValue>(),
     #[cfg(feature = "gallery")] entry::<gallery::PaxosPromiseWithoutVote>(),

@@ -5,6 +5,7 @@
 //! | `logless_reconfig` | MongoDB's membership changes outside the log |
 //! | `multi_paxos` | a log of instances of Paxos with one leader |
 //! | `paxos` | single-decree Paxos |
+//! | `paxos_duel` | the livelock of Paxos, and its cure |
 //! | `raft` | Raft |
 //! | `raft_timers` | the heartbeats and timeouts of Raft |
 //! | `etcd_election` | the elections of etcd, as its servers log them |
@@ -18,6 +19,7 @@ pub mod etcd_raft;
 pub mod logless_reconfig;
 pub mod multi_paxos;
 pub mod paxos;
+pub mod paxos_duel;
 pub mod raft;
 pub mod raft_timers;
 pub mod tally;
@@ -29,6 +31,7 @@ pub use etcd_raft::{EtcdRaft, GuardedEtcdRaft};
 pub use logless_reconfig::LoglessReconfig;
 pub use multi_paxos::MultiPaxos;
 pub use paxos::Paxos;
+pub use paxos_duel::PaxosDuel;
 pub use raft::Raft;
 pub use raft_timers::RaftTimers;
 pub use viewstamped::Viewstamped;

@@ -90,7 +90,9 @@ quorate::protocol! {
         const ALIASES: &'static [&'static str] = &["optimistic-article"];
 
         fn hints(_: &Self::Params, _: &Environment) -> Hints {
-            Hints::default().violated_by_default("the version is written without any validation", None)
+            let reason = "the version is written without any validation, so updates are lost; a compare-and-set cures \
+                          that: `quorate check optimistic -p scheme=compare`";
+            Hints::default().secondary(&["no-raise"]).violated_by_default(reason, None)
         }
     }
 }

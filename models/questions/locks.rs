@@ -23,7 +23,7 @@ pub(super) const TOPICS: &[Topic] = &[
                 "Is SET NX PX safe when the holder pauses?",
                 "No. The key expires, and there are two holders.",
             ),
-            Question::holds("no-stale-write", "the holder pauses")
+            Question::cured("no-stale-write", "the holder pauses")
                 .answers("Does a fencing token make the pause harmless?", "Yes. The resource refuses the stale write."),
             Question::violated("no-wrong-delete", "DEL after expiry")
                 .answers("May a client unlock with DEL?", "No. It may delete the lock of the next holder.")
@@ -72,7 +72,7 @@ pub(super) const TOPICS: &[Topic] = &[
                     "A client checks its lease, and pauses. \
                  It wakes up and writes while another client holds the lock.",
                 ),
-            Question::holds("no-stale-write", "a pause without bound").answers(
+            Question::cured("no-stale-write", "a pause without bound").answers(
                 "Does a fencing token stop the write of an expired lease?",
                 "Yes, once the next holder has written.",
             ),

@@ -10,7 +10,7 @@ pub(super) const TOPICS: &[Topic] = &[
         questions: &[
             Question::violated("no-lost-update", "SET without a condition")
                 .answers("Does GET followed by SET lose updates?", "Yes. Two clients read the same value."),
-            Question::holds("no-lost-update", "compare and set, two clients")
+            Question::cured("no-lost-update", "compare and set, two clients")
                 .answers("Does compare-and-set cure the lost update?", "Yes. The second writer fails, and retries."),
             Question::violated("no-lost-update", "watched after it was read")
                 .answers("May WATCH come after the GET?", "No. It misses a write between the two."),
@@ -34,7 +34,7 @@ pub(super) const TOPICS: &[Topic] = &[
                 "Is it enough to compare the value (ABA)?",
                 "No. It may have changed and changed back, which corrupts a stack.",
             ),
-            Question::holds("one-owner", "pointer and tag, twice each")
+            Question::cured("one-owner", "pointer and tag, twice each")
                 .answers("Does a version number cure ABA?", "Yes, if it never repeats."),
         ],
     },

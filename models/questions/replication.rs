@@ -12,7 +12,7 @@ pub(super) const TOPICS: &[Topic] = &[
                 "Does asynchronous replication lose acknowledged writes at a failover?",
                 "Yes. The new primary may not have received them.",
             ),
-            Question::holds("no-lost-write", "accurate failure detector, synchronous").answers(
+            Question::cured("no-lost-write", "accurate failure detector, synchronous").answers(
                 "Does synchronous replication lose acknowledged writes at a failover?",
                 "No. Every backup has them.",
             ),

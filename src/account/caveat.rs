@@ -66,7 +66,9 @@ impl Caveat {
         };
         match warning {
             Warning::Declared(declared) => caveat.run = declared.run().to_vec(),
-            Warning::Idealised { command, .. } => caveat.command = Some(command.clone()),
+            Warning::Idealised { command, .. } | Warning::Progress { command, .. } => {
+                caveat.command = Some(command.clone())
+            }
             Warning::CannotFail { lines, .. } => {
                 caveat.lines = Some(lines.clone());
                 caveat.quotes.push(lines.clone());
@@ -105,7 +107,9 @@ impl Caveat {
     /// Its code, its run and its command. These lines must not be wrapped.
     pub(crate) fn exhibits(&self) -> Vec<String> {
         let quotes = self.quotes.iter().map(|lines| format!("--> {}:{}  {}", lines.file, lines.line, lines.text));
-        let command = self.command.iter().map(|command| format!("fails without that: {command}"));
+        // No search has shown that progress needs its premise.
+        let label = if self.kind == Kind::Progress { "without that" } else { "fails without that" };
+        let command = self.command.iter().map(|command| format!("{label}: {command}"));
         quotes.chain(self.run.iter().cloned()).chain(command).collect()
     }
 

@@ -6,10 +6,10 @@ use serde::Serialize;
 use super::caveat::Caveat;
 use super::reasons::undecided;
 use crate::caveats::{Kind, Level};
-use crate::cluster::HANDLERS_BEHAVE;
+use crate::cluster::{Entry, HANDLERS_BEHAVE};
 use crate::engine::Verdict;
 use crate::exit::Exit;
-use crate::run::{CheckOutcome, CheckResult, Walked, Warning};
+use crate::run::{CheckOutcome, CheckResult, Walked, Warning, by_importance};
 use crate::text::numbers::counted;
 
 /// Green, yellow or red.
@@ -40,15 +40,25 @@ pub(crate) struct Headline {
 
 impl Headline {
     /// `warning_count` includes the warnings about changes against a base.
-    pub(super) fn of_search(checked: &CheckResult, caveats: &[Caveat], warning_count: usize) -> Option<Self> {
+    pub(super) fn of_search(
+        checked: &CheckResult,
+        entry: Option<&dyn Entry>,
+        caveats: &[Caveat],
+        warning_count: usize,
+    ) -> Option<Self> {
         let outcome = checked.outcome()?;
         let all = || 0..outcome.properties.len();
+        let order = by_importance(&checked.check, entry, &outcome.properties);
         let names = |verdict: Verdict| {
-            let ixs = all().filter(|ix| outcome.verdict(*ix) == verdict && checked.options_for(*ix).is_none());
+            let ixs = order
+                .iter()
+                .copied()
+                .filter(|ix| outcome.verdict(*ix) == verdict && checked.options_for(*ix).is_none());
             Vec::from_iter(ixs.map(|ix| outcome.properties[ix].name.as_str()))
         };
         let violated = names(Verdict::Violated);
         let unreached = names(Verdict::Unreachable);
+        let reached = names(Verdict::Reachable);
         let cut = all().find_map(|ix| if let Verdict::Undecided(cut) = outcome.verdict(ix) { Some(cut) } else { None });
         let is_tested = |ix: &usize| outcome.verdict(*ix) == Verdict::Holds && checked.not_tested(*ix).is_none();
         let holding = all().filter(is_tested).filter(|ix| outcome.properties[*ix].name != HANDLERS_BEHAVE).count();
@@ -59,6 +69,9 @@ impl Headline {
                 ("the result differs from the spec".to_owned(), true)
             }
             (Exit::Differs, _) => ("no verdict, because the model breaks a rule of the search".to_owned(), true),
+            (Exit::Expected, None) if !reached.is_empty() && reached.len() == checked.check.selected.len() => {
+                (format!("{} reachable{}", subject(&reached), with_warnings(warning_count)), true)
+            }
             (Exit::Expected, _) if holding > 0 || cut.is_none() && !checked.tests_nothing() => {
                 let others = if cut.is_some() { "; the others are undecided" } else { "" };
                 (proof(holding, outcome, caveats) + others + &with_warnings(warning_count), cut.is_none())
@@ -116,10 +129,12 @@ fn proof(holding: usize, outcome: &CheckOutcome, caveats: &[Caveat]) -> String {
     };
     sentence.extend(outcome.decisions.cuts().resolution_ms().map(|ms| format!(" with time in steps of {ms} ms")));
     let mut premises = Vec::new();
+    let mut of_progress = Vec::new();
     let mut idle = Vec::new();
     for warning in caveats.iter().filter(|caveat| caveat.level > Level::Detail).filter_map(Caveat::warning) {
         match warning {
             Warning::Idealised { premise, .. } => premises.push(premise.as_str()),
+            Warning::Progress { premise, .. } => of_progress.push(premise.as_str()),
             Warning::CannotFail { property, is_whole: true, .. } => idle.push(property.as_str()),
             _ => {}
         }
@@ -130,6 +145,7 @@ fn proof(holding: usize, outcome: &CheckOutcome, caveats: &[Caveat]) -> String {
         _ => sentence += &format!(", under the {} assumptions above", premises.len()),
     }
     sentence.extend((!idle.is_empty()).then(|| format!(", but {} may test nothing", listed(&idle))));
+    sentence.extend((!of_progress.is_empty()).then(|| format!("; progress assumes that {}", listed(&of_progress))));
     sentence
 }
 

@@ -89,7 +89,12 @@ impl<'a> Account<'a> {
             CheckAccount {
                 result,
                 reasons: reasons(result),
-                headline: Headline::of_search(result, &caveats, warning_count),
+                headline: Headline::of_search(
+                    result,
+                    find_entry(run.catalogue, &result.check.instance.protocol),
+                    &caveats,
+                    warning_count,
+                ),
                 tone: Tone::of(result.exit(), warning_count),
                 caveats,
                 is_explained: run.followup.explains(index) || has_only_missed(result),

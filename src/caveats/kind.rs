@@ -115,6 +115,9 @@ kinds! {
     Idealised, "idealised", Note,
         "A property holds because a parameter assumes a known failure away",
         "run the command that shows the failure";
+    Progress, "progress", Note,
+        "Liveness holds where faults end, or within a bound such as a last ballot",
+        "run the command that does without that";
     Assumes, "assumes", Note,
         "The verdicts rest on something that was not checked",
         "make sure that it is true of the real system";

@@ -3,7 +3,7 @@
 use super::Session;
 use crate::exit::Exit;
 use crate::program;
-use crate::project::find;
+use crate::project::{find, profile};
 use crate::report::incidents::Summary;
 use crate::report::{self, Detail};
 use crate::run::{CheckResult, Job};
@@ -11,7 +11,7 @@ use crate::run::{CheckResult, Job};
 /// The text for a person who has typed only the program's name. `None` if that is a request to check specs: in a
 /// project, in CI, or with a variable that configures checks.
 pub(super) fn greeting(session: &Session<'_>) -> Option<String> {
-    let configures = |name: &String| (name == "CI" || name.starts_with("QUORATE_")) && session.variable(name).is_some();
+    let configures = |name: &String| (name == "CI" || profile::is_setting(name)) && session.variable(name).is_some();
     if find::is_in_project(session.workspace()) || session.variables.keys().any(configures) {
         return None;
     }

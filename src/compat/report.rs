@@ -8,8 +8,8 @@ pub(crate) mod root {
     use crate::cluster::Entry;
     use crate::exit::Exit;
     use crate::report::{
-        Detail, Layout, ReportFormat, Table, failure_report, find_format, shared_caveats, single_report, starter_from,
-        status_word, sweeps_within, total_line,
+        Detail, Layout, ReportFormat, Runs, Table, failure_report, find_format, shared_caveats, single_report,
+        starter_from, status_word, sweeps_within, total_line,
     };
     use crate::spec::CheckRequest;
     use crate::system::PropertyCard;
@@ -134,7 +134,11 @@ pub(crate) mod root {
 
     /// Like [`single`], at the given level of detail.
     pub fn single_in(checked: &Checked, detail: Detail) -> String {
-        single_report(&Account::of(RunResult::of_checks(&[checked.into()])).checks[0], Layout::of(detail))
+        single_report(
+            &Account::of(RunResult::of_checks(&[checked.into()])).checks[0],
+            Runs::Violations,
+            Layout::of(detail),
+        )
     }
 
     /// One word for how a check ended.

@@ -33,6 +33,8 @@ pub struct Question {
     pub check: &'static str,
     pub property: &'static str,
     pub verdict: Verdict,
+    /// Whether its check shows how to keep the property, so that a violation refers to it.
+    pub is_cure: bool,
     pub famous: Option<Famous>,
 }
 
@@ -47,7 +49,11 @@ pub struct Famous {
 
 impl Question {
     pub const fn holds(property: &'static str, check: &'static str) -> Self {
-        Self { text: "", answer: "", check, property, verdict: Verdict::Holds, famous: None }
+        Self { text: "", answer: "", check, property, verdict: Verdict::Holds, is_cure: false, famous: None }
+    }
+
+    pub const fn cured(property: &'static str, check: &'static str) -> Self {
+        Self { is_cure: true, ..Self::holds(property, check) }
     }
 
     pub const fn violated(property: &'static str, check: &'static str) -> Self {

@@ -162,6 +162,13 @@ pub(crate) fn shipped_about(protocol: &str) -> impl Iterator<Item = PathBuf> {
     about.map(|(name, _)| Path::new(SHIPPED).join(name))
 }
 
+/// The built-in checks of a protocol, without incidents.
+#[cfg(feature = "commands")]
+pub(crate) fn shipped_checks(workspace: Workspace<'_>, protocol: &str) -> Vec<CheckRequest> {
+    let files = Vec::from_iter(shipped_about(protocol).filter(|file| stem(file) == protocol));
+    checks_in(workspace, &files).unwrap_or_default()
+}
+
 /// Whether some of these specs are built in.
 pub(crate) fn are_shipped(files: &[PathBuf]) -> bool {
     files.iter().any(|file| file.starts_with(SHIPPED))

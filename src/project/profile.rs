@@ -32,6 +32,13 @@ pub(crate) fn variable<'v>(variables: &'v Variables, name: &str) -> Option<&'v s
     variables.get(name).map(|value| value.trim()).filter(|value| !value.is_empty())
 }
 
+/// Whether a variable names a profile or sets one of its keys. The others describe the machine, such as its Python.
+#[cfg(feature = "commands")]
+pub(crate) fn is_setting(name: &str) -> bool {
+    let is_key = |key: &str| PROFILE_KEYS.iter().chain(LEVEL_KEYS.iter()).any(|known| known.eq_ignore_ascii_case(key));
+    name == PROFILE || name.strip_prefix(PREFIX).is_some_and(is_key)
+}
+
 /// The name of the profile: the `chosen` one, or that in the environment.
 pub(super) fn name<'n>(chosen: Option<&'n str>, variables: &'n Variables) -> Option<&'n str> {
     chosen.or_else(|| variable(variables, PROFILE))

@@ -50,10 +50,39 @@ impl<'s> Recipes<'s> {
             .unwrap_or_else(|_| Self { workspace, entry, checks: Vec::new() })
     }
 
+    /// All checks. One of the project replaces a built-in one with the same name.
+    pub(super) fn into_checks(self) -> Vec<CheckRequest> {
+        let is_shipped = |check: &CheckRequest| check.place.iter().any(|(file, _)| find::are_shipped(&[file.into()]));
+        let (mut shipped, own): (Vec<_>, Vec<_>) = self.checks.into_iter().partition(is_shipped);
+        shipped.retain(|check| own.iter().all(|other| other.name != check.name));
+        [own, shipped].concat()
+    }
+
+    /// The property that the run of a deviation should violate: one of the `wanted` ones, or the harm that follows
+    /// from a broken inner invariant. If no check shows either, it is the one that the deviation declares.
+    fn aim(&self, card: &DeviationCard, wanted: &[String]) -> Option<String> {
+        let cards = self.entry.properties();
+        let all = || cards.iter().map(|card| card.name.as_str());
+        let is_shown = |property: &&str| !self.violating(card, Some(property)).is_empty();
+        let asked = wanted.iter().filter_map(|name| named(name, all())).find(is_shown);
+        let harm = || {
+            let hints = self.entry.hints(&self.checks(card).first()?.instance);
+            let is_small =
+                |property: &str| self.violating(card, Some(property)).iter().any(|it| it.size == Size::Small);
+            card.breaks.filter(|own| hints.is_secondary(own))?;
+            all().find(|property| !hints.is_secondary(property) && is_small(property))
+        };
+        asked.or_else(harm).or(card.breaks).map(str::to_owned)
+    }
+
     /// The checks that reveal a deviation, the smallest first; for one that breaks nothing, all checks of it.
     pub(crate) fn checks(&self, card: &DeviationCard) -> Vec<&CheckRequest> {
+        self.violating(card, card.breaks)
+    }
+
+    fn violating(&self, card: &DeviationCard, property: Option<&str>) -> Vec<&CheckRequest> {
         let alone = self.checks.iter().filter(|check| check.instance.deviations == [card.name]);
-        let reveals = |check: &&CheckRequest| card.breaks.is_none_or(|property| check.expects_violation(property));
+        let reveals = |check: &&CheckRequest| property.is_none_or(|property| check.expects_violation(property));
         let mut checks: Vec<&CheckRequest> = alone.filter(reveals).collect();
         checks.arrange_by_key(|check| check.size);
         checks
@@ -85,11 +114,11 @@ impl<'s> Recipes<'s> {
     }
 
     /// The options for the smallest known instance that reveals a deviation. `None` if options cannot express any.
-    pub(crate) fn options(&self, card: &DeviationCard) -> Option<ModelOptions> {
+    pub(crate) fn options(&self, card: &DeviationCard, property: Option<&str>) -> Option<ModelOptions> {
         let is_same = |built: &CheckRequest, check: &CheckRequest| {
             (&built.instance, built.fairness, built.reductions) == (&check.instance, check.fairness, check.reductions)
         };
-        self.checks(card).into_iter().find_map(|check| {
+        self.violating(card, property).into_iter().find_map(|check| {
             let args = ModelOptions::of(check, self.entry);
             let built = args.check(self.workspace, &check.instance.protocol).ok()?;
             is_same(&built, check).then_some(args)
@@ -98,8 +127,8 @@ impl<'s> Recipes<'s> {
 
     /// The command line that reveals a deviation.
     pub(crate) fn command(&self, card: &DeviationCard) -> Option<String> {
-        let properties: Vec<String> = card.breaks.map(str::to_owned).into_iter().collect();
-        Some(self.options(card)?.command(program::target(self.entry), &properties))
+        let aim = self.aim(card, &[]);
+        Some(self.options(card, aim.as_deref())?.command(program::target(self.entry), aim.as_slice()))
     }
 }
 
@@ -113,10 +142,12 @@ pub(crate) fn complete(
     let entry = workspace.entry(protocol)?;
     let name = named(given.only_deviation()?, entry.deviations().iter().map(|card| card.name))?;
     let card = entry.deviations().iter().find(|card| card.name == name)?;
-    let options = Recipes::as_far_as_readable(workspace, entry).options(card)?.keep_going(given.keeps_going());
+    let recipes = Recipes::as_far_as_readable(workspace, entry);
+    let aim = recipes.aim(card, properties);
+    let options = recipes.options(card, aim.as_deref())?.keep_going(given.keeps_going());
     let mut properties = properties.to_vec();
     if properties.is_empty() && !options.keeps_going() {
-        properties.extend(card.breaks.map(str::to_owned));
+        properties.extend(aim);
     }
     let command = options.command(program::target(entry), &properties);
     note(&format!("this is the smallest instance known to reveal `{name}`\n  {command}"));

@@ -13,6 +13,7 @@ use super::workspace::Workspace;
 use crate::caveats::Levels;
 use crate::cluster::Entry;
 use crate::engine::Method;
+use crate::program;
 use crate::spec::{CheckRequest, ParsedSpec, Profile, Settings, Size, nearest};
 use crate::text::shell::shell_word;
 
@@ -57,10 +58,28 @@ pub(crate) struct CheckPlan<'a> {
     pub(crate) model: Option<ModelOptions>,
     /// Set if the only spec is an incident.
     pub(crate) incident: Option<ParsedSpec>,
+    /// Whether the checks were selected among those of a protocol, and not of a spec.
+    pub(crate) is_of_protocol: bool,
     protocols: Protocols<'a>,
 }
 
+/// More checks of a protocol than this are listed without their runs.
+const SHOWN_MAX: usize = 3;
+
 impl CheckPlan<'_> {
+    /// Whether these are a few named checks of a protocol, each of which gets a report with its run.
+    pub(crate) fn is_shown_in_full(&self) -> bool {
+        self.is_of_protocol && self.checks.len() <= SHOWN_MAX
+    }
+
+    /// Whether the report may print the run of a witness.
+    #[cfg(feature = "commands")]
+    pub(crate) fn shows_witnesses(&self) -> bool {
+        let has_witness = |check: &CheckRequest| self.entry(check).properties().iter().any(|it| it.kind.is_witness());
+        self.is_shown_in_full()
+            || self.model.is_some() && self.are_properties_named() && self.checks.iter().any(has_witness)
+    }
+
     /// The protocol of one of the checks, with the selected properties.
     pub(crate) fn entry(&self, check: &CheckRequest) -> &dyn Entry {
         self.protocols.entry(check)
@@ -198,7 +217,13 @@ impl Selection {
             check.levels = of_project.levels.clone().then(&check.levels).then(&of_command.levels);
             check
         };
-        let mut checks = if let Some(protocol) = protocol {
+        let owner = protocol.and_then(|name| workspace.entry(name)).filter(|_| self.is_filtered());
+        let mut checks = if let Some(entry) = owner {
+            let selected;
+            (selected, larger_count) = self.checks_of(workspace, entry, &profile)?;
+            inputs.extend(selected.iter().filter_map(|check| Some(PathBuf::from(&check.place.as_ref()?.0))));
+            selected.into_iter().map(|check| configured(check, &profile, &of_run)).collect()
+        } else if let Some(protocol) = protocol {
             if let Some(sentence) = workspace.entry(protocol).and_then(unknown_target) {
                 return Err(Error::Usage(sentence));
             }
@@ -265,7 +290,44 @@ impl Selection {
             }
         }
         let protocols = Protocols::select(workspace, &properties, &mut checks)?;
-        Ok(CheckPlan { checks, larger_count, profile, inputs, model, incident, protocols })
+        Ok(CheckPlan {
+            checks,
+            larger_count,
+            profile,
+            inputs,
+            model,
+            incident,
+            is_of_protocol: owner.is_some(),
+            protocols,
+        })
+    }
+
+    /// Whether the command line selects among checks.
+    fn is_filtered(&self) -> bool {
+        let Profile { sizes, tags, skip_tags, .. } = &self.overrides;
+        sizes.is_some() || tags.is_some() || skip_tags.is_some() || !self.names.is_empty()
+    }
+
+    /// The selected checks of a protocol, and how many are left out only because no size was chosen.
+    fn checks_of(
+        &self,
+        workspace: Workspace<'_>,
+        entry: &dyn Entry,
+        profile: &Profile,
+    ) -> Result<(Vec<CheckRequest>, usize), Error> {
+        let all = recipes::Recipes::of(workspace, entry)?.into_checks();
+        // A whole name means that check, of any size, and not the longer names that contain it.
+        if !self.names.is_empty() && self.names.iter().all(|name| all.iter().any(|check| check.name == *name)) {
+            return Ok((all.into_iter().filter(|check| self.names.contains(&check.name)).collect(), 0));
+        }
+        let wanted = Wanted { names: &self.names, profile };
+        let (selected, left_out): (Vec<_>, Vec<_>) = all.into_iter().partition(|check| wanted.takes(check));
+        if selected.is_empty() {
+            let list = format!("`{} show {} --verbose` lists its checks", program::name(), program::target(entry));
+            return Err(Error::NothingSelected(format!("{}\n  {list}", wanted.nothing_selected(&left_out))));
+        }
+        let larger = left_out.iter().filter(|check| profile.sizes.is_none() && wanted.lacks_only_size(check));
+        Ok((selected, larger.count()))
     }
 
     /// The protocol to check, if the target is a protocol and not a spec.
@@ -276,16 +338,17 @@ impl Selection {
             workspace.entry(target).is_some_and(|entry| is_exact(entry) || !workspace.path(target).exists())
         };
         let named = self.targets.iter().map(String::as_str).find(is_protocol);
-        let Profile { sizes, tags, skip_tags, .. } = &self.overrides;
-        let is_filtered = sizes.is_some() || tags.is_some() || skip_tags.is_some() || !self.names.is_empty();
         let usage = |sentence: String| Err(Error::Usage(sentence));
         match named {
             Some(name) if self.targets.len() > 1 => {
                 usage(format!("`{name}` is a protocol and must be checked alone; use specs to check several"))
             }
-            Some(name) if self.purpose == Purpose::Locks || is_filtered => {
-                usage(format!("`{name}` is a protocol: --size, --tag, --name and --update-lock apply only to specs"))
+            Some(name) if self.purpose == Purpose::Locks => {
+                usage(format!("`{name}` is a protocol: --update-lock applies only to specs"))
             }
+            Some(name) if self.is_filtered() && self.model.is_any_given() => usage(format!(
+                "--name, --size and --tag select checks of `{name}`, which have their own parameters and faults\n  run the check alone: it prints its options, which you can then change"
+            )),
             None if self.model.is_any_given() => usage(
                 "parameters, deviations and faults need the name of a protocol: `quorate check PROTOCOL …`".to_owned(),
             ),

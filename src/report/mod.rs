@@ -59,7 +59,7 @@ pub use terminal::detail::{Detail, counterexample};
 pub(crate) use terminal::failures::failure_report;
 #[cfg(feature = "commands")]
 pub(crate) use terminal::failures::failure_reports;
-pub(crate) use terminal::single::single_report;
+pub(crate) use terminal::single::{Runs, single_report};
 pub use terminal::table::Table;
 pub(crate) use terminal::table::{status_word, total_line};
 #[cfg(feature = "commands")]
@@ -69,6 +69,7 @@ pub(crate) use {
     formats::format::REPORT_FORMATS,
     formats::html::trace_page,
     formats::markdown::{Artifact, labelled_page, report_with_artifacts},
+    terminal::questions::{named_report, see_also},
     terminal::start::{families, invitation},
     terminal::summary::{larger_note, summary},
 };

@@ -5,9 +5,11 @@ use super::judge::Failure;
 use super::warning::{Warning, is_proved};
 use crate::cluster::Entry;
 use crate::engine::Verdict;
-use crate::model::Caution;
+use crate::model::{Caution, Environment, Hints};
 use crate::program;
+use crate::project::ModelOptions;
 use crate::spec::CheckRequest;
+use crate::system::{FairClass, Level, PropertyCard, ShowsIn};
 
 /// What to say before a check without options that takes long.
 pub(crate) fn note_on_size(check: &CheckRequest, entry: &dyn Entry) -> Option<String> {
@@ -23,7 +25,61 @@ fn command(entry: &dyn Entry, options: &str) -> String {
     format!("{} check {} {options}", program::name(), program::target(entry))
 }
 
+/// For each kind of fault that ends: that premise, and the environment in which the fault lasts.
+fn lasting_faults(environment: &Environment, hints: &Hints) -> Vec<(&'static str, Environment)> {
+    let Environment { crashes, partitions, pauses, .. } = environment;
+    let mut all = Vec::new();
+    if crashes.total.allows_any() && crashes.restart && hints.has_recovery() {
+        let mut lasting = environment.clone();
+        lasting.crashes.restart = false;
+        all.push(("every crashed node restarts", lasting));
+    }
+    if partitions.total.allows_any() && partitions.heal {
+        let mut lasting = environment.clone().with_fault_options(|options| options.longest_partition = None);
+        lasting.partitions.heal = false;
+        all.push(("every partition heals", lasting));
+    }
+    if pauses.total.allows_any() && pauses.resume {
+        let mut lasting = environment.clone();
+        lasting.pauses.resume = false;
+        lasting.pauses.longest = None;
+        all.push(("every pause ends", lasting));
+    }
+    all
+}
+
 impl CheckResult {
+    /// Notes what the deadlock and liveness properties that hold rest on, each with the command that does without it.
+    pub(crate) fn name_premises_of_progress(&mut self, entry: &dyn Entry) {
+        let check = &self.check;
+        let Some(outcome) = self.outcome().filter(|_| check.programs.is_none()) else { return };
+        let holds = |ix: &usize| outcome.verdict(*ix) == Verdict::Holds && self.not_tested(*ix).is_none();
+        let holding = (0..outcome.properties.len()).filter(holds).map(|ix| &outcome.properties[ix]);
+        let live =
+            Vec::from_iter(holding.filter(|it| matches!(it.kind.shows_in(), ShowsIn::Deadlock | ShowsIn::Graph)));
+        let hints = entry.hints(&check.instance);
+        let mut premises = Vec::new();
+        // Without fairness for the ends of faults, a property already covers the runs in which they last.
+        let counts_on_ends = |card: &&PropertyCard| {
+            !card.kind.assumes_fairness()
+                || check.fairness.over(card.fairness).of(FairClass::Restarts) != Level::Nothing
+        };
+        if live.iter().any(counts_on_ends) {
+            for (premise, environment) in lasting_faults(&check.instance.environment, &hints) {
+                let mut lasting = check.clone();
+                lasting.instance.environment = environment;
+                let command = ModelOptions::of(&lasting, entry).command(program::target(entry), &check.selected);
+                premises.push(Warning::Progress { premise: premise.to_owned(), command });
+            }
+        }
+        if let Some(own) = hints.progress_premise().filter(|own| live.iter().any(|card| card.name == own.property)) {
+            premises.push(Warning::Progress { premise: own.premise.to_owned(), command: own.command.to_owned() });
+        }
+        if let CheckConclusion::Searched(outcome) = &mut self.conclusion {
+            outcome.warnings.extend(premises);
+        }
+    }
+
     /// Notes the properties that are off, what a proof assumes, and why the defaults are violated. A witness that is off
     /// is missed only if a spec expects it, or if it is among the `named` properties.
     pub(crate) fn apply_hints(&mut self, entry: &dyn Entry, named: &[String]) {

@@ -61,7 +61,7 @@ pub(crate) use hints::note_on_size;
 pub(crate) use interrupt::Hurry;
 pub use judge::Failure;
 pub(crate) use judge::{failures_of, lockable_counts};
-pub(crate) use rank::Rank;
+pub(crate) use rank::{Rank, by_importance};
 pub(crate) use restrictions::restrictions_of;
 pub use runner::Runner;
 pub(crate) use runner::{EventListener, RunEvent};

@@ -2,7 +2,10 @@
 
 use super::checked::CheckResult;
 use super::judge::Failure;
-use crate::cluster::HANDLERS_BEHAVE;
+use crate::cluster::{Entry, HANDLERS_BEHAVE};
+use crate::sort::Arrange;
+use crate::spec::CheckRequest;
+use crate::system::PropertyCard;
 use crate::trace::Trace;
 
 /// The rank of a violation. The fields are compared in their order.
@@ -55,4 +58,16 @@ impl Rank {
     pub(crate) fn is_bug(self) -> bool {
         self.fails() && !self.has_deviation
     }
+}
+
+/// The indices of a check's properties, the main one first: what its deviations are meant to break, then the others as
+/// the protocol declares them. Inner invariants come last.
+pub(crate) fn by_importance(check: &CheckRequest, entry: Option<&dyn Entry>, cards: &[PropertyCard]) -> Vec<usize> {
+    let hints = entry.map(|entry| entry.hints(&check.instance)).unwrap_or_default();
+    let deviations = entry.into_iter().flat_map(|entry| entry.deviations());
+    let active = deviations.filter(|card| check.instance.deviations.iter().any(|name| name == card.name));
+    let aims = Vec::from_iter(active.filter_map(|card| card.breaks));
+    let mut order = Vec::from_iter(0..cards.len());
+    order.arrange_by_key(|ix| (hints.is_secondary(&cards[*ix].name), !aims.contains(&cards[*ix].name.as_str()), *ix));
+    order
 }

@@ -102,6 +102,9 @@ pub enum Warning {
     /// A parameter assumes a known failure away, which `command` shows.
     #[doc(hidden)]
     Idealised { premise: String, command: String },
+    /// Deadlock and liveness properties hold under a premise, which `command` does without.
+    #[doc(hidden)]
+    Progress { premise: String, command: String },
     /// No made-up state fails the whole invariant, or the assertion in `lines`. The fields in `constant` never change.
     #[doc(hidden)]
     CannotFail { property: String, lines: Lines, is_whole: bool, constant: Vec<String> },
@@ -137,6 +140,7 @@ impl Warning {
             Self::Known { warning, .. } => warning.kind(),
             Self::Tested { .. } => Kind::Tested,
             Self::Idealised { .. } => Kind::Idealised,
+            Self::Progress { .. } => Kind::Progress,
             Self::CannotFail { .. } => Kind::CannotFail,
             Self::RulesOut { .. } => Kind::RulesOut,
         }
@@ -241,6 +245,7 @@ impl fmt::Display for Warning {
             }
             Self::Declared(caveat) => caveat.fmt(f),
             Self::Idealised { premise, .. } => write!(f, "assumes: {premise}"),
+            Self::Progress { premise, .. } => write!(f, "progress assumes: {premise}"),
             Self::RulesOut { property, example } => write!(f, "{property} rules out {example}"),
             Self::CannotFail { property, lines, is_whole, constant } => {
                 let part = if *is_whole { String::new() } else { format!("line {} of ", lines.line) };

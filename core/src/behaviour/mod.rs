@@ -175,6 +175,10 @@ pub(crate) trait Behaviour: Send + Sync {
     fn closed(&self, _node: usize, _peer: usize) -> Option<u32> {
         None
     }
+    /// The [notice](crate::model::Protocol::crash_notice) that `node` sends to `peer` as it crashes for good.
+    fn crash_notice(&self, _node: usize, _peer: usize) -> Option<u32> {
+        None
+    }
     /// What a crash may leave of a save.
     fn tear(&self, before: Option<u32>, saved: u32) -> Vec<u32>;
     /// The storage `to` with one part taken from `from`.

@@ -72,6 +72,8 @@ pub(crate) struct Outline {
     pub(crate) pools: Vec<(usize, usize)>,
     /// Whether timers may wait for answers.
     pub(crate) awaits_answers: bool,
+    /// Whether the protocol has a [notice](crate::model::Protocol::crash_notice) of crashes.
+    pub(crate) has_crash_notices: bool,
     /// The marks that a dynamic protocol uses.
     pub(crate) marks: Vec<Mark>,
     /// The nodes that learn the number of each restart.
@@ -140,6 +142,7 @@ pub(crate) enum Declaration<'a> {
     Connection(usize, usize),
     Pool(usize, usize),
     AwaitsAnswers,
+    CrashNotices,
     #[cfg(feature = "dynamic")]
     CountsRestarts(usize),
     #[cfg(feature = "dynamic")]
@@ -194,6 +197,7 @@ impl Outline {
                 Declaration::Connection(one, other) => outline.connections.push((one, other)),
                 Declaration::Pool(one, other) => outline.pools.push((one, other)),
                 Declaration::AwaitsAnswers => outline.awaits_answers = true,
+                Declaration::CrashNotices => outline.has_crash_notices = true,
                 #[cfg(feature = "dynamic")]
                 Declaration::CountsRestarts(node) => outline.counting_restarts.push(node),
                 #[cfg(feature = "dynamic")]

@@ -398,6 +398,9 @@ impl<P: Protocol> Behaviour for Typed<P> {
                 }
             }
         }
+        if self.0.crash_notice().is_some() {
+            add(Declaration::CrashNotices);
+        }
         if const { P::AWAITED.is_some() } {
             add(Declaration::AwaitsAnswers);
         }
@@ -460,6 +463,11 @@ impl<P: Protocol> Behaviour for Typed<P> {
     fn closed(&self, node: usize, peer: usize) -> Option<u32> {
         let msg = self.0.closed(Id::from(node.min(peer)), Id::from(node.max(peer)))?;
         Some(self.data().number(Kind::Message, &Envelope { src: Id::from(peer), dst: Id::from(node), msg }))
+    }
+
+    fn crash_notice(&self, node: usize, peer: usize) -> Option<u32> {
+        let msg = self.0.crash_notice()?;
+        Some(self.data().number(Kind::Message, &Envelope { src: Id::from(node), dst: Id::from(peer), msg }))
     }
 
     fn tear(&self, before: Option<u32>, saved: u32) -> Vec<u32> {

@@ -34,7 +34,7 @@ pub(super) fn of(steps: &Steps) -> Vec<Feature> {
         assume: _,
     } = rules.environment();
     // The reductions take the targets of faults, restarts and delays from the steps of the nodes.
-    let Crashes { total: crashes, at_once, in_flight, of_roles: _, restart: _ } = crashes;
+    let Crashes { total: crashes, at_once, in_flight, of_roles: _, restart } = crashes;
     let Pauses { total: pauses, longest, resume, of_roles: _ } = pauses;
     let Partitions { total: partitions, heal, in_flight: across_sides, sides: _, of_roles: _ } = partitions;
     let clocks = match time {
@@ -76,6 +76,7 @@ pub(super) fn of(steps: &Steps) -> Vec<Feature> {
         Feature::CrashesAtOnce => at_once.bound().is_some(),
         Feature::LossAtCrash => *in_flight != InFlightAtCrash::Kept,
         Feature::CrashesWithinSteps => rules.interrupts_steps(),
+        Feature::CrashNotices => outline.has_crash_notices && crashes.allows_any() && !restart,
         Feature::DiskFaults => {
             [lost_saves, torn_saves, failed_saves, power_failures].iter().any(|fault| fault.total.allows_any())
         }

@@ -75,7 +75,8 @@
 //! A node that is down has no state, so properties see only its storage. (In stateright they still see its memory.)
 //! Depending on the environment, messages to it either wait for its restart, or are lost at the crash and while it is
 //! down. `crashes.total` limits crashes over the whole run, and `at_once` limits the nodes that are down at the same
-//! time. A node may crash more than once.
+//! time. A node may crash more than once. Without restarts, a crash sends the protocol's `crash_notice`, if it has one, to
+//! all other nodes. That is an ordinary message.
 //!
 //! The last save is the last step that changed a node's storage. With a budget of n lost saves, a save is at risk until
 //! the node saves n more times or crashes. Each lost save costs one unit of the budget. Earlier storage is tracked only

@@ -300,6 +300,18 @@ impl Decisions {
         self.lengthened = self.lengthened.with(property_ix);
     }
 
+    /// See [`Answer::stopped_at_violation`](crate::settle::Answer::stopped_at_violation).
+    pub(crate) fn call_limits_stops(&mut self) {
+        let is_limit = |reason| matches!(reason, StopReason::States | StopReason::Depth);
+        for search in &mut self.searches {
+            if matches!(search.ended, Ended::Cut(reason) if is_limit(reason)) {
+                search.ended = Ended::Stopped;
+            }
+            search.graph_cut =
+                search.graph_cut.map(|reason| if is_limit(reason) { StopReason::Stopped } else { reason });
+        }
+    }
+
     /// Removes a finding that is none. No search then answers for its property.
     pub(crate) fn withdraw(&mut self, property_ix: usize) {
         self.findings[property_ix] = None;

@@ -19,6 +19,20 @@ pub struct Hints {
     off: Vec<(&'static [&'static str], &'static str)>,
     caution: Option<Caution>,
     idealisations: Vec<Idealisation>,
+    secondary: &'static [&'static str],
+    progress_premise: Option<ProgressPremise>,
+    has_no_recovery: bool,
+}
+
+/// A bound of the model on which a property about progress rests.
+#[derive(Clone, Copy, Debug)]
+#[doc(hidden)]
+pub struct ProgressPremise {
+    pub property: &'static str,
+    /// It follows "assumes that".
+    pub premise: &'static str,
+    /// A whole command line, because it takes another model to lift the bound.
+    pub command: &'static str,
 }
 
 /// See [`Hints::assumes_if`].
@@ -61,6 +75,39 @@ impl Hints {
     /// Declares that a check without options takes long, and the options of a quick one.
     pub fn large_by_default(self, remedy: &'static str) -> Self {
         Self { caution: Some(Caution::Large { remedy }), ..self }
+    }
+
+    /// Declares the properties whose violation does not show the harm, such as inner invariants. Reports lead with others.
+    #[doc(hidden)]
+    pub fn secondary(self, properties: &'static [&'static str]) -> Self {
+        Self { secondary: properties, ..self }
+    }
+
+    /// See [`ProgressPremise`].
+    #[doc(hidden)]
+    pub fn progress_assumes(self, property: &'static str, premise: &'static str, command: &'static str) -> Self {
+        Self { progress_premise: Some(ProgressPremise { property, premise, command }), ..self }
+    }
+
+    /// Declares that a crashed node never takes part again, so that progress does not rest on its restart.
+    #[doc(hidden)]
+    pub fn without_recovery(self) -> Self {
+        Self { has_no_recovery: true, ..self }
+    }
+
+    #[doc(hidden)]
+    pub fn is_secondary(&self, property: &str) -> bool {
+        self.secondary.contains(&property)
+    }
+
+    #[doc(hidden)]
+    pub fn progress_premise(&self) -> Option<ProgressPremise> {
+        self.progress_premise
+    }
+
+    #[doc(hidden)]
+    pub fn has_recovery(&self) -> bool {
+        !self.has_no_recovery
     }
 
     /// The options that test a property, if it is off.

@@ -55,7 +55,7 @@ pub use environment::{
 };
 #[doc(hidden)]
 pub use environment::{Defaults, FAULTS, Fault, FaultSetting};
-pub use hints::{Caution, Hints, Idealisation};
+pub use hints::{Caution, Hints, Idealisation, ProgressPremise};
 pub use history::{Cause, Facts, History, Step};
 pub use log_invariant::LogInvariant;
 pub use observable::Measure;

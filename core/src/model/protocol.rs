@@ -78,6 +78,13 @@ pub trait Protocol: Sized + Send + Sync + 'static {
         None
     }
 
+    /// A perfect failure detector for nodes that stay down: the message that such a node sends to all others as it
+    /// crashes. A node that restarts can send it in `on_start`.
+    #[doc(hidden)]
+    fn crash_notice(&self) -> Option<<Self::Actor as Actor>::Msg> {
+        None
+    }
+
     /// Whether two nodes talk through a pool of connections, so that their messages arrive in any order even on the
     /// network `Fifo`. `one` has the lower id.
     fn has_pool(&self, one: Id, other: Id) -> bool {

@@ -1,12 +1,13 @@
 //! The results of [`answer`](super::answer).
 
 use std::ops::Deref;
+use std::sync::Arc;
 use std::time::Duration;
 
 use crate::auto::Decided;
 use crate::engine::{Attempt, Decisions, Ended, Method, SearchRun, Statistics, StopReason};
 use crate::model::Environment;
-use crate::system::{Caveat, Oversight, PropertySet};
+use crate::system::{Caveat, Explain, Oversight, PropertySet};
 
 /// Decisions that account for the discarded runs. Reports and pages accept no others, and cannot change a verdict.
 #[derive(Clone, Debug)]
@@ -109,6 +110,22 @@ impl Answer {
     /// The verdicts, with what the proofs of the reductions have covered.
     pub fn decided(&self) -> &Decided {
         &self.decided
+    }
+
+    /// For a search whose limits on states and depth only bound its work after a violation. What they leave undecided
+    /// is reported as stopped, since the user has not set them.
+    #[must_use]
+    pub fn stopped_at_violation(mut self) -> Self {
+        self.decided.decisions_mut().call_limits_stops();
+        self
+    }
+
+    /// Takes the findings of these properties from another answer, about `system` in the same environment.
+    pub fn adopt_findings(&mut self, other: &Self, properties: PropertySet, system: &Arc<dyn Explain>) {
+        let theirs = other.decided.decisions();
+        let found =
+            properties.filter(|ix| theirs.findings()[ix].is_some() && other.settlement.environment_of(ix).is_none());
+        self.decided.decisions_mut().adopt(theirs, found, system);
     }
 
     /// The verdicts, and the rest.

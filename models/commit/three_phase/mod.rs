@@ -18,10 +18,12 @@
 //! # How crashes are noticed
 //!
 //! The papers assume what today is called a perfect failure detector: timeouts that are never wrong. With `detector =
-//! "perfect"` a crashed node never takes part again. Its `restart` step is the moment from which the crash can be
-//! detected: it sends a notice to each node, on a FIFO channel, behind all its earlier messages. So no live node is
-//! suspected, and every crashed node is eventually suspected, but only after its messages to that node have arrived.
-//! Different nodes detect the crash at different moments.
+//! "perfect"` a crashed node sends a notice to each node, on a FIFO channel, behind all its earlier messages. So no live
+//! node is suspected, and every crashed node is eventually suspected, but only after its messages to that node have
+//! arrived. Different nodes detect the crash at different moments.
+//!
+//! A node that stays down sends the notices as it crashes. Where a check allows restarts, it sends them in its restart
+//! step, and does nothing else: a crashed node never takes part again.
 //!
 //! With real synchrony a crash is detected when no message of the crashed node is in flight to *any* node. The notices
 //! guarantee less, so the protocol relies on this rule: a participant that has answered a backup ignores all earlier
@@ -111,7 +113,7 @@ quorate::protocol! {
     source "Skeen, Nonblocking Commit Protocols (1981); Bernstein, Hadzilacos and Goodman, Concurrency Control and \
             Recovery in Database Systems (1987), 7.5";
     modelled "One transaction, three phases, the termination protocol with any number of backups, permanent crashes. \
-              Three failure detectors: perfect (a restart step marks the detection of a crash), timeouts of one round \
+              Three failure detectors: perfect (every crash is noticed, and no live node suspected), timeouts of one round \
               trip (timed mode), or none (a wait may end at any moment). A multicast is one send per step.";
     left_out "The work of the transaction (a non-deterministic choice between Yes and No), other transactions (they \
               share nothing with this one), recovery (no node waits for it), lost messages (the papers assume none), \
@@ -201,8 +203,14 @@ quorate::protocol! {
             properties::observe(step, facts);
         }
 
+        fn crash_notice(&self) -> Option<Msg> {
+            (self.params.detector == Detector::Perfect).then_some(Msg::Down)
+        }
+
         fn hints(params: &Self::Params, environment: &Environment) -> Hints {
             Hints::default()
+                .without_recovery()
+                .secondary(&["committable-valid", "concurrency-set"])
                 .assumes_if(params.detector == Detector::Perfect, "no live node is ever suspected", "-p detector=none")
                 .off_unless(
                     environment.crashes.total.allows_any(),

@@ -246,6 +246,7 @@ quorate::protocol! {
             let may_crash = |role| crashes.total.allows_any() && is_hit(role);
             let may_restart = |role| may_crash(role) && crashes.restart;
             Hints::default()
+                .secondary(&["coordinator-consistency", "acknowledged-logged"])
                 .off_unless(may_restart("coordinator"), &["commit-after-restart"], "--crashes 1")
                 .off_unless(may_crash("coordinator"), &["prepared-alone"], "--crashes 1")
                 .off_unless(

@@ -23,7 +23,7 @@ pub struct Retry;
 
 impl fmt::Display for Ballot {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "ballot {} of {:?}", self.round, self.proposer)
+        write!(f, "ballot {}.{}", self.round, usize::from(self.proposer))
     }
 }
 

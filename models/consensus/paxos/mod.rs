@@ -1,5 +1,12 @@
 //! Single-decree Paxos: proposers, acceptors and learners agree on one value.
 //!
+//! **Why it works.** Read it backwards. A value is *chosen* when a quorum of acceptors has voted for it in one ballot. So
+//! every later ballot must propose that value again. Its proposer first asks a quorum for their latest votes, and takes
+//! the value of the latest one. The two quorums share an acceptor, so a chosen value is among the answers. Each answer is
+//! also a promise to vote in no earlier ballot, so no earlier ballot can choose a value that the proposer has missed.
+//!
+//! Runs write a ballot as its round and its proposer: 1.0 is below 1.1, which is below 2.0.
+//!
 //! **Source.** Leslie Lamport, [*Paxos Made Simple*] (2001), section 2; quorums of different sizes for the two phases
 //! from Howard, Malkhi, Spiegelman, *Flexible Paxos* (2016).
 //!
@@ -12,16 +19,12 @@
 //! - The moment between a write to the disk and the message that depends on it (section 2.5). A crash in that moment
 //!   looks like a crash after which the message gets lost. The network may delay any message forever, so no run is
 //!   missing.
-//! - The choice of a distinguished proposer (2.4) and the hint that a ballot is overtaken (2.5). Both only save work:
-//!   here a proposer retries whenever its timer fires.
+//! - The hint that a ballot is overtaken (2.5). It only saves work: here a proposer retries whenever its timer fires.
 //! - More promises than a quorum. Another quorum, which contains the latest vote, shows the proposer the same.
 //! - Clients. Each proposer has a value of its own, so that a disagreement shows.
-//! - Two proposers that outbid each other forever (2.4). A parameter bounds the ballots that timers start, so that
-//!   every run ends, and `terminates` says that the last ballot, which no proposer outbids, chooses a value: the
-//!   purpose of a distinguished proposer. A cycle would need ballots that are renamed by their order in all members and
-//!   messages at once, and messages of overtaken ballots that are forgotten. The test
-//!   `duelling_proposers_never_choose_and_never_choose_twice` has such a model, with acceptors that act as one; it
-//!   finds a run without end that strong fairness does not forbid.
+//! - Two proposers that outbid each other forever, and the distinguished proposer that prevents it (2.4). A parameter
+//!   bounds the ballots, so `terminates` only says that the last ballot, which no proposer outbids, chooses a value. The
+//!   protocol `paxos-duel` has the livelock and its cure.
 //!
 //! | file | what |
 //! |---|---|
@@ -50,7 +53,7 @@ mod quorums;
 mod stored;
 
 use quorate::Envelope;
-use quorate::model::{Facts, Node, Step};
+use quorate::model::{Environment, Facts, Hints, Node, Step};
 
 use acceptor::Acceptor;
 pub use deviation::Deviation;
@@ -70,8 +73,8 @@ quorate::protocol! {
     source "Lamport, Paxos Made Simple (2001), section 2, https://lamport.azurewebsites.net/pubs/paxos-simple.pdf";
     modelled "phases 1a, 1b, 2a, 2b, learning, stable storage of acceptors and proposers, retries with higher ballots, \
               quorums of different sizes for the two phases";
-    left_out "the choice of a distinguished proposer and hints that a ballot is overtaken, which only save work: a \
-              proposer retries whenever its timer fires";
+    left_out "the choice of a distinguished proposer, on which progress depends: here the ballots are bounded, and \
+              `paxos-duel` shows the livelock; hints that a ballot is overtaken, which only save work";
 
     params {
         /// Number of acceptors.
@@ -96,7 +99,7 @@ quorate::protocol! {
         "a quorum of {} needs more than the {} acceptors", size1.max(size2), params.acceptors;
     require size1 + size2 > params.acceptors,
         "a quorum of {size1} in phase 1 may miss a quorum of {size2} in phase 2: together they must be more than the \
-         {} acceptors", params.acceptors;
+         {} acceptors; `quorate check paxos --name 'quorums of two and two'` shows why", params.acceptors;
     require params.ballots >= params.proposers,
         "{} ballots are too few for {} proposers", params.ballots, params.proposers;
     let quorums: Quorums = Quorums::of_sizes(size1, size2, deviations);
@@ -123,6 +126,12 @@ quorate::protocol! {
             ghost::observe(step, facts);
         }
 
+        fn hints(_: &Self::Params, _: &Environment) -> Hints {
+            Hints::default()
+                .secondary(&["one-value-per-ballot", "promise-respected", "safe-at"])
+                .progress_assumes("terminates", "no proposer outbids the last ballot", "quorate check paxos-duel")
+        }
+
         fn reads_fact(name: &str, fact: &Fact) -> bool {
             properties::reads_fact(name, fact)
         }
@@ -135,9 +144,9 @@ quorate::protocol! {
     labels {
         message {
             Msg::Prepare { ballot } => "Prepare {ballot}",
-            Msg::Promise { ballot, vote: None } => ("Promise ballot {}, no vote yet", ballot.round),
+            Msg::Promise { ballot, vote: None } => "Promise {ballot}, no vote yet",
             Msg::Promise { ballot, vote: Some(vote) } =>
-                ("Promise ballot {}, voted {} in {}", ballot.round, vote.value, vote.ballot),
+                ("Promise {}, voted {} in {}", ballot, vote.value, vote.ballot),
             Msg::Accept(Vote { ballot, value }) => "Accept {value} in {ballot}",
             Msg::Accepted(Vote { ballot, value }) => "Accepted {value} in {ballot}",
         }

@@ -111,7 +111,7 @@ impl Proposer {
         if !self.quorums.allows_proposal(&promised) {
             return;
         }
-        let value = self.value_to_propose(promises);
+        let value = self.mistaken_value(promises).unwrap_or_else(|| self.value_to_propose(promises));
         out.broadcast(self.acceptors, &Msg::Accept(Vote { ballot: me.ballot, value }));
         me.phase = Phase::Done;
     }
@@ -119,20 +119,25 @@ impl Proposer {
     /// Section 2.1, P2c: the value that is safe to propose after a quorum of promises.
     fn value_to_propose(&self, promises: &[Promise]) -> Value {
         let reported = || promises.iter().filter_map(|promise| promise.vote);
-        let mut binding = reported().max_by_key(|vote| vote.ballot);
-        if self.deviations.has(Deviation::PickLowest) {
-            binding = reported().min_by_key(|vote| vote.ballot);
-        }
-        if self.deviations.has(Deviation::PickAny) {
-            binding = reported().next();
-        }
-        if self.deviations.has(Deviation::MajorityValue) {
-            binding = reported().max_by_key(|vote| reported().filter(|other| other.value == vote.value).count());
-        }
-        if self.deviations.has(Deviation::IgnoreAccepted) {
-            binding = None;
-        }
+        let binding = reported().max_by_key(|vote| vote.ballot);
         binding.map_or(self.value, |vote| vote.value)
+    }
+
+    /// The value that a deviation proposes in its place, if one does.
+    fn mistaken_value(&self, promises: &[Promise]) -> Option<Value> {
+        let votes = || promises.iter().filter_map(|promise| promise.vote);
+        let picked = if self.deviations.has(Deviation::IgnoreAccepted) {
+            None
+        } else if self.deviations.has(Deviation::MajorityValue) {
+            votes().max_by_key(|vote| votes().filter(|other| other.value == vote.value).count())
+        } else if self.deviations.has(Deviation::PickAny) {
+            votes().next()
+        } else if self.deviations.has(Deviation::PickLowest) {
+            votes().min_by_key(|vote| vote.ballot)
+        } else {
+            return None;
+        };
+        Some(picked.map_or(self.value, |vote| vote.value))
     }
 
     /// The ballot of this proposer in `round`.

@@ -301,6 +301,7 @@ impl Protocol for Raft {
 
     fn hints(params: &Self::Params, _: &Environment) -> Hints {
         Hints::default()
+            .secondary(&["votes-once", "leader-append-only", "terms-in-order", "match-accurate", "config-current"])
             .off_unless(
                 params.reads || params.follower_reads || params.leases > 0,
                 &["reads-current", "reads-answered", "answered"],

@@ -32,7 +32,7 @@ mod properties;
 
 use std::collections::BTreeSet;
 
-use quorate::model::{Cause, Facts, Gather, History, Step};
+use quorate::model::{Cause, Environment, Facts, Gather, Hints, History, Step};
 use quorate::{Id, choice_param};
 use serde::Serialize;
 
@@ -120,6 +120,10 @@ quorate::protocol! {
     impl {
         fn observe(&self, step: &Step<'_, Member>, facts: &mut Facts<Stale>) {
             self.facts_of(step, facts);
+        }
+
+        fn hints(_: &Self::Params, _: &Environment) -> Hints {
+            Hints::default().secondary(&["commit-base"])
         }
     }
 }

@@ -21,6 +21,7 @@
 //! | `overflow` | an overflow in a protocol is a violation in every profile |
 //! | `pages` | links lead somewhere, also those in messages and comments |
 //! | `progress` | no protocol can retry forever while all its properties hold |
+//! | `questions` | the textbook questions have their answers |
 //! | `raft` | Raft's starting situations are reachable |
 //! | `released` | a program replays the runs that a release stored for a model on a store |
 //! | `runners` | runs in several processes, and the scripts for CI systems |
@@ -54,6 +55,7 @@ mod oracles;
 mod overflow;
 mod pages;
 mod progress;
+mod questions;
 mod raft;
 mod reach;
 mod released;

@@ -58,6 +58,13 @@ pub(crate) struct CheckArgs {
 }
 
 impl CheckArgs {
+    /// Whether the check goes on after its first violation, and prints only its main one. A comparison and further
+    /// counterexamples are about each violation that it has.
+    pub(crate) fn goes_on(&self, plan: &crate::project::CheckPlan<'_>) -> bool {
+        let has_followup = !self.followup.against.is_empty() || self.followup.counterexamples.is_some();
+        !has_followup && plan.model.as_ref().is_some_and(|model| !model.keeps_going())
+    }
+
     pub(crate) fn selection(&self) -> Selection {
         let SearchArgs { threads, max_states, max_depth, time, time_in_all, undecided, memory, method, .. } =
             self.search;
@@ -98,7 +105,7 @@ pub(crate) struct SelectionArgs {
     /// Use this profile of `quorate.toml` [env: QUORATE_PROFILE=]
     #[arg(long, value_name = "NAME")]
     pub(crate) profile: Option<String>,
-    /// Run only checks whose name contains this text; `*` and `?` are wildcards [repeatable]
+    /// Run only checks whose name contains this text, also those of a protocol; `*` and `?` are wildcards [repeatable]
     #[arg(long, value_name = "PATTERN")]
     pub(crate) name: Vec<String>,
 }

@@ -38,7 +38,7 @@ pub(crate) struct InstanceArgs {
     /// Explore fewer states: symmetry, stale-messages, or a list: `["symmetry", "stale-messages"]`
     #[arg(long, value_name = "REDUCTION")]
     pub(crate) reduce: Option<String>,
-    /// Continue after the first violation, and decide every property
+    /// Decide every property, and print every violation [default: stop soon after the first]
     #[arg(long)]
     pub(crate) keep_going: bool,
 }

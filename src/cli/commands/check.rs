@@ -40,8 +40,10 @@ pub(super) fn check(session: &Session<'_>, args: &CheckArgs, streams: &mut Strea
         artifacts::prepare(session, folder)?;
     }
     let (started, is_ad_hoc) = (Instant::now(), selected.model.is_some());
-    let paths = if args.report.trace_dir.is_some() { Paths::All } else { Paths::Violations };
+    let paths =
+        if args.report.trace_dir.is_some() || selected.shows_witnesses() { Paths::All } else { Paths::Violations };
     let mut runner = session.attach(Runner::for_plan(&selected)).paths(paths).audit(args.search.audit);
+    runner = runner.going_on(args.goes_on(&selected));
     let explainer = session.runner().threads(profile.threads).total_time(profile.time_in_all);
     if !args.report.stats.is_empty() {
         runner = runner.census_of_all();
@@ -56,7 +58,8 @@ pub(super) fn check(session: &Session<'_>, args: &CheckArgs, streams: &mut Strea
     let acquired = Acquired::new(session, &args.hardware, &mut runner, profile.memory_bytes, streams)?;
     let _ceiling = runner.ceiling(&jobs);
     let report = Report { session, args, artifacts, local: Some((&selected, &acquired)), started, earlier_us: 0 };
-    let mut table = (args.verbose && !is_ad_hoc).then(|| {
+    let has_table = (args.verbose || selected.is_of_protocol) && !is_ad_hoc && !selected.is_shown_in_full();
+    let mut table = has_table.then(|| {
         let cards: Vec<_> = selected.checks.iter().map(|check| selected.entry(check).properties()).collect();
         Table::for_checks(report.width(), selected.checks.iter().zip(cards.iter().map(Vec::as_slice)))
     });

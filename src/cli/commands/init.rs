@@ -56,7 +56,7 @@ fn manifest(session: &Session<'_>, entry: &dyn Entry) -> Result<String, Error> {
     for args in [ModelOptions::default()].into_iter().chain(others.into_iter().take(INSTANCES_MAX)) {
         let checked = search(session, entry, &args)?;
         let Some(outcome) = checked.outcome() else { continue };
-        let text = starter_from(entry, &args.keys()?, outcome, &|card| recipes.options(card)?.keys().ok());
+        let text = starter_from(entry, &args.keys()?, outcome, &|card| recipes.options(card, card.breaks)?.keys().ok());
         if is_calm(outcome) {
             return Ok(text);
         }

@@ -9,9 +9,9 @@ use crate::cli::args::CheckArgs;
 use crate::cli::hardware::Acquired;
 use crate::cli::{Session, Streams, start};
 use crate::exit::Exit;
-use crate::project::CheckPlan;
+use crate::project::{CheckPlan, find};
 use crate::report::incidents::{Summary, story};
-use crate::report::{self, Detail, ReportFormat, statistics};
+use crate::report::{self, Detail, ReportFormat, Runs, statistics};
 use crate::run::{CheckResult, Followup, locks};
 
 /// The width of tables when there is no terminal.
@@ -152,8 +152,21 @@ impl Report<'_> {
         let larger = report::larger_note(run);
         let single = account.checks.first().filter(|_| selected.is_some_and(|selected| selected.model.is_some()));
         let checks = run.checks;
+        let statistics = if outputs.statistics_text { statistics::as_text(run.checks) } else { String::new() };
+        // A check that fails gets the report of a spec, which says what was expected.
+        if let Some(plan) = selected.filter(|plan| plan.is_shown_in_full() && run.exit == Exit::Expected) {
+            let reports =
+                account.checks.iter().map(|it| report::named_report(it, plan.entry(&it.result.check), layout));
+            let text = Vec::from_iter(reports).join("\n") + &larger;
+            return report::followup::terminal::around(&text, account, layout, true) + &statistics;
+        }
         let text = match single {
-            Some(one) => report::single_report(one, layout),
+            Some(one) => {
+                let goes_on = selected.is_some_and(|plan| self.args.goes_on(plan));
+                let shipped = || find::shipped_checks(self.session.workspace(), &one.result.check.instance.protocol);
+                report::single_report(one, if goes_on { Runs::Main } else { Runs::Violations }, layout)
+                    + &report::see_also(one.result, &shipped, layout)
+            }
             None if self.args.verbose => {
                 let mut text = report::total_line(account);
                 text.extend(account.failures_first().iter().map(|it| report::failure_report(it.result, layout)));
@@ -170,7 +183,6 @@ impl Report<'_> {
                 report::summary(account, self.width(), layout) + &larger + &invitation.unwrap_or_default()
             }
         };
-        let statistics = if outputs.statistics_text { statistics::as_text(run.checks) } else { String::new() };
         let story = incident.map(|incident| story(&incident, run, layout)).unwrap_or_default();
         let has_stories = self.args.verbose || single.is_some();
         let text = report::followup::terminal::around(&text, account, layout, has_stories);

@@ -1,11 +1,12 @@
 //! A protocol on a terminal: in full if that is short or asked for, and else with only the names of its lists.
 
-use super::protocols::{checks_within, head, lists, row};
+use super::protocols::{checks_within, head, lists, row, title};
 use crate::cluster::Entry;
 use crate::model::DeviationCard;
 use crate::report::numbers::counted;
 use crate::report::style::{FAINT, paint};
 use crate::report::terminal::detail::Layout;
+use crate::report::terminal::questions::questions_about;
 use crate::spec::CheckRequest;
 use crate::text::wrap::wrapped_within;
 
@@ -21,7 +22,7 @@ pub(crate) fn show(
     layout: Layout<'_>,
 ) -> String {
     let columns = layout.width();
-    let head = head(entry, columns);
+    let head = title(entry, columns) + &questions_about(entry.card().name, columns) + &head(entry, columns);
     let with = |revealing: &dyn Fn(&DeviationCard) -> Option<String>| head.clone() + &lists(entry, revealing, columns);
     let lines = with(&|_| Some(String::new())).lines().count();
     let all_checks = checks_within(entry, checks, columns);

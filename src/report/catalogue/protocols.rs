@@ -55,14 +55,20 @@ pub fn show(entry: &dyn Entry) -> String {
 
 /// The same, with the command line that reveals each deviation where one is known.
 pub fn show_with(entry: &dyn Entry, revealing: &dyn Fn(&DeviationCard) -> Option<String>) -> String {
-    head(entry, WIDTH) + &lists(entry, revealing, WIDTH)
+    title(entry, WIDTH) + &head(entry, WIDTH) + &lists(entry, revealing, WIDTH)
 }
 
-/// The name, the source and the model, in `columns` columns.
-pub(super) fn head(entry: &dyn Entry, columns: usize) -> String {
+/// The name and the title, and an empty line.
+pub(super) fn title(entry: &dyn Entry, columns: usize) -> String {
     let card = entry.card();
     let width = card.name.chars().count();
-    let mut text = wrapped_within(columns, &paint(NAME, card.name), width, width + 2, card.title) + "\n";
+    wrapped_within(columns, &paint(NAME, card.name), width, width + 2, card.title) + "\n"
+}
+
+/// The source and the model, in `columns` columns.
+pub(super) fn head(entry: &dyn Entry, columns: usize) -> String {
+    let card = entry.card();
+    let mut text = String::new();
     let paragraphs = [("source", card.source), ("modelled", card.modelled), ("left out", card.left_out)];
     for (label, paragraph) in paragraphs.into_iter().filter(|(_, paragraph)| !paragraph.is_empty()) {
         text += &row(label, HEAD_INDENT, paragraph, columns);

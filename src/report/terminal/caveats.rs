@@ -19,7 +19,9 @@ fn block(caveat: &Caveat, sentence: &str, indent: usize, layout: Layout<'_>) -> 
     let text = format!("{sentence}{}", caveat.tag());
     let mut block = match caveat.kind {
         // These sentences begin with their kind.
-        Kind::Idealised | Kind::Assumes | Kind::NotExplored if caveat.is_note() => hanging(layout.width, indent, &text),
+        Kind::Idealised | Kind::Progress | Kind::Assumes | Kind::NotExplored if caveat.is_note() => {
+            hanging(layout.width, indent, &text)
+        }
         _ => hanging(layout.width, indent, &format!("{word}: {text}")).replacen(word, &paint(style, word), 1),
     };
     let margin = " ".repeat(indent + 2);

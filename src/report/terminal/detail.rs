@@ -10,7 +10,7 @@ use crate::run::Unsupported;
 use crate::sort::Arrange;
 use crate::text::visible::visible;
 use crate::text::wrap::{WIDTH, wrapped_within};
-use crate::trace::{Trace, brief_labelled, story_labelled};
+use crate::trace::{Outcome, Trace, brief_labelled, story_labelled};
 
 /// How much is printed of a counterexample.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -70,27 +70,35 @@ impl<'a> Layout<'a> {
         Self { width: self.width - 2, ..self }
     }
 
-    /// The texts of these traces. In brief, traces with the same steps and evidence are printed once.
+    /// The texts of these traces. In brief, traces with the same steps are printed once.
     ///
     /// A failure of the model's code comes first, and once. A run that continues after it shows only its consequences.
     pub(in crate::report) fn stories(self, traces: &[&Trace]) -> Vec<String> {
         let mut findings: Vec<_> = traces.iter().map(|trace| Finding::of(trace, self.catalogue)).collect();
         findings.arrange_by_key(|finding| finding.labels.breakdown().is_none());
-        let mut distinct: Vec<&Finding<'_>> = Vec::new();
+        let mut distinct: Vec<(&Finding<'_>, String)> = Vec::new();
         for finding @ Finding { trace, labels, .. } in &findings {
-            let repeats = |Finding { trace: other, labels: theirs, .. }: &&Finding<'_>| match theirs.breakdown() {
+            let repeats = |Finding { trace: other, labels: theirs, .. }: &Finding<'_>| match theirs.breakdown() {
                 Some(breakdown) => {
                     labels.breakdown() == Some(breakdown) || labels.has_failed_node() && theirs.has_failed_node()
                 }
-                None => {
-                    self.detail == Detail::Brief && (&other.steps, &other.evidence) == (&trace.steps, &trace.evidence)
-                }
+                None => self.detail == Detail::Brief && (&other.steps, other.verdict) == (&trace.steps, trace.verdict),
             };
-            if !distinct.iter().any(repeats) {
-                distinct.push(finding);
+            match distinct.iter_mut().find(|(other, _)| repeats(other)) {
+                None => distinct.push((finding, self.story(finding))),
+                Some((other, _)) if other.labels.breakdown().is_some() || other.trace.evidence == trace.evidence => {}
+                Some((_, story)) => {
+                    let verdict = if trace.verdict == Outcome::Violated { "violated" } else { "reached" };
+                    let text = format!("{} is {verdict} in this run: {}", trace.property, labels.evidence(trace));
+                    *story += &self.paragraph("also:", &visible(&text));
+                }
             }
         }
-        distinct.iter().map(|finding| self.story(finding)).collect()
+        distinct.into_iter().map(|(_, story)| story).collect()
+    }
+
+    fn paragraph(self, label: &str, text: &str) -> String {
+        wrapped_within(self.width, &paint(FAINT, label), label.len(), 7, text)
     }
 
     /// The text of the run that leads to a limit of the tool. `None` without such a run: code that is not deterministic
@@ -106,16 +114,14 @@ impl<'a> Layout<'a> {
             Detail::Brief => brief_labelled(trace, labels, self.width),
             Detail::Full => story_labelled(trace, labels),
         };
-        let paragraph =
-            |label: &str, text: &str| wrapped_within(self.width, &paint(FAINT, label), label.len(), 7, text);
         let deviations = deviations(&trace.instance, find_entry(self.catalogue, &trace.instance.protocol));
         for (name, about) in deviations.into_iter().filter(|(_, about)| !about.is_empty()) {
-            text += &paragraph("with:", &visible(&format!("{name}: {}", about.replace('\n', " "))));
+            text += &self.paragraph("with:", &visible(&format!("{name}: {}", about.replace('\n', " "))));
         }
         if let Some(cause) =
             cause.clone().and_then(|cause| if self.is_full() { Some(cause.sentence) } else { cause.brief })
         {
-            text += &paragraph("cause:", &cause);
+            text += &self.paragraph("cause:", &cause);
         }
         if let Some(command) =
             finding.open_command(|code| if self.is_full() { code.to_owned() } else { self.short_name(code) })

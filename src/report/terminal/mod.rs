@@ -6,6 +6,8 @@ pub(super) mod closing;
 mod code_file;
 pub(super) mod detail;
 pub(super) mod failures;
+#[cfg(feature = "commands")]
+pub(super) mod questions;
 pub(super) mod single;
 #[cfg(feature = "commands")]
 pub(super) mod start;

@@ -12,14 +12,26 @@ use crate::report::numbers::counted;
 use crate::report::searches::{numbers, origin};
 use crate::report::style::{BAD, DOUBTFUL, FAINT, GOOD, STRONG, paint};
 use crate::report::verdicts::kind_width;
-use crate::run::{CheckConclusion, CheckOutcome, CheckResult, Failure};
+use crate::run::{CheckConclusion, CheckOutcome, CheckResult, Failure, by_importance};
 use crate::sort::Arrange;
+use crate::spec::Expected;
 use crate::system::{Fairness, PropertyCard};
 use crate::text::visible::visible;
 use crate::text::wrap::hanging;
 
+/// The runs that a report prints, besides those of the properties that the command line names.
+#[derive(Clone, Copy)]
+#[cfg_attr(not(feature = "commands"), allow(dead_code))]
+pub(crate) enum Runs<'a> {
+    Violations,
+    /// That of the most important violation.
+    Main,
+    /// Those of these properties.
+    Of(&'a [&'a str]),
+}
+
 /// The report of a check that was given on the command line.
-pub(crate) fn single_report(account: &CheckAccount<'_>, layout: Layout<'_>) -> String {
+pub(crate) fn single_report(account: &CheckAccount<'_>, runs: Runs<'_>, layout: Layout<'_>) -> String {
     let checked = account.result;
     let title = heading(checked, layout);
     if let Some(story) = checked.unsupported().and_then(|unsupported| layout.story_of_limit(unsupported)) {
@@ -31,7 +43,7 @@ pub(crate) fn single_report(account: &CheckAccount<'_>, layout: Layout<'_>) -> S
         }
         CheckConclusion::Skipped | CheckConclusion::OutOfTime => format!("{}: {title}\n", paint(DOUBTFUL, "not run")),
         CheckConclusion::Searched(outcome) => {
-            let (properties, stories) = (properties(checked, outcome, layout), stories(outcome, layout));
+            let (properties, stories) = (properties(checked, outcome, layout), stories(checked, outcome, runs, layout));
             let caveats = own_caveats(account.caveats.iter().filter(|caveat| !is_said_above(caveat)), layout);
             format!(
                 "{title}\n{stories}\n{properties}\n{}{}{caveats}{}",
@@ -71,6 +83,7 @@ fn listed(outcome: &CheckOutcome, layout: Layout<'_>) -> (Vec<usize>, Vec<usize>
         Verdict::Undecided(reason) if reason != StopReason::Stopped => is_rest_decided,
         _ => is_alone,
     }));
+    shown.retain(|ix| (outcome.verdict(*ix), outcome.expected[*ix]) != (Verdict::Unreachable, Expected::Unreachable));
     shown.arrange_by_key(|ix| outcome.verdict(*ix) != Verdict::Violated);
     let are_counted = shown.iter().filter(|ix| is_undecided(ix)).count() > 1;
     shown.into_iter().partition(|ix| !(are_counted && is_undecided(ix)))
@@ -132,8 +145,24 @@ fn audit(outcome: &CheckOutcome) -> String {
     unsound.map(|failure| format!("  {}\n", paint(BAD, failure))).collect()
 }
 
-fn stories(outcome: &CheckOutcome, layout: Layout<'_>) -> String {
-    let violated = (0..outcome.properties.len()).filter(|ix| outcome.verdict(*ix) == Verdict::Violated);
-    let traces = violated.filter_map(|ix| outcome.traces[ix].as_ref());
-    layout.stories(&traces.collect::<Vec<_>>()).iter().map(|story| format!("\n{story}")).collect()
+fn stories(checked: &CheckResult, outcome: &CheckOutcome, runs: Runs<'_>, layout: Layout<'_>) -> String {
+    let check = &checked.check;
+    let is_wanted = |ix: &usize| {
+        let name = &outcome.properties[*ix].name;
+        let is_violated = outcome.verdict(*ix) == Verdict::Violated;
+        check.selected.contains(name)
+            || match runs {
+                Runs::Of(names) => names.contains(&name.as_str()) || is_violated && layout.is_full(),
+                Runs::Violations | Runs::Main => is_violated,
+            }
+    };
+    let mut order = by_importance(check, find_entry(layout.catalogue, &check.instance.protocol), &outcome.properties);
+    order.arrange_by_key(|ix| outcome.verdict(*ix) != Verdict::Violated);
+    let traces = order.into_iter().filter(is_wanted).filter_map(|ix| outcome.traces[ix].as_ref());
+    let mut stories = layout.stories(&Vec::from_iter(traces));
+    if matches!(runs, Runs::Main) && check.selected.is_empty() && !layout.is_full() && stories.len() > 1 {
+        stories.truncate(1);
+        stories[0] += &format!("{}  --property NAME prints the run of another violation\n", paint(FAINT, "more:"));
+    }
+    stories.iter().map(|story| format!("\n{story}")).collect()
 }

@@ -68,13 +68,14 @@ impl Default for Runner<'_> {
 impl<'a> Runner<'a> {
     /// Runs checks as `quorate check` does: by their profile, with the search `auto`, and with warnings about what they do not test.
     pub(crate) fn for_plan(plan: &CheckPlan<'_>) -> Self {
-        Self::for_profile(&plan.profile, plan.model.as_ref(), plan.are_properties_named())
+        let runner = Self::for_profile(&plan.profile, plan.model.as_ref(), plan.are_properties_named());
+        runner.naming_premises(plan.model.is_some() || plan.is_shown_in_full())
     }
 
     /// `model` is set for a check without a spec.
     pub(crate) fn for_profile(profile: &Profile, model: Option<&ModelOptions>, are_properties_named: bool) -> Self {
         let runner = Self::default().threads(profile.threads).total_time(profile.time_in_all).like_check();
-        let Some(model) = model else { return runner };
+        let Some(model) = model else { return runner.naming_premises(false) };
         let stop_when = if model.keeps_going() { StopWhen::Never } else { StopWhen::Violated };
         Self { requires_tests: Some(are_properties_named), ..runner.stop_when(stop_when) }
     }
@@ -118,7 +119,17 @@ impl<'a> Runner<'a> {
     /// Searches with `auto`, and warns about what a check does not test.
     pub(crate) fn like_check(self) -> Self {
         let policy = Policy { method: Method::Auto, census: CensusOf::Limited, falsifies: true, ..Policy::PLAIN };
-        Self { finds_unused: true, policy, ..self }
+        Self { finds_unused: true, policy, ..self }.naming_premises(true)
+    }
+
+    fn naming_premises(self, names_premises: bool) -> Self {
+        Self { policy: Policy { names_premises, ..self.policy }, ..self }
+    }
+
+    /// Whether a check that stops at a violation continues for a small, fixed amount of work.
+    #[cfg(feature = "commands")]
+    pub(crate) fn going_on(self, goes_on: bool) -> Self {
+        Self { policy: Policy { goes_on, ..self.policy }, ..self }
     }
 
     /// Ends the run early once `flag` is set.
@@ -199,6 +210,9 @@ impl<'a> Runner<'a> {
                     outcome.decisions.add_time(started.elapsed());
                 }
                 checked.apply_hints(entry, job.named);
+                if self.policy.names_premises {
+                    checked.name_premises_of_progress(entry);
+                }
                 // At the deadline, the witnesses stay missing.
                 let _ = cancel::within(deadline, || excuse_ruled_out(&mut checked, entry, job.named, progress));
                 checked.warn_without_property(entry, job.named);

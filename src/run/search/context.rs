@@ -40,11 +40,21 @@ pub(crate) struct Policy {
     pub(crate) falsifies: bool,
     /// Whether `auto` runs the reductions before the full search.
     pub(crate) reduces_first: bool,
+    /// Whether a check that stops at a violation [goes on](super::going_on) for a little.
+    pub(crate) goes_on: bool,
+    /// Whether liveness that holds says what it rests on.
+    pub(crate) names_premises: bool,
 }
 
 impl Policy {
-    pub(crate) const PLAIN: Self =
-        Self { method: Method::Full, census: CensusOf::None, falsifies: false, reduces_first: false };
+    pub(crate) const PLAIN: Self = Self {
+        method: Method::Full,
+        census: CensusOf::None,
+        falsifies: false,
+        reduces_first: false,
+        goes_on: false,
+        names_premises: false,
+    };
 }
 
 /// A check that has started.

@@ -11,9 +11,13 @@ use crate::engine::Verdict;
 use crate::memory::Meter;
 use crate::run::checked::CheckOutcome;
 use crate::run::confirm::caveats::confirmed;
+use crate::run::rank::by_importance;
 use crate::run::warning::Warning;
 use crate::system::{Caveat, CaveatKind};
 use crate::trace::{Bounds, NO_RETURN_STATES_MAX, analysed_after_search};
+
+/// A check that goes on may find many violations, and each analysis is a search.
+const ANALYSED_MAX: usize = 2;
 
 pub(super) fn explain(
     context: &Context<'_>,
@@ -56,9 +60,14 @@ fn add_caveats(outcome: &mut CheckOutcome, caveats: impl Iterator<Item = Caveat>
 }
 
 fn analyse_failures(context: &Context<'_>, outcome: &mut CheckOutcome, runs: &[ReplayedRun], bounds: &Bounds<'_>) {
-    for (property_ix, (trace, run)) in outcome.traces.iter_mut().zip(runs).enumerate() {
-        let has_failed = outcome.failures.iter().any(|failure| failure.property_ix() == Some(property_ix));
-        let (Some(trace), Some(path), true) = (trace, &run.path, has_failed) else { continue };
+    let mut failed = by_importance(context.check, Some(context.entry), &outcome.properties);
+    failed.retain(|ix| runs[*ix].path.is_some() && outcome.failures.iter().any(|it| it.property_ix() == Some(*ix)));
+    if context.policy.goes_on && context.check.selected.is_empty() {
+        failed.truncate(ANALYSED_MAX);
+    }
+    for property_ix in failed {
+        let run = &runs[property_ix];
+        let (Some(trace), Some(path)) = (&mut outcome.traces[property_ix], &run.path) else { continue };
         let analyse =
             || analysed_after_search(trace.clone(), &*run.system, path, context.entry, NO_RETURN_STATES_MAX, bounds);
         if let Ok(analysed) = cancel::within(context.deadline(), analyse) {

@@ -145,6 +145,7 @@ impl NodeGraphs {
             }
             NodeEvent::Crash | NodeEvent::LoseSave(_) | NodeEvent::Damage(_) => {
                 after = self.crashed(call.node, &call.before, call.event);
+                commands.extend(self.crash_notices(call.node).map(|(to, message)| Command::Send { to, message }));
             }
             NodeEvent::Interrupted(_) => unreachable!("a part of a step is carried out by itself"),
             NodeEvent::Pause => after.pace = Pace::Paused { left: self.rules.longest_pause() },
@@ -155,6 +156,13 @@ impl NodeGraphs {
             NodeEvent::Unanswered(peer) => self.stop_awaiting(peer as usize, &mut after),
         }
         Act { after, commands }
+    }
+
+    /// The receivers and the messages of the notices that a crash of this node sends.
+    pub(super) fn crash_notices(&self, node: usize) -> impl Iterator<Item = (usize, u32)> {
+        let peers =
+            (0..self.nodes.len()).filter(move |peer| *peer != node && !self.rules.environment().crashes.restart);
+        peers.filter_map(move |peer| Some((peer, self.behaviour.crash_notice(node, peer)?)))
     }
 
     /// Runs the handler. Returns the node's new state and its commands, not yet applied.

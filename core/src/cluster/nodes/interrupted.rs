@@ -150,7 +150,9 @@ impl NodeGraphs {
         interruptions
     }
 
-    fn interrupt(&self, call: &NodeCall, Interruption { at_crash, sent, recorded, end }: Interruption) -> CallResult {
+    fn interrupt(&self, call: &NodeCall, interruption: Interruption) -> CallResult {
+        let Interruption { at_crash, mut sent, recorded, end } = interruption;
+        sent.extend(self.crash_notices(call.node).map(|(_, message)| message));
         let after = self.crashed(call.node, &at_crash, end.event());
         let outcome = CallResult { after, sent, facts: None, at_crash: Some(at_crash.view()) };
         let facts = self.behaviour.observe_interrupted(&self.step_views(call, &outcome), recorded);

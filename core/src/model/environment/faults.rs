@@ -67,7 +67,8 @@ pub const FAULTS: [Fault; 11] = [
     },
     Fault {
         key: "crashes",
-        about: "Crash nodes at most this many times: `1`, or `{ total = 2, at_once = 1, of = [\"acceptor\"] }`",
+        about: "Crash nodes at most this many times: `1`, or `{ total = 2, at_once = 1 }`. They restart; to crash one \
+             role for good: `{ total = 1, of = [\"coordinator\"], restart = false }`",
         nouns: ["crash", "crashes"],
         step: Some(Crash),
         needs_crash: false,
@@ -117,7 +118,7 @@ pub const FAULTS: [Fault; 11] = [
     Fault {
         key: "partitions",
         about: "Partition the network at most this many times: `1`, `{ total = 1, of = [\"acceptor\"], in_flight = \
-             \"lost\" }`, or `{ total = 1, links = 2, one_way = true, longest = 5 }`",
+             \"lost\", heal = false }`, or `{ total = 1, links = 2, one_way = true, longest = 5 }`",
         nouns: ["partition", "partitions"],
         step: Some(Partition),
         needs_crash: false,

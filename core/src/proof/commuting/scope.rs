@@ -30,6 +30,8 @@ impl Reduction for Commuting {
             // A fair run need not become complete.
             UnlimitedCrashes => false,
             ManyNodes | NoActors => false,
+            // The argument assumes that a crash between two steps sends nothing.
+            CrashNotices => false,
         }
     }
 

@@ -30,6 +30,8 @@ impl Reduction for Decoupled {
             // A tick must need and change the centre and each part separately.
             ImperfectClocks | LongestPause | TimedNodeAssumptions => false,
             RealNodes | NoActors => false,
+            // The argument assumes that a crash between two steps sends nothing.
+            CrashNotices => false,
         }
     }
 

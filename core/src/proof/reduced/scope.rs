@@ -29,6 +29,8 @@ impl Reduction for Reduced {
             // A replay takes all channels as ordered, or none.
             MixedOrder => false,
             ManyNodes | NoActors => false,
+            // The argument assumes that a crash between two steps sends nothing.
+            CrashNotices => false,
         }
     }
 

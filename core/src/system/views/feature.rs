@@ -39,6 +39,7 @@ features! {
     CrashesAtOnce: "crashes with `at_once`",
     LossAtCrash: "crashes that lose the messages in flight",
     CrashesWithinSteps: "crashes within steps",
+    CrashNotices: "lasting crashes with a perfect failure detector",
     DiskFaults: "faults of disks",
     Pauses: "pauses",
     LongestPause: "pauses with `longest`",

@@ -1,0 +1,82 @@
+//! Textbook questions on a terminal: in `show`, above the check that answers them, and after a related check.
+
+use super::closing::closing_line;
+use super::detail::Layout;
+use super::single::{Runs, single_report};
+use crate::account::CheckAccount;
+use crate::cluster::Entry;
+use crate::engine::Verdict;
+use crate::model::FAULTS;
+use crate::program::{self, Question, Topic};
+use crate::project::ModelOptions;
+use crate::report::style::{FAINT, STRONG, paint};
+use crate::run::CheckResult;
+use crate::spec::CheckRequest;
+use crate::text::visible::visible;
+use crate::text::wrap::hanging;
+
+/// The most questions after a check.
+const RELATED_MAX: usize = 2;
+
+fn with_answer(question: &Question, indent: usize, columns: usize) -> String {
+    let text = hanging(columns, indent, &format!("{} {}", question.text, question.answer));
+    text.replacen(question.text, &paint(STRONG, question.text), 1)
+}
+
+fn with_command(topic: &Topic, question: &Question, columns: usize) -> String {
+    format!("{}    {}\n", with_answer(question, 2, columns), paint(FAINT, topic.command(question)))
+}
+
+/// All questions about a protocol, and an empty line if there are any.
+pub(in crate::report) fn questions_about(protocol: &str, columns: usize) -> String {
+    let Some(own) = program::topic(protocol) else { return String::new() };
+    let topics = [own].into_iter().chain(own.see_also.iter().filter_map(|other| program::topic(other)));
+    let blocks = topics.flat_map(|topic| topic.questions.iter().map(move |it| with_command(topic, it, columns)));
+    blocks.collect::<String>() + "\n"
+}
+
+fn verdict(checked: &CheckResult, property: &str) -> Option<Verdict> {
+    let outcome = checked.outcome()?;
+    Some(outcome.verdict(outcome.properties.iter().position(|card| card.name == property)?))
+}
+
+/// The report of a check that was selected by its name: what it answers, its options, its run and its verdicts.
+pub(crate) fn named_report(account: &CheckAccount<'_>, entry: &dyn Entry, layout: Layout<'_>) -> String {
+    let check = &account.result.check;
+    let all = program::topic(&check.instance.protocol).into_iter().flat_map(|topic| topic.questions);
+    let is_answered =
+        |it: &&Question| it.check == check.name && verdict(account.result, it.property) == Some(it.verdict);
+    let answered = Vec::from_iter(all.filter(is_answered));
+    let properties = Vec::from_iter(answered.iter().map(|question| question.property));
+    let runs = if answered.is_empty() { Runs::Main } else { Runs::Of(&properties) };
+    let answers: String = answered.iter().map(|question| with_answer(question, 0, layout.width)).collect();
+    let options = ModelOptions::of(check, entry).command(program::target(entry), &check.selected);
+    format!(
+        "{answers}check `{}`\n  {}\n\n{}{}",
+        visible(&check.name),
+        paint(FAINT, options),
+        single_report(account, runs, layout),
+        account.headline.as_ref().map(closing_line).unwrap_or_default()
+    )
+}
+
+/// The questions that a check comes close to, but whose answer is another verdict: those about the same deviations and
+/// one of its faults, and the cures of its violations. `shipped` reads the built-in checks of the protocol.
+pub(crate) fn see_also(checked: &CheckResult, shipped: &dyn Fn() -> Vec<CheckRequest>, layout: Layout<'_>) -> String {
+    let instance = &checked.check.instance;
+    let Some(topic) = program::topic(&instance.protocol) else { return String::new() };
+    let faults = Vec::from_iter(FAULTS.iter().filter(|fault| fault.total(&instance.environment).allows_any()));
+    let checks = if faults.is_empty() { Vec::new() } else { shipped() };
+    let is_close = |check: &CheckRequest| {
+        check.instance.deviations == instance.deviations
+            && faults.iter().any(|fault| fault.total(&check.instance.environment).allows_any())
+    };
+    let is_related = |question: &&Question| match verdict(checked, question.property) {
+        None | Some(Verdict::Undecided(_)) => false,
+        Some(Verdict::Violated) if question.is_cure => true,
+        Some(own) => own != question.verdict && checks.iter().any(|it| it.name == question.check && is_close(it)),
+    };
+    let related = topic.questions.iter().filter(is_related).take(RELATED_MAX);
+    let text: String = related.map(|question| with_command(topic, question, layout.width)).collect();
+    if text.is_empty() { text } else { format!("\nsee also\n{text}") }
+}
