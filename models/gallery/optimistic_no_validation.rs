@@ -92,7 +92,7 @@ quorate::protocol! {
         fn hints(_: &Self::Params, _: &Environment) -> Hints {
             let reason = "the version is written without any validation, so updates are lost; a compare-and-set cures \
                           that: `quorate check optimistic -p scheme=compare`";
-            Hints::default().secondary(&["no-raise"]).violated_by_default(reason, None)
+            Hints::default().secondary(&["no-raise", "mutual-exclusion"]).violated_by_default(reason, None)
         }
     }
 }

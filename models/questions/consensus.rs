@@ -31,8 +31,10 @@ pub(super) const TOPICS: &[Topic] = &[
         names: &["duelling-proposers", "dueling-proposers"],
         see_also: &[],
         questions: &[
-            Question::violated("terminates", "duelling proposers")
-                .answers("Can Paxos livelock?", "Yes. Two proposers can outbid each other forever."),
+            Question::violated("terminates", "duelling proposers").answers(
+                "Can Paxos livelock?",
+                "Yes. Two proposers can outbid each other forever. `-p leader=true` cures it.",
+            ),
             Question::holds("terminates", "a distinguished proposer").answers(
                 "What cures the livelock of Paxos?",
                 "A distinguished proposer. In the end only that one retries.",

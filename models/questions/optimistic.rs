@@ -20,7 +20,7 @@ pub(super) const TOPICS: &[Topic] = &[
         protocol: "optimistic-no-validation",
         names: &[],
         see_also: &["optimistic"],
-        questions: &[Question::violated("mutual-exclusion", "two clients: no DEL, no retry").answers(
+        questions: &[Question::violated("unique-version", "two clients: no DEL, no retry").answers(
             "Is GET version, SET version + 1 a lock?",
             "No. Two clients get the same version. It needs an atomic compare-and-set.",
         )],

@@ -62,7 +62,8 @@ class Examples(Case):
                 self.copy(f"examples/{file}")
                 verdicts = self.verdicts(f"check {file} {faults}", 0)
                 self.assertEqual((verdicts[name], verdicts[f"{name}-moves"]), ("holds", "reachable"))
-                self.quorate(f"check {file} --deviation {deviation}", 1, f"{name} is violated", possible)
+                command = f"check {file} --deviation {deviation} --property {name}"
+                self.quorate(command, 1, f"{name} is violated", possible)
 
     def test_the_abstract_allocator_has_the_counts_of_tlc(self):
         # TLC counts the initial state as generated, and as depth 1.

@@ -23,7 +23,7 @@ class Start(Case):
         return ran.returncode, printed.decode()
 
     def test_a_terminal_outside_a_project_gets_one_screen(self):
-        code, printed = self.in_terminal()
+        code, printed = self.in_terminal(QUORATE_PYTHON="python3")
         lines = printed.splitlines()
         self.assertEqual(code, 0, printed)
         self.assertLessEqual(len(lines), 24, printed)

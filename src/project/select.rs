@@ -59,7 +59,7 @@ pub(crate) struct CheckPlan<'a> {
     /// Set if the only spec is an incident.
     pub(crate) incident: Option<ParsedSpec>,
     /// Whether the checks were selected among those of a protocol, and not of a spec.
-    pub(crate) is_of_protocol: bool,
+    is_of_protocol: bool,
     protocols: Protocols<'a>,
 }
 

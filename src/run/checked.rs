@@ -209,7 +209,7 @@ impl CheckOutcome {
     }
 
     /// The properties that have a counterexample.
-    pub(super) fn violated(&self) -> impl Iterator<Item = usize> {
+    pub(crate) fn violated(&self) -> impl Iterator<Item = usize> {
         let findings = self.decisions.findings();
         (0..self.properties.len()).filter(|ix| !self.properties[*ix].kind.is_witness() && findings[*ix].is_some())
     }

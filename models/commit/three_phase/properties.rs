@@ -67,7 +67,7 @@ impl Judged for ThreePhase {
 /// them.
 pub(super) fn observe(step: &Step<'_, ThreePhaseActor>, facts: &mut Facts<Fact>) {
     // A crash may come between the vote and its message.
-    if matches!(step.cause, Cause::Choose(Pick::Vote(Vote::No))) && step.sent.is_empty() {
+    if matches!(step.cause, Cause::Choose(Pick::Vote(Vote::No))) && step.sent.iter().all(|it| it.msg != Msg::No) {
         facts.push(Fact::Ledger(ledger::Fact::Excused(Excuse::No)));
     }
     for envelope in step.sent {

@@ -300,14 +300,16 @@ impl Protocol for MultiPaxos {
     }
 
     fn hints(params: &Self::Params, _: &Environment) -> Hints {
-        Hints::default().off_unless(
-            params.clients * params.operations > 1
-                || params.slots > 1
-                || params.rounds > 1
-                || params.start != Start::Empty,
-            &["hole-filled"],
-            "-p clients=2 -p resends=false",
-        )
+        Hints::default()
+            .progress_assumes("progress", "no leader outbids the last ballot", "quorate check paxos-duel")
+            .off_unless(
+                params.clients * params.operations > 1
+                    || params.slots > 1
+                    || params.rounds > 1
+                    || params.start != Start::Empty,
+                &["hole-filled"],
+                "-p clients=2 -p resends=false",
+            )
     }
 
     quorate::labels! {

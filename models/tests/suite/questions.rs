@@ -54,7 +54,9 @@ fn the_page_is_generated() {
     for chapter in CHAPTERS {
         page += &format!("\n## {}\n\n| question | answer | command |\n|---|---|---|\n", chapter.title);
         for topic in chapter.topics {
-            page.extend(topic.questions.iter().map(|it| format!("| {} | {} | `{}` |\n", it.text, it.answer, topic.command(it))));
+            page.extend(
+                topic.questions.iter().map(|it| format!("| {} | {} | `{}` |\n", it.text, it.answer, topic.command(it))),
+            );
         }
     }
     page += "\n## Usual names\n\n| protocol | is also called |\n|---|---|\n";
@@ -104,7 +106,11 @@ fn a_lasting_crash_blocks_two_phases_and_not_three() {
 fn liveness_that_holds_says_what_it_rests_on() {
     let restarts = ["progress assumes that every crashed node restarts", "restart = false", "Does 2PC block"];
     assert_check("2pc -p participants=1 --crashes 1", 0, &restarts);
-    assert_check("gossip --partitions 1 --pauses 1", 0, &["heals and every pause ends", "heal = false", "resume = false"]);
+    assert_check(
+        "gossip --partitions 1 --pauses 1",
+        0,
+        &["heals and every pause ends", "heal = false", "resume = false"],
+    );
     assert_check("paxos", 0, &["outbids the last ballot", "without that: quorate check paxos-duel"]);
     assert_check("2pc -p participants=1 --crashes 1 --property agreement", 0, &["holds in every run\n"]);
 }
@@ -117,7 +123,7 @@ fn a_check_leads_with_the_harm() {
         ("3pc -p detector=none", "agreement"),
         ("aba --deviation compare-value", "one-owner"),
         ("aba --deviation compare-value --property no-lost-update", "no-lost-update"),
-        ("optimistic-no-validation", "mutual-exclusion"),
+        ("optimistic-no-validation", "unique-version"),
         ("redis-lock -p expiry=event -p tries=1 --deviation no-fencing", "no-stale-write"),
     ] {
         assert_eq!(printed_runs(&folder, words), [property], "{words}");
@@ -126,10 +132,10 @@ fn a_check_leads_with_the_harm() {
 
 #[test]
 fn going_on_proves_nothing_that_it_has_not_finished() {
-    assert_check("3pc -p detector=none", 1, &["irrevocable always holds"]);
+    assert_check("3pc -p detector=none", 1, &["hold: commit-validity", "irrevocable"]);
     let folder = Empty::new("unfinished");
     let (code, out, _) = folder.run(&["check", "3pc", "-p", "detector=none", "--max-depth", "13"]);
-    assert!(code == Some(1) && out.contains("result: concurrency-set is violated") && !out.contains("holds"), "{out}");
+    assert!(code == Some(1) && out.contains("result: concurrency-set is violated") && !out.contains("hold"), "{out}");
 }
 
 #[test]

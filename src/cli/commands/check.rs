@@ -58,7 +58,7 @@ pub(super) fn check(session: &Session<'_>, args: &CheckArgs, streams: &mut Strea
     let acquired = Acquired::new(session, &args.hardware, &mut runner, profile.memory_bytes, streams)?;
     let _ceiling = runner.ceiling(&jobs);
     let report = Report { session, args, artifacts, local: Some((&selected, &acquired)), started, earlier_us: 0 };
-    let has_table = (args.verbose || selected.is_of_protocol) && !is_ad_hoc && !selected.is_shown_in_full();
+    let has_table = args.verbose && !is_ad_hoc && !selected.is_shown_in_full();
     let mut table = has_table.then(|| {
         let cards: Vec<_> = selected.checks.iter().map(|check| selected.entry(check).properties()).collect();
         Table::for_checks(report.width(), selected.checks.iter().zip(cards.iter().map(Vec::as_slice)))

@@ -50,9 +50,12 @@ pub(crate) fn named_report(account: &CheckAccount<'_>, entry: &dyn Entry, layout
     let properties = Vec::from_iter(answered.iter().map(|question| question.property));
     let runs = if answered.is_empty() { Runs::Main } else { Runs::Of(&properties) };
     let answers: String = answered.iter().map(|question| with_answer(question, 0, layout.width)).collect();
+    // A violation or a witness has its run below.
+    let holding = answered.iter().filter(|question| question.verdict == Verdict::Holds);
+    let proofs: String = holding.map(|question| format!(", in which {} holds", question.property)).collect();
     let options = ModelOptions::of(check, entry).command(program::target(entry), &check.selected);
     format!(
-        "{answers}check `{}`\n  {}\n\n{}{}",
+        "{answers}check `{}`{proofs}\n  {}\n\n{}{}",
         visible(&check.name),
         paint(FAINT, options),
         single_report(account, runs, layout),
@@ -71,10 +74,13 @@ pub(crate) fn see_also(checked: &CheckResult, shipped: &dyn Fn() -> Vec<CheckReq
         check.instance.deviations == instance.deviations
             && faults.iter().any(|fault| fault.total(&check.instance.environment).allows_any())
     };
+    let is_bounded = checked.outcome().is_some_and(|outcome| outcome.has_reached_bound());
     let is_related = |question: &&Question| match verdict(checked, question.property) {
         None | Some(Verdict::Undecided(_)) => false,
         Some(Verdict::Violated) if question.is_cure => true,
-        Some(own) => own != question.verdict && checks.iter().any(|it| it.name == question.check && is_close(it)),
+        Some(own) => {
+            (own != question.verdict || is_bounded) && checks.iter().any(|it| it.name == question.check && is_close(it))
+        }
     };
     let related = topic.questions.iter().filter(is_related).take(RELATED_MAX);
     let text: String = related.map(|question| with_command(topic, question, layout.width)).collect();

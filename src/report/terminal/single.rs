@@ -43,7 +43,8 @@ pub(crate) fn single_report(account: &CheckAccount<'_>, runs: Runs<'_>, layout: 
         }
         CheckConclusion::Skipped | CheckConclusion::OutOfTime => format!("{}: {title}\n", paint(DOUBTFUL, "not run")),
         CheckConclusion::Searched(outcome) => {
-            let (properties, stories) = (properties(checked, outcome, layout), stories(checked, outcome, runs, layout));
+            let (properties, stories) =
+                (properties(checked, outcome, runs, layout), stories(checked, outcome, runs, layout));
             let caveats = own_caveats(account.caveats.iter().filter(|caveat| !is_said_above(caveat)), layout);
             format!(
                 "{title}\n{stories}\n{properties}\n{}{}{caveats}{}",
@@ -89,8 +90,30 @@ fn listed(outcome: &CheckOutcome, layout: Layout<'_>) -> (Vec<usize>, Vec<usize>
     shown.into_iter().partition(|ix| !(are_counted && is_undecided(ix)))
 }
 
-fn properties(checked: &CheckResult, outcome: &CheckOutcome, layout: Layout<'_>) -> String {
-    let (rows, counted_ixs) = listed(outcome, layout);
+/// One line for the properties that hold beside a violation.
+fn holding_line(outcome: &CheckOutcome, property_ixs: &[usize], width: usize) -> String {
+    let count = match property_ixs.len() {
+        0 => return String::new(),
+        1 => "1 holds".to_owned(),
+        count => format!("{count} hold"),
+    };
+    let scope = if outcome.has_reached_bound() { " up to a bound" } else { "" };
+    let names = Vec::from_iter(property_ixs.iter().map(|ix| outcome.properties[*ix].name.as_str()));
+    hanging(width, 2, &format!("{count}{scope}: {}", names.join(", "))).replacen(&count, &paint(GOOD, &count), 1)
+}
+
+fn properties(checked: &CheckResult, outcome: &CheckOutcome, runs: Runs<'_>, layout: Layout<'_>) -> String {
+    let (mut rows, counted_ixs) = listed(outcome, layout);
+    let mut holding = Vec::new();
+    let is_all_wanted = layout.is_full() || matches!(runs, Runs::Violations) || !checked.check.selected.is_empty();
+    if !is_all_wanted && outcome.violated().next().is_some() {
+        // The violation is the news. Of the rest, only what limits a verdict keeps its row.
+        rows.retain(|ix| outcome.verdict(*ix) != Verdict::Reachable && checked.options_for(*ix).is_none());
+        (holding, rows) = rows.into_iter().partition(|ix| {
+            let has_usual_fairness = checked.fairness(*ix).is_none_or(|fairness| fairness == Fairness::default());
+            outcome.verdict(*ix) == Verdict::Holds && checked.not_tested(*ix).is_none() && has_usual_fairness
+        });
+    }
     let is_off = |ix: &usize| !layout.is_full() && checked.options_for(*ix).is_some();
     let (off_ixs, rows): (Vec<_>, Vec<_>) = rows.into_iter().partition(is_off);
     let cards: Vec<_> = rows.iter().map(|ix| outcome.properties[*ix].clone()).collect();
@@ -134,6 +157,7 @@ fn properties(checked: &CheckResult, outcome: &CheckOutcome, layout: Layout<'_>)
         )
     };
     rows.into_iter().zip(&cards).map(line).collect::<String>()
+        + &holding_line(outcome, &holding, layout.width)
         + &super::undecided::lines(outcome, &counted_ixs)
         + &off_line(checked, outcome, &off_ixs, layout.width)
 }
