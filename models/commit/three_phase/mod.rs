@@ -186,7 +186,7 @@ quorate::protocol! {
             Msg::No => "vote No",
             Msg::StateReq => "what is your state?",
             Msg::StateIs(phase) => "state {phase:?}",
-            Msg::Down => "the sender has crashed",
+            Msg::Down => "crash notice",
             Msg::Gone(node) => "{node:?} has timed out",
         }
         timer {

@@ -10,7 +10,7 @@ use crate::model::FAULTS;
 use crate::program::{self, Question, Topic};
 use crate::project::ModelOptions;
 use crate::report::style::{FAINT, STRONG, paint};
-use crate::run::CheckResult;
+use crate::run::{CheckOutcome, CheckResult};
 use crate::spec::CheckRequest;
 use crate::text::visible::visible;
 use crate::text::wrap::hanging;
@@ -74,7 +74,7 @@ pub(crate) fn see_also(checked: &CheckResult, shipped: &dyn Fn() -> Vec<CheckReq
         check.instance.deviations == instance.deviations
             && faults.iter().any(|fault| fault.total(&check.instance.environment).allows_any())
     };
-    let is_bounded = checked.outcome().is_some_and(|outcome| outcome.has_reached_bound());
+    let is_bounded = checked.outcome().is_some_and(CheckOutcome::has_reached_bound);
     let is_related = |question: &&Question| match verdict(checked, question.property) {
         None | Some(Verdict::Undecided(_)) => false,
         Some(Verdict::Violated) if question.is_cure => true,

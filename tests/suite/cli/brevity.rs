@@ -17,8 +17,8 @@ fn a_violation_comes_first_and_nothing_usual_is_printed() {
         project.run_of(errand::CATALOGUE, &words(&format!("check errand --deviation double -p rounds=2{more}"))).out
     });
     assert!(brief.lines().nth(2).unwrap().contains(" is violated after "), "{brief}");
-    assert_eq!(brief.matches("undecided").count(), 1, "{brief}");
-    assert!(full.matches("undecided").count() > 1, "{full}");
+    assert_eq!(brief.matches(" hold").count(), 1, "{brief}");
+    assert!(full.matches(" holds").count() > 1, "{full}");
     for usual in ["handlers-behave", "(weak"] {
         assert!(!brief.contains(usual) && full.contains(usual), "{usual}:\n{brief}{full}");
     }
