@@ -66,7 +66,9 @@ impl Caveat {
         };
         match warning {
             Warning::Declared(declared) => caveat.run = declared.run().to_vec(),
-            Warning::Idealised { command, .. } => caveat.command = Some(command.clone()),
+            Warning::Idealised { command, .. } | Warning::Progress { command, .. } => {
+                caveat.command = Some(command.clone());
+            }
             Warning::NotBroken { command, .. } => caveat.command.clone_from(command),
             Warning::CannotFail { lines, .. } => {
                 caveat.lines = Some(lines.clone());
@@ -106,7 +108,12 @@ impl Caveat {
     /// Its code, its run and its command. These lines must not be wrapped.
     pub(crate) fn exhibits(&self) -> Vec<String> {
         let quotes = self.quotes.iter().map(|lines| format!("--> {}:{}  {}", lines.file, lines.line, lines.text));
-        let lead = if self.kind == Kind::NotBroken { "fails in" } else { "fails without that" };
+        let lead = match self.kind {
+            Kind::NotBroken => "fails in",
+            // No search has shown that progress needs its premise.
+            Kind::Progress => "without that",
+            _ => "fails without that",
+        };
         let command = self.command.iter().map(|command| format!("{lead}: {command}"));
         quotes.chain(self.run.iter().cloned()).chain(command).collect()
     }
