@@ -341,6 +341,10 @@ fn sum(old: Option<&Word>, amount: i128) -> Executed<i64> {
 }
 
 fn lacks(command: &[Word]) -> Executed {
+    if ["MULTI", "EXEC"].contains(&&*command[0].upper()) {
+        let whole = "a transaction is one request: a pipeline in Python, and `Request::Transaction` in Rust";
+        return Err(Problem::Lacks(format!("`MULTI` and `EXEC` as single commands ({whole})")));
+    }
     let arguments =
         if command.len() == 2 { "1 argument".to_owned() } else { format!("{} arguments", command.len() - 1) };
     Err(Problem::Lacks(format!("the command `{}` with {arguments}", command[0].upper())))
