@@ -2,7 +2,7 @@
 
 use super::response::{HttpError, Response};
 use super::runs::{Run, Runs};
-use crate::report::traces::{Retold, TRACE_FORMATS, all_options, page_run, test_export};
+use crate::report::traces::{ReplayedTrace, TRACE_FORMATS, all_options, page_run, test_export};
 use crate::report::viewer::{Explanation, Export, OfflineRun, Page, PageRun, Sources, svg};
 use crate::spec::suggestion;
 use crate::system::Snapshot;
@@ -22,7 +22,7 @@ pub(super) fn export(runs: &Runs<'_>, run: &Run, name: &str) -> Result<Response,
 fn export_trace(runs: &Runs<'_>, run: &Run, trace: &Trace, name: &str) -> Result<(&'static str, String), HttpError> {
     let states: Vec<Snapshot> = run.traced.states.iter().map(|state| run.system.snapshot(state)).collect();
     let code = run.code();
-    let replayed = Retold { trace, states: &states, code: &code, system: &*run.system, path: &run.traced };
+    let replayed = ReplayedTrace { trace, states: &states, code: &code, system: &*run.system, path: &run.traced };
     match (name, TRACE_FORMATS.iter().find(|format| format.name == name)) {
         ("test", _) => Ok(("rs", test_export(replayed, &Labels::in_system(trace, replayed.system)))),
         ("html", _) => Ok(("html", Page::of(page_run(replayed, runs.entry(&run.instance.protocol).ok())).html())),
@@ -46,7 +46,7 @@ fn export_steps(runs: &Runs<'_>, run: &Run, name: &str) -> Result<(&'static str,
         let explanation =
             Explanation::of(&run.instance, None, runs.labels(run), runs.entry(&run.instance.protocol).ok());
         let sources = Sources::of(&*run.system, &run.path, &run.instance);
-        let run = OfflineRun { title, telling: view, options, exports };
+        let run = OfflineRun::new(title, view, options, exports);
         return Ok(("html", Page::of(PageRun { run, explanation, sources }).html()));
     }
     let unavailable = || HttpError::bad(format!("{name} needs a counterexample or a witness; use html, svg or code"));

@@ -4,6 +4,7 @@ use crate::cluster::HANDLERS_BEHAVE;
 use crate::engine::{Ended, Method, SearchRun, Statistics, StopReason, Verdict};
 use crate::report::numbers::{bytes, count, counted, elapsed};
 use crate::run::CheckOutcome;
+use crate::text::wrap::hanging;
 
 /// What follows a verdict that the full search did not give, or a path that may not be a shortest one.
 pub(super) fn origin(outcome: &CheckOutcome, property_ix: usize) -> &'static str {
@@ -53,8 +54,8 @@ pub(super) fn extent(outcome: &CheckOutcome) -> String {
     }
 }
 
-/// The counts of the first search, and of each other one that has decided something, a line each.
-pub(super) fn numbers(outcome: &CheckOutcome) -> String {
+/// The counts of the first search, and of each other one that has decided something, a paragraph each.
+pub(super) fn numbers(outcome: &CheckOutcome, width: usize) -> String {
     let first = outcome.decisions.first();
     let Statistics { distinct, generated, depth, peak_bytes, elapsed_us, .. } = &first.statistics;
     let ended = extent(outcome);
@@ -72,11 +73,17 @@ pub(super) fn numbers(outcome: &CheckOutcome) -> String {
             0 if decided.count() > 0 => HANDLERS_BEHAVE.to_owned(),
             count => format!("{count} of the properties"),
         };
-        Some(format!("  {}; decided {decided}\n", self::counts(search)?))
+        Some(hanging(width, 2, &format!("{}; decided {decided}", self::counts(search)?)))
     };
     let others = outcome.decisions.searches()[1..].iter().filter(|it| it.method != first.method);
     let others: String = others.filter_map(line).collect();
-    format!("  {counts}, {}, {}; {ended}\n{others}", elapsed(*elapsed_us), bytes(*peak_bytes))
+    let figures = format!("{counts}, {}, {};", elapsed(*elapsed_us), bytes(*peak_bytes));
+    let one_line = format!("  {figures} {ended}");
+    if one_line.chars().count() <= width {
+        return format!("{one_line}\n{others}");
+    }
+    // Scripts look for the words of the ending, so they stay together.
+    hanging(width, 2, &figures) + &hanging(width, 6, &ended) + &others
 }
 
 /// The counts of a search that is not the full one.

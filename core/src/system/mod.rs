@@ -73,7 +73,7 @@ pub use vacuity::Vacuity;
 pub(crate) use value::present;
 #[doc(hidden)]
 pub use value::words;
-pub(crate) use value::{CALL_TAG, Difference, difference};
+pub(crate) use value::{CALL_TAG, Difference, Segment, difference};
 pub use value::{Payload, Value};
 #[doc(hidden)]
 pub use views::*;

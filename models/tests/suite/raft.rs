@@ -198,10 +198,7 @@ fn the_erased_entries_are_the_effect_and_the_cause_of_a_rollback() {
     assert!(text.contains("erases entries 1-2") && text.contains("server1 removes `2 entries from log`"), "{text}");
     let (_, trace) = quorate::report::json::traces_in(&report).unwrap().unwrap().remove(0);
     let trace = quorate::trace::Trace::parse(&trace, "report").unwrap();
-    assert_eq!(
-        quorate::trace::Labels::of(&trace, &[]).note(5),
-        "records votes[(3, server1)] = server2, truncated = true, and 1 more; removes 2 entries from log"
-    );
+    assert_eq!(quorate::trace::Labels::of(&trace, &[]).note(5), "removes 2 entries from log");
 }
 
 #[test]

@@ -15,7 +15,9 @@ use crate::project::ModelOptions;
 use crate::project::models::is_spec;
 use crate::report::labelled_comparison;
 use crate::report::style::{FAINT, paint};
-use crate::report::traces::{Retold, TraceFormat, page_run, python_regression_test, python_test, rust_regression_test};
+use crate::report::traces::{
+    ReplayedTrace, TraceFormat, page_run, python_regression_test, python_test, rust_regression_test,
+};
 use crate::report::viewer::Page;
 use crate::spec::CheckRequest;
 use crate::trace::{
@@ -97,7 +99,7 @@ fn converted(session: &Session<'_>, source: &str, format: &TraceFormat) -> Resul
     let replayed = replay_saved(session, source)?;
     let trace = in_full(session, &replayed, NO_RETURN_STATES_MAX);
     let states: Vec<_> = replayed.path.states.iter().map(|state| replayed.system.snapshot(state)).collect();
-    let retold = Retold {
+    let replayed = ReplayedTrace {
         trace: &trace,
         states: &states,
         code: &code(&replayed),
@@ -106,8 +108,8 @@ fn converted(session: &Session<'_>, source: &str, format: &TraceFormat) -> Resul
     };
     Ok(match format.name {
         // The whole cause needs the protocol without its deviations.
-        "html" => Page::of(page_run(retold, find_entry(session.catalogue, &trace.instance.protocol))).html(),
-        _ => (format.write)(retold),
+        "html" => Page::of(page_run(replayed, find_entry(session.catalogue, &trace.instance.protocol))).html(),
+        _ => (format.write)(replayed),
     })
 }
 

@@ -22,20 +22,19 @@ import { Find, findSteps } from "quorate/diagram/find";
 import { Header } from "quorate/header";
 import { Legend } from "quorate/diagram/marks";
 import { Forks, Next, Properties } from "quorate/panels/panels";
-import { Check, NO_VIOLATION, OPENING_SEARCH, Searching, bestResult, useSearch } from "quorate/dialogs/search";
-import { Settings } from "quorate/dialogs/settings";
+import { NO_VIOLATION, OPENING_SEARCH, Searching, bestResult, useSearch } from "quorate/dialogs/search";
+import { Check } from "quorate/dialogs/check";
 import { Splitter } from "quorate/panels/splitter";
 import { Report } from "quorate/report";
 import { Library } from "quorate/start";
 import { StatePanel } from "quorate/panels/state";
+import { Tabs } from "quorate/panels/tabs";
 import { Timeline } from "quorate/panels/timeline";
 import { Why } from "quorate/panels/why";
 
 const DIALOGS = {
-  check: Check, compare: Compare, export: Export, help: Help, machine: MachineDialog, settings: Settings, share: Share,
+  check: Check, compare: Compare, export: Export, help: Help, machine: MachineDialog, share: Share,
 };
-/** A low window has room for only one of these panels. */
-const DETAILS = { state: "State", properties: "Properties", next: "Next" };
 const PINS_MAX = 6;
 /** While a key is held down, the enabled actions of the steps in between are not requested. */
 const OPTIONS_DELAY_MS = 60;
@@ -126,6 +125,16 @@ function useNavigation(searches, setNotice) {
       if (run) visited.current.push(place);
       return run;
     },
+    /** Shows a run of another instance, and checks that instance. Its result replaces the run, unless the user has moved on. */
+    async checkOther(code, request, onShown) {
+      const run = await show(source.run(code), undefined, "pushState");
+      if (!run) return;
+      visited.current.push(place);
+      onShown();
+      const turn = latest.current;
+      const { code: found } = bestResult(await searches.start(run, request));
+      if (found && turn === latest.current) show(source.run(found), undefined, "replaceState");
+    },
     undo() {
       const previous = visited.current.pop();
       if (previous) show(previous.run, previous.row, "replaceState");
@@ -155,7 +164,7 @@ function useKeys(keys) {
 const toggled = (list, item) => (list.includes(item) ? list.filter((one) => one !== item) : [...list, item]);
 const focus = (selector) => () => document.querySelector(selector)?.focus();
 
-function RunPage({ navigation, searches, alert, fail, edition }) {
+function RunPage({ navigation, searches, alert, fail, edition, dialog, setDialog }) {
   const { run, row, move } = navigation;
   const [view, setView] = useState({ auto: true, local: false, causes: false, changedOnly: true });
   const [choice, setChoice] = useState({});
@@ -163,9 +172,8 @@ function RunPage({ navigation, searches, alert, fail, edition }) {
   const [pins, setPins] = useState([]);
   const [forks, setForks] = useState([]);
   const [query, setQuery] = useState("");
-  const [dialog, setDialog] = useState(null);
   const [machineLane, setMachineLane] = useState(0);
-  const [detail, setDetail] = useState("next");
+  const [tab, setTab] = useState(run.steps.length ? "Nodes" : "Next");
   const [busy, setBusy] = useState(false);
   const key = `${edition} ${run.code}`;
   const options = useFetched(() => source.options(run.code, row), `${key}@${row}`, fail, OPTIONS_DELAY_MS);
@@ -223,9 +231,9 @@ function RunPage({ navigation, searches, alert, fail, edition }) {
   const by = (steps) => () => move((at) => at + steps);
   const shows = (name, isAvailable = true) => () => isAvailable && setDialog(name);
   const focusIn = (name, selector) => () => {
-    setDetail(name);
+    setTab(name);
     // A hidden element takes no focus, so this cannot wait for the next render.
-    document.querySelector(".details")?.setAttribute("data-shown", name);
+    document.getElementById(`panel-${name}`)?.removeAttribute("hidden");
     focus(selector)();
   };
   useKeys({
@@ -236,14 +244,26 @@ function RunPage({ navigation, searches, alert, fail, edition }) {
     l: () => move((at) => run.diagram.loop_to ?? at),
     u: navigation.undo,
     n: () => source.canCheck && searchFromHere(), m: () => drawMachine(run.diagram.events[row - 1]?.lane ?? 0),
-    f: focusIn("next", ".next li button:enabled"), g: focus(".find input"), "/": focusIn("state", ".state .filter"),
-    a: toggle("auto"), c: toggle("local"), p: toggle("causes"), d: toggle("changedOnly"),
+    f: focusIn("Next", ".next li button:enabled"), g: focus(".find input"), "/": focusIn("State", ".state .filter"),
+    a: toggle("auto"), c: toggle("local"), p: toggle("causes"),
+    d: () => {
+      setTab("State");
+      toggle("changedOnly")();
+    },
     s: shows("share"), e: shows("export"), "?": shows("help"),
-    x: shows("compare", source.isLive), o: shows("settings", source.isLive), r: shows("check", source.canCheck),
+    x: shows("compare", source.isLive), o: shows("check", source.isLive), r: shows("check", source.canCheck),
     ...Object.fromEntries(options?.possible.slice(0, 9).map((option, at) => [at + 1, () => take(option)]) ?? []),
   });
 
   const step = { run, row, select };
+  const panels = {
+    Nodes: html`<${Nodes} ...${step} draw=${drawMachine} isShown=${tab === "Nodes"} />`,
+    Source: run.sources?.excerpts.length > 0 && html`<${Code} ...${step} diverges=${cause?.diverges} isShown=${tab === "Source"} />`,
+    State: html`<${StatePanel} ...${{ ...step, pins, togglePin }} changedOnly=${view.changedOnly}
+      setChangedOnly=${(changedOnly) => setView({ ...view, changedOnly })} />`,
+    Properties: html`<${Properties} ...${{ ...step, search, chosen }} choose=${(name) => setChoice({ run, name })} />`,
+    Next: html`<${Next} ...${{ ...step, options, take, busy, searchFromHere }} />`,
+  };
   const viewButton = (name, text, pressed = view[name]) => html`
     <button type="button" class="quiet" aria-pressed=${pressed} onClick=${toggle(name)}>${text}</button>`;
   return html`
@@ -254,9 +274,6 @@ function RunPage({ navigation, searches, alert, fail, edition }) {
       dismiss=${() => setDismissed(latest.limits)} />`}
     <main class=${isHistory(run) ? "grid history" : "grid"}>
       <div class="middle">
-        <${Why} ...${{ ...step, cause, chosen, search }} incident=${incidentOf(run, navigation.check)}
-          account=${(hasOutcome ? latest : search)?.status ?? run.check} />
-        <${Splitter} name="the evidence" />
         ${run.calls.length > 0 && html`<${Calls} ...${step} />`}
         <div class="runs">
           <section class="panel diagram" aria-label="Space-time diagram">
@@ -278,27 +295,24 @@ function RunPage({ navigation, searches, alert, fail, edition }) {
         </div>
         <${Timeline} ...${{ ...step, chosen, pins, togglePin }} />
       </div>
-      ${!isHistory(run) && html`<${Splitter} name="the run" isVertical /><div class="right">
-        <${Nodes} ...${step} draw=${drawMachine} />
-        <${Splitter} name="Nodes" />
-        <${Code} ...${step} diverges=${cause?.diverges} />
-        <div class="details" data-shown=${detail}>
-          <nav class="tabs" aria-label="Panels">${Object.entries(DETAILS).map(([name, title]) => html`
-            <button type="button" aria-pressed=${name === detail} onClick=${() => setDetail(name)}>${title}</button>`)}</nav>
-          <${StatePanel} ...${{ ...step, pins, togglePin }} changedOnly=${view.changedOnly}
-            setChangedOnly=${(changedOnly) => setView({ ...view, changedOnly })} />
-          <${Properties} ...${step} search=${search} chosen=${chosen} choose=${(name) => setChoice({ run, name })} />
-          <${Next} ...${{ ...step, options, take, busy, searchFromHere }} />
-        </div>
-      </div>`}
+      <${Splitter} name="the run" isVertical />
+      <div class="right">
+        <${Why} ...${{ ...step, cause, chosen, search }} incident=${incidentOf(run, navigation.check)}
+          account=${(hasOutcome ? latest : search)?.status ?? run.check} />
+        ${!isHistory(run) && html`<${Splitter} name="the explanation" /><${Tabs} panels=${panels} shown=${tab} show=${setTab} />`}
+      </div>
     </main>
-    ${dialog && html`<${DIALOGS[dialog]} ...${{ ...step, ...searches, search, open, close }} lane=${machineLane} />`}`;
+    ${dialog && html`<${DIALOGS[dialog]} ...${{ ...step, ...searches, search, open, close }} lane=${machineLane}
+      checkOther=${navigation.checkOther} />`}`;
 }
 
 function Page() {
   const [notice, setNotice] = useState(null);
   // Counts the edits of the model.
   const [edition, setEdition] = useState(0);
+  // The Check dialog stays open when it changes the number of nodes.
+  const [dialog, setDialog] = useState(null);
+  useListener("popstate", () => setDialog(null));
   const searches = useSearch();
   const navigation = useNavigation(searches, setNotice);
   const { run, searching, home } = navigation;
@@ -317,7 +331,7 @@ function Page() {
     <button type="button" class="quiet" aria-label="Close" onClick=${() => setNotice(null)}>✕</button>
   </p>`}`;
   // Hidden lanes and pins apply only to runs with the same nodes.
-  if (run) return html`<${RunPage} key=${run.nodes.join()} ...${{ navigation, searches, alert, fail, edition }} />`;
+  if (run) return html`<${RunPage} key=${run.nodes.join()} ...${{ navigation, searches, alert, fail, edition, dialog, setDialog }} />`;
   if (searching) return html`<${Searching} setting=${searching} ...${searches} />`;
   if (home) return html`${alert}<${offline ? Report : Library} key=${edition} fail=${fail} />`;
   return html`<p class="hint waiting" role="status">Loading …</p>`;

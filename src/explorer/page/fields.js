@@ -8,7 +8,7 @@ import { bareKey, equal, nameOf, notation, variantOf } from "quorate/words";
  * @typedef {object} Group
  * @property {number[]} lanes
  * @property {string[]} names All fields that occur in the run.
- * @property {Set<string>} telling The fields that change in the run, or differ between the nodes.
+ * @property {Set<string>} varying The fields that change in the run, or differ between the nodes.
  * @property {(state: Value | undefined) => Map<string, Value>} read
  * @property {(state: Value | undefined) => boolean} isFailure Whether a node of the run has this state after a panic.
  * @property {string | null} phaseField
@@ -142,7 +142,7 @@ function groupOf(run, lanes) {
   const names = [...new Set(records.flatMap((record) => [...record.keys()].filter((name) => !equal(record.get(name), {}))))];
   /** @type {(name: string) => Value[]} */
   const valuesOf = (name) => records.map((record) => record.get(name) ?? null);
-  const telling = new Set(names.filter((name) => records.some((one) => !equal(one.get(name), records[0].get(name)))));
+  const varying = new Set(names.filter((name) => records.some((one) => !equal(one.get(name), records[0].get(name)))));
   const { fields, wordOf } = phaseRule(names, valuesOf, run.nodes, nodes[0].kind === "store");
   /** @type {Group["phaseOf"]} */
   const phaseOf = (state) => {
@@ -150,7 +150,7 @@ function groupOf(run, lanes) {
     return fields.map((name) => wordOf(record.get(name), name)).filter(Boolean).join(", ");
   };
   const phases = [...new Set(sound.map(phaseOf))];
-  return { lanes, names, telling, read, isFailure, phaseField: fields.length === 1 ? fields[0] : null, phaseOf, phases };
+  return { lanes, names, varying, read, isFailure, phaseField: fields.length === 1 ? fields[0] : null, phaseOf, phases };
 }
 
 /**

@@ -64,8 +64,8 @@ export function Header({ run, search, setDialog, home }) {
     <${Verdict} run=${run} search=${search} />
     <span class="tools">
       ${source.canCheck
-        && button("check", isRunning(search) ? "Checking …" : "Check", "Search all states (r)", "primary")}
-      ${source.isLive && button("settings", "Settings", "Change faults and parameters (o)")}
+        && button("check", isRunning(search) ? "Checking …" : "Check", "Choose faults and parameters, and search all states (r)", "primary")}
+      ${source.isLive && !source.canCheck && button("check", "Settings", "Change faults and parameters (o)")}
       ${source.isLive && button("compare", "Compare", "Replay in another variant (x)")}
       ${button("share", "Share", "Share (s)")}${button("export", "Export", "Export (e)")}
       <${ThemeButton} />${button("help", "?", "Keys (?)", "quiet")}

@@ -7,7 +7,7 @@ use std::time::Instant;
 use crate::account::{Account, ChangeAccount, CheckAccount, RunResult, Tone, diff, failing_traces, open_command};
 use crate::exit::Exit;
 use crate::report::numbers::counted;
-use crate::report::traces::{Retold, page_run};
+use crate::report::traces::{ReplayedTrace, page_run};
 use crate::report::viewer::{Page, PageChange, PageCheck, PageLinks, PageRun, PageSummary};
 use crate::report::{plain, status_word, total_line, verdicts};
 use crate::run::CheckResult;
@@ -125,7 +125,10 @@ fn replayed(run: &RunResult<'_>, checked: &CheckResult, trace: &Trace) -> Option
     }
     let states: Vec<_> = path.states.iter().map(|state| system.snapshot(state)).collect();
     let code = Code::of(&*system, &path, &trace.instance, &trace.property).text();
-    Some(page_run(Retold { trace: &trace, states: &states, code: &code, system: &*system, path: &path }, Some(entry)))
+    Some(page_run(
+        ReplayedTrace { trace: &trace, states: &states, code: &code, system: &*system, path: &path },
+        Some(entry),
+    ))
 }
 
 /// The verdicts of a check that has passed. A bare "violated" beside "ok" would look like a contradiction.

@@ -35,7 +35,7 @@ pub(crate) fn single_report(account: &CheckAccount<'_>, layout: Layout<'_>) -> S
             let caveats = own_caveats(account.caveats.iter().filter(|caveat| !is_said_above(caveat)), layout);
             format!(
                 "{title}\n{stories}\n{properties}\n{}{}{caveats}{}",
-                numbers(outcome),
+                numbers(outcome, layout.width),
                 audit(outcome),
                 after_limit(checked)
             )

@@ -1,6 +1,6 @@
 //! A trace as an offline page and as SVG.
 
-use super::{Retold, TRACE_FORMATS};
+use super::{ReplayedTrace, TRACE_FORMATS};
 use crate::cluster::Entry;
 use crate::engine::Path;
 use crate::model::Environment;
@@ -17,53 +17,55 @@ const OPTIONS_MAX: usize = 20_000;
 const WHOLE_STATES_STEPS: usize = 300;
 
 /// The trace as a page of its own.
-pub(super) fn page(retold: Retold<'_>) -> String {
-    Page::of(page_run(retold, None)).html()
+pub(super) fn page(replayed: ReplayedTrace<'_>) -> String {
+    Page::of(page_run(replayed, None)).html()
 }
 
 /// The data of a trace on a page. `entry` describes its protocol and deviations.
-pub(crate) fn page_run(retold: Retold<'_>, entry: Option<&dyn Entry>) -> PageRun {
-    let trace = retold.trace;
-    let labels = entry.map_or_else(|| retold.labels(), |entry| Labels::of(trace, &[entry]));
+pub(crate) fn page_run(replayed: ReplayedTrace<'_>, entry: Option<&dyn Entry>) -> PageRun {
+    let trace = replayed.trace;
+    let labels = entry.map_or_else(|| replayed.labels(), |entry| Labels::of(trace, &[entry]));
     PageRun {
-        run: labelled_run(retold, title(trace), &labels),
+        run: labelled_run(replayed, title(trace), &labels),
         explanation: Explanation::of(&trace.instance, Some(trace), &labels, entry),
-        sources: Sources::of(retold.system, &shown_path(retold), &trace.instance),
+        sources: Sources::of(replayed.system, &shown_path(replayed), &trace.instance),
     }
 }
 
 /// The trace as SVG.
-pub(super) fn picture(retold: Retold<'_>) -> String {
-    picture_of(&view(retold, &retold.labels()).diagram, retold.trace)
+pub(super) fn picture(replayed: ReplayedTrace<'_>) -> String {
+    picture_of(&view(replayed, &replayed.labels()).diagram, replayed.trace)
 }
 
 /// The data of a trace on an offline page.
-pub fn run(retold: Retold<'_>, title: String) -> OfflineRun {
-    labelled_run(retold, title, &retold.labels())
+pub fn run(replayed: ReplayedTrace<'_>, title: String) -> OfflineRun {
+    labelled_run(replayed, title, &replayed.labels())
 }
 
-fn labelled_run(retold: Retold<'_>, title: String, labels: &Labels) -> OfflineRun {
-    let telling = view(retold, labels);
-    let exports = exports(retold, &telling.diagram, labels);
-    OfflineRun {
-        title,
-        telling,
-        options: all_options(retold.system, &shown_path(retold), &retold.trace.instance.environment, labels),
-        exports,
-    }
+fn labelled_run(replayed: ReplayedTrace<'_>, title: String, labels: &Labels) -> OfflineRun {
+    let view = view(replayed, labels);
+    let exports = exports(replayed, &view.diagram, labels);
+    let options = all_options(replayed.system, &shown_path(replayed), &replayed.trace.instance.environment, labels);
+    OfflineRun::new(title, view, options, exports)
 }
 
-fn shown_path(retold: Retold<'_>) -> Path {
-    with_sequel(retold.system, retold.path)
+fn shown_path(replayed: ReplayedTrace<'_>) -> Path {
+    with_sequel(replayed.system, replayed.path)
 }
 
 fn title(trace: &Trace) -> String {
     format!("{}: {} {}", trace.instance.protocol, trace.property, trace.verdict.word())
 }
 
-fn view(retold: Retold<'_>, labels: &Labels) -> RunView {
-    RunView::labelled(retold.system, &shown_path(retold), &retold.trace.instance, retold.code.to_owned(), labels)
-        .shown(retold.trace)
+fn view(replayed: ReplayedTrace<'_>, labels: &Labels) -> RunView {
+    RunView::labelled(
+        replayed.system,
+        &shown_path(replayed),
+        &replayed.trace.instance,
+        replayed.code.to_owned(),
+        labels,
+    )
+    .shown(replayed.trace)
 }
 
 fn picture_of(diagram: &Diagram, trace: &Trace) -> String {
@@ -87,21 +89,21 @@ pub(crate) fn all_options(
 }
 
 /// The trace as a test in Rust. Its comment has the steps as readers see them.
-pub(crate) fn test_export(retold: Retold<'_>, labels: &Labels) -> String {
-    let mut trace = retold.trace.clone();
+pub(crate) fn test_export(replayed: ReplayedTrace<'_>, labels: &Labels) -> String {
+    let mut trace = replayed.trace.clone();
     trace.steps.iter_mut().for_each(|step| step.action = labels.in_full(&step.action));
-    test_source(&trace, retold.code, catalogue_path())
+    test_source(&trace, replayed.code, catalogue_path())
 }
 
 /// The trace in all formats except HTML.
-fn exports(retold: Retold<'_>, diagram: &Diagram, labels: &Labels) -> Vec<Export> {
-    let is_short = retold.trace.steps.len() <= WHOLE_STATES_STEPS;
+fn exports(replayed: ReplayedTrace<'_>, diagram: &Diagram, labels: &Labels) -> Vec<Export> {
+    let is_short = replayed.trace.steps.len() <= WHOLE_STATES_STEPS;
     let forms =
         TRACE_FORMATS.iter().filter(|form| !matches!(form.name, "html" | "svg") && (is_short || form.name != "itf"));
     let text =
-        |form: &super::TraceFormat| Export { name: form.name, extension: form.extension, text: (form.write)(retold) };
-    let picture = Export { name: "svg", extension: "svg", text: picture_of(diagram, retold.trace) };
+        |form: &super::TraceFormat| Export { name: form.name, extension: form.extension, text: (form.write)(replayed) };
+    let picture = Export { name: "svg", extension: "svg", text: picture_of(diagram, replayed.trace) };
 
-    let test = Export { name: "test", extension: "rs", text: test_export(retold, labels) };
+    let test = Export { name: "test", extension: "rs", text: test_export(replayed, labels) };
     forms.map(text).chain([picture, test]).collect()
 }

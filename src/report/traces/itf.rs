@@ -6,7 +6,7 @@
 
 use serde_json::{Map, Value as Json, json};
 
-use super::Retold;
+use super::ReplayedTrace;
 use crate::system::{InFlight, NodeSnapshot, Payload, Snapshot, Value};
 use crate::trace::{Ending, setting};
 
@@ -14,10 +14,10 @@ use crate::trace::{Ending, setting};
 const EXACT_MAX: i128 = (1 << 53) - 1;
 
 /// The trace as one ITF document.
-pub(super) fn itf(retold: Retold<'_>) -> String {
-    let trace = retold.trace;
+pub(super) fn itf(replayed: ReplayedTrace<'_>) -> String {
+    let trace = replayed.trace;
     let actions = std::iter::once("start".to_owned()).chain(trace.steps.iter().map(|step| step.action.to_string()));
-    let states = retold.states.iter().zip(actions).enumerate();
+    let states = replayed.states.iter().zip(actions).enumerate();
     let states: Vec<Json> = states.map(|(ix, (snapshot, action))| state(ix, snapshot, &action)).collect();
     let mut document = json!({
         "#meta": {

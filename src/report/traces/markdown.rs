@@ -1,6 +1,6 @@
 //! Markdown for a comment on a pull request: verdict, cause, diagram, steps, and the command to replay them.
 
-use super::Retold;
+use super::ReplayedTrace;
 use super::mermaid::mermaid;
 use crate::account::Cause;
 use crate::program;
@@ -10,18 +10,18 @@ use crate::trace::{Labels, story_labelled};
 pub const LIMIT_CHARS: usize = 60_000;
 
 /// The trace as a comment. If it is too long, the diagram is dropped first, then the middle of the steps.
-pub(super) fn markdown(retold: Retold<'_>) -> String {
-    let labels = retold.labels();
-    let (story, diagram) = (story_labelled(retold.trace, &labels), mermaid(retold.trace, &labels));
-    let text = |diagram, story: &str| compose(retold, &labels, diagram, story);
+pub(super) fn markdown(replayed: ReplayedTrace<'_>) -> String {
+    let labels = replayed.labels();
+    let (story, diagram) = (story_labelled(replayed.trace, &labels), mermaid(replayed.trace, &labels));
+    let text = |diagram, story: &str| compose(replayed, &labels, diagram, story);
     let mut texts = [Some(diagram), None].into_iter().map(|diagram| text(diagram, &story));
     texts
         .find(|text| text.chars().count() <= LIMIT_CHARS)
         .unwrap_or_else(|| text(None, &shortened(&story, LIMIT_CHARS.saturating_sub(text(None, "").chars().count()))))
 }
 
-fn compose(retold: Retold<'_>, labels: &Labels, diagram: Option<String>, story: &str) -> String {
-    let trace = retold.trace;
+fn compose(replayed: ReplayedTrace<'_>, labels: &Labels, diagram: Option<String>, story: &str) -> String {
+    let trace = replayed.trace;
     let steps = trace.steps.len();
     let plural = if steps == 1 { "" } else { "s" };
     let verdict = match labels.refusal() {
@@ -42,7 +42,7 @@ fn compose(retold: Retold<'_>, labels: &Labels, diagram: Option<String>, story: 
     }
     let fence = "`".repeat(longest_run(story, '`').max(2) + 1);
     text += &format!("\n<details><summary>Step by step</summary>\n\n{fence}text\n{story}{fence}\n\n</details>\n");
-    text + &format!("\nAgain: `{} replay {}`\n", program::name(), retold.code)
+    text + &format!("\nAgain: `{} replay {}`\n", program::name(), replayed.code)
 }
 
 /// Escapes text for Markdown.

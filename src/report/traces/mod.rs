@@ -25,7 +25,7 @@ pub(super) use mermaid::mermaid;
 
 /// A replayed trace.
 #[derive(Clone, Copy)]
-pub struct Retold<'a> {
+pub struct ReplayedTrace<'a> {
     /// The trace.
     pub trace: &'a Trace,
     /// The initial state, and the state after each step.
@@ -38,7 +38,11 @@ pub struct Retold<'a> {
     pub path: &'a Path,
 }
 
-impl Retold<'_> {
+/// The former name of [`ReplayedTrace`].
+#[deprecated(note = "use `ReplayedTrace`")]
+pub type Retold<'a> = ReplayedTrace<'a>;
+
+impl ReplayedTrace<'_> {
     fn write(self, format: fn(&Trace, &Labels) -> String) -> String {
         format(self.trace, &self.labels())
     }
@@ -48,9 +52,9 @@ impl Retold<'_> {
     }
 }
 
-impl std::fmt::Debug for Retold<'_> {
+impl std::fmt::Debug for ReplayedTrace<'_> {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        f.debug_struct("Retold").field("code", &self.code).finish_non_exhaustive()
+        f.debug_struct("ReplayedTrace").field("code", &self.code).finish_non_exhaustive()
     }
 }
 
@@ -63,7 +67,7 @@ pub struct TraceFormat {
     /// Its description.
     pub about: &'static str,
     /// Renders a trace.
-    pub write: fn(Retold<'_>) -> String,
+    pub write: fn(ReplayedTrace<'_>) -> String,
 }
 
 impl std::fmt::Debug for TraceFormat {
@@ -75,13 +79,13 @@ impl std::fmt::Debug for TraceFormat {
 /// All export formats.
 #[rustfmt::skip]
 pub static TRACE_FORMATS: &[TraceFormat] = &[
-    TraceFormat { name: "text", extension: "txt", about: "the numbered steps", write: |retold| retold.write(story_labelled) },
-    TraceFormat { name: "json", extension: "json", about: "the trace itself, as `replay` reads it", write: |retold| retold.trace.to_json() },
+    TraceFormat { name: "text", extension: "txt", about: "the numbered steps", write: |replayed| replayed.write(story_labelled) },
+    TraceFormat { name: "json", extension: "json", about: "the trace itself, as `replay` reads it", write: |replayed| replayed.trace.to_json() },
     TraceFormat { name: "itf", extension: "itf.json", about: "Informal Trace Format, for the viewers of Apalache and Quint", write: itf::itf },
-    TraceFormat { name: "mermaid", extension: "mmd", about: "a Mermaid sequence diagram", write: |retold| retold.write(mermaid) },
+    TraceFormat { name: "mermaid", extension: "mmd", about: "a Mermaid sequence diagram", write: |replayed| replayed.write(mermaid) },
     TraceFormat { name: "markdown", extension: "md", about: "a comment on a pull request", write: markdown::markdown },
-    TraceFormat { name: "shiviz", extension: "log", about: "a log with vector clocks, for ShiViz", write: |retold| retold.write(shiviz::shiviz) },
+    TraceFormat { name: "shiviz", extension: "log", about: "a log with vector clocks, for ShiViz", write: |replayed| replayed.write(shiviz::shiviz) },
     TraceFormat { name: "svg", extension: "svg", about: "the space-time diagram as a picture", write: html::picture },
     TraceFormat { name: "html", extension: "html", about: "an offline page", write: html::page },
-    TraceFormat { name: "code", extension: "q1", about: "a short code that `replay` takes", write: |retold| format!("{}\n", retold.code) },
+    TraceFormat { name: "code", extension: "q1", about: "a short code that `replay` takes", write: |replayed| format!("{}\n", replayed.code) },
 ];

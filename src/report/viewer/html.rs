@@ -11,7 +11,7 @@ use super::{Options, RunView, Sources};
 use crate::account::{Cause, Caveat, Tone, deviations};
 use crate::caveats::Level;
 use crate::cluster::{Entry, Instance};
-use crate::trace::{Ending, Labels, Moment, Trace, standstill};
+use crate::trace::{Ending, Join, Labels, Moment, Trace, standstill};
 
 /// The start of the element that holds the data of a page.
 pub(crate) const PAGE_DATA_TAG: &str = "<script type=\"application/json\" id=\"runs\">";
@@ -38,6 +38,13 @@ pub struct OfflineRun {
     pub options: Vec<Options>,
     /// The run in other formats.
     pub exports: Vec<Export>,
+}
+
+impl OfflineRun {
+    pub(crate) fn new(title: String, view: RunView, options: Vec<Options>, exports: Vec<Export>) -> Self {
+        // Released programs and stored pages use this name.
+        Self { title, telling: view, options, exports }
+    }
 }
 
 /// A run in another format.
@@ -77,8 +84,10 @@ pub(crate) struct Explanation {
     trapped_at: Option<usize>,
     /// What follows the sequel.
     after_sequel: Option<&'static str>,
-    /// By step: what it records in the history.
+    /// By step: what it records in the history, if its note says that.
     records: Vec<Option<String>>,
+    /// By step: why it can share the row of the step before it.
+    joins: Vec<Option<Join>>,
     /// By state, in a timed run.
     clock: Vec<Moment>,
     /// Whether messages and timers belong to a library, so that readers get only their labels.
@@ -98,6 +107,7 @@ impl Explanation {
             trapped_at: trace.filter(|trace| trace.ending == Some(Ending::Trap)).map(|trace| trace.steps.len()),
             after_sequel: labels.after_sequel(),
             records: labels.records().map(|record| record.map(str::to_owned)).collect(),
+            joins: labels.joins().to_vec(),
             clock: labels.clock().to_vec(),
             has_internals: labels.has_internals(),
             start: labels.start_notes(),

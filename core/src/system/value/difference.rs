@@ -35,6 +35,23 @@ pub(crate) enum Segment {
     Index(usize),
 }
 
+impl Path {
+    /// The fields before the first key or index: `durable` and `log` of `durable.log[2].term`.
+    pub(crate) fn outer_fields(&self) -> impl Iterator<Item = &str> {
+        self.0.iter().map_while(|segment| if let Segment::Field(name) = segment { Some(name.as_str()) } else { None })
+    }
+
+    /// The path from the last of those fields on: `log[2].term`.
+    pub(crate) fn shortened(&self) -> Self {
+        Self(self.0[self.outer_fields().count().saturating_sub(1)..].to_vec())
+    }
+
+    /// The path of the parent, and the step from there. `None` for the root.
+    pub(crate) fn split_last(&self) -> Option<(Self, &Segment)> {
+        self.0.split_last().map(|(last, parent)| (Self(parent.to_vec()), last))
+    }
+}
+
 impl fmt::Display for Path {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         for (depth, segment) in self.0.iter().enumerate() {

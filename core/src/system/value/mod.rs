@@ -17,7 +17,7 @@ mod serializer;
 #[doc(hidden)]
 pub mod words;
 
-pub(crate) use difference::{Difference, difference};
+pub(crate) use difference::{Difference, Segment, difference};
 pub(crate) use display::CALL_TAG;
 pub(crate) use json::present;
 use serde::Serialize;

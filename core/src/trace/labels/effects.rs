@@ -79,6 +79,12 @@ impl Ranking {
         }
     }
 
+    /// Whether a step changes a field that the finding is known to depend on.
+    pub(super) fn is_decisive(&self, step: &Step) -> bool {
+        let mut fields = step.changes.iter().map(field);
+        fields.any(|field| self.deviating.contains(field) || self.read.iter().any(|read| read == field))
+    }
+
     /// The effects of a step, the most important first.
     pub(super) fn effects(
         &self,
@@ -186,7 +192,7 @@ pub(super) fn place(change: &Change) -> &str {
     &change.path[outer.rfind('.').map_or(0, |dot| dot + 1)..]
 }
 
-pub(super) fn field(change: &Change) -> &str {
+fn field(change: &Change) -> &str {
     place(change).split('[').next().unwrap_or_default()
 }
 

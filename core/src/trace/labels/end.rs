@@ -3,16 +3,21 @@
 use crate::engine::Path;
 use crate::refusal::Breakdown;
 use crate::running::quietly;
-use crate::system::{BlockedStep, Explain, Grounds, PropertyKind, ShownTask, Word};
+use crate::system::{BlockedStep, Explain, Grounds, PropertyKind, ShownTask, Successors, Word};
 use crate::trace::analysis::sequel::Sequel;
 use crate::trace::endless::{blocked_at_end, breakdown};
 use crate::trace::{Ending, Trace};
+
+/// It is true of every deadlock.
+pub(super) const NOTHING_IS_FORCED: &str = "no step has to happen";
 
 #[derive(Default)]
 pub(super) struct End {
     /// The failure of the model's code in which the run ends.
     pub(super) breakdown: Option<Breakdown>,
     pub(super) has_failed_node: bool,
+    /// In a deadlock: what can still happen, in words.
+    pub(super) after_deadlock: Option<&'static str>,
     pub(super) grounds: Option<Grounds>,
     /// The tasks that wait at one line forever, each with its node.
     pub(super) waits: Vec<(String, ShownTask)>,
@@ -50,7 +55,19 @@ impl End {
         let blocked = if is_endless && breakdown.is_none() { blocked_at_end(system, path) } else { Vec::new() };
         let evidence =
             sequel.as_ref().and_then(|it| Some(system.evidence(it.path.states.last()?, property_ix)?.sentence));
-        Self { breakdown, has_failed_node, grounds, waits, blocked, sequel, evidence }
+        let after_deadlock =
+            (trace.kind == PropertyKind::NoDeadlock).then(|| after_deadlock(system, &path.states[last]));
+        Self { breakdown, has_failed_node, after_deadlock, grounds, waits, blocked, sequel, evidence }
+    }
+}
+
+fn after_deadlock(system: &dyn Explain, state: &[Word]) -> &'static str {
+    let mut successors = Successors::default();
+    system.successors(state, &mut successors);
+    match successors.len() {
+        0 => "no step is possible",
+        count if (0..count).all(|ix| successors.kind(ix).is_fault()) => "only faults are possible",
+        _ => NOTHING_IS_FORCED,
     }
 }
 

@@ -12,6 +12,7 @@
 //! | `effects`, `phrase` | the effects of a step in words, by importance |
 //! | `records`, `clock` | what a step records in the history; the time, and what is left of each timer |
 //! | `arrivals` | copies of messages, and messages that were overtaken |
+//! | `joins` | steps that can share a row, such as a request and its reply |
 //! | `table` | the macro for a protocol's own labels |
 
 mod abbreviation;
@@ -20,6 +21,7 @@ mod captions;
 mod clock;
 mod effects;
 mod end;
+mod joins;
 mod phrase;
 mod records;
 mod run;
@@ -27,6 +29,7 @@ mod shown;
 mod table;
 
 pub use clock::Moment;
+pub use joins::Join;
 pub use phrase::Phrase;
 pub use records::calls;
 pub use run::Labels;

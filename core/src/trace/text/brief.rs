@@ -3,7 +3,7 @@
 use super::lines::{Lines, visible};
 use super::story::{commands, event_of, happening, standstill, when};
 use crate::system::{Action, Level, PropertyKind};
-use crate::trace::{Ending, Labels, Step, Trace};
+use crate::trace::{Ending, Join, Labels, Step, Trace};
 
 /// The width of [`brief`].
 const WIDTH: usize = 100;
@@ -48,7 +48,7 @@ pub fn outline_labelled(trace: &Trace, labels: &Labels, width: usize) -> String 
     commands(labels).for_each(|command| lines.paragraph(INDENT, "       client", &command));
     labels.own_setting().iter().for_each(|setting| lines.paragraph(INDENT, "       with", setting));
     labels.start_notes().iter().for_each(|note| lines.paragraph(INDENT, "       start", note));
-    write_rows(&rows(&trace.steps, 0, labels, loop_from), width, &mut lines);
+    write_rows(&rows(&trace.steps, 0, labels, loop_from, width), width, &mut lines);
     match &trace.ending {
         Some(Ending::Loop { from, .. }) => {
             lines.line(&format!("       steps {} to {} repeat forever", from + 1, trace.steps.len()));
@@ -60,12 +60,14 @@ pub fn outline_labelled(trace: &Trace, labels: &Labels, width: usize) -> String 
         }
         Some(Ending::Stop { .. }) => lines.line("       no step has to happen from here"),
         Some(Ending::Trap) => lines.line("       from here the goal is unreachable without a fault"),
-        None if trace.kind == PropertyKind::NoDeadlock => lines.line("       only faults are possible from here"),
+        None if trace.kind == PropertyKind::NoDeadlock => {
+            lines.line(&format!("       {} from here", labels.after_deadlock()));
+        }
         None => {}
     }
     if let Some(end) = labels.after_sequel() {
         let steps = [&trace.steps, labels.sequel()].concat();
-        write_rows(&rows(&steps, trace.steps.len(), labels, None), width, &mut lines);
+        write_rows(&rows(&steps, trace.steps.len(), labels, None, width), width, &mut lines);
         lines.line(&format!("       from here {end}"));
     }
     standstill(trace, labels).iter().for_each(|(word, text)| lines.paragraph(INDENT, &format!("       {word}"), text));
@@ -75,7 +77,7 @@ pub fn outline_labelled(trace: &Trace, labels: &Labels, width: usize) -> String 
 /// The numbered steps of the run that these labels are for.
 pub fn step_lines(labels: &Labels, width: usize) -> String {
     let mut lines = Lines::new(width);
-    write_rows(&rows(labels.steps(), 0, labels, None), width, &mut lines);
+    write_rows(&rows(labels.steps(), 0, labels, None, width), width, &mut lines);
     lines.finish()
 }
 
@@ -87,15 +89,21 @@ struct Row {
     note: String,
 }
 
+impl Row {
+    /// The first column at which its note can start.
+    fn end(&self) -> usize {
+        INDENT + self.subject.chars().count() + 2
+    }
+}
+
 /// Notes start in one column. A note that does not fit there moves left, or else to the next line.
 fn write_rows(rows: &[Row], width: usize, lines: &mut Lines) {
-    let end = |row: &Row| INDENT + row.subject.chars().count() + 2;
     let noted = rows.iter().filter(|row| !row.note.is_empty());
-    let column = noted.map(end).filter(|end| *end <= width * 2 / 3).max().unwrap_or_default();
+    let column = noted.map(Row::end).filter(|end| *end <= width * 2 / 3).max().unwrap_or_default();
     for row in rows {
         let rightmost = width.saturating_sub(row.note.chars().count());
-        if end(row) <= rightmost {
-            let gap = " ".repeat(column.clamp(end(row), rightmost) - end(row) + 2);
+        if row.end() <= rightmost {
+            let gap = " ".repeat(column.clamp(row.end(), rightmost) - row.end() + 2);
             lines.line(&format!("{:INDENT$}{}{gap}{}", row.head, row.subject, row.note));
             continue;
         }
@@ -107,10 +115,15 @@ fn write_rows(rows: &[Row], width: usize, lines: &mut Lines) {
 }
 
 /// A row for each step from `first` on. Ticks share a row. So do steps with one note in which one message reaches
-/// several nodes, or several nodes send the same to one.
-fn rows(steps: &[Step], mut first: usize, labels: &Labels, loop_from: Option<usize>) -> Vec<Row> {
+/// several nodes, or several nodes send the same to one, and [joined](Join) steps.
+fn rows(steps: &[Step], mut first: usize, labels: &Labels, loop_from: Option<usize>, width: usize) -> Vec<Row> {
     let mut rows = Vec::new();
     while first < steps.len() {
+        if let Some(row) = joined(steps, first, labels, width).filter(|_| Some(first + 1) != loop_from) {
+            rows.push(row);
+            first += 2;
+            continue;
+        }
         let shared = |next: usize| {
             steps
                 .get(next)
@@ -140,6 +153,30 @@ fn rows(steps: &[Step], mut first: usize, labels: &Labels, loop_from: Option<usi
         first = end;
     }
     rows
+}
+
+/// One row for the step `first` and the next one. A request and its reply get it only if they fit on one line.
+fn joined(steps: &[Step], first: usize, labels: &Labels, width: usize) -> Option<Row> {
+    let join = (*labels.joins().get(first + 1)?)?;
+    let delivery = labels.action(&steps.get(first + 1)?.action);
+    let (_, receiver, message) = delivery.message()?;
+    let row = |subject: &str, note: &str| Row {
+        head: format!("{:>5}  {} ", format!("{}-{}", first + 1, first + 2), event_of(first + 1, &delivery, labels)),
+        subject: visible(subject),
+        note: visible(note),
+    };
+    let [earlier, later] = [first, first + 1].map(|ix| labels.note(ix));
+    if join == Join::Sent {
+        return earlier.is_empty().then(|| row(&happening(&delivery), later));
+    }
+    let subject = format!("{} => {message}", happening(&labels.action(&steps[first].action)));
+    let both = match (earlier, later) {
+        (_, "") => earlier.to_owned(),
+        ("", _) => format!("{receiver}: {later}"),
+        _ => format!("{earlier}; {receiver}: {later}"),
+    };
+    let notes = [both.as_str()].into_iter().chain(labels.is_minor(first + 1).then_some(earlier));
+    notes.map(|note| row(&subject, note)).find(|row| row.end() + row.note.chars().count() <= width)
 }
 
 /// What two steps of one row have in common.
@@ -183,13 +220,11 @@ mod tests {
         one-holder is violated after 7 steps: client0 and client1 hold the lease, both with token 1
             1  deliver   client0 -> server: Acquire { ttl_ms: 500 }  last_token 0 -> 1
             2  LOST      server -> client1: Granted { token: 1, to: client0 }
-            3  deliver   server -> client0: Granted { token: 1, to: client0 }
-                                                                     records client0; Waiting -> Holding(1)
+            3  deliver   server -> client0: Granted { token: 1, to: client0 }  Waiting -> Holding(1)
             4  CRASH     server
             5  restart   server                                      holder client0 -> none
             6  deliver   client1 -> server: Acquire { ttl_ms: 500 }  holder none -> client1
-            7  deliver   server -> client1: Granted { token: 1, to: client1 }
-                                                                     records client1; Waiting -> Holding(1)
+            7  deliver   server -> client1: Granted { token: 1, to: client1 }  Waiting -> Holding(1)
         ");
     }
 
@@ -204,7 +239,7 @@ mod tests {
         let steps = [step("a", "b"), step("a", "c"), step("d", "c"), step("e", "c"), step("e", "c")];
         let ends = |steps: &[Step], loop_from| -> Vec<String> {
             let row = |row: &Row| format!("{}{}", row.head.trim_start(), row.subject.split(": ").next().unwrap());
-            rows(steps, 0, &Labels::default(), loop_from).iter().map(row).collect()
+            rows(steps, 0, &Labels::default(), loop_from, WIDTH).iter().map(row).collect()
         };
         assert_eq!(ends(&steps, None), ["1-2  deliver a -> b, c", "3-5  deliver d, e, e -> c"]);
         assert_eq!(ends(&steps[..2], Some(1)), ["1  deliver a -> b", "2  deliver a -> c"]);
@@ -214,7 +249,7 @@ mod tests {
     fn a_narrow_terminal_loses_no_word() {
         let system = lease();
         let trace = Trace::of(&system, &system.path(), &instance(), 0);
-        let [narrow, wide] = [48, 200].map(|width| brief_labelled(&trace, &Labels::of(&trace, &[]), width));
+        let [narrow, wide] = [48, WIDTH].map(|width| brief_labelled(&trace, &Labels::of(&trace, &[]), width));
         assert!(narrow.lines().all(|line| line.len() <= 48) && wide.lines().count() == 8, "{narrow}{wide}");
         assert!(narrow.split_whitespace().eq(wide.split_whitespace()), "{narrow}{wide}");
     }

@@ -35,7 +35,7 @@ pub fn story_labelled(trace: &Trace, labels: &Labels) -> String {
     start(&trace.start, &mut lines);
     write_steps(trace, labels, outcome, &mut lines);
     lines.gap();
-    write_end(trace, &mut lines);
+    write_end(trace, labels, &mut lines);
     if let Some(end) = labels.after_sequel() {
         for (step, ix) in labels.sequel_in_full().iter().zip(trace.steps.len()..) {
             write_step(ix, step, labels, outcome(step), &mut lines);
@@ -52,7 +52,7 @@ pub fn story_labelled(trace: &Trace, labels: &Labels) -> String {
 pub fn outline(trace: &Trace) -> String {
     let mut lines = Lines::default();
     write_steps(trace, &Labels::default(), |_| Vec::new(), &mut lines);
-    write_end(trace, &mut lines);
+    write_end(trace, &Labels::default(), &mut lines);
     lines.finish()
 }
 
@@ -102,9 +102,10 @@ pub fn standstill(trace: &Trace, labels: &Labels) -> Vec<(&'static str, String)>
     (!read.is_empty()).then(|| ("values", read.join(", "))).into_iter().chain(waits).chain(blocked).collect()
 }
 
-fn write_end(trace: &Trace, lines: &mut Lines) {
+fn write_end(trace: &Trace, labels: &Labels, lines: &mut Lines) {
     if trace.kind == PropertyKind::NoDeadlock {
-        lines.paragraph(0, "", "Only faults are possible from here.");
+        let (initial, rest) = labels.after_deadlock().split_at(1);
+        lines.paragraph(0, "", &format!("{}{rest} from here.", initial.to_uppercase()));
     }
     if let Some(ending) = &trace.ending {
         write_ending(ending, trace.steps.len(), lines);
@@ -455,7 +456,7 @@ mod tests {
           3  DUPLICATE  coin -> player: 2 (and a copy stays in flight)
                           player: + [0]: 2
 
-        Only faults are possible from here.
+        No step has to happen from here.
         somebody-wins is violated: player waits for a 1
         ");
     }

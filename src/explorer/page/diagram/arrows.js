@@ -27,8 +27,8 @@ function route(arrow, grid, isLost) {
   if (from !== to && !crossesOwnRow && !touchesMark(start, end, arrow, grid)) return [start, end];
   const tracks = Math.max(1, Math.min(4, Math.floor((grid.laneWidth / 2 - CLEARANCE) / 4)));
   const x = from + side * (CLEARANCE + 1 + 4 * (arrow.ends % tracks));
-  const detour = [start, [x, start[1] + 16], [x, end[1] - 18]];
-  return crossesOwnRow ? [...detour, [end[0], end[1] - 18], end] : [...detour, end];
+  const detour = [start, [x, start[1] + 10], [x, end[1] - 11]];
+  return crossesOwnRow ? [...detour, [end[0], end[1] - 11], end] : [...detour, end];
 }
 
 export function Arrow({ arrow, grid, isSelected, isDim }) {

@@ -9,25 +9,26 @@ import { useListener } from "quorate/hooks";
 import { Arrow } from "quorate/diagram/arrows";
 import { groupsOf, nodeAt } from "quorate/fields";
 import { Phases, phaseAt } from "quorate/diagram/phases";
-import { causalPast, foldsOf, linesOf } from "quorate/diagram/folding";
-import { headline } from "quorate/diagram/labels";
+import { causalPast, foldsOf } from "quorate/diagram/folding";
+import { headline, tagsOf } from "quorate/diagram/labels";
 import { Leases, leasesOf } from "quorate/diagram/leases";
 import { Mark } from "quorate/diagram/marks";
+import { CHARACTER, NARROW_LABELS, linesOf } from "quorate/diagram/rows";
 
 // In pixels.
-const LINE = 36;
+/** The height of a usual line. */
+const LINE = 28;
 const LEFT = 46;
 const LANE_MIN = 28;
 const LANE_MAX = 96;
-const LABELS_MIN = 280;
-const CHARACTER = 7.3;
+const LABELS_MIN = 160;
 const PAPER_WIDTH = 700;
-/** Lines that are rendered above and below the visible ones. */
-const OVERSCAN = 5;
+/** How much is rendered above and below the visible lines. */
+const OVERSCAN = 180;
 
-/** The range of lines to render in a scrolling element, and its width. */
+/** The range of pixels to render in a scrolling element, and its width. */
 function useViewport(ref) {
-  const [viewport, setViewport] = useState({ first: 0, last: 40, width: 800 });
+  const [viewport, setViewport] = useState({ first: 0, last: 1000, width: 800 });
   const [printing, setPrinting] = useState(false);
   useListener("beforeprint", () => setPrinting(true));
   useListener("afterprint", () => setPrinting(false));
@@ -36,8 +37,8 @@ function useViewport(ref) {
     const measure = () => {
       const { scrollTop, clientWidth: width, clientHeight: height } = element;
       // The range moves by whole blocks, so that most scrolling renders nothing.
-      const first = (Math.floor(scrollTop / LINE / OVERSCAN) - 1) * OVERSCAN;
-      const next = { first, last: first + Math.ceil(height / LINE) + 3 * OVERSCAN, width, height };
+      const first = (Math.floor(scrollTop / OVERSCAN) - 1) * OVERSCAN;
+      const next = { first, last: first + height + 3 * OVERSCAN, width, height };
       setViewport((old) => (equal(old, next) ? old : next));
     };
     const observer = new ResizeObserver(measure);
@@ -49,19 +50,26 @@ function useViewport(ref) {
   return printing ? { first: 0, last: Infinity, width: PAPER_WIDTH, printing } : viewport;
 }
 
-/** The pixel positions of lanes and rows. A hidden lane, and the mark of a folded row, are at null. */
-function gridOf(run, hidden, { lines, lineOf }, width) {
+/** The pixel positions of lanes. A hidden one is at null. */
+function columnsOf(run, hidden, width) {
   const lanes = run.nodes.map((_, lane) => lane).filter((lane) => !hidden.includes(lane));
   // Slanted names cost a row of the run, so lanes grow a little if their names then fit.
   const named = Math.ceil(Math.max(...lanes.map((lane) => run.nodes[lane].length)) * CHARACTER) + 4;
   const least = named * lanes.length <= width * 0.47 && named <= LANE_MAX ? Math.max(LANE_MIN, named) : LANE_MIN;
-  const laneWidth = Math.max(least, Math.min(LANE_MAX, Math.floor((width * 0.38) / lanes.length)));
+  const laneWidth = Math.max(least, Math.min(LANE_MAX, Math.floor((width * 0.34) / lanes.length)));
   const x = (lane) => (lanes.includes(lane) ? LEFT + (lanes.indexOf(lane) + 0.5) * laneWidth : null);
-  const y = (row) => (row === null ? lines.length : lineOf[row] + 0.5) * LINE;
-  const isFolded = (row) => Boolean(lines[lineOf[row]].label);
-  const markX = (row) => (row === 0 || isFolded(row) ? null : x(run.diagram.events[row - 1].lane));
   const margin = leasesOf(run)[lanes.at(-1)].some(({ slot }) => slot > 0) ? laneWidth / 2 : 10;
-  return { lanes, laneWidth, x, y, isFolded, markX, width: LEFT + lanes.length * laneWidth + margin, height: y(null) };
+  return { lanes, laneWidth, x, width: LEFT + lanes.length * laneWidth + margin };
+}
+
+/** The same with the positions of rows. The mark of a row without a line of its own is at null. */
+function gridOf(run, columns, { lines, lineOf, height }) {
+  const line = (row) => lines[lineOf[row]];
+  const isFolded = (row) => Boolean(line(row).label);
+  const onlySends = (row) => !isFolded(row) && row < line(row).to;
+  const y = (row) => (row === null ? height : line(row).top + (onlySends(row) ? 5 : line(row).height / 2));
+  const markX = (row) => (row === 0 || isFolded(row) || onlySends(row) ? null : columns.x(run.diagram.events[row - 1].lane));
+  return { ...columns, line, y, isFolded, markX, height };
 }
 
 export function Diagram({ run, cause, row, select, view, hidden, toggleLane, matches }) {
@@ -70,42 +78,52 @@ export function Diagram({ run, cause, row, select, view, hidden, toggleLane, mat
   const [opened, setOpened] = useState([]);
   const folds = useMemo(() => foldsOf(run, cause, view), [run, cause, view.auto, view.local]);
   const isClosed = (fold) => !printing && !opened.includes(fold.from) && (row < fold.from || row > fold.to);
-  const layout = linesOf(run, folds.filter(isClosed));
-  const grid = gridOf(run, hidden, layout, width);
+  const joins = (at) => {
+    const join = view.auto && run.diagram.loop_to !== at - 1 && run.explanation?.joins?.[at - 1];
+    if (join !== "sent") return join;
+    const needsLine = row === at - 1 || headline(run, at - 1).note || tagsOf(run, at - 1, cause).length > 0;
+    return !needsLine && join;
+  };
+  const columns = columnsOf(run, hidden, width);
+  const labelWidth = Math.max(LABELS_MIN, width - columns.width);
+  const layout = useMemo(() => linesOf(run, cause, folds.filter(isClosed), joins, labelWidth),
+    [folds, opened, row, labelWidth, printing]);
+  const grid = gridOf(run, columns, layout);
   const past = view.causes && causalPast(run.diagram, [row]);
   const isDim = (at) => past && !past.has(at);
   useLayoutEffect(() => setOpened([]), [run, view.auto]);
   useLayoutEffect(() => {
     const element = ref.current;
-    const lowest = grid.y(row) + 1.5 * LINE + element.firstChild.offsetHeight - element.clientHeight;
-    element.scrollTop = Math.max(lowest, Math.min(element.scrollTop, grid.y(row) - 1.5 * LINE));
-  }, [row, folds, height]);
-  const shown = layout.lines.filter((line, at) => (at >= first && at <= last) || line.from === row);
-  const isVisible = (from, to) => layout.lineOf[from] <= last && layout.lineOf[to ?? from] >= first;
+    const line = grid.line(row);
+    const lowest = line.top + line.height + LINE + element.firstChild.offsetHeight - element.clientHeight;
+    element.scrollTop = Math.max(lowest, Math.min(element.scrollTop, line.top - LINE));
+  }, [row, folds, height, width]);
+  const shown = layout.lines.filter((line) => (line.top >= first && line.top <= last) || line.to === row);
+  const isVisible = (from, to) => grid.y(from) <= last && grid.y(to ?? from) >= first;
   const minWidth = `${grid.width + LABELS_MIN}px`;
   const renderLine = (line) => {
-    const at = line.from;
-    const isMatch = matches.some((match) => match >= at && match <= line.to);
+    const at = line.label ? line.from : line.to;
+    const isMatch = matches.some((match) => match >= line.from && match <= line.to);
     const classes =
       [line.label ? "fold" : "step", isMatch && "match", isDim(at) && "dim", run.steps[at - 1]?.fault && "fault",
-        at > (run.diagram.loop_to ?? Infinity) && "looped"];
+        at > (run.diagram.loop_to ?? Infinity) && "looped", line.part];
     return html`
       <div key=${at} id=${`step-${at}`} role="option" class=${classes.filter(Boolean).join(" ")}
         aria-selected=${at === row} aria-posinset=${at + 1} aria-setsize=${run.steps.length + 1}
-        style=${{ top: `${grid.y(at) - LINE / 2}px`, height: `${LINE}px`, paddingLeft: `${grid.width}px` }}
+        style=${{ top: `${line.top}px`, height: `${line.height}px`, paddingLeft: `${grid.width}px` }}
         onClick=${() => (line.label ? setOpened([...opened, at]) : select(at))}>
-        <span class="at">${line.label ? "⋮" : at}</span>
+        <span class="at">${line.label ? "⋮" : line.from < at ? `${line.from}–${at}` : at}</span>
         ${line.label
           ? html`<div class="label" title="Click to expand">
             <div>▸ ${at}–${line.to}: ${line.label}</div>${line.note && html`<div class="note">${line.note}</div>`}
           </div>`
-          : html`<${Label} run=${run} row=${at} cause=${cause} />`}
+          : html`<${Label} run=${run} row=${at} cause=${cause} isReply=${line.part === "reply"} />`}
       </div>`;
   };
   return html`
     <div class="space" ref=${ref} tabindex="-1">
       <${LaneHeads} run=${run} row=${row} grid=${grid} toggleLane=${toggleLane} minWidth=${minWidth} />
-      <div class="rows" role="listbox" tabindex="0" aria-label="Steps" aria-activedescendant=${`step-${row}`}
+      <div class=${labelWidth < NARROW_LABELS ? "rows narrow" : "rows"} role="listbox" tabindex="0" aria-label="Steps" aria-activedescendant=${`step-${row}`}
         style=${{ height: `${grid.height}px`, minWidth }}>
         ${shown.map(renderLine)}
         <${Drawing} ...${{ run, grid, shown, row, isDim, isVisible }} />
@@ -133,30 +151,14 @@ function LaneHeads({ run, row, grid, toggleLane, minWidth }) {
   </div>`;
 }
 
-/** The tags of a row, as [tone, text]. */
-function tagsOf(run, row, cause) {
-  const flags = run.diagram.flags.filter((flag) => flag.row === row);
-  const flag = flags.find((one) => one.property === run.goal?.property) ?? flags.find((one) => !one.witness);
-  return [
-    cause?.diverges === row && ["warn", cause.is_change ? "base differs" : "deviation"],
-    cause?.unavoidable === row && ["warn", "unavoidable"],
-    run.diagram.loop_to === row - 1 && ["warn", "loop starts"],
-    row === run.steps.length && run.diagram.loop_to !== null && ["warn", `↻ back to step ${run.diagram.loop_to + 1}`],
-    row === run.steps.length && run.ending?.kind === "stop" && ["bad", "may stay so forever"],
-    row === run.explanation?.trapped_at && ["bad", `✗ ${run.goal.property}`],
-    row === run.steps.length && run.explanation?.after_sequel && ["warn", "standstill"],
-    flag && (flag.witness ? ["good", `★ ${flag.property}`] : ["bad", `✗ ${flag.property}`]),
-  ].filter(Boolean);
-}
-
-function Label({ run, row, cause }) {
+function Label({ run, row, cause, isReply }) {
   const tags = tagsOf(run, row, cause);
-  const { who, what, note } = row === 0 ? { what: "start" } : headline(run, row);
+  const { who, what, note } = headline(run, row);
   const record = run.explanation?.records?.[row - 1];
   const [before, behind] = record ? note.split(record) : [note];
   return html`
-    <div class="label" title=${[run.steps[row - 1]?.sentence, note, behind === undefined && record].filter(Boolean).join("\n")}>
-      <div>${who && html`<span class="who">${who} </span>`}<span class="what">${what}</span></div>
+    <div class="label" title=${[run.steps[row - 1]?.sentence, note].filter(Boolean).join("\n")}>
+      <div>${who && html`<span class="who">${isReply ? `↳ ${run.steps[row - 1].action.to} gets` : who} </span>`}<span class="what">${what}</span></div>
       ${note && html`<div class="note">${before}${behind !== undefined && html`<b class="recorded">${record}</b>`}${behind}</div>`}
     </div>
     <div class="tags">${tags.map(([tone, word]) => html`<span class=${`tag ${tone}`}>${word}</span>`)}</div>`;
@@ -167,7 +169,7 @@ function Drawing({ run, grid, shown, row, isDim, isVisible }) {
   const { x, y } = grid;
   const hasArrow = (arrow) => isVisible(arrow.sent, arrow.ends) && x(arrow.from) !== null && x(arrow.to) !== null
     && !grid.isFolded(arrow.ends ?? arrow.sent) && arrow.kind !== "cut";
-  const marked = shown.map((line) => line.from).filter((at) => grid.markX(at) !== null);
+  const marked = shown.map((line) => line.to).filter((at) => grid.markX(at) !== null);
   return html`<svg class="drawing" width=${grid.width} height=${grid.height} aria-hidden="true">
     ${diagram.bands.map((band) => html`<${Partition} band=${band} arrows=${diagram.arrows} grid=${grid} />`)}
     ${grid.lanes.map((lane) => html`<line class="lane" x1=${x(lane)} x2=${x(lane)} y2=${grid.height} />`)}
@@ -178,12 +180,12 @@ function Drawing({ run, grid, shown, row, isDim, isVisible }) {
         width="18" height=${y(to) - y(from)} rx="5" /></g>`)}
     ${diagram.arrows.filter(hasArrow).map((arrow) => html`
       <${Arrow} arrow=${arrow} grid=${grid} isSelected=${arrow.ends === row} isDim=${isDim(arrow.ends)} />`)}
-    ${diagram.loop_to !== null && html`<${Loop} top=${y(diagram.loop_to) + LINE / 2} bottom=${grid.height - 4} />`}
+    ${diagram.loop_to !== null && html`<${Loop} top=${grid.line(diagram.loop_to + 1).top} bottom=${grid.height - 4} />`}
     <${Phases} ...${{ run, grid, isVisible }} areNames />
     ${marked.map((at) => html`<g key=${at} data-row=${at} class=${isDim(at) ? "dim" : ""}>
       <${Mark} kind=${diagram.events[at - 1].kind} x=${grid.markX(at)} y=${y(at)} />
       ${run.explanation?.records?.[at - 1] && html`<${Mark} kind="record" x=${grid.markX(at)} y=${y(at)} />`}
-      ${diagram.events[at - 1].saves && html`<${Mark} kind="save" x=${grid.markX(at)} y=${y(at) - 13} />`}
+      ${diagram.events[at - 1].saves && html`<${Mark} kind="save" x=${grid.markX(at) + 11} y=${y(at) - 7} />`}
     </g>`)}
   </svg>`;
 }

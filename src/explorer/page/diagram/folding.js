@@ -86,15 +86,3 @@ export function foldsOf(run, cause, { auto, local }) {
   }
   return folds;
 }
-
-/** The lines of the diagram: { from, to } for a row, and the folds. `lineOf` maps each row to its line. */
-export function linesOf(run, folds) {
-  const starts = new Map(folds.map((fold) => [fold.from, fold]));
-  const [lines, lineOf] = [[], []];
-  while (lineOf.length <= run.steps.length) {
-    const line = starts.get(lineOf.length) ?? { from: lineOf.length, to: lineOf.length };
-    while (lineOf.length <= line.to) lineOf.push(lines.length);
-    lines.push(line);
-  }
-  return { lines, lineOf };
-}

@@ -46,6 +46,12 @@ export function Mark({ kind, x, y }) {
   return html`<g class=${`mark ${name}`} transform=${`translate(${x} ${y})`}>${shape()}</g>`;
 }
 
+const icon = ([name, , shape]) => html`
+  <svg width="20" height="20" viewBox="-10 -10 20 20" aria-hidden="true"><g class=${`mark ${name}`}>${shape()}</g></svg>`;
+
+/** The mark of a fault, outside the diagram. */
+export const Icon = ({ kind }) => icon(MARKS[kind] ?? LINES[kind] ?? MARKS.fault);
+
 /** The marks that occur in a diagram. */
 export function Legend({ run }) {
   const { diagram } = run;
@@ -56,10 +62,6 @@ export function Legend({ run }) {
   for (const [name, tone] of [...leaseTones(run)].slice(0, LEASES_MAX)) {
     entries.push([`lease ${name}`, [`lease ${tone}`, cut(name, 30), bar]]);
   }
-  return html`<ul class="legend" aria-label="Legend">${entries.map(([kind, [name, word, shape]]) => html`
-    <li key=${kind}>
-      <svg width="20" height="20" viewBox="-10 -10 20 20" aria-hidden="true"><g
-        class=${`mark ${name}`}>${shape()}</g></svg>
-      ${word}
-    </li>`)}</ul>`;
+  return html`<ul class="legend" aria-label="Legend">${entries.map(([kind, entry]) => html`
+    <li key=${kind}>${icon(entry)}${entry[1]}</li>`)}</ul>`;
 }

@@ -50,7 +50,7 @@ export function Phases({ run, grid, isVisible, areNames }) {
     .filter(({ from, to }) => isVisible(from, to ?? run.steps.length))
     .map(({ from, to, name, tone }) => (areNames
       ? !grid.isFolded(from) && html`
-        <text class=${`phase-name tone-${tone}`} x=${grid.x(lane)} y=${grid.y(from) + 16}>${cut(name, limit)}</text>`
+        <text class=${`phase-name tone-${tone}`} x=${grid.x(lane)} y=${grid.y(from) + 15}>${cut(name, limit)}</text>`
       : html`<rect class=${`phase tone-${tone}`} data-lane=${lane} data-phase=${name} x=${grid.x(lane) - 4}
         y=${grid.y(from)} width="8" height=${grid.y(to) - grid.y(from)} rx="4" />`)));
 }

@@ -130,9 +130,8 @@ const KEYS = {
   a: "Show all steps, without folding",
   c: "Collapse local steps",
   p: "Highlight causes",
-  o: "Settings",
   x: "Compare with another variant",
-  r: "Check this instance",
+  "r o": "Check or replay, with other faults or parameters",
   s: "Share",
   e: "Export",
 };

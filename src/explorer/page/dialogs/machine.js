@@ -106,7 +106,7 @@ export function MachineDialog({ run, row, lane: first, select, close }) {
   const machine = useFetched(async () => (source.isLive ? source.machine(run.code, lane) : undefined), lane, setError);
   const group = groupWith(run, lane);
   const hasPhase = group.phases.some(Boolean);
-  const by = field || (hasPhase ? "" : [...group.telling, ...group.names][0]);
+  const by = field || (hasPhase ? "" : [...group.varying, ...group.names][0]);
   /** @type {(state: Value | undefined) => string} */
   const valueOf = (state) => {
     if (state === undefined || group.isFailure(state)) return state === undefined ? "down" : "failed";

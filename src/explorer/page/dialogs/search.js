@@ -1,14 +1,11 @@
-// Searches of the state space: their progress, and the Check dialog.
+// Searches of the state space, and their progress.
 
 import { useRef, useState } from "preact/hooks";
-import { html, cut, equal, plural } from "quorate/words";
+import { html, equal, plural } from "quorate/words";
 import { useListener } from "quorate/hooks";
 import { source } from "quorate/source";
-import { Caveats, withWarnings } from "quorate/panels/caveats";
-import { HANDLERS_BEHAVE, isPlain } from "quorate/outcome";
-import { Dialog } from "quorate/dialogs/dialogs";
-
-const VERDICTS = ["violated", "undecided", "unreachable", "holds", "reachable"];
+import { withWarnings } from "quorate/panels/caveats";
+import { HANDLERS_BEHAVE } from "quorate/outcome";
 
 /** The search that opens a check. It stops at the first violation. */
 export const OPENING_SEARCH = { first: true, seconds: 300 };
@@ -65,7 +62,7 @@ export function bestResult({ error, verdicts, distinct, ended }) {
   return { code: witness?.code, notice: `${NO_VIOLATION} in ${scope}. ${shown}` };
 }
 
-function Progress({ search }) {
+export function Progress({ search }) {
   const { distinct = 0, depth = 0, queued = 0, elapsed_us: micros = 0, done, ended, activity } = search.status ?? {};
   const used = micros / 1e6 / search.limits.seconds;
   const rest = done ? ended : activity ?? `${queued.toLocaleString("en")} queued`;
@@ -85,33 +82,4 @@ export function Searching({ setting, search, stop }) {
       <small>Time limit: ${search.limits.seconds} s</small>
     </p>
   </main>`;
-}
-
-export function Check({ run, open, close, search, start, stop }) {
-  const [limits, setLimits] = useState({ seconds: OPENING_SEARCH.seconds });
-  const running = isRunning(search);
-  const field = (name, label) => html`
-    <label>${label} <input type="number" min="1" value=${limits[name]} disabled=${running}
-    onInput=${(event) => setLimits({ ...limits, [name]: Number(event.currentTarget.value) || (name === "states" ? undefined : 1) })} /></label>`;
-  const verdicts = VERDICTS.flatMap((word) => search?.status?.verdicts.filter((one) => one.verdict === word) ?? []);
-  const again = () => start(run, { ...limits, check: search?.limits.check });
-  return html`<${Dialog} title="Check this instance" close=${close} wide>
-    <p>${run.setting}</p>
-    <div class="row">
-      ${field("states", "State limit")}${field("seconds", "Time limit (s)")}
-      ${running
-        ? html`<button type="button" onClick=${stop}>Stop</button>`
-        : html`<button type="button" class="primary" onClick=${again}>${search ? "Run again" : "Start"}</button>`}
-    </div>
-    ${search?.error ? html`
-      <p class="wrong" role="alert">${search.error}</p>` : search && html`<${Progress} search=${search} />`}
-    <table class=${isPlain(search) ? "verdicts plain" : "verdicts"}><tbody>${verdicts.map(({ property, verdict, code, steps, words, not_tested: untested }) => html`
-      <tr key=${property} class=${untested ? "untested" : verdict}>
-        <td>${code ? html`
-          <button type="button" class="link" onClick=${() => open(code)}>${property}</button>` : property}</td>
-        <td class="verdict">${untested ? "not tested" : verdict}${steps !== null && ` in ${plural(steps, "step")}`}</td>
-        <td>${cut(untested ?? words, 160)}</td>
-      </tr>`)}</tbody></table>
-    <${Caveats} of=${search?.status} />
-  <//>`;
 }

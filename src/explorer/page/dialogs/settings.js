@@ -1,10 +1,17 @@
-// The Settings dialog: replays the run with other faults, parameters or deviations.
+// The fields of the Check dialog: faults, parameters and deviations.
 
-import { useState } from "preact/hooks";
-import { html, plural, prose } from "quorate/words";
-import { useFetched } from "quorate/hooks";
-import { source } from "quorate/source";
-import { Dialog } from "quorate/dialogs/dialogs";
+import { html } from "quorate/words";
+import { nodeAt } from "quorate/fields";
+
+/** The faults that are offered first, beside crashes. */
+const COMMON = { loss: "Lost messages", partitions: "Partitions", pauses: "Pauses" };
+const NETWORKS = ["unordered", "duplicating", "fifo"];
+
+const Flag = ({ label, title, ...input }) => html`<label class="flag" title=${title}><input type="checkbox" ...${input} />${label}</label>`;
+
+const Budget = ({ label, name, faults }) => html`<label title="The most in one run: a number, or “unlimited”">
+  ${label}<input name=${name} required pattern="[0-9]+|unlimited" defaultValue=${faults[name].total} />
+</label>`;
 
 function Select({ name, options, value }) {
   return html`<select name=${name}>${options.map((option) => html`
@@ -13,15 +20,14 @@ function Select({ name, options, value }) {
 
 function Parameter({ field, value = field.default }) {
   const name = `param.${field.name}`;
-  if (field.options) {
-    return html`<${Select} name=${name} options=${field.options.map(([option]) => option)} value=${value} />`;
-  }
-  if (typeof value === "boolean") return html`<input type="checkbox" name=${name} defaultChecked=${value} />`;
-  return html`<input type="number" name=${name} required min=${field.min} max=${field.max} defaultValue=${value} />`;
+  if (typeof value === "boolean") return html`<${Flag} label=${field.name} title=${field.about} name=${name} defaultChecked=${value} />`;
+  return html`<label title=${field.about}>${field.name}${field.options
+    ? html`<${Select} name=${name} options=${field.options.map(([option]) => option)} value=${value} />`
+    : html`<input type="number" name=${name} required min=${field.min} max=${field.max} defaultValue=${value} />`}</label>`;
 }
 
 /** The instance that the form describes. */
-function instanceOf(form, fields, instance) {
+export function instanceOf(form, fields, instance) {
   const data = new FormData(form);
   const params = {};
   for (const field of fields.parameters) {
@@ -29,7 +35,8 @@ function instanceOf(form, fields, instance) {
       { boolean: Boolean, number: Number, string: String }[typeof field.default](data.get(`param.${field.name}`));
     if (value !== field.default) params[field.name] = value;
   }
-  const environment = { ...instance.environment, network: data.get("network") };
+  const crashes = { ...fields.faults.crashes, of: JSON.parse(data.get("crashing")), restart: !data.has("stays_down") };
+  const environment = { ...instance.environment, crashes, network: data.get("network") };
   const total = (name) => [name, data.get(name) === "unlimited" ? "unlimited" : Number(data.get(name))];
   const totals = Object.fromEntries(Object.keys(fields.faults).map(total));
   const bound = (name) => (data.get(name) ? Number(data.get(name)) : null);
@@ -38,62 +45,58 @@ function instanceOf(form, fields, instance) {
   return { ...instance, params, environment, fault_options, totals, deviations: data.getAll("deviation") };
 }
 
-function Fields({ fields, instance }) {
-  const options = fields.fault_options;
-  const networks = ["unordered", "duplicating", "fifo"];
-  return html`
-    <h3>Faults <small>the most in one run: a number, or “unlimited”</small></h3>
-    <div class="fields">
-      ${Object.entries(fields.faults).map(([name, { total }]) => html`<label>
-        ${name.replace("_", " ")}<input name=${name} required pattern="[0-9]+|unlimited" defaultValue=${total} />
-      </label>`)}
-      <label>network<${Select} name="network" options=${networks} value=${instance.environment.network} /></label>
-    </div>
-    <h3>Partitions</h3>
-    <div class="fields">
-      <label title="Cut up to this many links instead of splitting the network into sides">
-        links<input type="number" name="links" min="1" placeholder="sides" defaultValue=${options.links} />
-      </label>
-      <label title="The longest partition in ticks; needs timed mode">
-        longest<input type="number" name="longest_partition" min="1" placeholder="no limit"
-          defaultValue=${options.longest_partition} />
-      </label>
-      <label title="Cut one direction only">
-        one way<input type="checkbox" name="one_way" defaultChecked=${options.one_way} />
-      </label>
-    </div>
-    <h3>Parameters</h3>
-    <div class="fields">${fields.parameters.map((field) => html`<label title=${field.about}>
-      ${field.name}<${Parameter} field=${field} value=${instance.params[field.name]} />
-    </label>`)}</div>
-    <details>
-      <summary>Deviations</summary>
-      <div class="fields">${fields.deviations.map(({ name, about }) => html`<label title=${about}>
-        ${name}<input type="checkbox" name="deviation" value=${name}
-          defaultChecked=${instance.deviations.includes(name)} />
-      </label>`)}</div>
-    </details>`;
+function Crashes({ faults, run }) {
+  const { of = [], restart } = faults.crashes;
+  const roles = run.nodes.map((_, lane) => nodeAt(run, 0, lane).role).filter(Boolean);
+  const targets = new Map([[], ...roles.map((role) => [role]), of].map((some) => [JSON.stringify(some), some.join(" or ")]));
+  // Neither choice means anything without a crash.
+  const allowOne = ({ currentTarget: { form: { elements } } }) => {
+    const isChosen = elements.stays_down.checked || elements.crashing.selectedIndex > 0;
+    if (isChosen && elements.crashes.value === "0") elements.crashes.value = "1";
+  };
+  return html`<div class="common">
+    <${Budget} label="Crashes" name="crashes" faults=${faults} />
+    <label>of<select name="crashing" aria-label="The role that crashes" onInput=${allowOne}>${[...targets].map(([value, text]) => html`
+      <option value=${value} defaultSelected=${value === JSON.stringify(of)}>${text || "any node"}</option>`)}</select></label>
+    <${Flag} label="stays down" title="A crashed node never restarts" name="stays_down" defaultChecked=${!restart} onInput=${allowOne} />
+  </div>`;
 }
 
-export function Settings({ run, row, open, close }) {
-  const [result, setResult] = useState(null);
-  const fail = (error) => setResult({ blocked: error.message });
-  const fields = useFetched(() => source.settings(run.code), run.code, fail);
-  const apply = (event) => {
-    event.preventDefault();
-    source.reconfigure(run.code, instanceOf(event.currentTarget, fields, run.instance))
-      .then((replayed) => (replayed.blocked ? setResult(replayed) : open(replayed.code, row)), fail);
-  };
-  return html`<${Dialog} title="Settings" close=${close} wide>
-    <form class="settings" onSubmit=${apply} onInput=${() => setResult(null)}>
-      ${fields && html`<${Fields} fields=${fields} instance=${run.instance} />`}
-      ${result && html`<p class="wrong" role="alert">${prose(result.blocked)}</p>`}
-      <p class="row">
-        <button class="primary" disabled=${!fields}>Apply</button>
-        ${result?.code && html`<button type="button" class="truncate" onClick=${() => open(result.code)}>
-          ${result.step_count ? `Keep the first ${plural(result.step_count, "step")}` : "Start a new run"}
-        </button>`}
-      </p>
-    </form>
-  <//>`;
+/** `children` are further fields under More. */
+export function Settings({ fields: { faults, fault_options: options, parameters, deviations }, run, children }) {
+  const { instance } = run;
+  const rare = Object.keys(faults).filter((name) => name !== "crashes" && !(name in COMMON));
+  const spaced = (name) => name.replace("_", " ");
+  const summary = (title, inUse) => html`<summary>${title} <small>${inUse.join(", ")}</small></summary>`;
+  return html`
+    <${Crashes} faults=${faults} run=${run} />
+    <div class="common">${Object.entries(COMMON).map(([name, label]) => html`<${Budget} ...${{ label, name, faults }} />`)}</div>
+    ${parameters.length > 0 && html`<details class="parameters">
+      ${summary("Parameters", Object.entries(instance.params).map(([name, value]) => `${name} = ${value}`))}
+      <div class="fields">${parameters.map((field) => html`<${Parameter} field=${field} value=${instance.params[field.name]} />`)}</div>
+    </details>`}
+    ${deviations.length > 0 && html`<details>
+      ${summary("Deviations", instance.deviations)}
+      <div class="fields">${deviations.map(({ name, about }) => html`
+        <${Flag} label=${name} title=${about} name="deviation" value=${name} defaultChecked=${instance.deviations.includes(name)} />`)}</div>
+    </details>`}
+    <details>
+      ${summary("More", rare.filter((name) => faults[name].total).map((name) => `${spaced(name)} = ${faults[name].total}`))}
+      <div class="fields">
+        ${rare.map((name) => html`<${Budget} label=${spaced(name)} name=${name} faults=${faults} />`)}
+        <label>network<${Select} name="network" options=${NETWORKS} value=${instance.environment.network} /></label>
+      </div>
+      <h3>Partitions</h3>
+      <div class="fields">
+        <label title="Cut up to this many links instead of splitting the network into sides">
+          links<input type="number" name="links" min="1" placeholder="sides" defaultValue=${options.links} />
+        </label>
+        <label title="The longest partition in ticks; needs timed mode">
+          longest<input type="number" name="longest_partition" min="1" placeholder="no limit"
+            defaultValue=${options.longest_partition} />
+        </label>
+        <${Flag} label="one way" title="Cut one direction only" name="one_way" defaultChecked=${options.one_way} />
+      </div>
+      ${children}
+    </details>`;
 }

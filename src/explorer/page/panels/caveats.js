@@ -1,7 +1,7 @@
 // What limits the verdicts of a check, and how they differ from those of a base.
 // @ts-check
 
-import { html, prose } from "quorate/words";
+import { html, plural, prose } from "quorate/words";
 
 /** @type {(of: { caveats?: Caveat[] } | null | undefined) => Caveat[]} */
 export const warningsOf = (of) => of?.caveats?.filter(({ level }) => level !== "note") ?? [];
@@ -20,14 +20,25 @@ export function withWarnings(status, earlier) {
 export const Edit = ({ change: { place, diff } }) => place && html`<pre class="edit"><b>${place}</b>${diff.map((line) => html`
   <span class=${{ "+": "plus", "-": "minus" }[line[0]]}>${line}</span>`)}</pre>`;
 
-/** Warnings come first. @param {{ of: { caveats?: Caveat[] } | undefined }} props */
+/** @type {(caveat: Caveat) => View} */
+const item = ({ level, sentence, run, command }) => html`<li class=${level === "note" ? level : "warning"}>
+  ${level !== "note" && html`<strong>${level === "error" ? "Denied" : "Warning"}: </strong>`}${prose(sentence)}
+  ${command && html`<pre>fails without that: ${command}</pre>`}
+  ${run && html`<details><summary>A run that shows it</summary><pre>${run.join("\n")}</pre></details>`}
+</li>`;
+
+/**
+ * Warnings come first, and then the notes on what a verdict rests on. Other notes are folded.
+ * @param {{ of: { caveats?: Caveat[] } | undefined }} props
+ */
 export function Caveats({ of }) {
-  const caveats = [...new Set([...warningsOf(of), ...of?.caveats ?? []])];
-  return caveats.length > 0 && html`<ul class="caveats">
-    ${caveats.map(({ level, sentence, run, command }) => html`<li class=${level === "note" ? level : "warning"}>
-      ${level === "note" ? "Note: " : html`<strong>${level === "error" ? "Denied" : "Warning"}: </strong>`}${prose(sentence)}
-      ${command && html`<pre>fails without that: ${command}</pre>`}
-      ${run && html`<details><summary>A run that shows it</summary><pre>${run.join("\n")}</pre></details>`}
-    </li>`)}
+  const all = of?.caveats ?? [];
+  const shown = new Set([...warningsOf(of), ...all.filter(({ command }) => command)]);
+  const notes = all.filter((caveat) => !shown.has(caveat));
+  return all.length > 0 && html`<ul class="caveats">
+    ${[...shown].map(item)}
+    ${notes.length > 0 && html`<li><details class="notes">
+      <summary>${plural(notes.length, "note")}</summary><ul>${notes.map(item)}</ul>
+    </details></li>`}
   </ul>`;
 }

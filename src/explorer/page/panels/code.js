@@ -3,7 +3,6 @@
 
 import { useLayoutEffect, useRef } from "preact/hooks";
 import { html } from "quorate/words";
-import { Splitter } from "quorate/panels/splitter";
 import { Variables } from "quorate/panels/tasks";
 
 const PYTHON = "and|as|assert|async|await|break|class|continue|def|del|elif|else|except|finally|for|if|in|is|lambda|not"
@@ -66,8 +65,8 @@ function rowToShow(run, row, rows) {
   return { shown: sent, note: `${note} Its message was sent ${sent ? `in step ${sent}` : "at the start"}:` };
 }
 
-/** @param {{ run: Run, row: number, diverges: number | null | undefined }} props */
-export function Code({ run, row, diverges }) {
+/** @param {{ run: Run, row: number, diverges: number | null | undefined, isShown: boolean }} props */
+export function Code({ run, row, diverges, isShown }) {
   const ref = useRef(/** @type {HTMLElement | null} */ (null));
   useLayoutEffect(() => {
     const line = /** @type {HTMLElement | null | undefined} */ (ref.current?.querySelector(".fails")
@@ -75,7 +74,7 @@ export function Code({ run, row, diverges }) {
     // The caption stays at the top, and covers what is scrolled beneath it.
     const covered = (line?.closest("figure")?.querySelector("figcaption")?.offsetHeight ?? 0) + 17;
     ref.current?.scrollTo(0, line && line.offsetTop > ref.current.clientHeight - 80 ? line.offsetTop - covered : 0);
-  }, [run, row, diverges]);
+  }, [run, row, diverges, isShown]);
   if (!run.sources?.excerpts.length) return null;
   const { excerpts, rows, is_traced: isTraced, deviations } = run.sources;
   const { shown, note } = rowToShow(run, row, rows);
@@ -91,5 +90,5 @@ export function Code({ run, row, diverges }) {
       ${note && html`<p class="hint">${note}</p>`}
       ${row === diverges ? [uses, handlers] : [handlers, uses]}
     </div>
-  </section><${Splitter} name="Source" />`;
+  </section>`;
 }

@@ -134,14 +134,14 @@ function Table({ run, row, group, names, draw }) {
   </table>`;
 }
 
-/** @param {{ run: Run, row: number, draw(lane: number): void }} props */
-export function Nodes({ run, row, draw }) {
+/** @param {{ run: Run, row: number, draw(lane: number): void, isShown: boolean }} props */
+export function Nodes({ run, row, draw, isShown }) {
   const [showsAll, setShowsAll] = useState(false);
   const tables = groupsOf(run).map((group) => {
     // A row that no step changes may still explain one, and so may the few fields of a small node.
-    const isShown = (/** @type {string} */ name) =>
-      showsAll || group.telling.has(name) || name === group.phaseField || name.endsWith("]") || group.names.length <= 2;
-    const names = group.names.filter(isShown);
+    const isListed = (/** @type {string} */ name) =>
+      showsAll || group.varying.has(name) || name === group.phaseField || name.endsWith("]") || group.names.length <= 2;
+    const names = group.names.filter(isListed);
     return { group, names: names.toSorted((a, b) => Number(b === group.phaseField) - Number(a === group.phaseField)) };
   });
   // A node without fields is listed among the tasks, so that it has a place too.
@@ -152,7 +152,7 @@ export function Nodes({ run, row, draw }) {
     const view = ref.current?.getBoundingClientRect();
     // `scrollIntoView` would also scroll a narrow page away from the diagram.
     if (cell && view) ref.current?.scrollBy(0, Math.min(cell.top - view.top - 24, Math.max(0, cell.bottom - view.bottom + 4)));
-  }, [run, row]);
+  }, [run, row, isShown]);
   const now = run.explanation?.clock?.[row]?.now;
   const hidden = tables.reduce((sum, { group, names }) => sum + group.names.length - names.length, 0);
   return html`<section class="panel nodes" aria-label=${`All nodes ${after(row)}`}>

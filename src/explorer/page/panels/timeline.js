@@ -1,8 +1,10 @@
-// The panel below the diagram: the selected step in a sentence, and the timeline.
+// The panel below the diagram: a slider with the faults of the run, and tracks for a property and pinned fields.
 
 import { useEffect, useState } from "preact/hooks";
 import { html, cut, equal, notation } from "quorate/words";
 import { readPath } from "quorate/changes";
+import { headline } from "quorate/diagram/labels";
+import { Icon } from "quorate/diagram/marks";
 
 const PLAY_MS = 700;
 
@@ -33,6 +35,16 @@ function sentence(run, row) {
   return `Step ${row} of ${run.steps.length}: ${run.steps[row - 1].sentence}.${findings.join("")}`;
 }
 
+/** A button above the slider for each fault. */
+function Faults({ run, select }) {
+  const rows = run.steps.flatMap(({ fault }, at) => (fault ? [at + 1] : []));
+  return rows.length > 0 && html`<div class="faults">${rows.map((row) => {
+    const { who, what } = headline(run, row);
+    return html`<button type="button" tabindex="-1" title=${`Step ${row}: ${who} ${what}`} style=${{ left: percent(run, row) }}
+      onClick=${() => select(row)}><${Icon} kind=${run.diagram.events[row - 1].kind} /></button>`;
+  })}</div>`;
+}
+
 export function Timeline({ run, row, select, chosen, pins, togglePin }) {
   const [playing, setPlaying] = useState(false);
   const last = run.steps.length;
@@ -51,14 +63,18 @@ export function Timeline({ run, row, select, chosen, pins, togglePin }) {
     <button type="button" class="pin" aria-pressed="true" title=${`Remove ${path}`} onClick=${() =>
       togglePin(path)}>★</button>
     ${path.replace(".state.", ".")}`;
-  const property = run.properties.find(({ name, found }) => name === chosen && found.length);
+  // A finding in the last step needs no track.
+  const property = run.properties.find(({ name, found }) => name === chosen && found[0]?.from < last);
   const tone = property?.witness ? "seen" : property?.by_graph ? "open" : "bad";
   return html`<section class="panel timeline" aria-label="Timeline">
     <p class="said" role="status">${sentence(run, row)}</p>
     <div class="scrub">
       <span><button type="button" class="quiet" onClick=${play}>${playing ? "❚❚ Pause" : "▶ Play"}</button></span>
-      <input type="range" min="0" max=${last} value=${row} aria-label="Step" aria-valuetext=${sentence(run, row)}
-        onInput=${(event) => select(Number(event.currentTarget.value))} />
+      <div class="slider">
+        <${Faults} run=${run} select=${select} />
+        <input type="range" min="0" max=${last} value=${row} aria-label="Step" aria-valuetext=${sentence(run, row)}
+          onInput=${(event) => select(Number(event.currentTarget.value))} />
+      </div>
       <output>${row} / ${last}</output>
     </div>
     <div class="tracks">

@@ -7,7 +7,8 @@ use indexmap::IndexMap;
 use super::captions::Captions;
 use super::clock::Moment;
 use super::effects::{Effect, Ranking, Verb};
-use super::end::End;
+use super::end::{End, NOTHING_IS_FORCED};
+use super::joins::Join;
 use super::phrase::Phrase;
 use super::shown::shown_snapshot;
 use crate::cluster::{Entry, Instance, find_entry};
@@ -40,6 +41,8 @@ pub struct Labels {
     ranking: Ranking,
     /// By step.
     notes: Vec<Note>,
+    /// By step.
+    joins: Vec<Option<Join>>,
     /// By step, if the run was replayed.
     kinds: Vec<StepKind>,
     /// The protocol's notes on the start, each with its nodes.
@@ -56,7 +59,9 @@ struct Note {
     text: String,
     /// Whether it says something that the changes of the step do not: the protocol's own words, or the time left.
     is_own: bool,
-    /// What the step records in the history. The text may leave that out.
+    /// Whether it is about a passing state of its node, which the property is not known to read.
+    is_minor: bool,
+    /// The part of the text that says what the step records in the history.
     record: Option<String>,
 }
 
@@ -354,7 +359,23 @@ impl Labels {
         self.notes.get(step_ix).map_or("", |note| &note.text)
     }
 
-    /// By step: what it records in the history.
+    /// Whether a row that lacks the room can do without that note.
+    pub(in crate::trace) fn is_minor(&self, step_ix: usize) -> bool {
+        self.notes.get(step_ix).is_some_and(|note| note.is_minor)
+    }
+
+    /// By step: why it can share the row of the step before it.
+    #[doc(hidden)]
+    pub fn joins(&self) -> &[Option<Join>] {
+        &self.joins
+    }
+
+    /// What can still happen in the deadlock at the end of the run.
+    pub(in crate::trace) fn after_deadlock(&self) -> &'static str {
+        self.end.after_deadlock.unwrap_or(NOTHING_IS_FORCED)
+    }
+
+    /// By step: what it records in the history, if its note says that.
     #[doc(hidden)]
     pub fn records(&self) -> impl Iterator<Item = Option<&str>> {
         self.notes.iter().map(|note| note.record.as_deref())

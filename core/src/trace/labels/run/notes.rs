@@ -4,14 +4,31 @@ use rustc_hash::FxHashSet;
 
 use super::{Labels, Note, Replayed};
 use crate::system::words::for_display;
-use crate::system::{Action, ActionKind, Lane, Meaning, Snapshot, Successors};
+use crate::system::{Action, ActionKind, Difference, Lane, Meaning, Snapshot, Successors, difference};
 use crate::trace::labels::abbreviation::Use;
 use crate::trace::labels::arrivals::arrivals;
 use crate::trace::labels::clock::moments;
 use crate::trace::labels::effects::Verb;
+use crate::trace::labels::joins::{joins, only_sends};
 use crate::trace::labels::records::Record;
+use crate::trace::labels::shown::shown_snapshot;
 use crate::trace::record::part_changes;
 use crate::trace::{Change, Contrast, Part, Step, Trace};
+
+impl Replayed<'_> {
+    /// The changes of the history in the step with this index.
+    fn recorded(self, ix: usize) -> Vec<Difference> {
+        let [before, after] = [ix, ix + 1].map(|at| shown_snapshot(self.system, &self.path.states[at]).history);
+        difference(&before, &after)
+    }
+
+    /// The calls that begin or return in that step.
+    fn calls(self, ix: usize) -> Option<Record> {
+        let [before, after] =
+            [ix, ix + 1].map(|at| for_display(|| self.system.snapshot(&self.path.states[at])).history);
+        Record::of_calls(&before, &after)
+    }
+}
 
 impl Labels {
     pub(super) fn with_steps(
@@ -71,33 +88,36 @@ impl Labels {
         }
         let shown = steps.iter().filter_map(|step| step.action.message()).collect();
         let arrivals = arrivals(start, steps, keeps);
+        let recorded =
+            |(ix, step)| replayed.filter(|_| is_observed(step)).map(|it| it.recorded(ix)).unwrap_or_default();
+        let histories = Vec::from_iter(steps.iter().enumerate().map(recorded));
+        let finding = trace.filter(|trace| trace.ending.is_none()).map(|trace| trace.steps.len());
         for (ix, (own, arrival)) in own.into_iter().zip(arrivals).enumerate() {
             let step = &steps[ix];
-            let record = is_observed(step).then(|| self.record_of(ix, step, replayed)).flatten();
+            // The step of a call in a recorded history is nothing but its record.
+            let is_call = matches!(self.meaning(&step.action), Some(Meaning::Invoke | Meaning::Return));
+            let record = replayed.filter(|_| is_observed(step) && !is_call).and_then(|replayed| {
+                replayed.calls(ix).or_else(|| Record::of(&histories, ix, finding == Some(ix + 1), &self.ranking))
+            });
             // The protocol's own note says it better, and a history that the property cannot read is noise.
             let is_wanted = own.as_ref().is_none_or(String::is_empty) && !reads_only_nodes;
-            let recorded = record.as_ref().filter(|it| it.is_decisive || is_wanted).map(|it| it.text.clone());
+            let recorded = record.filter(|it| it.is_decisive || is_wanted).map(|it| it.text);
             let is_own =
                 own.as_ref().is_some_and(|own| !own.is_empty() || recorded.is_none()) || step.action == Action::Tick;
             let effect = own.unwrap_or_else(|| self.effect(&steps[..ix], step, &shown));
             let effect = Some(effect).filter(|it| !it.is_empty()).or_else(|| self.time_left(&steps[..=ix]));
             let stays = (step.action.kind() == ActionKind::Duplicate).then(|| "a copy stays in flight".to_owned());
-            let parts = [arrival, recorded, effect, stays].into_iter().flatten().filter(|one| !one.is_empty());
-            self.notes.push(Note { text: Vec::from_iter(parts).join("; "), is_own, record: record.map(|it| it.text) });
+            let matters = is_own || is_read[ix] || recorded.is_some() || self.ranking.is_decisive(step);
+            let is_minor = !matters && steps[ix + 1..].iter().any(|later| later.action.place() == step.action.place());
+            let parts = [arrival, recorded.clone(), effect, stays].into_iter().flatten().filter(|one| !one.is_empty());
+            self.notes.push(Note { text: Vec::from_iter(parts).join("; "), is_own, is_minor, record: recorded });
         }
-        Self { start: start.clone(), steps: steps.to_vec(), ..self }
-    }
-
-    fn record_of(&self, ix: usize, step: &Step, replayed: Option<Replayed<'_>>) -> Option<Record> {
-        // Such a step is nothing but its record.
-        if matches!(self.meaning(&step.action), Some(Meaning::Invoke | Meaning::Return)) {
-            return None;
-        }
-        let of_calls = |Replayed { system, path, .. }| {
-            let [before, after] = [ix, ix + 1].map(|at| for_display(|| system.snapshot(&path.states[at])).history);
-            Record::of_calls(&before, &after)
+        let role = |name: &str| {
+            let ix = start.nodes.iter().position(|node| node.name == name)?;
+            Some(replayed?.system.declarations()?.role(ix))
         };
-        replayed.and_then(of_calls).or_else(|| Record::of(step, &self.ranking))
+        self.joins = joins(start, steps, keeps, &|one, other| role(one) == role(other));
+        Self { start: start.clone(), steps: steps.to_vec(), ..self }
     }
 
     /// What the last of these steps does to the timers of a timed run.
@@ -119,6 +139,9 @@ impl Labels {
             let lost = changes.filter(|change| change.node.as_ref() == Some(node)).find_map(|one| one.before.as_ref());
             let found = step.changes.iter().find(is_whole).and_then(|change| change.after.as_ref());
             step.changes = part_changes(Some(node), Part::State, lost, found);
+        }
+        if only_sends(&step) {
+            step.changes.clear();
         }
         step.changes.retain(|change| step.action.place().is_some() && (!is_whole(&change) || change.after.is_some()));
         step.sent.retain(|one| !shown.contains(&(&one.from, &one.to, &one.message)));

@@ -1,0 +1,55 @@
+// The lines of the diagram: which steps share one, and how high each is.
+
+import { headline, tagsOf } from "quorate/diagram/labels";
+
+// In pixels.
+/** The widths of a character in the name of a step, in its note and in a tag. */
+export const CHARACTER = 7.3;
+const NOTE_CHARACTER = 6.3;
+const TAG_CHARACTER = 7;
+const TEXT_LINE = 16;
+const PADDING = 12;
+/** A request and its reply are closer together. */
+const PAIR_PADDING = 5;
+/** The style sheet cuts a name or a note after this many lines. */
+const TEXT_LINES_MAX = 4;
+/** The share of a line that is left after breaking at spaces. */
+const FILL = 0.85;
+/** Below this width, tags stand under the text. */
+export const NARROW_LABELS = 300;
+
+/** The text lines that the label of a step needs in this width. */
+function textLines(run, row, cause, width) {
+  const { who, what, note } = headline(run, row);
+  const tags = tagsOf(run, row, cause).map(([, word]) => word.length * TAG_CHARACTER + 22);
+  const isNarrow = width < NARROW_LABELS;
+  const room = Math.max(60, width - 8 - (isNarrow ? 0 : Math.max(0, ...tags)));
+  const name = (who.length + 1 + what.length) * CHARACTER;
+  const effect = note.length * NOTE_CHARACTER;
+  const wrapped = (length) => Math.min(TEXT_LINES_MAX, Math.ceil(length / (length > room ? room * FILL : room)));
+  const text = name + 12 + effect <= room ? 1 : wrapped(name) + wrapped(effect);
+  return isNarrow ? text + tags.length : Math.max(text, tags.length);
+}
+
+/**
+ * The lines, as { from, to, top, height }, and `lineOf`, which maps each row to its line. A fold has a `label`. Any other
+ * line shows the step `to`, with its `part` in a pair: "request" or "reply". `joins` says which rows may share a line.
+ */
+export function linesOf(run, cause, folds, joins, width) {
+  const starts = new Map(folds.map((fold) => [fold.from, fold]));
+  const lines = [];
+  const lineOf = [];
+  let top = 0;
+  while (lineOf.length <= run.steps.length) {
+    const from = lineOf.length;
+    const next = starts.has(from + 1) ? null : joins(from + 1);
+    const part = (next === "reply" && "request") || (lines.at(-1)?.part === "request" && "reply");
+    const line = starts.get(from) ?? { from, to: next === "sent" ? from + 1 : from, part };
+    const count = line.label ? 1 + Boolean(line.note) : textLines(run, line.to, cause, width);
+    const height = count * TEXT_LINE + (line.part || count > 1 ? PAIR_PADDING : PADDING);
+    while (lineOf.length <= line.to) lineOf.push(lines.length);
+    lines.push({ ...line, top, height });
+    top += height;
+  }
+  return { lines, lineOf, height: top };
+}
