@@ -29,6 +29,16 @@ class Runs(Case):
         notes = ["has_copy false -> true", "records is_committed = true; acks 0 -> 1"]
         self.assertEqual([step["note"] for step in finding["steps"]][1:], notes)
 
+    def test_bookkeeping_is_only_in_the_verbose_run(self):
+        command = "check redis-lock -p expiry=event --property mutual-exclusion"
+        self.assertNotIn("engaged", self.quorate(command, 1))
+        self.quorate(f"{command} --verbose", 1, "engaged[client0]")
+
+    def test_deadlock_speaks_of_faults_only_if_one_is_left(self):
+        command = "check two-phase-commit --property termination --crashes {total=1,restart=false}"
+        self.quorate(command, 1, "no step is possible from here")
+        self.quorate(f"{command} --pauses 1", 1, "only faults are possible from here")
+
     def test_mermaid_numbers_timeouts_too(self):
         self.copy("tests/runs/commit.py")
         report = self.quorate("check commit.py --output markdown", 1)

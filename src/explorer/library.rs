@@ -26,6 +26,8 @@ struct FamousCard {
     story: &'static str,
     /// An index into the checks.
     check: usize,
+    /// The property that the bug violates.
+    property: &'static str,
 }
 
 #[derive(Debug, Serialize)]
@@ -46,7 +48,12 @@ struct QuestionCard {
 
 impl QuestionCard {
     fn famous(&self) -> Option<FamousCard> {
-        self.famous.map(|Famous { title, story }| FamousCard { title, story, check: self.check })
+        self.famous.map(|Famous { title, story }| FamousCard {
+            title,
+            story,
+            check: self.check,
+            property: self.property,
+        })
     }
 }
 

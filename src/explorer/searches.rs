@@ -48,6 +48,8 @@ pub(super) struct SearchRequest {
     /// Whether to search for all properties, although the check expects some to be violated.
     #[serde(default)]
     every: bool,
+    /// With `first`: the only property to decide, besides the witnesses.
+    about: Option<String>,
     /// The step of the run after which the search begins.
     pub(super) from: Option<usize>,
     /// With `from` and `first`: the property whose violation ends the search. Without it, any does.
@@ -261,7 +263,7 @@ impl Search {
         stopping: &AtomicBool,
     ) {
         self.finish(|| {
-            let selected = expected_violations(entry, &check).filter(|_| request.opens());
+            let selected = opening_properties(entry, &check, request.about.as_deref()).filter(|_| request.opens());
             let entry = selected.as_ref().map_or(entry, |selected| selected as &dyn Entry);
             // An unexpected violation would be analysed before the search returns. The page requests that later.
             let is_wanted =
@@ -355,12 +357,20 @@ impl Search {
     }
 }
 
-/// The protocol with only its witnesses and the properties that `check` expects to be violated, if there are any.
-fn expected_violations<'e>(entry: &'e dyn Entry, check: &CheckRequest) -> Option<SelectedProperties<'e>> {
-    let is_expected = |card: &PropertyCard| matches!(check.expected(card), Expected::Violated { .. });
+/// The protocol with only its witnesses and the property that a search is `about`, or else those that `check` expects
+/// to be violated. `None` if there is no such property.
+fn opening_properties<'e>(
+    entry: &'e dyn Entry,
+    check: &CheckRequest,
+    about: Option<&str>,
+) -> Option<SelectedProperties<'e>> {
+    let is_asked = |card: &PropertyCard| match about {
+        Some(name) => card.name == name,
+        None => matches!(check.expected(card), Expected::Violated { .. }),
+    };
     let cards = entry.properties();
-    let names = cards.iter().filter(|card| is_expected(card) || card.kind.is_witness()).map(|card| card.name.clone());
-    cards.iter().any(is_expected).then(|| SelectedProperties::new(entry, names.collect()))
+    let names = cards.iter().filter(|card| is_asked(card) || card.kind.is_witness()).map(|card| card.name.clone());
+    cards.iter().any(is_asked).then(|| SelectedProperties::new(entry, names.collect()))
 }
 
 struct Reporter<'a> {

@@ -78,9 +78,9 @@ pub(super) fn numbers(outcome: &CheckOutcome, width: usize) -> String {
     let others = outcome.decisions.searches()[1..].iter().filter(|it| it.method != first.method);
     let others: String = others.filter_map(line).collect();
     let figures = format!("{counts}, {}, {};", elapsed(*elapsed_us), bytes(*peak_bytes));
-    let one_line = format!("  {figures} {ended}");
-    if one_line.chars().count() <= width {
-        return format!("{one_line}\n{others}");
+    // The place of the break must not depend on what was measured.
+    if format!("  {counts}, 0.00 s, 00.0 MiB; {ended}").len() <= width {
+        return hanging(width, 2, &format!("{figures} {ended}")) + &others;
     }
     // Scripts look for the words of the ending, so they stay together.
     hanging(width, 2, &figures) + &hanging(width, 6, &ended) + &others

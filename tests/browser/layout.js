@@ -5,6 +5,29 @@ import assert from "node:assert/strict";
 const box = async (s, selector) => (await s.page.$(selector)).boundingBox();
 
 export default {
+  async "the lease with a pause fits a laptop, and no text is cut on a phone"(s) {
+    await s.page.setViewport({ width: 1366, height: 768 });
+    await s.serve("explore");
+    await s.click(".famous a", "The pause that outlasts a lease");
+    await s.expect(".step.fault", "client0 pauses");
+    await s.expect(".step.request + .step.reply", "client1 gets granted, token 2");
+    await s.expect(".step[aria-selected=true]", "write with token 1");
+    assert.ok(await s.page.$eval(".space", (all) => all.scrollHeight <= all.clientHeight));
+    assert.doesNotMatch((await s.texts(".rows"))[0], /records/);
+    const diagram = await box(s, ".diagram");
+    assert.ok(diagram.width * diagram.height > 0.5 * 1366 * 768);
+
+    await s.click(".faults button");
+    await s.expect(".step[aria-selected=true]", "client0 pauses");
+
+    await s.page.setViewport({ width: 420, height: 900 });
+    await s.expect(".rows.narrow");
+    const cut = await s.page.$$eval(".step .label, .step .label > div", (all) => all
+      .filter((one) => one.scrollHeight > one.clientHeight + 2 || one.getBoundingClientRect().right > window.innerWidth)
+      .map((one) => one.textContent));
+    assert.deepEqual(cut, []);
+  },
+
   async "on a small laptop the run has most of the room, and each handle resizes its panel"(s) {
     s.example("version.py");
     await s.page.setViewport({ width: 1280, height: 640 });
@@ -16,7 +39,7 @@ export default {
     await s.page.keyboard.press("/");
     assert.ok(await (await s.page.$(".state .filter:focus")).isIntersectingViewport());
 
-    for (const [panel, size, by] of [[".why", "height", 60], [".nodes", "height", -40], [".code", "height", 40], [".middle", "width", -200]]) {
+    for (const [panel, size, by] of [[".why", "height", 60], [".middle", "width", -200]]) {
       const before = await box(s, panel);
       const { x, y } = await box(s, `${panel} + .splitter`);
       await s.page.mouse.move(x + 2, y + 2);

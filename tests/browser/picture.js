@@ -6,6 +6,7 @@ import { ROOT, Session, launch } from "./support.js";
 const browser = await launch();
 const session = await Session.start(browser);
 try {
+  await session.page.setViewport({ width: 1440, height: 760 });
   await session.serve("explore raft --deviation commit-previous-term");
   await session.select("commits up to 1");
   await session.expect(".code figure:first-of-type .deviation");
@@ -14,9 +15,10 @@ try {
 
   session.example("seats.py");
   const [, command] = session.run("check seats.py").stdout.match(/^open: +quorate (.*)$/m);
-  await session.page.setViewport({ width: 1360, height: 750 });
+  await session.page.setViewport({ width: 1360, height: 640 });
   await session.serve(command);
   await session.select("UPDATE");
+  await session.click("[role=tab]", "Source");
   await session.expect(".code figcaption", "Api.run");
   await session.expect(".next li");
   await session.page.screenshot({ path: path.join(ROOT, "docs/seats.png") });

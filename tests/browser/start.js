@@ -27,11 +27,11 @@ export default {
     assert.equal(titles.length, 6);
   },
 
-  async "incidents follow the famous bugs, and then protocols by family"(s) {
+  async "questions and incidents follow the famous bugs, and then protocols by family"(s) {
     await s.serve("explore");
     await s.expect(".family", "locks");
     const sections = await s.page.$$eval(".start > section", (all) => all.map((one) => one.ariaLabel));
-    assert.deepEqual(sections, ["Famous bugs", "Incidents", "Protocols"]);
+    assert.deepEqual(sections, ["Famous bugs", "Questions", "Incidents", "Protocols"]);
     await s.page.type(".filter", "shedlock-74");
     await s.expect(".checks", "shedlock-74: fix");
     const [story] = await s.texts(".incident p");
@@ -41,6 +41,26 @@ export default {
     assert.match(await s.page.$eval(".why .report", (link) => link.href), /ShedLock\/issues\/74$/);
     await s.page.reload();
     await s.expect(".why .story", "shedlock-74");
+  },
+
+  async "a search leads with the protocol of that name, and a question opens its answer"(s) {
+    await s.serve("explore");
+    const search = (text) => s.page.locator(".filter").fill(text);
+    for (const [text, name] of [["2PC", "two-phase-commit"], ["paxos", "paxos"], ["aba", "aba"]]) {
+      await search(text);
+      await s.expect(".start > section:first-of-type h3 small", name);
+      assert.equal((await s.texts(".questions small"))[0], name);
+    }
+    assert.deepEqual(await s.texts(".famous"), [], "`aba` is also a part of `database`");
+    await search("xyzzy");
+    await s.expect("[role=status]", "Nothing matches");
+
+    for (const [question, verdict] of [["block when", "violated termination"], ["stay atomic", "agreement holds"]]) {
+      await search(`2pc ${question}`);
+      await s.click(".questions a", question);
+      await s.expect(".top .verdict", verdict);
+      await s.click(".brand");
+    }
   },
 
   async "a project opens on its own checks, and its report explains an expected violation"(s) {

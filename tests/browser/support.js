@@ -96,11 +96,14 @@ export class Session {
     return this.page.$$eval(selector, (all) => all.map((one) => one.textContent.replace(/\s+/g, " ").trim()));
   }
 
-  /** Clicks the first element that matches `selector` and contains `text`. */
+  /** Clicks the first element that matches `selector` and contains `text`. Opens its tab first. */
   async click(selector, text = "") {
     await this.expect(selector, text);
     const at = (await this.texts(selector)).findIndex((one) => one.includes(text));
-    await (await this.page.$$(selector))[at].click();
+    const element = (await this.page.$$(selector))[at];
+    const tab = await element.evaluate((one) => one.closest("[role=tabpanel][hidden]")?.getAttribute("aria-labelledby"));
+    if (tab) await this.page.click(`#${tab}`);
+    await element.click();
   }
 
   /** Selects the first step whose label contains `text`. */

@@ -89,6 +89,24 @@ export default {
     assert.deepEqual(await s.texts(`#step-${first - 1}.looped`), []);
   },
 
+  async "liveness says that it rests on restarts, and one dialog crashes a role for good"(s) {
+    await s.serve("explore 2pc --crashes 1 -p participants=1");
+    await s.expect(".why .caveats > .premise", "every crashed node restarts");
+    await s.expect(".why .notes:not([open])", "is not tested");
+    await s.click(".top .primary");
+    await s.click("[name=stays_down]");
+    assert.deepEqual(await s.texts(".verdicts"), []);
+    await s.page.select("[name=crashing]", '["coordinator"]');
+    await s.click("dialog summary", "Parameters");
+    await s.page.locator("[name='param.participants']").fill("2");
+    await s.click("dialog .primary");
+    await s.expect("dialog .violated", "termination");
+    await s.expect(".top .verdict.bad", "termination");
+    assert.match((await s.texts(".top .setting"))[0], /1 crash of coordinator.*no restart/);
+    assert.equal((await s.texts(".lane-phase"))[0], "down");
+    assert.doesNotMatch((await s.texts(".step")).join(), /sends next/);
+  },
+
   async "a proof is green, and a search that was cut is not"(s) {
     s.example("version.py");
     await s.serve("explore version.py");
@@ -96,7 +114,8 @@ export default {
     for (const part of [".top .verdict", ".alert", ".properties .word", ".why .evidence"]) assert.ok(await isGreen(s, part), part);
 
     await s.page.keyboard.press("r");
-    await s.page.locator("dialog input").fill("5");
+    await s.click("dialog summary", "More");
+    await s.page.locator("dialog [name=states]").fill("5");
     await s.click("dialog .primary");
     await s.expect("dialog .progress", "incomplete");
     assert.deepEqual(await s.texts(".proved, .good"), []);

@@ -1,7 +1,7 @@
 // The page: navigation between runs, and the layout and keys of one run.
 //
 // The address ends in `#CODE@STEP` for a run. `#CODE@check` searches the instance first, and `#CODE@checkN` does so
-// with the settings of the server's check N.
+// with the settings of the server's check N. `#CODE@checkN:PROPERTY` asks only about that property.
 
 import { render } from "preact";
 import { useEffect, useMemo, useRef, useState } from "preact/hooks";
@@ -41,8 +41,8 @@ const OPTIONS_DELAY_MS = 60;
 
 function parseAddress() {
   const hash = location.hash.replace(/%3A/i, ":").replace("%40", "@");
-  const [, code, check, number] = /^#(q1:[^@]*)(?:@(check)?(\d+)?)?/.exec(hash) ?? [];
-  return { code, searchFirst: Boolean(check), number: number && Number(number) };
+  const [, code, check, number, about] = /^#(q1:[^@]*)(?:@(check)?(\d+)?(?::(.+))?)?/.exec(hash) ?? [];
+  return { code, searchFirst: Boolean(check), number: number && Number(number), about };
 }
 
 /** What the page shows: { run, row }, { searching }, { home }, or {} while it loads. */
@@ -76,25 +76,25 @@ function useNavigation(searches, setNotice) {
     }
   };
 
-  const searchAndShow = async (code, check) => {
+  const searchAndShow = async (code, check, about) => {
     const turn = latest.current;
     opened.current = check;
     const start = await source.run(code).catch(() => null);
     if (turn !== latest.current) return;
     if (start) setPlace({ searching: start.setting });
-    const result = start ? bestResult(await searches.start(start, { ...OPENING_SEARCH, check })) : {};
+    const result = start ? bestResult(await searches.start(start, { ...OPENING_SEARCH, check, about }), about) : {};
     if (turn !== latest.current) return;
     if (await show(source.run(result.code ?? code), undefined, "replaceState")) setNotice(result.notice);
   };
 
   const followAddress = () => {
-    const { code, searchFirst, number } = parseAddress();
+    const { code, searchFirst, number, about } = parseAddress();
     const onlyRun = offline?.runs.length === 1 && offline.checks.length <= 1 && !offline.summary?.changes.length
       && latest.current === 0;
     latest.current += 1;
     setNotice(null);
     if (place.searching) searches.stop();
-    if (searchFirst && source.canCheck) searchAndShow(code, number);
+    if (searchFirst && source.canCheck) searchAndShow(code, number, about);
     else if (code || onlyRun) show(source.run(code ?? offline.runs[0].telling.code), number, "replaceState");
     else setPlace({ home: true });
   };
@@ -182,11 +182,12 @@ function RunPage({ navigation, searches, alert, fail, edition, dialog, setDialog
   const original = useFetched(async () => origin && source.run(origin.parent), `${edition} ${origin?.parent}`, fail);
   const matches = useMemo(() => findSteps(run, query), [run, query]);
   const violations = run.diagram.flags.filter((flag) => !flag.witness);
-  const chosen = (choice.run === run && choice.name) || (run.goal ?? violations[0])?.property || run.wanted
-    || run.properties[0]?.name;
   const latest = equal(searches.search?.instance, run.instance) ? searches.search : null;
   const isOnward = latest?.limits.from !== undefined;
   const search = isOnward ? null : latest;
+  const violated = run.goal?.outcome === "violated" && run.goal.property;
+  const chosen = (choice.run === run && choice.name) || violated || search?.limits.about
+    || (run.goal ?? violations[0])?.property || run.wanted || run.properties[0]?.name;
   const [dismissed, setDismissed] = useState(null);
   const hasOutcome = latest?.limits !== dismissed && (isOnward ? latest.limits.code === run.code : latest?.limits.afterEdit);
   const shownCode = useRef(null);

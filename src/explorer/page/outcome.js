@@ -17,11 +17,12 @@ export const isProved = (verdict) => verdict?.verdict === "holds" && !verdict.no
 export const isPlain = (search) => search?.status?.tone === "good";
 
 /**
- * In words, the claims of the run's protocol if a search has proved them all. Empty otherwise.
+ * In words, the claims of the run's protocol if a search has proved all that it was asked about. Empty otherwise.
  * @type {(run: Run, search: Search | null) => string}
  */
 export function proofOf(run, search) {
-  const claims = run.properties.filter(({ name, witness }) => !witness && name !== HANDLERS_BEHAVE);
+  const about = search?.limits.about;
+  const claims = run.properties.filter(({ name, witness }) => !witness && name !== HANDLERS_BEHAVE && (!about || name === about));
   const verdicts = claims.map(({ name }) => verdictOf(search, name));
   const hasFailed = search?.status?.verdicts.some(({ verdict }) => verdict === "violated");
   const proved = verdicts.filter(isProved).length;

@@ -64,7 +64,8 @@ function Table({ name, title, checks, isOpen }) {
 }
 
 export function Report() {
-  const [field, matches, isFiltered] = useFilter("Find a check");
+  const [field, matches, wanted] = useFilter("Find a check");
+  const isFiltered = wanted.length > 0;
   const { title, runs, summary } = offline;
   const { changes = [], caveats = [] } = summary ?? {};
   const checks = offline.checks.filter((check) => matches(check.title, check.words));

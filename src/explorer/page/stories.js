@@ -1,4 +1,4 @@
-// Famous bugs and incidents: their cards on the start page, and the story above a run.
+// Famous bugs, questions and incidents: their cards on the start page, and the story above a run.
 // @ts-check
 
 import { useState } from "preact/hooks";
@@ -6,6 +6,8 @@ import { html, prose } from "quorate/words";
 
 /** The incidents that are listed until the user asks for all. */
 const INCIDENTS_SHOWN = 6;
+/** The same for the questions of each chapter. */
+const QUESTIONS_SHOWN = 3;
 
 /** A spec may have any text as its address. @param {{ url: string, label?: string }} props */
 function Link({ url, label }) {
@@ -13,22 +15,43 @@ function Link({ url, label }) {
   return text === url ? url : html`<a class="report" href=${url} target="_blank" rel="noreferrer" title=${url}>${label ?? text}</a>`;
 }
 
-/** @param {{ bugs: { title: string, story: string, check: number }[], checks: Check[] }} props */
+/** @param {{ bugs: { title: string, story: string, check: number, property: string }[], checks: Check[] }} props */
 export function Famous({ bugs, checks }) {
   return bugs.length > 0 && html`<section aria-label="Famous bugs">
     <h2>Famous bugs</h2>
-    <div class="cards">${bugs.map(({ title, story, check }) => html`<article class="card famous">
-      <h3><a class="cover" href=${checks[check].address}>${title}</a></h3>
+    <div class="cards">${bugs.map(({ title, story, check, property }) => html`<article class="card famous">
+      <h3><a class="cover" href=${`${checks[check].address}:${property}`}>${title}</a></h3>
       <p>${prose(story)}</p>
       <p class="source">${checks[check].protocol}</p>
     </article>`)}</div>
   </section>`;
 }
 
-/** The first incident of each protocol comes first, so that a short list has some variety. @type {(all: Incident[]) => Incident[]} */
+/**
+ * The first entry of each protocol comes first, so that a short list has some variety.
+ * @type {<T extends { protocol: string }>(all: T[]) => T[]}
+ */
 function mixed(all) {
-  const turn = (/** @type {Incident} */ one) => all.filter(({ protocol }) => protocol === one.protocol).indexOf(one);
+  const turn = (/** @type {typeof all[0]} */ one) => all.filter(({ protocol }) => protocol === one.protocol).indexOf(one);
   return all.toSorted((a, b) => turn(a) - turn(b));
+}
+
+/** @param {{ questions: Question[], checks: Check[], isFiltered: boolean }} props */
+export function Questions({ questions, checks, isFiltered }) {
+  const [showsAll, setShowsAll] = useState(false);
+  /** @type {(some: Question[]) => View} */
+  const list = (some) => html`<ul class="questions">${some.map(({ question, answer, protocol, check, property, command }) => html`<li>
+    <a href=${`${checks[check].address}:${property}`} title=${command}>${prose(question)}</a> <small>${protocol}</small>
+    <p>${prose(answer)}</p>
+  </li>`)}</ul>`;
+  const chapters = [...Map.groupBy(questions, ({ chapter }) => chapter)].map(([title, own]) => html`
+    <article class="card chapter"><h3>${title}</h3>${list(showsAll ? own : mixed(own).slice(0, QUESTIONS_SHOWN))}</article>`);
+  return questions.length > 0 && html`<section aria-label="Questions">
+    <h2>Questions <small>${questions.length}</small></h2>
+    ${isFiltered ? html`<div class="card chapter">${list(questions)}</div>` : html`<div class="cards">${chapters}</div>`}
+    ${!isFiltered && !showsAll && html`
+      <button type="button" class="all" onClick=${() => setShowsAll(true)}>Show all ${questions.length}</button>`}
+  </section>`;
 }
 
 /** @param {{ incidents: Incident[], checks: Check[] }} props */

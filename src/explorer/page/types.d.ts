@@ -13,7 +13,7 @@ interface NodeState {
   name: string; kind: "role" | "store" | "client"; role: string; command?: string; state?: Value; storage?: Value;
   paused?: boolean; panic?: string; tasks?: Task[]; tables?: { title: string; columns: string[]; rows: string[][] }[];
 }
-interface Caveat { level: "error" | "warning" | "note"; sentence: string; run?: string[]; command?: string }
+interface Caveat { word: string; level: "error" | "warning" | "note"; sentence: string; run?: string[]; command?: string }
 interface Step { kind: string; action: { message?: Value; timer?: Value; choice?: Value } }
 interface Call { client: string; turn: number; operation: Value; answer: Value; invoked: number; returned: number | null }
 interface Excerpt {
@@ -50,9 +50,10 @@ interface Run {
 
 interface Verdict { property: string; verdict: string; steps: number | null; code: string | null; not_tested: string | null }
 interface Status { done: boolean; distinct: number; ended: string | null; verdicts: Verdict[]; caveats: Caveat[]; tone: string }
-interface Search { limits: { from?: number; afterEdit?: boolean }; status?: Status; error?: string }
+interface Search { limits: { from?: number; afterEdit?: boolean; about?: string }; status?: Status; error?: string }
 interface Revision { id: string; error: string | null; follows: boolean; outdated: string | null }
 interface Machine { states: Value[][]; edges: [number, number, string][]; expanded: number; is_complete: boolean }
+interface Question { chapter: string; protocol: string; question: string; answer: string; check: number; property: string; command: string }
 interface Check { protocol: string; name: string; address: string }
 
 /** The pixel positions in the diagram. */

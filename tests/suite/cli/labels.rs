@@ -154,6 +154,14 @@ fn a_counterexample_follows_columns() {
 }
 
 #[test]
+fn the_statistics_wrap_between_words() {
+    let project = Project::new("labels-statistics");
+    let text = project.run_with(&[("COLUMNS", "60")], &["check", "turnstile"]).out;
+    let line = text.lines().find(|line| line.contains("distinct states")).unwrap();
+    assert!(line.len() <= 60 && text.contains("  every reachable state was seen\n"), "{text}");
+}
+
+#[test]
 fn the_command_that_opens_a_failure_is_short_unless_no_file_can_be_written() {
     let project = Project::new("labels-open");
     let run = |more: &[&str]| {

@@ -85,20 +85,25 @@ fn a_counterexample_of_raft_is_walked_by_keyboard_alone() {
 #[test]
 fn every_control_has_a_name_and_is_reachable_with_tab() {
     let (server, browser, code) = raft();
-    // A lower window shows one of the lower panels at a time.
-    browser.look(1280, 800, "light");
     browser.open(&server.page(&code));
     browser.until("document.querySelector('.next li button')");
     let nameless = browser.text("[...document.querySelectorAll('button, input, select')].filter((one) => !(one.textContent.trim() || one.getAttribute('aria-label') || one.labels?.length || one.title)).length");
     assert_eq!(nameless, "0");
     let mut places = std::collections::BTreeSet::new();
-    for _ in 0..120 {
-        browser.press(&[key::TAB]);
-        places.insert(
-            browser.text("document.activeElement.closest('section, header.top')?.getAttribute('aria-label') ?? 'top'"),
-        );
+    let place = "document.activeElement.closest('section, header.top')?.getAttribute('aria-label') ?? 'top'";
+    for tab in ["tab-Source", "tab-Properties", "tab-Next"] {
+        // Up to the tab, and on into its panel.
+        for _ in 0..120 {
+            browser.press(&[key::TAB]);
+            places.insert(browser.text(place));
+            if browser.text("document.activeElement.id") == tab {
+                browser.press(&[key::ENTER]);
+            } else if browser.text(&format!("document.activeElement.matches('[aria-labelledby={tab}] *')")) == "true" {
+                break;
+            }
+        }
     }
-    for place in ["top", "Properties", "Next actions", "Space-time diagram", "Timeline"] {
+    for place in ["top", "Source", "Properties", "Next actions", "Space-time diagram", "Timeline"] {
         assert!(places.contains(place), "{place}: {places:?}");
     }
     browser.assert_quiet();

@@ -78,7 +78,7 @@ fn a_check_is_searched_and_opens_its_violation_or_its_longest_witness() {
     browser.click(".checks li:nth-child(2)");
     browser.expect(".alert", "(every reachable state was seen). This is the longest witness");
     browser.press(&["r"]);
-    browser.expect("dialog", "Run again");
+    browser.expect("dialog .verdicts", "reachable");
     let lengths = browser.texts(".reachable .verdict");
     let longest = lengths.iter().map(|text| text.split(' ').nth(2).unwrap().parse::<usize>().unwrap()).max().unwrap();
     browser.expect(".said", &format!("Step {longest} of {longest}"));
@@ -114,7 +114,7 @@ fn steps_are_found_and_both_views_of_the_state_agree() {
     browser.open(&server.page(&code));
     for (query, text) in [
         ("when did n1's term become 1?", "server1 timeout: election timeout"),
-        ("server1 role = leader", "server0 → server1 vote granted"),
+        ("server1 role = leader", "server1 gets vote granted"),
         ("restart", "voted_for server0 -> none"),
     ] {
         browser.fill(".find input", query);
@@ -127,6 +127,7 @@ fn steps_are_found_and_both_views_of_the_state_agree() {
     browser.expect(".find button", "No match");
 
     browser.press(&[key::ESCAPE, key::HOME]);
+    browser.click("#tab-State");
     let changes = |view: &str| {
         browser.expect(&format!("{view} .change"), "");
         browser.text(
@@ -155,8 +156,9 @@ fn a_run_continues_under_new_settings_or_says_why_not() {
     browser.expect(".impossible", "Pauses are off");
     browser.press(&["o"]);
     browser.fill("[name=pauses]", "1");
+    browser.click(".parameters summary");
     browser.fill("[name='param.terms']", "2");
-    browser.click("dialog .primary");
+    browser.click("[name=replay]");
     browser.expect(".top .setting", "at most 1 pause");
     assert!(!browser.texts(".top .setting")[0].contains("terms = 1"));
     browser.expect(".next ol", "pause");
@@ -164,7 +166,7 @@ fn a_run_continues_under_new_settings_or_says_why_not() {
 
     browser.press(&["o"]);
     browser.fill("[name=crashes]", "0");
-    browser.click("dialog .primary");
+    browser.click("[name=replay]");
     browser.expect("dialog .wrong", "(crash server0) is not possible. Crashes are off");
     browser.click("dialog .truncate");
     browser.expect(".top .verdict", "No violation in this run");
@@ -214,12 +216,10 @@ fn the_cause_names_a_fault_or_what_the_correct_protocol_does() {
 fn cut_links_and_failed_saves_are_drawn_and_can_be_switched_off() {
     let (server, browser) = (Server::of(CATALOGUE), Browser::start());
     let apply = |change: &str| {
-        browser.run(
-            "[...document.querySelectorAll('button')].find((one) => one.textContent.includes('Settings')).click()",
-        );
+        browser.click(".top .primary");
         browser.until("document.querySelector('[name=one_way]')");
         browser.run(change);
-        browser.click(".settings .primary");
+        browser.click("[name=replay]");
     };
     let cut = "two-phase-commit --property termination --partitions {total=1,links=1,one_way=true,heal=false}";
     browser.open(&server.page(&counterexample(cut)));

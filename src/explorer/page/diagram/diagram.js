@@ -133,10 +133,13 @@ export function Diagram({ run, cause, row, select, view, hidden, toggleLane, mat
 
 function LaneHeads({ run, row, grid, toggleLane, minWidth }) {
   const names = run.nodes;
-  const phases = names.map((_, lane) => phaseAt(run, row, lane));
+  const phases = names.map((_, lane) => {
+    const halt = run.diagram.spans.find((span) => span.lane === lane && span.from <= row && row < (span.to ?? Infinity));
+    return halt ? { name: halt.what, tone: "bad" } : phaseAt(run, row, lane);
+  });
   const longest = Math.min(16, Math.max(...grid.lanes.map((lane) => names[lane].length))) * CHARACTER;
   const isSlanted = longest + 4 > grid.laneWidth;
-  const hasPhases = groupsOf(run).some((group) => group.phases.some(Boolean));
+  const hasPhases = run.diagram.spans.length > 0 || groupsOf(run).some((group) => group.phases.some(Boolean));
   const height = `${(isSlanted ? longest / 2 + 24 : 28) + (hasPhases ? 14 : 0)}px`;
   return html`<div class=${`lanes ${isSlanted ? "slanted" : ""} ${hasPhases ? "phased" : ""}`} style=${{ height, minWidth }}>
     ${grid.lanes.map((lane) => html`

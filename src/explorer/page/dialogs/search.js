@@ -47,19 +47,21 @@ export function useSearch() {
   return { search, start, stop, forget };
 }
 
-/** What to open after a search: the shortest counterexample, or else the longest witness, with a notice. */
-export function bestResult({ error, verdicts, distinct, ended }) {
+/** What to open after a search: the run of the property that it is `about`, a counterexample, or else the longest witness. */
+export function bestResult({ error, verdicts, distinct, ended }, about) {
   if (error) return { notice: `The search failed: ${error}` };
   const found = verdicts.filter((one) => one.code).sort((a, b) => a.steps - b.steps);
-  // As on a terminal: a failure of the model's code, or else the first property that is declared.
+  // As on a terminal: a failure of the model's code, or else the most important property.
   const violations = verdicts.filter((one) => one.code && one.verdict === "violated");
   const violation = violations.find((one) => one.property === HANDLERS_BEHAVE) ?? violations[0];
   if (violation) return { code: violation.code };
+  const asked = found.find((one) => one.property === about);
+  if (asked) return { code: asked.code };
   const witness = found.at(-1);
   const undecided = verdicts.filter((one) => one.verdict === "undecided").length;
   const scope = `${plural(distinct, "state")} (${ended}${undecided ? `; ${undecided} undecided` : ""})`;
   const shown = witness ? `This is the longest witness, ${witness.property}.` : "Choose an action under Next.";
-  return { code: witness?.code, notice: `${NO_VIOLATION} in ${scope}. ${shown}` };
+  return { code: witness?.code, notice: `${NO_VIOLATION}${about ? ` for ${about}` : ""} in ${scope}. ${shown}` };
 }
 
 export function Progress({ search }) {

@@ -21,9 +21,9 @@ export const Edit = ({ change: { place, diff } }) => place && html`<pre class="e
   <span class=${{ "+": "plus", "-": "minus" }[line[0]]}>${line}</span>`)}</pre>`;
 
 /** @type {(caveat: Caveat) => View} */
-const item = ({ level, sentence, run, command }) => html`<li class=${level === "note" ? level : "warning"}>
+const item = ({ word, level, sentence, run, command }) => html`<li class=${level === "note" ? `note ${command ? "premise" : ""}` : "warning"}>
   ${level !== "note" && html`<strong>${level === "error" ? "Denied" : "Warning"}: </strong>`}${prose(sentence)}
-  ${command && html`<pre>fails without that: ${command}</pre>`}
+  ${command && html`<pre>${word !== "progress" && "fails "}without that: ${command}</pre>`}
   ${run && html`<details><summary>A run that shows it</summary><pre>${run.join("\n")}</pre></details>`}
 </li>`;
 

@@ -108,7 +108,10 @@ impl Labels {
             let effect = Some(effect).filter(|it| !it.is_empty()).or_else(|| self.time_left(&steps[..=ix]));
             let stays = (step.action.kind() == ActionKind::Duplicate).then(|| "a copy stays in flight".to_owned());
             let matters = is_own || is_read[ix] || recorded.is_some() || self.ranking.is_decisive(step);
-            let is_minor = !matters && steps[ix + 1..].iter().any(|later| later.action.place() == step.action.place());
+            let is_minor = !matters
+                && steps[ix + 1..]
+                    .iter()
+                    .any(|later| later.action.nodes().into_iter().any(|node| Some(node) == step.action.place()));
             let parts = [arrival, recorded.clone(), effect, stays].into_iter().flatten().filter(|one| !one.is_empty());
             self.notes.push(Note { text: Vec::from_iter(parts).join("; "), is_own, is_minor, record: recorded });
         }
