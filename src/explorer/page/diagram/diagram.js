@@ -18,6 +18,8 @@ import { CHARACTER, NARROW_LABELS, linesOf } from "quorate/diagram/rows";
 // In pixels.
 /** The height of a usual line. */
 const LINE = 28;
+/** The height of the names above the lanes. */
+const HEADS_MAX = 98;
 const LEFT = 46;
 const LANE_MIN = 28;
 const LANE_MAX = 96;
@@ -86,8 +88,9 @@ export function Diagram({ run, cause, row, select, view, hidden, toggleLane, mat
   };
   const columns = columnsOf(run, hidden, width);
   const labelWidth = Math.max(LABELS_MIN, width - columns.width);
-  const layout = useMemo(() => linesOf(run, cause, folds.filter(isClosed), joins, labelWidth),
-    [folds, opened, row, labelWidth, printing]);
+  const room = (height ?? 0) - HEADS_MAX;
+  const layout = useMemo(() => linesOf(run, cause, folds.filter(isClosed), joins, { width: labelWidth, room }),
+    [folds, opened, row, labelWidth, room, printing]);
   const grid = gridOf(run, columns, layout);
   const past = view.causes && causalPast(run.diagram, [row]);
   const isDim = (at) => past && !past.has(at);
@@ -156,12 +159,12 @@ function LaneHeads({ run, row, grid, toggleLane, minWidth }) {
 
 function Label({ run, row, cause, isReply }) {
   const tags = tagsOf(run, row, cause);
-  const { who, what, note } = headline(run, row);
+  const { who, what, note } = headline(run, row, isReply);
   const record = run.explanation?.records?.[row - 1];
   const [before, behind] = record ? note.split(record) : [note];
   return html`
     <div class="label" title=${[run.steps[row - 1]?.sentence, note].filter(Boolean).join("\n")}>
-      <div>${who && html`<span class="who">${isReply ? `↳ ${run.steps[row - 1].action.to} gets` : who} </span>`}<span class="what">${what}</span></div>
+      <div>${who && html`<span class="who">${who} </span>`}<span class="what">${what}</span></div>
       ${note && html`<div class="note">${before}${behind !== undefined && html`<b class="recorded">${record}</b>`}${behind}</div>`}
     </div>
     <div class="tags">${tags.map(([tone, word]) => html`<span class=${`tag ${tone}`}>${word}</span>`)}</div>`;
@@ -172,6 +175,7 @@ function Drawing({ run, grid, shown, row, isDim, isVisible }) {
   const { x, y } = grid;
   const hasArrow = (arrow) => isVisible(arrow.sent, arrow.ends) && x(arrow.from) !== null && x(arrow.to) !== null
     && !grid.isFolded(arrow.ends ?? arrow.sent) && arrow.kind !== "cut";
+  const freeSide = (at) => (diagram.arrows.some(({ ends, from, to }) => ends === at && from > to) ? -1 : 1);
   const marked = shown.map((line) => line.to).filter((at) => grid.markX(at) !== null);
   return html`<svg class="drawing" width=${grid.width} height=${grid.height} aria-hidden="true">
     ${diagram.bands.map((band) => html`<${Partition} band=${band} arrows=${diagram.arrows} grid=${grid} />`)}
@@ -188,7 +192,7 @@ function Drawing({ run, grid, shown, row, isDim, isVisible }) {
     ${marked.map((at) => html`<g key=${at} data-row=${at} class=${isDim(at) ? "dim" : ""}>
       <${Mark} kind=${diagram.events[at - 1].kind} x=${grid.markX(at)} y=${y(at)} />
       ${run.explanation?.records?.[at - 1] && html`<${Mark} kind="record" x=${grid.markX(at)} y=${y(at)} />`}
-      ${diagram.events[at - 1].saves && html`<${Mark} kind="save" x=${grid.markX(at) + 11} y=${y(at) - 7} />`}
+      ${diagram.events[at - 1].saves && html`<${Mark} kind="save" x=${grid.markX(at) + 11 * freeSide(at)} y=${y(at) - 7} />`}
     </g>`)}
   </svg>`;
 }

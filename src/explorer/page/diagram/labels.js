@@ -2,8 +2,8 @@
 
 const MESSAGE_FAULTS = { deliver: "", drop: "LOST ", duplicate: "DUPLICATED " };
 
-/** A step as { who, what, note }. */
-export function headline(run, row) {
+/** A step as { who, what, note }. `isReply` is for a reply that stands below its request. */
+export function headline(run, row, isReply = false) {
   if (row === 0) return { who: "", what: "start", note: "" };
   const { kind, action, subject } = run.steps[row - 1];
   const { lane, label, note } = run.diagram.events[row - 1];
@@ -14,7 +14,7 @@ export function headline(run, row) {
   }
   if (!(kind in MESSAGE_FAULTS)) return { who: run.nodes[lane] ?? "", what: label, note };
   const what = MESSAGE_FAULTS[kind] + subject.slice(`${action.from} -> ${action.to}: `.length);
-  return { who: `${action.from} → ${action.to}`, what, note };
+  return { who: isReply ? `↳ ${action.to} gets` : `${action.from} → ${action.to}`, what, note };
 }
 
 /** The tags of a row, as [tone, text]. */

@@ -11,6 +11,11 @@ const TEXT_LINE = 16;
 const PADDING = 12;
 /** A request and its reply are closer together. */
 const PAIR_PADDING = 5;
+/** What a short run adds to each line. */
+const SPARE_MAX = 12;
+/** Below the last line, for the name of a phase. */
+const FOOT = 8;
+const REPLY_INDENT = 12;
 /** The style sheet cuts a name or a note after this many lines. */
 const TEXT_LINES_MAX = 4;
 /** The share of a line that is left after breaking at spaces. */
@@ -19,11 +24,11 @@ const FILL = 0.85;
 export const NARROW_LABELS = 300;
 
 /** The text lines that the label of a step needs in this width. */
-function textLines(run, row, cause, width) {
-  const { who, what, note } = headline(run, row);
+function textLines(run, row, cause, width, isReply) {
+  const { who, what, note } = headline(run, row, isReply);
   const tags = tagsOf(run, row, cause).map(([, word]) => word.length * TAG_CHARACTER + 22);
   const isNarrow = width < NARROW_LABELS;
-  const room = Math.max(60, width - 8 - (isNarrow ? 0 : Math.max(0, ...tags)));
+  const room = Math.max(60, width - 8 - (isReply ? REPLY_INDENT : 0) - (isNarrow ? 0 : Math.max(0, ...tags)));
   const name = (who.length + 1 + what.length) * CHARACTER;
   const effect = note.length * NOTE_CHARACTER;
   const wrapped = (length) => Math.min(TEXT_LINES_MAX, Math.ceil(length / (length > room ? room * FILL : room)));
@@ -34,22 +39,29 @@ function textLines(run, row, cause, width) {
 /**
  * The lines, as { from, to, top, height }, and `lineOf`, which maps each row to its line. A fold has a `label`. Any other
  * line shows the step `to`, with its `part` in a pair: "request" or "reply". `joins` says which rows may share a line.
+ * Labels have this `width`, and the lines grow if they are lower than `room`.
  */
-export function linesOf(run, cause, folds, joins, width) {
+export function linesOf(run, cause, folds, joins, { width, room }) {
   const starts = new Map(folds.map((fold) => [fold.from, fold]));
   const lines = [];
   const lineOf = [];
-  let top = 0;
   while (lineOf.length <= run.steps.length) {
     const from = lineOf.length;
     const next = starts.has(from + 1) ? null : joins(from + 1);
     const part = (next === "reply" && "request") || (lines.at(-1)?.part === "request" && "reply");
     const line = starts.get(from) ?? { from, to: next === "sent" ? from + 1 : from, part };
-    const count = line.label ? 1 + Boolean(line.note) : textLines(run, line.to, cause, width);
+    const count = line.label ? 1 + Boolean(line.note) : textLines(run, line.to, cause, width, part === "reply");
     const height = count * TEXT_LINE + (line.part || count > 1 ? PAIR_PADDING : PADDING);
     while (lineOf.length <= line.to) lineOf.push(lines.length);
-    lines.push({ ...line, top, height });
-    top += height;
+    lines.push({ ...line, height });
   }
-  return { lines, lineOf, height: top };
+  const needed = lines.reduce((sum, { height }) => sum + height, FOOT);
+  const spare = Math.max(0, Math.min(SPARE_MAX, Math.floor((room - needed) / lines.length)));
+  let top = 0;
+  for (const line of lines) {
+    line.top = top;
+    line.height += line.part ? Math.floor(spare / 2) : spare;
+    top += line.height;
+  }
+  return { lines, lineOf, height: top + FOOT };
 }

@@ -28,12 +28,12 @@ const item = ({ word, level, sentence, run, command }) => html`<li class=${level
 </li>`;
 
 /**
- * Warnings come first, and then the notes on what a verdict rests on. Other notes are folded.
+ * Warnings come first, and then the notes that explain a verdict. Other notes are folded.
  * @param {{ of: { caveats?: Caveat[] } | undefined }} props
  */
 export function Caveats({ of }) {
   const all = of?.caveats ?? [];
-  const shown = new Set([...warningsOf(of), ...all.filter(({ command }) => command)]);
+  const shown = new Set([...warningsOf(of), ...all.filter(({ word, command }) => command || word === "intended")]);
   const notes = all.filter((caveat) => !shown.has(caveat));
   return all.length > 0 && html`<ul class="caveats">
     ${[...shown].map(item)}
