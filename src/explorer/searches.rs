@@ -21,7 +21,7 @@ use crate::engine::{
 use crate::exit::Exit;
 use crate::model::Reductions;
 use crate::project::SelectedProperties;
-use crate::run::{CheckConclusion, Job, Runner};
+use crate::run::{CheckConclusion, Job, Runner, by_importance};
 use crate::settle::{Start, Verdicts, answer};
 use crate::spec::{CheckRequest, Expected};
 use crate::system::{FairnessOverride, PropertyCard, PropertySet};
@@ -271,7 +271,7 @@ impl Search {
             let others = entry.properties().into_iter().filter(|card| !is_wanted(card));
             let others = Vec::from_iter(others.map(|card| card.name));
             check.expect_anything(others.into_iter());
-            let status = |stop_when| self.check(runs, &Job::of(check.clone(), entry), stop_when, request, stopping);
+            let status = |stop_when| self.check(runs, &check, entry, stop_when, request, stopping);
             if request.first {
                 return status(request.stop_when(&entry.properties()));
             }
@@ -289,16 +289,18 @@ impl Search {
     fn check(
         &self,
         runs: &Runs<'_>,
-        job: &Job<'_>,
+        check: &CheckRequest,
+        entry: &dyn Entry,
         stop_when: StopWhen,
         request: &SearchRequest,
         stopping: &AtomicBool,
     ) -> Status {
-        let runner = Runner::default().like_check().paths(Paths::All).stop_when(stop_when);
-        let checked = runner.check_one(job, &Reporter { search: self, stopping });
+        let runner = Runner::default().like_check().paths(Paths::All).stop_when(stop_when).going_on(request.opens());
+        let checked = runner.check_one(&Job::of(check.clone(), entry), &Reporter { search: self, stopping });
         match &checked.conclusion {
             CheckConclusion::Searched(outcome) => {
-                let cards = outcome.properties.iter().enumerate();
+                let order = by_importance(check, Some(entry), &outcome.properties);
+                let cards = order.into_iter().map(|ix| (ix, &outcome.properties[ix]));
                 let shown = cards.filter(|(_, card)| request.from.is_none() || !card.kind.is_witness());
                 let results = shown.map(|(ix, card)| PropertyResult {
                     not_tested: checked.not_tested(ix),

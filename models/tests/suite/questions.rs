@@ -54,7 +54,9 @@ fn the_page_is_generated() {
     for chapter in CHAPTERS {
         page += &format!("\n## {}\n\n| question | answer | command |\n|---|---|---|\n", chapter.title);
         for topic in chapter.topics {
-            page.extend(topic.questions.iter().map(|it| format!("| {} | {} | `{}` |\n", it.text, it.answer, topic.command(it))));
+            page.extend(
+                topic.questions.iter().map(|it| format!("| {} | {} | `{}` |\n", it.text, it.answer, topic.command(it))),
+            );
         }
     }
     page += "\n## Usual names\n\n| protocol | is also called |\n|---|---|\n";
@@ -104,7 +106,11 @@ fn a_lasting_crash_blocks_two_phases_and_not_three() {
 fn liveness_that_holds_says_what_it_rests_on() {
     let restarts = ["progress assumes that every crashed node restarts", "restart = false", "Does 2PC block"];
     assert_check("2pc -p participants=1 --crashes 1", 0, &restarts);
-    assert_check("gossip --partitions 1 --pauses 1", 0, &["heals and every pause ends", "heal = false", "resume = false"]);
+    assert_check(
+        "gossip --partitions 1 --pauses 1",
+        0,
+        &["heals and every pause ends", "heal = false", "resume = false"],
+    );
     assert_check("paxos", 0, &["outbids the last ballot", "without that: quorate check paxos-duel"]);
     assert_check("2pc -p participants=1 --crashes 1 --property agreement", 0, &["holds in every run\n"]);
 }

@@ -4,7 +4,7 @@ use quorate::cluster::Entry;
 use quorate::report::{Detail, counterexample};
 use quorate::spec::Check;
 use quorate::system::Action;
-use quorate::trace::{Code, Labels, Outcome, Replay, Trace, confirm, outline_labelled, replay};
+use quorate::trace::{Code, Join, Labels, Outcome, Replay, Trace, confirm, outline_labelled, replay};
 use quorate_models::CATALOGUE;
 
 use crate::library::{Found, entry_of, found, in_parallel, is_wide, sample, search, small_checks};
@@ -62,14 +62,15 @@ fn reads_well(trace: &Trace, name: &str) {
     let steps = outline_labelled(trace, &labels, 100);
     let text = counterexample(trace, Detail::Brief, 100, CATALOGUE);
     // A crash within a step lists all that the step has done, and may take more lines.
-    for step in
-        trace.steps.iter().filter(|step| !matches!(step.action, Action::CrashWithin { .. } | Action::TearSave { .. }))
-    {
+    let is_short = |action: &Action| !matches!(action, Action::CrashWithin { .. } | Action::TearSave { .. });
+    for (ix, step) in trace.steps.iter().enumerate().filter(|(_, step)| is_short(&step.action)) {
         let subject = labels.action(&step.action).subject();
         let label = match &step.action {
             Action::Deliver { message, .. } | Action::Drop { message, .. } | Action::Duplicate { message, .. } => {
                 labels.message(message)
             }
+            // The delivery stands for this step too.
+            Action::Choose { .. } if labels.joins().get(ix + 1) == Some(&Some(Join::Sent)) => continue,
             Action::Timeout { .. } | Action::Choose { .. } if !step.action.is_failed_save() => subject,
             _ => continue,
         };

@@ -127,7 +127,7 @@ impl<'a> Runner<'a> {
     }
 
     /// Whether a check that stops at a violation continues for a small, fixed amount of work.
-    #[cfg(feature = "commands")]
+    #[cfg(feature = "explorer")]
     pub(crate) fn going_on(self, goes_on: bool) -> Self {
         Self { policy: Policy { goes_on, ..self.policy }, ..self }
     }
