@@ -89,8 +89,10 @@ export function Diagram({ run, cause, row, select, view, hidden, toggleLane, mat
   const columns = columnsOf(run, hidden, width);
   const labelWidth = Math.max(LABELS_MIN, width - columns.width);
   const room = (height ?? 0) - HEADS_MAX;
+  // The selected row changes the lines only if it would have none of its own.
+  const unfolded = folds.find(({ from, to }) => from <= row && row <= to) ?? (run.explanation?.joins?.[row] === "sent" && row);
   const layout = useMemo(() => linesOf(run, cause, folds.filter(isClosed), joins, { width: labelWidth, room }),
-    [folds, opened, row, labelWidth, room, printing]);
+    [folds, opened, unfolded, labelWidth, room, printing]);
   const grid = gridOf(run, columns, layout);
   const past = view.causes && causalPast(run.diagram, [row]);
   const isDim = (at) => past && !past.has(at);
