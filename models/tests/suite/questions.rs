@@ -123,7 +123,7 @@ fn a_check_leads_with_the_harm() {
         ("3pc -p detector=none", "agreement"),
         ("aba --deviation compare-value", "one-owner"),
         ("aba --deviation compare-value --property no-lost-update", "no-lost-update"),
-        ("optimistic-no-validation", "mutual-exclusion"),
+        ("optimistic-no-validation", "unique-version"),
         ("redis-lock -p expiry=event -p tries=1 --deviation no-fencing", "no-stale-write"),
     ] {
         assert_eq!(printed_runs(&folder, words), [property], "{words}");
@@ -132,10 +132,10 @@ fn a_check_leads_with_the_harm() {
 
 #[test]
 fn going_on_proves_nothing_that_it_has_not_finished() {
-    assert_check("3pc -p detector=none", 1, &["irrevocable always holds"]);
+    assert_check("3pc -p detector=none", 1, &["hold: commit-validity", "irrevocable"]);
     let folder = Empty::new("unfinished");
     let (code, out, _) = folder.run(&["check", "3pc", "-p", "detector=none", "--max-depth", "13"]);
-    assert!(code == Some(1) && out.contains("result: concurrency-set is violated") && !out.contains("holds"), "{out}");
+    assert!(code == Some(1) && out.contains("result: concurrency-set is violated") && !out.contains("hold"), "{out}");
 }
 
 #[test]
