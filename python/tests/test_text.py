@@ -81,7 +81,7 @@ class Runs(Case):
             def never_done():
                 return not client.done
         """)
-        texts = "local client: click()", "take returns 1", "take returns None", "ping returns done"
+        texts = "local client: click()", "take returns 1", "take returns None", "=> ping returns client: done"
         _heading, report = self.quorate("check model.py", 1, *texts).split("\n", 1)
         self.assertNotIn("fault", report)
         self.quorate("check model.py --loss 1", 1, "cause: the run needs no fault")

@@ -271,7 +271,11 @@ impl Search {
             let others = entry.properties().into_iter().filter(|card| !is_wanted(card));
             let others = Vec::from_iter(others.map(|card| card.name));
             check.expect_anything(others.into_iter());
-            let status = |stop_when| self.check(runs, &check, entry, stop_when, request, stopping);
+            let goes_on = request.opens() && selected.is_none();
+            let status = |stop_when| {
+                let runner = Runner::default().like_check().paths(Paths::All).stop_when(stop_when).going_on(goes_on);
+                self.check(runs, &check, entry, &runner, request, stopping)
+            };
             if request.first {
                 return status(request.stop_when(&entry.properties()));
             }
@@ -291,11 +295,10 @@ impl Search {
         runs: &Runs<'_>,
         check: &CheckRequest,
         entry: &dyn Entry,
-        stop_when: StopWhen,
+        runner: &Runner<'_>,
         request: &SearchRequest,
         stopping: &AtomicBool,
     ) -> Status {
-        let runner = Runner::default().like_check().paths(Paths::All).stop_when(stop_when).going_on(request.opens());
         let checked = runner.check_one(&Job::of(check.clone(), entry), &Reporter { search: self, stopping });
         match &checked.conclusion {
             CheckConclusion::Searched(outcome) => {

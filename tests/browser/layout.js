@@ -10,7 +10,7 @@ export default {
     await s.serve("explore");
     await s.click(".famous a", "The pause that outlasts a lease");
     await s.expect(".step.fault", "client0 pauses");
-    await s.expect(".step.request + .step.reply", "client1 gets granted, token 2");
+    await s.expect(".step.request + .step.reply", "to client1 granted, token 2");
     await s.expect(".step[aria-selected=true]", "write with token 1");
     assert.ok(await s.page.$eval(".space", (all) => all.scrollHeight <= all.clientHeight));
     assert.doesNotMatch((await s.texts(".rows"))[0], /records/);

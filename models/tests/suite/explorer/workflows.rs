@@ -114,7 +114,7 @@ fn steps_are_found_and_both_views_of_the_state_agree() {
     browser.open(&server.page(&code));
     for (query, text) in [
         ("when did n1's term become 1?", "server1 timeout: election timeout"),
-        ("server1 role = leader", "server1 gets vote granted"),
+        ("server1 role = leader", "to server1 vote granted"),
         ("restart", "voted_for server0 -> none"),
     ] {
         browser.fill(".find input", query);

@@ -14,7 +14,7 @@ export function headline(run, row, isReply = false) {
   }
   if (!(kind in MESSAGE_FAULTS)) return { who: run.nodes[lane] ?? "", what: label, note };
   const what = MESSAGE_FAULTS[kind] + subject.slice(`${action.from} -> ${action.to}: `.length);
-  return { who: isReply ? `↳ ${action.to} gets` : `${action.from} → ${action.to}`, what, note };
+  return { who: isReply ? `↳ to ${action.to}` : `${action.from} → ${action.to}`, what, note };
 }
 
 /** The tags of a row, as [tone, text]. */
