@@ -21,7 +21,7 @@ use crate::engine::{
 use crate::exit::Exit;
 use crate::model::Reductions;
 use crate::project::SelectedProperties;
-use crate::run::{CheckConclusion, Job, Runner};
+use crate::run::{CheckConclusion, Job, Runner, by_importance};
 use crate::settle::{Start, Verdicts, answer};
 use crate::spec::{CheckRequest, Expected};
 use crate::system::{FairnessOverride, PropertyCard, PropertySet};
@@ -48,6 +48,8 @@ pub(super) struct SearchRequest {
     /// Whether to search for all properties, although the check expects some to be violated.
     #[serde(default)]
     every: bool,
+    /// With `first`: the only property to decide, besides the witnesses.
+    about: Option<String>,
     /// The step of the run after which the search begins.
     pub(super) from: Option<usize>,
     /// With `from` and `first`: the property whose violation ends the search. Without it, any does.
@@ -261,7 +263,7 @@ impl Search {
         stopping: &AtomicBool,
     ) {
         self.finish(|| {
-            let selected = expected_violations(entry, &check).filter(|_| request.opens());
+            let selected = opening_properties(entry, &check, request.about.as_deref()).filter(|_| request.opens());
             let entry = selected.as_ref().map_or(entry, |selected| selected as &dyn Entry);
             // An unexpected violation would be analysed before the search returns. The page requests that later.
             let is_wanted =
@@ -269,7 +271,11 @@ impl Search {
             let others = entry.properties().into_iter().filter(|card| !is_wanted(card));
             let others = Vec::from_iter(others.map(|card| card.name));
             check.expect_anything(others.into_iter());
-            let status = |stop_when| self.check(runs, &Job::of(check.clone(), entry), stop_when, request, stopping);
+            let goes_on = request.opens() && selected.is_none();
+            let status = |stop_when| {
+                let runner = Runner::default().like_check().paths(Paths::All).stop_when(stop_when).going_on(goes_on);
+                self.check(runs, &check, entry, &runner, request, stopping)
+            };
             if request.first {
                 return status(request.stop_when(&entry.properties()));
             }
@@ -287,16 +293,17 @@ impl Search {
     fn check(
         &self,
         runs: &Runs<'_>,
-        job: &Job<'_>,
-        stop_when: StopWhen,
+        check: &CheckRequest,
+        entry: &dyn Entry,
+        runner: &Runner<'_>,
         request: &SearchRequest,
         stopping: &AtomicBool,
     ) -> Status {
-        let runner = Runner::default().like_check().paths(Paths::All).stop_when(stop_when);
-        let checked = runner.check_one(job, &Reporter { search: self, stopping });
+        let checked = runner.check_one(&Job::of(check.clone(), entry), &Reporter { search: self, stopping });
         match &checked.conclusion {
             CheckConclusion::Searched(outcome) => {
-                let cards = outcome.properties.iter().enumerate();
+                let order = by_importance(check, Some(entry), &outcome.properties);
+                let cards = order.into_iter().map(|ix| (ix, &outcome.properties[ix]));
                 let shown = cards.filter(|(_, card)| request.from.is_none() || !card.kind.is_witness());
                 let results = shown.map(|(ix, card)| PropertyResult {
                     not_tested: checked.not_tested(ix),
@@ -355,12 +362,20 @@ impl Search {
     }
 }
 
-/// The protocol with only its witnesses and the properties that `check` expects to be violated, if there are any.
-fn expected_violations<'e>(entry: &'e dyn Entry, check: &CheckRequest) -> Option<SelectedProperties<'e>> {
-    let is_expected = |card: &PropertyCard| matches!(check.expected(card), Expected::Violated { .. });
+/// The protocol with only its witnesses and the property that a search is `about`, or else those that `check` expects
+/// to be violated. `None` if there is no such property.
+fn opening_properties<'e>(
+    entry: &'e dyn Entry,
+    check: &CheckRequest,
+    about: Option<&str>,
+) -> Option<SelectedProperties<'e>> {
+    let is_asked = |card: &PropertyCard| match about {
+        Some(name) => card.name == name,
+        None => matches!(check.expected(card), Expected::Violated { .. }),
+    };
     let cards = entry.properties();
-    let names = cards.iter().filter(|card| is_expected(card) || card.kind.is_witness()).map(|card| card.name.clone());
-    cards.iter().any(is_expected).then(|| SelectedProperties::new(entry, names.collect()))
+    let names = cards.iter().filter(|card| is_asked(card) || card.kind.is_witness()).map(|card| card.name.clone());
+    cards.iter().any(is_asked).then(|| SelectedProperties::new(entry, names.collect()))
 }
 
 struct Reporter<'a> {

@@ -1,7 +1,7 @@
 // The page: navigation between runs, and the layout and keys of one run.
 //
 // The address ends in `#CODE@STEP` for a run. `#CODE@check` searches the instance first, and `#CODE@checkN` does so
-// with the settings of the server's check N.
+// with the settings of the server's check N. `#CODE@checkN:PROPERTY` asks only about that property.
 
 import { render } from "preact";
 import { useEffect, useMemo, useRef, useState } from "preact/hooks";
@@ -22,28 +22,27 @@ import { Find, findSteps } from "quorate/diagram/find";
 import { Header } from "quorate/header";
 import { Legend } from "quorate/diagram/marks";
 import { Forks, Next, Properties } from "quorate/panels/panels";
-import { Check, NO_VIOLATION, OPENING_SEARCH, Searching, bestResult, useSearch } from "quorate/dialogs/search";
-import { Settings } from "quorate/dialogs/settings";
+import { NO_VIOLATION, OPENING_SEARCH, Searching, bestResult, useSearch } from "quorate/dialogs/search";
+import { Check } from "quorate/dialogs/check";
 import { Splitter } from "quorate/panels/splitter";
 import { Report } from "quorate/report";
 import { Library } from "quorate/start";
 import { StatePanel } from "quorate/panels/state";
+import { Tabs } from "quorate/panels/tabs";
 import { Timeline } from "quorate/panels/timeline";
 import { Why } from "quorate/panels/why";
 
 const DIALOGS = {
-  check: Check, compare: Compare, export: Export, help: Help, machine: MachineDialog, settings: Settings, share: Share,
+  check: Check, compare: Compare, export: Export, help: Help, machine: MachineDialog, share: Share,
 };
-/** A low window has room for only one of these panels. */
-const DETAILS = { state: "State", properties: "Properties", next: "Next" };
 const PINS_MAX = 6;
 /** While a key is held down, the enabled actions of the steps in between are not requested. */
 const OPTIONS_DELAY_MS = 60;
 
 function parseAddress() {
   const hash = location.hash.replace(/%3A/i, ":").replace("%40", "@");
-  const [, code, check, number] = /^#(q1:[^@]*)(?:@(check)?(\d+)?)?/.exec(hash) ?? [];
-  return { code, searchFirst: Boolean(check), number: number && Number(number) };
+  const [, code, check, number, about] = /^#(q1:[^@]*)(?:@(check)?(\d+)?(?::(.+))?)?/.exec(hash) ?? [];
+  return { code, searchFirst: Boolean(check), number: number && Number(number), about };
 }
 
 /** What the page shows: { run, row }, { searching }, { home }, or {} while it loads. */
@@ -77,25 +76,25 @@ function useNavigation(searches, setNotice) {
     }
   };
 
-  const searchAndShow = async (code, check) => {
+  const searchAndShow = async (code, check, about) => {
     const turn = latest.current;
     opened.current = check;
     const start = await source.run(code).catch(() => null);
     if (turn !== latest.current) return;
     if (start) setPlace({ searching: start.setting });
-    const result = start ? bestResult(await searches.start(start, { ...OPENING_SEARCH, check })) : {};
+    const result = start ? bestResult(await searches.start(start, { ...OPENING_SEARCH, check, about }), about) : {};
     if (turn !== latest.current) return;
     if (await show(source.run(result.code ?? code), undefined, "replaceState")) setNotice(result.notice);
   };
 
   const followAddress = () => {
-    const { code, searchFirst, number } = parseAddress();
+    const { code, searchFirst, number, about } = parseAddress();
     const onlyRun = offline?.runs.length === 1 && offline.checks.length <= 1 && !offline.summary?.changes.length
       && latest.current === 0;
     latest.current += 1;
     setNotice(null);
     if (place.searching) searches.stop();
-    if (searchFirst && source.canCheck) searchAndShow(code, number);
+    if (searchFirst && source.canCheck) searchAndShow(code, number, about);
     else if (code || onlyRun) show(source.run(code ?? offline.runs[0].telling.code), number, "replaceState");
     else setPlace({ home: true });
   };
@@ -126,6 +125,16 @@ function useNavigation(searches, setNotice) {
       if (run) visited.current.push(place);
       return run;
     },
+    /** Shows a run of another instance, and checks that instance. Its result replaces the run, unless the user has moved on. */
+    async checkOther(code, request, onShown) {
+      const run = await show(source.run(code), undefined, "pushState");
+      if (!run) return;
+      visited.current.push(place);
+      onShown();
+      const turn = latest.current;
+      const { code: found } = bestResult(await searches.start(run, request));
+      if (found && turn === latest.current) show(source.run(found), undefined, "replaceState");
+    },
     undo() {
       const previous = visited.current.pop();
       if (previous) show(previous.run, previous.row, "replaceState");
@@ -155,7 +164,7 @@ function useKeys(keys) {
 const toggled = (list, item) => (list.includes(item) ? list.filter((one) => one !== item) : [...list, item]);
 const focus = (selector) => () => document.querySelector(selector)?.focus();
 
-function RunPage({ navigation, searches, alert, fail, edition }) {
+function RunPage({ navigation, searches, alert, fail, edition, dialog, setDialog }) {
   const { run, row, move } = navigation;
   const [view, setView] = useState({ auto: true, local: false, causes: false, changedOnly: true });
   const [choice, setChoice] = useState({});
@@ -163,9 +172,8 @@ function RunPage({ navigation, searches, alert, fail, edition }) {
   const [pins, setPins] = useState([]);
   const [forks, setForks] = useState([]);
   const [query, setQuery] = useState("");
-  const [dialog, setDialog] = useState(null);
   const [machineLane, setMachineLane] = useState(0);
-  const [detail, setDetail] = useState("next");
+  const [tab, setTab] = useState(run.steps.length ? "Nodes" : "Next");
   const [busy, setBusy] = useState(false);
   const key = `${edition} ${run.code}`;
   const options = useFetched(() => source.options(run.code, row), `${key}@${row}`, fail, OPTIONS_DELAY_MS);
@@ -174,11 +182,12 @@ function RunPage({ navigation, searches, alert, fail, edition }) {
   const original = useFetched(async () => origin && source.run(origin.parent), `${edition} ${origin?.parent}`, fail);
   const matches = useMemo(() => findSteps(run, query), [run, query]);
   const violations = run.diagram.flags.filter((flag) => !flag.witness);
-  const chosen = (choice.run === run && choice.name) || (run.goal ?? violations[0])?.property || run.wanted
-    || run.properties[0]?.name;
   const latest = equal(searches.search?.instance, run.instance) ? searches.search : null;
   const isOnward = latest?.limits.from !== undefined;
   const search = isOnward ? null : latest;
+  const violated = run.goal?.outcome === "violated" && run.goal.property;
+  const chosen = (choice.run === run && choice.name) || violated || search?.limits.about
+    || (run.goal ?? violations[0])?.property || run.wanted || run.properties[0]?.name;
   const [dismissed, setDismissed] = useState(null);
   const hasOutcome = latest?.limits !== dismissed && (isOnward ? latest.limits.code === run.code : latest?.limits.afterEdit);
   const shownCode = useRef(null);
@@ -223,9 +232,9 @@ function RunPage({ navigation, searches, alert, fail, edition }) {
   const by = (steps) => () => move((at) => at + steps);
   const shows = (name, isAvailable = true) => () => isAvailable && setDialog(name);
   const focusIn = (name, selector) => () => {
-    setDetail(name);
+    setTab(name);
     // A hidden element takes no focus, so this cannot wait for the next render.
-    document.querySelector(".details")?.setAttribute("data-shown", name);
+    document.getElementById(`panel-${name}`)?.removeAttribute("hidden");
     focus(selector)();
   };
   useKeys({
@@ -236,14 +245,26 @@ function RunPage({ navigation, searches, alert, fail, edition }) {
     l: () => move((at) => run.diagram.loop_to ?? at),
     u: navigation.undo,
     n: () => source.canCheck && searchFromHere(), m: () => drawMachine(run.diagram.events[row - 1]?.lane ?? 0),
-    f: focusIn("next", ".next li button:enabled"), g: focus(".find input"), "/": focusIn("state", ".state .filter"),
-    a: toggle("auto"), c: toggle("local"), p: toggle("causes"), d: toggle("changedOnly"),
+    f: focusIn("Next", ".next li button:enabled"), g: focus(".find input"), "/": focusIn("State", ".state .filter"),
+    a: toggle("auto"), c: toggle("local"), p: toggle("causes"),
+    d: () => {
+      setTab("State");
+      toggle("changedOnly")();
+    },
     s: shows("share"), e: shows("export"), "?": shows("help"),
-    x: shows("compare", source.isLive), o: shows("settings", source.isLive), r: shows("check", source.canCheck),
+    x: shows("compare", source.isLive), o: shows("check", source.isLive), r: shows("check", source.canCheck),
     ...Object.fromEntries(options?.possible.slice(0, 9).map((option, at) => [at + 1, () => take(option)]) ?? []),
   });
 
   const step = { run, row, select };
+  const panels = {
+    Nodes: html`<${Nodes} ...${step} draw=${drawMachine} isShown=${tab === "Nodes"} />`,
+    Source: run.sources?.excerpts.length > 0 && html`<${Code} ...${step} diverges=${cause?.diverges} isShown=${tab === "Source"} />`,
+    State: html`<${StatePanel} ...${{ ...step, pins, togglePin }} changedOnly=${view.changedOnly}
+      setChangedOnly=${(changedOnly) => setView({ ...view, changedOnly })} />`,
+    Properties: html`<${Properties} ...${{ ...step, search, chosen }} choose=${(name) => setChoice({ run, name })} />`,
+    Next: html`<${Next} ...${{ ...step, options, take, busy, searchFromHere }} />`,
+  };
   const viewButton = (name, text, pressed = view[name]) => html`
     <button type="button" class="quiet" aria-pressed=${pressed} onClick=${toggle(name)}>${text}</button>`;
   return html`
@@ -254,9 +275,6 @@ function RunPage({ navigation, searches, alert, fail, edition }) {
       dismiss=${() => setDismissed(latest.limits)} />`}
     <main class=${isHistory(run) ? "grid history" : "grid"}>
       <div class="middle">
-        <${Why} ...${{ ...step, cause, chosen, search }} incident=${incidentOf(run, navigation.check)}
-          account=${(hasOutcome ? latest : search)?.status ?? run.check} />
-        <${Splitter} name="the evidence" />
         ${run.calls.length > 0 && html`<${Calls} ...${step} />`}
         <div class="runs">
           <section class="panel diagram" aria-label="Space-time diagram">
@@ -278,27 +296,24 @@ function RunPage({ navigation, searches, alert, fail, edition }) {
         </div>
         <${Timeline} ...${{ ...step, chosen, pins, togglePin }} />
       </div>
-      ${!isHistory(run) && html`<${Splitter} name="the run" isVertical /><div class="right">
-        <${Nodes} ...${step} draw=${drawMachine} />
-        <${Splitter} name="Nodes" />
-        <${Code} ...${step} diverges=${cause?.diverges} />
-        <div class="details" data-shown=${detail}>
-          <nav class="tabs" aria-label="Panels">${Object.entries(DETAILS).map(([name, title]) => html`
-            <button type="button" aria-pressed=${name === detail} onClick=${() => setDetail(name)}>${title}</button>`)}</nav>
-          <${StatePanel} ...${{ ...step, pins, togglePin }} changedOnly=${view.changedOnly}
-            setChangedOnly=${(changedOnly) => setView({ ...view, changedOnly })} />
-          <${Properties} ...${step} search=${search} chosen=${chosen} choose=${(name) => setChoice({ run, name })} />
-          <${Next} ...${{ ...step, options, take, busy, searchFromHere }} />
-        </div>
-      </div>`}
+      <${Splitter} name="the run" isVertical />
+      <div class="right">
+        <${Why} ...${{ ...step, cause, chosen, search }} incident=${incidentOf(run, navigation.check)}
+          account=${(hasOutcome ? latest : search)?.status ?? run.check} />
+        ${!isHistory(run) && html`<${Splitter} name="the explanation" /><${Tabs} panels=${panels} shown=${tab} show=${setTab} />`}
+      </div>
     </main>
-    ${dialog && html`<${DIALOGS[dialog]} ...${{ ...step, ...searches, search, open, close }} lane=${machineLane} />`}`;
+    ${dialog && html`<${DIALOGS[dialog]} ...${{ ...step, ...searches, search, open, close }} lane=${machineLane}
+      checkOther=${navigation.checkOther} />`}`;
 }
 
 function Page() {
   const [notice, setNotice] = useState(null);
   // Counts the edits of the model.
   const [edition, setEdition] = useState(0);
+  // The Check dialog stays open when it changes the number of nodes.
+  const [dialog, setDialog] = useState(null);
+  useListener("popstate", () => setDialog(null));
   const searches = useSearch();
   const navigation = useNavigation(searches, setNotice);
   const { run, searching, home } = navigation;
@@ -317,7 +332,7 @@ function Page() {
     <button type="button" class="quiet" aria-label="Close" onClick=${() => setNotice(null)}>✕</button>
   </p>`}`;
   // Hidden lanes and pins apply only to runs with the same nodes.
-  if (run) return html`<${RunPage} key=${run.nodes.join()} ...${{ navigation, searches, alert, fail, edition }} />`;
+  if (run) return html`<${RunPage} key=${run.nodes.join()} ...${{ navigation, searches, alert, fail, edition, dialog, setDialog }} />`;
   if (searching) return html`<${Searching} setting=${searching} ...${searches} />`;
   if (home) return html`${alert}<${offline ? Report : Library} key=${edition} fail=${fail} />`;
   return html`<p class="hint waiting" role="status">Loading …</p>`;

@@ -1,14 +1,11 @@
-// Searches of the state space: their progress, and the Check dialog.
+// Searches of the state space, and their progress.
 
 import { useRef, useState } from "preact/hooks";
-import { html, cut, equal, plural } from "quorate/words";
+import { html, equal, plural } from "quorate/words";
 import { useListener } from "quorate/hooks";
 import { source } from "quorate/source";
-import { Caveats, withWarnings } from "quorate/panels/caveats";
-import { HANDLERS_BEHAVE, isPlain } from "quorate/outcome";
-import { Dialog } from "quorate/dialogs/dialogs";
-
-const VERDICTS = ["violated", "undecided", "unreachable", "holds", "reachable"];
+import { withWarnings } from "quorate/panels/caveats";
+import { HANDLERS_BEHAVE } from "quorate/outcome";
 
 /** The search that opens a check. It stops at the first violation. */
 export const OPENING_SEARCH = { first: true, seconds: 300 };
@@ -50,22 +47,24 @@ export function useSearch() {
   return { search, start, stop, forget };
 }
 
-/** What to open after a search: the shortest counterexample, or else the longest witness, with a notice. */
-export function bestResult({ error, verdicts, distinct, ended }) {
+/** What to open after a search: the run of the property that it is `about`, a counterexample, or else the longest witness. */
+export function bestResult({ error, verdicts, distinct, ended }, about) {
   if (error) return { notice: `The search failed: ${error}` };
   const found = verdicts.filter((one) => one.code).sort((a, b) => a.steps - b.steps);
-  // As on a terminal: a failure of the model's code, or else the first property that is declared.
+  // As on a terminal: a failure of the model's code, or else the most important property.
   const violations = verdicts.filter((one) => one.code && one.verdict === "violated");
   const violation = violations.find((one) => one.property === HANDLERS_BEHAVE) ?? violations[0];
   if (violation) return { code: violation.code };
+  const asked = found.find((one) => one.property === about);
+  if (asked) return { code: asked.code };
   const witness = found.at(-1);
   const undecided = verdicts.filter((one) => one.verdict === "undecided").length;
   const scope = `${plural(distinct, "state")} (${ended}${undecided ? `; ${undecided} undecided` : ""})`;
   const shown = witness ? `This is the longest witness, ${witness.property}.` : "Choose an action under Next.";
-  return { code: witness?.code, notice: `${NO_VIOLATION} in ${scope}. ${shown}` };
+  return { code: witness?.code, notice: `${NO_VIOLATION}${about ? ` for ${about}` : ""} in ${scope}. ${shown}` };
 }
 
-function Progress({ search }) {
+export function Progress({ search }) {
   const { distinct = 0, depth = 0, queued = 0, elapsed_us: micros = 0, done, ended, activity } = search.status ?? {};
   const used = micros / 1e6 / search.limits.seconds;
   const rest = done ? ended : activity ?? `${queued.toLocaleString("en")} queued`;
@@ -85,33 +84,4 @@ export function Searching({ setting, search, stop }) {
       <small>Time limit: ${search.limits.seconds} s</small>
     </p>
   </main>`;
-}
-
-export function Check({ run, open, close, search, start, stop }) {
-  const [limits, setLimits] = useState({ seconds: OPENING_SEARCH.seconds });
-  const running = isRunning(search);
-  const field = (name, label) => html`
-    <label>${label} <input type="number" min="1" value=${limits[name]} disabled=${running}
-    onInput=${(event) => setLimits({ ...limits, [name]: Number(event.currentTarget.value) || (name === "states" ? undefined : 1) })} /></label>`;
-  const verdicts = VERDICTS.flatMap((word) => search?.status?.verdicts.filter((one) => one.verdict === word) ?? []);
-  const again = () => start(run, { ...limits, check: search?.limits.check });
-  return html`<${Dialog} title="Check this instance" close=${close} wide>
-    <p>${run.setting}</p>
-    <div class="row">
-      ${field("states", "State limit")}${field("seconds", "Time limit (s)")}
-      ${running
-        ? html`<button type="button" onClick=${stop}>Stop</button>`
-        : html`<button type="button" class="primary" onClick=${again}>${search ? "Run again" : "Start"}</button>`}
-    </div>
-    ${search?.error ? html`
-      <p class="wrong" role="alert">${search.error}</p>` : search && html`<${Progress} search=${search} />`}
-    <table class=${isPlain(search) ? "verdicts plain" : "verdicts"}><tbody>${verdicts.map(({ property, verdict, code, steps, words, not_tested: untested }) => html`
-      <tr key=${property} class=${untested ? "untested" : verdict}>
-        <td>${code ? html`
-          <button type="button" class="link" onClick=${() => open(code)}>${property}</button>` : property}</td>
-        <td class="verdict">${untested ? "not tested" : verdict}${steps !== null && ` in ${plural(steps, "step")}`}</td>
-        <td>${cut(untested ?? words, 160)}</td>
-      </tr>`)}</tbody></table>
-    <${Caveats} of=${search?.status} />
-  <//>`;
 }
