@@ -2,7 +2,8 @@
 
 use super::caveat::Caveat;
 use crate::caveats::Kind;
-use crate::engine::{Attempt, StopReason, Verdict};
+use crate::engine::{Attempt, Method, StopReason, Verdict};
+use crate::model::NetworkKind;
 use crate::run::CheckOutcome;
 use crate::spec::Expected;
 use crate::text::numbers::{count, counted};
@@ -20,7 +21,7 @@ pub(crate) fn clear(outcome: &CheckOutcome, property_ix: usize) -> String {
 }
 
 /// A note for each search, if the check lacks a verdict that it has asked for.
-pub(super) fn notes(outcome: &CheckOutcome) -> Vec<Caveat> {
+pub(super) fn notes(outcome: &CheckOutcome, network: NetworkKind) -> Vec<Caveat> {
     let is_missing = |ix: usize| {
         outcome.expected[ix] != Expected::Anything
             && matches!(outcome.verdict(ix), Verdict::Undecided(reason) if reason != StopReason::Stopped)
@@ -28,7 +29,31 @@ pub(super) fn notes(outcome: &CheckOutcome) -> Vec<Caveat> {
     if !(0..outcome.properties.len()).any(is_missing) {
         return Vec::new();
     }
-    outcome.decisions.attempts().iter().map(|attempt| Caveat::new(Kind::Attempt, sentence(attempt))).collect()
+    let kind = |attempt: &Attempt| match attempt {
+        Attempt::KeptOut { .. } | Attempt::Saved { .. } => Kind::Remedy,
+        // The user has chosen this search, so its reason is the result.
+        _ if outcome.decisions.first().method != Method::Full => Kind::Remedy,
+        _ => Kind::Attempt,
+    };
+    let attempts = outcome.decisions.attempts().iter();
+    let notes = attempts.clone().map(|attempt| Caveat::new(kind(attempt), sentence(attempt)));
+    notes.chain(attempts.filter_map(|attempt| on_duplicates(attempt, network))).collect()
+}
+
+/// The reduced search lets each message arrive again and in any order, so its findings are runs of that network.
+fn on_duplicates(attempt: &Attempt, network: NetworkKind) -> Option<Caveat> {
+    let Attempt::Unconfirmed { search: Method::Reduced, properties } = attempt else { return None };
+    let how = match network {
+        NetworkKind::Unordered => "twice",
+        NetworkKind::Fifo => "twice or out of order",
+        NetworkKind::Duplicating => return None,
+    };
+    let sentence = format!(
+        "the reduced search found a run for {} that may need a message to arrive {how}; look for it with --network \
+         duplicating. Handlers that tolerate it make a proof much faster",
+        named(properties)
+    );
+    Some(Caveat::new(Kind::Remedy, sentence))
 }
 
 fn sentence(attempt: &Attempt) -> String {

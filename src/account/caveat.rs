@@ -145,8 +145,10 @@ pub(crate) fn caveats(checked: &CheckResult) -> Vec<Caveat> {
         Caveat::new(Kind::UnseenFault, sentence)
     });
     let warnings = outcome.warnings.iter().map(Caveat::of_warning);
-    let warnings =
-        warnings.chain(undecided(checked)).chain(undecidable(checked, outcome)).chain(super::attempts::notes(outcome));
+    let warnings = warnings
+        .chain(undecided(checked))
+        .chain(undecidable(checked, outcome))
+        .chain(super::attempts::notes(outcome, checked.check.instance.environment.network));
     let mut distinct: Vec<Caveat> = Vec::new();
     for caveat in warnings.chain(unused).chain(unseen).chain(observation).chain(settings).chain(omitted) {
         if distinct.iter().all(|other| other.sentence != caveat.sentence) {

@@ -145,13 +145,16 @@ kinds! {
     UnusedAssumption, "unused-assumption", Note,
         "The search is the same without an assumption",
         "remove it from the check";
-    Attempt, "attempt", Note,
-        "How far a search got with the undecided properties, or why it gave up",
-        "raise the limit, select one property, or remove what the note names";
+    Remedy, "remedy", Note,
+        "What has kept a search from a verdict, or how it can continue",
+        "change the option or the code that the note names";
     UnseenFault, "unseen-fault", Note,
         "A fault was allowed, and the proof does not show whether it happens",
         "check a smaller instance with `--search full`";
 
+    Attempt, "attempt", Detail,
+        "How far a search got with the undecided properties, or why it gave up",
+        "raise the limit, select one property, or remove what the note names";
     RulesOut, "rules-out", Detail,
         "An example of a state that an invariant rejects",
         "compare it with what the property is meant to forbid";

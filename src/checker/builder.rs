@@ -1,14 +1,22 @@
 //! Stateright's options, and the choice between the two searches.
 
-use std::time::Duration;
+use std::fmt::Debug;
+use std::hash::Hash;
 #[cfg(feature = "explorer")]
-use std::{net::ToSocketAddrs, sync::Arc};
+use std::net::ToSocketAddrs;
+use std::sync::Arc;
+use std::time::Duration;
 
 use stateright::actor::ActorModel;
 use stateright::{CheckerVisitor, HasDiscoveries, Model};
 
-use super::spawned::{QuorateChecker, Visitor};
-use crate::foreign::{CheckOptions, Checkable, Route, SharedActor, SharedHistory};
+use super::reductions;
+use super::spawned::{QuorateChecker, Visitor, named};
+use crate::cluster::Entry;
+use crate::foreign::{
+    ActorEntry, CheckOptions, Checkable, ClusteredModel, DeclaredReads, Helper, Route, SharedActor, SharedHistory,
+};
+use crate::model::{ParamValue, Params};
 use crate::system::Level;
 
 /// Gives every stateright model the method [`quorate`](Self::quorate).
@@ -21,6 +29,7 @@ pub trait Quorate: Model {
             visitor: None,
             fairness: None,
             allows_incomplete: false,
+            reads: DeclaredReads::default(),
         }
     }
 }
@@ -44,6 +53,7 @@ pub struct QuorateBuilder<M: Model> {
     visitor: Option<Visitor<M>>,
     fairness: Option<Level>,
     allows_incomplete: bool,
+    reads: DeclaredReads,
 }
 
 impl<M: Model> QuorateBuilder<M> {
@@ -104,7 +114,7 @@ impl<M: Model> QuorateBuilder<M> {
 
 impl<M: Checkable> QuorateBuilder<M> {
     #[track_caller]
-    fn spawn(self, route: fn(M) -> Route<M>) -> QuorateChecker<M> {
+    fn spawn(self, route: impl FnOnce(M) -> Route<M>) -> QuorateChecker<M> {
         QuorateChecker::spawn(
             route(self.model).assuming(self.fairness),
             self.options,
@@ -115,7 +125,7 @@ impl<M: Checkable> QuorateBuilder<M> {
 
     #[cfg(feature = "explorer")]
     #[track_caller]
-    fn explore(mut self, route: fn(M) -> Route<M>, addresses: impl ToSocketAddrs) -> Arc<QuorateChecker<M>> {
+    fn explore(mut self, route: impl FnOnce(M) -> Route<M>, addresses: impl ToSocketAddrs) -> Arc<QuorateChecker<M>> {
         // People explore models that have no end.
         self.options.timeout.get_or_insert(Duration::from_secs(5));
         let checker = self.spawn(route);
@@ -167,10 +177,44 @@ impl<M: Checkable> SpawnModel<M> for QuorateBuilder<M> {
 }
 
 impl<A: SharedActor, C: Send + Sync + 'static, H: SharedHistory> QuorateBuilder<ActorModel<A, C, H>> {
+    /// Declares that the properties and the boundary read only this of each actor's state. A large model then gets the
+    /// reductions, symmetry and random walks. The less `read` returns, the more states they can skip.
+    ///
+    /// Quorate tests the declaration on real and made-up states, and leaves a condition that reads more to the full search
+    /// and the walks. That is a test and no proof, so name such properties with
+    /// [`reads_everything`](Self::reads_everything). A discovery is always a run of the real model.
+    ///
+    /// From 20,000 states on, counts are only those of the first levels, and a discovery need not be a shortest one.
+    /// With a visitor, `target_state_count` or `target_max_depth`, only the full search runs.
+    pub fn reads_actors<R>(mut self, read: impl Fn(&A::State) -> R + Send + Sync + 'static) -> Self
+    where
+        R: Debug + Hash + PartialEq + Send + Sync + 'static,
+    {
+        self.reads.add_actors(read);
+        self
+    }
+
+    /// Like [`reads_actors`](Self::reads_actors), for the history. Conditions that read both need both.
+    pub fn reads_history(mut self) -> Self {
+        self.reads.add_history();
+        self
+    }
+
+    /// Declares that this property reads more than the others, such as the network. No reduction decides it.
+    ///
+    /// # Panics
+    /// If the model has no such property.
+    #[track_caller]
+    pub fn reads_everything(mut self, property: &str) -> Self {
+        self.reads.exempt(named(&self.model.properties, property));
+        self
+    }
+
     /// Like [`SpawnModel::spawn_bfs`]. It caches the results of handlers, which must be deterministic.
     #[track_caller]
     pub fn spawn_bfs(self) -> QuorateChecker<ActorModel<A, C, H>> {
-        self.spawn(Route::of_actors)
+        let route = self.route();
+        self.spawn(route)
     }
 
     /// The same as [`spawn_bfs`](Self::spawn_bfs).
@@ -183,15 +227,51 @@ impl<A: SharedActor, C: Send + Sync + 'static, H: SharedHistory> QuorateBuilder<
     #[cfg(feature = "explorer")]
     #[track_caller]
     pub fn serve(self, addresses: impl ToSocketAddrs) -> Arc<QuorateChecker<ActorModel<A, C, H>>> {
-        self.explore(Route::of_actors, addresses)
+        let route = self.route();
+        self.explore(route, addresses)
     }
+
+    fn route(&self) -> impl FnOnce(ActorModel<A, C, H>) -> Route<ActorModel<A, C, H>> + use<A, C, H> {
+        let counts_states =
+            self.visitor.is_some() || self.options.state_count.is_some() || self.options.max_depth.is_some();
+        let reads = Some(self.reads.clone()).filter(|reads| !reads.is_empty() && !counts_states);
+        move |model| {
+            let model = Arc::new(model);
+            let helper = reads.map(|reads| -> Box<Helper> {
+                let clustered = ClusteredModel::new("model", &model, &reads);
+                Box::new(move |open, monitor| reductions::decide(clustered.clone()?, open, monitor))
+            });
+            Route::of_actors(model, helper)
+        }
+    }
+}
+
+/// Makes an `ActorModel` a protocol of a catalogue, which gives it the command line, specs, fault budgets and the explorer.
+///
+/// `build` gets parameters from [`params!`](crate::params), or `()`. The model's network, losses and crashes are the defaults
+/// of a check. Of the builder's options, only those count that say what the conditions read. `docs/rust.md` has an example.
+pub fn actor_entry<P: Params, A: SharedActor, C: Send + Sync + 'static, H: SharedHistory>(
+    name: &'static str,
+    build: impl Fn(P) -> QuorateBuilder<ActorModel<A, C, H>> + Send + Sync + 'static,
+) -> impl Entry {
+    let clustered = move |values: &[ParamValue]| {
+        let QuorateBuilder { model, reads, .. } = build(P::from_values(values));
+        ClusteredModel::new(name, &Arc::new(model), &reads)
+    };
+    // `Add::add` has the overflow checks of the crate that instantiates this code.
+    ActorEntry::new(
+        name,
+        P::schema(),
+        Box::new(clustered),
+        Some(|| std::ops::Add::add(std::hint::black_box(u8::MAX), 1)),
+    )
 }
 
 /// Nothing implements it. It gives the compiler's error a remedy.
 #[diagnostic::on_unimplemented(
     message = "quorate does not support this option of stateright",
     label = "remove this call, or keep `.checker()` here",
-    note = "a `protocol!` has symmetry and simulation"
+    note = "an `ActorModel` gets symmetry and walks from `reads_actors`"
 )]
 pub trait Unsupported {
     fn absurd(self) -> !;

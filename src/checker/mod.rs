@@ -34,15 +34,17 @@
 //! ```
 //!
 //! [`QuorateBuilder`] has the options, and [`QuorateChecker`] lists where a result can differ from stateright's.
+//! A large `ActorModel` needs [`reads_actors`](QuorateBuilder::reads_actors). [`actor_entry`] gives it the command line.
 
 mod builder;
 mod messages;
+mod reductions;
 #[cfg(feature = "explorer")]
 mod serve;
 mod shown;
 mod spawned;
 
-pub use builder::{Quorate, QuorateBuilder, SpawnModel};
+pub use builder::{Quorate, QuorateBuilder, SpawnModel, actor_entry};
 pub use spawned::QuorateChecker;
 
 /// The argument of [`QuorateBuilder::fairness`].

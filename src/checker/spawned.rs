@@ -55,7 +55,7 @@ pub struct QuorateChecker<M: Model> {
 
 /// The indices of the properties with this name. Only an `ActorModel` makes names unique.
 #[track_caller]
-fn named<M: Model>(properties: &[Property<M>], name: &str) -> Vec<usize> {
+pub(super) fn named<M: Model>(properties: &[Property<M>], name: &str) -> Vec<usize> {
     let names: Vec<_> = properties.iter().map(|property| property.name).collect();
     assert!(names.contains(&name), "{}", messages::unknown_property(name, &names));
     (0..names.len()).filter(|ix| names[*ix] == name).collect()

@@ -1,11 +1,12 @@
 //! Why a check is large, and what its model may have overlooked.
 
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use super::checked::CheckOutcome;
 use super::warning::Warning;
-use crate::cluster::Entry;
-use crate::engine::{Decisions, Ended, Limits, Method, Paths, Progress, Settings, StopReason, StopWhen, visit};
+use crate::cluster::{AnyCluster, Entry};
+use crate::engine::{Decisions, Ended, Limits, Method, Paths, Progress, Settings, Silent, StopReason, StopWhen, visit};
+use crate::model::Reductions;
 use crate::spec::CheckRequest;
 use crate::system::{Census, Explain};
 
@@ -13,26 +14,34 @@ use crate::system::{Census, Explain};
 const PROBE: Limits =
     Limits { states: Some(100_000), depth: None, time: Some(Duration::from_millis(500)), memory_bytes: None };
 
+/// The time for the walks that separate growing fields from bounded ones.
+const GROWTH_TIME: Duration = Duration::from_secs(1);
+/// A search that is interrupted after fewer steps has only just begun.
+const STALLED_STEPS: u64 = 10_000;
+
 /// Which checks get a census. Unless it is none, all get notes on oversights.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(crate) enum CensusOf {
     #[default]
     None,
-    /// Those that reach a limit.
+    /// Those that stall.
     Limited,
     All,
 }
 
 impl CheckOutcome {
-    /// Whether a limit on states, depth, time or memory has ended the search.
-    pub(crate) fn has_reached_limit(&self) -> bool {
-        has_reached_limit(&self.decisions)
+    /// Whether a limit on states, depth, time or memory has ended the search, or a signal a large one.
+    pub(crate) fn has_stalled(&self) -> bool {
+        has_stalled(&self.decisions)
     }
 }
 
-fn has_reached_limit(decisions: &Decisions) -> bool {
-    use StopReason::{Depth, Memory, States, Time};
-    matches!(decisions.first().ended, Ended::Cut(States | Depth | Time | Memory))
+fn has_stalled(decisions: &Decisions) -> bool {
+    use StopReason::{Depth, Interrupted, Memory, States, Time};
+    match decisions.first().ended {
+        Ended::Cut(Interrupted) => decisions.statistics().generated >= STALLED_STEPS,
+        ended => matches!(ended, Ended::Cut(States | Depth | Time | Memory)),
+    }
 }
 
 impl CensusOf {
@@ -55,19 +64,29 @@ impl CensusOf {
         found: &Decisions,
         progress: &dyn Progress,
     ) -> Option<Census> {
-        let is_read = has_reached_limit(found) && !(check.undecided_allowed && check.place.is_some());
+        let is_read = has_stalled(found) && !(check.undecided_allowed && check.place.is_some());
         if self == Self::None || self == Self::Limited && !is_read {
             return None;
         }
         let distinct = found.statistics().distinct;
         let is_probed = found.first().method != Method::Full || distinct > PROBE.states.unwrap_or_default();
         let census = system.census(found.has_seen_all().then_some(distinct));
-        census.or_else(|| is_probed.then(|| probe(check, entry, progress))?)
+        let progress = if progress.interrupted() { &Silent } else { progress };
+        let mut census = census.or_else(|| is_probed.then(|| probe(check, entry, progress))?)?;
+        // A step of programs may start processes. The walks need a new system, whose numbers do not depend on threads.
+        if !census.growing.is_empty()
+            && check.programs.is_none()
+            && let Ok(unused) = entry.build_for(&[], &check.instance, Reductions::NONE)
+        {
+            let started = Instant::now();
+            AnyCluster::drop_bounded(&*unused, &mut census, &|| started.elapsed() < GROWTH_TIME);
+        }
+        Some(census)
     }
 }
 
 fn probe(check: &CheckRequest, entry: &dyn Entry, progress: &dyn Progress) -> Option<Census> {
-    let system = entry.build_for(&[], &check.instance, check.reductions).ok()?;
+    let system = entry.build_reduced(&check.instance, check.reductions).ok()?;
     let limits = Limits { memory_bytes: check.limits.memory_bytes, ..PROBE };
     let settings =
         Settings { threads: 1, limits, paths: Paths::None, stop_when: StopWhen::Never, ..Settings::default() };

@@ -7,8 +7,10 @@ use std::time::Instant;
 
 use rustc_hash::FxBuildHasher;
 
+use super::declared::in_real_form;
+use crate::behaviour::actors::ActorBehaviour;
 use crate::cancel;
-use crate::cluster::{Entry, Instance};
+use crate::cluster::{Entry, Instance, actors_of, declared_form};
 use crate::engine::{
     Activity, Decisions, Ended, Finding, Method, Path, Phase, Progress, SearchRun, Settings, Statistics, StopReason,
     StopWhen,
@@ -47,6 +49,8 @@ pub(super) struct Task<'a> {
     /// The instance in which ignored messages are consumed, and its system. They are those of the commuting and the
     /// decoupled search.
     consuming: (Instance, OnceLock<Arc<dyn Explain>>),
+    /// What the reductions see of an `ActorModel`.
+    declared: OnceLock<Option<Box<dyn Explain>>>,
     coverage: Mutex<Coverage>,
 }
 
@@ -92,6 +96,7 @@ impl<'a> Task<'a> {
             memory: Meter::start(settings.limits.memory_bytes),
             shown: OnceLock::new(),
             consuming: (Instance { environment, ..subject.instance.clone() }, OnceLock::new()),
+            declared: OnceLock::new(),
             coverage: Mutex::default(),
         }
     }
@@ -135,9 +140,14 @@ impl<'a> Task<'a> {
         self.progress.activity(activity);
     }
 
+    /// The system whose conditions are those of the reductions.
+    pub(super) fn reducible(&self) -> &dyn Explain {
+        self.declared.get_or_init(|| declared_form(self.system)).as_deref().unwrap_or(self.system)
+    }
+
     /// See [`decidable`].
     pub(super) fn decidable(&self, reduction: &dyn Reduction) -> Result<PropertySet, Obstacle> {
-        decidable(reduction, self.system, self.settings.fairness)
+        decidable(reduction, self.reducible(), self.settings.fairness)
     }
 
     /// The instance that a search explores, and its system without reductions.
@@ -155,6 +165,7 @@ impl<'a> Task<'a> {
         let system = entry
             .build_for(&names, self.instance_of(method).0, Reductions::NONE)
             .expect("the instance was built before");
+        let system = <dyn Reduction>::named(method).and_then(|_| declared_form(&*system)).unwrap_or(system);
         let index =
             |card: &PropertyCard| self.cards().iter().position(|other| other.name == card.name).unwrap_or(usize::MAX);
         Part { indices: system.properties().iter().map(index).collect(), system, method }
@@ -176,6 +187,12 @@ impl<'a> Task<'a> {
 
     /// Takes a path of a part in the shown system, and adds it to `found` if it is a run there, also of live nodes.
     pub(super) fn confirm(&self, part: &Part, property_ix: usize, path: &Path, found: &mut Found) -> bool {
+        if actors_of(part.system()).is_some_and(ActorBehaviour::is_declared) {
+            let ix = part.indices[property_ix];
+            let real =
+                in_real_form(part.system(), path, &**self.shown(part.method), ix).filter(|_| self.takes_findings());
+            return real.map(|real| found.0.push((ix, real))).is_some();
+        }
         let (shown, mut successors) = (&**self.shown(part.method), Successors::default());
         let start = part.system.initial().iter().position(|state| *state == path.states[0]);
         let mut taken = Path {

@@ -125,11 +125,11 @@ impl<'a> Walking<'a> {
         self.bursts.credit += (work - for_mixed) as i64;
         self.mixed.credit += for_mixed as i64;
         while let Some(open) = self.open(wanted.intersection(self.of_nodes), self.bursts.credit) {
-            let part = self.bursts.part_for(self.task, open);
+            let part = self.bursts.part_for(self.task, open, Method::Reduced);
             self.bursts.part = self.walk_in_bursts(&part, wanted).then_some((part, open));
         }
         while let Some(open) = self.open(wanted, self.mixed.credit) {
-            let part = self.mixed.part_for(self.task, open);
+            let part = self.mixed.part_for(self.task, open, Method::Walks);
             self.walk_mixed(&part, open);
             self.mixed.part = self.has_room(0, part.system().table_bytes()).then_some((part, open));
         }
@@ -251,10 +251,10 @@ impl<'a> Walking<'a> {
 
 impl Series {
     /// Its system, or a new one if that has properties which are no longer open: each may need facts.
-    fn part_for(&mut self, task: &Task<'_>, open: PropertySet) -> Part {
+    fn part_for(&mut self, task: &Task<'_>, open: PropertySet, method: Method) -> Part {
         self.part.take().filter(|(_, built_for)| *built_for == open).map(|(part, _)| part).unwrap_or_else(|| {
             self.caches.clear();
-            task.part(open, Method::Walks)
+            task.part(open, method)
         })
     }
 

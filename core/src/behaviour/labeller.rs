@@ -66,7 +66,7 @@ impl Lookup<'_> {
             Some(value) => self.numbers.get(&(kind, value.clone())).copied().map(Some),
             None => Some(None),
         };
-        Some(NodeView { state: number(Kind::State, &node.state)?, storage: number(Kind::Storage, &node.storage)? })
+        Some(NodeView::new(number(Kind::State, &node.state)?, number(Kind::Storage, &node.storage)?))
     }
 
     fn step_note(&self, node: usize, reason: Reason, before: NodeView, after: NodeView) -> Option<String> {
@@ -144,7 +144,7 @@ impl Labeller for Lookup<'_> {
     }
 
     fn start_note(&self, node: &NodeSnapshot) -> Option<String> {
-        self.step_note(self.node(&node.name)?, Reason::Start, NodeView { state: None, storage: None }, self.view(node)?)
+        self.step_note(self.node(&node.name)?, Reason::Start, NodeView::new(None, None), self.view(node)?)
     }
 
     fn handler(&self, action: &Action, before: &[Word], after: &[Word]) -> Option<Handler> {
@@ -156,7 +156,7 @@ impl Labeller for Lookup<'_> {
     }
 
     fn start_handlers(&self, state: &[Word]) -> Vec<Option<Handler>> {
-        let nothing = NodeView { state: None, storage: None };
+        let nothing = NodeView::new(None, None);
         let handler = |node| {
             self.handler_of(node, Reason::Start, nothing, (self.view_of)(state, node).and_then(|view| view.state))
         };

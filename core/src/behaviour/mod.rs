@@ -6,8 +6,9 @@
 //!
 //! [`typed`] implements it for a `Protocol`, and is the only code that is generic over the protocol. A protocol costs as
 //! much to compile as this code does, so keep out anything that can work on numbers. [`dynamic`] implements it for
-//! protocols that are described at run time.
+//! protocols that are described at run time, and [`actors`] for a stateright `ActorModel`.
 
+pub(crate) mod actors;
 mod data;
 #[cfg(feature = "dynamic")]
 pub(crate) mod dynamic;
@@ -121,6 +122,25 @@ pub(crate) struct NodeView {
     pub(crate) state: Option<u32>,
     /// `None` if nothing was saved.
     pub(crate) storage: Option<u32>,
+    /// While the node is down: see [`Behaviour::seen_after_crash`].
+    pub(crate) before_crash: Option<u32>,
+}
+
+impl NodeView {
+    pub(crate) fn new(state: Option<u32>, storage: Option<u32>) -> Self {
+        Self { state, storage, before_crash: None }
+    }
+
+    pub(crate) fn last_state(self) -> Option<u32> {
+        self.state.or(self.before_crash)
+    }
+}
+
+/// A timer that is set, or a choice that is open.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Pending {
+    Timer { node: usize, timer: u32 },
+    Choice { node: usize, key: u32, options: u32 },
 }
 
 /// A node, and what it may be before and after a step.
@@ -135,6 +155,14 @@ pub(crate) struct WorldView {
     /// A message that is in flight twice is here twice.
     pub(crate) in_flight: Vec<u32>,
     pub(crate) topology: crate::model::Topology,
+    /// Empty unless the conditions [see them](Outline::has_stateright_conditions).
+    pub(crate) pending: Vec<Pending>,
+}
+
+impl WorldView {
+    fn of_nodes(nodes: Vec<NodeView>, history: u32) -> Self {
+        Self { nodes, history, in_flight: Vec::new(), topology: Default::default(), pending: Vec::new() }
+    }
 }
 
 /// The part of a state that a condition [reads](Reads).
@@ -158,6 +186,10 @@ pub(crate) trait Behaviour: Send + Sync {
     fn declare<'a>(&'a self, add: &mut dyn FnMut(Declaration<'a>));
     /// The values behind the numbers.
     fn data(&self) -> &Data;
+    /// For a behaviour that has methods of its own.
+    fn as_any(&self) -> Option<&dyn std::any::Any> {
+        None
+    }
 
     /// Runs `on_start`.
     fn start(&self, node: usize, storage: Option<u32>) -> Reaction;
@@ -167,6 +199,10 @@ pub(crate) trait Behaviour: Send + Sync {
     }
     /// Runs the handler for an input.
     fn react(&self, node: usize, state: u32, input: Input) -> Reaction;
+    /// The state that conditions still see after a crash in this one. No handler gets it.
+    fn seen_after_crash(&self, _state: u32) -> Option<u32> {
+        None
+    }
     /// The state after one tick of the node's clock.
     fn tick_clock(&self, node: usize, state: u32) -> u32;
     /// The corrupted variants of a message, excluding the original.

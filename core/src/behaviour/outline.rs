@@ -90,6 +90,8 @@ pub(crate) struct Outline {
     pub(crate) groups: Option<Vec<Vec<usize>>>,
     /// Whether recording a fact is expected to fail, so that every search records from the start.
     pub(crate) has_fallible_history: bool,
+    /// Whether the conditions see timers and choices, and the assumption is a boundary, which cuts runs.
+    pub(crate) has_stateright_conditions: bool,
     /// Whether the observer is off, so that the history stays the first one.
     pub(crate) skips_observer: bool,
 }
@@ -160,8 +162,8 @@ pub(crate) enum Declaration<'a> {
     #[cfg(feature = "dynamic")]
     Mark(Mark),
     Groups(&'a [Vec<Id>]),
-    #[cfg_attr(not(feature = "dynamic"), allow(dead_code))]
     FallibleHistory,
+    StaterightConditions,
 }
 
 impl Outline {
@@ -211,6 +213,7 @@ impl Outline {
                 #[cfg(feature = "dynamic")]
                 Declaration::Mark(mark) => outline.marks.push(mark),
                 Declaration::FallibleHistory => outline.has_fallible_history = true,
+                Declaration::StaterightConditions => outline.has_stateright_conditions = true,
                 Declaration::Groups(groups) => {
                     let of_group = |group: &Vec<Id>| group.iter().map(|id| usize::from(*id)).collect();
                     outline.groups = Some(groups.iter().map(of_group).collect());

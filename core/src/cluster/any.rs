@@ -2,7 +2,7 @@
 
 use std::sync::{Arc, OnceLock};
 
-use super::census::Levels;
+use super::census::{Levels, drop_bounded};
 use super::judge::Judge;
 use super::measures::Measures;
 use super::nodes::NodeGraphs;
@@ -13,7 +13,7 @@ use super::verify::Twins;
 use super::words::Words;
 use crate::behaviour::Behaviour;
 use crate::model::{Edition, Environment, NetworkKind, Reductions};
-use crate::system::{Explain, Observation};
+use crate::system::{Census, Explain, Observation};
 
 /// Builds the cluster of the same instance and properties in another environment, without reductions.
 type Rebuild = Box<dyn Fn(&Environment) -> Option<AnyCluster> + Send + Sync>;
@@ -75,6 +75,14 @@ impl AnyCluster {
     /// The cluster that `system` is, if it is one.
     pub(crate) fn of(system: &dyn Explain) -> Option<&Self> {
         system.cluster()?.downcast_ref()
+    }
+
+    /// Removes the fields that have a bound from those that `census` calls growing. It walks in `system`, while it has time.
+    #[doc(hidden)]
+    pub fn drop_bounded(system: &dyn Explain, census: &mut Census, has_time: &dyn Fn() -> bool) {
+        if let Some(cluster) = Self::of(system) {
+            crate::running::quietly(|| drop_bounded(system, cluster.steps.words(), census, has_time));
+        }
     }
 
     pub(crate) fn environment(&self) -> &Environment {

@@ -42,7 +42,7 @@ pub(super) fn reach(
         Search { steps, declaring, caveats, runs: vec![None; caveats.len()], states, quiet: FxHashSet::default() };
     let nodes = 0..steps.rules().node_count();
     for node in nodes.clone() {
-        for ix in search.raised(node, Reason::Start, NodeView { state: None, storage: None }) {
+        for ix in search.raised(node, Reason::Start, NodeView::new(None, None)) {
             search.runs[ix] = Some(search.run(0, None));
         }
     }

@@ -199,7 +199,7 @@ pub const fn entry<P: Protocol>() -> &'static dyn Entry {
 }
 
 /// The value of each parameter.
-pub(super) fn values(schema: &[Parameter], instance: &Instance) -> Result<Vec<ParamValue>, String> {
+pub(crate) fn values(schema: &[Parameter], instance: &Instance) -> Result<Vec<ParamValue>, String> {
     if let Some(unknown) = instance.params.keys().find(|name| !schema.iter().any(|parameter| parameter.name == **name))
     {
         return Err(format!("there is no parameter `{unknown}`"));

@@ -203,7 +203,7 @@ fn node_snapshot(words: &Words, node: usize, state_words: &[Word]) -> NodeSnapsh
         name: graphs.name(node).to_owned(),
         state: match state.life {
             Life::Up(state) => Some(value(graphs, Kind::State, state)),
-            Life::Down => None,
+            Life::Down | Life::DownAfter(_) => None,
             Life::Failed(how) => Some(Value::Text(lists.failure(how).to_owned())),
         },
         paused,

@@ -241,6 +241,7 @@
 //! | `nodes` | `NodeGraphs`: node states, messages, effects, histories and the journal. It runs the handlers |
 //! | `rules` | `Rules`: the environment, decoded once |
 
+mod actors;
 mod any;
 mod blocked;
 mod caveats;
@@ -269,11 +270,12 @@ mod unlinked;
 mod verify;
 mod words;
 
+pub(crate) use actors::{actors_of, declared_form, real_form};
 pub use any::AnyCluster;
 #[cfg(feature = "dynamic")]
 pub use dynamic::DynamicEntry;
-pub(crate) use entry::ClusterBuilder;
 pub use entry::{AssumptionCard, Entry, Instance, Roles, entry};
+pub(crate) use entry::{ClusterBuilder, values as parameter_values};
 pub(crate) use import::Import;
 pub use judge::{HANDLERS_BEHAVE, handlers_behave};
 pub use lookup::find_entry;

@@ -94,7 +94,7 @@ impl<'a> Stepper<'a> {
     pub(crate) fn handler_failure(&self, state: &[Word], node: usize) -> Option<&'a str> {
         match self.words.state(node, state[node]).life {
             Life::Failed(how) => Some(self.graphs.lists().failure(how)),
-            Life::Up(_) | Life::Down => None,
+            Life::Up(_) | Life::Down | Life::DownAfter(_) => None,
         }
     }
 

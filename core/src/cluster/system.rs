@@ -23,6 +23,8 @@ use crate::system::{
 
 /// Each timer that waits for an answer looks ahead, in every state.
 const WAITING_STEP_WORK: u64 = 24;
+/// The same for a step whose result is shown to the boundary of an `ActorModel`.
+const STATERIGHT_STEP_WORK: u64 = 32;
 
 impl TransitionSystem for AnyCluster {
     crate::compat::former_methods!(impl TransitionSystem);
@@ -114,6 +116,9 @@ impl TransitionSystem for AnyCluster {
     }
 
     fn step_work(&self) -> u64 {
+        if self.behaviour().outline().has_stateright_conditions {
+            return STATERIGHT_STEP_WORK;
+        }
         if self.steps.rules().has_timeouts() { WAITING_STEP_WORK } else { 1 }
     }
 

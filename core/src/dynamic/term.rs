@@ -1,15 +1,15 @@
 //! The values of a dynamic protocol, and their form in JSON.
 
-use std::collections::BTreeSet;
 use std::fmt;
 use std::ops::Index;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 
 use serde::de::{self, Deserialize, Deserializer, MapAccess, SeqAccess, Visitor};
 use serde::ser::{Serialize, SerializeStruct, SerializeStructVariant, SerializeTuple, Serializer};
 use stateright::actor::Id;
 
 use crate::model::{Rename, Renaming};
+pub(crate) use crate::store::static_name as name;
 
 /// A state, a message, a timer or any other value of a dynamic protocol. Cloning is cheap.
 ///
@@ -53,17 +53,6 @@ pub enum Term {
         /// The fields, by ascending name.
         fields: Arc<[(&'static str, Term)]>,
     },
-}
-
-/// Cards and serde need names that live forever. Each distinct name is leaked once.
-pub(crate) fn name(text: &str) -> &'static str {
-    static NAMES: Mutex<BTreeSet<&str>> = Mutex::new(BTreeSet::new());
-    let mut names = NAMES.lock().unwrap_or_else(PoisonError::into_inner);
-    names.get(text).copied().unwrap_or_else(|| {
-        let name = &*text.to_owned().leak();
-        names.insert(name);
-        name
-    })
 }
 
 /// The name of a field in JSON.

@@ -65,11 +65,12 @@
 
 // A `Route` searches a model with `check`, in the state space of `actors` or of `plain`. These are made for speed, and
 // describe nothing. `replay` then repeats each run with the model's own `next_state`, as an `opaque` system, whose
-// states and steps a `presenter` turns into data.
+// states and steps a `presenter` turns into data. `clustered` gives an `ActorModel` the other searches.
 mod actors;
 #[doc(hidden)]
 pub mod adapted;
 mod check;
+mod clustered;
 mod opaque;
 mod plain;
 mod presenter;
@@ -82,7 +83,8 @@ pub use crate::compat::foreign::*;
 #[doc(hidden)]
 pub use {
     self::actors::{SharedActor, SharedHistory},
-    self::check::{CheckFailure, CheckOptions, Checkable, Conclusion, Doubt, ModelRun, Monitor},
+    self::check::{CheckFailure, CheckOptions, Checkable, Conclusion, Doubt, Help, Helper, ModelRun, Monitor},
+    self::clustered::{ActorEntry, ClusteredModel, DeclaredReads},
     self::replay::Replay,
     self::route::Route,
 };

@@ -6,7 +6,7 @@ use stateright::actor::{Actor, ActorModel};
 use stateright::{CheckerVisitor, Model};
 
 use super::actors::{ActorSpace, Actors, ErasedActors, SharedActor, SharedHistory, environment};
-use super::check::{self, CheckFailure, Checkable, Conclusion, Monitor, TypedSpace};
+use super::check::{self, Ask, CheckFailure, Checkable, Conclusion, Help, Helper, Monitor, TypedSpace};
 use super::plain::PlainSpace;
 use super::presenter::{OneNode, Presenter};
 use super::replay::Replay;
@@ -25,15 +25,17 @@ pub struct Route<M: Model> {
     presenter: Arc<dyn Presenter<M>>,
     environment: Option<Environment>,
     fairness: Level,
+    helper: Option<Box<Helper>>,
 }
 
 impl<A: SharedActor, C: Sync, H: SharedHistory> Route<ActorModel<A, C, H>> {
-    /// The route that caches the steps of each actor.
-    pub fn of_actors(model: ActorModel<A, C, H>) -> Self {
+    /// The route that caches the steps of each actor. A large check asks the helper.
+    pub fn of_actors(model: Arc<ActorModel<A, C, H>>, helper: Option<Box<Helper>>) -> Self {
         Self {
             environment: Some(environment(&model)),
             presenter: Arc::new(Actors::named(model.actors.iter().map(Actor::name))),
-            model: Arc::new(model),
+            model,
+            helper,
             actor_space: Some(|model, monitor, fairness| Box::new(ActorSpace::new(model, monitor, fairness))),
             fairness: FAIRNESS_OF_ACTORS,
         }
@@ -48,7 +50,7 @@ impl<M: Checkable> Route<M> {
             // Any action may stand for a fault, so none has a claim to be taken.
             None => (Arc::new(OneNode), Level::Progress),
         };
-        Self { model: Arc::new(model), actor_space: None, presenter, environment: None, fairness }
+        Self { model: Arc::new(model), actor_space: None, presenter, environment: None, fairness, helper: None }
     }
 
     /// Replaces the default fairness, if there is another.
@@ -83,7 +85,17 @@ impl<M: Checkable> Route<M> {
     ) -> Result<Conclusion<M::State>, CheckFailure<M::State>> {
         let model = &*self.model;
         if let Some(space) = self.actor_space {
-            match check::check(model, &|| space(model, monitor, self.fairness), self.fairness, monitor, visitor) {
+            let ask = self.helper.as_ref().map(|helper| {
+                |open| {
+                    let help = helper(open, monitor).unwrap_or_else(|reason| {
+                        eprintln!("note: only the full search applies to this model: {reason}");
+                        Help::default()
+                    });
+                    help.confirmed(model, &*self.presenter)
+                }
+            });
+            let ask = ask.as_ref().map(|ask| ask as Ask<'_, M::State>);
+            match check::check(model, &|| space(model, monitor, self.fairness), self.fairness, monitor, visitor, ask) {
                 Err(CheckFailure::Refusal(reason)) if monitor.has_hidden_fields() => {
                     eprintln!("note: {reason}, so the steps of actors are not cached");
                 }
@@ -91,7 +103,7 @@ impl<M: Checkable> Route<M> {
             }
         }
         let space = || PlainSpace::new(model, &*self.presenter, monitor, self.fairness);
-        check::check(model, &|| Box::new(space()), self.fairness, monitor, visitor)
+        check::check(model, &|| Box::new(space()), self.fairness, monitor, visitor, None)
     }
 
     /// The system that shows the runs from this initial state, or else from all.

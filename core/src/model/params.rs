@@ -15,6 +15,15 @@ pub trait Params: Clone + fmt::Debug + Send + Sync + 'static {
     fn from_values(values: &[ParamValue]) -> Self;
 }
 
+/// No parameters.
+impl Params for () {
+    fn schema() -> Vec<Parameter> {
+        Vec::new()
+    }
+
+    fn from_values(_: &[ParamValue]) {}
+}
+
 /// One parameter: name, meaning, domain.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Parameter {

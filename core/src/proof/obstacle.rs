@@ -23,6 +23,9 @@ pub enum Obstacle {
     /// A weakly fair run need not fire some timer.
     #[error("a timer may be set again forever")]
     RenewedTimer,
+    /// The test after the proof for an `ActorModel` has failed.
+    #[error("a condition or a recorder depends on something that the proof has left out")]
+    Undeclared,
     /// Something that a handler does, in the model's own names.
     #[error("{0}")]
     Handler(String),

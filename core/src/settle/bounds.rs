@@ -10,6 +10,7 @@ use std::collections::BTreeSet;
 
 use super::assumptions::proved_without;
 use super::inquiry::{Inquiry, bound};
+use crate::cluster::actors_of;
 use crate::system::{Caveat, CaveatKind, Explain, Reach};
 
 /// After a proof by a reduction, the search for an open goal may still visit this many states.
@@ -49,8 +50,9 @@ pub(super) fn judge(inquiry: &mut Inquiry<'_>) {
 fn reached_bounds(inquiry: &Inquiry<'_>) -> Vec<Caveat> {
     let mut bounds = raised_in_runs(inquiry);
     bounds.extend(inquiry.system.shortcuts().stopped_time());
-    // Only a cluster has assumptions, and it names its bounds.
-    let may_cut = inquiry.system.declarations().is_none() && !inquiry.searcher.question.accepts_boundary;
+    // Any other cluster has assumptions, and it names its bounds.
+    let has_boundary = inquiry.system.declarations().is_none() || actors_of(inquiry.system).is_some();
+    let may_cut = has_boundary && !inquiry.searcher.question.accepts_boundary;
     if may_cut && inquiry.decisions.statistics().ruled_out.iter().any(|it| *it > 0) {
         bounds.push(bound("a step leaves the boundary of the model"));
     }

@@ -16,7 +16,8 @@ pub struct Census {
     pub fields: Vec<Variety>,
     /// The kinds of message.
     pub messages: Vec<Variety>,
-    /// The fields and kinds of message that got new values in the last quarter of the levels. Numbers come first.
+    /// The fields and kinds of message that got new values in the last quarter of the levels, and that walks can
+    /// make larger many times. Numbers come first.
     pub growing: Vec<Variety>,
     /// The counters that grew then, and that no field shows: the calls of `unique_token()`, or a variable of a task.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
@@ -28,6 +29,18 @@ pub struct Census {
     pub only_facts: Vec<Variety>,
     /// Likewise, the pairs that are steps only because they save.
     pub only_saves: Vec<Variety>,
+    #[doc(hidden)]
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub whole_readers: Vec<WholeReader>,
+}
+
+/// A property that leaves the reductions little to skip.
+#[doc(hidden)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct WholeReader {
+    pub property: String,
+    /// The role whose nodes it reads in full. `None` if it reads the whole state, with the messages in flight.
+    pub role: Option<String>,
 }
 
 /// The number of distinct values of something.

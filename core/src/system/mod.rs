@@ -35,7 +35,7 @@ pub use batch::Batch;
 pub(crate) use batch::{BATCH_STATES, BatchStep, Change, Column, Edit};
 #[doc(hidden)]
 pub use census::Lines;
-pub use census::{Census, Oversight, Variety};
+pub use census::{Census, Oversight, Variety, WholeReader};
 pub(crate) use cuts::is_cut_before_goal;
 pub use deadlock::is_deadlock;
 pub(crate) use deadlock::{IDLE_STATES_MAX, deadlocked};

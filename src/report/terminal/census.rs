@@ -1,5 +1,8 @@
 //! Why a search is large.
 
+use std::collections::BTreeMap;
+
+use crate::engine::Verdict;
 use crate::model::{Environment, NetworkKind};
 use crate::report::numbers::{count, counted};
 use crate::report::style::{FAINT, paint};
@@ -10,14 +13,43 @@ use crate::text::visible::visible;
 /// With fewer states it is the limit that is small, and not the model that is large.
 const ADVISED_STATES: u64 = 10_000;
 
-/// The census of a check that a limit has ended.
+/// A field with fewer values is not why a check is large.
+const ADVISED_VALUES: u64 = 16;
+
+/// The census of a check that has stalled, and the remedies.
 pub(super) fn after_limit(checked: &CheckResult) -> String {
-    let is_cut = checked.outcome().is_some_and(CheckOutcome::has_reached_limit);
-    let with_advice = |census: &Census| {
-        let advice = advice(census, &checked.check.instance.environment).into_iter();
-        lines(census) + &advice.map(|option| row("may help", &option)).collect::<String>()
+    let Some((outcome, census)) = checked.outcome().filter(|it| it.has_stalled()).zip(checked.census()) else {
+        return String::new();
     };
-    checked.census().filter(|_| is_cut).map(with_advice).unwrap_or_default()
+    let remedies = edits(census, outcome).chain(advice(census, &checked.check.instance.environment));
+    let remedies = remedies.filter(|_| census.states >= ADVISED_STATES);
+    lines(census) + &remedies.map(|remedy| row("may help", &visible(&remedy))).collect::<String>()
+}
+
+/// The changes of the model that would make a large check smaller.
+fn edits(census: &Census, outcome: &CheckOutcome) -> impl Iterator<Item = String> {
+    let is_open = |name: &str| {
+        let ix = outcome.properties.iter().position(|card| card.name == name);
+        ix.is_some_and(|ix| matches!(outcome.verdict(ix), Verdict::Undecided(_)))
+    };
+    let mut by_role: BTreeMap<Option<&str>, Vec<&str>> = BTreeMap::new();
+    for reader in census.whole_readers.iter().filter(|reader| is_open(&reader.property)) {
+        by_role.entry(reader.role.as_deref()).or_default().push(&reader.property);
+    }
+    let of_readers = by_role.into_iter().map(|(role, names)| {
+        let subject = format!("{} {}", names.join(", "), if names.len() == 1 { "reads" } else { "read" });
+        match role {
+            Some(role) => {
+                format!("{subject} every field of {role}: pass single fields to functions, and compare those")
+            }
+            None => format!("{subject} the whole state, which no reduction supports: read nodes or the history"),
+        }
+    });
+    // A field that is still growing needs a bound, and has its own line.
+    let largest = census.fields.first().filter(|it| it.values >= ADVISED_VALUES && census.growing.is_empty());
+    of_readers.chain(largest.map(|field| {
+        format!("{} has the most values: clear it once it is no longer needed, or keep less in it", field.name)
+    }))
 }
 
 /// The settings that would make a large check smaller.
@@ -34,7 +66,7 @@ fn advice(census: &Census, environment: &Environment) -> Vec<String> {
             "--network duplicating, if the protocol tolerates duplicates: it counts equal messages once".to_owned()
         }),
     ];
-    options.into_iter().flatten().filter(|_| census.states >= ADVISED_STATES).collect()
+    options.into_iter().flatten().collect()
 }
 
 fn row(name: &str, text: &str) -> String {

@@ -3,6 +3,10 @@
 #![allow(clippy::unwrap_used, reason = "in a test a panic is the message")]
 #![allow(unreachable_pub, reason = "nothing of a test crate is public")]
 
+mod declared;
+#[allow(dead_code, reason = "it is a program")]
+#[path = "../../../examples/recipes/examples/election.rs"]
+mod election;
 mod oracle;
 mod ordinary;
 mod random;

@@ -8,13 +8,16 @@
 //! | `levels` | the sizes of the tables after each level |
 //! | `tally` | distinct values by name |
 //! | `size` | the census |
+//! | `growth` | which fields have no bound |
 //! | `oversights` | unknown receivers, ignored messages and idle timers |
 
+mod growth;
 mod levels;
 mod oversights;
 mod size;
 mod tally;
 
+pub(super) use growth::drop_bounded;
 pub(super) use levels::Levels;
 pub(super) use oversights::oversights;
 pub(super) use size::census;

@@ -5,15 +5,18 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use super::levels::{Levels, Sizes};
 use super::tally::{Tally, kind_of};
-use crate::behaviour::Kind;
+use crate::behaviour::{Kind, Reads};
 use crate::cluster::nodes::{Logged, NodeEvent, NodeGraphs, entries};
 use crate::cluster::rules::message_of;
 use crate::cluster::words::Words;
+use crate::running::{attempt, quietly};
 use crate::sort::Arrange;
-use crate::system::{Census, Value, Variety};
+use crate::system::{Census, Value, Variety, WholeReader};
 
 /// The length of each list.
 const LISTED_MAX: usize = 5;
+/// It costs little to read all of a node with fewer states.
+const WHOLE_STATES_MIN: usize = 16;
 /// A counter with fewer values does not suggest a loop.
 const COUNTED_MIN: u64 = 3;
 
@@ -39,7 +42,54 @@ pub(crate) fn census(words: &Words, levels: &Levels, complete: Option<u64>) -> O
         copies: copies(words, &last, &earlier),
         only_facts,
         only_saves,
+        whole_readers: whole_readers(graphs, &last),
     })
+}
+
+/// The properties that read the network, or that distinguish all states of a node which has many.
+fn whole_readers(graphs: &NodeGraphs, last: &Sizes) -> Vec<WholeReader> {
+    let behaviour = graphs.behaviour();
+    let outline = behaviour.outline();
+    // Their conditions get everything, and what these read is found in other ways.
+    if behaviour.is_dynamic() || outline.has_stateright_conditions {
+        return Vec::new();
+    }
+    let reads_all = |ix: usize, node: usize| {
+        let views = (0..last.nodes[node].states as u32).map(|state| graphs.state(node, state).view());
+        let by_state: BTreeMap<_, _> = views.filter_map(|view| Some((view.state?, view))).collect();
+        let mut readings = BTreeSet::new();
+        let are_distinct = || by_state.values().all(|view| readings.insert(behaviour.read(ix, node, *view)));
+        by_state.len() >= WHOLE_STATES_MIN && quietly(|| attempt(are_distinct)) == Ok(true)
+    };
+    let reader = |ix: usize| {
+        let role = match outline.conditions[ix].reads {
+            Reads::History => return None,
+            Reads::World => None,
+            Reads::Nodes | Reads::NodesAndHistory => {
+                let whole = (0..last.nodes.len()).filter(|node| reads_all(ix, *node));
+                Some(role(graphs, whole.max_by_key(|node| last.nodes[*node].states)?).to_owned())
+            }
+        };
+        Some(WholeReader { property: outline.properties[ix].name.clone(), role })
+    };
+    (0..outline.properties.len()).filter_map(reader).collect()
+}
+
+/// The magnitude of each field of a value, under its name in the census.
+pub(super) fn magnitudes(graphs: &NodeGraphs, node: usize, kind: Kind, number: u32) -> BTreeMap<String, u64> {
+    let value = graphs.behaviour().value(kind, number);
+    let mut tally = Tally::default();
+    match kind {
+        Kind::Message => tally.add(&graphs.behaviour().name_for_readers(node, &kind_of(&value)), &value, false),
+        Kind::History => tally.add_fields("history", &value, false),
+        Kind::Storage => tally.add_fields(&saved_name(role(graphs, node)), &for_readers(graphs, node, value), false),
+        _ => tally.add_fields(role(graphs, node), &for_readers(graphs, node, value), false),
+    }
+    tally.into_magnitudes().collect()
+}
+
+fn saved_name(name: &str) -> String {
+    format!("saved {name}")
 }
 
 fn largest(mut all: Vec<Variety>) -> Vec<Variety> {
@@ -96,7 +146,7 @@ fn fields(graphs: &NodeGraphs, last: &Sizes, earlier: &Sizes) -> Vec<Variety> {
     }
     // Most saved fields are copies of volatile ones.
     let saved = saved.into_varieties().filter(|field| !volatile.has(&field.name));
-    let mut all: Vec<Variety> = saved.map(|field| Variety { name: format!("saved {}", field.name), ..field }).collect();
+    let mut all: Vec<Variety> = saved.map(|field| Variety { name: saved_name(&field.name), ..field }).collect();
     all.splice(..0, volatile.into_varieties());
     all
 }

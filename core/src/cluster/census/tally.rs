@@ -23,6 +23,26 @@ pub(super) fn kind_of(value: &Value) -> String {
     }
 }
 
+/// A measure that has a bound exactly if the number of values has one: numbers, lengths and nesting all add to it.
+fn magnitude(value: &Value) -> u64 {
+    let of_parts = |parts: &mut dyn Iterator<Item = &Value>| {
+        let (count, largest) = parts.fold((0, 0), |(count, largest), part| (count + 1, magnitude(part).max(largest)));
+        largest.saturating_add(count)
+    };
+    match value {
+        Value::Int(number) => number.unsigned_abs().try_into().unwrap_or(u64::MAX),
+        Value::Text(text) => text.len() as u64,
+        Value::Seq(parts) | Value::Tuple(parts) | Value::Variant { payload: Payload::Values(parts), .. } => {
+            of_parts(&mut parts.iter())
+        }
+        Value::Map(entries) => of_parts(&mut entries.iter().flat_map(|(key, value)| [key, value])),
+        Value::Record { fields, .. } | Value::Variant { payload: Payload::Fields(fields), .. } => {
+            of_parts(&mut fields.iter().map(|(_, field)| field))
+        }
+        _ => 0,
+    }
+}
+
 /// The values of one name.
 #[derive(Default)]
 struct Values {
@@ -30,6 +50,8 @@ struct Values {
     is_late: FxHashMap<u64, bool>,
     largest: Option<i128>,
     has_other: bool,
+    /// The largest [`magnitude`].
+    magnitude: u64,
 }
 
 #[derive(Default)]
@@ -42,6 +64,7 @@ impl Tally {
         }
         let Some(values) = self.0.get_mut(name) else { return };
         *values.is_late.entry(FxBuildHasher.hash_one(value)).or_insert(is_late) &= is_late;
+        values.magnitude = values.magnitude.max(magnitude(value));
         match value {
             Value::Int(number) => values.largest = values.largest.max(Some(*number)),
             Value::None => {}
@@ -72,6 +95,10 @@ impl Tally {
 
     pub(super) fn has(&self, name: &str) -> bool {
         self.0.contains_key(name)
+    }
+
+    pub(super) fn into_magnitudes(self) -> impl Iterator<Item = (String, u64)> {
+        self.0.into_iter().map(|(name, values)| (name, values.magnitude))
     }
 
     pub(super) fn into_varieties(self) -> impl Iterator<Item = Variety> {

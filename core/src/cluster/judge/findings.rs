@@ -166,7 +166,7 @@ impl Judge {
                 crate::Id::from(node),
                 self.graphs().lists().failure(how)
             ))),
-            Life::Up(_) | Life::Down => None,
+            Life::Up(_) | Life::Down | Life::DownAfter(_) => None,
         };
         (0..self.nodes.len()).find_map(failed).or_else(|| self.panic_elsewhere(state))
     }

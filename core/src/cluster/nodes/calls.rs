@@ -349,7 +349,7 @@ impl NodeGraphs {
     pub(crate) fn described(&self, node: &NodeState) -> String {
         match node.life {
             Life::Up(state) => self.behaviour.text(Kind::State, state),
-            Life::Down => "a node that is down".to_owned(),
+            Life::Down | Life::DownAfter(_) => "a node that is down".to_owned(),
             Life::Failed(how) => format!("a node whose handler {}", self.lists.failure(how)),
         }
     }

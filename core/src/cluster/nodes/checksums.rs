@@ -48,6 +48,7 @@ enum SummedLife<'a> {
     Up(Datum<'a>),
     Down,
     Failed(&'a str),
+    DownAfter(Datum<'a>),
 }
 
 #[derive(Hash)]
@@ -79,6 +80,7 @@ impl NodeGraphs {
             life: match node.life {
                 Life::Up(state) => SummedLife::Up(self.datum(Kind::State, state)),
                 Life::Down => SummedLife::Down,
+                Life::DownAfter(state) => SummedLife::DownAfter(self.datum(Kind::State, state)),
                 Life::Failed(how) => SummedLife::Failed(self.lists.failure(how)),
             },
             pace: node.pace,

@@ -72,6 +72,7 @@ impl NodeGraphs {
             life: match node.life {
                 Life::Up(state) => Life::Up(translate(Kind::State, state)),
                 Life::Down => Life::Down,
+                Life::DownAfter(state) => self.down_after(translate(Kind::State, state)),
                 Life::Failed(how) => Life::Failed(self.lists.number_failure(from.lists.whole_failure(how).clone())),
             },
             pace: node.pace,

@@ -6,7 +6,7 @@ use smallvec::SmallVec;
 use super::NodeGraphs;
 use super::calls::NodeCall;
 use super::event::{Crash, NodeEvent};
-use super::state::NodeState;
+use super::state::{Life, NodeState};
 use crate::behaviour::Boot;
 use crate::behaviour::Command;
 use crate::model::Budget;
@@ -106,7 +106,12 @@ impl NodeGraphs {
             }
             Budget::Unlimited | Budget::AtMost(_) => state.boot.restarts + 1,
         };
-        NodeState { boot: Boot { restarts, ..state.boot }, ..down }
+        let life = state.actor_state().map_or(Life::Down, |state| self.down_after(state));
+        NodeState { life, boot: Boot { restarts, ..state.boot }, ..down }
+    }
+
+    pub(super) fn down_after(&self, state: u32) -> Life {
+        self.behaviour.seen_after_crash(state).map_or(Life::Down, Life::DownAfter)
     }
 
     /// What a torn save may leave, each storage once, and then what a power failure may.

@@ -39,6 +39,8 @@ pub(crate) enum Life {
     Up(u32),
     /// It has crashed or has not started yet.
     Down,
+    /// It has crashed, and conditions [still see](crate::behaviour::Behaviour::seen_after_crash) this state.
+    DownAfter(u32),
     /// Its handler panicked, or gave two results for one event; the text says which. It never acts again.
     Failed(u32),
 }
@@ -76,7 +78,7 @@ impl NodeState {
     pub(crate) fn actor_state(&self) -> Option<u32> {
         match self.life {
             Life::Up(state) => Some(state),
-            Life::Down | Life::Failed(_) => None,
+            Life::Down | Life::DownAfter(_) | Life::Failed(_) => None,
         }
     }
 
@@ -97,7 +99,7 @@ impl NodeState {
 
     /// Whether the node has crashed and has not come back.
     pub(crate) fn is_down(&self) -> bool {
-        self.life == Life::Down
+        matches!(self.life, Life::Down | Life::DownAfter(_))
     }
 
     /// Whether its handler failed.
@@ -107,7 +109,8 @@ impl NodeState {
 
     /// The node as properties and observers see it.
     pub(crate) fn view(&self) -> NodeView {
-        NodeView { state: self.actor_state(), storage: self.storage }
+        let before_crash = if let Life::DownAfter(state) = self.life { Some(state) } else { None };
+        NodeView { state: self.actor_state(), storage: self.storage, before_crash }
     }
 }
 

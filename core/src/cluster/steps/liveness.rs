@@ -124,8 +124,9 @@ impl Steps {
     /// Whether a move changes the state, and no assumption disables it.
     fn is_enabled(&self, node: usize, step: &Move<'_>, state: &[Word]) -> bool {
         match self.judge.conditions().assume_any() {
-            true => step.is_cut || self.apply(node, step, state, &mut Successors::default()),
-            false => !self.stays(node, step, state),
+            true if step.is_cut => true,
+            true if !self.is_bounded(step) => self.apply(node, step, state, &mut Successors::default()),
+            _ => !self.stays(node, step, state),
         }
     }
 
@@ -140,7 +141,7 @@ impl Steps {
     /// Whether fairness applies to a move that a bound cuts.
     pub(crate) fn escapes(&self, node: usize, step: &Move<'_>, state: &[Word]) -> bool {
         let mut out = Successors::default();
-        step.is_cut && !self.apply(node, step, state, &mut out) && out.escapes()
+        self.is_bounded(step) && !self.apply(node, step, state, &mut out) && out.escapes()
     }
 
     /// The kind of a step. A further copy is a fault, unless the sender retransmits the message.

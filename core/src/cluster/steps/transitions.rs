@@ -167,7 +167,7 @@ impl Steps {
             }
         }
         if step.is_cut || self.is_assumed_away(step.visible, state, out) {
-            discard(step, out);
+            discard(step, self.is_bounded(step), out);
             return false;
         }
         let is_a_step = out.finish(step.kind, visible);
@@ -177,6 +177,11 @@ impl Steps {
             out.mark_voluntary(out.len() - 1);
         }
         is_a_step
+    }
+
+    /// Whether a step that is discarded has passed a bound, and so is still enabled.
+    pub(super) fn is_bounded(&self, step: &Move<'_>) -> bool {
+        step.is_cut || self.graphs().behaviour().outline().has_stateright_conditions
     }
 
     /// Whether the edits so far break an assumption. `nodes` says whether one that reads nodes may see them.
@@ -230,9 +235,9 @@ impl Steps {
 
 /// Discards the edits of a step that an assumption disables, or that a bound cuts. Fairness still applies to the latter.
 #[cold]
-fn discard(step: &Move<'_>, out: &mut Successors) {
+fn discard(step: &Move<'_>, is_cut: bool, out: &mut Successors) {
     let kind = step.kind.action_kind();
-    if !step.is_cut {
+    if !is_cut {
         out.assume_away(kind);
     } else if is_incidental(step) {
         out.rule_out_optional(kind);

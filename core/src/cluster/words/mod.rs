@@ -9,7 +9,7 @@ pub(crate) use self::cache::Row;
 use self::cache::WordCache;
 use super::nodes::{NodeGraphs, NodeState, Reader, restore_lists, restore_pairs, save_lists, save_pairs};
 use super::rules::{Inbox, Rules, message_of};
-use crate::behaviour::WorldView;
+use crate::behaviour::{Pending, WorldView};
 use crate::store::memo::PairMemo;
 use crate::store::table::Table;
 use crate::store::{Interner, Pages, PairInterner, Slots};
@@ -174,11 +174,25 @@ impl Words {
             history: self.history_of(state),
             in_flight: Vec::with_capacity(32),
             topology: self.rules().topology(state),
+            pending: Vec::new(),
         };
         for (node, &word) in state[..self.nodes.len()].iter().enumerate() {
             world.nodes.push(self.state(node, word).view());
             let flights = self.inbox(node, word).iter();
             world.in_flight.extend(flights.map(|flight| self.graphs.message(node, message_of(*flight)).message));
+        }
+        if self.graphs.behaviour().outline().has_stateright_conditions {
+            let lists = self.graphs.lists();
+            for (node, &word) in state[..self.nodes.len()].iter().enumerate() {
+                let own = self.state(node, word);
+                let choices = lists.choices(own).iter();
+                world.pending.extend(lists.timers(own).iter().map(|set| Pending::Timer { node, timer: set.timer }));
+                world.pending.extend(choices.map(|open| Pending::Choice {
+                    node,
+                    key: open.key,
+                    options: open.options,
+                }));
+            }
         }
         world
     }

@@ -29,7 +29,7 @@ use stateright::actor::{ActorModel, ActorModelState, LossyNetwork};
 use self::code::TypedCode;
 pub(super) use self::erased::ErasedActors;
 pub use self::parts::{SharedActor, SharedHistory};
-pub(super) use self::presenter::{Actors, environment};
+pub(super) use self::presenter::{Actors, environment, in_flight, role_of};
 use self::rules::Rules;
 use super::check::{Monitor, Space, TypedSpace};
 use crate::system::{Level, Word};

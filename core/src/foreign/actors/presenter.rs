@@ -52,7 +52,7 @@ pub(super) fn network_kind<Msg: Eq + Hash>(network: &Network<Msg>) -> NetworkKin
 
 /// Every copy of every message: sorted, or oldest first on each link. `Network::iter_all` miscounts copies, and never
 /// ends on an ordered network.
-pub(super) fn in_flight<Msg: Clone + Hash + Ord>(network: &Network<Msg>) -> Vec<Envelope<Msg>> {
+pub(in crate::foreign) fn in_flight<Msg: Clone + Hash + Ord>(network: &Network<Msg>) -> Vec<Envelope<Msg>> {
     let mut all = Vec::new();
     match network {
         Network::UnorderedDuplicating(set, _) => all.extend(set.iter().cloned()),
@@ -70,20 +70,21 @@ pub(super) fn in_flight<Msg: Clone + Hash + Ord>(network: &Network<Msg>) -> Vec<
     all
 }
 
+/// The letters of an [`Actor::name`].
+pub(in crate::foreign) fn role_of(name: &str) -> String {
+    let words: Vec<_> = name.split(|char: char| !char.is_alphabetic()).filter(|word| !word.is_empty()).collect();
+    if words.is_empty() { "actor".to_owned() } else { words.join("-").to_lowercase() }
+}
+
 /// Shows each actor as a node.
 pub(in crate::foreign) struct Actors {
     names: Vec<String>,
 }
 
 impl Actors {
-    /// A node is named after the letters of [`Actor::name`] and its id, such as `paxos-server2`.
+    /// A node is named after its role and its id, such as `paxos-server2`.
     pub(in crate::foreign) fn named(names: impl Iterator<Item = String>) -> Self {
-        let name = |(id, name): (usize, String)| {
-            let words: Vec<_> =
-                name.split(|char: char| !char.is_alphabetic()).filter(|word| !word.is_empty()).collect();
-            if words.is_empty() { format!("actor{id}") } else { format!("{}{id}", words.join("-").to_lowercase()) }
-        };
-        Self { names: names.enumerate().map(name).collect() }
+        Self { names: names.enumerate().map(|(id, name)| format!("{}{id}", role_of(&name))).collect() }
     }
 
     fn name(&self, id: Id) -> String {

@@ -2,13 +2,18 @@
 
 #![allow(clippy::disallowed_methods, reason = "these checks follow the rules of stateright, which discard no run")]
 
+mod help;
 mod monitor;
 mod run;
 mod space;
 mod visit;
 
+use std::sync::OnceLock;
+
 use stateright::CheckerVisitor;
 
+pub(super) use self::help::Confirmed;
+pub use self::help::{Help, Helper};
 pub use self::monitor::{CheckOptions, Monitor};
 pub use self::run::{CheckFailure, Checkable, Conclusion, Doubt, ModelRun};
 use self::space::Searched;
@@ -25,6 +30,12 @@ use crate::system::{Fairness, Level, PropertyCard, PropertyKind, PropertySet, Wo
 /// The engine's last property is taken.
 const PROPERTIES_MAX: usize = PropertySet::CAPACITY - 1;
 
+/// A smaller model gets no help, so it has its exact counts and shortest runs.
+const UNAIDED_STATES: usize = 20_000;
+
+/// Asks other searches for these properties.
+pub(super) type Ask<'a, S> = &'a (dyn Fn(PropertySet) -> Confirmed<S> + Sync);
+
 /// Ends a check whose model does not repeat a step.
 pub(super) fn refuse_nondeterminism() -> ! {
     Refusal::new(
@@ -40,6 +51,7 @@ pub(super) fn check<'a, M: Checkable>(
     fairness: Level,
     monitor: &Monitor,
     visitor: Option<&(dyn CheckerVisitor<M> + Send + Sync)>,
+    ask: Option<Ask<'_, M::State>>,
 ) -> Result<Conclusion<M::State>, CheckFailure<M::State>> {
     let properties = model.properties();
     if properties.len() > PROPERTIES_MAX {
@@ -48,7 +60,7 @@ pub(super) fn check<'a, M: Checkable>(
     }
     let cards = properties.iter().map(|property| PropertyCard::new(property.name, kind_of(&property.expectation), ""));
     let cards: Vec<_> = cards.map(|card| PropertyCard { fairness: Fairness::all(fairness), ..card }).collect();
-    let is_finished = |found: PropertySet| {
+    let has_enough = |found: PropertySet| {
         monitor.options().finish_when.matches(&found.iter().map(|ix| properties[ix].name).collect(), &properties)
     };
     let space = attempt(new_space).map_err(|breakdown| failure(&breakdown, || None))?;
@@ -58,6 +70,17 @@ pub(super) fn check<'a, M: Checkable>(
         (run, theirs)
     };
     let conclude = || {
+        let help = OnceLock::new();
+        let is_finished = |found: PropertySet| {
+            let is_large = monitor.unique_state_count() >= UNAIDED_STATES;
+            let Some(ask) = ask.filter(|_| is_large && !has_enough(found)) else { return has_enough(found) };
+            let open = PropertySet::of(cards.len(), |ix| !found.contains(ix));
+            // The other searches assume weak fairness.
+            let asked = open.filter(|ix| cards[ix].kind != PropertyKind::Eventually || fairness >= Level::Weak);
+            let help = help.get_or_init(|| ask(asked));
+            let is_decided = open.without(help.proved).without(help.found()).is_empty();
+            is_decided || help.panic.is_some() || has_enough(found.union(help.found()))
+        };
         let decisions = search(space.untyped(), &cards, monitor, &is_finished);
         if let Some(visitor) = visitor {
             // Stateright does not visit the states at its limit on depth.
@@ -73,10 +96,14 @@ pub(super) fn check<'a, M: Checkable>(
         for ix in (0..cards.len()).filter(|ix| doubts[*ix].is_some()) {
             verdicts[ix] = Verdict::Undecided(StopReason::Reduced);
         }
-        Conclusion { verdicts, doubts, runs }
+        let conclusion = Conclusion { verdicts, doubts, runs };
+        match help.into_inner() {
+            Some(help) => help.complete(conclusion, &cards),
+            None => Ok(conclusion),
+        }
     };
     let run_to_panic = || Some(ModelRun::of(&*space, &path_to(space.untyped(), &monitor.take_panicked()?)?));
-    attempt(conclude).map_err(|breakdown| failure(&breakdown, run_to_panic))
+    attempt(conclude).map_err(|breakdown| failure(&breakdown, run_to_panic))?
 }
 
 /// Indexed by property.

@@ -41,6 +41,22 @@ impl<S: Clone + PartialEq> ModelRun<S> {
         }
     }
 
+    pub(super) fn at(start: S) -> Self {
+        Self { states: vec![start], action_ixs: Vec::new(), ending: Ending::Found }
+    }
+
+    /// Adds the first wanted action, if it is a step within the boundary.
+    pub(super) fn take<M: Model<State = S>>(&mut self, model: &M, is_wanted: impl Fn(&M::Action) -> bool) {
+        let mut actions = Vec::new();
+        model.actions(self.end(), &mut actions);
+        let Some(ix) = actions.iter().position(is_wanted) else { return };
+        let next = model.next_state(self.end(), actions.swap_remove(ix));
+        if let Some(next) = next.filter(|next| next != self.end() && model.within_boundary(next)) {
+            self.states.push(next);
+            self.action_ixs.push(ix);
+        }
+    }
+
     /// Its initial state.
     pub fn start(&self) -> &S {
         &self.states[0]

@@ -1,0 +1,88 @@
+//! Which fields really keep growing.
+//!
+//! In the first levels of a large search, most fields still get new values. So walks try to make each candidate larger,
+//! again and again, from the states in which it was largest. A set of votes soon stops, and a term without a bound does not.
+
+use std::collections::BTreeMap;
+
+use rustc_hash::FxHashMap;
+
+use super::size::magnitudes;
+use crate::behaviour::Kind;
+use crate::cluster::words::Words;
+use crate::rng::WalkRng;
+use crate::system::{Census, Successors, TransitionSystem, Word};
+
+/// A field that has grown so often has no bound that a search could reach.
+const RISES_MAX: usize = 20;
+/// It is taken to be bounded after so many walks in a row that do not make it larger.
+const FAILURES_MAX: usize = 60;
+const WALK_STEPS: usize = 60;
+
+/// Removes the bounded fields and messages from those that are growing. What it has no time for stays.
+pub(crate) fn drop_bounded(
+    system: &dyn TransitionSystem,
+    words: &Words,
+    census: &mut Census,
+    has_time: &dyn Fn() -> bool,
+) {
+    let mut climber = Climber { system, words, has_time, known: FxHashMap::default() };
+    let bounded = Vec::from_iter(census.growing.extract_if(.., |it| climber.is_bounded(&it.name)));
+    for variety in census.fields.iter_mut().chain(&mut census.messages) {
+        variety.is_growing &= bounded.iter().all(|it| it.name != variety.name);
+    }
+}
+
+struct Climber<'a> {
+    system: &'a dyn TransitionSystem,
+    words: &'a Words,
+    has_time: &'a dyn Fn() -> bool,
+    /// By node and value: the magnitude of each of its fields.
+    known: FxHashMap<(usize, Kind, u32), BTreeMap<String, u64>>,
+}
+
+impl Climber<'_> {
+    fn is_bounded(&mut self, name: &str) -> bool {
+        let mut rng = WalkRng::of(0, 0);
+        let mut successors = Successors::default();
+        let mut records = self.system.initial();
+        let mut largest = 0;
+        let mut failure_count = 0;
+        while failure_count < FAILURES_MAX {
+            // The last record may be a dead end.
+            let age = rng.below(records.len().min(1 + failure_count / 4));
+            let mut state = records[records.len() - 1 - age].clone();
+            failure_count += 1;
+            for _ in 0..WALK_STEPS {
+                if records.len() > RISES_MAX || !(self.has_time)() {
+                    return false;
+                }
+                self.system.successors(&state, &mut successors);
+                let Some(successor) = successors.iter().nth(rng.below(successors.len().max(1))) else { break };
+                successor.apply(&mut state);
+                let magnitude = self.magnitude(&state, name);
+                if magnitude > largest {
+                    largest = magnitude;
+                    records.push(state.clone());
+                    failure_count = 0;
+                }
+            }
+        }
+        true
+    }
+
+    fn magnitude(&mut self, state: &[Word], name: &str) -> u64 {
+        let graphs = self.words.graphs();
+        let world = self.words.world(state);
+        let mut values = vec![(0, Kind::History, world.history)];
+        for (node, view) in world.nodes.iter().enumerate() {
+            values.extend(view.state.map(|state| (node, Kind::State, state)));
+            values.extend(view.storage.map(|storage| (node, Kind::Storage, storage)));
+        }
+        values.extend(world.in_flight.iter().map(|it| (graphs.behaviour().ends(*it).1, Kind::Message, *it)));
+        let of_value = |value @ (node, kind, number)| {
+            self.known.entry(value).or_insert_with(|| magnitudes(graphs, node, kind, number)).get(name).copied()
+        };
+        values.into_iter().filter_map(of_value).max().unwrap_or_default()
+    }
+}

@@ -1,0 +1,121 @@
+//! An `ActorModel`, with what its author declares.
+
+use std::fmt::Debug;
+use std::hash::Hash;
+use std::sync::Arc;
+
+use stateright::actor::{Actor, ActorModel, Envelope};
+
+use super::code::{ModelCode, Reader, typed};
+use crate::behaviour::actors::{ErasedModel, Link, Shared};
+use crate::behaviour::{MemberInfo, Reads};
+use crate::cluster::HANDLERS_BEHAVE;
+use crate::foreign::actors::{SharedActor, SharedHistory, environment, in_flight, role_of};
+use crate::foreign::opaque::kind_of;
+use crate::model::Environment;
+use crate::store::static_name;
+use crate::system::{PropertyCard, PropertyKind, PropertySet};
+
+/// What the conditions of a model are declared to read.
+#[derive(Clone, Default)]
+pub struct DeclaredReads {
+    actors: Option<Reader>,
+    has_history: bool,
+    /// The indices of the properties that read more.
+    exempt: Vec<usize>,
+}
+
+impl DeclaredReads {
+    /// They read this of each actor, whose state is an `S`.
+    pub fn add_actors<S: 'static, R>(&mut self, read: impl Fn(&S) -> R + Send + Sync + 'static)
+    where
+        R: Debug + Hash + PartialEq + Send + Sync + 'static,
+    {
+        self.actors = Some(Arc::new(move |state| Arc::new(read(typed(state)))));
+    }
+
+    /// They read the history.
+    pub fn add_history(&mut self) {
+        self.has_history = true;
+    }
+
+    /// These properties may read anything.
+    pub fn exempt(&mut self, property_ixs: Vec<usize>) {
+        self.exempt.extend(property_ixs);
+    }
+
+    /// Whether nothing is declared.
+    pub fn is_empty(&self) -> bool {
+        self.reads().is_none()
+    }
+
+    fn reads(&self) -> Option<Reads> {
+        match (self.actors.is_some(), self.has_history) {
+            (true, true) => Some(Reads::NodesAndHistory),
+            (true, false) => Some(Reads::Nodes),
+            (false, true) => Some(Reads::History),
+            (false, false) => None,
+        }
+    }
+}
+
+/// An `ActorModel` of which clusters can be built.
+#[derive(Clone)]
+pub struct ClusteredModel {
+    pub(super) erased: Arc<ErasedModel>,
+    pub(super) environment: Environment,
+}
+
+impl ClusteredModel {
+    /// # Errors
+    /// If a cluster cannot express the model.
+    pub fn new<A: SharedActor, C: Send + Sync + 'static, H: SharedHistory>(
+        name: &'static str,
+        model: &Arc<ActorModel<A, C, H>>,
+        declared: &DeclaredReads,
+    ) -> Result<Self, String> {
+        let message = |it: Envelope<A::Msg>| -> (Link, Shared) { ([it.src.into(), it.dst.into()], Arc::new(it.msg)) };
+        let properties = cards(model.properties.iter().map(|it| (it.name, kind_of(&it.expectation))).collect())?;
+        let erased = ErasedModel {
+            name,
+            code: Box::new(ModelCode { model: Arc::clone(model), reader: declared.actors.clone() }),
+            members: model.actors.iter().map(Actor::name).enumerate().map(|(id, name)| member(id, &name)).collect(),
+            exempt: PropertySet::of(properties.len(), |ix| declared.exempt.contains(&ix)),
+            properties,
+            initial_messages: in_flight(&model.init_network).into_iter().map(message).collect(),
+            reads: declared.reads(),
+            trials: Default::default(),
+        };
+        match erased.initial_messages.iter().flat_map(|(link, _)| link).find(|id| **id >= erased.members.len()) {
+            Some(id) => Err(format!("`init_network` uses the id {id}, which no actor has: add an actor with that id")),
+            None => Ok(Self { erased: Arc::new(erased), environment: environment(model) }),
+        }
+    }
+
+    /// Its own network and faults.
+    pub fn environment(&self) -> &Environment {
+        &self.environment
+    }
+}
+
+fn member(id: usize, name: &str) -> MemberInfo {
+    let role = static_name(&role_of(name));
+    MemberInfo { role, name: format!("{role}{id}") }
+}
+
+/// Each gets a name for command lines and specs: `election safety` becomes `election-safety`.
+fn cards(properties: Vec<(&str, PropertyKind)>) -> Result<Vec<PropertyCard>, String> {
+    if properties.len() >= PropertySet::CAPACITY {
+        return Err(format!("it has {} properties; check at most {}", properties.len(), PropertySet::CAPACITY - 1));
+    }
+    let mut cards: Vec<PropertyCard> = Vec::new();
+    for (text, kind) in properties {
+        let words = Vec::from_iter(text.split(|char: char| !char.is_alphanumeric()).filter(|word| !word.is_empty()));
+        let mut name = if words.is_empty() { "property".to_owned() } else { words.join("-").to_lowercase() };
+        while name == HANDLERS_BEHAVE || cards.iter().any(|card| card.name == name) {
+            name = format!("{name}-{}", cards.len() + 1);
+        }
+        cards.push(PropertyCard::new(name, kind, text));
+    }
+    Ok(cards)
+}

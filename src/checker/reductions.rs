@@ -1,0 +1,64 @@
+//! The reductions and the walks, for an `ActorModel` that is too large for the full search.
+
+use stateright::HasDiscoveries;
+
+use crate::auto::Searches;
+use crate::cluster::{Entry, Instance};
+use crate::engine::{Method, Paths, Progress, Settings, Statistics, StopWhen, Verdict};
+use crate::foreign::{ActorEntry, ClusteredModel, Help, Monitor};
+use crate::model::Reductions;
+use crate::settle::{Question, answer};
+use crate::system::{PropertyKind, PropertySet};
+
+/// Ends all searches at the limits of a check.
+struct Limited<'a>(&'a Monitor);
+
+impl Progress for Limited<'_> {
+    fn tick(&self, _: &Statistics, _: u64) {}
+
+    fn interrupted(&self) -> bool {
+        self.0.reached_limit().is_some()
+    }
+}
+
+/// Checks the `open` properties in the model's cluster.
+///
+/// # Errors
+/// Says why there is no such check.
+pub(super) fn decide(model: ClusteredModel, open: PropertySet, monitor: &Monitor) -> Result<Help, String> {
+    let environment = model.environment().clone();
+    let entry = ActorEntry::new("model", Vec::new(), Box::new(move |_| Ok(model.clone())), None);
+    let instance =
+        Instance { protocol: "model".to_owned(), params: Default::default(), deviations: Vec::new(), environment };
+    let cards = entry.properties();
+    let names = Vec::from_iter(open.iter().map(|ix| cards[ix].name.clone()));
+    let system = entry.build_for(&names, &instance, Reductions::NONE)?;
+    let built_in = names.len();
+    let stop_when = match monitor.options().finish_when {
+        HasDiscoveries::All => StopWhen::AllFound(PropertySet::of(built_in, |_| true)),
+        _ => StopWhen::Violated,
+    };
+    let settings = Settings { threads: monitor.options().threads, stop_when, paths: Paths::All, ..Settings::default() };
+    let answer = answer(&Question::new(Searches::new(&entry, &instance), &*system, &settings), &Limited(monitor))?;
+    let decisions = answer.decided().decisions();
+    let actions = |ix: usize| {
+        let path = decisions.findings()[ix].as_ref()?.path.as_ref()?;
+        let system = decisions.deciding(ix).system.as_deref().unwrap_or(&*system);
+        Some(Vec::from_iter(path.states.iter().zip(&path.steps).map(|(state, step)| system.action(state, *step))))
+    };
+    let mut help = Help { to_failure: actions(built_in), ..Help::default() };
+    // A failed actor takes no more steps, so runs are missing.
+    let has_all_runs = decisions.verdict(built_in, PropertyKind::Always) == Verdict::Holds;
+    for (own_ix, ix) in open.iter().enumerate() {
+        // A cluster delivers the messages that are ignored. That adds runs, and changes what a goal sees of the network.
+        let is_of_runs = cards[ix].kind == PropertyKind::Eventually;
+        match decisions.verdict(own_ix, cards[ix].kind) {
+            Verdict::Holds if is_of_runs && decisions.deciding(own_ix).method == Method::Full => {}
+            Verdict::Holds | Verdict::Unreachable if has_all_runs => help.proved = help.proved.with(ix),
+            _ if is_of_runs => {}
+            _ => help.found.extend(actions(own_ix).map(|actions| (ix, actions))),
+        }
+    }
+    answer.decided().omissions(&*system).notes.iter().for_each(|note| eprintln!("note: {note}"));
+    Ok(help)
+}

@@ -1,0 +1,241 @@
+//! An `ActorModel` with the searches of a cluster. Its oracle is the search with stateright's own rules.
+
+use std::borrow::Cow;
+
+use quorate::checker::*;
+use quorate::cluster::Entry;
+use serde_json::Value as Json;
+use stateright::Expectation::{Always, Eventually, Sometimes};
+use stateright::actor::{Actor, ActorModel, Id, Network, Out, model_peers, model_timeout};
+use stateright::{Checker, Model};
+
+use super::election::{self, Msg, Server};
+use super::failure;
+use super::random::{self, Dice, RandomModel, RandomState};
+
+fn printed(entry: &dyn Entry, options: &str) -> String {
+    let mut out = Vec::new();
+    let mut err = Vec::new();
+    quorate::cli::run(&[entry], format!("check model --threads 1 {options}").split_whitespace(), &mut out, &mut err);
+    String::from_utf8([out, err].concat()).unwrap().split_whitespace().collect::<Vec<_>>().join(" ")
+}
+
+fn report(entry: &dyn Entry, options: &str) -> Json {
+    let printed = printed(entry, &format!("--output json {options}"));
+    let report: Json = serde_json::Deserializer::from_str(&printed).into_iter().next().unwrap().expect(&printed);
+    report["checks"][0].clone()
+}
+
+/// Whether the property has a discovery. `None` if it is undecided.
+fn is_found(entry: &dyn Entry, property: &str, options: &str) -> Option<bool> {
+    match report(entry, &format!("--property {property} {options}"))["properties"][0]["verdict"].as_str()? {
+        "violated" | "reachable" => Some(true),
+        "holds" | "unreachable" => Some(false),
+        _ => None,
+    }
+}
+
+#[track_caller]
+fn assert_has(printed: &str, text: &str) {
+    assert!(printed.contains(text), "no `{text}` in {printed}");
+}
+
+/// A cluster does not keep the message that was delivered last.
+fn without_last(state: &RandomState) -> RandomState {
+    let mut state = state.clone();
+    if let Network::UnorderedDuplicating(_, last) = &mut state.network {
+        *last = None;
+    }
+    state
+}
+
+fn drawn(seed: u64) -> RandomModel {
+    let mut model = random::model(seed);
+    model.properties.truncate(1);
+    let model = model
+        .property(Always, "actors", |model, state| Dice::of((model.cfg, &state.actor_states)).below(5) > 0)
+        .property(Always, "both", |model, state| Dice::of((model.cfg, &state.actor_states, state.history)).below(9) > 0)
+        .property(Sometimes, "all", |model, state| Dice::of((model.cfg, without_last(state))).below(40) == 0)
+        .property(Eventually, "moves", |_, state| *state.actor_states[0] > 0);
+    match seed % 4 {
+        0 => model.within_boundary(|_, state| state.network.len() <= 5),
+        1 => model.within_boundary(|_, state| *state.actor_states[0] < 2),
+        _ => model.within_boundary(|_, _| true),
+    }
+}
+
+#[test]
+fn every_search_agrees_with_the_rules_of_stateright() {
+    let mut decided = [0; 2];
+    for seed in (0..SEEDS).filter(|seed| Model::within_boundary(&drawn(*seed), &drawn(*seed).init_states()[0])) {
+        let plain = drawn(seed).quorate().target_state_count(3_000).allow_incomplete().spawn_bfs().join();
+        let entry = actor_entry("model", move |()| {
+            let builder = drawn(seed).quorate().reads_actors(|state| *state);
+            if seed % 5 < 2 { builder.reads_history() } else { builder }
+        });
+        if plain.state_count() >= 3_000 || printed(&entry, "--property true").contains("which no actor has") {
+            continue;
+        }
+        if !matches!(plain.model().init_network, Network::UnorderedDuplicating(..)) {
+            let count = &report(&entry, "--property true")["statistics"]["distinct"];
+            assert_eq!(*count, plain.unique_state_count(), "{seed}");
+        }
+        for property in ["actors", "both", "all", "moves"] {
+            let expected = plain.discovery(property).is_some();
+            for search in ["full", "reduced", "commuting"] {
+                match is_found(&entry, property, &format!("--search {search} --max-states 4000")) {
+                    // A cluster also has the runs in which an ignored message is gone.
+                    Some(true) | None if property == "moves" => {}
+                    None => assert_ne!(search, "full", "{seed} {property}"),
+                    Some(found) => {
+                        assert_eq!(found, expected, "{seed} {property} {search}");
+                        decided[usize::from(found)] += usize::from(search != "full");
+                    }
+                }
+            }
+        }
+    }
+    assert!(decided.iter().all(|count| *count >= 10), "{decided:?}");
+}
+
+const SEEDS: u64 = 60;
+
+fn declared(model: ActorModel<Server>) -> QuorateBuilder<ActorModel<Server>> {
+    model.quorate().reads_actors(|state| state.leads.then_some(state.term))
+}
+
+#[test]
+fn a_proof_names_its_premise_and_takes_fault_budgets() {
+    let entry = actor_entry("model", |()| declared(election::model(3).max_crashes(1)));
+    let proof = printed(&entry, "--search reduced");
+    assert_has(&proof, "one-leader always holds, by the reduced search");
+    assert_has(&proof, "read only what `reads_actors` returns");
+    assert_eq!(is_found(&entry, "one-leader", "--search reduced --crashes 1 --lost-saves 1"), Some(true));
+}
+
+#[test]
+fn no_reduction_proves_a_condition_that_reads_more() {
+    // All but the first are true in every real state, so only made-up states show what they read.
+    let entry = actor_entry("model", |()| {
+        let model = election::model(2)
+            .property(Always, "field", |_, state| state.actor_states[0].term <= state.actor_states[1].term + 1)
+            .property(Always, "crashed", |_, state| state.crashed != [true; 2])
+            .property(Always, "storage", |_, state| {
+                !state.actor_states[0].leads
+                    || state.actor_storages[0].is_none_or(|it| it == state.actor_states[0].term)
+            })
+            .property(Always, "network", |_, state| {
+                let has = |msg| state.network.iter_deliverable().any(|it| *it.msg == msg);
+                !has(Msg::Vote(2)) || has(Msg::Ask(2))
+            });
+        declared(model).reads_everything("one leader")
+    });
+    for property in ["field", "crashed", "storage", "network", "one-leader"] {
+        assert_eq!(is_found(&entry, property, "--search reduced"), None, "{property}");
+        assert_eq!(is_found(&entry, property, ""), Some(property == "field"), "{property}");
+    }
+}
+
+#[test]
+fn a_large_model_has_its_deep_discoveries_also_in_the_network() {
+    let model = election::model(4)
+        .property(Sometimes, "many votes", |_, state| {
+            state.network.iter_deliverable().filter(|it| matches!(it.msg, Msg::Vote(_))).count() == 6
+        })
+        .property(Always, "one in all terms", |_, state| state.actor_states.iter().filter(|it| it.leads).count() < 2);
+    let checker = declared(model).spawn_bfs().join();
+    checker.assert_no_discovery("one leader");
+    assert!(checker.assert_any_discovery("many votes").into_actions().len() >= checker.max_depth());
+    assert_has(&failure(|| checker.assert_properties()), "Unexpected \"one in all terms\" counterexample");
+}
+
+/// Actor 0 pings each peer on a timer of its own, and keeps the answers as bits. It ignores those of `ignored`.
+struct Pinger {
+    ignored: Option<Id>,
+}
+
+impl Actor for Pinger {
+    type Msg = ();
+    type State = u32;
+    type Timer = Id;
+    type Random = ();
+    type Storage = ();
+
+    fn on_start(&self, id: Id, _: &Option<()>, out: &mut Out<Self>) -> u32 {
+        model_peers(0, 6).into_iter().filter(|_| id == 0.into()).for_each(|peer| out.set_timer(peer, model_timeout()));
+        0
+    }
+
+    fn on_timeout(&self, _: Id, _: &mut Cow<'_, u32>, peer: &Id, out: &mut Out<Self>) {
+        out.send(*peer, ());
+    }
+
+    fn on_msg(&self, _: Id, bits: &mut Cow<'_, u32>, src: Id, (): (), out: &mut Out<Self>) {
+        if src == 0.into() {
+            out.send(src, ());
+        } else if Some(src) != self.ignored {
+            *bits.to_mut() |= 1 << usize::from(src);
+        }
+    }
+}
+
+#[test]
+fn symmetry_needs_no_trait_and_is_verified() {
+    let entry = |ignored: Option<usize>| {
+        actor_entry("model", move |()| {
+            ActorModel::new((), ())
+                .actors((0..6).map(|_| Pinger { ignored: ignored.map(Id::from) }))
+                .property(Always, "even", |_, state| *state.actor_states[0] & 1 == 0)
+                .property(Sometimes, "five", |_, state| state.actor_states[0].count_ones() == 5)
+                .quorate()
+                .reads_actors(|bits| *bits)
+        })
+    };
+    // Each peer has three stages: 21 multisets, or 243 lists.
+    let count = report(&entry(None), "--search reduced --property even")["statistics"]["distinct"].as_u64().unwrap();
+    assert!(count <= 21, "{count}");
+    assert_eq!(is_found(&entry(None), "five", "--search reduced"), Some(true));
+    assert_eq!(is_found(&entry(Some(3)), "five", "--search reduced"), Some(false));
+}
+
+/// Counts to 3,000, which is beyond the test before a proof, and then sends a message.
+struct Late;
+
+impl Actor for Late {
+    type Msg = ();
+    type State = u32;
+    type Timer = ();
+    type Random = ();
+    type Storage = ();
+
+    fn on_start(&self, _: Id, _: &Option<()>, out: &mut Out<Self>) -> u32 {
+        out.set_timer((), model_timeout());
+        0
+    }
+
+    fn on_timeout(&self, id: Id, count: &mut Cow<'_, u32>, (): &(), out: &mut Out<Self>) {
+        *count.to_mut() += 1;
+        if **count < 3_000 { out.set_timer((), model_timeout()) } else { out.send(id, ()) }
+    }
+}
+
+#[test]
+fn a_value_that_only_the_proof_reaches_refutes_the_declaration() {
+    let entry = actor_entry("model", |()| {
+        let model = ActorModel::new((), ()).actor(Late).property(Always, "silent", |_, state| state.network.len() == 0);
+        model.quorate().reads_actors(|_| ())
+    });
+    assert_has(&printed(&entry, "--search reduced"), "something that the proof has left out");
+    assert_eq!(is_found(&entry, "silent", "--search reduced"), None);
+}
+
+#[test]
+fn a_goal_beyond_the_boundary_is_undecided() {
+    let entry = actor_entry("model", |()| {
+        (ActorModel::new((), ()).actor(Late).within_boundary(|(), state| *state.actor_states[0] < 5))
+            .property(Eventually, "three", |_, state| *state.actor_states[0] == 3)
+            .property(Eventually, "nine", |_, state| *state.actor_states[0] == 9)
+            .quorate()
+    });
+    assert_eq!(["three", "nine"].map(|property| is_found(&entry, property, "")), [Some(false), None]);
+}
