@@ -131,7 +131,7 @@ static PANICS: Mutex<BTreeSet<(String, String)>> = Mutex::new(BTreeSet::new());
 const PANICS_MAX: usize = 10_000;
 
 /// Runs `work`, in which the panics that are [`caught`] are not [printed](print_caught_panics_once).
-pub(crate) fn quietly<T>(work: impl FnOnce() -> T) -> T {
+pub fn quietly<T>(work: impl FnOnce() -> T) -> T {
     /// Restores the previous value, even if the work is cancelled.
     struct Restore(bool);
     impl Drop for Restore {

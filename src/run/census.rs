@@ -15,7 +15,7 @@ const PROBE: Limits =
     Limits { states: Some(100_000), depth: None, time: Some(Duration::from_millis(500)), memory_bytes: None };
 
 /// The time for the walks that separate growing fields from bounded ones.
-const GROWTH_TIME: Duration = Duration::from_secs(1);
+const GROWTH_TIME: Duration = Duration::from_secs(2);
 /// A search that is interrupted after fewer steps has only just begun.
 const STALLED_STEPS: u64 = 10_000;
 

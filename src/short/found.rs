@@ -18,7 +18,7 @@ type Fields = Vec<(&'static str, Value)>;
 pub struct Found(Vec<String>);
 
 impl Found {
-    pub fn nodes<T>(&mut self, nodes: &[Seen<T>], fields: fn(&T) -> Fields) {
+    pub fn nodes<T>(&mut self, nodes: &[Seen<T>], fields: &dyn Fn(&Seen<T>) -> Fields) {
         nodes.iter().for_each(|node| self.node(node.id(), node.is_up(), fields(node)));
     }
 
@@ -29,7 +29,7 @@ impl Found {
         fields.into_iter().for_each(|(name, value)| self.0.push(format!("{id:?}.{name} = {}", cut(&value))));
     }
 
-    pub fn changed_nodes<T>(&mut self, nodes: &[Change<Seen<T>>], fields: fn(&T) -> Fields) {
+    pub fn changed_nodes<T>(&mut self, nodes: &[Change<Seen<T>>], fields: &dyn Fn(&Seen<T>) -> Fields) {
         for Change { before, after } in nodes {
             if before.is_up() != after.is_up() {
                 self.0.push(format!("{:?} {}", after.id(), if after.is_up() { "restarts" } else { "crashes" }));
@@ -39,7 +39,9 @@ impl Found {
     }
 
     fn changed_node(&mut self, id: Id, before: Fields, after: Fields) {
-        for ((name, before), (_, after)) in before.into_iter().zip(after).filter(|(before, after)| before != after) {
+        for ((name, before), (_, after)) in
+            before.into_iter().zip(after).filter(|(before, after)| before.0 == after.0 && before != after)
+        {
             self.0.push(format!("{id:?}.{name} {} -> {}", cut(&before), cut(&after)));
         }
     }

@@ -92,8 +92,9 @@
 //! The evidence is the fields that the body names. For a sentence of your own, write `-> Option<Evidence>` before the
 //! body, and return what a [long property](crate::model::Property) returns.
 //!
-//! A body is evaluated once for each value of the fields that it takes from nodes. It reads whole nodes if it compares
-//! two, or passes one to your own function or method. So pass the fields instead.
+//! A body is evaluated once for each value of the fields that it takes from nodes. The result of your own function or
+//! method counts as a field, if it gets one node and otherwise only constants, `params` and `protocol`. A body reads whole
+//! nodes if it compares two, or passes one together with a variable. So pass the fields instead.
 //!
 //! In `always_step` the body must also be plainly true when its fields do not change, as `n.after.term >= n.before.term`
 //! is. Otherwise it reads whole nodes, to see every step. It is enough to start it with `n.after.term == n.before.term ||`.
@@ -112,6 +113,7 @@
 //! by their `Debug` text, and a message in `in_flight` dereferences to the actor's own. Symmetry, labels and the items of
 //! `impl { ... }` that name these types need both traits.
 
+mod calls;
 mod context;
 mod found;
 mod member;
@@ -138,6 +140,7 @@ pub mod prelude {
 /// What the generated code uses.
 #[doc(hidden)]
 pub mod generated {
+    pub use super::calls::{ByResults, Incomparable, Taken, Visit, taken};
     pub use super::context::{Input, Roles};
     pub use super::found::Found;
     pub use super::member::{current, facts, tick};

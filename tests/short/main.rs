@@ -21,6 +21,7 @@ mod refinement;
 #[path = "../released/counter.rs"]
 mod released_counter;
 mod shortcuts;
+mod stalled;
 mod twins;
 mod long {
     pub mod first_counter;

@@ -1,14 +1,14 @@
 //! Follows the nodes through a condition, and collects the fields that it takes from them.
 //!
-//! A node may pass through variables, patterns, tuples and the adapters of iterators. Anywhere else it *escapes*, for
-//! example into a function or a comparison, and the methods here return `None`.
+//! A node may pass through variables, patterns, tuples and the adapters of iterators. It may end in a [`Call`].
+//! Anywhere else it *escapes*, for example into a comparison, and the methods here return `None`.
 
 use quote::ToTokens;
 use syn::parse::{ParseStream, Parser};
 use syn::punctuated::Punctuated;
-use syn::{Block, Expr, ExprMethodCall, Ident, Macro, Member, Pat, Stmt, Token};
+use syn::{Block, Expr, ExprCall, ExprMethodCall, Ident, Macro, Member, Pat, Stmt, Token};
 
-use super::{Words, is_in, matched};
+use super::{Call, Words, is_in, matched};
 
 /// Methods that return some of their receiver's items.
 const SELECTING: &str = "as_ref as_slice by_ref clone cloned collect copied first get into_iter iter last next nth peekable \
@@ -57,14 +57,28 @@ pub(crate) struct Fields {
     variables: Vec<(Ident, Shape)>,
     /// Roles, each with a field.
     taken: Vec<(Ident, Ident)>,
+    calls: Vec<(Ident, Call)>,
+    /// The expressions that were taken for the index of one node.
+    indices: Vec<Expr>,
     end_count: usize,
 }
 
 impl Fields {
     /// `None` if a node escapes.
     pub(crate) fn of(body: &Block, roles: Vec<(Ident, Shape)>) -> Option<Self> {
-        let mut fields = Self { variables: roles, taken: Vec::new(), end_count: 0 };
-        fields.block(body)?.plain().map(|_| fields)
+        let mut fields =
+            Self { variables: roles, taken: Vec::new(), calls: Vec::new(), indices: Vec::new(), end_count: 0 };
+        fields.block(body)?.plain()?;
+        let words = Words::of(body.to_token_stream());
+        let are_nodes = fields.indices.iter().all(|index| is_number(index, &words));
+        fields.calls.iter().all(|(_, call)| are_nodes && call.is_movable(&words)).then_some(fields)
+    }
+
+    /// Removes the calls on the nodes of a role, and returns each once.
+    pub(crate) fn take_calls(&mut self, role: &Ident) -> Vec<Call> {
+        let mut texts = std::collections::BTreeSet::new();
+        let calls = self.calls.extract_if(.., |(own, _)| own == role).map(|(_, call)| call);
+        calls.filter(|call| texts.insert(call.on(role).to_string())).collect()
     }
 
     pub(crate) fn of_role(&self, role: &Ident) -> impl Iterator<Item = &Ident> {
@@ -128,7 +142,11 @@ impl Fields {
             Expr::Index(index) => {
                 self.plain([&*index.index])?;
                 let list = self.expression(&index.expr)?;
-                if matches!(*index.index, Expr::Range(_)) { Some(list) } else { list.item() }
+                if list == Shape::Plain || matches!(*index.index, Expr::Range(_)) {
+                    return Some(list);
+                }
+                self.indices.push((*index.index).clone());
+                list.item()
             }
             Expr::Tuple(tuple) => {
                 tuple.elems.iter().map(|it| self.expression(it)).collect::<Option<_>>().map(Shape::tuple)
@@ -158,7 +176,7 @@ impl Fields {
             Expr::Array(array) => self.plain(&array.elems),
             Expr::Assign(both) => self.plain([&*both.left, &*both.right]),
             Expr::Binary(both) => self.plain([&*both.left, &*both.right]),
-            Expr::Call(call) => self.plain(call.args.iter().chain([&*call.func])),
+            Expr::Call(call) => self.function(call),
             Expr::Cast(inner) => self.plain([&*inner.expr]),
             Expr::Range(range) => self.plain(range.start.as_deref().into_iter().chain(range.end.as_deref())),
             Expr::Return(inner) => self.plain(inner.expr.as_deref()),
@@ -183,11 +201,30 @@ impl Fields {
         }
     }
 
+    fn function(&mut self, call: &ExprCall) -> Option<Shape> {
+        self.plain([&*call.func])?;
+        let mut role = None;
+        let mut arguments = Vec::new();
+        for argument in &call.args {
+            match self.expression(argument)? {
+                Shape::Plain => arguments.push(Some(argument.clone())),
+                Shape::Node(own) if role.is_none() => {
+                    role = Some(own);
+                    arguments.push(None);
+                }
+                _ => return None,
+            }
+        }
+        self.calls.extend(role.map(|role| (role, Call::Function((*call.func).clone(), arguments))));
+        Some(Shape::Plain)
+    }
+
     fn method(&mut self, call: &ExprMethodCall) -> Option<Shape> {
         let receiver = self.expression(&call.receiver)?;
         let name = call.method.to_string();
-        if let Shape::Node(_) = receiver {
-            return is_in("id is_up", &name).then_some(Shape::Plain);
+        if let Shape::Node(role) = receiver {
+            self.calls.extend((!is_in("id is_up", &name)).then(|| (role, Call::Method(call.clone()))));
+            return self.plain(&call.args);
         }
         let item = receiver.item()?;
         let own = std::slice::from_ref(&item);
@@ -211,6 +248,10 @@ impl Fields {
             (_, [function]) if is_in(TESTING, &name) => self.closure(function, own)?.plain(),
             (_, [function]) if is_in(FILTERING, &name) => self.closure(function, own)?.plain().map(|_| receiver),
             ("get", [Expr::Range(_)]) => None,
+            ("get", [index]) => {
+                self.indices.push((*index).clone());
+                self.plain([*index]).map(|_| receiver)
+            }
             _ if is_in(SELECTING, &name) => self.plain(&call.args).map(|_| receiver),
             _ => None,
         }
@@ -219,6 +260,10 @@ impl Fields {
     /// The result of a function for these arguments.
     fn closure(&mut self, function: &Expr, arguments: &[Shape]) -> Option<Shape> {
         let Expr::Closure(closure) = function else {
+            if let [Shape::Node(role)] = arguments {
+                self.calls.push((role.clone(), Call::Passed(function.clone())));
+                return self.plain([function]);
+            }
             return Shape::tuple(arguments.to_vec()).plain().and_then(|_| self.plain([function]));
         };
         let result = self.scoped(|this| {
@@ -263,6 +308,22 @@ impl Fields {
             (Pat::Wild(_) | Pat::Rest(_), _) | (Pat::Lit(_) | Pat::Path(_) | Pat::Range(_), Shape::Plain) => Some(()),
             _ => None,
         }
+    }
+}
+
+/// Whether an index is no range. With a range, what looks like a call on a node would be one on a slice.
+fn is_number(index: &Expr, Words(body): &Words) -> bool {
+    let text = index.to_token_stream().to_string();
+    match index {
+        Expr::Lit(_) | Expr::Binary(_) | Expr::Cast(_) => true,
+        // The variable of a loop over numbers.
+        Expr::Path(_) => {
+            let is_list = |pair: &[String]| pair[1] == "[" && is_in("{ ( , ! & | ; in", &pair[0]);
+            text.starts_with(char::is_lowercase)
+                && body.windows(2).any(|pair| pair == [".", "."])
+                && !body.windows(2).any(|pair| pair[0] == "let" || is_list(pair))
+        }
+        _ => false,
     }
 }
 

@@ -2,10 +2,12 @@
 //!
 //! A condition is evaluated once for each distinct value of what it reads, so reading two fields is much faster than
 //! reading whole nodes. A macro sees no types, so `fields` follows the syntax, and gives up at what it does not know.
-//! The compiler verifies the result: the condition gets structs that have only those fields.
+//! The compiler verifies the result: the condition gets structs that have only those fields. One with `calls` needs the
+//! role's own struct, and rests on `fields` alone.
 //!
 //! A condition on steps also needs the proof of `stutter`.
 
+mod calls;
 mod fields;
 mod stutter;
 
@@ -13,6 +15,7 @@ use proc_macro2::{Delimiter, TokenStream, TokenTree};
 use syn::parse::ParseStream;
 use syn::{Expr, Ident, Macro, Pat, Token};
 
+pub(crate) use self::calls::Call;
 pub(crate) use self::fields::{Fields, Shape};
 pub(crate) use self::stutter::accepts_equal_ends;
 
@@ -114,15 +117,34 @@ mod tests {
     }
 
     #[test]
-    fn methods_functions_and_comparisons_need_whole_nodes() {
+    fn a_call_with_one_node_and_fixed_arguments_is_read_as_its_result() {
+        for (condition, label) in [
+            ("node.iter().any(|n| n.is_leader())", "is_leader()"),
+            ("node.iter().any(|n| Node::leads(protocol, n))", "leads(protocol)"),
+            ("(0..3).any(|i| node[i].leads())", "leads()"),
+            ("node.iter().any(leads)", "leads()"),
+            ("node[0].has(Mode::Up, params.x + 1)", "has(Mode::Up,params.x+1)"),
+        ] {
+            let calls = follow(condition, Shape::Node).1.expect(condition).take_calls(&format_ident!("node"));
+            assert_eq!(Vec::from_iter(calls.iter().map(Call::label)), [label]);
+        }
+    }
+
+    #[test]
+    fn comparisons_and_calls_with_variables_need_whole_nodes() {
         for condition in [
-            "node.iter().any(|n| n.is_leader())",
-            "node.iter().any(|n| leads(n))",
-            "node.iter().any(leads)",
+            "node.iter().all(|a| node.iter().all(|b| agree(a, b)))",
+            "(0..3).all(|params| node[0].has(params))",
+            "if let Some(leads) = TEST { node.iter().any(leads) } else { true }",
+            "let (leads, _) = tests(); leads(&node[0])",
+            "fn leads(_: &Node) -> bool { true } leads(&node[0])",
+            "node.iter().any(|n| n.clone().x)",
+            "agree(node)",
+            "let rest = 1..; agree(&node[rest])",
             "node[0].term > 1 || node[0] == node[1]",
             "node.iter().all(|a| node.iter().all(|b| a.term > 1 || a != b))",
             "node[1..].contains(&node[0])",
-            "match node.first() { Some(n) if leads(n) => true, _ => false }",
+            "match node.first() { Some(n) if leads(n, n.x) => true, _ => false }",
             "let first: &Alias = &node[0]; first.x",
             r#"node.iter().all(|n| format!("{n:?}").is_empty())"#,
         ] {

@@ -65,7 +65,10 @@ impl Scope {
                 other => Term::Applied("Some".to_owned(), vec![other]),
             }),
             Expr::MethodCall(call) if is_in("as_ref clone", &text(&call.method)) => self.term(&call.receiver),
-            Expr::MethodCall(call) if is_in(TOTAL, &text(&call.method)) => {
+            Expr::Call(call) if call.args.iter().any(is_end) => {
+                self.applied(&format!("fn {}", text(&call.func)), &call.args)
+            }
+            Expr::MethodCall(call) if is_total(call) => {
                 self.applied(&text(&call.method), [&*call.receiver].into_iter().chain(&call.args))
             }
             Expr::Macro(call) => {
@@ -92,6 +95,19 @@ impl Scope {
             _ => None,
         }
     }
+}
+
+/// Whether it is a node. A call with one may panic, but the condition then sees each change of that node.
+fn is_end(expr: &Expr) -> bool {
+    match expr {
+        Expr::Reference(inner) => is_end(&inner.expr),
+        Expr::Field(field) => is_in("before after", &text(&field.member)),
+        _ => false,
+    }
+}
+
+fn is_total(call: &ExprMethodCall) -> bool {
+    is_in(TOTAL, &text(&call.method)) || is_end(&call.receiver) && call.turbofish.is_none()
 }
 
 fn text(code: &impl ToTokens) -> String {
@@ -150,8 +166,8 @@ impl Case {
                 BinOp::Or(_) => Some(self.value(&both.left, scope)? || self.value(&both.right, scope)?),
                 _ => self.comparison(scope.term(&both.left)?, &text(&both.op), scope.term(&both.right)?),
             },
-            Expr::MethodCall(call) if !is_in(TOTAL, &text(&call.method)) => predicate(call, scope),
-            Expr::MethodCall(call) if call.method == "is_none" => {
+            Expr::MethodCall(call) if !is_total(call) => predicate(call, scope),
+            Expr::MethodCall(call) if call.method == "is_none" && !is_end(&call.receiver) => {
                 Some(!self.test(scope.applied("is_some", [&*call.receiver])?)?)
             }
             _ => self.test(scope.term(expr)?),

@@ -250,6 +250,7 @@ fn rust_in_the_manual_is_from_the_example() {
         "main.rs",
         "../tests/specs.rs",
         "../../noraft/src/check.rs",
+        "../../recipes/examples/election.rs",
         "../../../tokio/examples/object-store/src/main.rs",
         "../../../tokio/examples/redis/src/main.rs",
         "../../../models/locks/version_column.rs",

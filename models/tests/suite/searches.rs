@@ -27,17 +27,21 @@ fn a_large_model_is_proved_by_the_reduced_search_without_options() {
 }
 
 #[test]
-fn at_a_limit_every_format_says_what_is_known_and_why_each_search_gave_up() {
+fn at_a_limit_every_format_says_what_is_known_and_the_details_say_why_each_search_gave_up() {
     let empty = Empty::new("attempts");
     let formats = ["json", "junit", "markdown", "sarif", "html"];
     let outputs: String = formats.iter().map(|format| format!(" --output {format}={format}.out")).collect();
-    let words = format!("check raft -p servers=5 -p terms=3 --property election-safety,elects --memory 12M{outputs}");
+    let words =
+        format!("check raft -p servers=5 -p terms=3 --property election-safety,elects --memory 12M --verbose{outputs}");
     let (code, out, err) = empty.run(&words.split(' ').collect::<Vec<_>>());
     assert_eq!(code, Some(3), "{out}{err}");
     let files = formats.map(|format| std::fs::read_to_string(empty.0.join(format!("{format}.out"))).unwrap());
     for report in files.iter().chain([&out]) {
+        assert!(report.contains(" in the first "), "{report}");
+    }
+    assert!(!files[2].contains("random walks"), "{}", files[2]);
+    for report in [&files[0], &out] {
         for part in [
-            " in the first ",
             "random walks found nothing",
             "the reduced search ran out of memory",
             "the reduced search leaves out elects",

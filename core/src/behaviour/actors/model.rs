@@ -37,7 +37,9 @@ impl ErasedModel {
     /// A sentence for each condition that has failed a test.
     pub(crate) fn refutations(&self) -> Vec<String> {
         let sentence = |ix: usize| match self.properties.get(ix) {
-            Some(card) => format!("{} reads more than is declared, so only the full search can prove it", card.name),
+            Some(card) => {
+                format!("{} reads more than is declared, so it is left to the full search and the walks", card.name)
+            }
             None => "`within_boundary` reads more than is declared, so the reductions cannot use it".to_owned(),
         };
         self.trials.refuted().iter().map(sentence).collect()

@@ -16,7 +16,7 @@ use crate::system::{Census, Successors, TransitionSystem, Word};
 /// A field that has grown so often has no bound that a search could reach.
 const RISES_MAX: usize = 20;
 /// It is taken to be bounded after so many walks in a row that do not make it larger.
-const FAILURES_MAX: usize = 60;
+const FAILURES_MAX: usize = 40;
 const WALK_STEPS: usize = 60;
 
 /// Removes the bounded fields and messages from those that are growing. What it has no time for stays.

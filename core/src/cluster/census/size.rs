@@ -32,6 +32,8 @@ pub(crate) fn census(words: &Words, levels: &Levels, complete: Option<u64>) -> O
     growing.arrange_by_key(|it| (it.largest.is_none(), Reverse((it.values, it.largest))));
     growing.truncate(LISTED_MAX);
     let [only_facts, only_saves] = idle_deliveries(graphs, &last).map(largest);
+    // There each delivery counts as a fact, whatever the recorders do with it.
+    let only_facts = if graphs.behaviour().outline().has_stateright_conditions { Vec::new() } else { only_facts };
     Some(Census {
         states: last.distinct,
         roles: largest(roles(graphs, &last, &earlier)),
