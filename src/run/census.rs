@@ -14,8 +14,11 @@ use crate::system::{Census, Explain};
 const PROBE: Limits =
     Limits { states: Some(100_000), depth: None, time: Some(Duration::from_millis(500)), memory_bytes: None };
 
-/// The time for the walks that separate growing fields from bounded ones.
-const GROWTH_TIME: Duration = Duration::from_secs(2);
+/// The time for the walks that separate growing fields from bounded ones. Compiled code needs a fraction of a second, so
+/// its report does not depend on the machine.
+const GROWTH_TIME: Duration = Duration::from_secs(20);
+/// The same for a model in another process.
+const GROWTH_TIME_OF_FILES: Duration = Duration::from_secs(1);
 /// A search that is interrupted after fewer steps has only just begun.
 const STALLED_STEPS: u64 = 10_000;
 
@@ -78,8 +81,9 @@ impl CensusOf {
             && check.programs.is_none()
             && let Ok(unused) = entry.build_for(&[], &check.instance, Reductions::NONE)
         {
+            let time = if entry.file().is_some() { GROWTH_TIME_OF_FILES } else { GROWTH_TIME };
             let started = Instant::now();
-            AnyCluster::drop_bounded(&*unused, &mut census, &|| started.elapsed() < GROWTH_TIME);
+            AnyCluster::drop_bounded(&*unused, &mut census, &|| started.elapsed() < time);
         }
         Some(census)
     }

@@ -4,6 +4,8 @@
 //! if the fields and the results that it takes are equal, and the first such node stands for the others. If a result cannot
 //! be compared, or its call panics outside of the condition, whole nodes are compared.
 
+#![allow(clippy::redundant_closure_for_method_calls, reason = "a path would fix the lifetime of the trait object")]
+
 use std::hash::{DefaultHasher, Hash, Hasher};
 use std::sync::Arc;
 
@@ -78,7 +80,7 @@ pub fn taken<P, T>(
     node: &Seen<T>,
     names: &[&'static str],
 ) -> Option<Vec<(&'static str, Value)>> {
-    let values = match with_taken(take, protocol, [node; 2], |taken| Comparable::first_value(taken))? {
+    let values = match with_taken(take, protocol, [node; 2], |taken| taken.first_value())? {
         Value::Tuple(values) => values,
         single => vec![single],
     };
@@ -98,7 +100,7 @@ pub struct ByResults<P, T> {
 
 impl<P: Clone, T: Clone> ByResults<P, T> {
     pub fn new(take: Take<P, T>, protocol: &P, node: Seen<T>) -> Self {
-        let hash = with_taken(take, protocol, [&node; 2], |taken| Comparable::first_hash(taken));
+        let hash = with_taken(take, protocol, [&node; 2], |taken| taken.first_hash());
         Self { protocol: Arc::new(protocol.clone()), node, take, hash }
     }
 
@@ -110,7 +112,7 @@ impl<P: Clone, T: Clone> ByResults<P, T> {
 impl<P, T: PartialEq> PartialEq for ByResults<P, T> {
     fn eq(&self, other: &Self) -> bool {
         let nodes = [&self.node, &other.node];
-        let by_results = || with_taken(self.take, &self.protocol, nodes, |taken| Comparable::are_equal(taken));
+        let by_results = || with_taken(self.take, &self.protocol, nodes, |taken| taken.are_equal());
         // A function may read the id.
         (self.node.id(), self.hash) == (other.node.id(), other.hash)
             && (self.node == other.node || self.hash.is_some() && by_results() == Some(true))

@@ -25,7 +25,7 @@ mod relay {
 
         always low(node) { node.iter().all(|n| n.hops < 2) }
         always up(node) { node.iter().all(|n| n.is_up() || n.hops == 0) }
-        always whole(node) { !node.iter().any(|n| n.is_late()) }
+        always whole(node) { !node.iter().any(|n| (**n).is_late()) }
         always_step still(node) { node.iter().all(|n| n.after.hops == n.before.hops) }
         always_step small(history) { history.after.len() == history.before.len() }
         always recorded(history, node) { node.iter().all(|n| n.hops == 0 || history.contains(&n.hops)) }

@@ -114,6 +114,21 @@ fn a_proof_names_its_premise_and_takes_fault_budgets() {
 }
 
 #[test]
+fn equal_values_of_two_actors_pass_the_audit() {
+    let entry = actor_entry("model", |()| election::model(2).quorate());
+    assert_has(&printed(&entry, "--rerun-handlers"), "result: 1 property holds");
+}
+
+#[test]
+fn a_deep_panic_of_a_condition_fails_the_check() {
+    let model = election::model(5).property(Always, "calm", |_, state| {
+        assert!(state.actor_states.iter().filter(|it| it.leads).count() < 2, "two leaders");
+        true
+    });
+    assert_has(&failure(|| drop(declared(model).spawn_bfs().join())), "The model panicked: two leaders");
+}
+
+#[test]
 fn no_reduction_proves_a_condition_that_reads_more() {
     // All but the first are true in every real state, so only made-up states show what they read.
     let entry = actor_entry("model", |()| {

@@ -78,6 +78,11 @@ impl ActorBehaviour {
         self.trial.is_some()
     }
 
+    /// The link of a message, and for any other value its actor twice.
+    pub(crate) fn owner_of(&self, kind: Kind, number: u32) -> (usize, usize) {
+        self.items.get(kind, number).owner.into()
+    }
+
     pub(crate) fn is_outside(&self, world: &WorldView) -> bool {
         quietly(|| attempt(|| self.scenes.is_true(&self.items, world, self.model().boundary_ix()))) == Ok(Some(false))
     }
@@ -255,7 +260,7 @@ impl Behaviour for ActorBehaviour {
     }
 
     fn ends(&self, message: u32) -> (usize, usize) {
-        self.items.get(Kind::Message, message).owner.into()
+        self.owner_of(Kind::Message, message)
     }
 
     fn first_history(&self) -> u32 {

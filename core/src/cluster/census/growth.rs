@@ -45,12 +45,14 @@ impl Climber<'_> {
     fn is_bounded(&mut self, name: &str) -> bool {
         let mut rng = WalkRng::of(0, 0);
         let mut successors = Successors::default();
+        // The start, and the state before each rise.
         let mut records = self.system.initial();
         let mut largest = 0;
-        let mut failure_count = 0;
+        let mut failure_count = 0_usize;
         while failure_count < FAILURES_MAX {
-            // The last record may be a dead end.
-            let age = rng.below(records.len().min(1 + failure_count / 4));
+            // The last rise may have led into a dead end, so a walk starts before it, and every other one still earlier.
+            let age =
+                if failure_count.is_multiple_of(2) { 0 } else { rng.below(records.len().min(2 + failure_count / 8)) };
             let mut state = records[records.len() - 1 - age].clone();
             failure_count += 1;
             for _ in 0..WALK_STEPS {
@@ -59,11 +61,12 @@ impl Climber<'_> {
                 }
                 self.system.successors(&state, &mut successors);
                 let Some(successor) = successors.iter().nth(rng.below(successors.len().max(1))) else { break };
+                let before = state.clone();
                 successor.apply(&mut state);
                 let magnitude = self.magnitude(&state, name);
                 if magnitude > largest {
                     largest = magnitude;
-                    records.push(state.clone());
+                    records.push(before);
                     failure_count = 0;
                 }
             }

@@ -11,6 +11,7 @@ use hashbrown::HashMap;
 use rustc_hash::FxBuildHasher;
 
 use crate::behaviour::Kind;
+use crate::behaviour::actors::ActorBehaviour;
 use crate::cluster::nodes::{Logged, NodeCall, NodeGraphs, entries};
 
 /// A few examples are enough.
@@ -99,8 +100,13 @@ fn changed(
 
 /// Finds distinct values that have the same `Debug` output or the same hash.
 fn indistinct(graphs: &NodeGraphs, kind: Kind) -> Option<String> {
+    // Each actor of an `ActorModel` has its own values, and the facts are just messages.
+    let actors = graphs.behaviour().as_any().and_then(|any| any.downcast_ref::<ActorBehaviour>());
+    if actors.is_some() && kind == Kind::Facts {
+        return None;
+    }
     let mut by_text: HashMap<_, u32, FxBuildHasher> = HashMap::default();
-    let mut by_hash: HashMap<u64, u32, FxBuildHasher> = HashMap::default();
+    let mut by_hash: HashMap<_, u32, FxBuildHasher> = HashMap::default();
     let what = match kind {
         Kind::State => "states",
         Kind::Storage => "saves",
@@ -112,17 +118,20 @@ fn indistinct(graphs: &NodeGraphs, kind: Kind) -> Option<String> {
     };
     for number in 0..graphs.behaviour().data().count(kind) as u32 {
         let text = graphs.behaviour().text(kind, number);
+        // The text of a message has neither its sender nor its receiver.
+        let ends = match actors {
+            Some(actors) => Some(actors.owner_of(kind, number)),
+            None => (kind == Kind::Message).then(|| graphs.behaviour().ends(number)),
+        };
         // Use a stronger hash than the tables do, so that accidental collisions are unlikely.
         let mut hasher = DefaultHasher::new();
         graphs.behaviour().hash(kind, number, &mut hasher);
-        if let Some(other) = by_hash.insert(hasher.finish(), number) {
+        if let Some(other) = by_hash.insert((ends, hasher.finish()), number) {
             let other = graphs.behaviour().text(kind, other);
             return Some(format!(
                 "two {what} have the same hash, so `Hash` omits something that `Eq` compares: {other} and {text}"
             ));
         }
-        // The text of a message has neither its sender nor its receiver.
-        let ends = (kind == Kind::Message).then(|| graphs.behaviour().ends(number));
         if by_text.insert((ends, text.clone()), number).is_some() {
             return Some(format!("two {what} differ and look the same, or their hash changes: {text}"));
         }
