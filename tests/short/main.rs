@@ -22,6 +22,7 @@ mod refinement;
 mod released_counter;
 mod shared;
 mod shortcuts;
+mod stalled;
 mod twins;
 mod long {
     pub mod first_counter;

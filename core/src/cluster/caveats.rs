@@ -38,7 +38,7 @@ pub(super) fn reach(
     let mut search = Search { steps, declaring, caveats, runs: vec![None; caveats.len()], quiet: FxHashSet::default() };
     let nodes = 0..steps.rules().node_count();
     for node in nodes.clone() {
-        for ix in search.raised(node, Reason::Start, NodeView { state: None, storage: None }) {
+        for ix in search.raised(node, Reason::Start, NodeView::new(None, None)) {
             search.runs[ix] = Some(run(&graph, None));
         }
     }

@@ -10,6 +10,7 @@ use std::collections::BTreeSet;
 
 use super::assumptions::proved_without;
 use super::inquiry::{Inquiry, bound};
+use crate::cluster::actors_of;
 use crate::system::{Caveat, CaveatKind, Explain, PropertySet, Reach};
 
 /// After a proof by a reduction, the search for an open goal may still visit this many states.
@@ -59,8 +60,9 @@ fn with_stopped_time(inquiry: &mut Inquiry<'_>, proved: PropertySet, undecided: 
 fn reached_bounds(inquiry: &Inquiry<'_>) -> Vec<Caveat> {
     let mut bounds = bounds_of_handlers(inquiry);
     bounds.extend(inquiry.system.shortcuts().stopped_time());
-    // Only a cluster has assumptions, and it names its bounds.
-    let may_cut = inquiry.system.declarations().is_none() && !inquiry.searcher.question.accepts_boundary;
+    // Any other cluster has assumptions, and it names its bounds.
+    let has_boundary = inquiry.system.declarations().is_none() || actors_of(inquiry.system).is_some();
+    let may_cut = has_boundary && !inquiry.searcher.question.accepts_boundary;
     if may_cut && inquiry.decisions.statistics().ruled_out.iter().any(|it| *it > 0) {
         bounds.push(bound("a step leaves the boundary of the model"));
     }
