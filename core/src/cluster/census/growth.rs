@@ -18,6 +18,7 @@ const RISES_MAX: usize = 20;
 /// It is taken to be bounded after so many walks in a row that do not make it larger.
 const FAILURES_MAX: usize = 40;
 const WALK_STEPS: usize = 60;
+const SUMMIT_WALKS: usize = 4;
 
 /// Removes the bounded fields and messages from those that are growing. What it has no time for stays.
 pub(crate) fn drop_bounded(
@@ -26,7 +27,7 @@ pub(crate) fn drop_bounded(
     census: &mut Census,
     has_time: &dyn Fn() -> bool,
 ) {
-    let mut climber = Climber { system, words, has_time, known: FxHashMap::default() };
+    let mut climber = Climber { system, words, has_time, summit: None, known: FxHashMap::default() };
     let bounded = Vec::from_iter(census.growing.extract_if(.., |it| climber.is_bounded(&it.name)));
     for variety in census.fields.iter_mut().chain(&mut census.messages) {
         variety.is_growing &= bounded.iter().all(|it| it.name != variety.name);
@@ -37,6 +38,8 @@ struct Climber<'a> {
     system: &'a dyn TransitionSystem,
     words: &'a Words,
     has_time: &'a dyn Fn() -> bool,
+    /// The last state from which an unbounded field has risen.
+    summit: Option<Box<[Word]>>,
     /// By node and value: the magnitude of each of its fields.
     known: FxHashMap<(usize, Kind, u32), BTreeMap<String, u64>>,
 }
@@ -57,6 +60,7 @@ impl Climber<'_> {
             failure_count += 1;
             for _ in 0..WALK_STEPS {
                 if records.len() > RISES_MAX || !(self.has_time)() {
+                    self.summit = records.pop();
                     return false;
                 }
                 self.system.successors(&state, &mut successors);
@@ -71,7 +75,25 @@ impl Climber<'_> {
                 }
             }
         }
-        true
+        !self.follows_summit(name, largest)
+    }
+
+    /// Whether a field passes `largest` once another has grown. A follower's term cannot be raised by itself.
+    fn follows_summit(&mut self, name: &str, largest: u64) -> bool {
+        let Some(summit) = self.summit.clone() else { return false };
+        let mut rng = WalkRng::of(0, 0);
+        let mut successors = Successors::default();
+        for mut state in std::iter::repeat_n(summit, SUMMIT_WALKS) {
+            for _ in 0..WALK_STEPS {
+                if !(self.has_time)() || self.magnitude(&state, name) > largest {
+                    return true;
+                }
+                self.system.successors(&state, &mut successors);
+                let Some(successor) = successors.iter().nth(rng.below(successors.len().max(1))) else { break };
+                successor.apply(&mut state);
+            }
+        }
+        false
     }
 
     fn magnitude(&mut self, state: &[Word], name: &str) -> u64 {
