@@ -168,7 +168,8 @@ class Redis(Store):
                 refuse("`ttl` gives keys of `data` their time to live, in whole milliseconds")
             note_duration(ms)
             first.append(("PEXPIRE", key, ms))
-        return {"_first_commands": first, "_durability": durability, "_on_change": on_change}
+        observer = on_change and staticmethod(on_change)
+        return {"_first_commands": first, "_durability": durability, "_on_change": observer}
 
     def _act(self, action: str, fields: dict[str, Any]) -> list[Any]:
         on_change = type(self)._on_change
