@@ -88,7 +88,7 @@ class Stores(StoreCase):
             return
             """,
         )
-        self.quorate("check model.py", 1, "UPDATE t[0] SET n=row['n'] + 1", "COMMIT commits t[0] n=1")
+        self.quorate("check model.py", 1, "UPDATE t[0] SET n=row['n'] + 1", "COMMIT => returns None commits t[0] n=1")
 
     def test_a_method_of_sql_rolls_back_after_an_exception(self):
         head = """
