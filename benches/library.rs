@@ -35,6 +35,8 @@ const SIZES: &[&str] = &[
     "two-phase-commit -p participants=5 --crashes 1 --property agreement",
     "three-phase-commit -p participants=5 --crashes 1 --property agreement",
     "raft -p servers=5 --property election-safety",
+    "raft -p terms=3 --crashes 1 --property leader-completeness",
+    "raft -p terms=4 --property leader-completeness",
 ];
 
 /// Instances, and one of their properties.

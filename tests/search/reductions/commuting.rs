@@ -17,6 +17,16 @@ struct Commuting;
 
 tests_of!(Commuting);
 
+#[test]
+fn a_timer_fires_if_only_the_answers_to_it_set_it_again() {
+    let case = Commuting::case(Family::Written("polling"), 0).unwrap();
+    let holds = |ix: usize| case.judge_one(ix, false).is_ok();
+    let goals = case.those(|ix| case.system.properties()[ix].kind.assumes_fairness() && holds(ix));
+    let result = inspect(&*case.system, goals, Tuning::default(), &[], WORK_MAX).unwrap();
+    assert!(!result.accepted.is_empty());
+    assert_eq!(result.cleared, result.accepted);
+}
+
 impl Inspected for Commuting {
     type Guard = Guard;
     const METHOD: Method = Method::Commuting;
@@ -52,6 +62,7 @@ impl Inspected for Commuting {
         (Guard::RenamedInstances, Family::Written("token"), 0),
         (Guard::UnblockedChoices, Family::Written("blocked-option"), 0),
         (Guard::IrregularDiamonds, Family::Written("odd-order"), 0),
+        (Guard::RecurringMessages, Family::Written("heartbeat"), 0),
     ];
 
     fn case_count(family: Family) -> u32 {

@@ -7,7 +7,7 @@ use quorate::cluster::Cluster;
 use quorate::engine::Method;
 use quorate::model::{Deviations, Environment, NoDeviation, Node, Property, Protocol, ProtocolInfo, Roster};
 use quorate::proof::decidable;
-use quorate::proof::reduced::{Guard, inspect};
+use quorate::proof::reduced::{Guard, Rounds, inspect};
 use quorate::system::{FairnessOverride, PropertySet};
 use quorate::{Actor, Id, Out};
 
@@ -24,6 +24,11 @@ tests_of!(Reduced);
 #[test]
 fn agrees_on_each_orbit_of_a_trio() {
     agrees::<Reduced>([Family::TwistedTrios].into_iter());
+}
+
+#[test]
+fn agrees_on_nodes_with_saved_and_volatile_state() {
+    agrees::<Reduced>([Family::Savers, Family::TwistedSavers].into_iter());
 }
 
 impl Inspected for Reduced {
@@ -44,6 +49,12 @@ impl Inspected for Reduced {
         (Guard::CoveredBudgets, Family::TwistedTrios, 54),
         (Guard::RenamedClasses, Family::TwistedTrios, 126),
         (Guard::SymmetricRecords, Family::TwistedTrios, 252),
+        (Guard::PoolReadings, Family::Savers, 1),
+        (Guard::PoolFacts, Family::Savers, 2),
+        (Guard::PoolClasses, Family::Savers, 2),
+        (Guard::CoveredPools, Family::Savers, 5),
+        (Guard::UntriedMessages, Family::Savers, 9),
+        (Guard::PoolRefunds, Family::TwistedSavers, 18),
     ];
 
     fn case_count(family: Family) -> u32 {
@@ -52,9 +63,13 @@ impl Inspected for Reduced {
 
     fn compare(case: &Case, without: Option<Guard>, tally: &mut Tally) -> Result<(), Mistake> {
         let accepted = decidable(Self::reduction(), &*case.system, FairnessOverride::default()).unwrap();
-        for open in case.selections().into_iter().map(|open| open.intersection(accepted)).filter(|it| !it.is_empty()) {
-            let (proof, found) = inspect(&*case.system, open, without, WORK_MAX).unwrap();
-            case.judge(open, proof.cleared, &found, tally)?;
+        let selections =
+            case.selections().into_iter().map(|open| open.intersection(accepted)).filter(|it| !it.is_empty());
+        for rounds in [Rounds::Small, Rounds::Large] {
+            for open in selections.clone() {
+                let (proof, found) = inspect(&*case.system, open, without, rounds, WORK_MAX).unwrap();
+                case.judge(open, proof.cleared, &found, tally)?;
+            }
         }
         Ok(())
     }
@@ -124,6 +139,8 @@ impl Protocol for Stairs {
 #[test]
 fn rounds_repeat_until_their_classes_were_right() {
     let system = Cluster::new(Stairs, &Environment::default()).unwrap();
-    let (_, found) = inspect(&system, PropertySet::EMPTY.with(0), None, WORK_MAX).unwrap();
-    assert_eq!(Vec::from_iter(found.iter().map(|(_, path)| path.steps.len())), [usize::from(FLOORS) * 100]);
+    for rounds in [Rounds::Small, Rounds::Large] {
+        let (_, found) = inspect(&system, PropertySet::EMPTY.with(0), None, rounds, WORK_MAX).unwrap();
+        assert_eq!(Vec::from_iter(found.iter().map(|(_, path)| path.steps.len())), [usize::from(FLOORS) * 100]);
+    }
 }

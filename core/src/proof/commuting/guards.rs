@@ -64,11 +64,13 @@ pub enum Guard {
     UnblockedChoices,
     /// No diamond closes over a delivery that differs from its image, since the image of the diamond may be open.
     IrregularDiamonds,
+    /// A message may put a timer off forever if it can be sent again and again before that timer fires.
+    RecurringMessages,
 }
 
 impl Guard {
     /// Every guard.
-    pub const ALL: [Self; 30] = [
+    pub const ALL: [Self; 31] = [
         Self::Confirmation,
         Self::Cycles,
         Self::Harmless,
@@ -99,6 +101,7 @@ impl Guard {
         Self::EndingDelays,
         Self::UnblockedChoices,
         Self::IrregularDiamonds,
+        Self::RecurringMessages,
     ];
 }
 

@@ -45,7 +45,7 @@ impl Antichain {
     }
 
     /// Stores a state instead of those that it covers, and returns its number. `None` if it is covered.
-    pub(super) fn insert(&mut self, words: &Words<'_, '_>, state: &[Word], parent: Option<u32>) -> Option<u32> {
+    pub(super) fn insert(&mut self, words: &Words<'_>, state: &[Word], parent: Option<u32>) -> Option<u32> {
         let (node_count, stride) = (self.node_count, self.word_count + 1);
         let Self { records, maxima, is_covered, covered, compares_budgets, .. } = self;
         let stored = |number: &u32| &records[*number as usize * stride..][..stride - 1];

@@ -30,11 +30,23 @@ pub enum Guard {
     SymmetricRecords,
     /// An exchange changes the result of no condition.
     SymmetricConditions,
+    /// A message that was not tried at a slot has a class of its own there.
+    UntriedMessages,
+    /// The properties of a round read the same of all slots of a pool.
+    PoolReadings,
+    /// A step that records a fact is not inner.
+    PoolFacts,
+    /// A step that gives a budget back is not inner.
+    PoolRefunds,
+    /// A message is merged or dropped only if each slot of the pool allows that.
+    PoolClasses,
+    /// A state covers another one only if its pools include those of the other.
+    CoveredPools,
 }
 
 impl Guard {
     /// Every guard.
-    pub const ALL: [Self; 13] = [
+    pub const ALL: [Self; 19] = [
         Self::ExactClasses,
         Self::CoveredBudgets,
         Self::SeenFaults,
@@ -48,5 +60,11 @@ impl Guard {
         Self::SymmetricSteps,
         Self::SymmetricRecords,
         Self::SymmetricConditions,
+        Self::UntriedMessages,
+        Self::PoolReadings,
+        Self::PoolFacts,
+        Self::PoolRefunds,
+        Self::PoolClasses,
+        Self::CoveredPools,
     ];
 }

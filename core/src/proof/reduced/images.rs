@@ -12,6 +12,9 @@ use crate::system::{NodeSystem, Word};
 /// The swap of two neighbours among interchangeable nodes, by its index.
 pub(super) type Exchange = u8;
 
+/// The slot that stands for a slot of a node.
+type Representative<'r> = &'r mut dyn FnMut(usize, Word) -> Word;
+
 /// A wrong `Rename` may have images without end.
 const ORBIT_MAX: usize = 1 << 16;
 /// The work of renaming one value, in steps of the full search.
@@ -31,6 +34,7 @@ pub(super) fn mixed(value: impl Hash) -> u32 {
     (FxBuildHasher.hash_one(hash ^ hash >> 29).wrapping_mul(hash | 1) >> 32) as u32
 }
 
+#[derive(Clone)]
 pub(super) struct Images<'a> {
     system: &'a dyn NodeSystem,
     pairs: Vec<[usize; 2]>,
@@ -59,6 +63,18 @@ impl<'a> Images<'a> {
             signatures: Vec::new(),
             histories: Vec::new(),
             renamed_count: 0,
+        }
+    }
+
+    /// Empty tables for the same exchanges.
+    pub(super) fn emptied(&self) -> Self {
+        Self::new(self.system, self.pairs.clone())
+    }
+
+    /// Adds the orbit of a slot, in which each image is replaced by its `representative`.
+    pub(super) fn add_represented(&mut self, node: usize, slot: Word, representative: Representative<'_>) {
+        if self.rows[node].get(slot as usize).is_none_or(|row| *row == UNKNOWN) {
+            self.add_orbit(node, slot, representative);
         }
     }
 
@@ -119,18 +135,19 @@ impl<'a> Images<'a> {
     fn row(&mut self, node: usize, slot: Word) -> usize {
         match self.rows[node].get(slot as usize) {
             Some(&row) if row != UNKNOWN => row as usize,
-            Some(_) | None => self.add_orbit(node, slot),
+            Some(_) | None => self.add_orbit(node, slot, &mut |_, image| image),
         }
     }
 
     #[cold]
-    fn add_orbit(&mut self, node: usize, slot: Word) -> usize {
+    fn add_orbit(&mut self, node: usize, slot: Word, representative: Representative<'_>) -> usize {
         let first = self.add(node, slot) as usize;
         let mut end = first;
         while let Some(&(node, slot)) = self.slots.get(end) {
             for exchange in self.exchanges() {
-                let image =
-                    self.add(self.node(node, exchange), self.system.exchanged_word(node, slot, self.pair(exchange)));
+                let there = self.node(node, exchange);
+                let image = representative(there, self.system.exchanged_word(node, slot, self.pair(exchange)));
+                let image = self.add(there, image);
                 self.images.push(image);
                 self.renamed_count += 1;
             }

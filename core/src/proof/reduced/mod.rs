@@ -23,6 +23,8 @@
 //!    read the history, so it has the same runs as a round for all. The early rounds have no property at all.
 //! 6. A state stands for its images, in which interchangeable nodes have changed places. A round counts only after each
 //!    step and each condition that it has used was compared with all its images.
+//! 7. In large graphs, a message is tried only where it looks stale. Elsewhere nothing is assumed about it (`trials`).
+//! 8. A large search also has rounds in which a node is in many volatile states at once. They only add runs (`pools`).
 //!
 //! | file | contains |
 //! |---|---|
@@ -31,6 +33,8 @@
 //! | `novelty` | rounds that only scout the graphs |
 //! | `growth` | handlers that count duplicates, with which the search would never end |
 //! | `classes` | the graph of each node, and the classes of messages that follow from it |
+//! | `trials` | the slots at which a message is tried |
+//! | `pools`, `pooled` | sets of slots with the same storage; the rounds with them, and their turns |
 //! | `words` | slots with inboxes, and their steps |
 //! | `antichain` | the maximal states, and the order in which they are expanded |
 //! | `symmetry`, `images`, `orbits` | the exchanges of nodes; their effect on values; the image that stands for a state |
@@ -49,16 +53,19 @@ mod images;
 mod learning;
 mod novelty;
 mod orbits;
+mod pooled;
+mod pools;
 mod prover;
 mod replay;
 mod round;
 mod scope;
 mod symmetry;
 mod tables;
+mod trials;
 mod words;
 
 pub(crate) use bursts::Bursts;
 pub use guards::Guard;
 pub(crate) use scope::Reduced;
-pub use scope::inspect;
+pub use scope::{Rounds, inspect};
 pub(crate) use tables::Cache;

@@ -20,7 +20,7 @@ pub(super) struct Novelty {
 
 impl Novelty {
     /// Adds the parts of a state. Returns whether one was new.
-    pub(super) fn add(&mut self, words: &Words<'_, '_>, state: &[Word], node_count: usize) -> bool {
+    pub(super) fn add(&mut self, words: &Words<'_>, state: &[Word], node_count: usize) -> bool {
         let left = state[node_count + 1..].iter().copied().fold(0, u32::saturating_add);
         let known_count = self.parts.len();
         for (node, &word) in (0..).zip(&state[..node_count]) {

@@ -53,17 +53,17 @@ impl Orbits {
 
     /// Replaces a state with the image that stands for it, and returns the exchanges that lead there.
     #[inline]
-    pub(super) fn represent(&mut self, words: &mut Words<'_, '_>, state: &mut State) -> Renaming {
+    pub(super) fn represent(&mut self, words: &mut Words<'_>, state: &mut State) -> Renaming {
         if self.exchanges.is_empty() { Renaming::new() } else { self.rename(words, state) }
     }
 
-    fn rename(&mut self, words: &mut Words<'_, '_>, state: &mut State) -> Renaming {
+    fn rename(&mut self, words: &mut Words<'_>, state: &mut State) -> Renaming {
         let node_count = words.tables().node_count();
         let keys = self.keys(words, &state[..node_count]);
         let mut slots = words.slots(state);
         slots.truncate(node_count + 1);
         let mut order = Order { keys, slots, renaming: Renaming::new() };
-        self.sort(words.tables().images(), &mut order);
+        self.sort(words.images(), &mut order);
         self.work += 4 + order.renaming.len() as u64;
         if order.renaming.is_empty() {
             return order.renaming;
@@ -72,7 +72,11 @@ impl Orbits {
         let number = known.unwrap_or_else(|| self.renamings.insert_full(order.renaming.clone()).0) as u32;
         for word in State::from_slice(&state[..node_count]) {
             let (node, image) = *self.words.entry((word, number)).or_insert_with(|| words.image(word, &order.renaming));
-            debug_assert_eq!(words.slot(image), order.slots[node as usize], "a word is renamed like its slot");
+            // Whether keys are symmetric is checked after the round.
+            debug_assert!(
+                words.slot(image) == order.slots[node as usize] || words.has_pools(),
+                "a word is renamed like its slot"
+            );
             state[node as usize] = image;
         }
         if !words.tables().lacks(Guard::RenamedHistory) {
@@ -81,7 +85,7 @@ impl Orbits {
         order.renaming
     }
 
-    fn keys(&mut self, words: &mut Words<'_, '_>, nodes: &[Word]) -> Keys {
+    fn keys(&mut self, words: &mut Words<'_>, nodes: &[Word]) -> Keys {
         let mut keys = Keys::from_elem(0, nodes.len());
         for &word in nodes {
             let row = word as usize * nodes.len()..(word as usize + 1) * nodes.len();

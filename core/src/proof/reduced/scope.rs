@@ -1,7 +1,7 @@
 //! Where the search applies.
 
 use super::guards::Guard;
-use super::prover::{Tuning, prove_with};
+use super::prover::{PoolStart, Tuning, prove_with};
 use crate::engine::{Method, Path, StopReason};
 use crate::proof::{Ledger, Obstacle, Proof, Reduction, ReductionCard, WorkLimit, decidable};
 use crate::system::{Explain, FairnessOverride, Feature, PropertySet};
@@ -42,6 +42,16 @@ impl Reduction for Reduced {
     }
 }
 
+/// For tests: the rounds of a search.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum Rounds {
+    /// Those of a small system: no pools, and every message is tried at every slot.
+    Small,
+    /// Those of a large one: few trials, and pools get the first turn.
+    Large,
+}
+
 /// For tests: runs the search without a guard, and returns its result and its findings. `None` if it does not apply.
 ///
 /// It learns from one walk, verifies nothing in advance, and puts off even small rounds. So small systems take
@@ -50,11 +60,16 @@ pub fn inspect(
     system: &dyn Explain,
     open: PropertySet,
     without: Option<Guard>,
+    rounds: Rounds,
     work_max: u64,
 ) -> Option<(Proof, Vec<(usize, Path)>)> {
     let fairness = FairnessOverride::default();
     let open = open.intersection(decidable(&Reduced, system, fairness).ok()?);
-    let tuning = Tuning { without, walks_max: 1, scouts_max: 0, round_work_min: 1 << 10 };
+    let (trial_work_max, pools) = match rounds {
+        Rounds::Small => (u64::MAX, PoolStart::Never),
+        Rounds::Large => (0, PoolStart::First(work_max / 8)),
+    };
+    let tuning = Tuning { without, walks_max: 1, scouts_max: 0, round_work_min: 1 << 10, trial_work_max, pools };
     let mut limit = WorkLimit::new(work_max);
     let ledger = Ledger::new(system, open, fairness, &mut limit);
     let proof = ledger.run(|ledger| {

@@ -8,7 +8,7 @@ use super::images::Exchange;
 use super::round::Round;
 use crate::engine::StopReason;
 use crate::proof::Ledger;
-use crate::system::{NodeSystem, Preserved, PropertySet, SymmetryVerifier};
+use crate::system::{Irregular, NodeSystem, Preserved, PropertySet, SymmetryVerifier};
 
 /// Why a search with some exchanges ends early.
 pub(super) enum Stop {
@@ -27,6 +27,8 @@ pub(super) struct Symmetry<'a> {
     /// By exchange: its nodes, and the properties that tell them apart.
     exchanges: Vec<([usize; 2], PropertySet)>,
     verifier: Box<dyn SymmetryVerifier + 'a>,
+    /// What it has listed. Rounds with and without pools each need all of it.
+    irregular: Vec<Irregular>,
     without: Option<Guard>,
 }
 
@@ -50,7 +52,7 @@ impl<'a> Symmetry<'a> {
         };
         pairs.retain(keeps_start);
         let exchanges = pairs.into_iter().map(|pair| (pair, PropertySet::EMPTY)).collect();
-        Self { exchanges, verifier: verifier(ledger, Preserved::NodeSteps), without }
+        Self { exchanges, verifier: verifier(ledger, Preserved::NodeSteps), irregular: Vec::new(), without }
     }
 
     /// The nodes of each exchange.
@@ -66,20 +68,24 @@ impl<'a> Symmetry<'a> {
 
     /// Verifies the steps that a round has used so far. Even one without exchanges has used renamed classes.
     ///
-    /// This may find irregular deliveries, so the classes must be inferred again before the round counts.
-    pub(super) fn verify_steps(&mut self, ledger: &mut Ledger<'a>, round: &mut Round<'_, '_>) -> Result<(), Stop> {
+    /// This may find irregular deliveries, so the classes must be inferred again before the round counts. Those in
+    /// pools refute nothing, and the caller must look for them.
+    pub(super) fn verify_steps(&mut self, ledger: &mut Ledger<'a>, round: &mut Round<'_>) -> Result<(), Stop> {
         if self.exchanges.is_empty() || self.without == Some(Guard::SymmetricSteps) {
             return Ok(());
         }
         let pairs = self.pairs();
         let refuted = ledger.verify(&mut *self.verifier, &pairs)?;
         let (_, classes) = round.words().shared();
-        self.verifier.take_irregular().into_iter().for_each(|irregular| classes.add_irregular(irregular));
-        let delivered = || round.words().irregularity().filter(|_| self.without != Some(Guard::IrregularDeliveries));
+        self.irregular.extend(self.verifier.take_irregular());
+        self.irregular.iter().for_each(|irregular| classes.add_irregular(*irregular));
+        let may_refute = !round.words().has_pools() && self.without != Some(Guard::IrregularDeliveries);
+        let delivered = || may_refute.then(|| round.words().irregularity())?;
         let Some(refuted) = refuted.or_else(delivered) else { return Ok(()) };
         self.exchanges.retain(|(pair, _)| *pair != refuted);
         // The next classes need the irregular deliveries under the remaining exchanges.
         self.verifier = verifier(ledger, Preserved::NodeSteps);
+        self.irregular.clear();
         Err(Stop::Asymmetry)
     }
 
@@ -87,7 +93,7 @@ impl<'a> Symmetry<'a> {
     pub(super) fn verify_round(
         &mut self,
         ledger: &mut Ledger<'a>,
-        round: &mut Round<'_, '_>,
+        round: &mut Round<'_>,
         judged: PropertySet,
     ) -> Result<PropertySet, Stop> {
         if round.premises().conditions.is_some() && self.without != Some(Guard::SymmetricRecords) {

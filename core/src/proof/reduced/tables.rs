@@ -5,7 +5,7 @@ use std::ops::Range;
 use super::guards::Guard;
 use super::images::{Exchange, Images, limit_orbit};
 use crate::store::{Numbered, grown};
-use crate::system::{NodeStep, NodeSystem, Receipt, Word};
+use crate::system::{NodeStep, NodeSystem, PropertySet, Receipt, Word};
 
 /// The number of a message that was really sent.
 pub(super) type MessageId = u32;
@@ -30,6 +30,7 @@ pub(super) struct Address {
 }
 
 /// A cache in front of a [`NodeSystem`], for one thread.
+#[derive(Clone)]
 pub(super) struct Tables<'a> {
     system: &'a dyn NodeSystem,
     node_count: usize,
@@ -43,7 +44,7 @@ pub(super) struct Tables<'a> {
 }
 
 /// The contents of the tables of one system.
-#[derive(Default)]
+#[derive(Clone, Default)]
 pub(crate) struct Cache {
     steps: Numbered<NodeStep>,
     /// Lists of steps. Two messages with the same list have the same effects.
@@ -100,8 +101,10 @@ impl<'a> Tables<'a> {
         self.message_images[message_id as usize * self.images.exchanges().len() + usize::from(exchange)]
     }
 
-    pub(super) fn note_facts(&mut self, facts: u32) {
+    /// Notes the facts of a step that a round offers. Returns those that it records for these properties.
+    pub(super) fn take_facts(&mut self, readers: PropertySet, facts: u32) -> Option<u32> {
         self.taken_facts.insert(facts);
+        if readers.is_empty() { None } else { self.system.facts_for(readers, facts) }
     }
 
     pub(super) fn taken_facts(&self) -> Vec<u32> {
@@ -243,6 +246,18 @@ impl<'a> Tables<'a> {
     pub(super) fn receipt(&self, message_id: MessageId) -> Receipt {
         let Address { receiver, message, .. } = self.address(message_id);
         (receiver, message)
+    }
+
+    /// Whether a message does more at a slot than cause an answer. `None` if it was never delivered there.
+    #[inline]
+    pub(super) fn is_effective(&self, node: usize, slot: Word, column: u32) -> Option<bool> {
+        let list =
+            *self.cache.cells[node].get(slot as usize)?.get(1 + column as usize).filter(|list| **list != UNKNOWN)?;
+        Some(self.indices(list).any(|index| !is_answer(self.step(self.step_of(list, index)), slot)))
+    }
+
+    pub(super) fn call_count(&self) -> u64 {
+        self.cache.computed_count
     }
 
     pub(super) fn message_count(&self) -> usize {

@@ -157,7 +157,7 @@ impl Clients {
         let skewed = sender.filter(|_| self.is_server(id)).unwrap_or(id);
         let member = if self.is_skewed && state.phase == 1 { usize::from(skewed) as u64 } else { 0 };
         let role = usize::from(id).min(self.server_count) as u64;
-        let member = if self.twists.skews(id, sender, state.phase, code.into()) { u64::MAX } else { member };
+        let member = if self.twists.is_flawed_call(id, sender, state.phase, code.into()) { u64::MAX } else { member };
         let mut dice = self.dice(&[2, role, state.phase.into(), code.into(), member]);
         match self.is_server(id) {
             true => self.serve(id, state, event, &mut dice, out),

@@ -7,6 +7,7 @@ mod dice;
 mod environments;
 mod history;
 mod peers;
+mod savers;
 #[allow(dead_code, reason = "the other oracles use the rest")]
 #[path = "../../oracles/actors/table.rs"]
 mod table;
@@ -23,6 +24,7 @@ pub use self::dice::Dice;
 pub use self::history::found;
 use self::peers::Peers;
 pub use self::peers::renews_timers;
+use self::savers::Savers;
 pub use self::table::NoParams;
 use self::tables::Probed;
 use self::trios::Trio;
@@ -45,6 +47,9 @@ pub enum Family {
     TwistedTables,
     /// Tiny and always symmetric, with safety properties only.
     TwistedTrios,
+    /// Nodes with saved and volatile state, with safety properties only.
+    Savers,
+    TwistedSavers,
     /// The protocol of [`written`] with this name. It ignores the seed.
     Written(&'static str),
 }
@@ -67,8 +72,14 @@ impl Family {
         Self::TwistedTables,
     ];
 
+    /// Those that are made for the reduced search.
+    pub const OF_SAFETY: [Self; 3] = [Self::TwistedTrios, Self::Savers, Self::TwistedSavers];
+
     pub fn is_twisted(self) -> bool {
-        matches!(self, Self::TwistedPeers | Self::TwistedClients | Self::TwistedTables | Self::TwistedTrios)
+        matches!(
+            self,
+            Self::TwistedPeers | Self::TwistedClients | Self::TwistedTables | Self::TwistedTrios | Self::TwistedSavers
+        )
     }
 
     pub fn draw(self, seed: u64) -> Subject {
@@ -79,6 +90,7 @@ impl Family {
             Self::HarshClients => subject(&draw, Clients::harsher_surroundings),
             Self::Tables | Self::TwistedTables => subject(&draw, Probed::surroundings),
             Self::TwistedTrios => subject(&draw, Trio::surroundings),
+            Self::Savers | Self::TwistedSavers => subject(&draw, Savers::surroundings),
             Self::Written(name) => {
                 let seed = WRITTEN.iter().position(|written| written.name == name).expect("a written protocol");
                 subject(&Draw { seed, written: true, ..draw }, Peers::surroundings)

@@ -148,7 +148,7 @@ impl Peers {
     }
 
     fn handle(&self, id: Id, state: &mut State, event: Event, out: &mut Out<Self>) {
-        if renews_timers(self.seed) {
+        if self.written.map_or(renews_timers(self.seed), |written| written.renews_timers) {
             return self.react(id, state, event, out);
         }
         if let Event::Timer(timer) = event {
@@ -197,7 +197,7 @@ impl Peers {
         };
         let is_blind = matches!(style, Style::Flips | Style::Clock) || style == Style::Bits && sender.is_some();
         let member = if self.is_skewed && before == 2 { usize::from(id) as u64 } else { 0 };
-        let member = if self.twists.skews(id, sender, state.phase, code) { u64::MAX } else { member };
+        let member = if self.twists.is_flawed_call(id, sender, state.phase, code) { u64::MAX } else { member };
         let mut dice = self.dice(&[2, role as u64, if is_blind { 0 } else { before.into() }, code, member]);
         let Some((phase, send_count)) = self.advance(style, before, event, &mut dice) else { return };
         state.phase = phase;

@@ -77,7 +77,7 @@ impl Trio {
     }
 
     fn handle(&self, id: Id, state: &mut Cow<'_, State>, sender: Option<Id>, event: u64, out: &mut Out<Self>) {
-        let is_skewed = self.twists.skews(id, sender, state.phase, event);
+        let is_skewed = self.twists.is_flawed_call(id, sender, state.phase, event);
         let is_known = sender.is_some() && sender == state.peer;
         let mut dice = self.dice(&[2, role(id), state.phase.into(), event, is_known.into(), is_skewed.into()]);
         if state.phase >= 3 || sender.is_some() && dice.percent(40) {

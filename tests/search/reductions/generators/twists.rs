@@ -1,7 +1,16 @@
-//! What any generator can add to its protocols: guards, a history that names nodes, properties about one member, further
-//! faults, and one small flaw in a symmetry that the protocol still declares.
+//! Additions to a random protocol that make a reduction's work harder. They are called *twists*, and any generator can use them.
 //!
-//! Each twist has its own dice, so a new one changes only the protocols that get it.
+//! | twist | what a reduction could get wrong |
+//! |---|---|
+//! | an assumption that blocks steps | it reorders a step past the one that blocks it |
+//! | a history that names nodes | it renames the nodes, and not the history |
+//! | a property about one member | it treats that member like the others |
+//! | a crash, a pause or a partition | it leaves out a fault that matters |
+//! | one [flaw](Flaw) in a symmetry that the protocol still declares | it trusts the declaration |
+//!
+//! For example, a protocol has a hub and the members 1 and 2. Its seed makes member 2 the *outlier*, with the flaw
+//! `Handler`. In phase 1, a timeout then takes member 1 to phase 2, and member 2 to phase 3. A search that swaps the two
+//! unchecked never sees phase 3. It proves the property that forbids that state, and the full search contradicts it.
 
 use quorate::Id;
 use quorate::model::{Assumption, Budget, Condition, Environment, Facts, NoOpDelivery, Node, Property, Protocol};
@@ -9,11 +18,47 @@ use quorate::model::{Assumption, Budget, Condition, Environment, Facts, NoOpDeli
 use super::dice::Dice;
 use super::history::{Beginning, Fact, found};
 
-/// The combinations of readings are divided into twice this many classes. Half of them have an invariant.
+/// A *probe* is an invariant that forbids one class of states, so its verdict says whether a search has reached that class.
 const PROBE_COUNT: u64 = 8;
-/// Without twists, a guard sees whether a node has this phase or a higher one.
+const CLASS_COUNT: u64 = 2 * PROBE_COUNT;
+/// Without twists, an assumption sees whether a node has this phase or a higher one.
 const GUARDED_PHASE: u8 = 6;
+/// Stands for the phase of a node that is down.
+const DOWN: u64 = 9;
+/// The names of the [`assumptions`]. The last two read the history.
 pub const GUARDS: &[&str] = &["some-readings", "first-waits", "named-differ", "named-rests"];
+
+/// These keep the dice of this file apart from those of the generators.
+const SETUP_DICE: u64 = 100;
+const TOPIC_DICE: u64 = 101;
+
+/// What a random number decides. Each topic has its own dice, so a new twist changes only the protocols that get it.
+///
+/// The numbers are arbitrary. Changing one changes the protocols that `WITNESSES` names.
+#[derive(Clone, Copy)]
+enum Topic {
+    FlawedCall = 1,
+    RecordedStep = 2,
+    Environment = 3,
+    StateHash = 4,
+    Reading = 5,
+    AsksForSecond = 6,
+    AsksForOutlier = 7,
+    MixedAssumption = 20,
+    EndlessDelays = 21,
+}
+
+/// What reads a node. Each sees other steps.
+#[derive(Clone, Copy)]
+enum Reader {
+    Property,
+    Assumption,
+    FlawedAssumption,
+}
+
+/// Variants of [`Twists::hash`].
+const ASSUMPTION_HASH: u8 = 1;
+const PROBE_HASH: u8 = 2;
 
 quorate::params! {
     /// Which protocol of a generator.
@@ -37,24 +82,32 @@ pub trait Twistable: Protocol<Params = Draw, History = Beginning> {
     fn phase(&self, node: &Node<'_, Self::Actor>) -> (usize, Option<u8>);
 }
 
-/// The one place that treats the odd member differently.
+/// The one place that treats the outlier differently from the other members.
 #[derive(Clone, Copy, Debug, PartialEq)]
 enum Flaw {
+    /// It handles some events differently.
     Handler,
+    /// Others handle some of its messages differently.
     Sender,
+    /// Other steps of it are recorded.
     Observer,
+    /// The history never records it as the second node.
     Record,
+    /// The history starts with its name.
     InitialHistory,
+    /// The assumption reads something else of it.
     Guard,
 }
 
+/// The twists of one protocol. The default has none.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct Twists {
     is_on: bool,
     seed: u64,
+    /// Whether the history records which nodes take steps.
     names_nodes: bool,
-    /// One of the last two nodes.
-    odd: usize,
+    /// The node that the flaw and some properties single out. It is one of the last two.
+    outlier: usize,
     flaw: Option<Flaw>,
 }
 
@@ -65,63 +118,74 @@ impl Twists {
             return Self::default();
         }
         let seed = draw.seed as u64;
-        let mut dice = Dice::of(&[seed, 100]);
+        let mut dice = Dice::of(&[seed, SETUP_DICE]);
         let flaws = [Handler, Handler, Sender, Sender, Observer, Record, InitialHistory, Guard];
         let flaw = dice.percent(40).then(|| dice.pick(&flaws));
         let names_nodes = dice.percent(40) || matches!(flaw, Some(Observer | Record | InitialHistory));
-        Self { is_on: true, seed, names_nodes, odd: node_count.saturating_sub(dice.pick(&[1, 2])), flaw }
+        let outlier = node_count.saturating_sub(dice.pick(&[1, 2]));
+        Self { is_on: true, seed, names_nodes, outlier, flaw }
     }
 
     pub fn is_on(self) -> bool {
         self.is_on
     }
 
-    fn dice(self, key: &[u64]) -> Dice {
-        Dice::of(&[&[self.seed, 101], key].concat())
+    fn dice(self, topic: Topic, key: &[u64]) -> Dice {
+        Dice::of(&[&[self.seed, TOPIC_DICE, topic as u64], key].concat())
     }
 
-    fn hits(self, flaw: Flaw, id: Id) -> bool {
-        self.flaw == Some(flaw) && usize::from(id) == self.odd
+    fn has_flaw_at(self, flaw: Flaw, id: Id) -> bool {
+        self.flaw == Some(flaw) && usize::from(id) == self.outlier
     }
 
-    /// Whether a handler differs from its images for this event.
-    pub fn skews(self, id: Id, sender: Option<Id>, phase: u8, event: u64) -> bool {
-        let is_odd = self.hits(Flaw::Handler, id) || sender.is_some_and(|sender| self.hits(Flaw::Sender, sender));
-        is_odd && phase > 0 && self.dice(&[1, phase.into(), event]).percent(35)
+    /// Whether this call of a handler must differ from the same call with other members.
+    pub fn is_flawed_call(self, id: Id, sender: Option<Id>, phase: u8, event: u64) -> bool {
+        let involves_outlier =
+            self.has_flaw_at(Flaw::Handler, id) || sender.is_some_and(|sender| self.has_flaw_at(Flaw::Sender, sender));
+        // A flaw in the first phase would be too easy to find.
+        involves_outlier && phase > 0 && self.dice(Topic::FlawedCall, &[phase.into(), event]).percent(35)
     }
 
+    /// The initial history.
     pub fn history(self) -> Beginning {
         Beginning {
-            nodes: Vec::from_iter((self.flaw == Some(Flaw::InitialHistory)).then(|| self.odd.into())),
-            never_second: (self.flaw == Some(Flaw::Record)).then_some(self.odd),
+            nodes: Vec::from_iter((self.flaw == Some(Flaw::InitialHistory)).then(|| self.outlier.into())),
+            never_second: (self.flaw == Some(Flaw::Record)).then_some(self.outlier),
             ..Beginning::default()
         }
     }
 
-    /// Records the node of some changes of phase, and of some crashes.
+    /// Records the node of some changes of phase, and of some crashes. `phases` are those before and after the step.
     pub fn observe(self, id: Id, phases: [Option<u8>; 2], facts: &mut Facts<Fact>) {
-        let ([Some(before), after], true) = (phases, self.names_nodes) else { return };
-        let mut dice = self.dice(&[2, before.into(), after.map_or(9, u64::from), self.hits(Flaw::Observer, id).into()]);
-        let is_fact = after != Some(before) && dice.percent(if after.is_some() { 50 } else { 10 });
-        facts.extend(is_fact.then_some(Fact::Node(id)));
+        let [Some(before), after] = phases else { return };
+        if !self.names_nodes || after == Some(before) {
+            return;
+        }
+        let step = [before.into(), after.map_or(DOWN, u64::from), self.has_flaw_at(Flaw::Observer, id).into()];
+        if self.dice(Topic::RecordedStep, &step).percent(if after.is_some() { 50 } else { 10 }) {
+            facts.push(Fact::Node(id));
+        }
     }
 
+    /// Adds at most one assumption and one kind of fault.
     pub fn environment(self, mut environment: Environment) -> Environment {
         if !self.is_on {
             return environment;
         }
-        let mut dice = self.dice(&[3]);
-        let is_guarded = dice.percent(55) || self.flaw == Some(Flaw::Guard);
-        let guard = dice.pick(&GUARDS[..if self.names_nodes { 3 } else { 2 }]);
-        let guard = if self.names_nodes && self.dice(&[20]).percent(20) { GUARDS[3] } else { guard };
-        environment.assume.extend(is_guarded.then(|| guard.to_owned()));
+        let mut dice = self.dice(Topic::Environment, &[]);
+        let assumes = dice.percent(55) || self.flaw == Some(Flaw::Guard);
+        let mut assumption = dice.pick(&GUARDS[..if self.names_nodes { 3 } else { 2 }]);
+        if self.names_nodes && self.dice(Topic::MixedAssumption, &[]).percent(20) {
+            assumption = "named-rests";
+        }
+        environment.assume.extend(assumes.then(|| assumption.to_owned()));
         match dice.below(10) {
             0 | 1 => environment.crashes.total = Budget::AtMost(dice.pick(&[1, 1, 2])),
             2 => environment.pauses.total = Budget::AtMost(1),
             3 => environment.partitions.total = Budget::AtMost(1),
             _ => {}
         }
-        if self.dice(&[21]).percent(30) {
+        if self.dice(Topic::EndlessDelays, &[]).percent(30) {
             environment.pauses.resume &= !environment.pauses.total.allows_any();
             environment.partitions.heal &= !environment.partitions.total.allows_any();
         }
@@ -129,36 +193,42 @@ impl Twists {
         environment
     }
 
-    /// A number that depends on what each role shows.
-    fn digest(self, salt: u64, read: &[Reading]) -> u64 {
-        let of_node = |(role, shown): &Reading| self.dice(&[4, salt, *role as u64, (*shown).into()]).next();
-        Dice::of(&[read.iter().map(of_node).fold(0, u64::wrapping_add)]).next()
+    /// One of several hashes of a state. It is a sum over the nodes, so swapping two members does not change it.
+    fn hash(self, variant: u8, readings: &[Reading]) -> u64 {
+        let of_node =
+            |it: &Reading| self.dice(Topic::StateHash, &[variant.into(), it.role as u64, it.value.into()]).next();
+        Dice::of(&[readings.iter().map(of_node).fold(0, u64::wrapping_add)]).next()
     }
 }
 
-/// The role of a node, and a number below 3. Many steps leave it as it is, and so do many crashes.
-type Reading = (usize, u8);
+/// What a condition reads of a node.
+#[derive(Clone, Copy, PartialEq, Eq, Hash)]
+struct Reading {
+    role: usize,
+    /// 0 at the start, and then 0, 1 or 2, depending on the phase. So many steps and crashes leave it as it is.
+    value: u8,
+}
 
-fn reading<P: Twistable>(protocol: &P, node: &Node<'_, P::Actor>, salt: u64) -> Reading {
+fn read<P: Twistable>(protocol: &P, node: &Node<'_, P::Actor>, reader: Reader) -> Reading {
     let (role, phase) = protocol.phase(node);
-    let mut dice = protocol.twists().dice(&[5, salt, role as u64, phase.map_or(9, u64::from)]);
-    (role, if phase == Some(0) { 0 } else { dice.pick(&[0, 0, 1, 2]) })
+    let mut dice = protocol.twists().dice(Topic::Reading, &[reader as u64, role as u64, phase.map_or(DOWN, u64::from)]);
+    Reading { role, value: if phase == Some(0) { 0 } else { dice.pick(&[0, 0, 1, 2]) } }
 }
 
-fn shown<P: Twistable>(protocol: &P, node: &Node<'_, P::Actor>) -> Reading {
-    reading(protocol, node, 0)
+fn for_property<P: Twistable>(protocol: &P, node: &Node<'_, P::Actor>) -> Reading {
+    read(protocol, node, Reader::Property)
 }
 
-/// Guards see other steps than properties do.
-fn guarded<P: Twistable>(protocol: &P, node: &Node<'_, P::Actor>) -> Reading {
+fn for_assumption<P: Twistable>(protocol: &P, node: &Node<'_, P::Actor>) -> Reading {
     if !protocol.twists().is_on {
         let (role, phase) = protocol.phase(node);
-        return (role, u8::from(phase >= Some(GUARDED_PHASE)));
+        return Reading { role, value: u8::from(phase >= Some(GUARDED_PHASE)) };
     }
-    reading(protocol, node, 1 + u64::from(protocol.twists().hits(Flaw::Guard, node.id)))
+    let is_flawed = protocol.twists().has_flaw_at(Flaw::Guard, node.id);
+    read(protocol, node, if is_flawed { Reader::FlawedAssumption } else { Reader::Assumption })
 }
 
-fn repeats(history: &Beginning) -> bool {
+fn names_one_node_twice(history: &Beginning) -> bool {
     matches!(history.nodes[..], [first, second] if first == second)
 }
 
@@ -166,65 +236,65 @@ fn first_named<P>(_: &P, history: &Beginning) -> Option<Id> {
     history.nodes.first().copied()
 }
 
-fn shown_by(read: &[Reading], node: Option<Id>) -> Option<u8> {
-    node.map(|node| read[usize::from(node)].1)
+fn value_of(readings: &[Reading], node: Option<Id>) -> Option<u8> {
+    node.map(|node| readings[usize::from(node)].value)
 }
 
+/// The assumptions that [`GUARDS`] names. Each condition describes the states that are ruled out.
 pub fn assumptions<P: Twistable>() -> Vec<Assumption<P>> {
-    let has_moved = |read: &[Reading]| read.iter().any(|(_, shown)| *shown > 0);
-    let broken = [
-        Condition::by_nodes(guarded, move |it: &P, read| {
-            found(has_moved(read) && it.twists().digest(1, read) % 100 < 35)
+    let has_moved = |readings: &[Reading]| readings.iter().any(|it| it.value > 0);
+    let ruled_out = [
+        // About a third of the states, but never the initial one.
+        Condition::by_nodes(for_assumption, move |it: &P, readings| {
+            found(has_moved(readings) && it.twists().hash(ASSUMPTION_HASH, readings) % 100 < 35)
         }),
         // As in "a lease expires only while no client works".
-        Condition::by_nodes(guarded, move |_: &P, read| found(has_moved(&read[..1]) && has_moved(&read[1..]))),
-        Condition::by_history(|_: &P, history| found(repeats(history))),
-        Condition::by_nodes_and_history(guarded, first_named, |_: &P, read, named| {
-            found(shown_by(read, *named) == Some(1))
+        Condition::by_nodes(for_assumption, move |_: &P, readings| {
+            found(has_moved(&readings[..1]) && has_moved(&readings[1..]))
+        }),
+        Condition::by_history(|_: &P, history| found(names_one_node_twice(history))),
+        Condition::by_nodes_and_history(for_assumption, first_named, |_: &P, readings, named| {
+            found(value_of(readings, *named) == Some(1))
         }),
     ];
-    GUARDS.iter().zip(broken).map(|(name, broken)| Assumption::new(name, "", broken)).collect()
+    GUARDS.iter().zip(ruled_out).map(|(name, condition)| Assumption::new(name, "", condition)).collect()
 }
 
 /// The word before a hyphen names a group, which is chosen and searched together.
 pub fn properties<P: Twistable>() -> Vec<Property<P>> {
-    let is_odd_alone = |it: &P, read: &[Reading]| {
-        let (role, shown) = read[it.twists().odd];
-        shown > 0 && read.iter().filter(|other| **other == (role, shown)).count() == 1
+    let is_outlier_alone = |it: &P, readings: &[Reading]| {
+        let own = readings[it.twists().outlier];
+        found(own.value > 0 && readings.iter().filter(|other| **other == own).count() == 1)
     };
     let mut properties = vec![
-        Property::always("named-twice", "").by_history(|_: &P, history| found(repeats(history))),
+        Property::always("named-twice", "").by_history(|_: &P, history| found(names_one_node_twice(history))),
         Property::sometimes("named-two", "")
-            .by_history(|_: &P, history| found(history.nodes.len() == 2 && !repeats(history))),
+            .by_history(|_: &P, history| found(history.nodes.len() == 2 && !names_one_node_twice(history))),
         Property::eventually("named-any", "").by_history(|_: &P, history| found(history.nodes.is_empty())),
-        // These tell the odd member from the others.
+        // These are about the outlier, so they are not symmetric.
         Property::always("second-named", "")
-            .by_history(|it: &P, history| found(history.nodes.get(1) == Some(&it.twists().odd.into()))),
-        Property::always("member-alone", "").by_nodes(shown, move |it, read| found(is_odd_alone(it, read))),
-        Property::eventually("member-moves", "").by_nodes(shown, |it: &P, read| found(read[it.twists().odd].1 == 0)),
+            .by_history(|it: &P, history| found(history.nodes.get(1) == Some(&it.twists().outlier.into()))),
+        Property::always("member-alone", "").by_nodes(for_property, is_outlier_alone),
+        Property::eventually("member-moves", "")
+            .by_nodes(for_property, |it: &P, readings| found(readings[it.twists().outlier].value == 0)),
     ];
     for class in 0..PROBE_COUNT {
-        let is_there = move |it: &P, read: &[Reading]| found(it.twists().digest(2, read) % (2 * PROBE_COUNT) == class);
-        properties.push(Property::always(&format!("probe-{class}"), "").by_nodes(shown, is_there));
+        let is_there =
+            move |it: &P, readings: &[Reading]| found(it.twists().hash(PROBE_HASH, readings) % CLASS_COUNT == class);
+        properties.push(Property::always(&format!("probe-{class}"), "").by_nodes(for_property, is_there));
     }
-    // These read the nodes and the history.
+    // For these probes, the class also depends on the node that the history names first.
     for class in 0..PROBE_COUNT {
-        let is_there = move |it: &P, read: &[Reading], named: &Option<Id>| {
-            found(
-                shown_by(read, *named)
-                    .is_some_and(|shown| it.twists().digest(shown.into(), read) % (2 * PROBE_COUNT) == class),
-            )
+        let is_there = move |it: &P, readings: &[Reading], named: &Option<Id>| {
+            found(it.twists().hash(value_of(readings, *named)?, readings) % CLASS_COUNT == class)
         };
-        properties.push(Property::always(&format!("both-named-{class}"), "").by_nodes_and_history(
-            shown,
-            first_named,
-            is_there,
-        ));
+        let probe = Property::always(&format!("both-named-{class}"), "");
+        properties.push(probe.by_nodes_and_history(for_property, first_named, is_there));
     }
     for goal in [Property::no_deadlock("named-rests", ""), Property::leads_to("named-moves", "")] {
-        properties.push(
-            goal.by_nodes_and_history(shown, first_named, |_, read, named| found(shown_by(read, *named) == Some(0))),
-        );
+        properties.push(goal.by_nodes_and_history(for_property, first_named, |_, readings, named| {
+            found(value_of(readings, *named) == Some(0))
+        }));
     }
     properties
 }
@@ -234,8 +304,8 @@ pub fn chosen_properties<P: Twistable>(protocol: &P) -> Vec<String> {
     let twists = protocol.twists();
     let is_chosen = |name: &String| match name.split('-').next() {
         Some("named" | "both") => twists.names_nodes,
-        Some("second") => twists.names_nodes && twists.dice(&[6]).percent(30),
-        Some("member") => twists.is_on && twists.dice(&[7]).percent(30),
+        Some("second") => twists.names_nodes && twists.dice(Topic::AsksForSecond, &[]).percent(30),
+        Some("member") => twists.is_on && twists.dice(Topic::AsksForOutlier, &[]).percent(30),
         Some("probe") => twists.is_on,
         _ => true,
     };

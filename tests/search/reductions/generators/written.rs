@@ -7,6 +7,8 @@ use quorate::{Actor, Id, Out};
 
 pub struct Written {
     pub name: &'static str,
+    /// Whether setting a running timer reaches the cluster, which then need not fire it.
+    pub renews_timers: bool,
     /// Changes an unordered network without faults.
     pub adjust: fn(&mut Environment),
     /// By node.
@@ -23,6 +25,7 @@ pub const WRITTEN: &[Written] = &[
     // The answer to a request that is dead by the time it is sent could have come before the timer.
     Written {
         name: "late-answer",
+        renews_timers: false,
         adjust: |_| {},
         roles: &[0, 1, 2],
         rows: &["0 start > 0 t0; 0 t0 > 1; 0 m0 > 2", "0 m0 > 0 a:0", "0 start > 0 t0; 0 t0 > 1 b:0"],
@@ -30,6 +33,7 @@ pub const WRITTEN: &[Written] = &[
     // Two sends before the first delivery count as one.
     Written {
         name: "two-sends",
+        renews_timers: false,
         adjust: |it| it.network = NetworkKind::Duplicating,
         roles: &[0, 1],
         rows: &["0 m0 > 2; 2 m0 > 3", "0 start > 0 a:0 choose; 0 c0 > 1 a:0; 0 c1 > 1 a:0"],
@@ -37,6 +41,7 @@ pub const WRITTEN: &[Written] = &[
     // Only one order of two timers passes through phase 2.
     Written {
         name: "passing-phase",
+        renews_timers: false,
         adjust: |_| {},
         roles: &[0],
         rows: &[
@@ -46,6 +51,7 @@ pub const WRITTEN: &[Written] = &[
     // Only one order of two timers cancels a third, so only there can that one be put off forever.
     Written {
         name: "cancelled-timer",
+        renews_timers: false,
         adjust: |it| it.network = NetworkKind::Duplicating,
         roles: &[0, 1],
         rows: &[
@@ -57,6 +63,7 @@ pub const WRITTEN: &[Written] = &[
     // Two members pass a token forever. The timer of each fires, but always in the same place of the stored state.
     Written {
         name: "token",
+        renews_timers: false,
         adjust: |_| {},
         roles: &[0, 1, 1],
         rows: &["0 m0 > 1 reply:1", "0 start > 2 a:0 t0; 2 m1 > 1; 1 t0 > 2 t0 b:1; 2 t0 > 3"],
@@ -64,6 +71,7 @@ pub const WRITTEN: &[Written] = &[
     // A choice is disabled only while its single option is blocked, and a timer adds another.
     Written {
         name: "blocked-option",
+        renews_timers: false,
         adjust: guard_in_order,
         roles: &[0, 1, 2],
         rows: &[
@@ -76,6 +84,7 @@ pub const WRITTEN: &[Written] = &[
     // A message and a timer commute at one member, and not at the other.
     Written {
         name: "odd-order",
+        renews_timers: false,
         adjust: guard_in_order,
         roles: &[0, 1, 1],
         rows: &[
@@ -86,11 +95,31 @@ pub const WRITTEN: &[Written] = &[
     // Two steps of the hub send the same message, and a receiver can block only the earlier one.
     Written {
         name: "blocked-broadcast",
+        renews_timers: false,
         adjust: guard_in_order,
         roles: &[0, 1, 1],
         rows: &[
             "0 start > 0 choose; 0 c0 > 6 b:0; 0 c1 > 1; 1 m0 > 3; 3 m0 > 4 b:0",
             "0 start > 0 t0; 0 t0 > 6 a:0; 6 m0 > 7",
+        ],
+    },
+    // Heartbeats set a timer again and again, so it need not fire.
+    Written {
+        name: "heartbeat",
+        renews_timers: true,
+        adjust: |_| {},
+        roles: &[0, 1],
+        rows: &["0 start > 2 t0; 2 m0 > 2 t0 reply:0; 2 t0 > 1", "0 start > 0 a:0; 0 m0 > 0 reply:0"],
+    },
+    // Answers set a timer again, but only that timer asks for further ones.
+    Written {
+        name: "polling",
+        renews_timers: true,
+        adjust: |_| {},
+        roles: &[0, 1],
+        rows: &[
+            "0 start > 2 t0 b:0; 2 t0 > 2 b:0; 2 m0 > 2 t0; 2 m1 > 1",
+            "0 start > 0 t0; 0 m0 > 0 reply:0; 0 t0 > 1; 1 m0 > 1 reply:1",
         ],
     },
 ];
