@@ -242,12 +242,14 @@ fn difference(
     }
 }
 
-/// Whether a property holds that a check leaves undecided because of its reductions. That is no failure: a later
-/// version of a protocol may read less in its conditions, and the reductions then preserve more.
+/// Whether a property is decided, and not violated, that a check leaves undecided because of its reductions or its search.
+/// That is no failure: a later version of a protocol may read less in its conditions, and these then decide more.
 pub(super) fn is_proof_despite_reductions(check: &CheckRequest, failure: &Failure) -> bool {
     let is_limited = check.limits.states.is_some() || check.limits.depth.is_some();
     let is_proof = matches!(failure, Failure::Decided { verdict: Verdict::Holds, .. });
-    is_proof && check.reductions.stale_messages && !is_limited
+    let is_harmless = matches!(failure, Failure::Decided { verdict, .. } if *verdict != Verdict::Violated);
+    let names_reduction = matches!(check.method, Some(Method::Reduced | Method::Commuting | Method::Decoupled));
+    (is_proof && check.reductions.stale_messages || is_harmless && names_reduction) && !is_limited
 }
 
 /// Returns a failure unless the counterexample contains the steps of `shape` in order.

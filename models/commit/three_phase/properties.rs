@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use quorate::Id;
-use quorate::model::{Cause, Facts, History, Node, Property, Step, World};
+use quorate::model::{Cause, Facts, History, Node, Property, Step};
 use quorate::system::Evidence;
 use serde::Serialize;
 
@@ -144,14 +144,20 @@ fn find(readings: &[Reading], is: impl Fn(&Reading) -> bool) -> Option<Id> {
 /// finds a committable participant commits.
 fn committable_valid() -> Property<ThreePhase> {
     let property = "No node is committable before all participants have voted Yes";
-    Property::always("committable-valid", property).by_world(|_: &ThreePhase, world| {
-        let ledger = &world.history.ledger;
-        let unwilling = ledger.silent.iter().chain(&ledger.refused).next()?;
-        let is_committable =
-            |node: &&Node<'_, ThreePhaseActor>| node.storage.is_some_and(|log| log.phase == Phase::Committable);
-        let id = world.nodes.iter().find(is_committable)?.id;
-        Some(Evidence::new(format!("{id:?} is committable, but {unwilling:?} has not consented")))
-    })
+    Property::always("committable-valid", property).by_nodes_and_history(
+        |protocol, node| read(protocol, node).phase == Phase::Committable,
+        first_unwilling,
+        |_, committable, unwilling| {
+            let unwilling = (*unwilling)?;
+            let id = Id::from(committable.iter().position(|is_committable| *is_committable)?);
+            Some(Evidence::new(format!("{id:?} is committable, but {unwilling:?} has not consented")))
+        },
+    )
+}
+
+/// A participant that has not voted Yes, or has also voted No.
+fn first_unwilling(_: &ThreePhase, history: &Ledger) -> Option<Id> {
+    history.ledger.silent.iter().chain(&history.ledger.refused).next().copied()
 }
 
 /// [S81], theorem 1, condition 2, and property NB of [BHG] 7.5: no node may commit while a live node is uncertain. This
@@ -185,10 +191,6 @@ fn all_commit() -> Property<ThreePhase> {
     })
 }
 
-fn readings(protocol: &ThreePhase, world: &World<'_, ThreePhase>) -> Vec<Reading> {
-    world.nodes.iter().map(|node| read(protocol, node)).collect()
-}
-
 /// Whether at least one participant is up, and all that are up have this outcome.
 fn living_participants(readings: &[Reading], decided: impl Fn(Option<Outcome>) -> bool) -> bool {
     let mut living = readings[COORDINATOR + 1..].iter().filter(|node| node.live).peekable();
@@ -196,11 +198,13 @@ fn living_participants(readings: &[Reading], decided: impl Fn(Option<Outcome>) -
 }
 
 fn abort_after_no() -> Property<ThreePhase> {
-    Property::sometimes("abort-after-no", "All participants abort after a No").by_world(|_: &ThreePhase, world| {
-        let no = world.history.ledger.excuse == Some(Excuse::No);
-        let all = world.nodes.iter().all(|node| ThreePhase::logged(node) == Some(Outcome::Abort));
-        (no && all).then(|| Evidence::new("all have aborted, since one voted No"))
-    })
+    Property::sometimes("abort-after-no", "All participants abort after a No").by_nodes_and_history(
+        |_: &ThreePhase, node| ThreePhase::logged(node) == Some(Outcome::Abort),
+        |_, history| history.ledger.excuse == Some(Excuse::No),
+        |_, aborted, is_refused| {
+            (*is_refused && !aborted.contains(&false)).then(|| Evidence::new("all have aborted, since one voted No"))
+        },
+    )
 }
 
 /// Whether the coordinator has left no outcome and all participants that are up have this one.
@@ -222,19 +226,25 @@ fn commit_by_termination() -> Property<ThreePhase> {
 fn abort_by_termination() -> Property<ThreePhase> {
     let property =
         "All participants voted Yes, and all that are up abort, since the coordinator crashed before it decided";
-    Property::sometimes("abort-by-termination", property).by_world(|protocol: &ThreePhase, world| {
-        let votes = &world.history.ledger;
-        let all_willing = votes.silent.is_empty() && votes.refused.is_empty();
-        let reached = all_willing && terminated(&readings(protocol, world), Outcome::Abort);
-        reached.then(|| Evidence::new("all participants voted Yes, and all that are up have aborted"))
-    })
+    Property::sometimes("abort-by-termination", property).by_nodes_and_history(
+        read,
+        first_unwilling,
+        |_, readings, unwilling| {
+            let reached = unwilling.is_none() && terminated(readings, Outcome::Abort);
+            reached.then(|| Evidence::new("all participants voted Yes, and all that are up have aborted"))
+        },
+    )
 }
 
 fn backup_crashes() -> Property<ThreePhase> {
     let property = "All participants that are up decide, although a backup crashed before it decided";
-    Property::sometimes("backup-crashes", property).by_world(|protocol: &ThreePhase, world| {
-        let all = living_participants(&readings(protocol, world), |decided| decided.is_some());
-        let sentence = "all participants that are up have decided after a backup had crashed";
-        (world.history.backup_lost && all).then(|| Evidence::new(sentence))
-    })
+    Property::sometimes("backup-crashes", property).by_nodes_and_history(
+        read,
+        |_, history| history.backup_lost,
+        |_, readings, backup_lost| {
+            let all = living_participants(readings, |decided| decided.is_some());
+            let sentence = "all participants that are up have decided after a backup had crashed";
+            (*backup_lost && all).then(|| Evidence::new(sentence))
+        },
+    )
 }

@@ -222,10 +222,6 @@ fn every_participant(logs: &[Option<Outcome>], outcome: Outcome) -> bool {
     logs.iter().enumerate().all(|(ix, log)| ix == COORDINATOR || *log == Some(outcome))
 }
 
-fn all_logs(world: &World<'_, TwoPhase>) -> Vec<Option<Outcome>> {
-    world.nodes.iter().map(TwoPhase::logged).collect()
-}
-
 fn all_commit() -> Property<TwoPhase> {
     Property::sometimes("all-commit", "All participants commit").by_nodes(
         |_: &TwoPhase, node| TwoPhase::logged(node),
@@ -234,19 +230,26 @@ fn all_commit() -> Property<TwoPhase> {
 }
 
 fn all_abort(name: &str, about: &str, excuse: Excuse) -> Property<TwoPhase> {
-    Property::sometimes(name, about).by_world(move |_: &TwoPhase, world| {
-        let reached = world.history.excuse == Some(excuse) && every_participant(&all_logs(world), Outcome::Abort);
-        reached.then(|| Evidence::new(format!("all participants have aborted; the first reason was {excuse:?}")))
-    })
+    Property::sometimes(name, about).by_nodes_and_history(
+        |_: &TwoPhase, node| TwoPhase::logged(node),
+        move |_, history| history.excuse == Some(excuse),
+        move |_, logs, is_excused| {
+            let reached = *is_excused && every_participant(logs, Outcome::Abort);
+            reached.then(|| Evidence::new(format!("all participants have aborted; the first reason was {excuse:?}")))
+        },
+    )
 }
 
 fn commit_after_restart() -> Property<TwoPhase> {
     Property::sometimes("commit-after-restart", "All participants commit after the coordinator crashed and restarted")
-        .by_world(|_: &TwoPhase, world| {
-            let restarted = world.history.excuse == Some(Excuse::Restart);
-            let reached = restarted && every_participant(&all_logs(world), Outcome::Commit);
-            reached.then(|| Evidence::new("all participants have committed after a restart of the coordinator"))
-        })
+        .by_nodes_and_history(
+            |_: &TwoPhase, node| TwoPhase::logged(node),
+            |_, history| history.excuse == Some(Excuse::Restart),
+            |_, logs, has_restarted| {
+                let reached = *has_restarted && every_participant(logs, Outcome::Commit);
+                reached.then(|| Evidence::new("all participants have committed after a restart of the coordinator"))
+            },
+        )
 }
 
 fn prepared_alone() -> Property<TwoPhase> {

@@ -147,8 +147,42 @@ fn the_reduced_search_uses_symmetry_by_itself_and_crashes_add_few_states() {
 #[test]
 fn a_limit_on_the_reduced_search_keeps_the_proofs_of_cheap_properties() {
     let words = "multi-paxos -p replicas=5 --property executed-chosen --property linearizable --search reduced";
-    let check = report("cheap-first", &format!("{words} --max-states 150000"));
+    let check = report("cheap-first", &format!("{words} --max-states 11000"));
     assert_eq!([0, 1].map(|ix| check["properties"][ix]["verdict"].clone()), ["undecided", "holds"]);
+}
+
+/// Without pools it has over 6,000 states.
+#[test]
+fn the_volatile_states_of_a_coordinator_are_pooled() {
+    let words = "two-phase-commit -p participants=5 --crashes 1 --property agreement --search reduced";
+    assert_check(&format!("{words} --max-states 2000"), 0, &["holds"]);
+}
+
+#[test]
+fn the_reductions_decide_the_properties_of_the_commit_protocols() {
+    for words in [
+        "three-phase-commit --property committable-valid --search reduced",
+        "two-phase-commit --crashes 1 --property commit-after-restart --search reduced",
+        "two-phase-commit --crashes 1 --property all-decide --search commuting",
+    ] {
+        assert_check(words, 0, &[]);
+    }
+}
+
+#[test]
+fn a_spec_may_expect_less_of_a_reduction_than_it_decides() {
+    let empty = Empty::new("decides-more");
+    let spec = r#"
+        protocol = "two-phase-commit"
+        [[check]]
+        name = "a"
+        search = "reduced"
+        faults = { crashes = 1 }
+        expect = { commit-after-restart = "undecided" }
+    "#;
+    std::fs::write(empty.0.join("a.toml"), spec).unwrap();
+    let (code, out, err) = empty.run(&["check", "a.toml"]);
+    assert_eq!(code, Some(0), "{out}{err}");
 }
 
 #[test]
