@@ -107,12 +107,12 @@ impl CheckResult {
             });
         }
         if is_proved(&outcome.properties, &outcome.decisions) {
-            outcome.warnings.extend(
-                hints.idealisations().iter().map(|it| Warning::Idealised {
-                    premise: it.premise.to_owned(),
-                    command: command(entry, it.options),
-                }),
-            );
+            // Without its deviations, the command would answer another question.
+            let deviations = String::from_iter(check.instance.deviations.iter().flat_map(|it| [" --deviation ", it]));
+            outcome.warnings.extend(hints.idealisations().iter().map(|it| Warning::Idealised {
+                premise: it.premise.to_owned(),
+                command: command(entry, it.options) + &deviations,
+            }));
         }
         let is_violated = (0..outcome.properties.len()).any(|ix| outcome.verdict(ix) == Verdict::Violated);
         // The reason is about the first violation, which need not be that of a named property.

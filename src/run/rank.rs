@@ -64,7 +64,7 @@ impl Rank {
 /// the protocol declares them. Inner invariants come last.
 pub(crate) fn by_importance(check: &CheckRequest, entry: Option<&dyn Entry>, cards: &[PropertyCard]) -> Vec<usize> {
     let hints = entry.map(|entry| entry.hints(&check.instance)).unwrap_or_default();
-    let deviations = entry.into_iter().flat_map(|entry| entry.deviations());
+    let deviations = entry.into_iter().flat_map(Entry::deviations);
     let active = deviations.filter(|card| check.instance.deviations.iter().any(|name| name == card.name));
     let aims = Vec::from_iter(active.filter_map(|card| card.breaks));
     let mut order = Vec::from_iter(0..cards.len());

@@ -208,7 +208,12 @@ quorate::protocol! {
         }
 
         fn hints(params: &Self::Params, environment: &Environment) -> Hints {
-            Hints::default()
+            let mut hints = Hints::default();
+            if environment.crashes.total.allows_any() && environment.crashes.restart {
+                let with_recovery = "quorate check quorum-commit --crashes 1";
+                hints = hints.progress_assumes("non-blocking", "no crashed node rejoins", with_recovery);
+            }
+            hints
                 .without_recovery()
                 .secondary(&["committable-valid", "concurrency-set"])
                 .assumes_if(params.detector == Detector::Perfect, "no live node is ever suspected", "-p detector=none")
