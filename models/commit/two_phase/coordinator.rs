@@ -113,8 +113,8 @@ impl Coordinator {
         match log {
             None => self.begin(out),
             Some(Record::Start) => self.presume(out),
-            Some(Record::Commit) => self.take_up(Outcome::Commit, out),
-            Some(Record::Abort) => self.take_up(Outcome::Abort, out),
+            Some(Record::Commit) => self.resend_outcome(Outcome::Commit, out),
+            Some(Record::Abort) => self.resend_outcome(Outcome::Abort, out),
             Some(Record::End) => CoordinatorState::Ended,
             Some(Record::Begun | Record::Prepared) => unreachable!("only participants write them"),
         }
@@ -166,7 +166,7 @@ impl Coordinator {
             }
             out.save(Record::of(outcome));
         }
-        self.tell(outcome, self.participants.clone(), out)
+        self.send_outcome(outcome, self.participants.clone(), out)
     }
 
     /// The write of the commit record has ended. If it is in doubt, the transaction may be committed, so the
@@ -174,10 +174,10 @@ impl Coordinator {
     fn finish_commit(&self, write: SaveCompletion<Record>, out: &mut Out<Commands>) -> CoordinatorState {
         let all = self.participants.clone();
         match write.finish(out) {
-            SaveOutcome::Done => self.tell(Outcome::Commit, all, out),
-            _ if self.breaks(Deviation::IgnoreSaveError) => self.tell(Outcome::Commit, all, out),
+            SaveOutcome::Done => self.send_outcome(Outcome::Commit, all, out),
+            _ if self.breaks(Deviation::IgnoreSaveError) => self.send_outcome(Outcome::Commit, all, out),
             SaveOutcome::Failed => self.decide(Outcome::Abort, out),
-            SaveOutcome::InDoubt if self.breaks(Deviation::AbortInDoubt) => self.tell(Outcome::Abort, all, out),
+            SaveOutcome::InDoubt if self.breaks(Deviation::AbortInDoubt) => self.send_outcome(Outcome::Abort, all, out),
             SaveOutcome::InDoubt => self.start(write.read_back().copied().or(Some(Record::Start)), out),
         }
     }
@@ -190,13 +190,13 @@ impl Coordinator {
 
     /// A coordinator that restarts and finds its outcome resends it: it does not know which participants have it
     /// ([G78]).
-    fn take_up(&self, outcome: Outcome, out: &mut Out<Commands>) -> CoordinatorState {
+    fn resend_outcome(&self, outcome: Outcome, out: &mut Out<Commands>) -> CoordinatorState {
         let receivers =
             if self.breaks(Deviation::SilentRecovery) { BTreeSet::new() } else { self.participants.clone() };
-        self.tell(outcome, receivers, out)
+        self.send_outcome(outcome, receivers, out)
     }
 
-    fn tell(&self, outcome: Outcome, receivers: BTreeSet<Id>, out: &mut Out<Commands>) -> CoordinatorState {
+    fn send_outcome(&self, outcome: Outcome, receivers: BTreeSet<Id>, out: &mut Out<Commands>) -> CoordinatorState {
         let (unacked, resends_left) = (self.participants.clone(), self.sizes.resends);
         self.multicast(CoordinatorState::Decided { outcome, unsent: receivers, unacked, resends_left }, out)
     }
@@ -242,7 +242,7 @@ impl Coordinator {
             out.broadcast(&*unsent, &msg);
             unsent.clear();
         }
-        send_on(&mut state, out);
+        continue_multicast(&mut state, out);
         state
     }
 }
@@ -253,11 +253,11 @@ fn send_next(state: &mut CoordinatorState, to: Id, out: &mut Out<Commands>) {
         unsent.remove(&to);
         out.send(to, msg);
     }
-    send_on(state, out);
+    continue_multicast(state, out);
 }
 
 /// Offers the choice of the next receiver. After the last send, starts the timer for the replies.
-fn send_on(state: &mut CoordinatorState, out: &mut Out<Commands>) {
+fn continue_multicast(state: &mut CoordinatorState, out: &mut Out<Commands>) {
     let unsent = state.sending().map(|(unsent, _)| unsent.clone()).unwrap_or_default();
     let wait = match state {
         CoordinatorState::Voting { .. } => Some(Overdue::Votes),

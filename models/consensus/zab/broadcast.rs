@@ -25,7 +25,7 @@ impl Server {
         history.push(txn);
         for (follower, learner) in learners.iter_mut() {
             if matches!(learner.progress, Progress::Syncing | Progress::Synced(_)) {
-                self.tell(*follower, learner, Body::Propose(txn), out);
+                self.send_packet(*follower, learner, Body::Propose(txn), out);
             }
         }
         if self.breaks(Deviation::ReplyEarly) {
@@ -67,7 +67,7 @@ impl Server {
         let Some(count) = (me.delivered + 1..=me.durable.history.len()).rev().find(is_due) else { return };
         for (follower, learner) in learners.iter_mut() {
             if matches!(learner.progress, Progress::Synced(_)) {
-                self.tell(*follower, learner, Body::Commit(count), out);
+                self.send_packet(*follower, learner, Body::Commit(count), out);
             }
         }
         self.deliver_and_reply(me, count, out);

@@ -35,7 +35,7 @@ impl Server {
         for (follower, learner) in learners.iter_mut() {
             if matches!(learner.progress, Progress::Connected(_)) {
                 learner.progress = Progress::Asked;
-                self.tell(*follower, learner, Body::NewEpoch(epoch), out);
+                self.send_packet(*follower, learner, Body::NewEpoch(epoch), out);
             }
         }
         self.choose_history(me, out);
@@ -95,7 +95,7 @@ impl Server {
             if matches!(learner.progress, Progress::Accepted { .. }) {
                 learner.progress = Progress::Syncing;
                 let history = me.durable.history.clone();
-                self.tell(*follower, learner, Body::NewLeader { epoch: *epoch, history }, out);
+                self.send_packet(*follower, learner, Body::NewLeader { epoch: *epoch, history }, out);
             }
         }
         self.establish(me, out);
@@ -145,7 +145,7 @@ impl Server {
         learner.progress = Progress::Synced(count);
         match phase {
             Phase::Broadcast => {
-                self.tell(src, learner, Body::CommitLeader(me.delivered), out);
+                self.send_packet(src, learner, Body::CommitLeader(me.delivered), out);
                 self.advance(me, out);
             }
             Phase::Discovery | Phase::Synchronization => self.establish(me, out),
@@ -166,7 +166,7 @@ impl Server {
         }
         for (follower, learner) in learners.iter_mut() {
             if matches!(learner.progress, Progress::Synced(_)) {
-                self.tell(*follower, learner, Body::CommitLeader(count), out);
+                self.send_packet(*follower, learner, Body::CommitLeader(count), out);
             }
         }
         self.deliver_and_reply(me, count, out);

@@ -177,7 +177,7 @@ impl Server {
     }
 
     /// Sends a packet to a follower.
-    pub(super) fn tell(&self, follower: Id, learner: &mut Learner, body: Body, out: &mut Out<Commands>) {
+    pub(super) fn send_packet(&self, follower: Id, learner: &mut Learner, body: Body, out: &mut Out<Commands>) {
         out.send(follower, Msg::Packet { link: learner.link, seq: learner.sent, body });
         learner.sent += 1;
     }

@@ -9,10 +9,10 @@ use std::ops::ControlFlow::{self, Break, Continue};
 use rustc_hash::FxHashSet;
 use smallvec::SmallVec;
 
-use super::known_waits::Outlook;
+use super::known_waits::LookAheadResult;
 use super::liveness::instance;
 use super::moves::{Delivery, Move, read_moves};
-use super::prospects::{Edge, State, Vertex};
+use super::wait_outcomes::{Edge, State, Vertex};
 use super::{Shortcut, Steps};
 use crate::cluster::rules::message_of;
 use crate::model::LookAhead;
@@ -43,7 +43,7 @@ impl<'a> Wait<'a> {
     pub(super) fn can_be_answered(mut self, state: &[Word], successors: &mut Successors) -> bool {
         let mut key = SmallVec::<[Word; 16]>::from_slice(state);
         key.extend([self.node as Word, self.timer]);
-        if let Some(Outlook { is_possible, ahead_count }) = self.steps.known_waits.get(&key) {
+        if let Some(LookAheadResult { is_possible, ahead_count }) = self.steps.known_waits.get(&key) {
             successors.note_ahead(ahead_count as usize);
             return is_possible;
         }
@@ -53,7 +53,7 @@ impl<'a> Wait<'a> {
             (LookAhead::Whole | LookAhead::Loops, _) => self.search_all(state),
         };
         successors.note_ahead(self.ahead_count);
-        self.steps.known_waits.insert(&key, Outlook { is_possible, ahead_count: self.ahead_count as u32 });
+        self.steps.known_waits.insert(&key, LookAheadResult { is_possible, ahead_count: self.ahead_count as u32 });
         is_possible
     }
 
@@ -90,18 +90,18 @@ impl<'a> Wait<'a> {
     /// Like [`search`](Self::search), in all states ahead.
     fn search_all(&mut self, state: &[Word]) -> bool {
         let steps = self.steps;
-        let Some(prospect) = steps.prospects.of((self.node, self.timer), state, |here| self.vertex(here)) else {
+        let Some(outcome) = steps.wait_outcomes.of((self.node, self.timer), state, |here| self.vertex(here)) else {
             steps.shortcuts.add(Shortcut::PresumedAnswer);
             return true;
         };
-        let is_starved = prospect.is_starved && steps.rules().look_ahead() == LookAhead::Loops;
-        !is_starved && (prospect.can_end || prospect.can_settle && self.exchange(state) != Continue(None))
+        let is_starved = outcome.is_starved && steps.rules().look_ahead() == LookAhead::Loops;
+        !is_starved && (outcome.can_end || outcome.can_settle && self.exchange(state) != Continue(None))
     }
 
     fn vertex(&mut self, state: &[Word]) -> Vertex<State> {
         let steps = self.steps;
         let mut vertex = Vertex::default();
-        vertex.prospect.can_settle = self.exchange(state) == Continue(None);
+        vertex.outcome.can_settle = self.exchange(state) == Continue(None);
         for node in 0..steps.rules().node_count() {
             for (step, own) in steps.moves_with_instances(node, state[node]) {
                 let is_ordinary = is_ordinary(&step);
@@ -111,14 +111,14 @@ impl<'a> Wait<'a> {
                 }
                 match self.follow(node, &step, state) {
                     Continue(None) => continue,
-                    Break(()) => vertex.prospect.can_end |= is_ordinary,
+                    Break(()) => vertex.outcome.can_end |= is_ordinary,
                     Continue(Some(to)) => {
                         let renewed = steps.renewed_by(node, &step, state[node]);
-                        let meets = renewed.map(|timer| instance(StepKind::Timeout, node, timer)).chain([own]);
-                        vertex.edges.push(Edge { to, is_ordinary, meets: meets.collect() });
+                        let taken = renewed.map(|timer| instance(StepKind::Timeout, node, timer)).chain([own]);
+                        vertex.edges.push(Edge { to, is_ordinary, taken: taken.collect() });
                     }
                 }
-                vertex.owed.extend(self.out.goes_on().then_some(own));
+                vertex.enabled.extend(self.out.goes_on().then_some(own));
             }
         }
         vertex

@@ -16,11 +16,11 @@ const SHARD_COUNT: usize = 32;
 const SHARD_ENTRIES_MAX: usize = 7 << 10;
 
 /// Most keys are inline, because a large search fills and clears each shard many times.
-type Shard = FxHashMap<SmallVec<[Word; 12]>, Outlook>;
+type Shard = FxHashMap<SmallVec<[Word; 12]>, LookAheadResult>;
 
 /// The result of one look-ahead.
 #[derive(Clone, Copy)]
-pub(super) struct Outlook {
+pub(super) struct LookAheadResult {
     pub(super) is_possible: bool,
     /// The states that it has found, if it has ended at its limit.
     pub(super) ahead_count: u32,
@@ -31,16 +31,16 @@ pub(super) struct Outlook {
 pub(super) struct KnownWaits([Mutex<Shard>; SHARD_COUNT]);
 
 impl KnownWaits {
-    pub(super) fn get(&self, key: &[Word]) -> Option<Outlook> {
+    pub(super) fn get(&self, key: &[Word]) -> Option<LookAheadResult> {
         self.shard(key).get(key).copied()
     }
 
-    pub(super) fn insert(&self, key: &[Word], outlook: Outlook) {
+    pub(super) fn insert(&self, key: &[Word], result: LookAheadResult) {
         let mut shard = self.shard(key);
         if shard.len() >= SHARD_ENTRIES_MAX {
             shard.clear();
         }
-        shard.insert(SmallVec::from_slice(key), outlook);
+        shard.insert(SmallVec::from_slice(key), result);
     }
 
     /// A table uses the lowest and the highest bits of a hash, so the shard comes from others.

@@ -11,19 +11,19 @@ mod known_waits;
 mod labels;
 mod liveness;
 mod moves;
-mod prospects;
 mod repeats;
 mod rows;
 mod shortcuts;
 mod timeouts;
 mod transitions;
+mod wait_outcomes;
 
 pub(crate) use self::global::GlobalStep;
 use self::known_waits::KnownWaits;
 pub(crate) use self::moves::{Delivery, Move, corrupted, read_moves};
-use self::prospects::Prospects;
 pub(crate) use self::shortcuts::{Shortcut, TakenShortcuts};
 pub(crate) use self::transitions::Step;
+use self::wait_outcomes::WaitOutcomes;
 use super::judge::Judge;
 use super::nodes::NodeGraphs;
 use super::rules::{Layout, Rules};
@@ -38,7 +38,7 @@ pub(crate) struct Steps {
     /// By node, word and move: which message, timer or choice the move is about.
     instances: Vec<Table<Box<[u32]>>>,
     shortcuts: TakenShortcuts,
-    prospects: Prospects,
+    wait_outcomes: WaitOutcomes,
     known_waits: KnownWaits,
 }
 
@@ -48,7 +48,7 @@ impl Steps {
             instances: (0..judge.rules().node_count()).map(|_| Table::default()).collect(),
             judge,
             shortcuts: TakenShortcuts::default(),
-            prospects: Prospects::default(),
+            wait_outcomes: WaitOutcomes::default(),
             known_waits: KnownWaits::default(),
         }
     }

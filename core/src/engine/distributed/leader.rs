@@ -43,7 +43,7 @@ impl<'a> Leader<'a> {
             for blocks in blocks.chunks(MESSAGE_BLOCKS) {
                 leader.order(&Order::Fill { is_frontier }, &message::encode_blocks(blocks));
                 leader.replies()?;
-                (space.room.poll)()?;
+                (space.resources.poll)()?;
             }
         }
         Ok(leader)
@@ -129,7 +129,7 @@ impl<'a> Leader<'a> {
             let replies = self.replies()?;
             for (_, data) in &replies {
                 let mut fetched = message::decode_blocks(data, space.packing.limb_count);
-                store(&mut fetched, space.room.disk)?;
+                store(&mut fetched, space.resources.disk)?;
                 blocks.extend(fetched);
             }
             if !replies.iter().any(|(reply, _)| reply.has_more) {

@@ -37,7 +37,7 @@ impl<'a> Member<'a> {
         space.share = Share { process_ix: link.process_ix(), process_count: link.process_count() };
         Self {
             link,
-            poll: space.room.poll,
+            poll: space.resources.poll,
             dictionary: Dictionary::new(space.system.word_count()),
             maxima: vec![0; space.system.word_count()],
             frontier: Level::new(&space.packing, Vec::new()),

@@ -10,7 +10,7 @@ use super::super::halt::Halt;
 use super::super::key::Share;
 use super::super::level::Level;
 use super::super::progress::Frontier;
-use super::super::space::{Room, Space};
+use super::super::space::{Space, SpaceResources};
 use super::member::{BATCH, Member, disagreement};
 use super::message::{self, Definition, LEADER, Link, MESSAGE_BLOCKS, Order, Reply};
 use crate::memory::Meter;
@@ -48,7 +48,7 @@ pub fn serve(link: &dyn Link, allowance: Allowance<'_>, build: Build<'_>) -> Res
         system.restore_tables(&message::decode_words(&tables)).map_err(Halt::of_peer)?;
         drop(tables);
         let disk = allowance.disk.map(ScratchFile::new).transpose()?;
-        let room = Room { memory: &memory, disk: disk.as_ref(), poll };
+        let room = SpaceResources { memory: &memory, disk: disk.as_ref(), poll };
         let mut space = Space::new(&*system, room, Share::ALL, Arc::new(packing));
         Worker { member: Member::new(link, &mut space), space, open: NOTHING }.run()
     };
@@ -92,7 +92,7 @@ impl Worker<'_> {
 
     fn reply(&self, mut reply: Reply, data: &[u8]) {
         let Self { space, member, .. } = self;
-        let (memory, memory_bytes) = (space.room.memory, space.effort().bytes());
+        let (memory, memory_bytes) = (space.resources.memory, space.effort().bytes());
         reply.frontier =
             Frontier { expanded: 0, next: space.next_count(), memory_bytes, disk_bytes: space.disk_bytes() };
         reply.is_out_of_memory = memory_bytes > memory.limit_bytes() || memory.is_exhausted();

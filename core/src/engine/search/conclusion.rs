@@ -43,7 +43,8 @@ impl<'a> Search<'a> {
         self.leader = None;
         self.space.drop_set();
         // The graph of states may need all the memory.
-        if let Some(others) = self.others.filter(|_| ended == Ended::Complete && self.space.room.memory.is_half_used())
+        if let Some(others) =
+            self.others.filter(|_| ended == Ended::Complete && self.space.resources.memory.is_half_used())
         {
             others.evict();
         }
@@ -253,7 +254,7 @@ impl<'a> Search<'a> {
         let bytes = (graph_bytes + self.system.table_bytes()) as u64;
         // The graph takes the place of the levels that nothing else holds.
         let freed: usize = levels.iter().filter(|level| Arc::strong_count(level) == 1).map(|level| level.bytes()).sum();
-        let memory = self.space.room.memory;
+        let memory = self.space.resources.memory;
         if bytes > memory.limit_bytes() || !memory.has_room_for(graph_bytes - freed) {
             return Err(StopReason::Memory);
         }
@@ -267,7 +268,7 @@ impl<'a> Search<'a> {
             progress: self.progress,
             statistics: &self.statistics,
             limits: Limits { time: self.time_limit, ..self.settings.limits },
-            memory: self.space.room.memory,
+            memory: self.space.resources.memory,
             started: self.started,
             bytes,
         }

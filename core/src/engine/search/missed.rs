@@ -114,7 +114,7 @@ impl<'a> Search<'a> {
         // Always compute paths, so that lengths do not depend on whether they are shown.
         let paths = Paths::Violations;
         let settings = Settings { stop_when: StopWhen::AllFound(wanted), limits, paths, ..self.settings.clone() };
-        let mut search = Search::new(system, &settings, self.progress, self.space.room);
+        let mut search = Search::new(system, &settings, self.progress, self.space.resources);
         search.begin();
         // All searches share the time limit.
         search.started = self.started;

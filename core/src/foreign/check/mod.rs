@@ -20,8 +20,8 @@ use self::space::Searched;
 pub(super) use self::space::{Space, TypedSpace};
 use super::opaque::kind_of;
 use crate::engine::{
-    Decisions, Elsewhere, Ended, Limits, Path, Paths, Settings, Silent, Statistics, StopReason, StopWhen, Verdict,
-    decide, decide_beside,
+    DecidedByOthers, Decisions, Ended, Limits, Path, Paths, Settings, Silent, Statistics, StopReason, StopWhen,
+    Verdict, decide, decide_beside,
 };
 use crate::refusal::{Breakdown, Refusal};
 use crate::running::attempt;
@@ -149,10 +149,10 @@ fn search(
     let before_level = |statistics: &Statistics, unfound: PropertySet| {
         monitor.reach_level(statistics);
         if space.is_misled() || is_finished(PropertySet::of(cards.len(), |ix| !unfound.contains(ix))) {
-            return Elsewhere { cleared: PropertySet::ALL, ..Elsewhere::default() };
+            return DecidedByOthers { cleared: PropertySet::ALL, ..DecidedByOthers::default() };
         }
         space.prepare_level();
-        Elsewhere::default()
+        DecidedByOthers::default()
     };
     loop {
         match space.initial().len() {

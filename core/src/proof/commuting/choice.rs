@@ -46,7 +46,7 @@ impl Reduced {
 }
 
 /// What a row means to the other nodes.
-struct Outlook {
+struct RowEffects {
     row: Rc<Row>,
     /// All that the node may send.
     sends: SetId,
@@ -83,14 +83,14 @@ pub(super) struct Chooser {
     diamonds: Diamonds,
     /// By [key](Network::key): the index of its outlook.
     places: Vec<Option<u32>>,
-    outlooks: Vec<Outlook>,
+    row_effects: Vec<RowEffects>,
     candidates: Vec<Candidate>,
 }
 
 impl Chooser {
     pub(super) fn new(scope: Scope) -> Self {
         let (harmless, diamonds) = (Harmless::new(scope.in_states, scope.speculated), Diamonds::new(scope.goals));
-        Self { scope, harmless, diamonds, places: Vec::new(), outlooks: Vec::new(), candidates: Vec::new() }
+        Self { scope, harmless, diamonds, places: Vec::new(), row_effects: Vec::new(), candidates: Vec::new() }
     }
 
     /// The fewest moves that stand for all. `None` if the state must be fully expanded.
@@ -108,9 +108,9 @@ impl Chooser {
             places.push(known.unwrap_or_else(|| self.new_outlook(network, state, node)) as usize);
         }
         let (mut best, mut threats, mut sends) = (None::<Reduced>, Bits::default(), Bits::default());
-        places.iter().for_each(|place| threats.unite(&self.outlooks[*place].threats));
+        places.iter().for_each(|place| threats.unite(&self.row_effects[*place].threats));
         for (node, &place) in places.iter().enumerate() {
-            let Outlook { row, may_lead, disturbing, .. } = &self.outlooks[place];
+            let RowEffects { row, may_lead, disturbing, .. } = &self.row_effects[place];
             if *may_lead == Some(false) || disturbing.iter().any(|message| threats.contains(*message)) {
                 continue;
             }
@@ -119,7 +119,7 @@ impl Chooser {
             let moves =
                 if network.graphs.is_up(row.slot) { 0 } else { row.moves.len().saturating_sub(1) }..row.moves.len();
             if is_better(network, state, (&row, &moves), best.as_ref())
-                && is_isolated(network, &mut self.outlooks[place], node, &threats)
+                && is_isolated(network, &mut self.row_effects[place], node, &threats)
                 && self.may_lead(network, conditions, place)
                 && leads_on(network, state, &row.moves[moves.clone()])
                 && best.insert(Reduced::new(network, state, row, moves)).count == 1
@@ -127,16 +127,16 @@ impl Chooser {
                 return best;
             }
         }
-        places.iter().for_each(|place| sends.unite(network.futures.set(self.outlooks[*place].sends)));
+        places.iter().for_each(|place| sends.unite(network.futures.set(self.row_effects[*place].sends)));
         for (node, &place) in places.iter().enumerate() {
-            let known = self.outlooks[place].candidates.clone();
+            let known = self.row_effects[place].candidates.clone();
             for index in known.unwrap_or_else(|| self.new_candidates(&network.graphs, place)) {
                 let moves = match &self.candidates[index] {
                     Candidate { blocked: Blocked::Always, .. } => continue,
                     Candidate { blocked: Blocked::By(message), .. } if sends.contains(*message) => continue,
                     Candidate { moves, .. } => moves.start as usize..moves.end as usize,
                 };
-                let row = Rc::clone(&self.outlooks[place].row);
+                let row = Rc::clone(&self.row_effects[place].row);
                 if is_better(network, state, (&row, &moves), best.as_ref())
                     && self.commutes(&mut network.graphs, conditions, (node, &row), index, &sends)
                     && leads_on(network, state, &row.moves[moves.clone()])
@@ -152,7 +152,7 @@ impl Chooser {
     /// Adds the outlook of a node, and returns its index.
     fn new_outlook(&mut self, network: &mut Network<'_>, state: &[Word], node: usize) -> u32 {
         let (key, place) =
-            (network.key(state, node), u32::try_from(self.outlooks.len()).expect("fewer than 2^32 rows"));
+            (network.key(state, node), u32::try_from(self.row_effects.len()).expect("fewer than 2^32 rows"));
         let (row, mut threats) = (network.row(state, node), Bits::default());
         let Network { graphs, futures, .. } = network;
         let sends = futures.sends(graphs, row.slot, row.may_crash);
@@ -163,25 +163,32 @@ impl Chooser {
             }
         }
         let may_lead = row.moves.iter().all(Move::is_fault).then_some(false);
-        self.outlooks.push(Outlook { row, sends, threats, may_lead, disturbing: SmallVec::new(), candidates: None });
+        self.row_effects.push(RowEffects {
+            row,
+            sends,
+            threats,
+            may_lead,
+            disturbing: SmallVec::new(),
+            candidates: None,
+        });
         *grown(&mut self.places, key, || None).insert(place)
     }
 
     /// Whether no property sees the order of the moves of a row, and one of them is a key.
     fn may_lead(&mut self, network: &mut Network<'_>, conditions: &mut Conditions<'_>, place: usize) -> bool {
-        let outlook = &mut self.outlooks[place];
-        let (graphs, moves) = (&mut network.graphs, &outlook.row.moves);
-        let may_lead = outlook.may_lead.unwrap_or_else(|| {
+        let effects = &mut self.row_effects[place];
+        let (graphs, moves) = (&mut network.graphs, &effects.row.moves);
+        let may_lead = effects.may_lead.unwrap_or_else(|| {
             let mut keys = moves.iter().filter(|key| !key.is_fault()).filter_map(|key| key.step);
             moves.iter().filter_map(|step| step.step).all(|step| is_unseen(graphs, self.scope, step))
                 && keys.any(|step| self.harmless.is_harmless(graphs, conditions, step))
         });
-        *outlook.may_lead.insert(may_lead)
+        *effects.may_lead.insert(may_lead)
     }
 
     /// Adds the candidates of an outlook, and returns their indices.
     fn new_candidates(&mut self, graphs: &Graphs<'_>, place: usize) -> Range<usize> {
-        let (row, start) = (&self.outlooks[place].row, self.candidates.len());
+        let (row, start) = (&self.row_effects[place].row, self.candidates.len());
         let may_commute = graphs.is_up(row.slot) && (!row.may_crash || graphs.lacks(Guard::Crashes));
         let keys = row.moves.iter().enumerate().filter(|(_, key)| may_commute && !key.is_fault());
         let candidates = keys.filter_map(|(first, &Move { event, step, .. })| {
@@ -190,7 +197,7 @@ impl Chooser {
             Some(Candidate { event, step, moves: first as u32..end as u32, blocked: Blocked::Unknown })
         });
         self.candidates.extend(candidates);
-        self.outlooks[place].candidates.insert(start..self.candidates.len()).clone()
+        self.row_effects[place].candidates.insert(start..self.candidates.len()).clone()
     }
 
     /// Whether a candidate commutes with all that can come before it. The nodes may still send `sends`.
@@ -248,7 +255,8 @@ impl Chooser {
 
     /// An estimate of the bytes in use.
     pub(super) fn bytes(&self) -> usize {
-        let lists = size_of_val(&self.places[..]) + size_of_val(&self.outlooks[..]) + size_of_val(&self.candidates[..]);
+        let lists =
+            size_of_val(&self.places[..]) + size_of_val(&self.row_effects[..]) + size_of_val(&self.candidates[..]);
         lists + self.diamonds.bytes()
     }
 }
@@ -287,15 +295,15 @@ fn is_unseen(graphs: &Graphs<'_>, scope: Scope, step: StepId) -> bool {
 }
 
 /// Whether none of the `threats` would add a move to a node.
-fn is_isolated(network: &mut Network<'_>, outlook: &mut Outlook, node: usize, threats: &Bits) -> bool {
-    let row = &*outlook.row;
+fn is_isolated(network: &mut Network<'_>, effects: &mut RowEffects, node: usize, threats: &Bits) -> bool {
+    let row = &*effects.row;
     if !network.graphs.is_up(row.slot) {
         return true;
     }
     let dropped = network.futures.dropped(&network.graphs, (row.slot, row.may_crash));
     let threats = threats.intersection(network.graphs.messages_to(node)).without(dropped);
     let disturbing = threats.iter().find(|it| !waits(&network.graphs, row, *it) && !is_dropped(network, row, *it));
-    outlook.disturbing.extend(disturbing);
+    effects.disturbing.extend(disturbing);
     disturbing.is_none()
 }
 

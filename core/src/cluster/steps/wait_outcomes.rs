@@ -19,7 +19,7 @@ pub(super) type State = SmallVec<[Word; 12]>;
 
 /// What the steps from a state can do to a wait.
 #[derive(Clone, Copy, Default)]
-pub(super) struct Prospect {
+pub(super) struct WaitOutcome {
     /// Ordinary steps can end it.
     pub(super) can_end: bool,
     /// They can lead to a state in which no message between its nodes can arrive.
@@ -32,9 +32,9 @@ pub(super) struct Prospect {
 #[derive(Default)]
 pub(super) struct Vertex<T> {
     /// What this state and its own steps show.
-    pub(super) prospect: Prospect,
+    pub(super) outcome: WaitOutcome,
     /// The instances that fairness demands, also those that end the wait.
-    pub(super) owed: Vec<FairInstance>,
+    pub(super) enabled: Vec<FairInstance>,
     pub(super) edges: Vec<Edge<T>>,
 }
 
@@ -43,54 +43,54 @@ pub(super) struct Edge<T> {
     /// Any other step can prolong a wait, and no answer may depend on it.
     pub(super) is_ordinary: bool,
     /// Its own instance, and the timers that it sets again.
-    pub(super) meets: SmallVec<[FairInstance; 1]>,
+    pub(super) taken: SmallVec<[FairInstance; 1]>,
 }
 
 #[derive(Default)]
-pub(super) struct Prospects(Mutex<Known>);
+pub(super) struct WaitOutcomes(Mutex<Known>);
 
 #[derive(Default)]
 struct Known {
     /// By node and timer, and by state.
-    of_timers: FxHashMap<(usize, u32), FxHashMap<State, Prospect>>,
+    of_timers: FxHashMap<(usize, u32), FxHashMap<State, WaitOutcome>>,
     state_count: usize,
 }
 
-impl Prospects {
+impl WaitOutcomes {
     /// `None` at the limit. No search follows that one, so a state never gets two results.
     pub(super) fn of(
         &self,
         timer: (usize, u32),
         start: &[Word],
         mut expand: impl FnMut(&[Word]) -> Vertex<State>,
-    ) -> Option<Prospect> {
+    ) -> Option<WaitOutcome> {
         let Known { of_timers, state_count } = &mut *self.0.lock().unwrap_or_else(PoisonError::into_inner);
         let known = of_timers.entry(timer).or_default();
-        if let Some(prospect) = known.get(start) {
-            return Some(*prospect);
+        if let Some(outcome) = known.get(start) {
+            return Some(*outcome);
         }
         let mut states = IndexSet::<State, FxBuildHasher>::from_iter([State::from_slice(start)]);
         let mut graph = Vec::new();
         while let Some(state) = states.get_index(graph.len()) {
-            if let Some(&prospect) = known.get(state) {
-                graph.push(Vertex { prospect, ..Vertex::default() });
+            if let Some(&outcome) = known.get(state) {
+                graph.push(Vertex { outcome, ..Vertex::default() });
                 continue;
             }
             *state_count += 1;
             if *state_count > STATES_MAX {
                 return None;
             }
-            let Vertex { prospect, owed, edges } = expand(state);
+            let Vertex { outcome, enabled, edges } = expand(state);
             let number =
-                |Edge { to, is_ordinary, meets }| Edge { to: states.insert_full(to).0 as u32, is_ordinary, meets };
-            graph.push(Vertex { prospect, owed, edges: edges.into_iter().map(number).collect() });
+                |Edge { to, is_ordinary, taken }| Edge { to: states.insert_full(to).0 as u32, is_ordinary, taken };
+            graph.push(Vertex { outcome, enabled, edges: edges.into_iter().map(number).collect() });
         }
         spread(&mut graph);
         mark_loops(&mut graph);
         for (state, vertex) in states.into_iter().zip(&graph) {
-            known.entry(state).or_insert(vertex.prospect);
+            known.entry(state).or_insert(vertex.outcome);
         }
-        Some(graph[0].prospect)
+        Some(graph[0].outcome)
     }
 }
 
@@ -101,28 +101,28 @@ fn components(graph: &[Vertex<u32>], is_followed: fn(&Edge<u32>) -> bool) -> Vec
     Components::new(graph.len()).among(&all, targets, |_| true)
 }
 
-/// Gives each state the prospects of those that ordinary steps reach from it.
+/// Gives each state the outcomes of those that ordinary steps reach from it.
 fn spread(graph: &mut [Vertex<u32>]) {
     for members in components(graph, |edge| edge.is_ordinary) {
         let edges = members.iter().flat_map(|member| &graph[*member as usize].edges);
-        let mut joint = Prospect::default();
+        let mut joint = WaitOutcome::default();
         for state in edges.filter(|edge| edge.is_ordinary).map(|edge| &edge.to).chain(&members) {
-            joint.can_end |= graph[*state as usize].prospect.can_end;
-            joint.can_settle |= graph[*state as usize].prospect.can_settle;
+            joint.can_end |= graph[*state as usize].outcome.can_end;
+            joint.can_settle |= graph[*state as usize].outcome.can_settle;
         }
-        members.iter().for_each(|member| graph[*member as usize].prospect = joint);
+        members.iter().for_each(|member| graph[*member as usize].outcome = joint);
     }
 }
 
-/// A component has a fair loop unless some instance is owed in all its states, and met by none of its steps.
+/// A component has a fair loop unless some instance is enabled in all its states, and taken by none of its steps.
 fn mark_loops(graph: &mut [Vertex<u32>]) {
     for mut members in components(graph, |_| true) {
         members.sort_unstable();
-        let mut neglected = graph[members[0] as usize].owed.clone();
-        for Vertex { owed, edges, .. } in members.iter().map(|member| &graph[*member as usize]) {
+        let mut neglected = graph[members[0] as usize].enabled.clone();
+        for Vertex { enabled, edges, .. } in members.iter().map(|member| &graph[*member as usize]) {
             let inner = || edges.iter().filter(|edge| members.binary_search(&edge.to).is_ok());
-            neglected.retain(|it| owed.contains(it) && !inner().any(|edge| edge.meets.contains(it)));
+            neglected.retain(|it| enabled.contains(it) && !inner().any(|edge| edge.taken.contains(it)));
         }
-        members.iter().for_each(|member| graph[*member as usize].prospect.is_starved = neglected.is_empty());
+        members.iter().for_each(|member| graph[*member as usize].outcome.is_starved = neglected.is_empty());
     }
 }
