@@ -8,7 +8,7 @@
 #![allow(unreachable_pub, missing_docs, reason = "nothing of a bench is public")]
 
 #[allow(dead_code, reason = "two-phase commit is only tested")]
-#[path = "../tests/short/twins.rs"]
+#[path = "../tests/protocol_macro/twins.rs"]
 mod twins;
 
 use quorate::cli::Session;

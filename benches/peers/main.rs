@@ -10,7 +10,7 @@
 
 mod measure;
 #[allow(dead_code, unreachable_pub, reason = "the tests use more of it")]
-#[path = "../../tests/search/peers/mod.rs"]
+#[path = "../../tests/search_oracles/peers/mod.rs"]
 mod peers;
 mod rounds;
 mod spin;

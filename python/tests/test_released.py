@@ -26,51 +26,51 @@ class Released(Case):
         self.assertEqual(resumed["statistics"]["widths"], widths)
 
     def test_a_model_with_handlers(self):
-        self.assert_opens("9f4498df")
+        self.assert_opens("0.2")
 
     def test_a_model_on_a_store(self):
-        self.assert_opens("e6f1fd72")
+        self.assert_opens("0.3")
 
     def test_a_model_with_several_tasks_and_sql_sessions(self):
-        self.assert_opens("4372359c/tasks")
+        self.assert_opens("0.4/tasks")
 
     def test_a_model_that_writes_several_rows(self):
-        self.assert_opens("4372359c/rows")
+        self.assert_opens("0.4/rows")
 
     def test_a_model_with_a_clock(self):
-        self.assert_opens("4372359c/clock")
+        self.assert_opens("0.4/clock")
 
     def test_a_model_with_zookeeper(self):
-        self.assert_opens("4372359c/zookeeper")
+        self.assert_opens("0.4/zookeeper")
 
     def test_a_model_with_a_connection(self):
-        self.assert_opens("4372359c/connection")
+        self.assert_opens("0.4/connection")
 
     def test_the_same_models_from_release_0_5(self):
         outer = self.folder
         for name in ("tasks", "rows", "clock", "zookeeper", "connection"):
             with self.subTest(name):
                 self.folder = outer / name
-                self.assert_opens(f"2dc55670/{name}")
+                self.assert_opens(f"0.5/{name}")
 
     def test_the_locks_of_release_0_5_pass(self):
-        self.copy_release("2dc55670/locked")
+        self.copy_release("0.5/locked")
         self.quorate("check clock.toml connections.toml expiry.toml sessions.toml", 0)
 
     def test_a_checkpoint_with_former_names_can_be_resumed_twice(self):
-        self.copy_release("4372359c/tasks")
+        self.copy_release("0.4/tasks")
         self.quorate("check model.py --resume saved --max-states 200", 3)
         self.quorate("check model.py --resume saved --trace-dir runs", 1)
         self.quorate(f"replay {next(self.folder.glob('runs/*.json'))} --load model.py", 0, "confirmed")
 
     def test_a_checkpoint_that_cannot_be_continued_stays_whole(self):
-        self.copy_release("4372359c/zookeeper")
+        self.copy_release("0.4/zookeeper")
         files = {it: it.read_bytes() for it in self.folder.glob("saved/*/*")}
         self.quorate("check model.py --resume saved --search full --max-states 3", 3, "stays as it is")
         self.assertEqual({it: it.read_bytes() for it in self.folder.glob("saved/*/*")}, files)
 
     def test_locks_pass_until_the_model_changes(self):
-        self.copy_release("4372359c/locked")
+        self.copy_release("0.4/locked")
         self.quorate("check clock.toml", 0)
         for name in ("connections", "expiry", "sessions"):
             self.quorate(f"check {name}.toml", 0, "has the counts of quorate 0.4")

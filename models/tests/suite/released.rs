@@ -8,7 +8,7 @@ use quorate_test_support::root;
 #[test]
 fn a_trace_with_the_former_names_of_tasks_is_confirmed() {
     register_stores(quorate_stores::python::answer);
-    let folder = root().join("python/tests/released/4372359c/tasks");
+    let folder = root().join("python/tests/released/0.4/tasks");
     let entry = Loader::default().load(&folder.join("model.py")).unwrap().entry().unwrap();
     let mut trace = Trace::parse(&std::fs::read_to_string(folder.join("trace.json")).unwrap(), "trace.json").unwrap();
     let system = entry.build(&trace.instance).unwrap();

@@ -11,9 +11,9 @@ from support import PYTHON, Case  # noqa: E402
 
 class StoredFormats(Case):
     def test_a_spec_its_share_and_its_trace(self):
-        self.assert_opens("e6f1fd72")
-        self.assert_opens("4372359c")
-        self.assert_opens("2dc55670")
+        self.assert_opens("0.3")
+        self.assert_opens("0.4")
+        self.assert_opens("0.5")
 
     def assert_opens(self, release):
         shutil.copytree(PYTHON / "tests/released" / release, self.folder, dirs_exist_ok=True)
@@ -22,10 +22,10 @@ class StoredFormats(Case):
         self.quorate("replay programs-trace.json --load programs.toml", 0, "confirmed")
 
     def test_a_run_whose_random_values_had_numbers(self):
-        shutil.copytree(PYTHON / "tests/released/e6f1fd72", self.folder, dirs_exist_ok=True)
+        shutil.copytree(PYTHON / "tests/released/0.3", self.folder, dirs_exist_ok=True)
         self.quorate("replay token.q1 --load token.toml", 0, "confirmed")
 
     def test_a_run_from_before_writes_could_overlap(self):
-        shutil.copytree(PYTHON / "tests/released/4372359c", self.folder, dirs_exist_ok=True)
+        shutil.copytree(PYTHON / "tests/released/0.4", self.folder, dirs_exist_ok=True)
         self.quorate("replay autocommit-trace.json --load autocommit.toml", 0, "confirmed")
         self.quorate("trace show autocommit-trace.json --load autocommit.toml", 0, "client0 -> postgres")

@@ -1,0 +1,21 @@
+//! Runs that a release has saved of a `StaterightModel`. Their states and actions are `Debug` texts.
+
+#[path = "../../released/0.3/stateright/model.rs"]
+mod model;
+
+use quorate::foreign::StaterightModel;
+use quorate::trace::{Code, Replay, Trace, retake, story};
+
+#[test]
+fn traces_and_codes_of_a_release_still_open_and_replay() {
+    let system = StaterightModel::new(model::Jugs);
+    for (property_ix, name) in ["never-four", "one"].into_iter().enumerate() {
+        let file = format!("{}/../released/0.3/stateright/{name}", env!("CARGO_MANIFEST_DIR"));
+        let read = |extension: &str| std::fs::read_to_string(format!("{file}.{extension}")).unwrap();
+        let trace = Trace::parse(&read("json"), name).unwrap();
+        assert!(story(&trace).contains("Pour { litres: 3 }"));
+        let (replayed, path) = retake(&system, &trace, property_ix);
+        assert!(matches!(replayed, Replay::Confirmed { steps, .. } if steps == trace.steps.len()), "{replayed:?}");
+        assert_eq!(Code::parse(&read("q1")).unwrap().follow(&system).unwrap().states, path.unwrap().states);
+    }
+}
