@@ -23,7 +23,7 @@ type InEdition = dyn Fn(Edition) -> Option<AnyCluster> + Send + Sync;
 
 /// The transition system of any protocol in an environment. [The module documentation](super) defines the rules.
 ///
-/// It accesses the protocol only through the numbers of its [`Behaviour`].
+/// It accesses the protocol only through the numbers of its `Behaviour`.
 pub struct AnyCluster {
     pub(super) steps: Steps,
     pub(super) measures: Measures,

@@ -225,7 +225,7 @@
 //! # Implementation
 //!
 //! A node's word stands for its state and its inbox. The protocol's own values are numbers too, so all of this is
-//! compiled once, and not for each protocol: see [`behaviour`](crate::behaviour). Each folder has one layer, a type with
+//! compiled once, and not for each protocol: see `behaviour`. Each folder has one layer, a type with
 //! private fields that holds the next lower one. Imports go down in this table.
 //!
 //! | module | contains |

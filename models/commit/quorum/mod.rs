@@ -3,10 +3,10 @@
 //!
 //! # Source
 //!
-//! D. Skeen, *A Quorum-Based Commit Protocol* (1982) [S82]; I. Keidar and D. Dolev, *Increasing the Resilience of
-//! Distributed and Replicated Database Systems* (1998), the protocol E3PC [KD]. The states are those of [S82], the
-//! numbers of elections and attempts and the decision rule those of [KD]. With them a connected quorum always decides,
-//! regardless of earlier failed attempts. The rule of [S82] may block. For a summary of [KD], see the [authors'
+//! D. Skeen, *A Quorum-Based Commit Protocol* (1982) \[S82\]; I. Keidar and D. Dolev, *Increasing the Resilience of
+//! Distributed and Replicated Database Systems* (1998), the protocol E3PC \[KD\]. The states are those of \[S82\], the
+//! numbers of elections and attempts and the decision rule those of \[KD\]. With them a connected quorum always decides,
+//! regardless of earlier failed attempts. The rule of \[S82\] may block. For a summary of \[KD\], see the [authors'
 //! abstract](https://iditkeidar.com/wp-content/uploads/files/Abstracts/pods95.html) and Yair Amir's
 //! [slides](https://cs.jhu.edu/~yairamir/cs437/week8/tsld027.htm). The model follows these summaries, and has not been
 //! compared with the full text of either paper.
@@ -22,7 +22,7 @@
 //!
 //! # Not modelled
 //!
-//! The election. In [KD] all connected sites exchange the number of their last election, and the elected site takes a
+//! The election. In \[KD\] all connected sites exchange the number of their last election, and the elected site takes a
 //! higher number than all of them. Here a site stands with the number after its own. Sites that are ahead do not join
 //! it, and it may stand again; an election finds this out at once. A quorum is a majority of the sites; weights are
 //! omitted. A parameter bounds how often sites stand; within this bound the search is complete. If all sites have used

@@ -31,7 +31,7 @@ pub struct Site {
     pub deviations: Deviations<Deviation>,
 }
 
-/// The phase of a site, with the letters of [S82].
+/// The phase of a site, with the letters of \[S82\].
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Rename)]
 pub enum Phase {
     /// `q`: it has not voted.
@@ -59,11 +59,11 @@ impl Phase {
 pub struct Record {
     /// Its phase.
     pub phase: Phase,
-    /// The last election that it has joined, and its candidate ([KD]: Last_Elected). The first is the coordinator's.
+    /// The last election that it has joined, and its candidate (\[KD\]: Last_Elected). The first is the coordinator's.
     ///
     /// Invariant: the number never decreases.
     pub elected: (usize, Id),
-    /// The election of the last attempt that it prepared ([KD]: Last_Attempt); 0 for none.
+    /// The election of the last attempt that it prepared (\[KD\]: Last_Attempt); 0 for none.
     pub attempted: usize,
 }
 
@@ -126,7 +126,7 @@ impl Site {
         state
     }
 
-    /// A No decides abort, which is final ([S82]). A candidate that votes No ends its election and announces the
+    /// A No decides abort, which is final (\[S82\]). A candidate that votes No ends its election and announces the
     /// outcome.
     fn vote(&self, state: &mut SiteState, vote: Vote, out: &mut Out<Self>) {
         match vote {
@@ -150,7 +150,7 @@ impl Site {
         }
     }
 
-    /// [KD], recovery: the site abandons its task and starts an election with a higher number.
+    /// \[KD\], recovery: the site abandons its task and starts an election with a higher number.
     fn stand(&self, state: &mut SiteState, out: &mut Out<Self>) {
         if self.breaks(Deviation::AbortOnSuspicion) {
             (state.record.phase, state.duty) = (Phase::Decided(Outcome::Abort), Duty::None);
@@ -174,7 +174,7 @@ impl Site {
         }
     }
 
-    /// [KD], decision rule: with a quorum, attempt to commit if the latest attempt was a commit, and otherwise to
+    /// \[KD\], decision rule: with a quorum, attempt to commit if the latest attempt was a commit, and otherwise to
     /// abort. All sites of one attempt have prepared the same outcome.
     fn conclude(&self, state: &mut SiteState, out: &mut Out<Self>) {
         let Duty::Standing(joined) = &state.duty else { return };
@@ -207,7 +207,7 @@ impl Site {
         self.count_prepared(state, out);
     }
 
-    /// [KD]: a site prepares the attempt of its current election. A decided site replies with the outcome. The attempt
+    /// \[KD\]: a site prepares the attempt of its current election. A decided site replies with the outcome. The attempt
     /// of a later election may overtake its Elect message: the site then joins that election.
     ///
     /// Comparing numbers is enough, because each number has at most one attempt. A site joins one candidate for each
@@ -242,7 +242,7 @@ impl Site {
         }
     }
 
-    /// A site learns the outcome. [KD]: the elected site forwards it to all, or those that joined it would wait
+    /// A site learns the outcome. \[KD\]: the elected site forwards it to all, or those that joined it would wait
     /// forever. Its election is in its log, so it also does this after a restart.
     fn hear(&self, state: &mut SiteState, outcome: Outcome, out: &mut Out<Self>) {
         if state.record.elected.1 == self.me && !self.breaks(Deviation::KeepOutcome) {

@@ -32,7 +32,7 @@ pub struct CoordinatorState {
 /// The stage of the coordinator.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize)]
 pub enum Stage {
-    /// It collects votes: `w1` of [S81].
+    /// It collects votes: `w1` of \[S81\].
     Voting {
         /// The participants that were not yet sent CanCommit.
         unsent: BTreeSet<Id>,
@@ -71,7 +71,7 @@ impl Coordinator {
         self.deviations.has(deviation)
     }
 
-    /// Phase 1 begins: all are asked whether they can commit ([BHG] 7.5, step 1).
+    /// Phase 1 begins: all are asked whether they can commit (\[BHG\] 7.5, step 1).
     pub(super) fn start(&self, out: &mut Out<ThreePhaseActor>) -> CoordinatorState {
         out.save(Log::of(Phase::Working));
         let voting = Stage::Voting { unsent: self.participants.clone(), yes: BTreeSet::new() };
@@ -106,7 +106,7 @@ impl Coordinator {
     }
 
     /// With the last Yes phase 2 begins; with a No the coordinator decides to abort, and need not inform that voter
-    /// ([BHG] 7.5, step 3).
+    /// (\[BHG\] 7.5, step 3).
     fn count(&self, state: &mut CoordinatorState, src: Id, vote: Vote, out: &mut Out<ThreePhaseActor>) {
         let Stage::Voting { yes, .. } = &mut state.stage else { return };
         match vote {
@@ -118,7 +118,7 @@ impl Coordinator {
     }
 
     /// Handles a crash. The coordinator aborts if that node's vote is missing, and stops waiting for its
-    /// acknowledgement ([BHG] 7.5, timeout actions).
+    /// acknowledgement (\[BHG\] 7.5, timeout actions).
     fn bury(&self, state: &mut CoordinatorState, who: Id, out: &mut Out<ThreePhaseActor>) {
         state.dead.insert(who);
         state.stage.sending().0.remove(&who);
@@ -139,7 +139,7 @@ impl Coordinator {
     }
 
     /// When all have voted Yes, the coordinator sends PreCommit. It commits only when all live participants have
-    /// acknowledged that ([S81]; [BHG] 7.5, steps 3 and 5).
+    /// acknowledged that (\[S81\]; \[BHG\] 7.5, steps 3 and 5).
     fn proceed(&self, state: &mut CoordinatorState, out: &mut Out<ThreePhaseActor>) {
         let up = &self.participants - &state.dead;
         match &mut state.stage {

@@ -2,11 +2,11 @@
 //!
 //! # Source
 //!
-//! D. Skeen, [*Nonblocking Commit Protocols*](https://doi.org/10.1145/582318.582339) (1981) [S81]; P. Bernstein, V.
-//! Hadzilacos and N. Goodman, *Concurrency Control and Recovery in Database Systems* (1987), section 7.5 [BHG]. The
-//! states and what makes the protocol non-blocking are those of [S81]; the termination protocol is that of [BHG], in
-//! which a backup asks for states, rather than that of [S81], in which it moves the others to its own (`termination`).
-//! The rules are in figure 7 and section 5 of [S81], and in figures 7-10 and 7-11 of [BHG].
+//! D. Skeen, [*Nonblocking Commit Protocols*](https://doi.org/10.1145/582318.582339) (1981) \[S81\]; P. Bernstein, V.
+//! Hadzilacos and N. Goodman, *Concurrency Control and Recovery in Database Systems* (1987), section 7.5 \[BHG\]. The
+//! states and what makes the protocol non-blocking are those of \[S81\]; the termination protocol is that of \[BHG\], in
+//! which a backup asks for states, rather than that of \[S81\], in which it moves the others to its own (`termination`).
+//! The rules are in figure 7 and section 5 of \[S81\], and in figures 7-10 and 7-11 of \[BHG\].
 //!
 //! # Modelled
 //!
@@ -27,7 +27,7 @@
 //!
 //! With real synchrony a crash is detected when no message of the crashed node is in flight to *any* node. The notices
 //! guarantee less, so the protocol relies on this rule: a participant that has answered a backup ignores all earlier
-//! coordinators (`report`). With that rule the notices need not even be in FIFO order. [BHG] states the rule for state
+//! coordinators (`report`). With that rule the notices need not even be in FIFO order. \[BHG\] states the rule for state
 //! requests; here it applies to all messages.
 //!
 //! With `detector = "time-out"`, in timed mode, crashes are noticed as in practice. A reply takes at most two delays,
@@ -45,9 +45,9 @@
 //! - The work of the transaction: a participant chooses freely between Yes and No. Other transactions share nothing
 //!   with this one.
 //! - Recovery. A restarted node would ask the others for the outcome, as in two-phase commit, but no node waits for it.
-//!   So after a total failure no node decides. Nodes log that they are committable, but only `rejoin` reads that. [BHG]
+//!   So after a total failure no node decides. Nodes log that they are committable, but only `rejoin` reads that. \[BHG\]
 //!   does not log this state. Its recovery from a total failure is not checked here.
-//! - The election message of [BHG], UR-ELECTED. The order of backups is the same, but a backup learns of its turn from
+//! - The election message of \[BHG\], UR-ELECTED. The order of backups is the same, but a backup learns of its turn from
 //!   the crash notices, or from a participant that has timed out. Either also reaches a backup that has decided.
 //! - A vote of the coordinator. It always votes Yes: its No would have the same effect as that of a participant.
 //! - Sending Abort only to the participants that voted Yes. The coordinator aborts at the first No, and also informs
@@ -56,11 +56,11 @@
 //!   abort.
 //! - A crash between a log write and the reply that follows it. A crashed node never takes part again, so to the others
 //!   this looks like a crash before the step. `agreement` also holds with `within_steps = "messages"`, which adds these
-//!   crashes. Multicasts always have this gap, since each send is a step ([S81], section 2).
+//!   crashes. Multicasts always have this gap, since each send is a step (\[S81\], section 2).
 //! - Partitions as a separate fault: `detector = "none"` includes their runs. [`quorum`](super::quorum) tolerates them,
 //!   with other messages and an election.
 //! - Message loss. The papers assume none, and the check "a vote request is lost" shows that a node then blocks.
-//! - The decentralised protocol of [S81], figure 8, which has no coordinator.
+//! - The decentralised protocol of \[S81\], figure 8, which has no coordinator.
 //!
 //! There is no symmetry: participants are not interchangeable, since the first that is up takes the coordinator's
 //! place.
@@ -231,7 +231,7 @@ quorate::protocol! {
     }
 }
 
-/// The phase of a node: the states of [S81], with the names of [BHG].
+/// The phase of a node: the states of \[S81\], with the names of \[BHG\].
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize)]
 pub enum Phase {
     /// `q`: a participant has not voted; the coordinator counts votes.

@@ -2,16 +2,16 @@
 //!
 //! # Source
 //!
-//! J. Gray, *Notes on Data Base Operating Systems* (1978), on two-phase commit [G78]; P. Bernstein, V. Hadzilacos and
-//! N. Goodman, *Concurrency Control and Recovery in Database Systems* (1987), chapter 7 [BHG]; J. Gray and L. Lamport,
-//! [*Consensus on Transaction Commit*](https://doi.org/10.1145/1132863.1132867) (2006), section 3 [GL06]; the answer
+//! J. Gray, *Notes on Data Base Operating Systems* (1978), on two-phase commit \[G78\]; P. Bernstein, V. Hadzilacos and
+//! N. Goodman, *Concurrency Control and Recovery in Database Systems* (1987), chapter 7 \[BHG\]; J. Gray and L. Lamport,
+//! [*Consensus on Transaction Commit*](https://doi.org/10.1145/1132863.1132867) (2006), section 3 \[GL06\]; the answer
 //! that a coordinator gives for a transaction that it has forgotten is that of C. Mohan, B. Lindsay and R. Obermarck,
-//! *Transaction Management in the R\* Distributed Database Management System* (1986) [MLO86]: presumed abort.
+//! *Transaction Management in the R\* Distributed Database Management System* (1986) \[MLO86\]: presumed abort.
 //!
 //! # Modelled
 //!
 //! One transaction, its logs, every timeout, recovery of the coordinator and of participants, a bounded number of
-//! queries and resends, forgetting, and optionally cooperative termination ([BHG] 7.4). A multicast is *one send per
+//! queries and resends, forgetting, and optionally cooperative termination (\[BHG\] 7.4). A multicast is *one send per
 //! step*, so that a crash may fall between two of its sends; the order is left open. With `multicast = "at-once"` it is
 //! one step.
 //!
@@ -19,15 +19,15 @@
 //!
 //! - The work of the transaction. A participant chooses freely between Yes and No, and so does the coordinator with
 //!   `coordinator_votes`. By default, unvoted work survives a crash, as if it were redone. That allows more runs than
-//!   `lost_work`, where the participant aborts on restart ([BHG] 7.4, recovery).
+//!   `lost_work`, where the participant aborts on restart (\[BHG\] 7.4, recovery).
 //! - Other transactions. They share only locks with this one, which a participant holds exactly while it is prepared.
 //! - A crash between a log write and the message that follows it. The log is forced first, so this equals a crash plus
 //!   a lost message. The coordinator's multicasts do have this gap, since each send is a step.
 //! - Lost or torn log records. The protocol assumes none. Only the write of the commit record can fail.
 //! - Unbounded retries. A bounded number suffices if it exceeds the losses, and checks with fewer show what fails.
 //!
-//! Two details differ from the sources. [GL06] lets a participant prepare before it is asked, which equals an earlier
-//! Prepare. [BHG] 7.4 sends Abort only to participants that voted Yes; here all receive and acknowledge it.
+//! Two details differ from the sources. \[GL06\] lets a participant prepare before it is asked, which equals an earlier
+//! Prepare. \[BHG\] 7.4 sends Abort only to participants that voted Yes; here all receive and acknowledge it.
 //!
 //! | file | what |
 //! |---|---|

@@ -46,7 +46,7 @@ impl Role for Participant {
     type Commands = Commands;
     type State = ParticipantState;
 
-    /// Starts, or recovers from the log ([BHG] 7.4, recovery). Without a logged vote it may still abort, and does so if
+    /// Starts, or recovers from the log (\[BHG\] 7.4, recovery). Without a logged vote it may still abort, and does so if
     /// its work is lost. After a Yes it must query. Otherwise it knows the outcome.
     fn on_start(&self, _: Id, log: Option<&Record>, out: &mut Out<Commands>) -> ParticipantState {
         match log {
@@ -106,7 +106,7 @@ impl Participant {
         ParticipantState::Working
     }
 
-    /// Asked to vote, it does its work; one that has aborted on its own votes No ([BHG] 7.4, step 2).
+    /// Asked to vote, it does its work; one that has aborted on its own votes No (\[BHG\] 7.4, step 2).
     fn prepare(&self, state: &ParticipantState, out: &mut Out<Commands>) {
         match state {
             ParticipantState::Working => {
@@ -117,7 +117,7 @@ impl Participant {
         }
     }
 
-    /// The vote is in the log before it is sent ([BHG] 7.4, step 2; [GL06] section 3: RMPrepare).
+    /// The vote is in the log before it is sent (\[BHG\] 7.4, step 2; \[GL06\] section 3: RMPrepare).
     fn vote(&self, state: &mut ParticipantState, vote: Vote, out: &mut Out<Commands>) {
         out.cancel_timer(Overdue::Prepare);
         match vote {
@@ -138,7 +138,7 @@ impl Participant {
         }
     }
 
-    /// A participant that has not voted may abort on its own ([BHG] 7.4, timeout actions; [GL06] section 3:
+    /// A participant that has not voted may abort on its own (\[BHG\] 7.4, timeout actions; \[GL06\] section 3:
     /// RMChooseToAbort).
     fn give_up(&self, state: &mut ParticipantState, out: &mut Out<Commands>) {
         if *state == ParticipantState::Working {
@@ -146,7 +146,7 @@ impl Participant {
         }
     }
 
-    /// A participant that has voted Yes may not decide on its own: it asks ([BHG] 7.4, timeout actions).
+    /// A participant that has voted Yes may not decide on its own: it asks (\[BHG\] 7.4, timeout actions).
     fn ask(&self, state: &mut ParticipantState, out: &mut Out<Commands>) {
         let ParticipantState::Prepared { queries_left, asked_by } = state.clone() else { return };
         if self.breaks(Deviation::CommitOnTimeout) {
@@ -188,8 +188,8 @@ impl Participant {
         ParticipantState::Prepared { queries_left, asked_by }
     }
 
-    /// Handles an outcome. An uncertain participant applies it. Every copy from the coordinator is acknowledged ([BHG]
-    /// 7.4, step 4; [G78]).
+    /// Handles an outcome. An uncertain participant applies it. Every copy from the coordinator is acknowledged (\[BHG\]
+    /// 7.4, step 4; \[G78\]).
     fn learn(&self, state: &mut ParticipantState, src: Id, outcome: Outcome, out: &mut Out<Commands>) {
         let obeyed = match (&*state, outcome) {
             (ParticipantState::Prepared { .. }, _) | (ParticipantState::Working, Outcome::Abort) => true,
@@ -207,7 +207,7 @@ impl Participant {
         }
     }
 
-    /// The outcome is in the log before it is acknowledged ([G78]).
+    /// The outcome is in the log before it is acknowledged (\[G78\]).
     fn decide(&self, state: &mut ParticipantState, outcome: Outcome, out: &mut Out<Commands>) {
         if outcome == Outcome::Abort || !self.breaks(Deviation::NoCommitLog) {
             out.save(Record::of(outcome));
@@ -221,7 +221,7 @@ impl Participant {
         *state = ParticipantState::Decided(outcome);
     }
 
-    /// Cooperative termination ([BHG] 7.4): answers a peer's query. A decided participant sends the outcome. One that
+    /// Cooperative termination (\[BHG\] 7.4): answers a peer's query. A decided participant sends the outcome. One that
     /// has not voted aborts first. An uncertain one answers when it learns the outcome.
     fn answer_peer(&self, state: &mut ParticipantState, src: Id, out: &mut Out<Commands>) {
         match state {

@@ -55,7 +55,7 @@
 //! steps that are not blocked, and the permutation keeps each moment at which one is. The graphs learn blocked steps too,
 //! since a diamond must compare an event that only one of its orders blocks.
 //!
-//! **Pauses and partitions** are [left out](super::delays).
+//! **Pauses and partitions** are left out (see `delays`).
 //!
 //! **Learning** (`prover`). The graphs grow during the search, and a round counts only if all its answers are those of
 //! the final graphs. Suppose that some run from a state of that round has a step that the graphs lack, and take a

@@ -31,7 +31,7 @@
 //!    keeps the calls.
 //! 8. The centre has all that the assumptions read: the history, its own nodes, and their reading of each leaf. So 1 holds
 //!    for blocked steps too, and a step that changes such a reading is a branch. A blocked step is not owed.
-//! 9. Partitions are [left out](super::delays).
+//! 9. Partitions are left out (see `delays`).
 //!
 //! A fair run ends in a *tail*: states that it visits forever. By the claim, these lie in a strongly connected component
 //! of the decoupled graph, and the parts of each leaf in one of a finer graph. A goal is proved if no such component can

@@ -110,7 +110,7 @@ pub trait StarSystem {
     /// The node of each leaf.
     fn leaves(&self) -> &[usize];
 
-    /// The nodes that join the centre to remove a [conflict](StarRow::conflict).
+    /// The nodes that join the centre to remove a conflict.
     fn resolve(&self, conflict: [usize; 2]) -> Vec<usize>;
 
     /// A conflict that shows at the start.
