@@ -34,6 +34,7 @@ fn every_format_starts_with_the_failure_and_has_its_cause_and_command() {
 }
 
 #[test]
+#[ignore = "needs chromedriver; `.ci/test` runs it"]
 fn a_red_row_opens_its_counterexample_with_one_click() {
     let project = late_failure("failures-html");
     project.run(&["check", "--output", "html=report.html"]);

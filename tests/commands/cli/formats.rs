@@ -56,6 +56,7 @@ fn statistics_match_their_schema() {
 }
 
 #[test]
+#[ignore = "needs xmllint; `.ci/test` runs it"]
 fn junit_matches_its_schema() {
     let text = suite("format-junit", "junit");
     assert_eq!(junit_violations(&text), NONE);
@@ -71,6 +72,7 @@ fn without_times(text: &str) -> String {
 }
 
 #[test]
+#[ignore = "needs xmllint; `.ci/test` runs it"]
 fn junit_escapes_names() {
     let project = Project::with_spec("format-xml", "[[check]]\nname = \"a < b & \\\"c\\\" \\u0007\"\n");
     let ran = project.run(&["check", "--output", "junit"]);

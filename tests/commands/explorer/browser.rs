@@ -10,6 +10,7 @@ use super::relay::{self, HOSTILE};
 use super::server::Server;
 
 #[test]
+#[ignore = "needs chromedriver; `.ci/test` runs it"]
 fn hostile_texts_stay_texts_and_the_policy_is_in_force() {
     let server = Server::of(relay::CATALOGUE);
     let browser = Browser::start();
@@ -37,6 +38,7 @@ fn hostile_texts_stay_texts_and_the_policy_is_in_force() {
 }
 
 #[test]
+#[ignore = "needs chromedriver; `.ci/test` runs it"]
 fn a_search_is_started_and_watched_and_its_violation_opened() {
     let server = Server::of(relay::CATALOGUE);
     let browser = Browser::start();
@@ -59,6 +61,7 @@ fn a_search_is_started_and_watched_and_its_violation_opened() {
 }
 
 #[test]
+#[ignore = "needs chromedriver; `.ci/test` runs it"]
 fn a_thousand_steps_of_nine_members_do_not_lag() {
     let server = Server::of(relay::CATALOGUE);
     let browser = Browser::start();
@@ -85,6 +88,7 @@ fn a_thousand_steps_of_nine_members_do_not_lag() {
 }
 
 #[test]
+#[ignore = "needs chromedriver; `.ci/test` runs it"]
 fn hostile_texts_stay_texts_in_the_file() {
     let server = Server::of(relay::CATALOGUE);
     let run = server.json(&format!("/api/run?code={}", relay::early_code()));
@@ -101,6 +105,7 @@ fn hostile_texts_stay_texts_in_the_file() {
 }
 
 #[test]
+#[ignore = "needs chromedriver; `.ci/test` runs it"]
 fn the_failure_of_a_log_heads_only_its_own_run() {
     let server = Server::of(relay::CATALOGUE);
     let browser = Browser::start();

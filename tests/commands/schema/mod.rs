@@ -32,6 +32,7 @@ pub(crate) fn junit_violations(document: &str) -> Vec<String> {
 }
 
 #[test]
+#[ignore = "needs xmllint; `.ci/test` runs it"]
 fn invalid_documents_are_rejected() {
     let log = serde_json::json!({ "version": "2.0.0" });
     assert_eq!(violations(&serde_json::from_str(SARIF).unwrap(), &log).len(), 2);

@@ -43,6 +43,7 @@ fn chosen(browser: &Browser) -> String {
 }
 
 #[test]
+#[ignore = "needs chromedriver; `.ci/test` runs it"]
 fn a_counterexample_of_raft_is_walked_by_keyboard_alone() {
     let (server, browser, code) = raft();
     browser.open(&server.page(&code));
@@ -83,6 +84,7 @@ fn a_counterexample_of_raft_is_walked_by_keyboard_alone() {
 }
 
 #[test]
+#[ignore = "needs chromedriver; `.ci/test` runs it"]
 fn every_control_has_a_name_and_is_reachable_with_tab() {
     let (server, browser, code) = raft();
     browser.open(&server.page(&code));
@@ -110,6 +112,7 @@ fn every_control_has_a_name_and_is_reachable_with_tab() {
 }
 
 #[test]
+#[ignore = "needs chromedriver; `.ci/test` runs it"]
 fn a_run_is_forked_and_returned_from() {
     let (server, browser, code) = raft();
     browser.open(&server.page(&format!("{code}@4")));
@@ -140,6 +143,7 @@ fn a_run_is_forked_and_returned_from() {
 }
 
 #[test]
+#[ignore = "needs chromedriver; `.ci/test` runs it"]
 fn an_address_opens_the_same_in_a_new_browser() {
     let (server, browser, code) = raft();
     browser.open(&server.page(&code));
@@ -160,6 +164,7 @@ fn an_address_opens_the_same_in_a_new_browser() {
 }
 
 #[test]
+#[ignore = "needs chromedriver; `.ci/test` runs it"]
 fn nothing_is_cut_off_in_narrow_and_in_wide_windows_in_light_and_in_dark() {
     let (server, browser, code) = raft();
     for (width, height) in [(1280, 800), (800, 900), (640, 400), (1920, 1080)] {

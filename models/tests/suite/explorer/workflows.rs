@@ -60,6 +60,7 @@ faults = { crashes = 2 }
 "#;
 
 #[test]
+#[ignore = "needs chromedriver; `.ci/test` runs it"]
 fn a_check_is_searched_and_opens_its_violation_or_its_longest_witness() {
     let checks = spec::read(Source::file("raft.toml".to_owned(), CHECKS.to_owned()), CATALOGUE).unwrap().checks;
     let (server, browser) = (Server::with_checks(CATALOGUE, checks), Browser::start());
@@ -94,6 +95,7 @@ fn a_check_is_searched_and_opens_its_violation_or_its_longest_witness() {
 }
 
 #[test]
+#[ignore = "needs chromedriver; `.ci/test` runs it"]
 fn paxos_with_a_crash_is_proved_without_touching_a_limit() {
     let text = "protocol = 'paxos'\n[[check]]\nname = 'a crash'\nfaults.crashes = 1\n".to_owned();
     let checks = spec::read(Source::file("paxos.toml".to_owned(), text), CATALOGUE).unwrap().checks;
@@ -109,6 +111,7 @@ fn paxos_with_a_crash_is_proved_without_touching_a_limit() {
 }
 
 #[test]
+#[ignore = "needs chromedriver; `.ci/test` runs it"]
 fn steps_are_found_and_both_views_of_the_state_agree() {
     let (server, browser, code) = raft();
     browser.open(&server.page(&code));
@@ -150,6 +153,7 @@ fn steps_are_found_and_both_views_of_the_state_agree() {
 }
 
 #[test]
+#[ignore = "needs chromedriver; `.ci/test` runs it"]
 fn a_run_continues_under_new_settings_or_says_why_not() {
     let (server, browser, code) = raft();
     browser.open(&server.page(&code));
@@ -213,6 +217,7 @@ fn the_cause_names_a_fault_or_what_the_correct_protocol_does() {
 }
 
 #[test]
+#[ignore = "needs chromedriver; `.ci/test` runs it"]
 fn cut_links_and_failed_saves_are_drawn_and_can_be_switched_off() {
     let (server, browser) = (Server::of(CATALOGUE), Browser::start());
     let apply = |change: &str| {
