@@ -29,7 +29,11 @@ _ADDED = {
     "<quorate.stores._redis>": {"<module>._true_or_none", "<module>.Redis._name_assumptions"},
 }
 """The functions that 0.4 lacks. They and their inner functions get negative numbers."""
-_ADDED_LATER = {"<quorate.stores._redis>": {"<module>._comparison", "<module>.Redis.delex"}}
+_ADDED_LATER = {
+    "<quorate.stores._redis>": {
+        f"<module>.{it}" for it in ("_comparison", "Redis.delex", "Redis._act", "Redis._only_action")
+    },
+}
 """The functions that 0.5 lacks too. Their numbers are far below those."""
 _RESERVED = {"<quorate.stores._released>": 19 if sys.version_info >= (3, 12) else 27}
 """How many more functions a module of 0.4 has at its end. From Python 3.12 on, a comprehension is none."""
