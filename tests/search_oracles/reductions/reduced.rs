@@ -31,6 +31,13 @@ fn agrees_on_nodes_with_saved_and_volatile_state() {
     agrees::<Reduced>([Family::Savers, Family::TwistedSavers].into_iter());
 }
 
+/// A round with pools refutes an exchange while a plain round still uses it.
+#[test]
+fn a_round_verifies_the_exchanges_that_it_began_with() {
+    let case = Reduced::case(Family::TwistedTables, 121).unwrap();
+    assert_eq!(Reduced::compare(&case, None, &mut Tally::default()), Ok(()));
+}
+
 impl Inspected for Reduced {
     type Guard = Guard;
     const METHOD: Method = Method::Reduced;

@@ -51,6 +51,10 @@ impl Orbits {
         (2..=self.exchanges.len() as u64 + 1).fold(1, u64::saturating_mul)
     }
 
+    pub(super) fn exchanges(&self) -> &[Exchange] {
+        &self.exchanges
+    }
+
     /// Replaces a state with the image that stands for it, and returns the exchanges that lead there.
     #[inline]
     pub(super) fn represent(&mut self, words: &mut Words<'_>, state: &mut State) -> Renaming {

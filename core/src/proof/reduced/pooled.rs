@@ -288,7 +288,8 @@ impl<'t> PooledRounds<'t> {
             return Ok(());
         }
         self.declined = self.declined.union(self.found);
-        if !self.round.words().has_symmetric_keys(&symmetry.exchanges_for(judged)) {
+        let exchanges = self.round.exchanges();
+        if !self.round.words().has_symmetric_keys(&exchanges) {
             self.declined = self.declined.union(judged);
             return Ok(());
         }

@@ -102,11 +102,11 @@ impl<'a> Symmetry<'a> {
             records.into_iter().for_each(|(history, facts)| self.verifier.add_record(history, facts));
         }
         self.verify_steps(ledger, round)?;
+        let used: Vec<_> = round.exchanges().into_iter().map(|it| self.exchanges[usize::from(it)].0).collect();
         let mut unsound = PropertySet::EMPTY;
         let conditions =
             round.premises().conditions.as_mut().filter(|_| self.without != Some(Guard::SymmetricConditions));
         let Some(conditions) = conditions else { return Ok(unsound) };
-        let used: Vec<_> = self.exchanges_for(judged).into_iter().map(|it| self.exchanges[usize::from(it)].0).collect();
         if ledger.exchange_seen_by_conditions(&mut **conditions, judged, &used)?.is_none() {
             return Ok(unsound);
         }
