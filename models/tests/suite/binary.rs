@@ -103,9 +103,15 @@ fn a_deviation_is_checked_where_it_acts() {
 
 #[test]
 fn stale_messages_do_not_shorten_a_deadlock() {
-    let words = "zab -p servers=2 -p attempts=1 -p readers=1 --loss 1 --property progress";
-    assert_check(words, 1, &["violated after 13 steps"]);
-    assert_check(&format!("{words} --reduce stale-messages"), 1, &["violated after 13 steps"]);
+    let empty = Empty::new("stale-deadlock");
+    // Without the expectation, spent attempts are a bound.
+    let check = "name = 'a'\nparams = { servers = 2, attempts = 1, readers = 1 }\nfaults = { loss = 1 }\n\
+                 expect = { progress = 'violated' }";
+    for setting in ["", "reduce = ['stale-messages']"] {
+        std::fs::write(empty.0.join("a.toml"), format!("protocol = 'zab'\n[[check]]\n{check}\n{setting}")).unwrap();
+        let (code, out, err) = empty.run(&["check", "a.toml", "--property", "progress"]);
+        assert!(code == Some(0) && out.contains("progress violated in 13 "), "{out}{err}");
+    }
 }
 
 #[test]

@@ -142,7 +142,11 @@ fn spent_resends_hide_no_other_violation() {
         ("quorum-commit --property outcome-spreads", "keep-outcome"),
         ("etcd-raft -p members=1 -p changes=2 --property catches-up", "rejection-ignored"),
     ] {
-        assert_check(&format!("{check} --loss 1 --deviation {deviation}"), 1, &[&format!("{deviation} first acts")]);
+        assert_check(
+            &format!("{check} --loss 1 --deviation {deviation}"),
+            1,
+            &[&format!("cause: {deviation} ends the run")],
+        );
     }
 }
 

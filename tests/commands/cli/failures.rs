@@ -44,7 +44,7 @@ fn a_red_row_opens_its_counterexample_with_one_click() {
     browser.expect(".passed tbody tr:last-child", "Open with");
     browser.click(".checks li");
     browser.expect("[aria-selected=true] .tag.bad", "one-at-a-time");
-    browser.expect(".middle > .why .cause", "let-all-in first acts at step");
+    browser.expect(".why .cause", "let-all-in first acts at step");
     browser.run("history.back()");
     browser.expect(".start", "46 checks: 45 as expected, 1 FAILED");
     browser.assert_quiet();
