@@ -82,6 +82,7 @@ fn assert_refused(command: &mut Command, expected: &str) {
 }
 
 #[test]
+#[ignore = "long; `.ci/run` runs it"]
 fn workers_find_the_same_verdicts_counts_and_counterexamples() {
     let folder = Folder::new();
     for (args, way) in [

@@ -39,6 +39,7 @@ fn searches_take_turns_in_a_memory_that_only_one_of_them_fits_into() {
 }
 
 #[test]
+#[ignore = "long; `.ci/run` runs it"]
 fn a_check_that_lacks_memory_beside_others_runs_again_alone() {
     let folder = tempfile::tempdir().unwrap();
     let large = "name = 'large'\nproperties = ['election-safety']\nsearch = 'full'";
