@@ -52,7 +52,7 @@ ENVIRONMENTS = [
 
 MODEL = """
 from quorate import stores
-declare = stores.Redis._only_action
+declare = stores.Sql._only_action
 def only_action(self, tag):
     print("(a step in Python)")
     return declare(self, tag) if {is_fast} else None

@@ -364,6 +364,6 @@ class Tasks(Case):
     def test_traces_and_codes_of_the_last_release_replay(self):
         self.copy("tests/released/awaits.py")
         for stored in sorted((PYTHON / "tests/released").glob("*.*")):
-            if stored.suffix != ".py":
+            if stored.is_file() and stored.suffix != ".py":
                 with self.subTest(stored.name):
                     self.quorate(f"replay {stored} --load awaits.py", 0, "confirmed")
