@@ -10,7 +10,7 @@ from string import Template
 from typing import Any
 from urllib.parse import unquote
 
-from support import Case
+from support import Case, long
 
 FORMATS = ("text", "json", "jsonl", "junit", "sarif", "markdown", "github", "html")
 INTERNALS = re.compile(r"\b(Execute\w*|Return|Expiry|Digest|stored|EndSession|Resume|Wake)\b")
@@ -127,6 +127,7 @@ class Renaming(Reports):
         lines = list(map(of_text, report.splitlines()))
         return lines if name in ("text", "github") else sorted(lines)
 
+    @long
     def test_each_report_changes_only_in_the_renamed_words(self) -> None:
         for words in MISLEADING:
             # Equal lengths keep the line breaks. The plain names ascend, and the misleading ones do not.
@@ -484,6 +485,7 @@ class Texts(Reports):
         text = self.quorate("check model.py --counterexamples 3", 1, "model.py:5", "model.py:6")
         self.assertNotIn("counterexample 3", text)
 
+    @long
     def test_no_text_has_the_internals_of_the_library(self) -> None:
         self.model(BILLING.format(False))
         reports = self.reports("check model.py --verbose --stats text --counterexamples 2", 1)

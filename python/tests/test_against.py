@@ -7,7 +7,7 @@ import shutil
 import subprocess
 import textwrap
 
-from support import PYTHON, QUORATE, Case
+from support import PYTHON, QUORATE, Case, long
 
 SAVE = ("        self.save()\n", "")
 TYPO = ("self.number = new", "self.number = neww")
@@ -114,6 +114,7 @@ class Changes(Repository):
         self.assertEqual((place["artifactLocation"]["uri"], place["region"]["startLine"]), ("demo.py", line))
         return printed
 
+    @long
     def test_a_removed_save_is_the_first_difference(self):
         self.edit(SAVE)
         cause = "the base first differs at step 3: in the base server also saves `{number: 1}`"
@@ -133,6 +134,7 @@ class Changes(Repository):
         self.edit(TYPO)
         self.one_message(self.line("neww"), "handlers-behave: holds -> violated in 3 steps", "and 3 more checks")
 
+    @long
     def test_a_harmless_field_changes_no_run(self):
         self.edit(FIELD, SEEN)
         self.one_message(self.line("self.seen"), "only counts", "same messages", "check --update-lock")
@@ -158,6 +160,7 @@ class Changes(Repository):
         steps = [read, "deliver server -> client0: read returns 0", read]
         self.assertEqual(change["run"], {"only_in": "new", "steps": steps})
 
+    @long
     def test_a_repair_and_a_changed_property_are_reported(self):
         self.edit(SAVE)
         self.commit()
@@ -191,6 +194,7 @@ class Changes(Repository):
         )
         self.assertTrue(self.changes("--against HEAD --name two --max-states 2000"))
 
+    @long
     def test_the_base_has_its_own_modules_and_data_and_the_repository_is_untouched(self):
         self.write("lock/model.py", WORKERS)
         self.write("lock/work.py", WORK)
@@ -210,6 +214,7 @@ class Changes(Repository):
 
 
 class Bases(Repository):
+    @long
     def test_a_revision_stays_text(self):
         for word in ("nowhere", "--output=taken", "-h", "HEAD; touch taken", "$(touch taken)", "HEAD:demo.py", "^HEAD"):
             self.quorate(f"check '--against={word}'", 2, "no such file, and no such revision")
@@ -226,6 +231,7 @@ class Bases(Repository):
         self.env["GIT_CEILING_DIRECTORIES"] = str(self.folder.parent)
         self.quorate("check --against HEAD", 2, "needs a repository")
 
+    @long
     def test_a_base_without_a_working_model_does_not_fail_the_run(self):
         shutil.copy(self.folder / "demo.py", self.folder / "added.py")
         self.quorate("check added.py --against HEAD", 0, "not compared: the base has no added.py")
@@ -242,6 +248,7 @@ class Bases(Repository):
         [change] = self.changes(f"--against old.py {CRASH}")
         self.assertEqual((change["diverges"], change["place"]["file"]), (3, "demo.py"))
 
+    @long
     def test_the_library_is_the_base_of_a_fork(self):
         self.quorate("fork --python two-phase-commit ../fork", 0)
         self.folder, file = self.folder.with_name("fork"), "two_phase_commit.py"
@@ -263,6 +270,7 @@ class Bases(Repository):
         """
         self.write("../program", script).chmod(0o755)
 
+    @long
     def test_another_program_is_followed_step_by_step(self):
         self.program()
         self.edit(SAVE)
@@ -279,6 +287,7 @@ class Bases(Repository):
 class Workflows(Repository):
     """`tests/workflows` follows whole workflows."""
 
+    @long
     def test_an_identical_base_does_not_run(self):
         self.edit(("        self.save()\n", "        self.save()\n        print('saved by', __file__)\n"))
         self.write("data.txt", "old")
@@ -306,6 +315,7 @@ class Workflows(Repository):
         shutil.rmtree(self.folder / "demo")
         self.assertEqual(self.bash(script, **inputs).returncode, 4)
 
+    @long
     def test_the_action_fetches_the_base(self):
         base = self.git("rev-parse", "HEAD").strip()
         self.edit(SAVE)

@@ -1,9 +1,10 @@
 """Unique tokens, the clock, and the default faults of a model."""
 
-from support import Case, StoreCase
+from support import Case, StoreCase, long
 
 
 class Tokens(Case):
+    @long
     def test_tokens_differ_after_crashes_and_keep_symmetry(self):
         self.model("""
             from quorate import stores
@@ -40,6 +41,7 @@ class Tokens(Case):
 
 
 class Clock(StoreCase):
+    @long
     def test_the_bound_is_named_only_if_the_clock_is_read_after_it(self):
         body = 'await sleep(2)\nawait store.set("at", now())\nassert 2 <= now() <= LATEST'
         head = 'LATEST = param("latest", 4)\ntiming(delay=1, horizon=param("horizon", 4))'

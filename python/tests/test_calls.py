@@ -2,7 +2,7 @@
 
 import json
 
-from support import PYTHON, Case
+from support import PYTHON, Case, long
 
 HOLDS, VIOLATED, REFUSED, UNDECIDED = 0, 1, 2, 3
 TIMED = "--timing '{mode=\"timed\",delay=0,tick_ms=1000}'"
@@ -122,6 +122,7 @@ class Calls(Case):
         self.check("done_window.py", VIOLATED, "loaded is violated")
         self.check("done_window.py", HOLDS, edits={"return self.value if": "return self.loading.result() if"})
 
+    @long
     def test_the_report_says_that_a_restart_overtakes_no_old_connection(self) -> None:
         crash = "--crashes '{total=1,of=[\"worker\"]}'"
         self.check(f"own_zombie.py {crash}", HOLDS, OVERTAKES)

@@ -8,7 +8,7 @@ import urllib.error
 import urllib.parse
 import urllib.request
 
-from support import Case
+from support import Case, long
 
 SPEC = """
 protocol = "../models/lock.py"
@@ -27,6 +27,7 @@ class Commands(Case):
         super().setUp()
         self.lock = self.copy("examples/lock.py", "models")
 
+    @long
     def test_all_searches_agree(self):
         self.copy("examples/paxos.py")
         for search in ("full", "reduced", "walks"):
@@ -40,6 +41,7 @@ class Commands(Case):
         check = "check models/lock.py --property no-stale-write --search full"
         self.assertEqual(len({self.report(f"{check} {it}")["statistics"]["distinct"] for it in options}), 1)
 
+    @long
     def test_simulate_variants_show_and_audit(self):
         self.quorate("simulate models/lock.py --deviation no-fencing", 1, "--load models/lock.py")
         self.quorate("simulate models/lock.py --deviation no-fencing --workers 2", 1, "token 1 writes after 2")

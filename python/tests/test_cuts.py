@@ -2,7 +2,7 @@
 
 import json
 
-from support import PYTHON, Case, slow
+from support import PYTHON, Case, long, slow
 
 HOLDS, VIOLATED, UNDECIDED = 0, 1, 3
 HORIZON = "`timing(horizon=)`"
@@ -43,6 +43,7 @@ class Cuts(Case):
         edits = {"client = ": "timing(delay=0)\nclient = ", "self.done = True": "self.done = n == 1"}
         self.check("assume_possible.py --assume small", UNDECIDED, "so time stops", edits=edits)
 
+    @long
     def test_a_goal_that_is_open_at_a_bound_is_undecided(self) -> None:
         self.check("late_polling_api.py", UNDECIDED, LATE, edits={"class Holder": "timing(late=1)\nclass Holder"})
         for search in ("full", "decoupled"):
@@ -96,11 +97,13 @@ class Cuts(Case):
         self.check("deadline_spin.py", HOLDS, edits=gives_up)
         self.check("deadline_spin.py", HOLDS, edits={"while True": "for _ in range(2)"})
 
+    @long
     def test_a_database_has_a_clock(self) -> None:
         self.check("now_in_where.py", VIOLATED)
         self.check("db_clock.py", VIOLATED, "after 8 steps")
         self.check("now_in_set.py", HOLDS)
 
+    @long
     def test_the_clock_shows_the_times_between_two_ticks(self) -> None:
         self.check("tick_check_then_write.py", VIOLATED, "ticks of 1000 ms")
         self.check("tick_strict_ms.py", VIOLATED, "ticks of 500 ms")

@@ -1,6 +1,6 @@
 """The decoupled search, on models in Python."""
 
-from support import Case
+from support import Case, long
 
 CRASH = """--crashes '{total=1,of=["client"]}'"""
 RETRIES = """
@@ -28,6 +28,7 @@ class Decoupled(Case):
         for name in ("nightly", "quota", "stock"):
             self.copy(f"../benches/models/{name}.py")
 
+    @long
     def test_it_has_the_verdicts_of_the_full_search(self):
         checks = {
             f"nightly.py -p clients=2 {CRASH}": 0,
@@ -231,6 +232,7 @@ class Decoupled(Case):
         self.quorate("check quota.py --deviation no-lock --search decoupled --output json=report.json", 1)
         self.quorate("replay report.json --load quota.py", 0, "confirmed")
 
+    @long
     def test_auto_gives_it_a_share(self):
         report = self.report(f"check nightly.py -p clients=7 {CRASH}")
         self.assertEqual({(it["verdict"], it["search"]) for it in report["properties"]}, {("holds", "decoupled")})

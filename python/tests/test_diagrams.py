@@ -8,7 +8,7 @@ import subprocess
 import sys
 import textwrap
 
-from support import PYTHON, Case
+from support import PYTHON, Case, long
 
 ROUNDS = 2 if os.environ.get("QUORATE_TEST_THOROUGH") else 1
 UNKNOWN = 2
@@ -136,6 +136,7 @@ class Diagrams(Case):
         _, (card,) = self.serve(clients=2)
         self.assertEqual(card["reads"], ["stored"])
 
+    @long
     def test_each_result_is_that_of_a_call(self):
         results = []
         for seed in range(3 * ROUNDS):
@@ -165,6 +166,7 @@ class Diagrams(Case):
                 self.assertLess(len(diagram["tests"]), 20 * 20)
                 self.assertNotIn(UNKNOWN, [diagram["root"], *(it for _, own in diagram["tests"] for it in own)])
 
+    @long
     def test_the_verdicts_are_those_of_the_full_search(self):
         verdicts = []
         for seed in range(4 * ROUNDS):
@@ -184,6 +186,7 @@ class Diagrams(Case):
         (check,) = json.loads(process.communicate()[0])["checks"]
         return {it["name"]: it["verdict"] for it in check["properties"]}
 
+    @long
     def test_a_client_that_a_property_names_is_not_exchanged(self):
         for index in (0, 3, 6):
             self.model(f"""

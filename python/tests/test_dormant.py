@@ -5,7 +5,7 @@ import subprocess
 from random import Random
 
 from laws.requests import CLIENTS, STEPS, model
-from support import Case
+from support import Case, long
 from test_names import FIRST_SEED, MODELS
 
 TIES = [
@@ -44,6 +44,7 @@ class Dormant(Case):
         self.assertEqual(fast, plain, (steps, clients, options))
         return plain_calls - fast_calls
 
+    @long
     def test_tasks_that_share_something_take_part_in_each_step(self):
         for tie in TIES:
             self.saved_calls([tie], CLIENTS[1], "")
@@ -54,6 +55,7 @@ class Dormant(Case):
     def test_independent_tasks_need_fewer_calls(self):
         self.assertGreater(self.saved_calls(["await sleep(1)"] * 4, CLIENTS[0], ""), 30)
 
+    @long
     def test_random_services_have_the_same_states(self):
         for seed in range(FIRST_SEED, FIRST_SEED + MODELS):
             random = Random(seed)

@@ -3,7 +3,7 @@
 import json
 import textwrap
 
-from support import Case
+from support import Case, long
 
 HEAD = """
 import enum
@@ -91,6 +91,7 @@ class Falsify(Case):
         caveats = self.report(f"check model.py {options}")["caveats"]
         return tuple(bodies[int(it["property"][1:])] for it in caveats if it["word"] == "cannot-fail")
 
+    @long
     def test_each_slip_is_flagged_and_no_correct_property(self):
         self.assertEqual(self.flagged(SLIPS + CORRECT), SLIPS)
 
@@ -108,6 +109,7 @@ class Falsify(Case):
         self.quorate("check model.py --verbose", 0, "p1 rules out server0.leads = True, server1.leads = True")
         self.quorate("check model.py --deny cannot-fail", 3, "result: undecided, because cannot-fail is denied")
 
+    @long
     def test_a_deviation_or_another_check_clears_a_property_that_is_far_from_failing(self):
         model = """
             STEP = 500 if deviation("leap", BREAKS) else 1

@@ -4,7 +4,7 @@ import shutil
 import signal
 import subprocess
 
-from support import Case
+from support import Case, long
 
 # While the file `slow` exists, the steps of the second state take far longer than any test may.
 MODEL = """
@@ -73,11 +73,13 @@ class Limits(Case):
             with self.subTest(search):
                 self.cut_in_slow_work(f"check model.py --search {search}")
 
+    @long
     def test_a_level_that_was_not_evaluated_is_not_reported_as_clear(self):
         check = "check model.py -p judge=true"
         self.assertIn("no violation in the first 1 step", self.cut_in_slow_work(f"{check} --checkpoint saved"))
         self.assert_resumes(check)
 
+    @long
     def test_a_signal_keeps_the_results_and_a_checkpoint(self):
         for number, check in [(signal.SIGINT, "check model.py"), (signal.SIGTERM, "check model.py -p blocks=true")]:
             with self.subTest(check):

@@ -7,7 +7,7 @@ import urllib.error
 import urllib.parse
 import urllib.request
 
-from support import Case
+from support import Case, long
 
 BOX = """
 class Box(Node):
@@ -63,6 +63,7 @@ class Loading(Case):
         self.write("config.json", "3")
         self.wait_until(lambda: "violated after 3 steps" in log.read_text())
 
+    @long
     def test_a_checkpoint_notices_data_wherever_the_top_level_keeps_it(self):
         for index, (top, forbidden) in enumerate(
             (

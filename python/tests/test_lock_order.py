@@ -3,7 +3,7 @@
 import itertools
 import textwrap
 
-from support import Case
+from support import Case, long
 
 MODEL = """
 from quorate import stores
@@ -32,6 +32,7 @@ class LockOrder(Case):
         text = MODEL.replace("BODY", textwrap.indent(body, " " * 16)).replace("LEVEL", repr(level))
         self.model(text.replace("SYMMETRIC", str("index" not in body)) + textwrap.dedent(tail))
 
+    @long
     def test_two_writes_of_several_rows_can_deadlock(self):
         for body, rows in [(ADD, 2), ('await tx.delete("t", where={"n": 0})', 3), ('await tx.update("t", n=1)', 20)]:
             self.clients(body)
@@ -49,6 +50,7 @@ class LockOrder(Case):
         self.assertNotIn("kinder", self.quorate("check model.py -p rows=3", 0))
         self.quorate("check model.py -p rows=4", 0, "more than three rows")
 
+    @long
     def test_a_write_stays_atomic_and_ends_under_faults(self):
         tail = """
             @always
@@ -134,6 +136,7 @@ class LockOrder(Case):
         """)
         self.quorate("check model.py", 0)
 
+    @long
     def test_the_outcomes_are_those_of_single_rows_in_every_order(self):
         change = 'n=lambda row: row["n"] * 3 + own'
         whole = f'await tx.update("t", where=lambda row: row["id"] in ids, {change})'

@@ -4,7 +4,7 @@ import os
 from random import Random
 
 from laws.requests import CLIENTS, STEPS, SYMMETRIC, model, random_model
-from support import Case
+from support import Case, long
 
 FIRST_SEED = int(os.environ.get("QUORATE_TEST_SEED", 0))
 MODELS = min(max(int(os.environ.get("QUORATE_TEST_SERVICES", 0)) // 20, 3), 60)
@@ -19,19 +19,23 @@ class Names(Case):
             self.model(source)
             self.assertEqual(self.states(), self.states("-p apart=true"))
 
+    @long
     def test_a_server_without_fields_has_the_states_of_one_node_for_each_request(self):
         for place, step in enumerate(STEPS):
             self.assert_law(model([step], CLIENTS[(place + 1) % len(CLIENTS)]))
 
+    @long
     def test_so_has_a_random_one(self):
         for seed in range(FIRST_SEED, FIRST_SEED + MODELS):
             self.assert_law(random_model(Random(seed)))
 
+    @long
     def test_symmetry_renames_tasks_calls_and_sessions(self):
         self.model(model([it for it in STEPS if "update" in it or "slow_echo" in it], SYMMETRIC))
         for options in ("", "--network fifo", "--crashes '{total=1,of=[\"api\"]}' --property handlers-behave"):
             self.assertLess(self.states(f"{options} --reduce symmetry"), 0.6 * self.states(options))
 
+    @long
     def test_a_copied_or_late_answer_reaches_no_other_task(self):
         ask = next(it for it in STEPS if "wait_for" in it)
         # Both requests have one tag, so both tasks have one name.

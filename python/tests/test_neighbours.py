@@ -6,7 +6,7 @@ import shutil
 import textwrap
 import unittest
 
-from support import Case
+from support import Case, long
 from test_account import Reports
 from test_against import Repository
 
@@ -74,6 +74,7 @@ class Neighbours(Shop):
         self.assertIn("missed is denied", reports["junit"])
         self.assertIn("::error file=shop.py,line=10,", reports["github"])
 
+    @long
     def test_the_check_to_add_fails_with_the_edit_and_passes_without(self):
         self.versions(ONE_MORE)
         self.write("spec.toml", self.against("", 0)["edits"][0]["regression"]["spec"].replace("../", ""))
@@ -81,6 +82,7 @@ class Neighbours(Shop):
         self.versions()
         self.quorate("check spec.toml", 0, "1 as expected")
 
+    @long
     def test_a_harmless_edit_is_unnoticed_and_breaks_nothing(self):
         self.versions(("sold < LIMIT", "sold + 1 <= LIMIT"))
         [edit] = self.against("", 0)["edits"]
@@ -95,6 +97,7 @@ class Neighbours(Shop):
         self.versions(("sold <= LIMIT:", "sold < LIMIT + 1:"), base=SHOP.replace(*ONE_MORE))
         self.assertNotIn("regression", self.against("", 0)["edits"][0])
 
+    @long
     def test_a_comment_and_a_caught_edit_need_no_neighbours(self):
         self.versions(("LIMIT = 2\n", "# In stock.\n    LIMIT = 2\n"))
         self.assertEqual(self.against("", 0)["edits"], [])
@@ -168,6 +171,7 @@ class WeakSpecs(Case):
         old = "self.log[start:] = [entry]"
         self.assert_found("raft", f"{old}\n            self.save()", old, "leader-completeness")
 
+    @long
     def test_half_as_a_majority(self):
         self.assert_found("raft", "// 2 + 1", "// 2", "election-safety")
 

@@ -8,7 +8,7 @@ from random import Random
 
 from laws.explorer import Explorer
 from laws.services import Services
-from support import PYTHON, QUORATE, Case, slow
+from support import PYTHON, QUORATE, Case, long, slow
 
 FIRST_SEED = int(os.environ.get("QUORATE_TEST_SEED", 0))
 SEEDS = range(FIRST_SEED, FIRST_SEED + 1 + int(os.environ.get("QUORATE_TEST_SERVICES", 0)) // 100)
@@ -104,6 +104,7 @@ class OneVerdict(Case):
             with self.subTest(name):
                 self.assert_law((PYTHON / f"tests/cuts/{name}.py").read_text(), **options)
 
+    @long
     def test_one_model_for_each_rule_that_discards_runs(self):
         self.assert_law_of("tick_strict_ms", "deadline_spin", "horizon_goal", "refine_start_mutex")
 
@@ -114,11 +115,13 @@ class OneVerdict(Case):
         # The audit's limit on states is too low for these.
         self.assert_law_of("lookahead_readers", "db_clock", "now_in_where", "now_in_set", has_audit=False)
 
+    @long
     def test_random_services(self):
         for seed in SEEDS:
             with self.subTest(seed=seed):
                 self.assert_law(Services(Random(seed), has_store=False, is_connected=seed % 2 == 1).model())
 
+    @long
     def test_a_neighbour_has_the_times_between_two_ticks(self):
         self.copy("tests/cuts/lease_margin.py")
         self.quorate("audit --beyond lease_margin.py --max-states 3000 --walks 1", 1, "work=3: in-time is violated")

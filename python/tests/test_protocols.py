@@ -12,7 +12,7 @@ import os
 import re
 import shlex
 
-from support import PYTHON, Case
+from support import PYTHON, Case, long
 
 FOLDER = PYTHON.parent / "models/python"
 ALL_CHECKS = bool(os.environ.get("QUORATE_TEST_ALL_CHECKS"))
@@ -85,6 +85,7 @@ class Protocols(Case):
         self.assertEqual(len(results), len(checks))
         return results
 
+    @long
     def test_each_file_has_the_verdicts_of_its_rust_protocol(self):
         for name in RUST_PARAMS:
             with self.subTest(name):
@@ -142,6 +143,7 @@ class Protocols(Case):
             model.write("\nimport quorate\n@quorate.eventually\ndef at_once():\n    return True\n")
         self.quorate("check", 3, "error: at-once is not tested")
 
+    @long
     def test_an_idealising_default_names_a_command_that_fails(self):
         for name in ("etcd-lock", "zookeeper-lock"):
             self.copy(FOLDER / file_of(name))

@@ -1,6 +1,6 @@
 """A property is judged by what its calls read, however its code gets there, and a name belongs to its role."""
 
-from support import Case
+from support import Case, long
 
 FALLING = """
 import functools, operator, rules
@@ -30,6 +30,7 @@ def positive(): assert read(server) > 0
 
 
 class Reads(Case):
+    @long
     def test_a_field_is_read_through_any_object_or_function(self):
         self.write("rules.py", "def position(node): return node.commit")
         for read in (

@@ -1,6 +1,6 @@
 """`@refines`, and actions with arguments."""
 
-from support import Case, slow
+from support import Case, long, slow
 
 COUNTING = """
     FIRST, STRIDE = param("first", 0), param("stride", 1, 0)
@@ -51,6 +51,7 @@ MAPPINGS = """
 
 
 class Examples(Case):
+    @long
     def test_each_protocol_refines_its_abstract_one_until_a_safeguard_is_gone(self):
         self.copy("examples/two_phase.py")
         for file, name, faults, deviation, possible in (

@@ -3,7 +3,7 @@
 import shutil
 import sys
 
-from support import PYTHON, Case
+from support import PYTHON, Case, long
 
 
 class Released(Case):
@@ -28,24 +28,30 @@ class Released(Case):
     def test_a_model_with_handlers(self):
         self.assert_opens("0.2")
 
+    @long
     def test_a_model_on_a_store(self):
         self.assert_opens("0.3")
 
+    @long
     def test_a_model_with_several_tasks_and_sql_sessions(self):
         self.assert_opens("0.4/tasks")
 
+    @long
     def test_a_model_that_writes_several_rows(self):
         self.assert_opens("0.4/rows")
 
+    @long
     def test_a_model_with_a_clock(self):
         self.assert_opens("0.4/clock")
 
+    @long
     def test_a_model_with_zookeeper(self):
         self.assert_opens("0.4/zookeeper")
 
     def test_a_model_with_a_connection(self):
         self.assert_opens("0.4/connection")
 
+    @long
     def test_the_same_models_from_release_0_5(self):
         outer = self.folder
         for name in ("tasks", "rows", "clock", "zookeeper", "connection"):
@@ -69,6 +75,7 @@ class Released(Case):
         self.quorate("check model.py --resume saved --search full --max-states 3", 3, "stays as it is")
         self.assertEqual({it: it.read_bytes() for it in self.folder.glob("saved/*/*")}, files)
 
+    @long
     def test_locks_pass_until_the_model_changes(self):
         self.copy_release("0.4/locked")
         self.quorate("check clock.toml", 0)

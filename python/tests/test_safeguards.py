@@ -5,7 +5,7 @@ import subprocess
 import sys
 import time
 
-from support import QUORATE, Case
+from support import QUORATE, Case, long
 
 COUNTER = """
     BLIND = deviation("blind")
@@ -74,6 +74,7 @@ class Audit(Case):
         found = {(it["file"], it["line"], it["text"]): it for it in audit["safeguards"]}
         return {place: [it["result"], *(by["property"] for by in it.get("by", []))] for place, it in found.items()}
 
+    @long
     def test_each_safeguard_is_reported_by_its_line(self):
         source = self.model(COUNTER).read_text()
         expected = {
@@ -87,10 +88,12 @@ class Audit(Case):
         self.quorate("audit model.py --crashes 1", 0, "model.py:20 without `self.save( )` caught: counted in 5 steps")
         self.assertEqual({it.name: it.read_text() for it in self.folder.iterdir()}, {"model.py": source})
 
+    @long
     def test_a_model_that_is_violated_is_to_be_mended_first(self):
         self.model(PING.replace("peer.count >= 0", "peer.count < 2"))
         self.quorate("audit model.py --loss 0", 1, "fix the model, and audit it again")
 
+    @long
     def test_a_spec_gives_the_settings(self):
         self.model(COUNTER)
         self.write("specs/a.toml", 'protocol = "../model.py"\n[[check]]\nname = "no faults"\n')
@@ -107,6 +110,7 @@ class Audit(Case):
         self.assertEqual(found["model.py", 9, "self.count < 2"], ["undecided"])
         self.assertEqual(self.properties, {"positive": "undecided"})
 
+    @long
     def test_the_report_begins_with_what_is_undecided(self):
         self.model(PING)
         printed = self.quorate("audit model.py --loss 0 --max-states 50", 3)
@@ -114,6 +118,7 @@ class Audit(Case):
         [audit] = json.loads(self.quorate("audit model.py --loss 0 --max-states 50 --output json", 3))
         self.assertEqual(audit["undecided"], 1)
 
+    @long
     def test_searches_are_repeated_until_the_time_is_used_up(self):
         self.model(PING)
         started = time.monotonic()
@@ -178,6 +183,7 @@ class Audit(Case):
         self.assertEqual(found["model.py", 11, "self.done"], ["caught", "handlers-behave"])
         self.assertEqual(found["model.py", 8, "peer.go()"], ["caught", "ends"])
 
+    @long
     def test_tasks_and_stores_in_other_files_are_audited(self):
         self.write(
             "work.py",
@@ -287,6 +293,7 @@ class Counterexamples(Case):
 
 
 class ToTest(Case):
+    @long
     def test_the_test_passes_until_the_run_is_gone(self):
         source = COUNTER.replace("for client in clients)", 'for client in clients), \'a\\rraise SystemExit(7)\\n"""\'')
         model = self.write('it"s/model.py', "    from quorate import *" + source)

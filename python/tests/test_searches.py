@@ -1,6 +1,6 @@
 """The reduced and the commuting search, on the models of the bench."""
 
-from support import Case
+from support import Case, long
 
 
 class Searches(Case):
@@ -42,6 +42,7 @@ class Searches(Case):
                 )
                 self.assertLess(report["statistics"]["distinct"], 2_000)
 
+    @long
     def test_the_commuting_search_has_the_verdicts_of_the_full_search_under_faults(self):
         for check in ("transfers.py --loss 2", "turns.py --duplicates 1", "turns.py -p workers=2 --crashes 1"):
             with self.subTest(check):
@@ -56,6 +57,7 @@ class Searches(Case):
         self.quorate("check turns.py --search commuting --pauses {total=1,resume=false}", 3, "cannot decide it")
         self.quorate("check turns.py --search commuting --fairness progress", 3, "cannot decide it")
 
+    @long
     def test_auto_gives_walks_a_share_after_slow_calls_with_any_threads(self):
         self.model("""
             class Writer(Node):
@@ -78,6 +80,7 @@ class Searches(Case):
         self.assertEqual(one["statistics"]["distinct"], two["statistics"]["distinct"])
         self.assertEqual(one["properties"], two["properties"])
 
+    @long
     def test_lamports_mutex_has_the_count_of_tlc(self):
         report = self.report("check lamport_mutex.py --assume clocks-bounded --search full")
         self.assertEqual(report["statistics"]["distinct"], 724_274)
@@ -104,6 +107,7 @@ class Searches(Case):
             self.model(text.replace("worker.count is not None", "True"))
             self.quorate(f"check model.py --search {search}", 1, "TypeError")
 
+    @long
     def test_a_call_that_no_run_makes_is_no_coverage(self):
         self.model("""
             class Server(Node):

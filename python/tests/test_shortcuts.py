@@ -1,7 +1,7 @@
 """No verdict rests on a name, or on a guess about the source. Each model in `shortcuts/` tempts one."""
 
 from laws.rewrites import REWRITES, rewritten
-from support import PYTHON, Case, slow
+from support import PYTHON, Case, long, slow
 
 HOLDS, VIOLATED, REFUSED, UNDECIDED = 0, 1, 2, 3
 VERDICTS = {
@@ -42,12 +42,15 @@ class Rewrites(ShortcutCase):
                 with self.subTest(command, rewrite=rewrite.__name__):
                     self.assertNotIn("handlers-behave is violated", self.check(command, code, rewrite=rewrite))
 
+    @long
     def test_each_model_has_its_verdict(self) -> None:
         self.assert_verdicts(str)
 
+    @long
     def test_a_diagram_has_the_verdict_of_the_small_instance(self) -> None:
         self.check("finally_in_property.py", VIOLATED)
 
+    @long
     def test_all_rewrites_together_change_no_verdict(self) -> None:
         self.assert_verdicts(rewritten)
 
@@ -112,9 +115,11 @@ class Ticks(ShortcutCase):
     def test_a_margin_below_a_second_is_found_in_a_field(self) -> None:
         self.check("margin_in_field.py", VIOLATED, "ticks of 100 ms", edits={"2000": "200"})
 
+    @long
     def test_the_result_names_the_shortest_tick(self) -> None:
         self.check("margin_in_field.py", HOLDS, "in every run with time in steps of 10 ms", edits={"2000": "0"})
 
+    @long
     def test_a_computed_duration_shortens_the_tick(self) -> None:
         edits = {"sleep(0, at_most=10)": "sleep(self.pause_ms / SECOND)", "timing(": "SECOND = 1000\ntiming("}
         for pause_ms, code in (7500, HOLDS), (8500, VIOLATED):
@@ -123,6 +128,7 @@ class Ticks(ShortcutCase):
         self.quorate("replay report.json --load margin_in_field.py", 0, "confirmed")
         self.check("margin_in_field.py --checkpoint saved", VIOLATED, edits=edits)
 
+    @long
     def test_the_base_follows_a_run_with_a_shorter_tick(self) -> None:
         self.write("base.py", (PYTHON / "tests/shortcuts/margin_in_field.py").read_text().replace(" > ends", " < 0"))
         printed = self.check("margin_in_field.py --against base.py --neighbour-time 0", VIOLATED, "first differs")
@@ -159,6 +165,7 @@ etcd = Server.one()"""
             "suppress(TimeoutError)": caught,
         }
 
+    @long
     def test_a_repeated_read_of_each_store_is_decided(self) -> None:
         for store, read in (
             ('Redis.one(data={"k": 1})', 'get("k")'),
@@ -172,6 +179,7 @@ etcd = Server.one()"""
                 edits["ConnectionError"] = "ConnectionError" + ", stores.KazooException" * ("Zoo" in store)
                 self.check(f"{self.COMMAND} --crashes 1", HOLDS, edits=edits)
 
+    @long
     def test_a_repeated_read_of_a_node_is_decided(self) -> None:
         timed = "--timing '{mode=\"timed\",delay=1,tick_ms=1000}'"
         for options in ("1", "1 --network fifo", f"1 {timed}", "'{total=1,in_flight=\"lost\"}'", "1 --partitions 1"):
@@ -184,6 +192,7 @@ etcd = Server.one()"""
     def test_a_client_that_polls_a_dead_store_is_found(self) -> None:
         self.check(f"{self.COMMAND} --crashes '{{total=1,of=[\"etcd\"],restart=false}}'", VIOLATED, "all-know is")
 
+    @long
     def test_a_retry_never_gets_the_answer_to_an_earlier_read(self) -> None:
         self.model("""
             from contextlib import suppress
@@ -218,6 +227,7 @@ etcd = Server.one()"""
 
 
 class StoredFiles(ShortcutCase):
+    @long
     def test_a_checkpoint_with_former_rules_gives_the_verdict_of_today_and_stays_whole(self) -> None:
         self.check("two_updates.py --search full --max-states 8 --checkpoint old", 3, edits=in_edition("former-names"))
         files = {it: it.read_bytes() for it in self.folder.glob("old/*/*")}
@@ -227,6 +237,7 @@ class StoredFiles(ShortcutCase):
             self.check(f"two_updates.py --resume {folder}", VIOLATED)
         self.assertEqual({it: it.read_bytes() for it in self.folder.glob("old/*/*")}, files)
 
+    @long
     def test_a_lock_and_a_run_with_abandoned_reads_still_fit(self) -> None:
         former = in_edition("former-calls")
         dead = "poller.py -p followers=1 --crashes '{total=1,of=[\"etcd\"],restart=false}' --output json=run.json"

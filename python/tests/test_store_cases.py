@@ -2,7 +2,7 @@
 
 import re
 
-from support import StoreCase
+from support import StoreCase, long
 
 KINDER = "kinder than its server"
 
@@ -51,6 +51,7 @@ class Crashes(StoreCase):
 
 
 class Refusals(StoreCase):
+    @long
     def test_a_call_of_the_real_client_that_the_model_lacks_is_refused(self):
         for store, body, text in (
             ("Etcd", 'await store.watch("k", prev_kv=True)', "`prev_kv`"),
@@ -220,6 +221,7 @@ class Others(StoreCase):
         self.script("stores.Queue.one()", 'await store.put("poison")', tail=tail)
         self.quorate("check model.py", 1, "no-poison is violated")
 
+    @long
     def test_a_table_has_a_thousand_rows(self):
         body = """
             assert await store.update("t", where=lambda row: row["id"] > 0, n=lambda row: row["n"] + 1) == 999
@@ -265,6 +267,7 @@ class ZooKeeper(StoreCase):
             self.script("stores.ZooKeeper.one(expiries=1)", body.replace("BEFORE", before))
             self.assertNotIn("~bytes", self.quorate("check model.py", 1, "it has taken effect", "/a = b'x'"))
 
+    @long
     def test_a_lock_survives_the_crash_of_its_holder_and_not_its_pause(self):
         self.copy("examples/ephemeral.py")
         self.quorate("check ephemeral.py", 0)

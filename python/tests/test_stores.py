@@ -1,9 +1,10 @@
 """The clients of `quorate.stores`. `quorate conform` compares the stores behind them with real servers."""
 
-from support import Case, StoreCase
+from support import Case, StoreCase, long
 
 
 class Example(Case):
+    @long
     def test_only_the_plain_way_loses_an_update(self):
         self.copy("examples/increment.py")
         printed = self.quorate("check increment.py", 1, "GET n", "SET n 1", "n 0 -> 1", "an update is lost")
@@ -49,6 +50,7 @@ class Stores(StoreCase):
         )
         self.quorate("check model.py", 0)
 
+    @long
     def test_what_a_model_lacks_cannot_be_checked(self):
         for store, call, text in (
             ("Redis", 'execute_command("ZADD", "k", 1, "a")', "lacks the command `ZADD`"),

@@ -1,6 +1,6 @@
 """Tasks, calls, timeouts and connections, each with a model whose verdict depends on it."""
 
-from support import PYTHON, Case
+from support import PYTHON, Case, long
 
 HOLDS, VIOLATED, REFUSED = 0, 1, 2
 
@@ -253,6 +253,7 @@ class Tasks(Case):
         self.check(model, HOLDS)
         self.check(model, VIOLATED, options="-p pool=true")
 
+    @long
     def test_the_tick_follows_from_the_durations(self):
         model = """
             timing(delay=0)

@@ -5,7 +5,7 @@ import os
 import pty
 import subprocess
 
-from support import QUORATE, Case
+from support import QUORATE, Case, long
 
 
 class Start(Case):
@@ -53,6 +53,7 @@ class Start(Case):
         (self.folder / "specs").mkdir()
         self.assertIn("nothing to check", self.in_terminal()[1])
 
+    @long
     def test_a_pipe_gets_all_checks_by_family(self):
         self.env.update(QUORATE_MAX_STATES="30", QUORATE_UNDECIDED="allowed")
         ran = subprocess.run([QUORATE], cwd=self.folder, env=self.env, capture_output=True, text=True, timeout=300)

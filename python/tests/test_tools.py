@@ -7,7 +7,7 @@ import subprocess
 import sys
 import venv
 
-from support import PYTHON, QUORATE, Case, slow
+from support import PYTHON, QUORATE, Case, long, slow
 
 RACE = """
     from quorate import *
@@ -142,6 +142,7 @@ class Testing(ProjectCase):
 
 
 class Regression(ProjectCase):
+    @long
     def test_the_test_fails_until_the_bug_is_fixed(self):
         source = self.quorate(f"trace to-test --regression {self.counterexample()}", 0, '"--network", "fifo"')
         test = str(self.write("tests/test_bug.py", source))
@@ -179,6 +180,7 @@ class Debugger(ProjectCase):
         self.assertEqual(process.returncode, 0, process.stdout)
         return process.stdout
 
+    @long
     def test_it_stops_once_in_each_step_of_the_run_and_in_the_property(self):
         trace = self.counterexample()
         self.write("race.py", self.STOPPING)
@@ -188,6 +190,7 @@ class Debugger(ProjectCase):
         )
         self.assertEqual(printed.count("(Pdb)"), 6, printed)
 
+    @long
     def test_a_search_ignores_breakpoints_and_quit_skips_the_rest(self):
         printed = self.debug(self.counterexample(self.STOPPING), "q\ny\n")
         self.assertEqual(printed.count("(Pdb)"), 1, printed)

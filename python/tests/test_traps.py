@@ -2,7 +2,7 @@
 
 import textwrap
 
-from support import PYTHON, Case
+from support import PYTHON, Case, long
 
 HOLDS, VIOLATED, REFUSED = 0, 1, 2
 
@@ -50,6 +50,7 @@ server = Server.one()
 
 
 class Traps(Case):
+    @long
     def test_each_trap_has_its_result(self):
         self.assertEqual(sorted(TRAPS), sorted(path.stem for path in (PYTHON / "tests/traps").glob("*.py")))
         for name, expected in TRAPS.items():
@@ -67,6 +68,7 @@ class Traps(Case):
             self.model(HANDLER.format(top=top, body=textwrap.indent(body, " " * 8)))
             self.quorate("check model.py", code, text, *(["(model.py:"] if code else []))
 
+    @long
     def test_order_is_noticed_wherever_a_set_or_a_dict_comes_from(self):
         for value in (
             'list({"a", "b"})',
@@ -112,6 +114,7 @@ class Traps(Case):
         body = "LOG.debug(str(HERE))\nself.value = double(PAIR.a), bool(~Mode.A)"
         self.handler(body, HOLDS, "every reachable state was seen", textwrap.dedent(top))
 
+    @long
     def test_chance_and_clocks_are_refused(self):
         for test in ("coin() < 0", "random.SystemRandom().random() < 0", "uuid.uuid4() is None", "os.getpid() < 0"):
             self.handler(f"self.value = {test}", REFUSED, "random numbers")
@@ -121,6 +124,7 @@ class Traps(Case):
         self.handler("self.value = datetime.datetime.now().year", REFUSED, "the clock")
         self.handler("self.value = hash('a') % 2", REFUSED, "differs between processes")
 
+    @long
     def test_state_outside_of_the_nodes_is_refused(self):
         closure = (
             "def make():\n    on = False\n    def flip():\n        nonlocal on\n        on = not on\n    return flip"
@@ -151,6 +155,7 @@ class Traps(Case):
         self.handler("self.value = 2**63", REFUSED, "more than 64 bits")
         self.handler("self.value = self.me == self", REFUSED, "compare `self.me`")
 
+    @long
     def test_a_plain_function_swallows_no_mistake(self):
         top = "from contextlib import suppress\nRETRIED = (OSError, Exception)"
         for body in (
@@ -200,6 +205,7 @@ class Traps(Case):
         self.handler("self.helper()", REFUSED, "lacks its `await`")
         self.handler("server.put()", REFUSED, "needs the argument `item`")
 
+    @long
     def test_a_property_without_a_test_is_refused(self):
         for body, code, text in (
             ("is_small(server.value)", REFUSED, "has no `assert` or `return`"),

@@ -3,7 +3,7 @@
 import json
 import re
 
-from support import Case
+from support import Case, long
 from test_account import Reports
 from test_neighbours import AGAINST, ONE_MORE, SHOP, Shop, slow
 
@@ -111,6 +111,7 @@ class Unbroken(Case):
 
 
 class Ranking(Reports):
+    @long
     def test_the_run_without_a_deviation_comes_first_and_once(self):
         self.write("pool.py", POOL)
         self.write("old/pool.py", POOL.replace("self.open <= 2", "self.open < 2"))
@@ -132,6 +133,7 @@ class Ranking(Reports):
         named = re.findall(r"^  (\S+): \w+ -> ", printed, re.M)
         self.assertEqual(named, ["bounded", *(f"small{ix}" for ix in range(6)), "handlers-behave", "used"])
 
+    @long
     def test_an_endless_check_starves_no_other(self):
         self.write("counter.py", COUNTER)
         self.write("s.toml", spec("counter.py", 'name = "long"\nparams.endless = true', 'name = "short"'))
@@ -157,6 +159,7 @@ class Changes(Shop):
         self.versions(("; books.add(1)", f"\n{' ' * 16}".join(lines)), base=base)
         self.quorate(f"check shop.py {AGAINST}", 1, "the base first differs at step 1", "+ books.add(three)")
 
+    @long
     def test_two_bugs_in_other_checks_have_their_own_lines(self):
         base = f"{SHOP}\n    @always\n    def visited():\n        assert len(buyers) > 0\n"
         self.versions(ONE_MORE, ("> 0", "> 1"), base=base)
@@ -176,6 +179,7 @@ class Forks(Case):
         self.assertIn(old, self.model.read_text())
         self.model.write_text(self.model.read_text().replace(old, new))
 
+    @long
     def test_the_deviations_of_the_original_are_kept_apart(self):
         self.fork("redis-lock")
         self.quorate("check redis_lock.py --deviation plain-delete", 1, "--pauses")
@@ -183,6 +187,7 @@ class Forks(Case):
         self.quorate("check --name pauses --name compare", 0)
         self.quorate("check original --name compare", 1, "but it holds")
 
+    @long
     def test_a_variant_may_lose_a_witness_but_must_succeed(self):
         self.fork("paxos")
         shortcut = "len(votes) >= MAJORITY and len(set(votes)) == 1"
@@ -192,6 +197,7 @@ class Forks(Case):
         self.edit(shortcut, "True")
         self.quorate("check --name 'one acceptor' --property chosen", 1, "never reached")
 
+    @long
     def test_the_lock_sees_a_delete_in_a_transaction(self):
         self.fork("redis-lock")
         watch = 'watch = await redis.watch("lock")'
