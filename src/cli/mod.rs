@@ -73,7 +73,7 @@ use crate::cluster::Entry;
 use crate::exit::Exit;
 pub use crate::program::Program;
 #[doc(hidden)]
-pub use crate::program::{Chapter, Famous, LeftOut, Question, Topic};
+pub use crate::program::{Chapter, Famous, LeftOut, Question, Story, Topic};
 use crate::project::profile::variable;
 use crate::project::trust::{SAFE_ROOTS, Trust};
 use crate::project::{CheckPlan, Error, Selection, Workspace};

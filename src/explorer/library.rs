@@ -5,7 +5,7 @@ use serde::Serialize;
 use super::contents::Offered;
 use crate::cluster::{Entry, Instance};
 use crate::model::Environment;
-use crate::program::{Famous, chapters, topic};
+use crate::program::{Famous, Story, chapters, famous, topic};
 pub(super) use crate::spec::declared_environment;
 use crate::spec::{Expected, Incident};
 use crate::trace::{Code, setting};
@@ -27,7 +27,7 @@ struct FamousCard {
     /// An index into the checks.
     check: usize,
     /// The property that the bug violates.
-    property: &'static str,
+    property: String,
 }
 
 #[derive(Debug, Serialize)]
@@ -43,16 +43,16 @@ struct QuestionCard {
     verdict: &'static str,
     command: String,
     #[serde(skip)]
-    famous: Option<Famous>,
+    famous: Option<Story>,
 }
 
 impl QuestionCard {
     fn famous(&self) -> Option<FamousCard> {
-        self.famous.map(|Famous { title, story }| FamousCard {
+        self.famous.map(|Story { title, story }| FamousCard {
             title,
             story,
             check: self.check,
-            property: self.property,
+            property: self.property.to_owned(),
         })
     }
 }
@@ -123,13 +123,18 @@ impl<'c> Library<'c> {
                 code: Code::of_start(&check.instance),
             }
         });
+        let checks: Vec<CheckCard> = checks.collect();
+        let listed = famous().iter().filter_map(|&Famous { title, story, protocol, check }| {
+            let check = checks.iter().position(|it| it.protocol == protocol && it.name == check)?;
+            Some(FamousCard { title, story, check, property: checks[check].violates.first()?.clone() })
+        });
         let questions = questions(contents);
         Self {
             quorate: env!("CARGO_PKG_VERSION"),
-            famous: questions.iter().filter_map(QuestionCard::famous).collect(),
+            famous: questions.iter().filter_map(QuestionCard::famous).chain(listed).collect(),
             questions,
             incidents: contents.incidents.iter().filter_map(|named| incident(contents, named)).collect(),
-            checks: checks.collect(),
+            checks,
             protocols: contents.catalogue.iter().map(|entry| protocol(*entry)).collect(),
         }
     }

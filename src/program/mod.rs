@@ -10,7 +10,7 @@ use std::sync::OnceLock;
 
 use quorate_core::nearest::named;
 
-pub use self::questions::{Chapter, Famous, Question, Topic};
+pub use self::questions::{Chapter, Famous, Question, Story, Topic};
 use crate::cluster::{Entry, accepted_names, find_entry};
 use crate::model::Protocol;
 use crate::sort::Arrange;
@@ -29,6 +29,7 @@ pub struct Program {
     first_incidents: &'static [&'static str],
     sources: Option<Sources>,
     chapters: &'static [Chapter],
+    famous: &'static [Famous],
     original: Option<fn() -> Box<dyn Entry>>,
     #[cfg(feature = "commands")]
     subcommands: Vec<Subcommand>,
@@ -102,6 +103,13 @@ impl Program {
     #[must_use]
     pub fn sources(self, krate: &'static str, folder: &'static str, files: Files) -> Self {
         Self { sources: Some(Sources { krate, folder, files }), ..self }
+    }
+
+    /// The bugs with which the explorer's start page opens, after those of the questions.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn famous(self, famous: &'static [Famous]) -> Self {
+        Self { famous, ..self }
     }
 
     /// The textbook questions that the built-in specs answer, and the usual names of their protocols.
@@ -203,6 +211,11 @@ pub(crate) fn original() -> Option<Box<dyn Entry>> {
 /// The sources inside the program.
 pub(crate) fn sources() -> Option<&'static Sources> {
     PROGRAM.get()?.sources.as_ref()
+}
+
+/// See [`Program::famous`].
+pub(crate) fn famous() -> &'static [Famous] {
+    PROGRAM.get().map_or(&[], |program| program.famous)
 }
 
 /// See [`Program::questions`].

@@ -35,13 +35,24 @@ pub struct Question {
     pub verdict: Verdict,
     /// Whether its check shows how to keep the property, so that a violation refers to it.
     pub is_cure: bool,
-    pub famous: Option<Famous>,
+    pub famous: Option<Story>,
 }
 
 /// A well-known bug, with which the explorer's start page opens.
 #[doc(hidden)]
 #[derive(Clone, Copy, Debug)]
 pub struct Famous {
+    pub title: &'static str,
+    pub story: &'static str,
+    pub protocol: &'static str,
+    /// The name of the check that shows it.
+    pub check: &'static str,
+}
+
+/// The text with which a question appears among those bugs.
+#[doc(hidden)]
+#[derive(Clone, Copy, Debug)]
+pub struct Story {
     pub title: &'static str,
     /// What goes wrong, in a sentence or two.
     pub story: &'static str,
@@ -71,7 +82,7 @@ impl Question {
 
     #[must_use]
     pub const fn famous_as(self, title: &'static str, story: &'static str) -> Self {
-        Self { famous: Some(Famous { title, story }), ..self }
+        Self { famous: Some(Story { title, story }), ..self }
     }
 }
 
