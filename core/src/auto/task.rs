@@ -10,7 +10,7 @@ use rustc_hash::FxBuildHasher;
 use super::declared::in_real_form;
 use crate::behaviour::actors::ActorBehaviour;
 use crate::cancel;
-use crate::cluster::{Entry, Instance, actors_of, declared_form};
+use crate::cluster::{AnyCluster, Entry, Instance, PassedOrbits, actors_of, declared_form};
 use crate::engine::{
     Activity, Decisions, Ended, Finding, Method, Path, Phase, Progress, SearchRun, Settings, Statistics, StopReason,
     StopWhen,
@@ -169,6 +169,11 @@ impl<'a> Task<'a> {
         let index =
             |card: &PropertyCard| self.cards().iter().position(|other| other.name == card.name).unwrap_or(usize::MAX);
         Part { indices: system.properties().iter().map(index).collect(), system, method }
+    }
+
+    /// A new record of verified symmetry, if the reductions can share one.
+    pub(super) fn new_passed_orbits(&self) -> Option<Arc<PassedOrbits>> {
+        AnyCluster::of(self.part(PropertySet::EMPTY, Method::Full).system())?.new_passed_orbits()
     }
 
     fn shown(&self, method: Method) -> &Arc<dyn Explain> {

@@ -1,5 +1,6 @@
 //! The facade over the layers of a cluster.
 
+use std::any::Any;
 use std::sync::{Arc, OnceLock};
 
 use super::census::{Levels, drop_bounded};
@@ -9,9 +10,10 @@ use super::nodes::NodeGraphs;
 use super::rules::{Messages, Rules};
 use super::stepping::Stepper;
 use super::steps::Steps;
-use super::verify::Twins;
+use super::verify::{PassedOrbits, Twins};
 use super::words::Words;
 use crate::behaviour::Behaviour;
+use crate::behaviour::actors::ActorBehaviour;
 use crate::model::{Edition, Environment, NetworkKind, Reductions};
 use crate::system::{Census, Explain, Observation};
 
@@ -30,6 +32,7 @@ pub struct AnyCluster {
     pub(super) twins: Twins,
     /// What the comparison of twins has shown, once it has passed.
     pub(super) observation: OnceLock<Observation>,
+    pub(super) passed_orbits: OnceLock<Arc<PassedOrbits>>,
     pub(super) levels: Levels,
     pub(super) editions: Option<Box<InEdition>>,
     pub(super) rebuild: Option<Rebuild>,
@@ -66,6 +69,7 @@ impl AnyCluster {
             measures,
             twins,
             observation: OnceLock::new(),
+            passed_orbits: OnceLock::new(),
             levels: Levels::default(),
             editions: None,
             rebuild: None,
@@ -83,6 +87,25 @@ impl AnyCluster {
         if let Some(cluster) = Self::of(system) {
             crate::running::quietly(|| drop_bounded(system, cluster.steps.words(), census, has_time));
         }
+    }
+
+    /// An empty record for other clusters of this instance. It takes over the tables of values, so no search may use this one.
+    ///
+    /// `None` where it would not help, or not be valid. All clusters of a dynamic protocol share the results of its calls
+    /// anyway. Each cluster of an `ActorModel` derives a renaming of its own.
+    pub(crate) fn new_passed_orbits(&self) -> Option<Arc<PassedOrbits>> {
+        let graphs = self.steps.graphs();
+        let is_actor_model = self.behaviour().as_any().is_some_and(<dyn Any>::is::<ActorBehaviour>);
+        if self.behaviour().is_dynamic() || is_actor_model || graphs.exchanges().is_empty() {
+            return None;
+        }
+        let rules = Rules::new(self.behaviour().outline(), self.environment(), Reductions::NONE, None).ok()?;
+        Some(PassedOrbits::new(NodeGraphs::new(Arc::clone(graphs.behaviour()), rules)))
+    }
+
+    /// Lets its verifiers of symmetry use and extend that record.
+    pub(crate) fn share_orbits(&self, orbits: &Arc<PassedOrbits>) {
+        self.passed_orbits.get_or_init(|| Arc::clone(orbits));
     }
 
     pub(crate) fn environment(&self) -> &Environment {

@@ -283,3 +283,4 @@ pub use lookup::find_entry;
 pub use lookup::{accepted_names, original_name};
 pub use of_protocol::Cluster;
 pub(crate) use stepping::{Surroundings, Transition, Trigger};
+pub(crate) use verify::PassedOrbits;

@@ -77,7 +77,7 @@ impl TransitionSystem for AnyCluster {
     }
 
     fn symmetry_verifier(&self, preserved: Preserved) -> Option<Box<dyn SymmetryVerifier + '_>> {
-        Some(Box::new(Verifier::new(self.steps.words(), preserved)))
+        Some(Box::new(Verifier::new(self.steps.words(), preserved).sharing(self.passed_orbits.get().map(|it| &**it))))
     }
 
     fn properties(&self) -> &[PropertyCard] {

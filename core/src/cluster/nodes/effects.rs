@@ -173,6 +173,14 @@ impl NodeGraphs {
         self.nodes[node].renews_timers.load(Ordering::Relaxed)
     }
 
+    /// Notes for interchangeable nodes that all set running timers again, if one of them does.
+    pub(crate) fn spread_renewals(&self, mut nodes: impl Iterator<Item = usize> + Clone) {
+        let all = nodes.clone();
+        if nodes.any(|node| self.renews_timers(node)) {
+            all.for_each(|node| self.nodes[node].renews_timers.store(true, Ordering::Relaxed));
+        }
+    }
+
     pub(super) fn note_renewals(&self, call: &NodeCall, commands: &[Command]) {
         let may_be_first = call.before.timers != Lists::EMPTY && !self.renews_timers(call.node);
         if may_be_first && self.renewed_by(call, commands).next().is_some() {

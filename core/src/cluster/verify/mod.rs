@@ -10,17 +10,17 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 
 pub(crate) use self::audit::audit;
 pub(crate) use self::reductions::confirm_reductions;
-pub(crate) use self::symmetry::Verifier;
+pub(crate) use self::symmetry::{PassedOrbits, Verifier};
 pub(crate) use self::twins::Twins;
 use crate::parallel;
 
 /// Whether the caller still waits for the answer.
-pub(super) type GoOn<'a> = &'a (dyn Fn() -> bool + Sync);
+pub(super) type ShouldContinue<'a> = &'a (dyn Fn() -> bool + Sync);
 
 /// The first finding that `look` returns. Searches in parallel while `should_continue` returns `true`.
 pub(super) fn first<T: Send>(
     count: usize,
-    should_continue: GoOn<'_>,
+    should_continue: ShouldContinue<'_>,
     look: &(dyn Fn(usize) -> Option<T> + Sync),
 ) -> Option<T> {
     const BATCH: usize = 64;

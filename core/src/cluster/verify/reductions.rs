@@ -3,7 +3,7 @@
 //! They are checked on all values that occurred in the search, and that is all that their proofs by induction need. If
 //! something is not true, the search decides nothing.
 
-use super::GoOn;
+use super::ShouldContinue;
 use super::stale::not_stale;
 use super::symmetry::not_symmetric;
 use crate::cluster::judge::Judge;
@@ -13,7 +13,7 @@ use crate::cluster::nodes::{Logged, entries};
 ///
 /// # Errors
 /// Describes a declaration that does not hold.
-pub(crate) fn confirm_reductions(judge: &Judge, should_continue: GoOn<'_>) -> Result<bool, String> {
+pub(crate) fn confirm_reductions(judge: &Judge, should_continue: ShouldContinue<'_>) -> Result<bool, String> {
     let (graphs, rules) = (judge.graphs(), judge.rules());
     if !rules.drops_stale() && rules.group().is_none() {
         return Ok(true);

@@ -4,7 +4,7 @@
 //! it useful again. By induction, it would never have changed anything. Under symmetry the tables must have all images.
 
 use super::symmetry::{described, run};
-use super::{GoOn, first};
+use super::{ShouldContinue, first};
 use crate::behaviour::Kind;
 use crate::cluster::nodes::{Logged, NodeEvent, NodeGraphs};
 use crate::cluster::rules::Group;
@@ -13,7 +13,11 @@ use crate::system::Word;
 
 const ASYMMETRIC_STALENESS: &str = "`is_stale` gives a different result when members are swapped";
 
-pub(super) fn not_stale(graphs: &NodeGraphs, log: &[Logged<'_>], should_continue: GoOn<'_>) -> Option<String> {
+pub(super) fn not_stale(
+    graphs: &NodeGraphs,
+    log: &[Logged<'_>],
+    should_continue: ShouldContinue<'_>,
+) -> Option<String> {
     let sets: Vec<Vec<Vec<u64>>> =
         (0..graphs.rules().node_count()).map(|node| stale_sets(graphs, node, should_continue)).collect();
     if !should_continue() {
@@ -58,7 +62,7 @@ fn has_bit(bits: &[u64], message: u32) -> bool {
 }
 
 /// By state of `node`: which messages are stale, as bits.
-fn stale_sets(graphs: &NodeGraphs, node: usize, should_continue: GoOn<'_>) -> Vec<Vec<u64>> {
+fn stale_sets(graphs: &NodeGraphs, node: usize, should_continue: ShouldContinue<'_>) -> Vec<Vec<u64>> {
     let count = graphs.message_count(node) as u32;
     let set = |state: usize| {
         let mut bits = vec![0; (count as usize).div_ceil(64)];

@@ -16,6 +16,12 @@ pub enum Preserved {
     RegularStepsAndFairness,
 }
 
+impl Preserved {
+    pub(crate) fn has_fairness(self) -> bool {
+        matches!(self, Self::StepsAndFairness | Self::RegularStepsAndFairness)
+    }
+}
+
 /// Why a verification has not passed.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Unverified {

@@ -6,7 +6,7 @@ use crate::cluster::nodes::{CallResult, Damage, Logged, NodeCall, NodeEvent, Nod
 use crate::sort::Arrange;
 use crate::system::{Preserved, Unverified, Word};
 
-#[derive(Clone, Copy, PartialEq, Eq, Hash)]
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub(super) enum Call {
     Deliver {
         state: Name,
@@ -108,6 +108,33 @@ impl Call {
         (self, bit)
     }
 
+    /// The same call with other names. `None` for the queries, which each search makes in its own way.
+    #[inline]
+    pub(super) fn translated(self, mut other: impl FnMut(Name) -> Name) -> Option<Self> {
+        Some(match self {
+            Self::Deliver { state, message } => Self::Deliver { state: other(state), message: other(message) },
+            Self::Handle { state, event } => Self::Handle { state: other(state), event },
+            Self::Corrupt { message } => Self::Corrupt { message: other(message) },
+            Self::Record { history, facts } => Self::Record { history: other(history), facts: other(facts) },
+            Self::Select { .. } | Self::Forget { .. } => return None,
+        })
+    }
+
+    /// The node and the number of its state, if this is the call of a handler.
+    pub(super) fn handler(self, names: &Names<'_>) -> Option<(usize, u32)> {
+        let (Self::Deliver { state, .. } | Self::Handle { state, .. }) = self else { return None };
+        Some(names.value(state).at_node())
+    }
+
+    /// Whether this call, which has given the answer, may set a running timer again or leave an optional one.
+    pub(super) fn may_affect_fairness(self, names: &Names<'_>, answer: &Answer) -> bool {
+        let graphs = names.graphs();
+        let may_renew =
+            |(node, state)| graphs.renews_timers(node) && !graphs.lists().timers(graphs.state(node, state)).is_empty();
+        self.handler(names).is_some_and(may_renew)
+            || matches!(answer, Answer::Step(step) if optional_timers(graphs, &step.result).next().is_some())
+    }
+
     /// `None` if the image of the node lacks the event.
     #[inline]
     pub(super) fn image(self, names: &Names<'_>, exchange: &Exchange) -> Option<Self> {
@@ -205,16 +232,19 @@ impl Answer {
         let damages = if call.event == NodeEvent::Crash { graphs.damages(call.node, &call.before) } else { Vec::new() };
         let mut renewed = Vec::new();
         let mut optional = Vec::new();
-        if matches!(preserved, Preserved::StepsAndFairness | Preserved::RegularStepsAndFairness) {
+        if preserved.has_fairness() {
             renewed.extend(graphs.renewed(call.node, state, call.event).iter().map(|set| set.timer));
-            let timers = graphs.lists().timers(&result.after).iter().map(|set| set.timer);
-            optional.extend(timers.filter(|timer| graphs.behaviour().has_mark(Input::Timer(*timer), Mark::Optional)));
+            optional.extend(optional_timers(graphs, &result));
         }
         let is_idle = result.after == call.before && result.sent.is_empty() && result.facts.is_none();
         if is_idle && interrupted.is_empty() && damages.is_empty() && renewed.is_empty() {
             return Self::Nothing;
         }
         Self::Step(Box::new(StepAnswer { result, interrupted, damages, renewed, optional }))
+    }
+
+    pub(super) fn has_failed(&self) -> bool {
+        matches!(self, Self::Step(step) if step.result.after.has_failed())
     }
 
     #[inline]
@@ -239,6 +269,11 @@ impl Answer {
             _ => false,
         }
     }
+}
+
+fn optional_timers(graphs: &NodeGraphs, result: &CallResult) -> impl Iterator<Item = u32> {
+    let timers = graphs.lists().timers(&result.after).iter().map(|set| set.timer);
+    timers.filter(|timer| graphs.behaviour().has_mark(Input::Timer(*timer), Mark::Optional))
 }
 
 /// Whether each item has its image in a list of the same length. The image of the call checks the other direction.

@@ -11,7 +11,7 @@ use super::names::{Named, Names};
 use crate::cluster::judge::Judge;
 use crate::cluster::nodes::{Logged, Renamed};
 use crate::cluster::rules::{Group, IDENTITY};
-use crate::cluster::verify::GoOn;
+use crate::cluster::verify::ShouldContinue;
 use crate::system::{Preserved, SymmetryVerifier, Unverified};
 
 /// Describes what is not symmetric. If there is nothing, the tables have all images of their values afterwards.
@@ -19,7 +19,7 @@ pub(in crate::cluster::verify) fn not_symmetric(
     judge: &Judge,
     group: &Group,
     log: &[Logged<'_>],
-    should_continue: GoOn<'_>,
+    should_continue: ShouldContinue<'_>,
 ) -> Option<String> {
     let pairs: Vec<_> = group.groups.iter().flat_map(|it| it.windows(2)).map(|pair| [pair[0], pair[1]]).collect();
     let mut verifier = Verifier::new(judge.words(), Preserved::Steps);

@@ -6,20 +6,23 @@
 //! and the states that a search has omitted differ from visited ones only in names.
 //!
 //! Nothing is sampled, because a model may treat one pair of nodes differently in one state. Results are kept only
-//! while their orbit is compared. Afterwards a call takes one bit.
+//! while their orbit is compared. Afterwards a call takes one bit. The reductions of a check [share](shared) what has passed.
 
 mod calls;
 mod declared;
 mod names;
+mod shared;
 
 use std::ops::Range;
 
 use rustc_hash::FxHashMap;
 
-use self::calls::Call;
 pub(super) use self::calls::run;
+use self::calls::{Answer, Call};
 pub(super) use self::declared::{described, not_symmetric};
 use self::names::{Exchange, Names};
+pub(crate) use self::shared::PassedOrbits;
+use self::shared::{OrbitKey, Sharing};
 use crate::cluster::nodes::{Logged, NodeGraphs, entries};
 use crate::cluster::words::Words;
 use crate::parallel;
@@ -30,6 +33,8 @@ use crate::system::{Irregular, Preserved, SymmetryVerifier, Unverified, Verifier
 const BATCH_MAX: usize = 1 << 10;
 /// The work of each thread between two polls.
 const POLL_WORK: u64 = 1 << 16;
+/// The work of listing a call that another search has verified.
+const KNOWN_CALL_WORK: u64 = 4;
 /// The calls that a thread takes at once.
 const CHUNK: usize = 16;
 /// Bounds the memory of the list of irregular deliveries.
@@ -48,6 +53,7 @@ pub(crate) struct Verifier<'a> {
     /// The calls that have passed, [as bits](Call::as_bit).
     passed: FxHashMap<Call, u64>,
     irregular: Vec<Irregular>,
+    sharing: Option<Sharing<'a>>,
 }
 
 /// Whole orbits of calls.
@@ -56,8 +62,8 @@ struct CallOrbits {
     calls: Numbered<Call>,
     /// By call and exchange: the index of the image.
     images: Vec<u32>,
-    /// By orbit: the indices of its calls.
-    ranges: Vec<Range<usize>>,
+    /// By orbit: the indices of its calls, and its key if it is to be shared.
+    ranges: Vec<(Range<usize>, Option<OrbitKey>)>,
 }
 
 impl<'a> Verifier<'a> {
@@ -73,7 +79,17 @@ impl<'a> Verifier<'a> {
             records: Vec::new(),
             passed: FxHashMap::default(),
             irregular: Vec::new(),
+            sharing: None,
         }
+    }
+
+    /// Skips the orbits that have passed in other searches, and adds its own to them.
+    pub(crate) fn sharing(self, orbits: Option<&'a PassedOrbits>) -> Self {
+        Self { sharing: orbits.map(Sharing::new), ..self }
+    }
+
+    fn emptied(&self) -> Self {
+        Self { sharing: self.sharing.as_ref().map(Sharing::emptied), ..Self::new(self.words, self.preserved) }
     }
 
     fn verify_new_calls(&mut self, poll: VerifierPoll<'_>) -> Result<(), Unverified> {
@@ -124,7 +140,7 @@ impl<'a> Verifier<'a> {
     }
 
     /// Adds the orbit of a call, unless it has passed.
-    fn add_orbit(&self, call: Call, orbits: &mut CallOrbits, poll: VerifierPoll<'_>) -> Result<(), Unverified> {
+    fn add_orbit(&mut self, call: Call, orbits: &mut CallOrbits, poll: VerifierPoll<'_>) -> Result<(), Unverified> {
         let (key, bit) = call.as_bit();
         if self.passed.get(&key).is_some_and(|bits| bits & bit != 0) {
             return Ok(());
@@ -142,8 +158,36 @@ impl<'a> Verifier<'a> {
                 self.report(0, orbits, poll)?;
             }
         }
-        orbits.ranges.push(start..done);
+        let mut key = None;
+        if let Some(sharing) = &mut self.sharing {
+            let calls = Vec::from_iter(orbits.calls[start..].iter().copied());
+            key = sharing.key(&self.names, &calls);
+            if key.is_some_and(|key| sharing.has_passed(key, self.preserved.has_fairness())) {
+                // Running the images would have noted that.
+                self.graphs.spread_renewals(calls.iter().filter_map(|call| Some(call.handler(&self.names)?.0)));
+                self.mark_passed(&calls);
+                orbits.calls.truncate(start);
+                orbits.images.truncate(start * self.names.exchanges().len());
+                return self.report(calls.len() as u64 * KNOWN_CALL_WORK, orbits, poll);
+            }
+        }
+        orbits.ranges.push((start..done, key));
         Ok(())
+    }
+
+    fn mark_passed(&mut self, calls: &[Call]) {
+        for (key, bit) in calls.iter().map(|call| call.as_bit()) {
+            *self.passed.entry(key).or_default() |= bit;
+        }
+    }
+
+    /// Shares an orbit that has passed. A failure may be a refusal, which each cluster must note for itself.
+    fn share(&self, key: Option<OrbitKey>, calls: &[Call], answers: &[Answer]) {
+        let Some((sharing, key)) = self.sharing.as_ref().zip(key) else { return };
+        if !answers.iter().any(Answer::has_failed) {
+            let is_neutral = |(call, answer): (&Call, _)| !call.may_affect_fairness(&self.names, answer);
+            sharing.add(key, self.preserved.has_fairness() || calls.iter().zip(answers).all(is_neutral));
+        }
     }
 
     /// Runs the calls, compares each with its images, and empties `orbits`.
@@ -164,15 +208,15 @@ impl<'a> Verifier<'a> {
                 .find(|(it, image)| !answers[ix].is_renamed_to(&answers[**image as usize], self.graphs, it.images()));
             differing.map(|(exchange, _)| (calls[ix], exchange))
         };
-        for orbit in orbits.ranges.drain(..) {
-            let Some((call, exchange)) = orbit.clone().find_map(difference) else { continue };
+        for (orbit, key) in orbits.ranges.drain(..) {
+            let Some((call, exchange)) = orbit.clone().find_map(difference) else {
+                self.share(key, &calls[orbit.clone()], &answers[orbit]);
+                continue;
+            };
             let listed: Option<Vec<_>> = calls[orbit].iter().map(|call| self.as_irregular(*call, exchange)).collect();
             self.irregular.extend(listed.ok_or_else(|| call.refutation(names, exchange))?);
         }
-        for call in calls {
-            let (key, bit) = call.as_bit();
-            *self.passed.entry(key).or_default() |= bit;
-        }
+        self.mark_passed(&calls);
         orbits.calls.clear();
         orbits.images.clear();
         Ok(())
@@ -225,11 +269,14 @@ impl SymmetryVerifier for Verifier<'_> {
             return Ok(());
         }
         // Only a verification that has passed is put back, so a failed or cancelled one leaves nothing half done.
-        let mut verifier = std::mem::replace(self, Self::new(self.words, self.preserved));
+        let mut verifier = std::mem::replace(self, self.emptied());
         if !verifier.names.narrow(pairs) {
             let names = Names::new(self.graphs, pairs);
             names.compare_channels()?;
-            verifier = Self { names, records: verifier.records, ..Self::new(self.words, self.preserved) };
+            verifier = Self { names, records: verifier.records, ..self.emptied() };
+        }
+        if let Some(sharing) = &mut verifier.sharing {
+            sharing.use_exchanges(verifier.names.exchanges());
         }
         verifier.verify_new_calls(poll)?;
         *self = verifier;

@@ -126,6 +126,17 @@ impl<'a> Names<'a> {
         self.values[name as usize]
     }
 
+    /// A hash that is the same in each cluster of the instance.
+    pub(super) fn hash(&self, name: Name) -> u32 {
+        let graphs = self.graphs;
+        match self.value(name) {
+            Named::State(node, state) => graphs.sum_of_state(graphs.state(node.into(), state)) ^ u32::from(node),
+            Named::Message(node, sent) => graphs.sum_of_value(Kind::Message, graphs.message(node.into(), sent).message),
+            Named::History(history) => graphs.sum_of_value(Kind::History, graphs.history(history)),
+            Named::Facts(facts) => graphs.sum_of_value(Kind::Facts, facts),
+        }
+    }
+
     #[inline]
     pub(super) fn image(&self, name: Name, exchange: &Exchange) -> Name {
         self.images[name as usize * self.row_len + exchange.column]

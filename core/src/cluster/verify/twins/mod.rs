@@ -31,7 +31,7 @@ use self::live::{
 };
 use self::paths::Graph;
 use self::solo::{STEPS_MAX, explore};
-use super::{GoOn, first};
+use super::{ShouldContinue, first};
 use crate::behaviour::Input;
 use crate::cluster::nodes::NodeGraphs;
 use crate::cluster::steps::Steps;
@@ -71,7 +71,7 @@ enum Failure {
 
 impl Twins {
     /// Compares twins on the steps that an unfinished search has taken since the last call.
-    pub(crate) fn compare_new(&self, graphs: &NodeGraphs, should_continue: GoOn<'_>) -> Result<(), String> {
+    pub(crate) fn compare_new(&self, graphs: &NodeGraphs, should_continue: ShouldContinue<'_>) -> Result<(), String> {
         if !graphs.has_real_nodes() {
             return Ok(());
         }
@@ -95,7 +95,7 @@ impl Twins {
     pub(crate) fn compare_all(
         &self,
         graphs: &NodeGraphs,
-        should_continue: GoOn<'_>,
+        should_continue: ShouldContinue<'_>,
     ) -> Result<Option<Observation>, String> {
         if let Some(report) = self.report.get() {
             return Err(report.clone());
@@ -146,7 +146,7 @@ impl Twins {
         graphs: &NodeGraphs,
         steps: &Taken,
         edges: &[Edge],
-        should_continue: GoOn<'_>,
+        should_continue: ShouldContinue<'_>,
         paths: impl Iterator<Item = Vec<usize>>,
     ) -> Result<(), String> {
         let mut paths = paths.peekable();

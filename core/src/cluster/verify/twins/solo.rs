@@ -9,7 +9,7 @@ use std::collections::VecDeque;
 use hashbrown::HashSet;
 use rustc_hash::FxBuildHasher;
 
-use super::super::GoOn;
+use super::super::ShouldContinue;
 use super::paths::Graph;
 use crate::parallel;
 use crate::system::Observation;
@@ -32,7 +32,7 @@ type Link = (usize, Option<usize>);
 pub(super) fn explore<E: Send>(
     graph: &Graph,
     steps_max: usize,
-    should_continue: GoOn<'_>,
+    should_continue: ShouldContinue<'_>,
     run: Run<'_, E>,
 ) -> Result<Observation, E> {
     let mut waiting: VecDeque<Link> = graph.boots().iter().map(|edge| (*edge, None)).collect();
