@@ -271,9 +271,10 @@ impl Search {
             let others = entry.properties().into_iter().filter(|card| !is_wanted(card));
             let others = Vec::from_iter(others.map(|card| card.name));
             check.expect_anything(others.into_iter());
-            let goes_on = request.opens() && selected.is_none();
+            let continues = request.opens() && selected.is_none();
             let status = |stop_when| {
-                let runner = Runner::default().like_check().paths(Paths::All).stop_when(stop_when).going_on(goes_on);
+                let runner =
+                    Runner::default().like_check().paths(Paths::All).stop_when(stop_when).continuing(continues);
                 self.check(runs, &check, entry, &runner, request, stopping)
             };
             if request.first {

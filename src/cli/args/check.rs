@@ -58,9 +58,9 @@ pub(crate) struct CheckArgs {
 }
 
 impl CheckArgs {
-    /// Whether the check goes on after its first violation, and prints only its main one. A comparison and further
+    /// Whether the check continues after its first violation, and prints only its main one. A comparison and further
     /// counterexamples are about each violation that it has.
-    pub(crate) fn goes_on(&self, plan: &crate::project::CheckPlan<'_>) -> bool {
+    pub(crate) fn continues(&self, plan: &crate::project::CheckPlan<'_>) -> bool {
         let has_followup = !self.followup.against.is_empty() || self.followup.counterexamples.is_some();
         !has_followup && plan.model.as_ref().is_some_and(|model| !model.keeps_going())
     }

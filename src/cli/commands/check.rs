@@ -43,7 +43,7 @@ pub(super) fn check(session: &Session<'_>, args: &CheckArgs, streams: &mut Strea
     let paths =
         if args.report.trace_dir.is_some() || selected.shows_witnesses() { Paths::All } else { Paths::Violations };
     let mut runner = session.attach(Runner::for_plan(&selected)).paths(paths).audit(args.search.audit);
-    runner = runner.going_on(args.goes_on(&selected));
+    runner = runner.continuing(args.continues(&selected));
     let explainer = session.runner().threads(profile.threads).total_time(profile.time_in_all);
     if !args.report.stats.is_empty() {
         runner = runner.census_of_all();

@@ -162,9 +162,9 @@ impl Report<'_> {
         }
         let text = match single {
             Some(one) => {
-                let goes_on = selected.is_some_and(|plan| self.args.goes_on(plan));
+                let continues = selected.is_some_and(|plan| self.args.continues(plan));
                 let shipped = || find::shipped_checks(self.session.workspace(), &one.result.check.instance.protocol);
-                report::single_report(one, if goes_on { Runs::Main } else { Runs::Violations }, layout)
+                report::single_report(one, if continues { Runs::Main } else { Runs::Violations }, layout)
                     + &report::see_also(one.result, &shipped, layout)
             }
             None if self.args.verbose => {

@@ -153,11 +153,11 @@ impl<'a> Case<'a> {
         base.edits.locate(clues, &trial, &timer(runner, LOCATING_TIME))
     }
 
-    pub(super) fn runs(&self, goes_on: &dyn Fn() -> bool) -> Result<Runs, String> {
+    pub(super) fn runs(&self, has_time_left: &dyn Fn() -> bool) -> Result<Runs, String> {
         let Subject { job, base, runner, .. } = self.subject;
         let new = || Local::new(job.entry, &job.check.instance);
         let base = || base.version.walker(&self.old.instance, runner);
-        let (side, run) = match runs::only_in_one(&mut [&mut new()?, &mut *base()?], goes_on)? {
+        let (side, run) = match runs::only_in_one(&mut [&mut new()?, &mut *base()?], has_time_left)? {
             Runs::Only(side, run) => (side, run),
             Runs::Same => return Ok(Runs::Same),
             Runs::SameUpTo(steps) => return Ok(Runs::SameUpTo(steps)),

@@ -96,7 +96,7 @@ impl Edits {
         &self,
         clues: &Clues<'_>,
         trial: &dyn Fn(&Version) -> Trial,
-        goes_on: &dyn Fn() -> bool,
+        has_time_left: &dyn Fn() -> bool,
     ) -> Option<(Place, Option<Version>)> {
         for hunk in &self.hunks {
             if let Some((file, line)) = clues.panic
@@ -106,7 +106,7 @@ impl Edits {
                 return Some((self.place(hunk, line as usize, Basis::Fails), None));
             }
         }
-        let trials = self.source.as_deref().map(|source| Trials { source, trial, goes_on, count: Cell::new(0) });
+        let trials = self.source.as_deref().map(|source| Trials { source, trial, has_time_left, count: Cell::new(0) });
         if let [hunk] = &self.hunks[..] {
             // A data file or a library may have changed too.
             let trials = trials.filter(|_| !clues.suspects.contains(&hunk));
@@ -135,7 +135,7 @@ impl Edits {
 struct Trials<'a> {
     source: &'a dyn ModelSource,
     trial: &'a dyn Fn(&Version) -> Trial,
-    goes_on: &'a dyn Fn() -> bool,
+    has_time_left: &'a dyn Fn() -> bool,
     count: Cell<usize>,
 }
 
@@ -163,7 +163,7 @@ impl Trials<'_> {
     }
 
     fn run(&self, undone: &[&Hunk], restored: &[&Hunk]) -> (Trial, Option<Version>) {
-        if self.count.replace(self.count.get() + 1) >= TRIALS_MAX || !(self.goes_on)() {
+        if self.count.replace(self.count.get() + 1) >= TRIALS_MAX || !(self.has_time_left)() {
             return (Trial::Undecided, None);
         }
         match self.source.entry_with(&with_old_lines(self.source.texts(), undone, restored)).map(Version::Model) {

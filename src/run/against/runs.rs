@@ -38,7 +38,7 @@ pub(crate) enum Runs<Step = String> {
 /// `walkers` are the new version and the base.
 pub(super) fn only_in_one(
     walkers: &mut [&mut dyn Walker; 2],
-    goes_on: &dyn Fn() -> bool,
+    has_time_left: &dyn Fn() -> bool,
 ) -> Result<Runs<Action>, String> {
     let mut pairs: IndexMap<[Vec<usize>; 2], Origin> = IndexMap::new();
     pairs.insert([vec![START], vec![START]], (None, 0));
@@ -46,7 +46,7 @@ pub(super) fn only_in_one(
     let (mut known, mut numbers): (IndexMap<String, Action>, IndexMap<Action, usize>) = Default::default();
     let mut next = 0;
     while let Some((pair, &(_, depth))) = pairs.get_index(next) {
-        if next >= PAIRS_MAX || !goes_on() {
+        if next >= PAIRS_MAX || !has_time_left() {
             return Ok(Runs::SameUpTo(depth));
         }
         let mut transitions: BTreeMap<usize, [Vec<(usize, usize)>; 2]> = BTreeMap::new();

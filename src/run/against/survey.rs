@@ -118,7 +118,7 @@ pub(super) struct Surveyor<'a> {
 
 impl<'a> Surveyor<'a> {
     pub(super) fn survey(self, check_ixs: Vec<usize>, is_noticed: bool) -> Survey {
-        let goes_on = timer(self.runner, self.time);
+        let has_time_left = timer(self.runner, self.time);
         let mut candidates = self.candidates(&check_ixs);
         let mut turns: Vec<(usize, usize)> =
             (0..ROUNDS.len()).flat_map(|round| (0..candidates.len()).map(move |ix| (round, ix))).collect();
@@ -127,8 +127,8 @@ impl<'a> Surveyor<'a> {
             2 * (round + usize::from(*is_flawed)) + neighbour.promise as usize
         });
         let mut found: Option<(Regression, Option<Place>)> = None;
-        for (round, ix) in turns.into_iter().take_while(|_| goes_on()) {
-            let Some(new) = self.take_turn(&mut candidates[ix], ROUNDS[round], &goes_on) else { continue };
+        for (round, ix) in turns.into_iter().take_while(|_| has_time_left()) {
+            let Some(new) = self.take_turn(&mut candidates[ix], ROUNDS[round], &has_time_left) else { continue };
             if new.0.is_certain() {
                 found = Some(new);
                 break;
@@ -196,11 +196,11 @@ impl<'a> Surveyor<'a> {
         self,
         candidate: &mut Candidate<'a>,
         searches: &[(Method, Option<u64>)],
-        goes_on: &dyn Fn() -> bool,
+        has_time_left: &dyn Fn() -> bool,
     ) -> Option<(Regression, Option<Place>)> {
         for &(method, states) in searches {
             // A violation that the base shares removes its property, and the search is repeated for the others.
-            while candidate.status == Status::Open && goes_on() {
+            while candidate.status == Status::Open && has_time_left() {
                 let checked = self.search(candidate, method, states);
                 let answers = match &checked.conclusion {
                     CheckConclusion::Searched(outcome) => Answers::of(&checked.check, outcome),

@@ -1,6 +1,6 @@
 //! Other causes for a property that a finite run violates.
 //!
-//! A breadth-first search goes on after the first violation, but never through one. The shortest run to each further
+//! A breadth-first search continues after the first violation, but never through one. The shortest run to each further
 //! violation counts if its signature is new, and if it needs each of its faults.
 
 use std::time::Instant;

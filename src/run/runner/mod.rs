@@ -128,8 +128,8 @@ impl<'a> Runner<'a> {
 
     /// Whether a check that stops at a violation continues for a small, fixed amount of work.
     #[cfg(feature = "explorer")]
-    pub(crate) fn going_on(self, goes_on: bool) -> Self {
-        Self { policy: Policy { goes_on, ..self.policy }, ..self }
+    pub(crate) fn continuing(self, continues: bool) -> Self {
+        Self { policy: Policy { continues, ..self.policy }, ..self }
     }
 
     /// Ends the run early once `flag` is set.

@@ -40,8 +40,8 @@ pub(crate) struct Policy {
     pub(crate) falsifies: bool,
     /// Whether `auto` runs the reductions before the full search.
     pub(crate) reduces_first: bool,
-    /// Whether a check that stops at a violation [goes on](super::going_on) for a little.
-    pub(crate) goes_on: bool,
+    /// Whether a check that stops at a violation [continues](super::continuing) for a little.
+    pub(crate) continues: bool,
     /// Whether liveness that holds says what it rests on.
     pub(crate) names_premises: bool,
 }
@@ -52,7 +52,7 @@ impl Policy {
         census: CensusOf::None,
         falsifies: false,
         reduces_first: false,
-        goes_on: false,
+        continues: false,
         names_premises: false,
     };
 }

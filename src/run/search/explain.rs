@@ -16,7 +16,7 @@ use crate::run::warning::Warning;
 use crate::system::{Caveat, CaveatKind};
 use crate::trace::{Bounds, NO_RETURN_STATES_MAX, analysed_after_search};
 
-/// A check that goes on may find many violations, and each analysis is a search.
+/// A check that continues may find many violations, and each analysis is a search.
 const ANALYSED_MAX: usize = 2;
 
 pub(super) fn explain(
@@ -62,7 +62,7 @@ fn add_caveats(outcome: &mut CheckOutcome, caveats: impl Iterator<Item = Caveat>
 fn analyse_failures(context: &Context<'_>, outcome: &mut CheckOutcome, runs: &[ReplayedRun], bounds: &Bounds<'_>) {
     let mut failed = by_importance(context.check, Some(context.entry), &outcome.properties);
     failed.retain(|ix| runs[*ix].path.is_some() && outcome.failures.iter().any(|it| it.property_ix() == Some(*ix)));
-    if context.policy.goes_on && context.check.selected.is_empty() {
+    if context.policy.continues && context.check.selected.is_empty() {
         failed.truncate(ANALYSED_MAX);
     }
     for property_ix in failed {

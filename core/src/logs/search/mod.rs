@@ -518,7 +518,7 @@ impl<'a> Search<'a> {
         }
     }
 
-    /// Records a new point at this line, and ends the search if it is done or should not go on.
+    /// Records a new point at this line, and ends the search if it is done or must stop.
     fn advance(&mut self, line_ix: usize) -> ControlFlow<Verdict> {
         if line_ix > self.furthest {
             if line_ix / CACHED_LINES > self.furthest / CACHED_LINES {

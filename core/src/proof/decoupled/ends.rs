@@ -20,7 +20,7 @@ pub(super) fn unproved(round: &mut Round<'_, '_>, fairness: FairnessOverride) ->
     let mut known: Vec<(Duty, Vec<Tail>, Vec<Tail>)> = Vec::new();
     for property_ix in round.space.tables.open().without(unproved).iter() {
         let (card, has_ticks) = (&system.properties()[property_ix], round.space.tables.star().is_timed());
-        // A run that reaches a deadlock or a trap can go on to a component that it cannot leave, and be fair in that.
+        // A run that reaches a deadlock or a trap can continue to a component that it cannot leave, and be fair in that.
         // A deadline need not fire there: its answer may be possible, by a further copy that never has to arrive.
         let duty = match card.kind.shows_in() {
             ShowsIn::State | ShowsIn::Step => continue,

@@ -32,7 +32,7 @@ const EXTRA_CODE_WORK: u64 = 1 << 22;
 const EXTRA_DEPTH: u32 = 100;
 
 /// The answer to report, and its system. It has all violations of the `first` one.
-pub(super) fn go_on<'a>(context: &Context<'a>, built: Built<'a>, first: Answer) -> (Built<'a>, Answer) {
+pub(super) fn continue_briefly<'a>(context: &Context<'a>, built: Built<'a>, first: Answer) -> (Built<'a>, Answer) {
     if !applies(context, &*built.system, &first) {
         return (built, first);
     }
@@ -54,7 +54,7 @@ pub(super) fn go_on<'a>(context: &Context<'a>, built: Built<'a>, first: Answer) 
 fn applies(context: &Context<'_>, system: &dyn Explain, first: &Answer) -> bool {
     let Context { check, policy, .. } = context;
     let is_open = |ix: usize| system.properties()[ix].name != HANDLERS_BEHAVE;
-    policy.goes_on
+    policy.continues
         && check.programs.is_none()
         && matches!(check.method, None | Some(Method::Auto | Method::Full))
         && !with_verdict(system, first, Verdict::Violated).is_empty()
