@@ -28,7 +28,7 @@ fn agrees_on_each_orbit_of_a_trio() {
 
 #[test]
 fn agrees_on_nodes_with_saved_and_volatile_state() {
-    agrees::<Reduced>([Family::Savers, Family::TwistedSavers].into_iter());
+    agrees::<Reduced>([Family::Savers, Family::TwistedSavers, Family::Overtakers].into_iter());
 }
 
 /// A round with pools refutes an exchange while a plain round still uses it.
@@ -62,6 +62,7 @@ impl Inspected for Reduced {
         (Guard::CoveredPools, Family::Savers, 5),
         (Guard::UntriedMessages, Family::Savers, 9),
         (Guard::PoolRefunds, Family::TwistedSavers, 18),
+        (Guard::SymmetricKeys, Family::Overtakers, 6),
     ];
 
     fn case_count(family: Family) -> u32 {

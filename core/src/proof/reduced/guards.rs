@@ -42,11 +42,13 @@ pub enum Guard {
     PoolClasses,
     /// A state covers another one only if its pools include those of the other.
     CoveredPools,
+    /// Slots with one key have images with one key.
+    SymmetricKeys,
 }
 
 impl Guard {
     /// Every guard.
-    pub const ALL: [Self; 19] = [
+    pub const ALL: [Self; 20] = [
         Self::ExactClasses,
         Self::CoveredBudgets,
         Self::SeenFaults,
@@ -66,5 +68,6 @@ impl Guard {
         Self::PoolRefunds,
         Self::PoolClasses,
         Self::CoveredPools,
+        Self::SymmetricKeys,
     ];
 }

@@ -289,7 +289,7 @@ impl<'t> PooledRounds<'t> {
         }
         self.declined = self.declined.union(self.found);
         let exchanges = self.round.exchanges();
-        if !self.round.words().has_symmetric_keys(&exchanges) {
+        if !self.round.words().has_symmetric_keys(&exchanges) && !self.round.tables().lacks(Guard::SymmetricKeys) {
             self.declined = self.declined.union(judged);
             return Ok(());
         }

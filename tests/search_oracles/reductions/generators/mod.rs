@@ -6,6 +6,7 @@ mod dice;
 #[path = "../../oracles/environments.rs"]
 mod environments;
 mod history;
+mod overtakers;
 mod peers;
 mod savers;
 #[allow(dead_code, reason = "the other oracles use the rest")]
@@ -22,6 +23,7 @@ use quorate::model::{Environment, ParamValue};
 use self::clients::Clients;
 pub use self::dice::Dice;
 pub use self::history::found;
+use self::overtakers::Overtakers;
 use self::peers::Peers;
 pub use self::peers::renews_timers;
 use self::savers::Savers;
@@ -50,6 +52,8 @@ pub enum Family {
     /// Nodes with saved and volatile state, with safety properties only.
     Savers,
     TwistedSavers,
+    /// Two such nodes, which change places between two saves.
+    Overtakers,
     /// The protocol of [`written`] with this name. It ignores the seed.
     Written(&'static str),
 }
@@ -73,7 +77,7 @@ impl Family {
     ];
 
     /// Those that are made for the reduced search.
-    pub const OF_SAFETY: [Self; 3] = [Self::TwistedTrios, Self::Savers, Self::TwistedSavers];
+    pub const OF_SAFETY: [Self; 4] = [Self::TwistedTrios, Self::Savers, Self::TwistedSavers, Self::Overtakers];
 
     pub fn is_twisted(self) -> bool {
         matches!(
@@ -91,6 +95,7 @@ impl Family {
             Self::Tables | Self::TwistedTables => subject(&draw, Probed::surroundings),
             Self::TwistedTrios => subject(&draw, Trio::surroundings),
             Self::Savers | Self::TwistedSavers => subject(&draw, Savers::surroundings),
+            Self::Overtakers => subject::<Overtakers>(&draw, |_| Environment::default()),
             Self::Written(name) => {
                 let seed = WRITTEN.iter().position(|written| written.name == name).expect("a written protocol");
                 subject(&Draw { seed, written: true, ..draw }, Peers::surroundings)
