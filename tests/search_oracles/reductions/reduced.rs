@@ -7,7 +7,7 @@ use quorate::cluster::Cluster;
 use quorate::engine::Method;
 use quorate::model::{Deviations, Environment, NoDeviation, Node, Property, Protocol, ProtocolInfo, Roster};
 use quorate::proof::decidable;
-use quorate::proof::reduced::{Guard, Rounds, inspect};
+use quorate::proof::reduced::{Guard, Rounds, inspect_rounds};
 use quorate::system::{FairnessOverride, PropertySet};
 use quorate::{Actor, Id, Out};
 
@@ -75,7 +75,7 @@ impl Inspected for Reduced {
             case.selections().into_iter().map(|open| open.intersection(accepted)).filter(|it| !it.is_empty());
         for rounds in [Rounds::Small, Rounds::Large] {
             for open in selections.clone() {
-                let (proof, found) = inspect(&*case.system, open, without, rounds, WORK_MAX).unwrap();
+                let (proof, found) = inspect_rounds(&*case.system, open, without, rounds, WORK_MAX).unwrap();
                 case.judge(open, proof.cleared, &found, tally)?;
             }
         }
@@ -148,7 +148,7 @@ impl Protocol for Stairs {
 fn rounds_repeat_until_their_classes_were_right() {
     let system = Cluster::new(Stairs, &Environment::default()).unwrap();
     for rounds in [Rounds::Small, Rounds::Large] {
-        let (_, found) = inspect(&system, PropertySet::EMPTY.with(0), None, rounds, WORK_MAX).unwrap();
+        let (_, found) = inspect_rounds(&system, PropertySet::EMPTY.with(0), None, rounds, WORK_MAX).unwrap();
         assert_eq!(Vec::from_iter(found.iter().map(|(_, path)| path.steps.len())), [usize::from(FLOORS) * 100]);
     }
 }

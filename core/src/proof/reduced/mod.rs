@@ -67,5 +67,5 @@ mod words;
 pub(crate) use bursts::Bursts;
 pub use guards::Guard;
 pub(crate) use scope::Reduced;
-pub use scope::{Rounds, inspect};
+pub use scope::{Rounds, inspect, inspect_rounds};
 pub(crate) use tables::Cache;

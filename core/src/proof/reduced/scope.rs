@@ -54,11 +54,21 @@ pub enum Rounds {
     Large,
 }
 
+/// [`inspect_rounds`] with those of a small system.
+pub fn inspect(
+    system: &dyn Explain,
+    open: PropertySet,
+    without: Option<Guard>,
+    work_max: u64,
+) -> Option<(Proof, Vec<(usize, Path)>)> {
+    inspect_rounds(system, open, without, Rounds::Small, work_max)
+}
+
 /// For tests: runs the search without a guard, and returns its result and its findings. `None` if it does not apply.
 ///
 /// It learns from one walk, verifies nothing in advance, and puts off even small rounds. So small systems take
 /// the paths of large ones.
-pub fn inspect(
+pub fn inspect_rounds(
     system: &dyn Explain,
     open: PropertySet,
     without: Option<Guard>,
