@@ -72,12 +72,12 @@ impl Group<'_> {
     /// Finds a run that only one version allows, and moves its check to the front.
     fn differing_run(&mut self) -> Runs {
         let runner = self.cases[0].subject.runner;
-        let has_time_left = timer(runner, EXPLAINING_TIME);
+        let group_has_time = timer(runner, EXPLAINING_TIME);
         let mut all = Runs::Same;
         for ix in 0..self.cases.len() {
             // A check with many states leaves time for the others.
-            let has_time = timer(runner, EXPLAINING_TIME / 2);
-            let found = guarded(|| self.cases[ix].runs(&|| has_time() && has_time_left()));
+            let check_has_time = timer(runner, EXPLAINING_TIME / 2);
+            let found = guarded(|| self.cases[ix].runs(&|| check_has_time() && group_has_time()));
             all = match (all, found.unwrap_or_else(Runs::Unknown)) {
                 (_, only @ Runs::Only(..)) => {
                     self.cases[..=ix].rotate_right(1);
