@@ -368,8 +368,12 @@ fn hidden_state_is_reported_with_both_runs() {
 
 #[test]
 fn twins_may_differ_in_what_an_actor_around_them_drops() {
-    let found = search(pair::<Muted>(Some(Quirk::Answers)), &calm(NetworkKind::Unordered), Reductions::NONE);
-    assert_eq!(found.verdict(0, PropertyKind::Always), Verdict::Holds, "{:?}", found.refused);
+    // Threads race to record each step, on different twins.
+    for thread_count in [1, 2, 4, 8].repeat(75) {
+        let cluster = Cluster::new(pair::<Muted>(Some(Quirk::Answers)), &calm(NetworkKind::Unordered)).unwrap();
+        let found = explore(&cluster, &everything(thread_count), &Silent);
+        assert_eq!(found.verdict(0, PropertyKind::Always), Verdict::Holds, "{:?}", found.refused);
+    }
 }
 
 #[test]

@@ -219,14 +219,16 @@ fn compare_twins(graphs: &NodeGraphs, edges: &[Edge], path: &[usize]) -> Option<
         compared.push((edge, expected));
         state = expected.as_ref().ok().map(|reaction| reaction.state);
     }
-    let difference = || alive(|| compared.iter().position(|(edge, expected)| !responds_with(graphs, edge, expected)));
-    let at = difference()?;
+    let differs = |(edge, expected): &(&Edge, &Response)| !responds_with(graphs, edge, expected);
+    let at = alive(|| compared.iter().position(differs))?;
     // A recording has more than a response: it includes what an actor around the real node drops.
     let steps: Vec<LiveStep> = compared.iter().map(|(edge, _)| edge.step).collect();
     let responses = alive(|| follow(graphs, &steps));
     let shown = responses.iter().zip(&compared).position(|(response, (_, expected))| response != *expected);
-    // A difference that does not come again shows that the node is not deterministic.
-    let at = shown.or_else(|| (difference() != Some(at)).then_some(at))?;
+    // A difference that does not come again shows that the node is not deterministic. The steps before it are only
+    // followed, because another thread may have recorded them on a twin meanwhile.
+    let comes_again = || alive(|| follow(graphs, &steps[..at]) == responses[..at] && differs(&compared[at]));
+    let at = shown.or_else(|| (!comes_again()).then_some(at))?;
     Some(steps[..=at].to_vec())
 }
 
