@@ -128,6 +128,16 @@ fn an_orbit_counts_only_for_its_exchanges() {
 }
 
 #[test]
+fn an_orbit_that_has_failed_fails_again() {
+    let check = Check::new(Flaw::CountsTwice);
+    // More turns than there are orbits.
+    for _ in 0..10 {
+        assert_eq!(check.verify(ALL_PAIRS, Preserved::Steps), None);
+        check.orbits.end_turn();
+    }
+}
+
+#[test]
 fn each_search_sees_an_irregular_delivery() {
     let check = Check::new(Flaw::CountsTwice);
     for preserved in [Preserved::NodeSteps, Preserved::RegularStepsAndFairness, Preserved::Steps] {
