@@ -69,6 +69,7 @@ pub(super) struct Process {
     folder: TempDir,
     child: Option<Child>,
     /// The user and group that it runs as, if not ours.
+    #[cfg_attr(not(unix), expect(dead_code, reason = "only Unix changes the user"))]
     user: Option<u32>,
 }
 

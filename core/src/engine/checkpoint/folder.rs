@@ -17,6 +17,7 @@ const LOCK: &str = "lock";
 /// An exclusive lock on a folder. The operating system releases it if the process dies.
 #[derive(Debug)]
 pub(super) struct Lock {
+    #[cfg_attr(not(unix), expect(dead_code, reason = "only Unix unlocks it"))]
     file: Option<File>,
 }
 
