@@ -136,6 +136,11 @@ class Audit(Case):
         self.quorate(f"{beyond} --crashes 1", 1, "itself violates counted")
         self.quorate(f"{beyond} --deviation blind", 2, "remove --deviation")
 
+    def test_beyond_searches_but_does_not_walk_where_a_parameter_may_lift_a_bound(self):
+        beyond = "audit --beyond bracha --walks 20 --max-states"
+        self.quorate(f"{beyond} 1000", 0, "tolerated=0: agreement is violated")
+        self.assertNotIn("tolerated=0", self.quorate(f"{beyond} 1", 0))
+
     def test_a_model_too_large_for_the_full_search_gets_the_commuting_one(self):
         self.model(COUNTER.replace("many(2)", "many(3)"))
         self.quorate("check model.py --max-states 100", 3)

@@ -40,6 +40,11 @@ impl Change {
         }
     }
 
+    /// Whether it may remove a bound of the model, as `bounded = false` or `rounds = 0` do.
+    pub(super) fn may_lift_a_bound(&self) -> bool {
+        matches!(self, Self::Parameter { .. }) && !self.is_beyond_bounds()
+    }
+
     /// Whether `instance` differs from the check in the same direction.
     pub(super) fn is_in(&self, instance: &Instance) -> bool {
         match self {

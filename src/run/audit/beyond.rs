@@ -1,7 +1,7 @@
 //! Whether the properties of a check still hold just beyond its bounds.
 //!
-//! Each [neighbour](crate::run::neighbours) is searched up to a limit, and then walked at random. A violation is
-//! *documented* if the spec has a check without deviations that makes the same kind of change and expects it.
+//! Each [neighbour](crate::run::neighbours) is searched up to a limit, and a larger one is then walked at random. A
+//! violation is *documented* if the spec has a check without deviations that makes the same kind of change and expects it.
 
 use serde::Serialize;
 
@@ -82,7 +82,8 @@ fn try_one(
     let mut answers = probe.search(&changed, properties)?;
     let undecided = answers.iter().filter(|answer| matches!(answer.verdict, Verdict::Undecided(_)));
     let undecided: Vec<String> = undecided.map(|answer| answer.property.clone()).collect();
-    if !undecided.is_empty() {
+    // Without bounds, states grow with each step, and a few walks take gigabytes.
+    if !undecided.is_empty() && !change.may_lift_a_bound() {
         answers.extend(probe.walk(&changed, &undecided, walks));
     }
     let violation = |Answer { property, steps, .. }: Answer| {
