@@ -128,7 +128,7 @@ fn an_orbit_counts_only_for_its_exchanges() {
 }
 
 #[test]
-fn an_orbit_that_has_failed_fails_again() {
+fn an_asymmetric_orbit_is_not_shared() {
     let check = Check::new(Flaw::CountsTwice);
     // More turns than there are orbits.
     for _ in 0..10 {

@@ -326,7 +326,7 @@ pub(crate) struct AuditArgs {
     /// well break a correct design, so their violations are listed and do not change the exit code.
     #[arg(long)]
     pub(crate) beyond: bool,
-    /// With `--beyond`: random walks through each larger instance whose search is cut
+    /// With `--beyond`: random walks through each larger instance that the search cannot finish
     #[arg(long, value_name = "N", default_value_t = 1_000, requires = "beyond")]
     pub(crate) walks: u64,
     /// Name the checks in which no deviation breaks a property; with `--beyond`, list expected violations too

@@ -94,7 +94,7 @@ impl Audit {
         Self { memory_bytes, ..self }
     }
 
-    /// Looks beyond the bounds instead, with this many walks through each instance that is too large to search.
+    /// Looks beyond the bounds instead, with this many walks through each larger instance that the search cannot finish.
     pub fn beyond(self, walks: Option<u64>) -> Self {
         Self { walks_beyond: walks, ..self }
     }
