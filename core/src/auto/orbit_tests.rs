@@ -20,6 +20,8 @@ enum Flaw {
     None,
     CountsTwice,
     RenewsTimer,
+    /// It panics, and so do the others.
+    AllPanic,
 }
 
 /// Each node greets the others, and counts their greetings.
@@ -48,6 +50,7 @@ impl Actor for Greeters {
         match self.flaw {
             Flaw::CountsTwice if id == Id::from(2) => *count.to_mut() += 1,
             Flaw::RenewsTimer if id == Id::from(2) => out.set_timer((), Duration::ZERO..Duration::ZERO),
+            Flaw::AllPanic => panic!("no greetings"),
             _ => {}
         }
     }
@@ -135,6 +138,15 @@ fn an_asymmetric_orbit_is_not_shared() {
         assert_eq!(check.verify(ALL_PAIRS, Preserved::Steps), None);
         check.orbits.end_turn();
     }
+}
+
+#[test]
+fn an_orbit_whose_handlers_fail_is_not_shared() {
+    let check = Check::new(Flaw::AllPanic);
+    let calls = check.verify(ALL_PAIRS, Preserved::Steps);
+    assert!(calls > Some(0), "{calls:?}");
+    check.orbits.end_turn();
+    assert_eq!(check.verify(ALL_PAIRS, Preserved::Steps), calls);
 }
 
 #[test]
