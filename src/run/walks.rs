@@ -7,7 +7,7 @@ use serde::{Deserialize, Serialize};
 use super::unsupported::Unsupported;
 use super::warning::Warning;
 use crate::cluster::{Entry, Instance};
-use crate::engine::{Limits, Path};
+use crate::engine::Path;
 use crate::exit::Exit;
 use crate::simulate::tally::{self, Tally};
 use crate::simulate::{Hit, Progress, Quantity, Simulation, Stopped, WalkPlan, WalkSettings, WalkStrategy};
@@ -130,11 +130,11 @@ pub(crate) fn take_walks(
 ) -> Result<(Box<dyn Explain>, Simulation), String> {
     let is_divisible =
         settings.quantities.is_empty() && settings.strategy != WalkStrategy::Coverage && check.limits.states.is_none();
-    let memory_bytes = check.limits.memory_bytes.map(|bytes| if is_divisible { bytes / 2 } else { bytes });
     let (started, mut left, mut tallies) = (Instant::now(), settings.clone(), Vec::new());
     loop {
-        let mut simulation =
-            walks_of(check, &left).within(Limits { memory_bytes, ..check.limits }).take(&*system, progress);
+        let plan = walks_of(check, &left);
+        let plan = if is_divisible { plan.until_half_of_memory() } else { plan };
+        let mut simulation = plan.take(&*system, progress);
         let continues = is_divisible && simulation.stopped == Stopped::Memory && simulation.walks >= RANGE_WALKS_MIN;
         if !continues && tallies.is_empty() {
             return Ok((system, simulation));

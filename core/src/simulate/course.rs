@@ -8,10 +8,14 @@ use super::endless::Endless;
 use super::settings::{Quantity, WalkSettings};
 use super::strategy::Chooser;
 use crate::engine::{Ending, Path};
+use crate::memory::Meter;
 use crate::rng::WalkRng;
 use crate::system::{
     ActionKind, Explain, FairnessOverride, Label, PropertyKind, PropertySet, ShowsIn, Successors, Word, is_wrong_start,
 };
+
+/// Steps between two looks at the memory. A single walk can fill it if its states keep growing.
+const STEPS_PER_SAMPLE: usize = 16;
 
 /// The properties of a system, grouped by when a walk evaluates them.
 #[derive(Clone, Copy, Debug)]
@@ -63,6 +67,8 @@ pub(super) enum End {
     Violation,
     /// It reached [`WalkSettings::steps_max`], or only a step beyond a bound of the model can follow.
     Cut,
+    /// The memory is full. The walk does not count, because its seed would repeat it with more steps.
+    Abandoned,
 }
 
 /// A finished walk.
@@ -94,6 +100,9 @@ pub(super) struct WalkContext<'a> {
     /// The expected length of a run.
     pub(super) steps_expected: u32,
     pub(super) fairness: FairnessOverride,
+    pub(super) memory: &'a Meter,
+    /// How far a round may exceed the limit of `memory`.
+    pub(super) spare_bytes: u64,
 }
 
 struct Walker<'a> {
@@ -137,7 +146,8 @@ impl WalkContext<'_> {
 
 impl Walker<'_> {
     fn go(&mut self, rng: &mut WalkRng) {
-        let WalkContext { system, settings, groups, seen, steps_expected, fairness } = self.context;
+        let WalkContext { system, settings, groups, seen, steps_expected, fairness, memory, spare_bytes } =
+            self.context;
         let mut endless = (!groups.endless.is_empty()).then(|| Endless::new(system, fairness));
         let mut chooser = Chooser::new(&settings.strategy, steps_expected, seen, rng);
         let mut successors = Successors::asking(groups.anywhere.union(groups.in_steps));
@@ -145,6 +155,10 @@ impl Walker<'_> {
         for step in 1..=settings.steps_max as usize + 1 {
             if self.violated() && !settings.walk_on {
                 self.course.end = End::Violation;
+                return;
+            }
+            if step % STEPS_PER_SAMPLE == 1 && memory.is_exceeded_by(spare_bytes) {
+                self.course.end = End::Abandoned;
                 return;
             }
             system.labelled(&self.state, &mut successors, &mut labels);

@@ -37,6 +37,7 @@ const ESTIMATE_WALKS_MIN: u64 = 200;
 pub struct WalkPlan<'a> {
     settings: &'a WalkSettings,
     limits: Limits,
+    spare_bytes: u64,
     judged: PropertySet,
     fairness: FairnessOverride,
 }
@@ -44,13 +45,27 @@ pub struct WalkPlan<'a> {
 impl<'a> WalkPlan<'a> {
     /// Walks without limits, which evaluate no liveness.
     pub fn new(settings: &'a WalkSettings) -> Self {
-        Self { settings, limits: Limits::default(), judged: PropertySet::EMPTY, fairness: FairnessOverride::default() }
+        Self {
+            settings,
+            limits: Limits::default(),
+            spare_bytes: 0,
+            judged: PropertySet::EMPTY,
+            fairness: FairnessOverride::default(),
+        }
     }
 
     /// Sets the limits on states and memory. Depth and time are limited by the settings.
     #[must_use]
     pub fn within(self, limits: Limits) -> Self {
         Self { limits, ..self }
+    }
+
+    /// Ends the run after the round that fills half of the memory. Only the whole limit ends a round early.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn until_half_of_memory(self) -> Self {
+        let half = self.limits.memory_bytes.map(|bytes| bytes / 2);
+        Self { limits: Limits { memory_bytes: half, ..self.limits }, spare_bytes: half.unwrap_or(0), ..self }
     }
 
     /// Also evaluates these liveness properties: where fairness lets a walk stop, and on the loop when it repeats a
@@ -71,8 +86,12 @@ impl<'a> WalkPlan<'a> {
     /// Repeats walks, to get the paths of findings that are given as property and walk. `None` if a walk lacks its
     /// finding.
     pub(super) fn repeat(self, system: &dyn Explain, findings: &[(usize, u64)]) -> Option<Vec<Hit>> {
+        // Even the pilot walks may have been too large for the memory.
+        if findings.is_empty() {
+            return Some(Vec::new());
+        }
         let mut run = Run::new(system, self.within(Limits::default()));
-        run.measure_length();
+        run.steps_expected = run.measure_length()?;
         let repeat = |&(property_ix, walk): &(usize, u64)| {
             let rng = WalkRng::of(self.settings.seed, walk);
             let course = run.context().walk(rng.clone());
@@ -89,6 +108,7 @@ struct Run<'a> {
     limits: Limits,
     fairness: FairnessOverride,
     memory: Meter,
+    spare_bytes: u64,
     groups: PropertyGroups,
     started: Instant,
     steps_expected: u32,
@@ -102,7 +122,8 @@ struct Run<'a> {
 }
 
 impl<'a> Run<'a> {
-    fn new(system: &'a dyn Explain, WalkPlan { settings, limits, judged, fairness }: WalkPlan<'a>) -> Self {
+    fn new(system: &'a dyn Explain, plan: WalkPlan<'a>) -> Self {
+        let WalkPlan { settings, limits, spare_bytes, judged, fairness } = plan;
         let result = Simulation {
             stopped: Stopped::Count,
             walks: 0,
@@ -126,6 +147,7 @@ impl<'a> Run<'a> {
             limits,
             fairness,
             memory: Meter::start(limits.memory_bytes),
+            spare_bytes,
             groups: PropertyGroups::of(system, judged),
             started: Instant::now(),
             steps_expected: settings.steps_max,
@@ -137,17 +159,18 @@ impl<'a> Run<'a> {
         }
     }
 
-    /// Takes the length of the longest pilot walk as that of a run, if the strategy needs one.
-    fn measure_length(&mut self) {
+    /// The expected length of a run: that of the longest pilot walk, if the strategy needs one. `None` if the memory is full.
+    fn measure_length(&self) -> Option<u32> {
         if !matches!(self.settings.strategy, WalkStrategy::Pct { .. } | WalkStrategy::Mixed) {
-            return;
+            return Some(self.settings.steps_max);
         }
         let settings =
             WalkSettings { strategy: WalkStrategy::Uniform, quantities: Vec::new(), ..self.settings.clone() };
         let context = WalkContext { settings: &settings, ..self.context() };
         let pilots =
             parallel::map(0..PILOT_WALKS, |ix| context.walk(WalkRng::of(settings.seed, PILOTS + u64::from(ix))));
-        self.steps_expected = pilots.iter().map(|course| course.steps.len() as u32).max().unwrap_or(1).max(1);
+        let longest = pilots.iter().map(|course| course.steps.len() as u32).fold(1, u32::max);
+        pilots.iter().all(|course| course.end != End::Abandoned).then_some(longest)
     }
 
     fn context(&self) -> WalkContext<'_> {
@@ -158,6 +181,8 @@ impl<'a> Run<'a> {
             seen: &self.seen,
             steps_expected: self.steps_expected,
             fairness: self.fairness,
+            memory: &self.memory,
+            spare_bytes: self.spare_bytes,
         }
     }
 
@@ -167,9 +192,11 @@ impl<'a> Run<'a> {
         }
         let deadline = cancel::deadline(self.started, self.settings.time_max);
         let stopped = |cancelled| if cancelled == Cancelled::Signal { Stopped::Interrupted } else { Stopped::Time };
-        if let Err(cancelled) = cancel::within(deadline, || self.measure_length()) {
-            return stopped(cancelled);
-        }
+        self.steps_expected = match cancel::within(deadline, || self.measure_length()) {
+            Ok(Some(length)) => length,
+            Ok(None) => return Stopped::Memory,
+            Err(cancelled) => return stopped(cancelled),
+        };
         loop {
             let first = self.result.walks;
             let left = self.settings.walks_max.saturating_sub(first);
@@ -182,6 +209,7 @@ impl<'a> Run<'a> {
             let round = parallel::map(0..count as usize, |ix| cancel::within(deadline, || walk(first + ix as u64)));
             for course in round {
                 let violated = match course {
+                    Ok(Course { end: End::Abandoned, .. }) => return Stopped::Memory,
                     Ok(course) => self.record(course),
                     Err(cancelled) => return stopped(cancelled),
                 };

@@ -49,3 +49,16 @@ fn a_check_that_lacks_memory_beside_others_runs_again_alone() {
     let (exit, report) = check(folder.path(), "spec.toml --memory 128M --threads 256");
     assert!(exit == 0 && report["statistics"]["peak_bytes"].as_u64() > Some(64 << 20), "{report}");
 }
+
+/// The states of this Raft keep growing. `ulimit` ends a process that ignores its limit.
+#[cfg(target_os = "linux")]
+#[test]
+fn a_single_walk_stops_at_the_limit_on_memory() {
+    let walks = "simulate raft -p terms=1 -p requests=2 -p bounded=false --max-steps 100000 --memory 64M --threads 2";
+    for options in ["--strategy uniform", "--strategy coverage", "--strategy mixed", "--strategy mixed --workers 2"] {
+        let script = format!("ulimit -d 1000000 && exec \"$0\" {walks} {options}");
+        let output = Command::new("sh").args(["-c", &script, env!("CARGO_BIN_EXE_quorate")]).output().unwrap();
+        let is_stopped = String::from_utf8_lossy(&output.stdout).contains("the limit on memory was reached");
+        assert!(output.status.code() == Some(3) && is_stopped, "{options}: {output:?}");
+    }
+}
