@@ -43,9 +43,10 @@ pub(crate) fn walks_report(simulated: &WalkResult, settings: &WalkSettings, layo
             let stories: String = walked.told.iter().map(|found| finding(found, walked, layout)).collect();
             let account = WalkAccount::of(simulated);
             let caveats = own_caveats(&account.caveats, layout);
+            let remedy = remedy(walked).map_or_else(String::new, |remedy| format!("  {remedy}\n"));
             let result = account.headline.as_ref().map(closing_line).unwrap_or_default();
             format!(
-                "{}\n\n{}{}\n{}{caveats}{stories}{result}",
+                "{}\n\n{}{}\n{}{remedy}{caveats}{stories}{result}",
                 title.trim_end(),
                 properties(walked, settings, layout),
                 estimates(walked, settings),
@@ -186,13 +187,31 @@ fn numbers(simulation: &Simulation, settings: &WalkSettings, has_bounds: bool) -
         counted(fresh.states, "state"),
         counted(fresh.local_transitions, "local transition"),
     );
-    if let Some(Bound { threads, steps, depth, probability }) = simulation.bound {
+    if let Some(Bound { threads, steps, depth, probability }) = simulation.bound
+        && *walks > 0
+    {
         text += &format!(
             "  pct: one walk finds a bug of depth {depth} with probability 1/(n k^(d-1)) = {} or more, for n = {threads} threads and k = {steps} steps\n",
             figure(probability)
         );
     }
     text + "  random walks do not show that a property holds; `quorate check` does\n"
+}
+
+/// What leaves a run without violations undecided, and what to do about it.
+fn remedy(walked: &Walked) -> Option<&'static str> {
+    let is_missed =
+        |(ix, card): (usize, &PropertyCard)| card.kind.is_witness() && walked.exit_of(ix) == Exit::Undecided;
+    match walked.simulation.stopped {
+        _ if !walked.told.is_empty() => None,
+        Stopped::Memory => Some("raise --memory, or shorten the walks with --max-steps"),
+        Stopped::Count | Stopped::Time | Stopped::Precision if walked.simulation.walks > 0 => {
+            walked.properties.iter().enumerate().any(is_missed).then_some(
+                "a witness that is not reached leaves the run undecided; change the instance, or select with --property",
+            )
+        }
+        _ => None,
+    }
 }
 
 fn finding(found: &WalkFinding, walked: &Walked, layout: Layout<'_>) -> String {

@@ -67,3 +67,21 @@ fn a_violation_counts_more_than_a_limit() {
     assert_eq!(ran.exit, Exit::Differs, "{}", ran.out);
     assert!(ran.out.contains("the limit on memory was reached"), "{}", ran.out);
 }
+
+#[test]
+fn an_undecided_run_names_a_remedy() {
+    let project = Project::with_spec("simulate-remedy", SPEC);
+    let has = |args: &[&str], text| project.run(&[&["simulate", "--walks", "50"], args].concat()).out.contains(text);
+    assert!(has(&["turnstile"], "a witness that is not reached") && !has(&[], "a witness that is not reached"));
+    assert!(has(&["--memory", "1K"], "raise --memory") && !has(&[], "raise --memory"));
+}
+
+#[test]
+fn pct_promises_nothing_without_a_walk() {
+    // The first check takes all the time.
+    let project = Project::with_spec("simulate-bound", &format!("{SPEC}{}", SPEC.replace("two", "late")));
+    let ran = project.run(&["simulate", "--strategy", "pct", "--total-time", "20ms", "--walks", "100000000"]);
+    let (_, without_walks) = ran.out.split_once("  0 walks ").unwrap();
+    assert!(!without_walks.contains("probability"), "{}", ran.out);
+    assert!(project.run(&["simulate", "--strategy", "pct", "--walks", "5"]).out.contains("probability"));
+}
