@@ -5,7 +5,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 
-use quorate::engine::{Decisions, Limits, Path, Paths, Settings, Silent, Verdict, decide};
+use quorate::engine::{Decisions, Ended, Limits, Path, Paths, Settings, Silent, StopReason, Verdict, decide};
 use quorate::model::{NoOpDelivery, Reductions};
 use quorate::proof::{Reduction, decidable};
 use quorate::system::{ActionKind, Explain, FairnessOverride, PropertySet, Successors, Word};
@@ -17,6 +17,8 @@ use super::generators::{Dice, Family, Subject};
 /// Random protocols with fewer states are skipped, and so are most with more.
 const STATES_MIN: usize = 8;
 const STATES_MAX: usize = 1_200;
+/// The second search of a small protocol, for missed messages, may be large too. Such a protocol is skipped and named.
+const SECOND_STATES_MAX: u64 = 1_000_000;
 /// Messages that multiply make the states of a run larger and larger.
 const DEPTH_MAX: usize = 60;
 /// Where a search of a protocol ends that may have no end.
@@ -112,7 +114,7 @@ impl Case {
         let graph = is_small(&subject).then(|| Graph::without(&*system, &[])).flatten();
         let limits = match &graph {
             Some(graph) if graph.states.len() >= STATES_MIN || matches!(family, Family::Written(_)) => {
-                Limits::default()
+                Limits { states: Some(SECOND_STATES_MAX), ..Limits::default() }
             }
             // The reduced search can finish these, and must find what the first levels have.
             None if family == Family::Tables && reduction.is_none() => {
@@ -122,6 +124,10 @@ impl Case {
         };
         let full =
             decide(&*system, &Settings { threads: 1, paths: Paths::None, limits, ..Settings::default() }, &Silent);
+        if graph.is_some() && full.searches().iter().any(|search| search.ended == Ended::Cut(StopReason::States)) {
+            println!("Family::{family:?}, {seed} is skipped: its second search is too large");
+            return None;
+        }
         Some(Self { family, seed, subject, system, graph, full })
     }
 
