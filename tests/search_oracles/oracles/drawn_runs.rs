@@ -103,9 +103,15 @@ impl Graph {
                 let is_optional = matches!(&action, Move::Timeout(_, timer) if !protocol.is_fair(timer));
                 let renewed = reference.renewed(&world, &action).into_iter();
                 let renewed = renewed.map(|(node, timer)| (FairClass::Timers, format!("{node:?} {timer:?}"))).collect();
-                let has_budget = matches!(action, Move::Duplicate(_))
-                    && environment.network != NetworkKind::Duplicating
-                    && environment.duplicates.total != Budget::Unlimited;
+                // A fault with a budget cannot set a timer again forever.
+                let has_budget = match action {
+                    Move::Duplicate(_) => {
+                        environment.network != NetworkKind::Duplicating
+                            && environment.duplicates.total != Budget::Unlimited
+                    }
+                    Move::Corrupt(..) => environment.corruptions.total != Budget::Unlimited,
+                    _ => false,
+                };
                 match reference.next_state(&world, action).filter(|next| *next != world) {
                     Some(next) if !is_allowed(&next) => has_blocked_step = true,
                     Some(next) => {
