@@ -110,6 +110,7 @@ impl Graph {
                             && environment.duplicates.total != Budget::Unlimited
                     }
                     Move::Corrupt(..) => environment.corruptions.total != Budget::Unlimited,
+                    Move::FailSave(..) => environment.fault_options().failed_saves.total != Budget::Unlimited,
                     _ => false,
                 };
                 match reference.next_state(&world, action).filter(|next| *next != world) {

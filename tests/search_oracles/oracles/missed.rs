@@ -63,6 +63,26 @@ fn a_timer_that_is_set_again_forever_fires_only_under_strong_fairness() {
 }
 
 #[test]
+fn a_corruption_puts_off_a_timer_forever_only_without_a_budget() {
+    let protocol = written("0 start > 0 timer; 0 m1 > 0 timer; 0 timer > 2", SENDS_ONCE);
+    let fails =
+        |budget| fails(&protocol, &Environment { corruptions: losses(budget), ..calm(Duplicating) }, "gets-there");
+    assert_eq!([Budget::AtMost(1), Budget::Unlimited].map(fails), [false, true]);
+}
+
+#[test]
+fn a_failed_save_puts_off_a_timer_forever_only_without_a_budget() {
+    let protocol = Lively(written("0 start > 0 timer try; 0 c1 > 0 timer try; 0 timer > 2", "0 start > 0"));
+    let mut fairness = FairnessOverride::default();
+    fairness.set(FairClass::Choices, Level::Nothing);
+    let fails = |budget| {
+        let environment = calm(Unordered).with_fault_options(|options| options.failed_saves = losses(budget));
+        is_violated(&protocol, &environment, fairness, "gets-there")
+    };
+    assert_eq!([Budget::AtMost(1), Budget::Unlimited].map(fails), [false, true]);
+}
+
+#[test]
 fn a_timer_that_is_not_fair_only_keeps_a_goal_possible() {
     let protocol = Drawn { optional: Some(0), ..written("0 start > 0 timer; 0 timer > 2", "0 start > 0") };
     let fails = |property| fails(&protocol, &calm(Unordered), property);

@@ -225,7 +225,8 @@ fn talkative_table(peer: u8) -> impl Strategy<Value = Table> {
 ///
 /// The events are `start` (its state is 0, or what is stored plus 1), `m0`, `m1`, `c0`, `c1`, and the timers `timer` and
 /// `other`. The acts are `m0` and `m1` to the other node, `own` for message 0 to itself, the timers, `cancel`,
-/// `choose` and `save`. Message 0 may be corrupted into message 1.
+/// `choose`, and those of the disk: `save` stores 0, `write` sets both parts, `sync` syncs one, and `try` is a save
+/// that ends with `c0`, or with `c1` if it fails. Message 0 may be corrupted into message 1.
 pub fn written(a: &str, b: &str) -> Drawn {
     let table = |text: &str, peer: u8| {
         let rows = |count: u8| vec![Row { next: Next::Stay, acts: Vec::new() }; usize::from(count)];
@@ -241,6 +242,9 @@ pub fn written(a: &str, b: &str) -> Drawn {
                 "cancel" => Act::CancelTimer(0),
                 "choose" => Act::Open(0, vec![0, 1]),
                 "save" => Act::Save(0),
+                "write" => Act::Save(3),
+                "sync" => Act::Sync(0),
+                "try" => Act::TrySave(0),
                 "own" => Act::Send(1 - peer, 0),
                 message => Act::Send(peer, number(message)),
             };
