@@ -1,5 +1,8 @@
 //! Compares the cluster with the reference: equal counts at every depth, equal findings, and paths that replay.
 
+use std::hash::Hash;
+
+use indexmap::IndexSet;
 use quorate::cluster::Cluster;
 use quorate::engine::{Ended, Exploration, Finding, Path, Silent, StopReason, explore};
 use quorate::model::{Environment, Protocol};
@@ -107,6 +110,9 @@ fn walk(system: &dyn Explain, path: &Path, property_ix: usize) -> Result<Vec<Act
 /// Steps the cluster and the reference side by side. Their snapshots, actions and successors must match in every state.
 /// `turns` selects the steps.
 ///
+/// A snapshot omits some of the state, such as unsynced writes. So the walk follows all steps that look like the selected
+/// one.
+///
 /// # Errors
 /// What differs, after how many steps.
 pub fn walk_together<P: Protocol>(
@@ -116,32 +122,43 @@ pub fn walk_together<P: Protocol>(
 ) -> Result<(), String> {
     let cluster = Cluster::new(protocol(), environment)?;
     let reference = Reference::new(protocol(), environment);
-    let mut state = cluster.initial().remove(0);
-    let mut world = reference.init_states().remove(0);
-    same("initial state", &reference.snapshot(&world), &snapshot(&cluster, &state))?;
+    let mut states = IndexSet::from([cluster.initial().remove(0)]);
+    let mut worlds = IndexSet::from([reference.init_states().remove(0)]);
+    same("initial state", &reference.snapshot(&worlds[0]), &snapshot(&cluster, &states[0]))?;
     for (count, turn) in turns.iter().enumerate() {
-        let mut expected: Vec<(DescribedStep, _)> = reference
-            .steps(&world)
-            .into_iter()
-            .map(|(action, next)| ((action, reference.snapshot(&next)), next))
-            .collect();
-        let mut found = steps(&cluster, &state);
-        expected.sort_by_cached_key(|(described, _)| format!("{described:?}"));
-        found.sort_by_cached_key(|(described, _)| format!("{described:?}"));
-        let described: [Vec<&DescribedStep>; 2] =
-            [expected.iter().map(|(t, _)| t).collect(), found.iter().map(|(t, _)| t).collect()];
-        same(&format!("step {count}"), &described[0], &described[1])?;
-        if expected.is_empty() {
+        let describe = |(action, next)| ((action, reference.snapshot(&next)), next);
+        let expected = Vec::from_iter(worlds.iter().map(|it| reference.steps(it).into_iter().map(describe).collect()));
+        let found = Vec::from_iter(states.iter().map(|state| steps(&cluster, state)));
+        let described = descriptions(&expected);
+        same(&format!("step {count}"), &described, &descriptions(&found))?;
+        let options = described.concat();
+        if options.is_empty() {
             break;
         }
-        let ix = turn % expected.len();
-        (world, state) = (expected.swap_remove(ix).1, found.swap_remove(ix).1);
+        let step = options[turn % options.len()].clone();
+        (worlds, states) = (targets(expected, &step), targets(found, &step));
     }
     Ok(())
 }
 
 /// A step and the state after it.
 type DescribedStep = (Action, Snapshot);
+
+/// The steps of each state, in a fixed order. States with the same steps count once.
+fn descriptions<S>(by_state: &[Vec<(DescribedStep, S)>]) -> Vec<Vec<&DescribedStep>> {
+    let mut lists = Vec::from_iter(by_state.iter().map(|steps| Vec::from_iter(steps.iter().map(|(step, _)| step))));
+    for list in &mut lists {
+        list.sort_by_cached_key(|step| format!("{step:?}"));
+    }
+    lists.sort_by_cached_key(|list| format!("{list:?}"));
+    lists.dedup();
+    lists
+}
+
+/// The states after all steps with this description.
+fn targets<S: Hash + Eq>(by_state: Vec<Vec<(DescribedStep, S)>>, wanted: &DescribedStep) -> IndexSet<S> {
+    by_state.into_iter().flatten().filter(|(step, _)| step == wanted).map(|(_, target)| target).collect()
+}
 
 /// The cluster's description of every step out of `state`.
 fn steps(system: &dyn Explain, state: &[Word]) -> Vec<(DescribedStep, Box<[Word]>)> {
