@@ -3,23 +3,15 @@
 use crate::cluster::AnyCluster;
 use crate::engine::{Decisions, Ending, Path};
 use crate::system::{
-    self, Action, Explain, PropertyKind, PropertySet, StepKind, Successors, TransitionSystem, Word, forward_group,
+    self, Action, Explain, PortableStep, PropertyKind, PropertySet, Successors, TransitionSystem, Word, forward_group,
 };
 
 /// The first steps of a run. They are plain data, so the system of a further search can take them too.
 #[derive(Clone, Debug)]
 pub struct Start {
     initial_ix: usize,
-    steps: Vec<Step>,
+    steps: Vec<PortableStep>,
     tick_ms: u32,
-}
-
-#[derive(Clone, Debug)]
-struct Step {
-    action: Action,
-    kind: StepKind,
-    /// Its position among the steps of its state that have the same action and kind.
-    rank: usize,
 }
 
 fn tick_ms(system: &dyn Explain) -> u32 {
@@ -29,15 +21,8 @@ fn tick_ms(system: &dyn Explain) -> u32 {
 impl Start {
     /// The first `step_count` steps of a path of `system`.
     pub fn of(system: &dyn Explain, path: &Path, step_count: usize) -> Self {
-        let mut successors = Successors::default();
-        let steps = path.states.iter().zip(&path.steps).take(step_count).map(|(state, &index)| {
-            system.successors(state, &mut successors);
-            let action = system.action(state, index);
-            let kind = successors.kind(index);
-            let rank =
-                (0..index).filter(|ix| successors.kind(*ix) == kind && system.action(state, *ix) == action).count();
-            Step { action, kind, rank }
-        });
+        let steps = path.states.iter().zip(&path.steps).take(step_count);
+        let steps = steps.map(|(state, index)| PortableStep::of(system, state, *index));
         let initial_ix = system.initial().iter().position(|state| *state == path.states[0]).unwrap_or_default();
         Self { initial_ix, steps: steps.collect(), tick_ms: tick_ms(system) }
     }
@@ -51,16 +36,15 @@ impl Start {
         let mut state = system.initial().into_iter().nth(self.initial_ix)?;
         let mut path = Path { states: vec![state.clone()], steps: Vec::new(), ending: Ending::Found };
         let mut successors = Successors::default();
-        for Step { action, kind, rank } in &self.steps {
+        for step in &self.steps {
+            let action = step.action();
             let takes_time = matches!(action, Action::Tick | Action::Drift { .. });
             for _ in 0..if takes_time { self.tick_ms / tick_ms(system) } else { 1 } {
                 system.successors(&state, &mut successors);
-                let indices = || 0..successors.len();
-                let mut same =
-                    indices().filter(|ix| successors.kind(*ix) == *kind && system.action(&state, *ix) == *action);
                 // Under other rules, a timeout may be free, and a delivery may count as a duplicate.
                 let is_similar = |ix: &usize| system.action(&state, *ix).first_arrival() == action.first_arrival();
-                let index = same.nth(*rank).or_else(|| indices().find(is_similar))?;
+                let index =
+                    step.index_in(system, &state, &successors).or_else(|| (0..successors.len()).find(is_similar))?;
                 successors.iter().nth(index)?.apply(&mut state);
                 path.steps.push(index);
                 path.states.push(state.clone());

@@ -10,7 +10,7 @@ use super::further::Further;
 use super::inquiry::{Inquiry, bound};
 use crate::engine::{Decisions, Limits, Path, Paths, Settings, StopReason, StopWhen, Verdict};
 use crate::model::{Budget, Environment, InFlightAcrossSides, InFlightAtCrash, NoOpDelivery};
-use crate::system::{Action, Explain, PropertySet, ShowsIn, Successors};
+use crate::system::{Action, Explain, PortableStep, PropertySet, ShowsIn, Successors};
 use crate::trace::{blocked_at_end, with_sequel};
 
 /// The searches with fewer losses rarely change a verdict, so they stay small unless the first one was large.
@@ -105,10 +105,10 @@ impl Retries {
         let Some(path) = &finding.path else { return true };
         let system = decisions.deciding(property_ix).system.as_deref().unwrap_or(searched);
         let whole = with_sequel(system, path);
-        let actions: Vec<_> =
-            whole.states.iter().zip(&whole.steps).map(|(state, index)| system.action(state, *index)).collect();
+        let steps = whole.states.iter().zip(&whole.steps);
+        let steps = Vec::from_iter(steps.map(|(state, index)| PortableStep::of(system, state, *index)));
         let is_blocked = |path: &Path| blocked_at_end(system, path).iter().any(|it| it.assumption == self.name);
-        actions.iter().any(|action| self.loses(action)) && !self.allows(&actions)
+        steps.iter().any(|step| self.loses(step.action())) && !self.allows(&steps)
             || is_blocked(path)
             || is_blocked(&whole)
     }
@@ -123,13 +123,13 @@ impl Retries {
     }
 
     /// Whether these are the steps of a run under the assumption.
-    fn allows(&self, actions: &[Action]) -> bool {
+    fn allows(&self, steps: &[PortableStep]) -> bool {
         let mut state = self.system.initial().swap_remove(0);
         let mut successors = Successors::default();
-        actions.iter().all(|action| {
+        steps.iter().all(|step| {
             self.system.successors(&state, &mut successors);
-            let same = successors.iter().enumerate().find(|(index, _)| self.system.action(&state, *index) == *action);
-            same.map(|(_, successor)| successor.apply(&mut state)).is_some()
+            let same = step.index_in(&*self.system, &state, &successors).and_then(|index| successors.iter().nth(index));
+            same.map(|successor| successor.apply(&mut state)).is_some()
         })
     }
 }

@@ -1,7 +1,7 @@
 //! Maps a path of a reduced system to the full system.
 
 use crate::engine::Path;
-use crate::system::{Explain, Successor, Successors, Word};
+use crate::system::{Explain, PortableStep, Successor, Successors, Word};
 
 /// Limit on added steps, in case stale messages are resent forever.
 const STEPS_MAX: usize = 100;
@@ -37,13 +37,9 @@ pub fn in_whole(system: &dyn Explain, path: &Path, whole: &dyn Explain) -> Optio
     let mut run = Path { states: vec![start.filter(|_| !is_endless)?], steps: Vec::new(), ending: path.ending };
     let mut successors = Successors::default();
     for (state, step) in path.states.iter().zip(&path.steps) {
-        system.successors(state, &mut successors);
-        // A torn save and a power failure may have the same action.
-        let (wanted, kind) = (system.action(state, *step), successors.kind(*step));
         let here = run.states.last().expect("a run has a start");
         whole.successors(here, &mut successors);
-        let alike = (0..successors.len()).filter(|index| whole.action(here, *index) == wanted);
-        let index = alike.min_by_key(|index| successors.kind(*index) != kind)?;
+        let index = PortableStep::of(system, state, *step).index_in(whole, here, &successors)?;
         let mut next = here.clone();
         successors.iter().nth(index)?.apply(&mut next);
         run.steps.push(index);

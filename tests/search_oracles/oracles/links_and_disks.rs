@@ -5,15 +5,16 @@
 use proptest::collection::vec;
 use proptest::prelude::*;
 use quorate::cluster::Cluster;
-use quorate::engine::{Silent, Verdict, decide, explore};
+use quorate::engine::{Ending, Path, Silent, Verdict, decide, explore};
 use quorate::model::{
-    Budget, Disk, Environment, FaultOptions, Property, Protocol, Reductions, Roster, StoragePart, Symmetry, Time,
-    Timing,
+    Budget, Disk, Environment, FaultOptions, NetworkKind, Property, Protocol, Reductions, Roster, StoragePart,
+    Symmetry, Time, Timing, WithinSteps,
 };
 use quorate::system::{Evidence, Explain, Successors, TransitionSystem};
+use quorate::trace::in_whole;
 use quorate::{Actor, Id, Out};
 
-use super::actors::table::{drawn, writing};
+use super::actors::table::{Drawn, drawn, writing, written};
 use super::agreement::{agree, everything, walk_together};
 use super::environments::{faulty_disks, faulty_links};
 use super::naive::Bounds;
@@ -226,6 +227,34 @@ fn a_power_failure_and_a_torn_save_have_their_own_budgets_and_counts() {
     let counts = found.first().subtotals.by_kind(found.statistics()).into_iter().filter(|(_, count)| *count > 0);
     let counts: Vec<_> = counts.map(|(kind, count)| (kind.word(), count)).collect();
     assert_eq!(counts, [("crash", 1), ("tear-save", 1), ("power-failure", 3)]);
+}
+
+/// The first node syncs and answers. Its crashes before and after that sync have the same action and snapshot.
+fn crashing_around_a_sync() -> (Drawn, Environment) {
+    let drawn = written("0 start > 0 write; 0 m0 > 0 sync m0", "0 start > 0 m0");
+    (drawn, Environment { network: NetworkKind::Fifo, ..losing_power() }.with_crashes_within(WithinSteps::Messages))
+}
+
+#[test]
+fn steps_that_look_alike_match_the_reference() {
+    let (drawn, environment) = crashing_around_a_sync();
+    for number in 0..1000 {
+        walk_together(|| drawn.clone(), &environment, &[number % 10, number / 10 % 10, number / 100, 0]).unwrap();
+    }
+}
+
+#[test]
+fn a_run_keeps_the_right_one_of_two_steps_that_look_alike() {
+    let (drawn, environment) = crashing_around_a_sync();
+    let [searched, whole] = [(); 2].map(|()| Cluster::new(drawn.clone(), &environment).unwrap());
+    assert!(enabled(&searched, &[]).windows(2).any(|pair| pair[0] == pair[1]));
+    let (start, mut successors) = (searched.initial().remove(0), Successors::default());
+    searched.successors(&start, &mut successors);
+    for (index, successor) in successors.iter().enumerate() {
+        let mut path = Path { states: vec![start.clone(); 2], steps: vec![index], ending: Ending::Found };
+        successor.apply(&mut path.states[1]);
+        assert_eq!(in_whole(&searched, &path, &whole).unwrap().steps, path.steps);
+    }
 }
 
 #[test]

@@ -5,7 +5,7 @@
 //! endless run gets each of them.
 
 use super::super::exploration::{Ending, Path};
-use crate::system::{Action, Explain, FairInstance, FairInstances, Fairness, Level, Successors, Word};
+use crate::system::{Action, Explain, FairInstance, FairInstances, Fairness, Level, PortableStep, Successors, Word};
 
 /// The same run in `shown`, or `None` if `shown` lacks one of its steps.
 pub(super) fn shown_path(searched: &dyn Explain, path: &Path, shown: &dyn Explain) -> Option<Path> {
@@ -55,18 +55,19 @@ impl Copy<'_> {
 
     /// Takes the step that the path takes in its state `at`.
     fn follow(&mut self, at: usize) -> Option<()> {
-        let wanted = self.searched.action(&self.path.states[at], self.path.steps[at]);
+        let wanted = PortableStep::of(self.searched, &self.path.states[at], self.path.steps[at]);
         let (here, successors) = self.here();
         let is_it = |index: &usize| {
-            is_same(&self.shown.action(&here, *index), &wanted)
+            is_same(&self.shown.action(&here, *index), wanted.action())
                 && is_alike(
                     (self.searched, &self.path.states[at + 1]),
                     (self.shown, &after(&here, &successors, *index)),
                 )
         };
         // Where duplicates have a budget, a delivery and a duplicate are two steps.
-        let is_other = |index: &usize| self.shown.action(&here, *index) != wanted;
-        let index = (0..successors.len()).filter(is_it).min_by_key(is_other)?;
+        let is_other = |index: &usize| self.shown.action(&here, *index) != *wanted.action();
+        let same = wanted.index_in(self.shown, &here, &successors).filter(is_it);
+        let index = same.or_else(|| (0..successors.len()).filter(is_it).min_by_key(is_other))?;
         self.push(&here, &successors, index);
         Some(())
     }
