@@ -36,13 +36,14 @@ pub(super) fn enough_resends() -> Assumption<TwoPhase> {
         else {
             return None;
         };
+        let asks_later = protocol.params.queries > 0 && !protocol.params.cooperative;
         let is_stranded = |node: &&Node<'_, TwoPhaseActor>| {
             matches!(node.state, Some(State::Participant(ParticipantState::Prepared { queries_left: 0, .. })))
                 && !unsent.contains(&node.id)
                 && !world.in_flight.iter().any(|it| match it.msg {
                     Msg::Query => it.src == node.id && it.dst == protocol.coordinator,
                     Msg::Commit | Msg::Abort => it.dst == node.id,
-                    Msg::Undecided => it.dst == node.id && !protocol.params.cooperative,
+                    Msg::Undecided => it.dst == node.id && asks_later,
                     _ => false,
                 })
         };

@@ -44,6 +44,15 @@ pub struct ClientState {
     pub resends_left: u8,
 }
 
+impl ClientState {
+    /// The call whose answer it accepts.
+    pub(super) fn call(self, sizes: &Sizes) -> Call {
+        let attempt = if self.phase == Phase::Acquiring { self.attempt } else { 0 };
+        let connection = sizes.resends as u8 - self.resends_left;
+        Call { round: self.round, attempt, connection, step: 0 }
+    }
+}
+
 /// A caller with its client library.
 #[derive(Clone, Debug)]
 pub struct Client {
@@ -121,7 +130,7 @@ impl Client {
             Phase::Releasing => Command::Del { key: LOCK },
             other => unreachable!("a client that is {other:?} asks nothing"),
         };
-        out.send(self.store, Msg::Request(Request { call: self.call(&me), command }));
+        out.send(self.store, Msg::Request(Request { call: me.call(&self.sizes), command }));
         if me.resends_left > 0 {
             out.set_timer(Timer::NoReply, model_timeout());
         }
@@ -132,12 +141,6 @@ impl Client {
     fn answered(&self, me: ClientState, out: &mut Out<Commands>) -> ClientState {
         out.cancel_timer(Timer::NoReply);
         me
-    }
-
-    fn call(&self, me: &ClientState) -> Call {
-        let attempt = if me.phase == Phase::Acquiring { me.attempt } else { 0 };
-        let connection = self.sizes.resends as u8 - me.resends_left;
-        Call { round: me.round, attempt, connection, step: 0 }
     }
 }
 
@@ -154,7 +157,7 @@ impl Role for Client {
 
     fn on_msg(&self, _: Id, me: &mut ClientState, _: Id, msg: Msg, out: &mut Out<Commands>) {
         if let Msg::Answer(answer) = msg
-            && answer.call == self.call(me)
+            && answer.call == me.call(&self.sizes)
         {
             match (me.phase, answer.reply) {
                 (Phase::Acquiring, Reply::Number(set)) => *me = self.setnx_answered(*me, set == 1, out),

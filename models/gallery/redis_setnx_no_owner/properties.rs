@@ -31,16 +31,17 @@ fn clients(phases: &[Option<Phase>], fits: impl Fn(Phase) -> bool) -> Vec<Id> {
 /// A library that resends never waits forever, but the model's client does after its last resend.
 pub(super) fn enough_resends() -> Assumption<RedisSetnxNoOwner> {
     let broken = Condition::by_world(|protocol: &RedisSetnxNoOwner, world: &World<'_, RedisSetnxNoOwner>| {
-        let last_connection = Some(protocol.params.resends as u8).filter(|resends| *resends > 0)?;
         let is_stranded = |node: &&Node<'_, Member>| {
-            matches!(node.state, Some(State::Client(client)) if client.resends_left == 0)
-                && matches!(phase(node), Some(Phase::Acquiring | Phase::Releasing))
+            let Some(State::Client(client)) = node.state else { return false };
+            let call = client.call(&protocol.params);
+            client.resends_left == 0
+                && matches!(client.phase, Phase::Acquiring | Phase::Releasing)
                 && !world.in_flight.iter().any(|it| match it.msg {
-                    Msg::Request(request) => it.src == node.id && request.call.connection == last_connection,
-                    Msg::Answer(answer) => it.dst == node.id && answer.call.connection == last_connection,
+                    Msg::Request(request) => it.src == node.id && request.call == call,
+                    Msg::Answer(answer) => it.dst == node.id && answer.call == call,
                 })
         };
-        let stranded = world.nodes.iter().find(is_stranded)?;
+        let stranded = world.nodes.iter().find(is_stranded).filter(|_| protocol.params.resends > 0)?;
         Some(Evidence::new(format!("{:?} would have to send its command once more", stranded.id)))
     });
     Assumption::new(
