@@ -3,11 +3,15 @@
 //! The model [names the assumption](crate::model::Protocol::RETRY_BOUND) that its retries suffice. A run that loses a
 //! message and breaks it is withdrawn. Another run may show a real violation, so searches with fewer losses follow.
 //! A check that expects the violation takes the bound to be part of the system.
+//!
+//! A duplicating network keeps the messages that have arrived, and the assumption takes them for pending ones. It must
+//! not see the difference, because the searches rely on that. So the end of a run is judged again without them.
 
 use std::sync::Arc;
 
 use super::further::Further;
 use super::inquiry::{Inquiry, bound};
+use crate::cluster::AnyCluster;
 use crate::engine::{Decisions, Limits, Path, Paths, Settings, StopReason, StopWhen, Verdict};
 use crate::model::{Budget, Environment, InFlightAcrossSides, InFlightAtCrash, NoOpDelivery};
 use crate::system::{Action, Explain, PortableStep, PropertySet, ShowsIn, Successors};
@@ -16,6 +20,8 @@ use crate::trace::{blocked_at_end, with_sequel};
 /// The searches with fewer losses rarely change a verdict, so they stay small unless the first one was large.
 const STATES_MIN: u64 = 200_000;
 const GROWTH_MAX: u64 = 4;
+
+const SPENT: &str = "a message is lost, and no resend is left";
 
 pub(super) fn judge(inquiry: &mut Inquiry<'_>) {
     let Some(retries) = Retries::of(inquiry) else { return };
@@ -55,7 +61,10 @@ pub(super) fn judge(inquiry: &mut Inquiry<'_>) {
         doubted = doubted.without(violated);
     }
     if !doubted.is_empty() {
-        let phrase = format!("a message is lost, and no resend is left (`--assume {}` excludes that)", retries.name);
+        let phrase = match retries.environment.keeps_delivered() {
+            true => format!("{SPENT} (on an unordered network, `--assume {}` excludes that)", retries.name),
+            false => format!("{SPENT} (`--assume {}` excludes that)", retries.name),
+        };
         inquiry.cut(bound(phrase), doubted);
     }
 }
@@ -90,11 +99,12 @@ impl Retries {
         let environment = Environment { no_op: NoOpDelivery::Consume, ..inquiry.searcher.environment() };
         let can_lose =
             environment.loss.total.allows_any() || loses_at_crash(&environment) || loses_across_sides(&environment);
-        if !can_lose || environment.assume.iter().any(|it| it == name) {
+        let is_assumed = environment.assume.iter().any(|it| it == name);
+        if !can_lose || is_assumed && !environment.keeps_delivered() {
             return None;
         }
         let mut assumed = environment.clone();
-        assumed.assume.push(name.to_owned());
+        assumed.assume.extend((!is_assumed).then(|| name.to_owned()));
         let system = inquiry.searcher.build(&assumed)?;
         Some(Self { name, environment, assumed, system })
     }
@@ -126,11 +136,12 @@ impl Retries {
     fn allows(&self, steps: &[PortableStep]) -> bool {
         let mut state = self.system.initial().swap_remove(0);
         let mut successors = Successors::default();
-        steps.iter().all(|step| {
+        let has_steps = steps.iter().all(|step| {
             self.system.successors(&state, &mut successors);
             let same = step.index_in(&*self.system, &state, &successors).and_then(|index| successors.iter().nth(index));
             same.map(|successor| successor.apply(&mut state)).is_some()
-        })
+        });
+        has_steps && !AnyCluster::of(&*self.system).is_some_and(|it| it.breaks_without_copies(self.name, &state))
     }
 }
 

@@ -118,6 +118,9 @@ fn spent_resends_are_a_bound_and_no_violation() {
         "zookeeper-lock -p clients=1 -p resends=1 -p sessions_end=false --loss 1 --property deadlock-free",
         "two-phase-commit -p participants=1 --loss 2 --property termination",
         "redis-setnx-no-owner -p clients=1 -p resends=1 -p tries=1 --loss 1 --property no-waiter",
+        // In these two, a message is still in flight that its receiver ignores.
+        "two-phase-commit -p participants=1 -p queries=0 -p resends=1 --loss 2 --crashes 1 --property termination",
+        "redis-setnx-no-owner -p clients=1 -p resends=1 -p tries=1 --loss 1 --duplicates 1 --property no-waiter",
         "zab -p servers=2 -p candidates=1 -p attempts=1 --loss 1 --property progress",
         "quorum-commit -p participants=1 --loss 1 --property progress,outcome-spreads",
         "etcd-raft --loss 1 --property catches-up",
@@ -126,6 +129,22 @@ fn spent_resends_are_a_bound_and_no_violation() {
         assert_check(check, 3, &["no resend is left", "--assume enough-resends"]);
         assert_check(&format!("{check} --assume enough-resends"), 0, &[]);
     }
+}
+
+#[test]
+fn the_copy_of_a_message_that_has_arrived_is_no_resend() {
+    for check in [
+        "two-phase-commit -p participants=1 --property termination",
+        "redis-setnx-no-owner -p clients=1 -p resends=1 -p tries=1 --property no-waiter",
+        "quorum-commit -p participants=1 --property progress,outcome-spreads",
+        "etcd-raft -p servers=2 -p heartbeats=1 --property catches-up",
+    ] {
+        for options in ["", " --assume enough-resends"] {
+            assert_check(&format!("{check} --network duplicating --loss 2{options}"), 3, &["no resend is left"]);
+        }
+    }
+    let wrong = "quorum-commit -p participants=1 --deviation keep-outcome --property outcome-spreads";
+    assert_check(&format!("{wrong} --network duplicating --loss 1"), 1, &["keep-outcome"]);
 }
 
 #[test]

@@ -200,6 +200,12 @@ impl Judge {
         at.map(|at| self.conditions.assumed[at])
     }
 
+    /// Whether the assumption with this name is made, and broken in `state`.
+    pub(crate) fn breaks(&self, assumption: &str, state: &[Word]) -> bool {
+        let at = self.conditions.assumed.iter().position(|name| *name == assumption);
+        at.is_some_and(|at| self.finds_in(state, self.conditions.assumed_ix.start + at))
+    }
+
     /// Whether these edits lead to a state that violates an assumption. Steps that change nothing an assumption reads
     /// are not evaluated. `visible` is whether the step changes a node's readings.
     #[cold]
