@@ -4,8 +4,8 @@
 //! message and breaks it is withdrawn. Another run may show a real violation, so searches with fewer losses follow.
 //! A check that expects the violation takes the bound to be part of the system.
 //!
-//! A duplicating network keeps the messages that have arrived, and the assumption takes them for pending ones. It must
-//! not see the difference, because the searches rely on that. So the end of a run is judged again without them.
+//! A duplicating network keeps delivered messages, and the searches require that no condition can tell them from pending
+//! ones. So the assumption is evaluated once more at the end of a run, without the delivered messages.
 
 use std::sync::Arc;
 
