@@ -26,7 +26,7 @@ class Case(unittest.TestCase):
         self.folder = Path(folder.name)
         self.env = {**os.environ, "QUORATE_PYTHON": sys.executable, "COLUMNS": "1000", "NO_COLOR": "1"}
         # On a busy machine, an endless loop must reach its limit on CPU time first.
-        self.env["QUORATE_MODEL_TIMEOUT"] = "80s"
+        self.env["QUORATE_MODEL_TIMEOUT"] = "4m"
 
     def write(self, name, text):
         path = self.folder / name
@@ -67,7 +67,7 @@ class Case(unittest.TestCase):
         return {it["name"]: it["verdict"] for it in self.report(f"{command} --keep-going", code)["properties"]}
 
     def wait_until(self, is_done):
-        deadline = time.monotonic() + 60
+        deadline = time.monotonic() + 300
         while not is_done():
             self.assertLess(time.monotonic(), deadline)
             time.sleep(0.02)

@@ -34,7 +34,8 @@ class Commands(Case):
             with self.subTest(search):
                 check = f"check paxos.py -p acceptors=1 --crashes 1 --property agreement --search {search}"
                 self.quorate(f"{check} --deviation promise-not-saved", 1, "{0, 1} are decided")
-                self.quorate(f"{check} --time 1s" if search == "walks" else check, 3 if search == "walks" else 0)
+                limit, code = ("--max-states 200000", 3) if search == "walks" else ("", 0)
+                self.quorate(f"{check} {limit}", code)
 
     def test_threads_workers_and_the_disk_change_no_count(self):
         options = ("--threads 1", "--threads 3", "--workers 2", "--disk states", "--audit")

@@ -72,7 +72,7 @@ class Histories(Case):
         """)
         for options in ("", "--search reduced", "--search walks", "--reduce symmetry"):
             with self.subTest(options):
-                self.quorate(f"check model.py {options} --time 20s", 1, "has decided already (model.py:5")
+                self.quorate(f"check model.py {options} --max-states 10000", 1, "has decided already (model.py:5")
 
     def test_answers_are_compared_as_in_python(self):
         for expected, given, code in (

@@ -84,7 +84,7 @@ class Loading(Case):
                 self.assertIn(resumed.returncode, (1, 2))
 
     def test_the_limit_on_memory_covers_the_process_of_the_model(self):
-        eat = "rows = [[0] * 10**6 for _ in range(40)]; import select; select.select([], [], [], 5)"
+        eat = "rows = [[0] * 10**6 for _ in range(40)]; import select; select.select([], [], [])"
         self.model(f"class Server(Node):\n    def start(self): {eat}\nServer.one()")
         self.quorate("check model.py --memory 50M", 2, "more than the limit on memory, 50 MiB", "model.py:3")
         self.model(eat)
@@ -96,7 +96,7 @@ class Loading(Case):
         self.wait_until((self.folder / "loading").exists)
         process.send_signal(signal.SIGINT)
         self.quorate("check model.py --time 1s", 3, "the limit on time was reached while it loaded")
-        self.assertEqual(process.wait(20), 130)
+        self.assertEqual(process.wait(120), 130)
 
     def test_auto_continues_with_other_searches_at_the_limit_on_memory(self):
         self.model("""

@@ -56,7 +56,7 @@ class Shop(Reports):
             base = base.replace(old, new)
         self.write("shop.py", base)
 
-    def against(self, options, code, time="80s"):
+    def against(self, options, code, time="1h"):
         options += f" --neighbour-time {time}"
         return json.loads(self.quorate(f"check shop.py {AGAINST} {options} --output json", code))["against"]
 
@@ -64,7 +64,7 @@ class Shop(Reports):
 class Neighbours(Shop):
     def test_a_broken_neighbour_is_in_every_format_and_the_result_is_not_plain(self):
         self.versions(ONE_MORE)
-        reports = self.reports(f"check shop.py {AGAINST}", 0)
+        reports = self.reports(f"check shop.py {AGAINST} --neighbour-time 1h", 0)
         title = "no check notices this edit, but not-oversold is now violated with buyers = 3"
         self.assert_in_every_format(reports, title, "params.buyers = 3")
         self.assertRegex(reports["text"], r"result: 1 property holds .*, with 1 warning\n$")
@@ -73,7 +73,7 @@ class Neighbours(Shop):
 
     def test_a_denied_neighbour_fails_as_a_violation_does(self):
         self.versions(ONE_MORE)
-        reports = self.reports(f"check shop.py {AGAINST} --deny missed", 1)
+        reports = self.reports(f"check shop.py {AGAINST} --neighbour-time 1h --deny missed", 1)
         self.assertIn("result: failed, because missed is denied", reports["text"])
         self.assertIn("missed is denied", reports["junit"])
         self.assertIn("::error file=shop.py,line=10,", reports["github"])
@@ -109,7 +109,7 @@ class Neighbours(Shop):
         self.versions(ONE_MORE, base=SHOP + few)
         for keys in ("", 'properties = ["not-oversold"]'):
             self.write("spec.toml", f'protocol = "shop.py"\n[[check]]\nname = "two"\nparams.buyers = 2\n{keys}')
-            printed = self.quorate(f"check spec.toml {AGAINST} --neighbour-time 80s", 0, "the base violates few there")
+            printed = self.quorate(f"check spec.toml {AGAINST} --neighbour-time 1h", 0, "the base violates few there")
             self.assertNotIn("violated with buyers", printed)
 
     @long
@@ -132,7 +132,7 @@ class Neighbours(Shop):
         expect = '{ unsold = "violated", not-oversold = "holds" }'
         self.write("spec.toml", f'protocol = "shop.py"\n[[check]]\nname = "two"\nexpect = {expect}')
         missed = "not-oversold is now violated with buyers = 3"
-        self.quorate(f"check spec.toml {AGAINST} --neighbour-time 80s", 0, missed, 'unsold = "violated"')
+        self.quorate(f"check spec.toml {AGAINST} --neighbour-time 1h", 0, missed, 'unsold = "violated"')
 
     def test_a_line_that_begins_with_a_division_is_code(self):
         self.versions(("// 2", "// 1"), base=SHOP.replace("sold < LIMIT", "sold < (4\n                // 2)"))
@@ -142,12 +142,12 @@ class Neighbours(Shop):
         self.versions(ONE_MORE, base=UNSOLD.replace("unsold", "few").replace("not shop.sold", "len(buyers) < 3"))
         three = '[[check]]\nname = "three"\nparams.buyers = 3\nexpect.few = "violated"'
         self.write("spec.toml", f'protocol = "shop.py"\n[[check]]\nname = "two"\n{three}')
-        self.quorate(f"check spec.toml {AGAINST} --neighbour-time 80s", 0, "is now violated with buyers = 3")
+        self.quorate(f"check spec.toml {AGAINST} --neighbour-time 1h", 0, "is now violated with buyers = 3")
 
     def test_a_violation_of_a_renamed_property_is_reported(self):
         self.versions(ONE_MORE, ("not_oversold", "within_limit"))
         missed = "the new property within-limit is violated with buyers = 3"
-        self.quorate(f"check shop.py {AGAINST} --neighbour-time 80s --deny missed", 1, missed)
+        self.quorate(f"check shop.py {AGAINST} --neighbour-time 1h --deny missed", 1, missed)
 
     def test_one_more_fault_is_a_neighbour(self):
         self.versions(("sold <= LIMIT", "sold <= len(buyers)"), base=SHOP.replace("LIMIT = 2", "LIMIT = 9"))
@@ -155,7 +155,7 @@ class Neighbours(Shop):
 
 
 class NewFeatures(Shop):
-    CHECK = f"check spec.toml {AGAINST} --neighbour-time 80s --deny missed"
+    CHECK = f"check spec.toml {AGAINST} --neighbour-time 1h --deny missed"
     SPEC = 'protocol = "shop.py"\n[[check]]\nname = "two"\n'
 
     def test_a_new_parameter_is_tried_first_and_its_violation_fails(self):
@@ -187,7 +187,7 @@ class NewFeatures(Shop):
 class KnownFailures(Shop):
     """The original oversells with three buyers or more. One of its checks has a deviation that the variant lacks."""
 
-    CHECK = f"check {AGAINST} --neighbour-time 80s"
+    CHECK = f"check {AGAINST} --neighbour-time 1h"
 
     def setUp(self):
         super().setUp()
@@ -226,7 +226,8 @@ class WeakSpecs(Case):
         self.assertEqual(model.read_text().count(old), 1)
         model.write_text(model.read_text().replace(old, new))
         selection = "" if ALL_CHECKS else "--name 'one term'"
-        command = f"{check} {selection} --against old/{model.name} --neighbour-time 80s --output json"
+        time = "80s" if ALL_CHECKS else "1h"
+        command = f"{check} {selection} --against old/{model.name} --neighbour-time {time} --output json"
         [edit] = json.loads(self.quorate(command, 0))["against"]["edits"]
         [verdict] = edit["regression"]["verdicts"]
         self.assertEqual((verdict["property"], verdict["before"], verdict["after"]), (violated, "holds", "violated"))

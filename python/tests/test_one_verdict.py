@@ -69,7 +69,7 @@ class OneVerdict(Case):
         name = min(expected.keys() - named(expected, "holds"))
         trivial = "".join(f"@always\ndef {it.replace('-', '_')}(): return True\n" for it in expected if it != BUILT_IN)
         self.write("new/model.py", f"from quorate import *\nclass Idle(Node): pass\nIdle.one()\n{trivial}")
-        changes = self.output("check new/model.py --against model.py --neighbour-time 1ms")["against"]["changes"]
+        changes = self.output("check new/model.py --against model.py --neighbour-time 0")["against"]["changes"]
         flips = [flip for change in changes for check in change["checks"] for flip in check["verdicts"]]
         self.assertEqual({it["property"] for it in flips if it["before"] == "violated"}, named(expected, "violated"))
 

@@ -44,7 +44,7 @@ def spec(environment, verdicts):
     expect = ", ".join(f'{name} = "{verdict}"' for name, verdict in verdicts.items())
     check = f'network = "{environment["network"]}"\nfaults = {{ {", ".join(faults)} }}\nexpect = {{ {expect} }}'
     full = f'[[check]]\nname = "full"\nsearch = "full"\n{check}'
-    reduced = f'[[check]]\nname = "reduced"\nsearch = "reduced"\nlimits = {{ states = 300, time = "5s" }}\n{check}'
+    reduced = f'[[check]]\nname = "reduced"\nsearch = "reduced"\nlimits = {{ states = 300 }}\n{check}'
     return f'protocol = "model.py"\n{full}\n{reduced}\nundecided = "allowed"'
 
 

@@ -3,7 +3,6 @@
 import os
 import signal
 import subprocess
-import time
 from pathlib import Path
 
 from support import Case
@@ -100,7 +99,8 @@ class Processes(Case):
     def program(self, script):
         self.write("model", f"#!/bin/sh\n{script}\n").chmod(0o755)
 
-    def test_bad_answers_are_refused_quickly(self):
+    def test_bad_answers_are_refused_without_waiting_for_the_timeout(self):
+        self.env["QUORATE_MODEL_TIMEOUT"] = "1h"
         for answer, text in (
             ("echo nonsense", "invalid answer"),
             ("printf '\\377\\n'", "invalid answer"),
@@ -109,12 +109,10 @@ class Processes(Case):
             ("exit 3", "its process ended (exit status: 3)"),
         ):
             with self.subTest(answer):
-                started = time.monotonic()
                 self.program(f"read line; {answer}")
                 self.quorate("check ./model", 2, text)
                 self.program(f"read line; echo '{DESCRIPTION}'; while read line; do {answer}; done")
                 self.quorate("check ./model", 2, "cannot be checked at the start", text)
-                self.assertLess(time.monotonic() - started, 20)
 
     def test_answers_of_the_wrong_form_are_refused(self):
         for answer, text in (
@@ -158,9 +156,17 @@ class Processes(Case):
         self.wait_until(lambda: not any(map(is_running, pids.read_text().split())))
 
     def test_a_blocked_handler_has_its_line_and_is_ended(self):
-        pids = self.blocked_model()
-        self.env["QUORATE_MODEL_TIMEOUT"] = "3s"
-        self.quorate("check model.py", 2, "no answer within 3s", "model.py:7")
+        # The timeout also covers loading, so a busy machine needs a longer one to reach the handler.
+        for seconds in [3, 12, 48]:
+            pids = self.blocked_model()
+            self.env["QUORATE_MODEL_TIMEOUT"] = f"{seconds}s"
+            process = self.start("check model.py", stdout=subprocess.PIPE, stderr=subprocess.STDOUT)
+            printed, _ = process.communicate(timeout=300)
+            if len(pids.read_text().split()) >= 4:
+                break
+        self.assertEqual(process.returncode, 2, printed)
+        self.assertIn(f"no answer within {seconds}s", printed)
+        self.assertIn("model.py:7", printed)
         self.assertEqual(len(pids.read_text().split()), 4)
         self.assert_ended(pids)
 

@@ -71,8 +71,9 @@ PING = """
 
 
 class Audit(Case):
-    def audit(self, options="", code=0):
-        [audit] = json.loads(self.quorate(f"audit model.py {options} --output json", code))
+    def audit(self, options="", code=0, states=2000):
+        command = f"audit model.py {options} --max-states {states} {NO_HURRY} --output json"
+        [audit] = json.loads(self.quorate(command, code))
         self.properties = {it["name"]: it["result"] for it in audit["properties"]}
         found = {(it["file"], it["line"], it["text"]): it for it in audit["safeguards"]}
         return {place: [it["result"], *(by["property"] for by in it.get("by", []))] for place, it in found.items()}
@@ -88,43 +89,46 @@ class Audit(Case):
         }
         self.assertEqual(self.audit(), expected)
         self.assertEqual(self.audit("--loss 0")["model.py", 20, "self.save( )"], ["untested"])
-        self.quorate("audit model.py --crashes 1", 0, "model.py:20 without `self.save( )` caught: counted in 5 steps")
+        caught = "model.py:20 without `self.save( )` caught: counted in 5 steps"
+        self.quorate(f"audit model.py --crashes 1 --max-states 2000 {NO_HURRY}", 0, caught)
         self.assertEqual({it.name: it.read_text() for it in self.folder.iterdir()}, {"model.py": source})
 
     @long
     def test_a_model_that_is_violated_is_to_be_mended_first(self):
         self.model(PING.replace("peer.count >= 0", "peer.count < 2"))
-        self.quorate("audit model.py --loss 0", 1, "fix the model, and audit it again")
+        self.quorate(f"audit model.py --loss 0 --max-states 50 {NO_HURRY}", 1, "fix the model, and audit it again")
 
     @long
     def test_a_spec_gives_the_settings(self):
         self.model(COUNTER)
         self.write("specs/a.toml", 'protocol = "../model.py"\n[[check]]\nname = "no faults"\n')
         self.assertEqual(self.audit()["model.py", 20, "self.save( )"], ["untested"])
-        [audit] = json.loads(self.quorate("audit model.py --output json", 0))
+        [audit] = json.loads(self.quorate(f"audit model.py --max-states 2000 {NO_HURRY} --output json", 0))
         self.assertEqual(audit["checks"][0]["broken"], [{"property": "counted", "deviation": "blind", "steps": 8}])
         self.quorate("audit specs --crashes 1", 2, "need a model in Python")
 
     def test_an_endless_variant_is_undecided_at_the_limit(self):
         self.model(PING)
-        found = self.audit(f"--loss 0 --max-states 50 {NO_HURRY}", 3)
+        found = self.audit("--loss 0", 3, states=50)
         self.assertEqual(found["model.py", 9, "self.count < 2"], ["undecided"])
         self.assertEqual(self.properties, {"positive": "undecided"})
 
     @long
     def test_the_report_begins_with_what_is_undecided(self):
         self.model(PING)
-        printed = self.quorate("audit model.py --loss 0 --max-states 50", 3)
+        command = f"audit model.py --loss 0 --max-states 50 {NO_HURRY}"
+        printed = self.quorate(command, 3)
         self.assertRegex(printed, r"^model.py +1 of 3 safeguards undecided")
-        [audit] = json.loads(self.quorate("audit model.py --loss 0 --max-states 50 --output json", 3))
+        [audit] = json.loads(self.quorate(f"{command} --output json", 3))
         self.assertEqual(audit["undecided"], 1)
 
     @long
     def test_searches_are_repeated_until_the_time_is_used_up(self):
         self.model(PING)
         started = time.monotonic()
-        self.audit("--loss 0 --max-time 6s", 3)
-        self.assertGreater(time.monotonic() - started, 5.5)
+        self.quorate("audit model.py --loss 0 --max-time 6s", 3)
+        # One variant is endless, and the audit's clock starts after this one. So the bound holds at any speed.
+        self.assertGreaterEqual(time.monotonic() - started, 6)
 
     def test_a_violated_property_leaves_a_safeguard_undecided(self):
         self.model(COUNTER + "\n    @always\n    def low():\n        assert server.number < 2\n")
@@ -145,7 +149,7 @@ class Audit(Case):
     def test_a_model_too_large_for_the_full_search_gets_the_commuting_one(self):
         self.model(COUNTER.replace("many(2)", "many(3)"))
         self.quorate("check model.py --max-states 100", 3)
-        found = self.audit("--loss 0 --max-states 100")
+        found = self.audit("--loss 0", states=100)
         self.assertEqual(found["model.py", 16, "self.number != old"], ["caught", "counted"])
 
     def test_an_endless_model_catches_only_within_the_depth_that_it_was_searched_to(self):

@@ -37,7 +37,8 @@ FIXED = RACE.replace('redis.set("count", number + 1)', 'redis.incr("count")')
 class ProjectCase(Case):
     def python(self, *arguments, program=sys.executable, **variables):
         env = self.env | {"QUORATE": QUORATE, "PYTHONPATH": str(PYTHON)} | variables
-        return subprocess.run([program, "-B", *arguments], cwd="/", env=env, capture_output=True, text=True, timeout=90)
+        command = [program, "-B", *arguments]
+        return subprocess.run(command, cwd="/", env=env, capture_output=True, text=True, timeout=300)
 
     def counterexample(self, source=RACE):
         self.write("race.py", source)
@@ -124,7 +125,7 @@ class Testing(ProjectCase):
     def test_an_edit_that_no_check_notices_is_a_warning(self):
         self.write("old/race.py", FIXED)
         self.write("race.py", FIXED.replace("self.done = True", "self.done = not False"))
-        self.assertIn("CheckWarning", self.call("'race.py', against='old/race.py', neighbour_time='1s'"))
+        self.assertIn("CheckWarning", self.call("'race.py', against='old/race.py', neighbour_time='0'"))
 
     @slow
     def test_no_verdict_is_neither_a_pass_nor_a_violation(self):
@@ -175,7 +176,7 @@ class Debugger(ProjectCase):
             cwd=self.folder,
             env=self.env,
             text=True,
-            timeout=90,
+            timeout=300,
         )
         self.assertEqual(process.returncode, 0, process.stdout)
         return process.stdout

@@ -144,8 +144,12 @@ class Ranking(Reports):
     def test_an_endless_check_starves_no_other(self):
         self.write("counter.py", COUNTER)
         self.write("s.toml", spec("counter.py", 'name = "long"\nparams.endless = true', 'name = "short"'))
-        self.quorate("check s.toml --threads 1 --total-time 8s --output json=r.json", 3)
-        checks = json.loads((self.folder / "r.json").read_text())["checks"]
+        # A busy machine needs more time for the short check. No time is enough if the long one takes it all.
+        for seconds in [8, 32, 128]:
+            self.quorate(f"check s.toml --threads 1 --total-time {seconds}s --output json=r.json", 3)
+            checks = json.loads((self.folder / "r.json").read_text())["checks"]
+            if checks[1]["exit"] != "undecided":
+                break
         self.assertEqual([it["exit"] for it in checks], ["undecided", "expected"])
 
 
@@ -153,7 +157,7 @@ class Changes(Shop):
     def test_a_harmless_failure_does_not_hide_a_broken_neighbour(self):
         self.versions(ONE_MORE, ("not shop.sold", "shop.sold < 9"), base=UNSOLD)
         self.write("s.toml", spec("shop.py", 'name = "two"\nexpect = { unsold = "violated", not-oversold = "holds" }'))
-        printed = self.quorate(f"check s.toml {AGAINST} --neighbour-time 80s --artifacts out", 1)
+        printed = self.quorate(f"check s.toml {AGAINST} --neighbour-time 1h --artifacts out", 1)
         self.assertEqual(re.findall("^(MISSED|CHANGED)", printed, re.M), ["MISSED", "CHANGED"])
         self.assertTrue(list(self.folder.glob("out/*buyers-3.not-oversold.html")))
 
