@@ -15,6 +15,8 @@ use crate::peers::two_phase::{Kind, TwoPhase};
 
 /// The environment variable with the child's working folder.
 const FOLDER: &str = "QUORATE_TEST_KILLED_IN";
+/// With this variable, the child writes a checkpoint after each level.
+const IS_EAGER: &str = "QUORATE_TEST_KILLED_EAGER";
 const KILLS: u64 = 20;
 
 /// The result as text, without timing and memory figures.
@@ -37,7 +39,7 @@ fn a_child_that_searches() {
     let cluster = Cluster::new(TwoPhase { participants: 4, kind: Kind::Asked }, &environment).unwrap();
     let kept = folder.join("kept");
     let checkpoints = Checkpoints {
-        every: Duration::from_millis(3),
+        every: Duration::from_millis(if std::env::var_os(IS_EAGER).is_some() { 0 } else { 3 }),
         identity: json!({ "participants": 4 }),
         resume: kept.join("checkpoint").exists().then(|| kept.clone()),
         folder: kept,
@@ -48,9 +50,12 @@ fn a_child_that_searches() {
     std::fs::rename(folder.join("result.tmp"), folder.join("result")).unwrap();
 }
 
-fn start(folder: &Path) -> Child {
+fn start(folder: &Path, is_eager: bool) -> Child {
     let mut child = Command::new(std::env::current_exe().unwrap());
     child.args(["--exact", "killed::a_child_that_searches"]).env(FOLDER, folder);
+    if is_eager {
+        child.env(IS_EAGER, "1");
+    }
     child.stdout(Stdio::null()).stderr(Stdio::null()).spawn().unwrap()
 }
 
@@ -70,15 +75,16 @@ fn read(folder: &Path) -> String {
 fn killed_search_resumes_to_the_same_result() {
     let alone = empty("alone");
     let begun = std::time::Instant::now();
-    assert!(start(&alone).wait().unwrap().success());
+    assert!(start(&alone, false).wait().unwrap().success());
     let (alone, whole_us) = (read(&alone), begun.elapsed().as_micros() as u64);
     let mut resumed_count = 0;
     for kill in 0..KILLS {
         let folder = empty(&kill.to_string());
-        let mut child = start(&folder);
+        let must_keep = kill % 2 == 1;
+        let mut child = start(&folder, must_keep);
         let is_kept = || folder.join("kept/checkpoint").exists();
-        // Every second child lives until it has written a checkpoint, however slow the machine is.
-        while kill % 2 == 1 && !is_kept() && child.try_wait().unwrap().is_none() {
+        // Every second child lives until it has written a checkpoint, however slow or fast the machine is.
+        while must_keep && !is_kept() && child.try_wait().unwrap().is_none() {
             std::thread::sleep(Duration::from_millis(1));
         }
         // Spread the kills over the whole run.
@@ -86,7 +92,7 @@ fn killed_search_resumes_to_the_same_result() {
         child.kill().unwrap();
         child.wait().unwrap();
         resumed_count += u64::from(is_kept());
-        assert!(start(&folder).wait().unwrap().success(), "kill {kill}");
+        assert!(start(&folder, false).wait().unwrap().success(), "kill {kill}");
         assert_eq!(read(&folder), alone, "kill {kill}");
         std::fs::remove_dir_all(folder).unwrap();
     }

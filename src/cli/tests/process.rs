@@ -67,7 +67,7 @@ fn wait(ms: u64) {
 fn until(what: &str, is_so: impl Fn() -> bool) {
     let started = Instant::now();
     while !is_so() {
-        assert!(started.elapsed() < Duration::from_secs(60), "{what}");
+        assert!(started.elapsed() < Duration::from_secs(300), "{what}");
         wait(10);
     }
 }
@@ -87,10 +87,17 @@ const ARGS_OF_LONG: [&str; 10] = [
     "--output=jsonl=lines.jsonl",
 ];
 
+/// Waits until `lines.jsonl` has the result of the check `small`.
+fn until_small_has_ended(project: &Project) {
+    let lines = project.path("lines.jsonl");
+    until("the small check", || std::fs::read_to_string(&lines).is_ok_and(|lines| lines.contains("\"small\"")));
+}
+
 fn start_long(project: &Project) -> Running {
     project.write("report.json", "old");
     let running = start(project, &ARGS_OF_LONG);
     until("a checkpoint", || project.path("kept/counters.long.checkpoint/checkpoint").exists());
+    until_small_has_ended(project);
     running
 }
 
@@ -169,19 +176,27 @@ fn a_second_run_in_a_checkpoint_folder_is_refused() {
 
 const HANGS: &str = "[[check]]\nname = \"small\"\n\n[[check]]\nname = \"hangs\"\ndeviations = [\"hang\"]\n";
 
+/// Starts a run, and waits until its small check has ended and the other one is stuck.
+fn start_stuck(project: &Project) -> Running {
+    let running = start(project, &["check", "--threads=2", "--output=json=report.json", "--output=jsonl=lines.jsonl"]);
+    until("code that does not return", || project.path("stuck").exists());
+    until_small_has_ended(project);
+    running
+}
+
 #[test]
 fn a_handler_that_never_returns_is_named_and_left_behind() {
     let sentence = "`on_timeout` of counter";
     let project = Project::new(HANGS);
-    let running = start(&project, &["check", "--threads", "2", "--output", "json=report.json"]);
-    wait(500);
+    let running = start_stuck(&project);
     running.signal("INT");
     let (code, err) = running.end();
     assert_eq!(code, Some(130), "{err}");
     assert!(err.contains(sentence) && err.contains("has not returned for"), "{err}");
     assert!(project.read("report.json").contains(sentence));
     // In an unattended run the time limit does the same, and the other checks are run.
-    let args = ["check", "--threads", "1", "--time", "1s", "--output", "json=report.json"];
+    let project = Project::new(&format!("{HANGS}limits = {{ time = \"1s\" }}\n"));
+    let args = ["check", "--threads", "1", "--output", "json=report.json"];
     let (code, err) = start(&project, &args).end();
     assert_eq!(code, Some(3), "{err}");
     let report: serde_json::Value = serde_json::from_str(&project.read("report.json")).unwrap();
@@ -192,15 +207,26 @@ fn a_handler_that_never_returns_is_named_and_left_behind() {
 #[test]
 fn a_second_request_does_not_wait() {
     let project = Project::new(&HANGS.replace("\"hang\"", "\"freeze\""));
-    let mut running = start(&project, &["check", "--threads", "2", "--output", "json=report.json"]);
-    wait(500);
+    let mut running = start_stuck(&project);
     running.signal("INT");
-    wait(3_000);
+
+    // After this note, a signal counts as a second request.
+    let mut stderr = running.0.stderr.take().unwrap();
+    let reader = std::thread::spawn(move || {
+        let note = BufReader::new(&mut stderr).lines().map(Result::unwrap).find(|line| line.contains("waiting for"));
+        (note.unwrap_or_default(), stderr)
+    });
+    until("the note that the run waits", || reader.is_finished());
+    let (note, stderr) = reader.join().unwrap();
+    running.0.stderr = Some(stderr);
+
+    // A handler would be abandoned within this time. The search never ends, so a longer wait has the same result.
+    wait(2_000);
     assert!(running.0.try_wait().unwrap().is_none(), "a search is waited for");
     running.signal("INT");
     let (code, err) = running.end();
     assert_eq!(code, Some(130), "{err}");
-    assert!(err.contains("interrupted; waiting for 1 check to end"), "{err}");
+    assert!(note.contains("interrupted; waiting for 1 check to end"), "{note}");
     assert!(project.read("report.json").contains("cut-interrupted"));
 }
 
@@ -268,14 +294,20 @@ fn kills_signals_and_full_disks_lose_no_result() {
 
     let disruptions = std::env::var("QUORATE_TEST_DISRUPTIONS").map_or(20, |count| count.parse().unwrap());
     let (mut random, mut resumed) = (ChaCha8Rng::seed_from_u64(1), 0);
-    for _ in 0..disruptions / IN_A_ROW {
+    for row in 0..disruptions / IN_A_ROW {
         let project = fresh();
         let is_kept = || project.path("kept/counters.cube.checkpoint/checkpoint").exists();
         for _ in 0..IN_A_ROW {
             let (was_kept, is_full) = (is_kept(), random.next_u32() % 3 == 0);
-            let running = match is_full {
-                true => start_with_full_disk(&project, &args, random.next_u32() % 40),
-                false => start(&project, &args),
+            let running = if is_full {
+                start_with_full_disk(&project, &args, random.next_u32() % 40)
+            } else if row > 0 && resumed == 0 {
+                // No run has reached a checkpoint at the speed of this machine, so this one lives until it has one.
+                let running = start(&project, &args.map(|arg| if arg == "5ms" { "1ms" } else { arg }));
+                until("a checkpoint", is_kept);
+                running
+            } else {
+                start(&project, &args)
             };
             wait(random.next_u64() % delay_ms_max);
             running.signal(["KILL", "TERM", "INT"][random.next_u32() as usize % 3]);

@@ -36,6 +36,14 @@ crate::deviations! {
     }
 }
 
+/// Creates the file `stuck` in the working directory, so that a test can wait for this point.
+fn never_return() -> ! {
+    std::fs::write("stuck", "").unwrap();
+    loop {
+        std::thread::park();
+    }
+}
+
 struct Counters {
     params: Params,
     deviations: Deviations<Deviation>,
@@ -71,8 +79,8 @@ impl Actor for Counter {
         if **count < last {
             Self::wait(out);
         }
-        while self.deviations.has(Deviation::Hang) && **count == last {
-            std::thread::park();
+        if self.deviations.has(Deviation::Hang) && **count == last {
+            never_return();
         }
     }
 }
@@ -105,8 +113,8 @@ impl Protocol for Counters {
     fn properties() -> Vec<Property<Self>> {
         let count = |protocol: &Self, node: &Node<'_, Counter>| {
             let count = node.state.copied().unwrap_or_default();
-            while protocol.deviations.has(Deviation::Freeze) && count == protocol.params.limit {
-                std::thread::park();
+            if protocol.deviations.has(Deviation::Freeze) && count == protocol.params.limit {
+                never_return();
             }
             if protocol.deviations.has(Deviation::Hoard) {
                 std::hint::black_box(vec![1_u8; 1 << 20].leak());
