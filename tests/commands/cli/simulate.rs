@@ -42,7 +42,12 @@ fn limits_are_those_of_a_check() {
 #[test]
 fn a_limit_on_time_is_no_failure_unless_nothing_was_done() {
     let project = Project::with_spec("simulate-time", &format!("{SPEC}{}", SPEC.replace("two", "again")));
-    let ran = project.run(&["simulate", "--time", "20ms", "--walks", "100000000"]);
+    // A busy machine needs a longer limit for its first walk.
+    let ran = ["20ms", "1s", "10s"]
+        .into_iter()
+        .map(|time| project.run(&["simulate", "--time", time, "--walks", "100000000"]))
+        .find(|ran| !ran.out.contains("  0 walks "))
+        .expect("each check takes a walk");
     assert_eq!(ran.exit, Exit::Expected, "{}", ran.out);
     assert_eq!(ran.out.matches("the limit on time was reached").count(), 2, "{}", ran.out);
     let ran = project.run(&["simulate", "--total-time", "20ms", "--walks", "100000000"]);

@@ -9,8 +9,7 @@
 use std::borrow::Cow;
 use std::collections::HashMap;
 use std::hash::{Hash, Hasher};
-use std::sync::LazyLock;
-use std::time::{Duration, Instant};
+use std::sync::atomic::{AtomicU32, Ordering};
 
 use quorate::cluster::{Cluster, Entry, HANDLERS_BEHAVE, entry};
 use quorate::engine::{Silent, Verdict, explore};
@@ -32,9 +31,8 @@ const COMPARES_LESS: u8 = 2;
 const READS_A_CLOCK: u8 = 3;
 const READS_AN_ORDER: u8 = 4;
 
-static STARTED: LazyLock<Instant> = LazyLock::new(Instant::now);
-/// A clock so coarse that two consecutive reads are equal.
-const COARSE: Duration = Duration::from_millis(300);
+/// A clock that advances only between the search and the audit.
+static CLOCK: AtomicU32 = AtomicU32::new(0);
 
 #[derive(Clone, Debug, Serialize)]
 struct Number<const WRONG: u8> {
@@ -88,7 +86,7 @@ impl<const WRONG: u8> Actor for Counter<WRONG> {
 /// What a handler must not read.
 fn noise(wrong: u8) -> u32 {
     match wrong {
-        READS_A_CLOCK => (STARTED.elapsed().as_millis() / COARSE.as_millis()) as u32,
+        READS_A_CLOCK => CLOCK.load(Ordering::Relaxed),
         READS_AN_ORDER => (0..100).map(|n| (n, n)).collect::<HashMap<u32, u32>>().into_keys().next().unwrap(),
         _ => 0,
     }
@@ -122,12 +120,10 @@ impl<const WRONG: u8> Protocol for Counting<WRONG> {
 /// The verdict on the handlers, and what an audit says a little later.
 fn audited<const WRONG: u8>() -> (Verdict, Vec<String>) {
     let cluster = Cluster::new(Counting::<WRONG>, &calm(NetworkKind::Unordered)).unwrap();
-    // Not at the end of a tick of the coarse clock.
-    while STARTED.elapsed().as_millis() % COARSE.as_millis() > 50 {
-        std::thread::sleep(Duration::from_millis(5));
-    }
     let found = explore(&cluster, &everything(1), &Silent);
-    std::thread::sleep(COARSE);
+    if WRONG == READS_A_CLOCK {
+        CLOCK.fetch_add(1, Ordering::Relaxed);
+    }
     let built_in = cluster.properties().iter().position(|card| card.name == HANDLERS_BEHAVE).unwrap();
     (found.verdict(built_in, PropertyKind::Always), cluster.audit())
 }
@@ -145,9 +141,9 @@ fn hash_map_order_is_detected_during_the_search() {
 #[test]
 fn clock_read_is_detected_once_it_advances() {
     let (verdict, complaints) = audited::<READS_A_CLOCK>();
-    // On a slow machine the clock may advance between the two runs.
-    let later = || complaints[0].contains("the handler of counter for the timer () gives a different result");
-    assert!(verdict == Verdict::Violated || later(), "{complaints:?}");
+    assert_eq!(verdict, Verdict::Holds);
+    let expected = "the handler of counter for the timer () gives a different result";
+    assert!(complaints[0].contains(expected), "{complaints:?}");
 }
 
 #[test]
