@@ -1,7 +1,6 @@
 //! The page in Chromium: escaping, searches and speed. `models/tests` has the tests with real protocols.
 
 use std::path::Path;
-use std::time::{Duration, Instant};
 
 use serde_json::json;
 
@@ -60,6 +59,17 @@ fn a_search_is_started_and_watched_and_its_violation_opened() {
     browser.assert_quiet();
 }
 
+/// Work that is quadratic in the length of a run exceeds this.
+const CALLS_PER_KEY_MAX: u64 = 500_000;
+
+/// How often the page's functions were called since the last count.
+fn take_call_count(browser: &Browser) -> u64 {
+    let coverage = browser.command("Profiler.takePreciseCoverage", &json!({}));
+    let scripts = coverage["result"].as_array().unwrap();
+    let functions = scripts.iter().flat_map(|script| script["functions"].as_array().unwrap());
+    functions.map(|function| function["ranges"][0]["count"].as_u64().unwrap()).sum()
+}
+
 #[test]
 #[ignore = "needs chromedriver; `.ci/test` runs it"]
 fn a_thousand_steps_of_nine_members_do_not_lag() {
@@ -69,21 +79,27 @@ fn a_thousand_steps_of_nine_members_do_not_lag() {
     browser.expect(".top .setting", "1,000 steps");
     let drawn = "document.querySelectorAll('#page *').length";
     assert!(browser.text(drawn).parse::<usize>().unwrap() < 3000, "{}", browser.text(drawn));
-    // Measured inside the page, without the driver's overhead: one key for each frame.
-    let measured = browser.run(
-        "const slow = []; let last = performance.now();
+
+    // The work is counted in calls and elements, which do not depend on the machine. There is one key for each frame.
+    browser.command("Profiler.enable", &json!({}));
+    browser.command("Profiler.startPreciseCoverage", &json!({ "callCount": true, "detailed": false }));
+    let elements_max = browser.run(
+        "let most = 0;
          for (let at = 0; at < 60; at += 1) {
            document.dispatchEvent(new KeyboardEvent('keydown', { key: at === 30 ? 'End' : at > 30 ? 'k' : 'j', bubbles: true }));
            await new Promise((done) => requestAnimationFrame(() => setTimeout(done)));
-           const now = performance.now(); slow.push(now - last); last = now;
+           most = Math.max(most, document.querySelectorAll('#page *').length);
          }
-         slow.sort((a, b) => a - b); return slow[45];",
+         return most;",
     );
-    assert!(measured.as_f64().unwrap() < 300.0, "three of four steps are drawn in {measured} ms");
-    let started = Instant::now();
+    assert!(elements_max.as_u64().unwrap() < 3000, "{elements_max} elements");
+    let calls_per_key = take_call_count(&browser) / 60;
+    assert!((100..CALLS_PER_KEY_MAX).contains(&calls_per_key), "{calls_per_key} calls for each key");
+
     browser.press(&[key::HOME, key::END]);
     browser.until("document.querySelector('[role=status]').textContent.startsWith('Step 1000')");
-    assert!(started.elapsed() < Duration::from_secs(20));
+    let call_count = take_call_count(&browser);
+    assert!(call_count < 2 * CALLS_PER_KEY_MAX, "{call_count} calls for two jumps");
     browser.assert_quiet();
 }
 
