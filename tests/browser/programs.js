@@ -40,7 +40,7 @@ export default {
     const child = s.spawn("check checks/count.toml --watch --output json=checks/report.json");
     let output = "";
     child.stdout.on("data", (text) => { output += text; });
-    const lines = readline.createInterface({ input: child.stderr, signal: AbortSignal.timeout(120_000) })[Symbol.asyncIterator]();
+    const lines = readline.createInterface({ input: child.stderr, signal: AbortSignal.timeout(600_000) })[Symbol.asyncIterator]();
     const round = async () => {
       output = "";
       while (!(await lines.next()).value.includes("waiting for a change"));

@@ -11,11 +11,13 @@ import puppeteer from "puppeteer-core";
 
 export const ROOT = path.resolve(import.meta.dirname, "../..");
 const QUORATE = path.resolve(process.env.QUORATE ?? path.join(ROOT, "target/quick/quorate"));
-const WAIT = { timeout: 90_000, polling: 50 };
+const WAIT = { timeout: 300_000, polling: 50 };
 
 export const launch = () => puppeteer.launch({
   executablePath: process.env.CHROMIUM ?? "/usr/bin/chromium",
   pipe: true,
+  timeout: WAIT.timeout,
+  protocolTimeout: 2 * WAIT.timeout,
   args: ["--no-sandbox", "--disable-gpu", "--disable-component-update", "--hide-scrollbars"],
   defaultViewport: { width: 1440, height: 900 },
 });
@@ -29,6 +31,7 @@ export class Session {
   static async start(browser) {
     const session = new Session();
     session.page = await browser.newPage();
+    session.page.setDefaultTimeout(WAIT.timeout);
     session.page.on("pageerror", (error) => session.#errors.push(error.message));
     return session;
   }

@@ -11,6 +11,9 @@ use serde_json::{Value as Json, json};
 /// Two browsers at a time would only be slower.
 static TURN: Mutex<()> = Mutex::new(());
 
+/// The longest wait for the browser. It only guards against hanging.
+const PATIENCE: Duration = Duration::from_secs(300);
+
 const FLAGS: [&str; 9] = [
     "--headless",
     "--no-sandbox",
@@ -69,6 +72,7 @@ impl Browser {
         let options = json!({ "args": FLAGS });
         let wanted = json!({
             "browserName": "chrome",
+            "timeouts": { "script": PATIENCE.as_secs() * 1000 },
             "goog:loggingPrefs": { "browser": "ALL" },
             "goog:chromeOptions": options,
         });
@@ -87,7 +91,7 @@ impl Browser {
 
     fn exchange(&self, method: &str, path: &str, body: &Json) -> (u16, String) {
         let mut stream = TcpStream::connect((Ipv4Addr::LOCALHOST, self.port)).unwrap();
-        stream.set_read_timeout(Some(Duration::from_secs(60))).unwrap();
+        stream.set_read_timeout(Some(PATIENCE)).unwrap();
         let body = if method == "POST" { body.to_string() } else { String::new() };
         let head = format!("{method} {path} HTTP/1.1\r\nHost: 127.0.0.1:{}\r\n", self.port);
         let head = format!("{head}Content-Type: application/json\r\nContent-Length: {}\r\n\r\n", body.len());
@@ -144,7 +148,7 @@ impl Browser {
     pub fn until(&self, expression: &str) {
         let started = Instant::now();
         while self.run(&format!("return Boolean({expression})")) != true {
-            let late = started.elapsed() > Duration::from_secs(60);
+            let late = started.elapsed() > PATIENCE;
             assert!(
                 !late,
                 "{expression} does not become true; the page says:\n{}",

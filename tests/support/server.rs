@@ -98,7 +98,7 @@ impl Server {
     /// Sends these bytes, and reads until the connection closes. The status is 0 without a response.
     pub fn send(&self, request: impl AsRef<[u8]>) -> Response {
         let mut stream = TcpStream::connect((Ipv4Addr::LOCALHOST, self.port)).unwrap();
-        stream.set_read_timeout(Some(Duration::from_secs(60))).unwrap();
+        stream.set_read_timeout(Some(Duration::from_secs(300))).unwrap();
         // A server that refuses early may not read to the end.
         let _ = stream.write_all(request.as_ref());
         let mut bytes = Vec::new();

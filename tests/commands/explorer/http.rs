@@ -53,7 +53,7 @@ fn foreign_hosts_and_origins_are_rejected() {
 #[test]
 fn a_search_is_started_only_with_the_token() {
     let (server, code) = start();
-    let order = json!({ "code": code, "states": 50_000, "seconds": 20 }).to_string();
+    let order = json!({ "code": code, "states": 50_000, "seconds": 600 }).to_string();
     for path in ["/api/checks", "/api/checks?token=", "/api/checks?token=0123456789abcdee", "/api/checks/1/stop"] {
         assert_eq!(server.post(path, &order).status, 403, "{path}");
     }

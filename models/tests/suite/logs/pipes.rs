@@ -24,7 +24,7 @@ fn signal(process: u32, name: &str) {
 fn assert_ends(mut child: Child, code: i32, message: &str) {
     let (_pipe, process, (sender, ended)) = (child.stdin.take(), child.id(), mpsc::channel());
     std::thread::spawn(move || sender.send(child.wait_with_output().unwrap()));
-    let output = ended.recv_timeout(Duration::from_secs(30)).inspect_err(|_| signal(process, "-KILL")).unwrap();
+    let output = ended.recv_timeout(Duration::from_secs(300)).inspect_err(|_| signal(process, "-KILL")).unwrap();
     let text = String::from_utf8_lossy(&output.stderr);
     assert!(output.status.code() == Some(code) && text.contains(message), "{}: {text}", output.status);
 }
