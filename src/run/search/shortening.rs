@@ -1,8 +1,11 @@
-//! Is there a shorter run than the one that a walk or a reduction has found?
+//! Is there a shorter run than the one that a walk has found?
 //!
 //! Minimising a run only removes its steps. Suppose that a walk finds two leaders in term 5, and that 26 of its steps are
 //! needed for that. The same bug may take 8 steps in term 1, and the full search was at depth 7 when the walk ended the
 //! check. So it runs again for that property, with about the work that the check has done.
+//!
+//! The runs of the reductions stay as they are. A reduction finds a violation after the full search has had its share, so
+//! searching again would mostly double the time of the check for the same run.
 //!
 //! Work is counted in steps and calls, so the run is the same on every machine. No verdict changes.
 
@@ -11,7 +14,7 @@ use std::sync::Arc;
 use super::context::Context;
 use super::continuing::WithinWork;
 use crate::auto::Searches;
-use crate::engine::{Decisions, Limits, Method, Path, Paths, Settings, Statistics, StopWhen};
+use crate::engine::{Limits, Method, Path, Paths, Settings, Statistics, StopReason, StopWhen, Verdict};
 use crate::model::Reductions;
 use crate::run::checked::CheckOutcome;
 use crate::run::rank::by_importance;
@@ -25,11 +28,11 @@ const WORK_MIN: u64 = 1 << 24;
 /// A step counts once for each so many words of a state.
 const WORDS_PER_STEP: usize = 5;
 
-/// Whether another search has found a violation at the end of a finite run, before the full search could.
+/// Whether a walk has found a violation at the end of a finite run, before the full search could.
 pub(super) fn may_be_long(outcome: &CheckOutcome, property_ix: usize) -> bool {
     outcome.decisions.first().method == Method::Full
         && outcome.decisions.shared_work() > 0
-        && outcome.decisions.deciding(property_ix).method != Method::Full
+        && outcome.decisions.deciding(property_ix).method == Method::Walks
         && outcome.properties[property_ix].kind.shows_in() != ShowsIn::Graph
 }
 
@@ -38,7 +41,7 @@ pub(super) fn may_be_long(outcome: &CheckOutcome, property_ix: usize) -> bool {
 /// on work.
 pub(super) fn shortest_paths(
     context: &Context<'_>,
-    first: &Decisions,
+    outcome: &CheckOutcome,
     wanted: PropertySet,
     steps_max: u32,
 ) -> Option<ShortestPaths> {
@@ -49,7 +52,7 @@ pub(super) fn shortest_paths(
     let settings = Settings {
         threads: options.threads,
         limits: Limits {
-            states: Some(affordable_states(first, &*system)),
+            states: Some(affordable_states(outcome, &*system)),
             depth: Some(steps_max),
             // The other half is for explaining the violation.
             time: context.time_left().map(|time| time / 2),
@@ -60,7 +63,7 @@ pub(super) fn shortest_paths(
         fairness: check.fairness,
         remember_all: false,
     };
-    let progress = WithinWork { progress, system: &*system, work_max: 2 * first.shared_work() };
+    let progress = WithinWork { progress, system: &*system, work_max: 2 * outcome.decisions.shared_work() };
     let question = check.question(Searches::new(entry, &check.instance).by(Method::Full), &*system, &settings);
     // Beyond the states of the check, the model's code may fail in any way. That must not cost the violation.
     let (verdicts, _) = attempt(|| answer(&question, &progress)).ok()?.ok()?.into_parts();
@@ -80,9 +83,16 @@ pub(super) struct ShortestPaths {
 }
 
 /// The states that the full search has visited, and those that it could have visited with the work of the others.
-fn affordable_states(first: &Decisions, system: &dyn Explain) -> u64 {
-    let Statistics { distinct, generated, .. } = *first.statistics();
+///
+/// That work counts only if a violation has ended the check. Otherwise it was spent on the other properties.
+fn affordable_states(outcome: &CheckOutcome, system: &dyn Explain) -> u64 {
+    let is_stopped =
+        (0..outcome.properties.len()).any(|ix| outcome.verdict(ix) == Verdict::Undecided(StopReason::Stopped));
+    let others_work = if is_stopped { outcome.decisions.shared_work() } else { 0 };
+
+    let Statistics { distinct, generated, .. } = *outcome.decisions.statistics();
     let step_work = system.internals().work.step_work() * system.word_count().div_ceil(WORDS_PER_STEP).max(1) as u64;
     let state_work = (generated / distinct.max(1)).max(1) * step_work;
-    (distinct + first.shared_work() / state_work).max(WORK_MIN / state_work)
+
+    (distinct + others_work / state_work).max(WORK_MIN / state_work)
 }
