@@ -39,7 +39,7 @@ fn searches_take_turns_in_a_memory_that_only_one_of_them_fits_into() {
 }
 
 #[test]
-#[ignore = "long; `.ci/run` runs it"]
+#[ignore = "long; `.ci/long thorough` runs it"]
 fn a_check_that_lacks_memory_beside_others_runs_again_alone() {
     let folder = tempfile::tempdir().unwrap();
     let large = "name = 'large'\nproperties = ['election-safety']\nsearch = 'full'";
@@ -85,4 +85,18 @@ fn a_limit_on_addresses_ends_a_search_with_its_checkpoint() {
         Command::new("sh").args(["-c", &script, env!("CARGO_BIN_EXE_quorate")]).current_dir(&folder).output().unwrap();
     let has_checkpoint = String::from_utf8_lossy(&output.stdout).contains("--resume");
     assert!(output.status.code() == Some(3) && has_checkpoint, "{output:?}");
+}
+
+/// For each size of the binary there are some limits, 6 MiB wide, at which an allocator would reserve the last addresses.
+#[cfg(target_os = "linux")]
+#[test]
+fn threads_can_start_under_any_limit_on_addresses() {
+    let program = env!("CARGO_BIN_EXE_quorate");
+    let code_mib = std::fs::metadata(program).unwrap().len() >> 20;
+
+    for limit_mib in (code_mib + 90..code_mib + 290).step_by(4) {
+        let script = format!("ulimit -v {} && exec \"$0\" check {HUGE} --threads 2 --max-depth 3", limit_mib << 10);
+        let output = Command::new("sh").args(["-c", &script, program]).output().unwrap();
+        assert_eq!(output.status.code(), Some(3), "{limit_mib} MiB: {output:?}");
+    }
 }
