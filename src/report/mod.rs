@@ -42,6 +42,8 @@ pub mod viewer;
 
 #[cfg(feature = "cli")]
 pub(crate) use catalogue::site;
+#[cfg(feature = "commands")]
+pub(crate) use catalogue::starter::STARTER_STATES_MAX;
 pub use catalogue::starter::starter;
 pub(crate) use catalogue::starter::starter_from;
 pub use catalogue::{pages, protocols};

@@ -9,9 +9,12 @@ use crate::model::Reductions;
 use crate::spec::CheckRequest;
 use crate::system::{Caveat, Census, Explain};
 
-/// The search that gives a census if the check itself has not: on workers, or without the full search.
-const PROBE: Limits =
-    Limits { states: Some(100_000), depth: None, time: Some(Duration::from_millis(500)), memory_bytes: None };
+/// The states of the search that gives a census if the check itself has not: on workers, or without the full search.
+const PROBE_STATES: u64 = 100_000;
+/// The time for that search. Compiled code needs a fraction of a second, so its report does not depend on the machine.
+const PROBE_TIME: Duration = Duration::from_secs(20);
+/// The same for a model in another process, and for a check that must end now.
+const PROBE_TIME_BRIEF: Duration = Duration::from_millis(500);
 
 /// The time for the walks that separate growing fields from bounded ones. Compiled code needs a fraction of a second, so
 /// its report does not depend on the machine.
@@ -71,10 +74,10 @@ impl CensusOf {
             return None;
         }
         let distinct = found.statistics().distinct;
-        let is_probed = found.first().method != Method::Full || distinct > PROBE.states.unwrap_or_default();
+        let is_probed = found.first().method != Method::Full || distinct > PROBE_STATES;
         let census = system.census(found.has_seen_all().then_some(distinct));
         let progress = if progress.interrupted() { &Silent } else { progress };
-        let mut census = census.or_else(|| is_probed.then(|| probe(check, entry, progress))?)?;
+        let mut census = census.or_else(|| is_probed.then(|| probe(check, entry, found, progress))?)?;
         // A step of programs may start processes. The walks need a new system, whose numbers do not depend on threads.
         if !census.growing.is_empty()
             && check.programs.is_none()
@@ -88,9 +91,13 @@ impl CensusOf {
     }
 }
 
-fn probe(check: &CheckRequest, entry: &dyn Entry, progress: &dyn Progress) -> Option<Census> {
+/// Takes a census in a small full search of its own, after a check has `found` its results in another way.
+fn probe(check: &CheckRequest, entry: &dyn Entry, found: &Decisions, progress: &dyn Progress) -> Option<Census> {
+    let must_end = matches!(found.first().ended, Ended::Cut(StopReason::Time | StopReason::Interrupted));
+    let time = if must_end || entry.file().is_some() { PROBE_TIME_BRIEF } else { PROBE_TIME };
+
     let system = entry.build_reduced(&check.instance, check.reductions).ok()?;
-    let limits = Limits { memory_bytes: check.limits.memory_bytes, ..PROBE };
+    let limits = Limits { states: Some(PROBE_STATES), depth: None, time: Some(time), ..check.limits };
     let settings =
         Settings { threads: 1, limits, paths: Paths::None, stop_when: StopWhen::Never, ..Settings::default() };
     let search = visit(&*system, &settings, progress);

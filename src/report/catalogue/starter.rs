@@ -22,7 +22,7 @@ type Revealing<'a> = &'a dyn Fn(&DeviationCard) -> Option<String>;
 
 /// The spec of the instance with these keys, which expects what a search of it found.
 pub(crate) fn starter_from(entry: &dyn Entry, keys: &str, outcome: &CheckOutcome, revealing: Revealing<'_>) -> String {
-    let states = matches!(outcome.decisions.first().ended, Ended::Cut(_)).then_some(CUT_STATES);
+    let states = matches!(outcome.decisions.first().ended, Ended::Cut(_)).then_some(STARTER_STATES_MAX);
     let expected = |card: &PropertyCard| {
         let found = outcome.properties.iter().position(|other| other.name == card.name);
         found.map_or(Expected::of_kind(card.kind).word(), |ix| outcome.verdict(ix).word())
@@ -45,7 +45,7 @@ fn untested(outcome: &CheckOutcome) -> String {
 }
 
 /// The state limit for an instance that is too large for a small check.
-const CUT_STATES: u64 = 100_000;
+pub(crate) const STARTER_STATES_MAX: u64 = 100_000;
 
 /// The spec. It is valid both as it is and with its commented lines enabled.
 fn manifest(
