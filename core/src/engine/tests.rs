@@ -142,7 +142,7 @@ pub(super) fn sample<T>(cases: impl IntoIterator<Item = T>) -> impl Iterator<Ite
 }
 
 #[test]
-#[ignore = "long; `.ci/run` runs it"]
+#[ignore = "long; `.ci/long thorough` runs it"]
 fn every_state_is_counted_once_however_wide_the_words_become() {
     for (width, bits) in sample([(1, 1), (3, 9), (6, 20), (12, 22), (30, 22), (60, 22), (85, 22)]) {
         let exploration = explore(&Numbers::new(30_000, width, bits), &settings(2), &Silent);
@@ -226,7 +226,7 @@ fn a_violating_step_beyond_the_depth_limit_leaves_its_property_undecided() {
 
 /// Every state has a step back to the first level, which is long gone from memory.
 #[test]
-#[ignore = "long; `.ci/run` runs it"]
+#[ignore = "long; `.ci/long thorough` runs it"]
 fn a_disk_replaces_memory_for_keys_of_any_width() {
     for (width, memory_bytes) in sample([(1, 1 << 20), (5, 2 << 20), (12, 4 << 20)]) {
         let system = Numbers { back: |_| Some(0), ..Numbers::new(200_000, width, 20).never(199_999) };
@@ -254,7 +254,7 @@ fn search_stops_after_the_level_of_its_finding() {
 
 /// A search may fit in memory while its graph does not. This is detected before the graph is built.
 #[test]
-#[ignore = "long; `.ci/run` runs it"]
+#[ignore = "long; `.ci/long thorough` runs it"]
 fn a_graph_that_does_not_fit_is_not_begun() {
     let mut numbers = Numbers::new(if is_thorough() { 1_000_000 } else { 250_000 }, 1, 1);
     numbers.cards[2].kind = PropertyKind::Eventually;

@@ -82,7 +82,7 @@ fn assert_refused(command: &mut Command, expected: &str) {
 }
 
 #[test]
-#[ignore = "long; `.ci/run` runs it"]
+#[ignore = "long; `.ci/long thorough` runs it"]
 fn workers_find_the_same_verdicts_counts_and_counterexamples() {
     let folder = Folder::new();
     for (args, way) in [
@@ -191,7 +191,7 @@ fn bad_hosts_and_folders_are_refused_before_the_search() {
 
 /// Below 16 MiB only the tables count, so the allocator does not decide where these searches end.
 #[test]
-#[ignore = "long; `.ci/run` runs it"]
+#[ignore = "long; `.ci/long thorough` runs it"]
 fn further_hosts_add_room_also_after_a_checkpoint() {
     const EACH: &str = "--memory 8M --threads 1";
     const MODEL: &str = "two-phase-commit -p participants=5 -p queries=0 -p multicast=at-once --property agreement \

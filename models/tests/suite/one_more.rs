@@ -62,7 +62,7 @@ fn has_comment(check: &Check) -> bool {
 }
 
 #[test]
-#[ignore = "long; `.ci/run` runs it"]
+#[ignore = "long; `.ci/long thorough` runs it"]
 fn a_violation_of_safety_survives_one_more_client() {
     let case_of = |check: Check| {
         let cards = entry_of(&check).properties().into_iter();

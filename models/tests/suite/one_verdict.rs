@@ -9,7 +9,7 @@ use quorate::spec::{self, Source};
 use quorate_test_support::{everything, root};
 
 #[test]
-#[ignore = "long; `.ci/run` runs it"]
+#[ignore = "long; `.ci/long thorough` runs it"]
 fn no_function_takes_a_discarded_run_for_a_proof() {
     quorate::external::register_stores(quorate_stores::python::answer);
     let models = [

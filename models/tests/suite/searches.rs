@@ -71,7 +71,7 @@ fn a_small_or_limited_check_gets_the_full_search() {
 }
 
 #[test]
-#[ignore = "long; `.ci/run` runs it"]
+#[ignore = "long; `.ci/long thorough` runs it"]
 fn figure_8_is_found_from_the_empty_state_with_any_number_of_threads() {
     let found = |threads| report("figure-8", &format!("{FIGURE_8} --threads {threads}"))["properties"][0].take();
     let [one, three] = [1, 3].map(found);
@@ -267,7 +267,7 @@ fn walks_find_violations_of_liveness() {
 }
 
 #[test]
-#[ignore = "long; `.ci/run` runs it"]
+#[ignore = "long; `.ci/long thorough` runs it"]
 fn walks_continue_when_their_tables_are_full() {
     let words = "simulate raft -p terms=4 --strategy bursts --walks 1500 --max-steps 60 --memory 60M --property election-safety";
     let (code, out, err) = Empty::new("walk-memory").run(&words.split(' ').collect::<Vec<_>>());

@@ -201,7 +201,7 @@ const ENVIRONMENTS: [&str; 10] = [
 
 /// `QUORATE_TEST_SEEDS=20000` is the long form.
 #[test]
-#[ignore = "long; `.ci/run` runs it"]
+#[ignore = "long; `.ci/long thorough` runs it"]
 fn every_clause_of_a_cause_is_true() {
     let project = Project::new("causes");
     project.write("quorate.toml", "specs = []\n");

@@ -37,7 +37,7 @@ fn same(one: &Exploration, other: &Exploration) {
 }
 
 #[test]
-#[ignore = "long; `.ci/run` runs it"]
+#[ignore = "long; `.ci/long thorough` runs it"]
 fn one_actor_that_holds_everything_agrees() {
     let theirs = HOARD.actor_model().checker().spawn_bfs().join().unique_state_count() as u64;
     let remembering = explore(&cluster(), &Settings { remember_all: true, ..everything(1) }, &Silent);
@@ -66,7 +66,7 @@ fn uncached_search_resumes_from_a_checkpoint() {
 
 /// An audit needs every call, including steps into known states. At least one of these two is such a step.
 #[test]
-#[ignore = "long; `.ci/run` runs it"]
+#[ignore = "long; `.ci/long thorough` runs it"]
 fn audit_keeps_every_call() {
     for at in ["at=0", "at=7"] {
         let (mut out, mut err) = (Vec::new(), Vec::new());

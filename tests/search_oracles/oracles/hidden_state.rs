@@ -205,7 +205,7 @@ fn a_finite_fingerprint_shows_that_the_observation_is_complete() {
 }
 
 #[test]
-#[ignore = "long; `.ci/run` runs it"]
+#[ignore = "long; `.ci/long thorough` runs it"]
 fn an_endless_fingerprint_is_reported_as_unfinished() {
     let options = format!("{SAFE} -p fingerprint=true -p updates=0 --deviation counts");
     assert_check(&options, Exit::Undecided, &[TESTED, "their fingerprints did not finish"]);

@@ -131,7 +131,7 @@ impl Case {
         Some(Self { family, seed, subject, system, graph, full })
     }
 
-    /// The cases of a test that takes `count` of them in CI.
+    /// The cases of a test that takes `count` of them in a thorough run.
     pub fn many(family: Family, count: u32, reduction: Option<&dyn Reduction>) -> impl Iterator<Item = Self> {
         let count = case_count(count).div_ceil(THINNING) as usize;
         let seeds = (first_seed()..).take(count * DRAWS_PER_CASE);

@@ -140,7 +140,7 @@ fn a_deadline_is_no_way_out_of_a_trap() {
 }
 
 #[test]
-#[ignore = "long; `.ci/run` runs it"]
+#[ignore = "long; `.ci/long thorough` runs it"]
 fn verdicts_agree_where_free_timers_add_millions_of_states() {
     let case = Decoupled::case(Family::Clients, 2_026_183_791_872).unwrap();
     let mut tally = Tally::default();
@@ -159,14 +159,14 @@ fn search_piling_requests(work_max: u64) -> Proof {
 }
 
 #[test]
-#[ignore = "long; `.ci/run` runs it"]
+#[ignore = "long; `.ci/long thorough` runs it"]
 fn messages_that_pile_up_count_as_work() {
     let proof = search_piling_requests(WORK_MAX);
     assert_eq!((proof.cut, proof.obstacle), (Some(StopReason::States), None));
 }
 
 #[test]
-#[ignore = "long; `.ci/run` runs it"]
+#[ignore = "long; `.ci/long thorough` runs it"]
 fn the_search_gives_up_on_a_client_whose_messages_pile_up() {
     assert_eq!(search_piling_requests(20 * WORK_MAX).obstacle, Some(Obstacle::LargeClient));
 }

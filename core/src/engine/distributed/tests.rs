@@ -118,7 +118,7 @@ fn a_violation_keeps_its_path_when_the_workers_are_lost() {
 }
 
 #[test]
-#[ignore = "long; `.ci/run` runs it"]
+#[ignore = "long; `.ci/long thorough` runs it"]
 fn workers_change_nothing_for_keys_of_any_width() {
     for (width, bits) in sample([(1, 1), (4, 16), (12, 20)]) {
         let build = || Box::new(Numbers::new(SIZE, width, bits).never(131_071)) as Box<dyn Explain>;
@@ -200,7 +200,7 @@ impl Explain for Flawed {
 }
 
 #[test]
-#[ignore = "long; `.ci/run` runs it"]
+#[ignore = "long; `.ci/long thorough` runs it"]
 fn the_leader_learns_what_only_a_worker_has_noticed() {
     for flaw in sample((131_067..131_072).flat_map(|number| [(number, false), (number, true)])) {
         let flawed = || Flawed { numbers: Numbers::new(SIZE, 1, 1), flaw, is_noticed: AtomicBool::new(false) };

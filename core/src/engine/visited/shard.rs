@@ -280,7 +280,7 @@ mod tests {
 
     /// Measures large shards, as in any search that fills memory. With so few keys, that means using only eight.
     #[test]
-    #[ignore = "long; `.ci/run` runs it"]
+    #[ignore = "long; `.ci/long thorough` runs it"]
     fn cells_are_as_small_as_can_be() {
         let (packing, keys) = keys::<1>(&[20, 20, 19], 1 << 21, 1 << 21);
         let mut shards: Vec<Shard<1>> = (0..8).map(|ix| Shard::new(ix, widths(&packing))).collect();
