@@ -9,7 +9,43 @@ import sys
 sys.path[:] = [folder for folder in sys.path if folder]
 
 import json  # noqa: E402
+import marshal  # noqa: E402
 import os  # noqa: E402
+import types  # noqa: E402
+
+
+def compiled(source, path):
+    # type: (str, str) -> types.CodeType
+    """The code of a module of the library.
+
+    Compiling them takes most of the time of a small check, so the folder in QUORATE_PYTHON_CACHE keeps the results. The
+    name of a file is a hash of all that its code depends on, so an entry is never out of date.
+    """
+    folder = os.environ.get("QUORATE_PYTHON_CACHE")
+    if not folder:
+        return compile(source, path, "exec")
+
+    from importlib.util import source_hash
+
+    inputs = repr((sys.version, sys.flags.optimize, path, source))
+    file = os.path.join(folder, source_hash(inputs.encode()).hex())
+    try:
+        with open(file, "rb") as cached:
+            code = marshal.loads(cached.read())  # type: types.CodeType
+        return code
+    except (OSError, EOFError, ValueError, TypeError):
+        code = compile(source, path, "exec")
+
+    # Other interpreters may read the entry at any time, so it appears whole.
+    draft = file + "." + str(os.getpid())
+    try:
+        os.makedirs(folder, exist_ok=True)
+        with open(draft, "wb") as written:
+            marshal.dump(code, written)
+        os.replace(draft, file)
+    except OSError:
+        pass  # The check only takes longer without a cache.
+    return code
 
 
 def main():
@@ -53,7 +89,7 @@ def main():
                 # The clients of the stores are coroutines, like those of a model.
                 sys.modules["quorate._load"].run_module(source, path, vars(module))
             else:
-                exec(compile(source, path, "exec"), vars(module))
+                exec(compiled(source, path), vars(module))
 
     sys.meta_path.insert(0, Library())
 

@@ -36,6 +36,26 @@ def avoids_the_sum(): assert sum(counter.n for counter in counters) != {forbidde
 
 
 class Loading(Case):
+    def test_the_cache_of_the_library_is_reused_and_repaired(self):
+        self.model(BOX.format(step=2))
+        cache = self.folder / "cache"
+        self.env["QUORATE_PYTHON_CACHE"] = str(cache)
+
+        def check():
+            self.quorate("check model.py", 1, "small is violated")
+            return {file.name: file.stat().st_ino for file in cache.iterdir()}
+
+        written = check()
+        self.assertGreater(len(written), 20)
+        self.assertEqual(check(), written)
+
+        damaged = cache / min(written)
+        damaged.write_bytes(damaged.read_bytes()[:40])
+        self.assertEqual({name for name, _ in check().items() - written.items()}, {damaged.name})
+
+        self.env["QUORATE_PYTHON_CACHE"] = str(self.folder / "model.py" / "no-folder")
+        self.quorate("check model.py", 1, "small is violated")
+
     def test_a_source_is_decoded_as_by_python(self):
         text, path = "from quorate import *" + BOX.format(step=2), self.folder / "model.py"
         for data in (

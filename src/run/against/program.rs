@@ -18,7 +18,7 @@ use tempfile::TempDir;
 
 use super::walker::Walker;
 use crate::cluster::Instance;
-use crate::project::profile::{MODEL_TIMEOUT, PYTHON};
+use crate::project::profile::{MODEL_TIMEOUT, PYTHON, PYTHON_CACHE};
 use crate::run::interrupt::Interrupt;
 use crate::system::{Action, InFlight, NodeSnapshot, Snapshot};
 use crate::text::visible::{cut, visible};
@@ -74,7 +74,8 @@ impl Program {
         let mut command = Command::new(&self.file);
         // Settings, reports and annotations are those of this run.
         for name in std::env::vars_os().filter_map(|(name, _)| name.into_string().ok()) {
-            let is_setting = name.starts_with("QUORATE_") && ![PYTHON, MODEL_TIMEOUT].contains(&name.as_str());
+            let is_setting =
+                name.starts_with("QUORATE_") && ![PYTHON, PYTHON_CACHE, MODEL_TIMEOUT].contains(&name.as_str());
             if is_setting || name.starts_with("GITHUB_") {
                 command.env_remove(name);
             }
