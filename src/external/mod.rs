@@ -33,6 +33,7 @@ mod process;
 mod programs;
 #[cfg(feature = "cli")]
 mod programs_entry;
+mod relay;
 mod slips;
 mod stores;
 mod wire;

@@ -6,8 +6,8 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant};
 
+use super::relay::Relay;
 use crate::memory;
-use crate::text::log_commands::Relay;
 
 /// The longest answer. States of this size would exhaust the memory long before a search ends.
 const LINE_BYTES_MAX: usize = 4 << 20;

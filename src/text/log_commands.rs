@@ -4,16 +4,6 @@
 //! a line, so they are escaped last, in the stream: `::error::x` becomes `:\:error::x`, and `##[error]` becomes
 //! `##\u005berror]`. JSON keeps its meaning.
 
-use std::io::{self, BufRead, BufReader, Read, Write};
-use std::process::Command;
-use std::sync::mpsc::{Receiver, channel};
-use std::time::Duration;
-
-/// A longer line of a child is broken.
-const LINE_BYTES_MAX: u64 = 64 << 10;
-/// How long the last lines of a child may take. A descendant can keep its stream open.
-const DRAIN_TIME_MAX: Duration = Duration::from_millis(200);
-
 /// Escapes the commands in one stream, wherever its writes are divided.
 #[derive(Default)]
 pub(crate) struct Escaper {
@@ -68,48 +58,6 @@ impl Escaper {
             (LineStart::Blank, _) if !byte.is_ascii_graphic() => LineStart::Blank,
             _ => LineStart::Text,
         };
-    }
-}
-
-/// Copies the standard error of a child to that of this process, escaped. Dropping it waits for the last lines.
-pub(crate) struct Relay {
-    ended: Receiver<()>,
-}
-
-impl Relay {
-    /// `None` outside GitHub Actions, where the child shares the stream.
-    #[cfg_attr(not(unix), expect(dead_code, reason = "only Unix runs models in a child process"))]
-    pub(crate) fn for_errors_of(command: &mut Command) -> io::Result<Option<Self>> {
-        if std::env::var_os("GITHUB_ACTIONS").is_none_or(|value| value != "true") {
-            return Ok(None);
-        }
-        let (reader, writer) = io::pipe()?;
-        command.stderr(writer);
-
-        let (sender, ended) = channel();
-        std::thread::Builder::new().spawn(move || {
-            copy_lines(BufReader::new(reader));
-            drop(sender);
-        })?;
-        Ok(Some(Self { ended }))
-    }
-}
-
-/// Writes only whole lines, so that the pieces of two children cannot form a command.
-fn copy_lines(mut from: impl BufRead) {
-    let mut line = Vec::new();
-    while let Ok(1..) = from.by_ref().take(LINE_BYTES_MAX).read_until(b'\n', &mut line) {
-        if !line.ends_with(b"\n") {
-            line.push(b'\n');
-        }
-        let _ = io::stderr().write_all(&Escaper::default().escape(&line));
-        line.clear();
-    }
-}
-
-impl Drop for Relay {
-    fn drop(&mut self) {
-        let _ = self.ended.recv_timeout(DRAIN_TIME_MAX);
     }
 }
 

@@ -12,7 +12,12 @@
 //!
 //! States and messages are the numbers of the protocol's values.
 
-use crate::dynamic::Term;
+/// A tag or a count of restarts, as the protocol writes it. Outside of the protocol it is only compared.
+#[cfg(feature = "dynamic")]
+type CallValue = crate::dynamic::Term;
+/// Only dynamic protocols have tagged calls, so this build never has such a value.
+#[cfg(not(feature = "dynamic"))]
+type CallValue = u32;
 
 /// Reads and edits the calls in states and messages. No method runs the model's code, and each treats all nodes alike.
 pub(crate) trait TaggedCalls {
@@ -34,9 +39,9 @@ pub(crate) trait TaggedCalls {
 pub(crate) struct CallMessage<'a> {
     pub(crate) is_answer: bool,
     /// `None` for an orphan and its answer.
-    pub(crate) tag: Option<&'a Term>,
+    pub(crate) tag: Option<&'a CallValue>,
     /// How often the caller had restarted when it made the call.
-    pub(crate) restarts: &'a Term,
+    pub(crate) restarts: &'a CallValue,
 }
 
 /// The calls of one node to one peer whose answers it ignores, besides the orphans.
@@ -45,7 +50,8 @@ pub(crate) enum AbandonedCalls {
     /// None is known.
     Nothing,
     /// Those with one of these tags, and those from before the node's last restart.
-    Listed { tags: Vec<Term>, restarts: Term },
+    #[cfg_attr(not(feature = "dynamic"), allow(dead_code))]
+    Listed { tags: Vec<CallValue>, restarts: CallValue },
     /// The node is down.
     All,
 }
