@@ -95,7 +95,7 @@ fn threads_can_start_under_any_limit_on_addresses() {
     let code_mib = std::fs::metadata(program).unwrap().len() >> 20;
 
     for limit_mib in (code_mib + 90..code_mib + 290).step_by(4) {
-        let script = format!("ulimit -v {} && exec \"$0\" check {HUGE} --threads 2 --max-depth 3", limit_mib << 10);
+        let script = format!("ulimit -v {} && exec \"$0\" check raft --threads 2 --max-depth 3", limit_mib << 10);
         let output = Command::new("sh").args(["-c", &script, program]).output().unwrap();
         assert_eq!(output.status.code(), Some(3), "{limit_mib} MiB: {output:?}");
     }
