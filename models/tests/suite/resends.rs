@@ -48,6 +48,7 @@ fn each_protocol_with_a_bound_on_resends_has_an_instance() {
 }
 
 #[test]
+#[ignore = "long; `.ci/long thorough` runs it"]
 fn one_more_fault_keeps_a_violation() {
     in_parallel(checks(), |check| {
         let ladder = ["", "--loss 1", r#"--loss 1 --partitions {total=1,in_flight="lost"}"#];
@@ -60,6 +61,7 @@ fn one_more_fault_keeps_a_violation() {
 }
 
 #[test]
+#[ignore = "long; `.ci/long thorough` runs it"]
 fn enough_resends_changes_no_verdict_where_nothing_is_lost() {
     in_parallel(checks(), |check| {
         for faults in ["", "--crashes 1"] {

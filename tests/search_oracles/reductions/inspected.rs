@@ -9,7 +9,7 @@ use std::panic::{AssertUnwindSafe, catch_unwind};
 use quorate::engine::Method;
 use quorate::proof::Reduction;
 use quorate::system::Feature;
-use quorate_test_support::effort::{case_count, first_seed, floor};
+use quorate_test_support::effort::{case_count, first_seed, floor, is_thorough};
 
 use super::THINNING;
 use super::case::{Case, Mistake, Tally};
@@ -77,7 +77,9 @@ pub fn guards_without_witness<R: Inspected>() -> Vec<R::Guard> {
     let has_witness = |guard: R::Guard| {
         R::WITNESSES.iter().any(|(other, family, seed)| *other == guard && is_witness::<R>(guard, *family, *seed))
     };
-    R::GUARDS.iter().copied().filter(|guard| !has_witness(*guard)).collect()
+    // The optimised build always tries each guard. The one with assertions does that only in a thorough run.
+    let step = if is_thorough() { 1 } else { THINNING as usize };
+    R::GUARDS.iter().copied().step_by(step).filter(|guard| !has_witness(*guard)).collect()
 }
 
 /// `QUORATE_TEST_FAMILY=Twisted` tries only the families with that in their names.
