@@ -9,6 +9,7 @@
 //! | file | contains |
 //! |---|---|
 //! | `process` | one child: lines with limits on time and size, and its end |
+//! | `relay` | the standard error of a child, escaped for the log of CI |
 //! | `launch` | the command that starts a child, and the Python library |
 //! | `pool` | the children of one instance, and what happens if one fails |
 //! | `idle` | the children of all instances between calls, within the limit on memory |

@@ -2,6 +2,7 @@
 
 pub(crate) mod document;
 pub(crate) mod file_kind;
+#[cfg(any(feature = "commands", feature = "python"))]
 pub(crate) mod log_commands;
 pub mod numbers;
 pub(crate) mod shell;
