@@ -11,7 +11,7 @@ sys.path[:] = [folder for folder in sys.path if folder]
 import json  # noqa: E402
 import marshal  # noqa: E402
 import os  # noqa: E402
-import types  # noqa: E402
+import types  # noqa: E402, F401
 
 
 def compiled(source, path):
