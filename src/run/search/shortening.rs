@@ -49,10 +49,11 @@ pub(super) fn shortest_paths(
     let system: Arc<dyn Explain> = entry.build_reduced(&check.instance, Reductions::NONE).ok()?.into();
     let main_ix = by_importance(check, Some(entry), system.properties()).into_iter().find(|ix| wanted.contains(*ix))?;
 
+    let others_work = work_until_violation(outcome);
     let settings = Settings {
         threads: options.threads,
         limits: Limits {
-            states: Some(affordable_states(outcome, &*system)),
+            states: Some(affordable_states(outcome.decisions.statistics(), others_work, &*system)),
             depth: Some(steps_max),
             // The other half is for explaining the violation.
             time: context.time_left().map(|time| time / 2),
@@ -63,7 +64,7 @@ pub(super) fn shortest_paths(
         fairness: check.fairness,
         remember_all: false,
     };
-    let progress = WithinWork { progress, system: &*system, work_max: 2 * outcome.decisions.shared_work() };
+    let progress = WithinWork { progress, system: &*system, work_max: WORK_MIN.max(2 * others_work) };
     let question = check.question(Searches::new(entry, &check.instance).by(Method::Full), &*system, &settings);
     // Beyond the states of the check, the model's code may fail in any way. That must not cost the violation.
     let (verdicts, _) = attempt(|| answer(&question, &progress)).ok()?.ok()?.into_parts();
@@ -82,15 +83,16 @@ pub(super) struct ShortestPaths {
     pub(super) paths: Vec<(usize, Path)>,
 }
 
-/// The states that the full search has visited, and those that it could have visited with the work of the others.
-///
-/// That work counts only if a violation has ended the check. Otherwise it was spent on the other properties.
-fn affordable_states(outcome: &CheckOutcome, system: &dyn Explain) -> u64 {
-    let is_stopped =
-        (0..outcome.properties.len()).any(|ix| outcome.verdict(ix) == Verdict::Undecided(StopReason::Stopped));
-    let others_work = if is_stopped { outcome.decisions.shared_work() } else { 0 };
+/// The work of the other searches, if a violation has ended the check. Otherwise they have spent it on other properties, and
+/// it does not count.
+fn work_until_violation(outcome: &CheckOutcome) -> u64 {
+    let is_stopped = |ix| outcome.verdict(ix) == Verdict::Undecided(StopReason::Stopped);
+    if (0..outcome.properties.len()).any(is_stopped) { outcome.decisions.shared_work() } else { 0 }
+}
 
-    let Statistics { distinct, generated, .. } = *outcome.decisions.statistics();
+/// The states that the `first` search has visited, and those that it could have visited with `others_work`.
+fn affordable_states(first: &Statistics, others_work: u64, system: &dyn Explain) -> u64 {
+    let Statistics { distinct, generated, .. } = *first;
     let step_work = system.internals().work.step_work() * system.word_count().div_ceil(WORDS_PER_STEP).max(1) as u64;
     let state_work = (generated / distinct.max(1)).max(1) * step_work;
 
