@@ -94,9 +94,13 @@ fn threads_can_start_under_any_limit_on_addresses() {
     let program = env!("CARGO_BIN_EXE_quorate");
     let code_mib = std::fs::metadata(program).unwrap().len() >> 20;
 
-    for limit_mib in (code_mib + 90..code_mib + 290).step_by(4) {
+    let exit_code = |limit_mib: u64| {
         let script = format!("ulimit -v {} && exec \"$0\" check raft --threads 2 --max-depth 3", limit_mib << 10);
-        let output = Command::new("sh").args(["-c", &script, program]).output().unwrap();
-        assert_eq!(output.status.code(), Some(3), "{limit_mib} MiB: {output:?}");
-    }
+        Command::new("sh").args(["-c", &script, program]).output().unwrap().status.code()
+    };
+    let limits = (code_mib + 90..code_mib + 290).step_by(4);
+    let failures: Vec<_> = limits.map(|limit| (limit, exit_code(limit))).filter(|(_, code)| *code != Some(3)).collect();
+
+    // Rust's runtime allocates before `main`. That aborts within one range of limits, which is less than 1 MiB wide.
+    assert!(matches!(failures[..], [] | [(_, None)]), "{failures:?}");
 }

@@ -125,7 +125,7 @@ fn shorten(context: &Context<'_>, outcome: &CheckOutcome, runs: &mut [ReplayedRu
     let steps_min = outcome.decisions.statistics().depth + 1;
     let wanted = unexpected(outcome).filter(|ix| may_be_long(outcome, ix) && runs[ix].step_count() > steps_min);
     let Some(longest) = wanted.iter().map(|ix| runs[ix].step_count()).max() else { return };
-    let Some(found) = shortest_paths(context, outcome, wanted, longest - 1) else { return };
+    let Some(found) = shortest_paths(context, &outcome.decisions, wanted, longest - 1) else { return };
 
     for (ix, path) in found.paths {
         let instance = context.check.instance.clone();

@@ -4,8 +4,8 @@
 //! needed for that. The same bug may take 8 steps in term 1, and the full search was at depth 7 when the walk ended the
 //! check. So it runs again for that property, with about the work that the check has done.
 //!
-//! The runs of the reductions stay as they are. A reduction finds a violation after the full search has had its share, so
-//! searching again would mostly double the time of the check for the same run.
+//! Other runs stay as they are. If a reduction has found the violation, or the check has continued after it, the full search
+//! has had its share. Searching again would mostly double the time of the check, for the same run.
 //!
 //! Work is counted in steps and calls, so the run is the same on every machine. No verdict changes.
 
@@ -14,7 +14,7 @@ use std::sync::Arc;
 use super::context::Context;
 use super::continuing::WithinWork;
 use crate::auto::Searches;
-use crate::engine::{Limits, Method, Path, Paths, Settings, Statistics, StopReason, StopWhen, Verdict};
+use crate::engine::{Decisions, Limits, Method, Path, Paths, Settings, Statistics, StopReason, StopWhen, Verdict};
 use crate::model::Reductions;
 use crate::run::checked::CheckOutcome;
 use crate::run::rank::by_importance;
@@ -28,12 +28,18 @@ const WORK_MIN: u64 = 1 << 24;
 /// A step counts once for each so many words of a state.
 const WORDS_PER_STEP: usize = 5;
 
-/// Whether a walk has found a violation at the end of a finite run, before the full search could.
+/// Whether a walk has ended the check with a violation at the end of a finite run, before the full search could find it.
 pub(super) fn may_be_long(outcome: &CheckOutcome, property_ix: usize) -> bool {
     outcome.decisions.first().method == Method::Full
         && outcome.decisions.shared_work() > 0
         && outcome.decisions.deciding(property_ix).method == Method::Walks
         && outcome.properties[property_ix].kind.shows_in() != ShowsIn::Graph
+        && has_stopped_at_violation(outcome)
+}
+
+/// Whether a check has left some property undecided because it has found a violation.
+fn has_stopped_at_violation(outcome: &CheckOutcome) -> bool {
+    (0..outcome.properties.len()).any(|ix| outcome.verdict(ix) == Verdict::Undecided(StopReason::Stopped))
 }
 
 /// Searches a new, unreduced system for violations of the `wanted` properties in at most `steps_max` steps. Returns that
@@ -41,7 +47,7 @@ pub(super) fn may_be_long(outcome: &CheckOutcome, property_ix: usize) -> bool {
 /// on work.
 pub(super) fn shortest_paths(
     context: &Context<'_>,
-    outcome: &CheckOutcome,
+    first: &Decisions,
     wanted: PropertySet,
     steps_max: u32,
 ) -> Option<ShortestPaths> {
@@ -49,11 +55,10 @@ pub(super) fn shortest_paths(
     let system: Arc<dyn Explain> = entry.build_reduced(&check.instance, Reductions::NONE).ok()?.into();
     let main_ix = by_importance(check, Some(entry), system.properties()).into_iter().find(|ix| wanted.contains(*ix))?;
 
-    let others_work = work_until_violation(outcome);
     let settings = Settings {
         threads: options.threads,
         limits: Limits {
-            states: Some(affordable_states(outcome.decisions.statistics(), others_work, &*system)),
+            states: Some(affordable_states(first, &*system)),
             depth: Some(steps_max),
             // The other half is for explaining the violation.
             time: context.time_left().map(|time| time / 2),
@@ -64,7 +69,7 @@ pub(super) fn shortest_paths(
         fairness: check.fairness,
         remember_all: false,
     };
-    let progress = WithinWork { progress, system: &*system, work_max: WORK_MIN.max(2 * others_work) };
+    let progress = WithinWork { progress, system: &*system, work_max: 2 * first.shared_work() };
     let question = check.question(Searches::new(entry, &check.instance).by(Method::Full), &*system, &settings);
     // Beyond the states of the check, the model's code may fail in any way. That must not cost the violation.
     let (verdicts, _) = attempt(|| answer(&question, &progress)).ok()?.ok()?.into_parts();
@@ -83,18 +88,10 @@ pub(super) struct ShortestPaths {
     pub(super) paths: Vec<(usize, Path)>,
 }
 
-/// The work of the other searches, if a violation has ended the check. Otherwise they have spent it on other properties, and
-/// it does not count.
-fn work_until_violation(outcome: &CheckOutcome) -> u64 {
-    let is_stopped = |ix| outcome.verdict(ix) == Verdict::Undecided(StopReason::Stopped);
-    if (0..outcome.properties.len()).any(is_stopped) { outcome.decisions.shared_work() } else { 0 }
-}
-
-/// The states that the `first` search has visited, and those that it could have visited with `others_work`.
-fn affordable_states(first: &Statistics, others_work: u64, system: &dyn Explain) -> u64 {
-    let Statistics { distinct, generated, .. } = *first;
+/// The states that the full search has visited, and those that it could have visited with the work of the others.
+fn affordable_states(first: &Decisions, system: &dyn Explain) -> u64 {
+    let Statistics { distinct, generated, .. } = *first.statistics();
     let step_work = system.internals().work.step_work() * system.word_count().div_ceil(WORDS_PER_STEP).max(1) as u64;
     let state_work = (generated / distinct.max(1)).max(1) * step_work;
-
-    (distinct + others_work / state_work).max(WORK_MIN / state_work)
+    (distinct + first.shared_work() / state_work).max(WORK_MIN / state_work)
 }
