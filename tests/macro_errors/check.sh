@@ -57,6 +57,7 @@ mistake comma-in-symmetric 's/enum Timer/symmetric voter leader; &/; s/Hash,/Has
 mistake semicolon-after-let 's|/ 2 + 1;|/ 2 + 1|' 'let quorum' 'expected `;` after this'
 mistake semicolon-after-name 's/protocol Election;/protocol Election/' 'protocol Election' 'expected `;` after this'
 mistake default-from-parameter 's|eager = true|&, q = voters / 2 + 1|' 'params {' '`let q: usize = ...;`'
+mistake default-with-bounds 's|eager = true|&, q = voters / 2 + 1 in 1..=4|' 'params {' '`let q: usize = ...;`'
 mistake default-from-params 's|eager = true|&, q = params.voters - 1 in 0..=4|' 'params {' '`let q: usize = ...;`'
 mistake default-from-let 's|eager = true|&, q = quorum.min(3) in 1..=4|' 'params {' 'the default of `q` cannot use `quorum`'
 mistake flag-from-parameter 's|eager = true|eager = voters > 2|' 'params {' '`let eager: bool = ...;`'

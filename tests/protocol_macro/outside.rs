@@ -60,3 +60,31 @@ fn an_outside_type_is_shown_as_without_the_macro() {
     assert_eq!(Value::of(&self::Msg::Vote(Term(7))), Value::of(&Msg::Vote(Term(7))));
     assert_has(&run(entry::<Outside>(), "check outside"), "silent is violated after 1 step");
 }
+
+/// The constants have the names of a parameter and of a role. One is imported.
+#[allow(non_upper_case_globals)]
+mod lower_case {
+    use quorate::model::{Domain, Params as _};
+
+    mod sizes {
+        pub(super) const most: usize = 7;
+    }
+    use sizes::*;
+
+    const nodes: usize = 5;
+
+    quorate::protocol! {
+        pub protocol LowerCase;
+        params { nodes = 2 in 1..=3, most = 1 in 1..=3, spare = nodes.max(1) - 1 in 0..=most }
+        enum Msg { Ping }
+        role node: [Node; params.nodes] { seen: bool }
+    }
+
+    impl Role for Node {}
+
+    #[test]
+    fn a_default_uses_a_constant_that_is_named_like_a_parameter() {
+        let spare = Params::schema().pop().unwrap();
+        assert_eq!(spare.domain, Domain::Count { default: 4, bounds: 0..=7 });
+    }
+}
