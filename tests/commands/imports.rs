@@ -14,6 +14,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
+use std::sync::OnceLock;
 
 use proc_macro2::TokenTree;
 use quorate_test_support::root;
@@ -192,8 +193,17 @@ fn read(folder: &Path, module: &[String], files: &mut Files) {
     }
 }
 
-/// The files of the crate in `folder`, which is relative to the repository.
-fn files_of(folder: &str) -> Files {
+/// The crates whose imports are checked, relative to the repository.
+const FOLDERS: [&str; 5] = ["core/src", "src", "models", "models/stores", "tokio/src"];
+
+/// The files of the crate in one of [`FOLDERS`]. They are parsed once for all tests.
+fn files_of(folder: &str) -> &'static Files {
+    static PARSED: [OnceLock<Files>; FOLDERS.len()] = [const { OnceLock::new() }; FOLDERS.len()];
+    let ix = FOLDERS.iter().position(|other| *other == folder).unwrap();
+    PARSED[ix].get_or_init(|| parse_crate(folder))
+}
+
+fn parse_crate(folder: &str) -> Files {
     let mut files = Files::new();
     read(&root().join(folder), &[], &mut files);
     if folder == "models" {
@@ -292,8 +302,8 @@ fn cycles(graph: &Graph) -> BTreeSet<String> {
 #[test]
 fn files_have_no_import_cycles() {
     let mut mistakes = Vec::new();
-    for folder in ["core/src", "src", "models", "models/stores", "tokio/src"] {
-        mistakes.extend(cycles(&graph(&files_of(folder))).iter().map(|cycle| format!("{folder}: {cycle}")));
+    for folder in FOLDERS {
+        mistakes.extend(cycles(&graph(files_of(folder))).iter().map(|cycle| format!("{folder}: {cycle}")));
     }
     assert!(mistakes.is_empty(), "these files import each other in a cycle:\n{}", mistakes.join("\n"));
 }
@@ -347,7 +357,7 @@ fn modules_keep_the_order_of_the_architecture() {
     let mut mistakes = BTreeSet::new();
     for folder in ["core/src", "src"] {
         let files = files_of(folder);
-        for (file, imported) in graph(&files) {
+        for (file, imported) in graph(files) {
             let top = |file: &str| file.split('/').next().unwrap().to_owned();
             let module = top(&file);
             if ["", "compat"].contains(&module.as_str()) || file.ends_with("/tests") {
@@ -379,7 +389,7 @@ fn layers_of_the_cluster_import_only_lower_ones() {
         let folder = file.strip_prefix("cluster/")?.split('/').next()?;
         Some(layers.iter().position(|layer| *layer == folder).unwrap_or(layers.len()))
     };
-    let graph = graph(&files_of("core/src"));
+    let graph = graph(files_of("core/src"));
     assert!(layers.iter().all(|layer| graph.contains_key(&format!("cluster/{layer}"))));
     for (file, imported) in graph.iter().filter(|(file, _)| height(file).is_some()) {
         let higher = imported.iter().find(|from| height(from) > height(file));
@@ -393,7 +403,7 @@ fn modules_of_the_stores_name_only_lower_ones() {
     let layers =
         ["plain", "deadlines", "text", "objects", "sql", "zookeeper", "etcd", "server", "redis", "reports", "python"];
     let height = |file: &str| layers.iter().position(|layer| file.split('/').next() == Some(layer));
-    for (file, imported) in graph(&files_of("models/stores")).iter().filter(|(file, _)| !file.is_empty()) {
+    for (file, imported) in graph(files_of("models/stores")).iter().filter(|(file, _)| !file.is_empty()) {
         let own = height(file).unwrap_or_else(|| panic!("{file} is in no layer"));
         assert_eq!(imported.iter().find(|from| height(from) > Some(own)), None, "{file} imports from a higher layer");
         let source = |end: &str| std::fs::read_to_string(root().join(format!("models/stores/{file}{end}")));

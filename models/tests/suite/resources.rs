@@ -55,7 +55,8 @@ fn a_check_that_lacks_memory_beside_others_runs_again_alone() {
 #[test]
 fn a_single_walk_stops_at_the_limit_on_memory() {
     let walks = "simulate raft -p terms=1 -p requests=2 -p bounded=false --max-steps 100000 --memory 64M --threads 2";
-    for options in ["--strategy uniform", "--strategy coverage", "--strategy mixed", "--strategy mixed --workers 2"] {
+    let kinds = ["--strategy mixed", "--strategy mixed --workers 2", "--strategy uniform", "--strategy coverage"];
+    for options in quorate_test_support::sample(kinds, 1) {
         let script = format!("ulimit -d 1000000 && exec \"$0\" {walks} {options}");
         let output = Command::new("sh").args(["-c", &script, env!("CARGO_BIN_EXE_quorate")]).output().unwrap();
         let is_stopped = String::from_utf8_lossy(&output.stdout).contains("the limit on memory was reached");

@@ -108,6 +108,7 @@ fn is_detected(&(nodes, token): &Safra) -> bool {
 }
 
 #[test]
+#[ignore = "long; `.ci/long thorough` runs it"]
 fn safras_algorithm_detects_termination_and_nothing_else() {
     let start = |active: usize| {
         let node = |ix: usize| Node { active: active >> ix & 1 == 1, black: true, counter: 0, pending: 0 };

@@ -95,7 +95,7 @@ fn a_check_is_searched_and_opens_its_violation_or_its_longest_witness() {
 }
 
 #[test]
-#[ignore = "needs chromedriver; `.ci/test` runs it"]
+#[ignore = "long; `.ci/long thorough` runs it"]
 fn paxos_with_a_crash_is_proved_without_touching_a_limit() {
     let text = "protocol = 'paxos'\n[[check]]\nname = 'a crash'\nfaults.crashes = 1\n".to_owned();
     let checks = spec::read(Source::file("paxos.toml".to_owned(), text), CATALOGUE).unwrap().checks;

@@ -140,7 +140,7 @@ fn utf_16_and_crlf_read_like_a_clean_file() {
 fn damaged_logs_and_mappings_do_not_panic() {
     let texts = [super::etcd::small_log(), example("etcd-raft.toml")];
     let (mut random, mut exits) = (Random(1), Vec::new());
-    for _ in 0..200 {
+    for _ in 0..quorate_test_support::effort::case_count(200) {
         let mut texts = texts.clone();
         let text = &mut texts[random.below(2)];
         let start = random.below(text.len() - 3);

@@ -9,9 +9,10 @@ use quorate::model::NoOpDelivery;
 use quorate::spec::{Check, Expected};
 use quorate::system::ShowsIn;
 use quorate_models::CATALOGUE;
+use quorate_test_support::effort::floor;
 
 use super::shipped_checks;
-use crate::library::in_parallel;
+use crate::library::{in_parallel, sample};
 
 /// The properties whose verdicts are not the expected ones. `None` if none is decided.
 fn differences(mut check: Check, states_max: u64) -> Option<Vec<String>> {
@@ -50,9 +51,9 @@ fn differences(mut check: Check, states_max: u64) -> Option<Vec<String>> {
 #[test]
 fn consuming_ignored_messages_changes_no_verdict_of_a_shipped_check() {
     let states_max = std::env::var("QUORATE_TEST_CONSUMED").map_or(20_000, |states| states.parse().unwrap());
-    let compared = in_parallel(shipped_checks(), |check| differences(check, states_max));
+    let compared = in_parallel(sample(shipped_checks(), 1), |check| differences(check, states_max));
     let compared: Vec<Vec<String>> = compared.into_iter().flatten().collect();
     println!("{} checks compared", compared.len());
-    assert!(compared.len() > 200, "only {} checks are compared", compared.len());
+    assert!(compared.len() > floor(200) as usize, "only {} checks are compared", compared.len());
     assert!(compared.iter().all(Vec::is_empty), "{:#?}", compared.concat());
 }

@@ -2,7 +2,7 @@
 //!
 //! It searches for all properties together, and for each expected finding alone, which tests the facts that the
 //! property names. Every deviation has a check that expects its violation. `QUORATE_TEST_REDUCED` sets the limit on
-//! states of the reduced searches, and takes all checks instead of a quarter of the smallest.
+//! states of the reduced searches, and takes all checks instead of a sample of the smallest.
 
 use quorate::auto::{Searched, Searches};
 use quorate::cluster::find_entry;
@@ -11,9 +11,10 @@ use quorate::spec::{Check, Expected};
 use quorate::system::PropertySet;
 use quorate::trace::{Replay, Trace, replay};
 use quorate_models::CATALOGUE;
+use quorate_test_support::effort::floor;
 
 use super::shipped_checks;
-use crate::library::in_parallel;
+use crate::library::{in_parallel, sample};
 
 /// The verdict of each of these properties that is decided, and what is wrong with it.
 fn compare(check: &Check, names: &[String], states_max: u64) -> Vec<(Verdict, Option<String>)> {
@@ -56,8 +57,9 @@ fn the_reduced_search_contradicts_no_shipped_check() {
     let chosen = std::env::var("QUORATE_TEST_REDUCED").ok().map(|states| states.parse().unwrap());
     let states_max = chosen.unwrap_or(2_000);
     let is_small = |check: &Check| chosen.is_some() || check.lock.is_some_and(|lock| lock.states <= 1_000);
-    let checks = shipped_checks().into_iter().filter(is_small).step_by(if chosen.is_some() { 1 } else { 4 });
-    let compared = in_parallel(checks.collect(), |check| {
+    let checks = Vec::from_iter(shipped_checks().into_iter().filter(is_small));
+    let checks = if chosen.is_some() { checks } else { sample(checks, 4) };
+    let compared = in_parallel(checks, |check| {
         let cards = find_entry(CATALOGUE, &check.instance.protocol).unwrap().properties();
         let all: Vec<String> = cards.iter().map(|card| card.name.clone()).collect();
         let is_found = |card: &&quorate::system::PropertyCard| match check.expected(card) {
@@ -75,5 +77,5 @@ fn the_reduced_search_contradicts_no_shipped_check() {
         .map(|verdict| (verdict, count(verdict)));
     println!("{counts:?}");
     assert_eq!(mistakes.into_iter().flatten().collect::<Vec<_>>(), [""; 0]);
-    assert!(counts.iter().all(|(_, count)| *count > 100), "{counts:?}");
+    assert!(counts.iter().all(|(_, count)| *count > floor(100) as usize), "{counts:?}");
 }
