@@ -8,7 +8,7 @@ import os
 import subprocess
 from random import Random
 
-from support import StoreCase
+from support import StoreCase, long
 
 MODELS = int(os.environ.get("QUORATE_TEST_STORES", 1))
 
@@ -100,6 +100,7 @@ class StoreSteps(StoreCase):
             report["statistics"].pop(measured, None)
         return report, err.count("(a step in Python)")
 
+    @long
     def test_reports_are_the_same_with_fewer_calls(self):
         for number, (template, calls) in enumerate(STORES.items()):
             saved_calls = 0

@@ -292,6 +292,7 @@ fn liveness_analysis_stops_at_the_memory_limit() {
 
 /// Progress reports the queued states between rounds, and 0 at the end.
 #[test]
+#[ignore = "long; `.ci/long thorough` runs it"]
 fn progress_reports_queued_states() {
     #[derive(Default)]
     struct Recorder(Mutex<Vec<(u64, u64)>>);

@@ -17,6 +17,7 @@ fn check(folder: &Path, args: &str) -> (i32, Json) {
 }
 
 #[test]
+#[ignore = "long; `.ci/long thorough` runs it"]
 fn the_reductions_work_with_every_resource_and_after_a_resume() {
     let folder = tempfile::tempdir().unwrap();
     let (exit, report) = check(folder.path(), &format!("{REDUCIBLE} --checkpoint saved --max-states 50000"));
@@ -91,6 +92,7 @@ fn a_limit_on_addresses_ends_a_search_with_its_checkpoint() {
 /// For each size of the binary there are some limits, 6 MiB wide, at which an allocator would reserve the last addresses.
 #[cfg(target_os = "linux")]
 #[test]
+#[ignore = "long; `.ci/long thorough` runs it"]
 fn threads_can_start_under_any_limit_on_addresses() {
     let program = env!("CARGO_BIN_EXE_quorate");
     let code_mib = std::fs::metadata(program).unwrap().len() >> 20;

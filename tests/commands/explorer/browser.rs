@@ -37,7 +37,7 @@ fn hostile_texts_stay_texts_and_the_policy_is_in_force() {
 }
 
 #[test]
-#[ignore = "needs chromedriver; `.ci/test` runs it"]
+#[ignore = "long; `.ci/long thorough` runs it"]
 fn a_search_is_started_and_watched_and_its_violation_opened() {
     let server = Server::of(relay::CATALOGUE);
     let browser = Browser::start();
@@ -71,7 +71,7 @@ fn take_call_count(browser: &Browser) -> u64 {
 }
 
 #[test]
-#[ignore = "needs chromedriver; `.ci/test` runs it"]
+#[ignore = "long; `.ci/long thorough` runs it"]
 fn a_thousand_steps_of_nine_members_do_not_lag() {
     let server = Server::of(relay::CATALOGUE);
     let browser = Browser::start();

@@ -18,7 +18,7 @@ fn code(members: usize, kinds: impl IntoIterator<Item = ActionKind>) -> String {
 }
 
 #[test]
-#[ignore = "needs chromedriver; `.ci/test` runs it"]
+#[ignore = "long; `.ci/long thorough` runs it"]
 fn labels_arrows_and_marks_do_not_overlap() {
     let (server, browser) = (Server::of(CATALOGUE), Browser::start());
     for members in [3, 7, 12] {
@@ -38,7 +38,7 @@ fn labels_arrows_and_marks_do_not_overlap() {
 }
 
 #[test]
-#[ignore = "needs chromedriver; `.ci/test` runs it"]
+#[ignore = "long; `.ci/long thorough` runs it"]
 fn rounds_and_unrelated_steps_fold_and_printing_shows_all() {
     let (server, browser) = (Server::of(CATALOGUE), Browser::start());
     browser.open(&server.page(&code(3, [Deliver; 150])));

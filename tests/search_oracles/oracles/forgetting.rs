@@ -54,6 +54,7 @@ fn one_actor_that_holds_everything_agrees() {
 
 /// Resuming recomputes only the logged calls, of which there are fewer.
 #[test]
+#[ignore = "long; `.ci/long thorough` runs it"]
 fn uncached_search_resumes_from_a_checkpoint() {
     let alone = explore(&cluster(), &everything(2), &Silent);
     let kept = Kept::new("forgetting");

@@ -367,6 +367,7 @@ fn hidden_state_is_reported_with_both_runs() {
 }
 
 #[test]
+#[ignore = "long; `.ci/long thorough` runs it"]
 fn twins_may_differ_in_what_an_actor_around_them_drops() {
     // Threads race to record each step, on different twins.
     for thread_count in [1, 2, 4, 8].repeat(75) {

@@ -45,6 +45,7 @@ fn each_system(check: impl Fn(&dyn Explain, &IndexSet<Box<[Word]>>) -> TestCaseR
 }
 
 #[test]
+#[ignore = "long; `.ci/long thorough` runs it"]
 fn batches_count_the_steps_of_single_states() {
     let excluding = Cell::new(0);
     each_system(|system, states| {

@@ -36,6 +36,7 @@ fn should_continue(folder: &Path, settings: &Settings, resume: bool) -> Explorat
 }
 
 #[test]
+#[ignore = "long; `.ci/long thorough` runs it"]
 fn resuming_at_every_level_gives_the_same_result() {
     let folder = tempfile::tempdir().unwrap();
     let alone = without_time(explore(&numbers(), &settings(1), &Silent));

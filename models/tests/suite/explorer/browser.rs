@@ -164,7 +164,7 @@ fn an_address_opens_the_same_in_a_new_browser() {
 }
 
 #[test]
-#[ignore = "needs chromedriver; `.ci/test` runs it"]
+#[ignore = "long; `.ci/long thorough` runs it"]
 fn nothing_is_cut_off_in_narrow_and_in_wide_windows_in_light_and_in_dark() {
     let (server, browser, code) = raft();
     for (width, height) in [(1280, 800), (800, 900), (640, 400), (1920, 1080)] {

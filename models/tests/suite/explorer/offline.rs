@@ -8,7 +8,7 @@ use quorate_test_support::server::Server;
 use super::browser::raft_code;
 
 #[test]
-#[ignore = "needs chromedriver; `.ci/test` runs it"]
+#[ignore = "long; `.ci/long thorough` runs it"]
 fn the_page_opens_from_a_file_without_a_network() {
     let server = Server::of(quorate_models::CATALOGUE);
     let address = server.save_page(&raft_code(), &Path::new(env!("CARGO_TARGET_TMPDIR")).join("raft.html"));

@@ -60,7 +60,7 @@ faults = { crashes = 2 }
 "#;
 
 #[test]
-#[ignore = "needs chromedriver; `.ci/test` runs it"]
+#[ignore = "long; `.ci/long thorough` runs it"]
 fn a_check_is_searched_and_opens_its_violation_or_its_longest_witness() {
     let checks = spec::read(Source::file("raft.toml".to_owned(), CHECKS.to_owned()), CATALOGUE).unwrap().checks;
     let (server, browser) = (Server::with_checks(CATALOGUE, checks), Browser::start());
@@ -111,7 +111,7 @@ fn paxos_with_a_crash_is_proved_without_touching_a_limit() {
 }
 
 #[test]
-#[ignore = "needs chromedriver; `.ci/test` runs it"]
+#[ignore = "long; `.ci/long thorough` runs it"]
 fn steps_are_found_and_both_views_of_the_state_agree() {
     let (server, browser, code) = raft();
     browser.open(&server.page(&code));
@@ -153,7 +153,7 @@ fn steps_are_found_and_both_views_of_the_state_agree() {
 }
 
 #[test]
-#[ignore = "needs chromedriver; `.ci/test` runs it"]
+#[ignore = "long; `.ci/long thorough` runs it"]
 fn a_run_continues_under_new_settings_or_says_why_not() {
     let (server, browser, code) = raft();
     browser.open(&server.page(&code));

@@ -55,7 +55,7 @@ fn median(check: &Check, property: &str, strategy: &Strategy) -> u64 {
 }
 
 #[test]
-#[cfg_attr(debug_assertions, ignore = "for an optimised build")]
+#[ignore = "long; `.ci/long thorough` runs it"]
 fn deep_bugs_are_met_earlier() {
     for (protocol, name, property, depth, claimed) in sample(BUGS, 3) {
         let check = check_of(protocol, name);

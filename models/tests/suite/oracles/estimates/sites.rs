@@ -124,6 +124,7 @@ impl Kind {
 }
 
 #[test]
+#[ignore = "long; `.ci/long thorough` runs it"]
 fn numbers_are_sites_lumped() {
     let push = Kind { pull: false, blind: false, coin: false, k: 1 };
     let kinds = [
