@@ -68,6 +68,9 @@ const CASES: &[Case] = &[
     case!("plain/leases", models::Leases),
 ];
 
+/// The depth-first search of stateright keeps a path for each waiting state. In these models that takes gigabytes.
+const TOO_DEEP_FOR_DFS: [&str; 2] = ["plain/counters", "plain/leases"];
+
 fn main() {
     let request = Request::read_or_run(|name, side| {
         let case = CASES.iter().find(|case| case.name == name).expect("a case of this name");
@@ -75,7 +78,9 @@ fn main() {
     });
     let mut ratios = BTreeMap::<_, Vec<_>>::new();
     for Case { name, .. } in CASES.iter().filter(|case| request.includes(case.name)) {
-        let round = |_| BTreeMap::from([OURS, BFS, DFS, TWO_THREADS].map(|side| (side, send_out(name, side))));
+        let theirs: &[&str] = if TOO_DEEP_FOR_DFS.contains(name) { &[BFS] } else { &[BFS, DFS] };
+        let sides = [&[OURS], theirs, &[TWO_THREADS]].concat();
+        let round = |_| BTreeMap::from_iter(sides.iter().map(|side| (*side, send_out(name, side))));
         let rounds: Vec<_> = (0..request.round_count).map(round).collect();
         let ratio = |one, other, value: fn(Took) -> f64| {
             median(rounds.iter().map(|round| value(round[one]) / value(round[other])).collect())
@@ -84,7 +89,7 @@ fn main() {
         assert_eq!(count, rounds[0][BFS].count, "{name}: distinct states");
         println!("{name}: {count} states, {rate:.0}/s, {peak_mib:.0} MiB");
         // With a limit on depth, a depth-first search misses states.
-        for side in [BFS, DFS].into_iter().filter(|side| rounds[0][side].count == count) {
+        for side in theirs.iter().copied().filter(|side| rounds[0][side].count == count) {
             let faster = ratio(OURS, side, |took| took.rate);
             let smaller = ratio(side, OURS, |took| took.peak_mib);
             println!("  against {side}: speed {faster:.1} times, memory {smaller:.2} times");
