@@ -124,6 +124,10 @@ impl Loader {
 /// A model in a file. Its processes end when it and its entries are dropped, or when this process ends.
 pub struct Model(Arc<Program>);
 
+// The type was released with these traits. Its locks have no poisoning, and so do not implement them.
+impl std::panic::UnwindSafe for Model {}
+impl std::panic::RefUnwindSafe for Model {}
+
 impl Model {
     /// Runs the model, and returns its line for a catalogue. The protocol has the name of the file, such as `paxos.py`.
     ///

@@ -96,3 +96,13 @@ fn a_file_of_every_kind_from_every_release_opens() {
         }
     }
 }
+
+/// A private field decides whether a type has these traits, so an edit can remove them unnoticed.
+#[test]
+fn types_with_locks_can_still_be_used_in_catch_unwind() {
+    fn survives_a_panic<T: std::panic::UnwindSafe + std::panic::RefUnwindSafe>() {}
+
+    survives_a_panic::<quorate::system::Interner<u32>>();
+    survives_a_panic::<quorate::system::PairInterner>();
+    survives_a_panic::<quorate::external::Model>();
+}
