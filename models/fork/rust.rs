@@ -22,7 +22,7 @@ pub(super) fn write(protocol: &str, folder: Option<PathBuf>, origin: Option<&str
     let short = super::short::mention(protocol).unwrap_or_default();
     Ok(format!(
         "{advice}The protocol is in {source}, and its checks are in specs/{protocol}.toml.\n\
-         After a change, `cargo run --release -- check --against library` says what it has changed.\n{short}"
+         After a change, `quorate check --against library` says what it has changed.\n{short}"
     ))
 }
 

@@ -70,7 +70,7 @@ pub(super) fn write(protocol: &str, folder: Option<&Path>, origin: Option<&str>,
     let advice = new.write(base).map_err(io::Error::other)?;
     Ok(format!(
         "{advice}The protocol is in src/{module}.rs, and its checks are in specs/{name}.toml.\n\
-         After a change, `cargo run --release -- check --against library` says what it has changed.\n"
+         After a change, `quorate check --against library` says what it has changed.\n"
     ))
 }
 

@@ -10,8 +10,8 @@
 //! a client has one at a time, on a connection. A variant that asks again after a timeout must number them.
 //!
 //! ```text
-//! cargo run --release -- check lease-lock -p clients=4 --property mutual-exclusion --property no-stale-write
-//! cargo run --release -- check lease-lock --pauses '{total=1,of=["client"]}'  # violates no-late-write
+//! quorate check lease-lock -p clients=4 --property mutual-exclusion --property no-stale-write
+//! quorate check lease-lock --pauses '{total=1,of=["client"]}'  # violates no-late-write
 //! ```
 
 use quorate::short::pairs;

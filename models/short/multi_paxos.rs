@@ -15,8 +15,8 @@
 //! message any number of times, which stands for resending. `ballots` and `slots` bound the runs.
 //!
 //! ```text
-//! cargo run --release -- check multi-paxos -p acceptors=5 --property agreement
-//! cargo run --release -- check multi-paxos --deviation ignore-reports --property agreement  # violates agreement
+//! quorate check multi-paxos -p acceptors=5 --property agreement
+//! quorate check multi-paxos --deviation ignore-reports --property agreement  # violates agreement
 //! ```
 
 use quorate::short::pairs;

@@ -10,8 +10,8 @@
 //! `ballots` bounds the retries, so proposers cannot outbid each other forever.
 //!
 //! ```text
-//! cargo run --release -- check paxos --crashes '{total=1,of=["acceptor"]}'
-//! cargo run --release -- check paxos --deviation ignore-accepted  # violates agreement
+//! quorate check paxos --crashes '{total=1,of=["acceptor"]}'
+//! quorate check paxos --deviation ignore-accepted  # violates agreement
 //! ```
 
 use quorate::short::pairs;

@@ -12,8 +12,8 @@
 //! nothing here, because a timer may fire at any moment.
 //!
 //! ```text
-//! cargo run --release -- check raft --crashes 1
-//! cargo run --release -- check raft --deviation no-log-check  # violates leader-completeness
+//! quorate check raft --crashes 1
+//! quorate check raft --deviation no-log-check  # violates leader-completeness
 //! ```
 
 use quorate::short::pairs;

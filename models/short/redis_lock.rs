@@ -9,8 +9,8 @@
 //! variant can also use `WATCH`, transactions and scripts.
 //!
 //! ```text
-//! cargo run --release -- check redis-lock --crashes '{total=1,of=["client"]}'
-//! cargo run --release -- check redis-lock --pauses '{total=1,of=["client"]}'  # violates mutual-exclusion
+//! quorate check redis-lock --crashes '{total=1,of=["client"]}'
+//! quorate check redis-lock --pauses '{total=1,of=["client"]}'  # violates mutual-exclusion
 //! ```
 
 use quorate_stores::server::redis::{Redis, Reply, Request};

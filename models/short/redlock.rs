@@ -11,8 +11,8 @@
 //! is quorate's model of Redis, so a variant can also use other commands and scripts.
 //!
 //! ```text
-//! cargo run --release -- check redlock -p masters=5 --property mutual-exclusion
-//! cargo run --release -- check redlock --crashes '{total=1,of=["master"]}'  # violates mutual-exclusion
+//! quorate check redlock -p masters=5 --property mutual-exclusion
+//! quorate check redlock --crashes '{total=1,of=["master"]}'  # violates mutual-exclusion
 //! ```
 
 use quorate_stores::server::redis::{Redis, Reply, Request};

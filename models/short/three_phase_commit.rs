@@ -11,8 +11,8 @@
 //! So a new leader does not ask the coordinator: by then that has crashed, or its outcome has arrived.
 //!
 //! ```text
-//! cargo run --release -- check three-phase-commit --crashes '{total=2,restart=false}'
-//! cargo run --release -- check three-phase-commit --partitions 1 --property agreement  # violates agreement
+//! quorate check three-phase-commit --crashes '{total=2,restart=false}'
+//! quorate check three-phase-commit --partitions 1 --property agreement  # violates agreement
 //! ```
 
 use State::{Aborted, Committable, Committed, Uncertain, Working};

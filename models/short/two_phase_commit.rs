@@ -9,8 +9,8 @@
 //! finished transaction, and asking other participants for the outcome.
 //!
 //! ```text
-//! cargo run --release -- check two-phase-commit --crashes 1
-//! cargo run --release -- check two-phase-commit --crashes '{total=1,restart=false}'  # violates all-decide
+//! quorate check two-phase-commit --crashes 1
+//! quorate check two-phase-commit --crashes '{total=1,restart=false}'  # violates all-decide
 //! ```
 
 use Outcome::{Abort, Commit};

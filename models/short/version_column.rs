@@ -11,8 +11,8 @@
 //! variant can also use row locks, advisory locks and other isolation levels.
 //!
 //! ```text
-//! cargo run --release -- check version-column --loss 1
-//! cargo run --release -- check version-column --deviation check-by-select  # violates no-lost-update
+//! quorate check version-column --loss 1
+//! quorate check version-column --deviation check-by-select  # violates no-lost-update
 //! ```
 
 use quorate_stores::sql::{Database, Isolation, Reply, Row, Statement, select, update};

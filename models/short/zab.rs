@@ -17,8 +17,8 @@
 //! Connections do not break, but safety also holds with `--network duplicating`. `elections` bounds the runs.
 //!
 //! ```text
-//! cargo run --release -- check zab -p servers=5 --property agreement
-//! cargo run --release -- check zab --deviation own-history --property agreement  # violates agreement
+//! quorate check zab -p servers=5 --property agreement
+//! quorate check zab --deviation own-history --property agreement  # violates agreement
 //! ```
 
 use quorate::short::pairs;

@@ -12,8 +12,8 @@
 //! ensemble is quorate's model of ZooKeeper, so a variant can also use sequential nodes, children and versions.
 //!
 //! ```text
-//! cargo run --release -- check zookeeper-lock -p sessions_end=true --assume timely-sessions --crashes 1
-//! cargo run --release -- check zookeeper-lock -p sessions_end=true  # violates mutual-exclusion
+//! quorate check zookeeper-lock -p sessions_end=true --assume timely-sessions --crashes 1
+//! quorate check zookeeper-lock -p sessions_end=true  # violates mutual-exclusion
 //! ```
 
 use quorate::model::{Environment, Hints};

@@ -94,7 +94,7 @@ fn model_files<'a>(run: &RunResult<'a>) -> BTreeMap<&'a str, String> {
     let mut files = BTreeMap::new();
     for checked in run.checks {
         let protocol = checked.check.instance.protocol.as_str();
-        if let Some(file) = find_entry(run.catalogue, protocol).and_then(Entry::file) {
+        if let Some(file) = find_entry(run.catalogue, protocol).and_then(crate::program::model_file) {
             files.insert(protocol, file.to_owned());
         }
     }

@@ -15,6 +15,7 @@ use crate::project::models::{is_spec, protocol_name};
 use crate::project::profile::{MODEL_TIMEOUT, PYTHON};
 use crate::report::numbers::count;
 use crate::spec::{self, Programs, Source};
+use crate::text::file_kind::is_rust;
 
 /// With fewer calls, a run is short even if they take all of its time.
 const MANY_CALLS: u64 = 20_000;
@@ -42,6 +43,12 @@ pub(super) fn with_models(
         let mut is_cut = false;
         let mut place = None;
         let mut load = || -> Result<(Model, Box<dyn Entry>), String> {
+            if is_rust(path) {
+                return Err(
+                    "a model in Rust is a program of its own: give it its own spec, and run that with `quorate`"
+                        .to_owned(),
+                );
+            }
             // Traces have only the name of the file.
             if let Some((_, other)) = loaded.iter().find(|(_, it)| protocol_name(path) == it.card().name) {
                 return Err(format!("{} has the same name; rename one of them", other.file().unwrap_or_default()));

@@ -13,6 +13,7 @@
 //! | `output/` | reports and their destinations; artifacts |
 //! | `saved`, `stream`, `unpacking` | traces, reports and codes as input; logs and histories as input |
 //! | `models`, `loading`, `watch` | the models in files that a command names; running them; checking them again when they change |
+//! | `launch/` | commands about a user's Rust, which run in the program that it becomes |
 //! | `base/` | the earlier version for `--against`: a revision, a model, an executable or the library |
 //! | `start` | what new users see |
 //! | `trust` | projects of other users |
@@ -32,6 +33,8 @@ mod bounded;
 mod client_files;
 mod commands;
 mod hardware;
+#[cfg(feature = "cli")]
+mod launch;
 #[cfg(feature = "cli")]
 mod loading;
 mod models;
@@ -75,7 +78,7 @@ use crate::cluster::Entry;
 use crate::exit::Exit;
 pub use crate::program::Program;
 #[doc(hidden)]
-pub use crate::program::{Chapter, Famous, LeftOut, Question, Story, Topic};
+pub use crate::program::{Chapter, Famous, LeftOut, Linked, Question, Story, Topic};
 pub(in crate::cli) use crate::project::Error;
 use crate::report;
 use crate::running::print_caught_panics_once;
@@ -161,7 +164,7 @@ impl Session<'_> {
         let args = std::iter::once(OsString::from("quorate")).chain(args.into_iter().map(Into::into));
         let args: Vec<OsString> = args.collect();
         let words: Vec<_> = args.iter().map(|word| word.to_string_lossy()).collect();
-        let command = report::command_line(words.iter().map(AsRef::as_ref));
+        let command = report::command_line(words.iter().map(AsRef::as_ref)) + &crate::program::load_of_program();
         let allows_commands = &Cell::new(!output::github::is_here(self));
         let out = &mut Guarded::new(out, allows_commands);
         let err = &mut Guarded::new(err, allows_commands);
@@ -170,9 +173,15 @@ impl Session<'_> {
             match added::find(&matches) {
                 Some((subcommand, args)) => Ok(added::run(self, subcommand, args, &mut streams)),
                 None => {
-                    let cli = Cli::from_arg_matches(&matches)?;
+                    let cli = Cli::from_arg_matches(&matches)?.with_command_line(&command);
                     let admitted = trust::admit(self, &cli, &mut streams);
-                    Ok(admitted.and_then(|session| commands::run(&session, cli, command, &mut streams)))
+                    Ok(admitted.and_then(|session| {
+                        #[cfg(feature = "cli")]
+                        if let Some(exit) = launch::run_elsewhere(&session, &cli, &args, &mut streams) {
+                            return Ok(exit);
+                        }
+                        commands::run(&session, cli, command, &mut streams)
+                    }))
                 }
             }
         });

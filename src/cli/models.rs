@@ -131,7 +131,7 @@ fn shortened(workspace: Workspace<'_>, path: &Path) -> PathBuf {
 
 impl Scope<'_> {
     /// The protocols of the saved runs. A pipe can be read only once, so its models must be named.
-    fn protocols(&self, session: &Session<'_>) -> Vec<String> {
+    pub(super) fn protocols(&self, session: &Session<'_>) -> Vec<String> {
         let workspace = session.workspace();
         let is_pipe = |path: &Path| {
             workspace.path(path).metadata().is_ok_and(|file| !file.is_file()) || path.starts_with("/dev/stdin")

@@ -35,10 +35,6 @@ impl Stamps {
         self.clients().iter_mut().any(|files| files.is_edited(self.is_checking.load(Ordering::Relaxed)))
     }
 
-    pub(super) fn is_empty(&self) -> bool {
-        self.files.lock().is_empty()
-    }
-
     /// Forgets the clients, which the check adds again.
     pub(super) fn begin_check(&self) {
         self.clients().clear();

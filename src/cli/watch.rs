@@ -21,6 +21,19 @@ pub(super) fn neighbours(file: &Path) -> Vec<PathBuf> {
     folder.into_iter().flatten().flatten().map(|member| member.path()).filter(|path| is_python(path)).collect()
 }
 
+fn files_of(session: &Session<'_>, named: &Named) -> Vec<PathBuf> {
+    let files = named.files().map(|file| session.folder.join(file));
+    files.flat_map(|file| neighbours(&file).into_iter().chain([file])).collect()
+}
+
+/// Refuses to watch a command that names no file, such as the check of a compiled protocol.
+pub(super) fn require_files(session: &Session<'_>, named: &Named) -> Result<(), Error> {
+    if files_of(session, named).iter().any(|file| file.exists()) {
+        return Ok(());
+    }
+    Err(Error::Usage("--watch needs a model in a file, or a spec".to_owned()))
+}
+
 /// Runs `check` until the user interrupts it. A change ends a search that still runs.
 pub(super) fn watch(
     session: &Session<'_>,
@@ -31,12 +44,7 @@ pub(super) fn watch(
     let stamps = Stamps::default();
     while !session.is_interrupted() {
         let named = named();
-        let files = named.files().map(|file| session.folder.join(file));
-        let files: Vec<PathBuf> = files.flat_map(|file| neighbours(&file).into_iter().chain([file])).collect();
-        if !files.iter().any(|file| file.exists()) && stamps.is_empty() {
-            return Err(Error::Usage("--watch needs a model in a file, or a spec".to_owned()));
-        }
-        stamps.add(files);
+        stamps.add(files_of(session, &named));
         stamps.begin_check();
         let (is_over, interrupted) = (Arc::new(AtomicBool::new(false)), &session.interrupted);
         std::thread::scope(|scope| {

@@ -2,6 +2,7 @@
 //!
 //! The program registers them once, when it starts. Every module may read them.
 
+mod launch;
 mod questions;
 
 use std::ffi::OsStr;
@@ -10,6 +11,10 @@ use std::sync::OnceLock;
 
 use quorate_core::nearest::named;
 
+pub use self::launch::Linked;
+#[cfg(feature = "cli")]
+pub(crate) use self::launch::Naming;
+pub(crate) use self::launch::{Launch, is_target_file, loaded_path, target_file};
 pub use self::questions::{Chapter, Famous, Question, Story, Topic};
 use crate::cluster::{Entry, accepted_names, find_entry};
 use crate::model::Protocol;
@@ -30,6 +35,7 @@ pub struct Program {
     sources: Option<Sources>,
     chapters: &'static [Chapter],
     famous: &'static [Famous],
+    linked: Option<Linked>,
     original: Option<fn() -> Box<dyn Entry>>,
     #[cfg(feature = "commands")]
     subcommands: Vec<Subcommand>,
@@ -119,6 +125,14 @@ impl Program {
         Self { chapters, ..self }
     }
 
+    /// The libraries that this program was compiled against. With them it compiles the crates and files of users, and
+    /// runs commands in those.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn linked(self, linked: Linked) -> Self {
+        Self { linked: Some(linked), ..self }
+    }
+
     /// Adds a subcommand. It also appears in the help, the completions and the man pages.
     #[cfg(feature = "commands")]
     #[must_use]
@@ -157,7 +171,13 @@ pub(crate) fn file_name() -> String {
 /// reports are also read on other machines.
 pub(crate) fn name() -> String {
     let word = started_as();
-    if Path::new(&word).is_relative() && is_plain(&word) { word } else { file_name() }
+    let name = if Path::new(&word).is_relative() && is_plain(&word) { word } else { file_name() };
+    name + &load_of_program()
+}
+
+/// What must follow the word `quorate`, so that it starts this program: nothing, or `--load` with the user's code.
+pub(crate) fn load_of_program() -> String {
+    loaded_path().map(|path| format!(" --load {}", shell_word(path))).unwrap_or_default()
 }
 
 /// The shell word that starts this program again, on this machine and in this folder.
@@ -166,7 +186,6 @@ pub(crate) fn command_here() -> String {
 }
 
 /// The shell word that starts this program again on this machine, also after a `cd`.
-#[cfg(feature = "cli")]
 pub(crate) fn command_anywhere() -> String {
     let word = started_as();
     match std::path::absolute(&word) {
@@ -175,14 +194,19 @@ pub(crate) fn command_anywhere() -> String {
     }
 }
 
+/// The file by which commands and specs name a protocol, in any language.
+pub(crate) fn model_file(entry: &dyn Entry) -> Option<&'static str> {
+    entry.file().or_else(target_file)
+}
+
 /// The word for a protocol on a command line: its name, or the path of its file.
 pub(crate) fn target(entry: &dyn Entry) -> &'static str {
-    entry.file().unwrap_or(entry.card().name)
+    model_file(entry).unwrap_or(entry.card().name)
 }
 
 /// What a command for a trace must add so that it finds the protocol: nothing, or `--load` with its file.
 pub(crate) fn load_option(catalogue: &[&dyn Entry], protocol: &str) -> String {
-    let file = find_entry(catalogue, protocol).and_then(Entry::file);
+    let file = find_entry(catalogue, protocol).and_then(model_file);
     file.map(|file| format!(" --load {}", shell_word(file))).unwrap_or_default()
 }
 
@@ -206,6 +230,11 @@ pub(crate) fn subcommands() -> &'static [Subcommand] {
 #[cfg_attr(not(feature = "commands"), allow(dead_code))]
 pub(crate) fn original() -> Option<Box<dyn Entry>> {
     PROGRAM.get()?.original.map(|entry| entry())
+}
+
+/// See [`Program::linked`].
+pub(crate) fn linked() -> Option<Linked> {
+    PROGRAM.get()?.linked
 }
 
 /// The sources inside the program.
@@ -237,8 +266,11 @@ pub(crate) fn usually_called(name: &str) -> Option<&'static str> {
     topics().find(|topic| named(name, topic.names.iter().copied()).is_some()).map(|topic| topic.protocol)
 }
 
-/// The protocol that a user means: by its name, a former name, or else a usual name.
+/// The protocol that a user means: by its file, its name, a former name, or else a usual name.
 pub(crate) fn protocol_named<'c>(catalogue: &[&'c dyn Entry], name: &str) -> Option<&'c dyn Entry> {
+    if is_target_file(name) {
+        return catalogue.iter().copied().find(|entry| entry.file().is_none());
+    }
     find_entry(catalogue, named(name, accepted_names(catalogue)).or_else(|| usually_called(name))?)
 }
 

@@ -142,6 +142,34 @@ fn overwrite(path: &Path, bytes: &[u8]) -> io::Result<File> {
     Ok(file)
 }
 
+/// The files with an extension in a folder and below it, by name, without those of git and of cargo's builds.
+pub(crate) fn sources_below(root: &Path, extension: &str) -> Vec<PathBuf> {
+    let mut files = Vec::new();
+    let mut open = vec![root.to_owned()];
+    while let Some(folder) = open.pop() {
+        for member in folder.read_dir().into_iter().flatten().flatten() {
+            let path = member.path();
+            if member.file_type().is_ok_and(|kind| kind.is_dir()) {
+                // Cargo marks its output folder as a cache.
+                let is_output = path.join("CACHEDIR.TAG").exists() || member.file_name() == ".git";
+                open.extend((!is_output).then_some(path));
+            } else if path.extension().is_some_and(|it| it == extension) {
+                files.push(path);
+            }
+        }
+    }
+    files.sort();
+    files
+}
+
+/// The way from `folder` to `path`, which is absolute and has no links.
+pub(crate) fn relative(path: &Path, folder: &Path) -> PathBuf {
+    let folder = folder.canonicalize().unwrap_or_else(|_| folder.to_owned());
+    let shared_count = path.iter().zip(&folder).take_while(|(one, other)| one == other).count();
+    let ups = folder.iter().skip(shared_count).map(|_| "..".as_ref());
+    ups.chain(path.iter().skip(shared_count)).collect()
+}
+
 /// A name that is not yet taken. Different checks can have the same slug.
 pub(crate) fn free_name(stem: &str, ending: &str, taken: &mut BTreeSet<String>) -> String {
     let name = |n: usize| if n == 1 { format!("{stem}.{ending}") } else { format!("{stem}.{n}.{ending}") };

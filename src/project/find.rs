@@ -14,7 +14,7 @@ use crate::text::visible::visible;
 
 const SPECS: &str = "specs";
 const INCIDENTS: &str = "incidents";
-const ORIGINAL: &str = "original/checks.toml";
+pub(crate) const ORIGINAL: &str = "original/checks.toml";
 const PROJECT: &str = "quorate.toml";
 /// Files in TOML that a folder of specs may also have.
 const SETTINGS: [&str; 3] = [PROJECT, "Cargo.toml", "pyproject.toml"];
@@ -98,6 +98,12 @@ pub(crate) fn foreign_root(workspace: Workspace<'_>) -> Option<Foreign> {
     let root = root.canonicalize().unwrap_or(root);
     let foreign = Foreign { part: workspace.trust.foreign_part(&root, &[SPECS, PROJECT])?, root };
     workspace.target.is_none_or(|target| !foreign.is_named_by(&workspace.path(target))).then_some(foreign)
+}
+
+/// The crate in a folder, if another user controls it.
+#[cfg(feature = "cli")]
+pub(crate) fn foreign_crate(workspace: Workspace<'_>, folder: &Path) -> Option<Foreign> {
+    Some(Foreign { part: workspace.trust.foreign_part(folder, &["Cargo.toml", "src"])?, root: folder.to_owned() })
 }
 
 /// The nearest project, unless it is [foreign](foreign_root).
@@ -388,8 +394,11 @@ pub(crate) fn read_all(workspace: Workspace<'_>, files: &[PathBuf]) -> Result<Ve
 /// The specs of the project, or the built-in ones if there is no project. There may be none. Specs of models
 /// that are not loaded or compiled are left out.
 pub(crate) fn all_specs(workspace: Workspace<'_>) -> Result<Vec<PathBuf>, Error> {
-    let is_usable =
-        |spec: &PathBuf| models::are_loaded(workspace, spec) && left_out::by_file(&workspace.path(spec)).is_none();
+    let is_usable = |spec: &PathBuf| {
+        models::are_loaded(workspace, spec)
+            && !models::is_for_other_program(workspace, spec)
+            && left_out::by_file(&workspace.path(spec)).is_none()
+    };
     match project_manifests(workspace, root(workspace)?.as_ref()) {
         Err(Error::NothingSelected(_)) => Ok(Vec::new()),
         files => Ok(files?.into_iter().filter(is_usable).collect()),

@@ -3,14 +3,16 @@
 //! A model is a program. Only these two can name one: the name of a protocol in a trace, a code, a report or a request
 //! to the explorer is looked up among the models that are loaded already, and is never taken for a path.
 
+use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
 use toml_edit::{DocumentMut, Item, TableLike};
 
 use super::workspace::Workspace;
 use crate::cluster::Entry;
+use crate::program::{self, Launch};
 use crate::spec::Programs;
-use crate::text::file_kind::is_python;
+use crate::text::file_kind::{is_python, is_rust};
 
 /// Files with these endings are data, even on a file system on which everything is executable.
 const DATA: [&str; 4] = ["toml", "json", "html", "q1"];
@@ -29,12 +31,12 @@ pub(crate) fn protocol_name(path: &Path) -> String {
     }
 }
 
-/// Whether a word of a command line is a model: a Python file, or the path of an executable.
+/// Whether a word of a command line is a model: a file in Python or Rust, or the path of an executable.
 pub(crate) fn is_model(workspace: Workspace<'_>, word: &str) -> bool {
     let is_data = Path::new(word).extension().is_some_and(|extension| DATA.iter().any(|data| extension == *data));
     let path = workspace.path(word);
     let is_taken = path.is_dir() || workspace.entry(word).is_some();
-    !is_taken && (is_python(word) || word.contains('/') && !is_data && is_executable(&path))
+    !is_taken && (is_python(word) || is_rust(word) || word.contains('/') && !is_data && is_executable(&path))
 }
 
 #[cfg(unix)]
@@ -51,27 +53,60 @@ fn is_executable(_: &Path) -> bool {
 /// The models in a spec: as it spells them, and their paths, which start at its folder. A spec that cannot be read has
 /// none, and checking it reports why.
 pub(crate) fn in_spec(workspace: Workspace<'_>, spec: &Path) -> Vec<(String, PathBuf)> {
-    // A pipe can be read only once.
-    let is_spec = is_spec(spec) && workspace.path(spec).is_file();
-    let text = is_spec.then(|| workspace.read(spec).ok()).flatten().map(|file| file.text).unwrap_or_default();
+    let text = text_of_spec(workspace, spec);
     // Most specs name none, and parsing them twice would slow every command.
     let may_name = |line: &str| {
         let has_key = |key: &str| line.trim_start().starts_with(key) || line.contains(key) && line.contains("name");
         line.to_ascii_lowercase().contains(".py")
+            || line.contains("protocol") && line.to_ascii_lowercase().contains(".rs")
             || line.contains("./")
             || line.contains("protocol") && line.contains('/')
             || Programs::is_check(has_key)
     };
     let document = text.lines().any(may_name).then(|| text.parse::<DocumentMut>().ok()).flatten().unwrap_or_default();
-    let checks = (0..).map_while(|ix: usize| document.get("check")?.get(ix));
-    let has_programs = checks.clone().any(|check| Programs::is_check(|key| check.get(key).is_some()));
+
+    let has_programs = checks_of(&document).any(|check| Programs::is_check(|key| check.get(key).is_some()));
     let programs = has_programs.then(|| (Programs::protocol(spec), spec.to_owned()));
-    let tables = checks.flat_map(|check| [Some(check), check.get("sweep")]).flatten().filter_map(Item::as_table_like);
-    let items =
-        tables.chain([document.as_table() as &dyn TableLike]).filter_map(|table| table.get("protocol")?.as_value());
-    let values = items.flat_map(|value| value.as_array().into_iter().flatten().chain([value]));
-    let names = values.filter_map(|value| value.as_str()).filter(|name| is_python(name) || name.contains('/'));
+    let names = protocols_of(&document).filter(|name| is_python(name) || is_rust(name) || name.contains('/'));
     names.map(|name| (name.to_owned(), spec.with_file_name(name))).chain(programs).collect()
+}
+
+/// The distinct values of the key `protocol` in a spec. A spec that cannot be read has none.
+pub(crate) fn protocols_in(workspace: Workspace<'_>, spec: &Path) -> Vec<String> {
+    let document: DocumentMut = text_of_spec(workspace, spec).parse().unwrap_or_default();
+    BTreeSet::from_iter(protocols_of(&document)).into_iter().map(str::to_owned).collect()
+}
+
+/// The text of a spec. It is empty for a pipe, which can be read only once.
+fn text_of_spec(workspace: Workspace<'_>, spec: &Path) -> String {
+    let is_readable = is_spec(spec) && workspace.path(spec).is_file();
+    is_readable.then(|| workspace.read(spec).ok()).flatten().map(|file| file.text).unwrap_or_default()
+}
+
+fn checks_of(spec: &DocumentMut) -> impl Iterator<Item = &Item> {
+    (0..).map_while(|ix: usize| spec.get("check")?.get(ix))
+}
+
+/// The protocols of the checks, of their sweeps, and of the whole spec.
+fn protocols_of(spec: &DocumentMut) -> impl Iterator<Item = &str> {
+    let inner = checks_of(spec).flat_map(|check| [Some(check), check.get("sweep")]).flatten();
+    let tables = inner.filter_map(Item::as_table_like).chain([spec.as_table() as &dyn TableLike]);
+
+    let items = tables.filter_map(|table| table.get("protocol")?.as_value());
+    let values = items.flat_map(|value| value.as_array().into_iter().flatten().chain([value]));
+    values.filter_map(|value| value.as_str())
+}
+
+/// Whether the command `quorate` would give a spec of the project to another program than this one, which it has started.
+pub(super) fn is_for_other_program(workspace: Workspace<'_>, spec: &Path) -> bool {
+    if Launch::received().is_none() {
+        return false;
+    }
+
+    // Beside `raft.rs`, a spec that says `raft` is about the library.
+    let protocols = protocols_in(workspace, spec);
+    let lacks_file = program::target_file().is_some() && !protocols.iter().any(|name| program::is_target_file(name));
+    lacks_file || protocols.iter().any(|name| workspace.entry(name).is_none())
 }
 
 /// Whether all models of a spec are in the catalogue.
@@ -93,7 +128,10 @@ pub(crate) fn protocol_key(workspace: Workspace<'_>, spec: Option<&Path>, entry:
         return None;
     }
     let spec = spec.unwrap_or(Path::new("specs/new.toml"));
-    Some(entry.file().map_or_else(|| entry.card().name.to_owned(), |file| seen_from(workspace, spec, file)))
+    Some(
+        program::model_file(entry)
+            .map_or_else(|| entry.card().name.to_owned(), |file| seen_from(workspace, spec, file)),
+    )
 }
 
 /// How a spec names a model. Both paths are relative to the workspace.

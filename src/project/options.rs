@@ -104,7 +104,8 @@ impl ModelOptions {
     /// The command line of a check with these options that searches for some properties alone, or for all.
     pub(crate) fn command(&self, protocol: &str, properties: &[String]) -> String {
         let words = self.arguments(properties);
-        command_line(["quorate", "check", protocol].into_iter().chain(words.iter().map(String::as_str)))
+        let words = ["check", protocol].into_iter().chain(words.iter().map(String::as_str));
+        format!("quorate{} {}", crate::program::load_of_program(), command_line(words))
     }
 
     /// The words of [`command`](Self::command) after the protocol.

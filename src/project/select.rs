@@ -205,7 +205,7 @@ impl Selection {
         profile::note_unknown(&self.variables, note);
         let protocol = self.protocol(workspace)?;
         let located = if protocol.is_some() { Vec::new() } else { self.specs(workspace, note)? };
-        let model_file = protocol.and_then(|name| workspace.entry(name)?.file()).map(Path::new);
+        let model_file = protocol.and_then(|name| program::model_file(workspace.entry(name)?)).map(Path::new);
         let origins = located.iter().map(|spec| &*spec.origin).chain(model_file);
         note_foreign(workspace, origins.clone(), note);
         let root = self.root_of_run(workspace, origins)?;
@@ -344,7 +344,8 @@ impl Selection {
         let is_protocol = |target: &&str| {
             // An existing file takes precedence over another spelling of a protocol's name.
             let is_exact = |entry: &dyn Entry| entry.card().name == *target || entry.aliases().contains(target);
-            workspace.entry(target).is_some_and(|entry| is_exact(entry) || !workspace.path(target).exists())
+            program::is_target_file(target)
+                || workspace.entry(target).is_some_and(|entry| is_exact(entry) || !workspace.path(target).exists())
         };
         let named = self.targets.iter().map(String::as_str).find(is_protocol);
         let usage = |sentence: String| Err(Error::Usage(sentence));

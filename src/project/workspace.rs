@@ -7,7 +7,7 @@ use super::text::Text;
 use super::trust::Trust;
 use super::{files, left_out};
 use crate::cluster::{Entry, accepted_names};
-use crate::program::protocol_named;
+use crate::program::{is_target_file, model_file, protocol_named};
 use crate::spec::{named, suggestion};
 use crate::text::file_kind::is_python;
 use crate::text::visible::visible;
@@ -39,13 +39,13 @@ impl<'a> Workspace<'a> {
 
     /// The same with the project of a protocol, if that is a model in a file.
     pub(crate) fn around_model(self, entry: &dyn Entry) -> Self {
-        entry.file().map_or(self, |file| self.around(Path::new(file)))
+        model_file(entry).map_or(self, |file| self.around(Path::new(file)))
     }
 
     /// Looks up a protocol with [`protocol_named`]. A file or folder hides a usual name, such as `redis`.
     pub(crate) fn entry(self, name: &str) -> Option<&'a dyn Entry> {
         let is_hidden = || named(name, accepted_names(self.catalogue)).is_none() && self.path(name).exists();
-        protocol_named(self.catalogue, name).filter(|_| !is_hidden())
+        protocol_named(self.catalogue, name).filter(|_| is_target_file(name) || !is_hidden())
     }
 
     /// The protocol with this name, former name or usual name. Case does not matter, nor `_` in place of `-`.

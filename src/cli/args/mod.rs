@@ -53,9 +53,19 @@ Exit codes:
 pub(crate) struct Cli {
     #[command(subcommand)]
     pub(crate) command: Option<Command>,
-    /// Load the model that a trace or a worker needs: a Python file or an executable [repeatable]
+    /// Load the model that a trace or a worker needs: a file in Python or Rust, a crate, or an executable [repeatable]
     #[arg(long, global = true, value_name = "FILE", help_heading = "Models in files", hide_short_help = true)]
     pub(crate) load: Vec<String>,
+}
+
+impl Cli {
+    /// Makes `check` the command if there is none, and gives it the whole command line, for its reports.
+    pub(crate) fn with_command_line(mut self, line: &str) -> Self {
+        if let Command::Check(args) = self.command.get_or_insert_with(|| Command::Check(Box::default())) {
+            line.clone_into(&mut args.command);
+        }
+        self
+    }
 }
 
 #[derive(Debug, Subcommand)]
@@ -63,8 +73,8 @@ pub(crate) enum Command {
     /// Check a model or its specs: prove each property, or find a counterexample
     ///
     /// The target is a spec (a TOML file), a folder of specs, `incidents/NAME`, the name of a protocol, or a model in
-    /// Python (`model.py`). For a protocol or a model, the options under "Model" choose its parameters, deviations and
-    /// faults. A spec sets these itself.
+    /// a file (`model.py`, `model.rs`). For a protocol or a model, the options under "Model" choose its parameters,
+    /// deviations and faults. A spec sets these itself.
     Check(Box<CheckArgs>),
     /// Run random walks, to find bugs in models that are too large for `check`
     ///

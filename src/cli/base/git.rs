@@ -15,7 +15,7 @@ use crate::text::visible::visible;
 const FILES_MAX: usize = 3_000;
 const BYTES_MAX: u64 = 32 << 20;
 
-pub(super) struct Checkout {
+pub(in crate::cli) struct Checkout {
     /// The top of the working tree, without links.
     top: PathBuf,
     copy: TempDir,
@@ -77,7 +77,7 @@ fn blobs(folder: &Path, commit: &str) -> Result<Vec<Blob>, String> {
 impl Checkout {
     /// Copies the whole tree, since a model may read any file. Of a large one it copies `folder`, or only the sources
     /// in that and the small files beside the model.
-    pub(super) fn new(folder: &Path, revision: &str) -> Result<Self, String> {
+    pub(in crate::cli) fn new(folder: &Path, revision: &str) -> Result<Self, String> {
         let no_repository = |error| format!("there is no such file, and a revision needs a repository; {error}");
         let top = output(folder, &["rev-parse", "--show-toplevel"]).map_err(no_repository)?;
         let top = Path::new(&top).canonicalize().map_err(|error| error.to_string())?;
@@ -118,7 +118,7 @@ impl Checkout {
     }
 
     /// Where a path of the working tree is in the copy.
-    pub(super) fn path(&self, own: &Path) -> Option<PathBuf> {
+    pub(in crate::cli) fn path(&self, own: &Path) -> Option<PathBuf> {
         Some(self.copy.path().join(own.strip_prefix(&self.top).ok()?))
     }
 }

@@ -13,15 +13,16 @@ use std::path::{Path, PathBuf};
 use std::rc::Rc;
 use std::time::Duration;
 
-use self::git::Checkout;
+pub(super) use self::git::Checkout;
 #[cfg(feature = "cli")]
 pub(super) use self::source::source;
 #[cfg(not(feature = "cli"))]
 pub(super) use super::absent::source::source;
 use super::{Error, Session};
 use crate::cluster::Entry;
-use crate::program;
+use crate::program::{self, Launch};
 use crate::project::CheckPlan;
+use crate::project::files::{relative, sources_below};
 use crate::run::against::{Base, Edits, Program, Version};
 use crate::run::source::hunks::{former, hunks, old_text};
 use crate::run::source::{ModelSource, Texts};
@@ -56,6 +57,12 @@ fn named(session: &Session<'_>, word: &str, entries: &[&dyn Entry]) -> Named {
         _ if is_python(word) || entries.iter().any(is_model) => Named::Model(path),
         _ => Named::Program(path),
     }
+}
+
+/// Whether a word of `--against` is taken for a revision of git.
+#[cfg(feature = "cli")]
+pub(super) fn is_revision(session: &Session<'_>, word: &str) -> bool {
+    matches!(named(session, word, &[]), Named::Revision)
 }
 
 impl Bases {
@@ -158,8 +165,12 @@ fn former_model(checkout: &Checkout, own: &Path) -> Option<PathBuf> {
     Some(root.join(former(&std::fs::read_to_string(own).ok()?, gone)?))
 }
 
-/// The nearest folder with a manifest of Cargo, or else the working directory.
+/// The folder of this program's sources, if `quorate` has started it. Otherwise the nearest folder with a manifest of
+/// Cargo, or else the working directory.
 fn crate_folder(session: &Session<'_>) -> PathBuf {
+    if let Some(folder) = Launch::received().and_then(|launch| launch.folder.clone()) {
+        return folder;
+    }
     let here = session.folder.canonicalize().unwrap_or_else(|_| session.folder.clone());
     here.ancestors().find(|folder| folder.join("Cargo.toml").is_file()).unwrap_or(&here).to_owned()
 }
@@ -218,7 +229,8 @@ fn of_library(
         return Err(format!("expected the name of a protocol; a fork in Rust must keep it, and this one has `{own}`"));
     }
     let has_library = program::subcommands().iter().any(|added| (added.describe)().get_name() == "fork");
-    let file = std::env::current_exe().ok().filter(|_| has_library).unwrap_or_else(|| "quorate".into());
+    let launcher = Launch::received().map(|launch| launch.command.clone());
+    let file = std::env::current_exe().ok().filter(|_| has_library).or(launcher).unwrap_or_else(|| "quorate".into());
     let interrupt = session.runner().interrupt();
     let library = Program::new(&file, interrupt)
         .map_err(|error| format!("the library is in `quorate`, from the PATH: {error}"))?;
@@ -245,29 +257,18 @@ fn of_library(
 
 /// The texts of the files with an extension in a folder and below it.
 fn sources(root: &Path, extension: &str) -> Texts {
-    let (mut texts, mut open) = (Texts::new(), vec![root.to_owned()]);
-    while let Some(folder) = open.pop() {
-        for member in folder.read_dir().into_iter().flatten().flatten() {
-            let path = member.path();
-            if member.file_type().is_ok_and(|kind| kind.is_dir()) {
-                // Cargo marks its output folder as a cache.
-                let is_output = path.join("CACHEDIR.TAG").exists() || member.file_name() == ".git";
-                open.extend((!is_output).then_some(path));
-            } else if path.extension().is_some_and(|it| it == extension) {
-                let name = path.strip_prefix(root).ok().and_then(Path::to_str).map(str::to_owned);
-                texts.extend(name.zip(std::fs::read_to_string(&path).ok()));
-            }
-        }
-    }
-    texts
+    let texts = sources_below(root, extension).into_iter().filter_map(|file| {
+        let name = file.strip_prefix(root).ok()?.to_str()?.to_owned();
+        Some((name, std::fs::read_to_string(&file).ok()?))
+    });
+    texts.collect()
 }
 
-/// The changes in the Rust files that both folders have, under any name. `own` is the working directory, or above it.
+/// The changes in the Rust files that both folders have, under any name.
 fn rust_edits(session: &Session<'_>, old: &Path, own: &Path) -> Edits {
     let old = sources(old, "rs");
     let all = sources(own, "rs");
     let new: Texts = all.clone().into_iter().filter(|(name, _)| old_text(name, &old, &all).is_some()).collect();
-    let here = session.folder.canonicalize().unwrap_or_default();
-    let folder = here.strip_prefix(own).map(|below| below.iter().map(|_| "..").collect()).unwrap_or_default();
+    let folder = relative(own, &session.folder);
     Edits { folder, hunks: hunks(&old, &new), texts: new, ..Edits::default() }
 }

@@ -104,7 +104,7 @@ pub(super) fn check(session: &Session<'_>, args: &CheckArgs, streams: &mut Strea
 }
 
 /// Prints an error of `check`. If it is a mistake in a file, each report has it too, in the place of an earlier run's.
-pub(super) fn fail(
+pub(in crate::cli) fn fail(
     session: &Session<'_>,
     args: &CheckArgs,
     named: &Named,

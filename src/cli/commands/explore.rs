@@ -165,7 +165,8 @@ fn offered<'c>(session: &Session<'c>) -> Offered<'c> {
 /// protocol that is loaded.
 fn read_command(catalogue: &[&dyn Entry], command: &str) -> Option<CheckRequest> {
     let parser = CheckArgs::augment_args(clap::Command::new("check"));
-    let matches = parser.try_get_matches_from(shlex::split(command)?.into_iter().skip(1)).ok()?;
+    let command = command.replacen(&program::load_of_program(), "", 1);
+    let matches = parser.try_get_matches_from(shlex::split(&command)?.into_iter().skip(1)).ok()?;
     let args = CheckArgs::from_arg_matches(&matches).ok()?;
 
     let target = args.targets.first()?;

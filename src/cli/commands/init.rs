@@ -35,7 +35,7 @@ pub(super) fn init(session: &Session<'_>, args: &InitArgs, streams: &mut Streams
         return Err(Error::Usage(message));
     }
     let mut text = manifest(session, entry)?;
-    if let Some(model) = entry.file() {
+    if let Some(model) = program::model_file(entry) {
         let path = toml_edit::Value::from(models::seen_from(session.workspace(), &file, model));
         text = text.replacen(&format!("protocol = \"{name}\""), &format!("protocol = {path}"), 1);
     }

@@ -19,24 +19,18 @@ mod simulate;
 mod trace;
 mod variants;
 
+#[cfg(feature = "cli")]
+pub(super) use self::check::fail;
 use crate::cli::args::{Cli, Command, ReportCommand};
 use crate::cli::loading::with_models;
 use crate::cli::models::Named;
 use crate::cli::stamps::Stamps;
-use crate::cli::watch::watch;
+use crate::cli::watch::{require_files, watch};
 use crate::cli::{Error, Session, Streams};
 use crate::exit::Exit;
 
 /// Runs a command. `command` is the whole command line, for reports.
-pub(super) fn run(
-    session: &Session<'_>,
-    mut cli: Cli,
-    command: String,
-    streams: &mut Streams<'_>,
-) -> Result<Exit, Error> {
-    if let Command::Check(args) = cli.command.get_or_insert_with(|| Command::Check(Box::default())) {
-        args.command.clone_from(&command);
-    }
+pub(super) fn run(session: &Session<'_>, cli: Cli, command: String, streams: &mut Streams<'_>) -> Result<Exit, Error> {
     match &cli.command {
         Some(Command::Check(args)) => {
             let once = |session: &Session<'_>, named: &Named, stamps: Option<&Stamps>, streams: &mut Streams<'_>| {
@@ -45,7 +39,11 @@ pub(super) fn run(
                 checked.unwrap_or_else(|error| check::fail(session, args, named, &error, streams))
             };
             let named = || Named::by(session, &cli);
-            if args.watch { watch(session, &named, streams, once) } else { Ok(once(session, &named(), None, streams)) }
+            if !args.watch {
+                return Ok(once(session, &named(), None, streams));
+            }
+            require_files(session, &named())?;
+            watch(session, &named, streams, once)
         }
         Some(Command::Explore(args)) => explore::explore(session, &|| Named::by(session, &cli), args, streams),
         Some(Command::Audit(args)) => audit::load_and_audit(session, &Named::by(session, &cli), args, streams),

@@ -23,6 +23,7 @@ pub use origin::Origin;
 use self::workflow::{OWN_FILE, Workflow};
 use super::Error;
 use crate::caveats::Kind;
+use crate::program;
 
 /// Cargo refuses these as the name of a package, or they would hide a crate that the code uses.
 const RESERVED: &str = "abstract alloc as async await become box break build const continue core crate deps do dyn else \
@@ -82,6 +83,30 @@ fn write_project(base: &Path, folder: &Path, files: &[(&str, &str)], workflow: &
     }
     let enter = crate::text::shell::command_line(["cd", &shown].into_iter());
     Ok(format!("{outside}{shown} written, {count} files\n  {enter}\n"))
+}
+
+/// The text of a `Cargo.toml`. `engine_level` is the `opt-level` of `quorate-core`, as TOML.
+fn manifest(name: &str, engine_level: &str, dependencies: &[String], origin: &Origin) -> String {
+    include_str!("templates/manifest.toml")
+        .replace("ENGINE_LEVEL", engine_level)
+        .replace("NAME", name)
+        .replace("DEPENDENCIES", &(dependencies.join("\n") + &origin.patches()))
+}
+
+/// The manifest of an empty crate in `lib.rs`, which has all dependencies of any fork, with a fork's profile.
+#[cfg(feature = "cli")]
+pub(crate) fn engine_manifest(origin: &Origin) -> String {
+    let dependencies =
+        [origin.dependency("quorate", ""), origin.dependency("quorate-stores", r#", features = ["python"]"#)];
+    manifest("quorate-engine", "2", &dependencies, origin) + "\n[lib]\npath = \"lib.rs\"\n"
+}
+
+/// The command that checks a new crate, in its folder. Only a program with the engine's libraries can build it itself.
+fn check_command() -> String {
+    match program::linked() {
+        Some(_) => format!("{} check", program::command_anywhere()),
+        None => "cargo run --release".to_owned(),
+    }
 }
 
 /// The files of a crate, before they are written.
@@ -164,14 +189,11 @@ impl NewCrate {
     /// # Errors
     /// If the folder is not empty, or a file cannot be written.
     pub fn write(mut self, base: &Path) -> Result<String, Error> {
-        let dependencies = self.dependencies.join("\n") + &self.origin.patches();
-        let manifest = include_str!("templates/manifest.toml")
-            .replace("ENGINE_LEVEL", self.engine_level)
-            .replace("NAME", &self.name);
-        self.files.insert("Cargo.toml".to_owned(), manifest.replace("DEPENDENCIES", &dependencies));
+        let manifest = manifest(&self.name, self.engine_level, &self.dependencies, &self.origin);
+        self.files.insert("Cargo.toml".to_owned(), manifest);
         let workflow = Workflow::of_crate(&self.name, self.origin.is_local());
         let files = Vec::from_iter(self.files.iter().map(|(file, text)| (file.as_str(), text.as_str())));
-        let mut advice = write_project(base, &self.folder, &files, &workflow)? + "  cargo run --release\n";
+        let mut advice = write_project(base, &self.folder, &files, &workflow)? + &format!("  {}\n", check_command());
         if self.origin.is_local() {
             advice +=
                 "note: the crate has quorate from a folder of this machine; for CI, name a git URL with `--quorate`\n";

@@ -2,7 +2,7 @@
 
 use std::path::{Path, PathBuf};
 
-use toml_edit::{DocumentMut, Value};
+use toml_edit::{DocumentMut, Item, Value};
 
 use super::workflow::{self, Workflow};
 use crate::project::Error;
@@ -60,12 +60,20 @@ impl Origin {
         }
     }
 
+    /// The folder of a package of quorate, if its source is one.
+    pub(crate) fn folder_of(&self, package: &str) -> Option<PathBuf> {
+        match &self.0 {
+            Source::Checkout(root) if package == "quorate" => Some(root.clone()),
+            Source::Checkout(root) => Some(root.join("models/stores")),
+            Source::Package(quorate) => Some(beside(quorate, package)),
+            Source::Git { .. } | Source::Registry => None,
+        }
+    }
+
     /// The line of `[dependencies]` for `quorate` or `quorate-stores`. `more` follows the source.
     pub(super) fn dependency(&self, package: &str, more: &str) -> String {
         let source = match &self.0 {
-            Source::Checkout(root) if package == "quorate" => by_path(root),
-            Source::Checkout(root) => by_path(&root.join("models/stores")),
-            Source::Package(quorate) => by_path(&beside(quorate, package)),
+            Source::Checkout(_) | Source::Package(_) => by_path(&self.folder_of(package).unwrap_or_default()),
             Source::Git { url, revision } => {
                 let revision = revision
                     .as_ref()
@@ -78,7 +86,7 @@ impl Origin {
     }
 
     /// What follows the dependencies: packages name one another by version, as if they were in a registry.
-    pub(super) fn patches(&self) -> String {
+    pub(crate) fn patches(&self) -> String {
         let Source::Package(_) = &self.0 else { return String::new() };
         let lines = PACKAGES.map(|package| self.dependency(package, ""));
         format!("\n\n[patch.crates-io]\n{}", lines.join("\n"))
@@ -122,9 +130,43 @@ impl Origin {
     }
 }
 
+/// Reading the manifests that have such lines.
+#[cfg(feature = "cli")]
+impl Origin {
+    /// The source in the line of `[dependencies]` for `quorate`, of the crate in `base`. `None` for a folder that lacks
+    /// quorate, and for another version in a registry.
+    pub(crate) fn of_dependency(line: &Item, base: &Path) -> Option<Self> {
+        let [path, url, revision, version] = ["path", "git", "rev", "version"].map(|key| line.get(key)?.as_str());
+        let source = match (path, url) {
+            (Some(path), _) => folder(&base.join(path))?,
+            (None, Some(url)) => Source::Git { url: url.to_owned(), revision: revision.map(str::to_owned) },
+            (None, None) if version?.strip_prefix('=')? == env!("CARGO_PKG_VERSION") => Source::Registry,
+            (None, None) => return None,
+        };
+        Some(Self(source))
+    }
+
+    /// Whether the line for `quorate` or `quorate-stores`, of the crate in `base`, takes that package from here.
+    pub(crate) fn provides(&self, package: &str, line: &Item, base: &Path) -> bool {
+        match (line.get("path").and_then(Item::as_str), self.folder_of(package)) {
+            (Some(path), Some(own)) => crate::project::trust::is_same_file(&base.join(path), &own),
+            _ => Self::of_dependency(line, base).as_ref() == Some(self),
+        }
+    }
+
+    /// Whether this is one commit of a repository, whose sources never change.
+    pub(crate) fn is_commit(&self) -> bool {
+        matches!(&self.0, Source::Git { revision: Some(revision), .. } if is_hash(revision))
+    }
+}
+
+fn is_hash(revision: &str) -> bool {
+    revision.bytes().all(|byte| byte.is_ascii_hexdigit())
+}
+
 /// Cargo's key for a revision: its `rev` finds commits and tags, but no branches. Only the repository knows which a name is.
 fn key_of(url: &str, revision: &str) -> &'static str {
-    if revision.bytes().all(|byte| byte.is_ascii_hexdigit()) {
+    if is_hash(revision) {
         return "rev";
     }
     let branch = format!("refs/heads/{revision}");
@@ -169,7 +211,7 @@ fn installed() -> Option<Source> {
 fn recorded(record: &str, program: &str) -> Option<Source> {
     let record: DocumentMut = record.parse().ok()?;
     let has_program =
-        |programs: &toml_edit::Item| programs.as_array().into_iter().flatten().any(|one| one.as_str() == Some(program));
+        |programs: &Item| programs.as_array().into_iter().flatten().any(|one| one.as_str() == Some(program));
     let (package, _) = record.get("v1")?.as_table()?.iter().find(|(_, programs)| has_program(programs))?;
     let (url, revision) =
         package.strip_prefix("quorate-models ")?.split_once("(git+")?.1.strip_suffix(')')?.split_once('#')?;

@@ -7,6 +7,7 @@ use std::sync::Arc;
 
 use parking_lot::Mutex;
 
+use crate::program::Launch;
 use crate::sort::Arrange;
 
 /// The most files that are read of one crate.
@@ -49,7 +50,14 @@ impl SourceFile {
 impl Crate {
     /// It has no files if they cannot be found.
     pub(super) fn named(name: &str) -> Arc<Self> {
-        let load = || Arc::new(Self::embedded(name).or_else(|| Self::on_disk(name)).unwrap_or_default());
+        let load = || {
+            Arc::new(
+                Self::embedded(name)
+                    .or_else(|| Self::without_package(name))
+                    .or_else(|| Self::on_disk(name))
+                    .unwrap_or_default(),
+            )
+        };
         Arc::clone(CRATES.lock().entry(name.to_owned()).or_insert_with(load))
     }
 
@@ -73,6 +81,20 @@ impl Crate {
             SourceFile::new(format!("{}/{path}", sources.folder), path.as_ref(), Cow::Borrowed(text))
         };
         Some(Self { files: (sources.files)().into_iter().map(file).collect(), package: None })
+    }
+
+    /// The file of `quorate explore model.rs`, with its modules.
+    fn without_package(name: &str) -> Option<Self> {
+        let launch = Launch::received().filter(|_| name == Launch::CRATE_OF_FILE)?;
+        let root = launch.files.first()?;
+        let folder = root.parent()?;
+
+        let files = launch.files.iter().filter_map(|file| {
+            let path = file.strip_prefix(folder).ok()?;
+            let in_crate = if file == root { Path::new("main.rs") } else { path };
+            Some(SourceFile::new(path.display().to_string(), in_crate, std::fs::read_to_string(file).ok()?.into()))
+        });
+        Some(Self { files: files.collect(), package: Some(folder.to_owned()) })
     }
 
     /// Looks in the packages above the working directory and above the program.

@@ -1,0 +1,84 @@
+//! Builds each program of a command once, and turns a failed build into the error of a model that does not load.
+
+use std::collections::BTreeMap;
+use std::path::{Path, PathBuf};
+
+use crate::cli::stamps::Stamps;
+use crate::cli::{Error, Session, Streams};
+use crate::compile::{BuildError, Code, Tools};
+use crate::program::Linked;
+use crate::project::files::relative;
+
+/// A program of the user that is ready to run.
+#[derive(Clone)]
+pub(super) struct Compiled {
+    pub(super) program: PathBuf,
+    pub(super) sources: Vec<PathBuf>,
+    pub(super) protocols: Vec<String>,
+}
+
+pub(super) struct Builder<'a> {
+    session: &'a Session<'a>,
+    linked: Linked,
+    /// With `--watch`, it receives the sources of each program.
+    stamps: Option<&'a Stamps>,
+    /// By the path of their code.
+    compiled: BTreeMap<PathBuf, Compiled>,
+}
+
+impl<'a> Builder<'a> {
+    pub(super) fn new(session: &'a Session<'a>, linked: Linked, stamps: Option<&'a Stamps>) -> Self {
+        Self { session, linked, stamps, compiled: BTreeMap::new() }
+    }
+
+    pub(super) fn tools<'s>(&'s self, streams: &'s mut Streams<'_>) -> Tools<'s> {
+        let Session { variables, interrupted, .. } = self.session;
+        Tools { linked: self.linked, variables, interrupted, log: streams.err }
+    }
+
+    pub(super) fn build(&mut self, code: &Code, streams: &mut Streams<'_>) -> Result<Compiled, Error> {
+        if let Some(compiled) = self.compiled.get(code.path()) {
+            return Ok(compiled.clone());
+        }
+
+        // Before the build, so that an edit during it counts, and so does the edit that repairs it.
+        self.follow(code.likely_sources());
+        let built = code.build(&mut self.tools(streams)).map_err(|error| self.not_loaded(code, &error))?;
+        let protocols = built.protocols(&self.session.folder).map_err(|error| self.not_loaded(code, &error))?;
+        self.follow(built.sources.clone());
+
+        let compiled = Compiled { program: built.program, sources: built.sources, protocols };
+        self.compiled.insert(code.path().to_owned(), compiled.clone());
+        Ok(compiled)
+    }
+
+    fn follow(&self, files: Vec<PathBuf>) {
+        if let Some(stamps) = self.stamps {
+            stamps.add(files);
+        }
+    }
+
+    fn not_loaded(&self, code: &Code, error: &BuildError) -> Error {
+        let mut place = None;
+        if let BuildError::Rejected(Some(first)) = error
+            && let Some((file, line)) = &first.place
+            // Cargo runs the compiler at the root of the workspace.
+            && let Some(file) = code.folder().ancestors().map(|folder| folder.join(file)).find(|it| it.is_file())
+        {
+            place = Some((shown(self.session, &file), *line));
+            self.follow(vec![file]);
+        }
+
+        let model = match code {
+            Code::Crate(package) => shown(self.session, &package.folder.join("Cargo.toml")),
+            Code::File(file) => shown(self.session, file),
+        };
+        Error::NotLoaded { model, reason: error.to_string().trim_end().to_owned(), place, is_cut: false }
+    }
+}
+
+/// An absolute path as the user would write it in the working directory.
+pub(super) fn shown(session: &Session<'_>, path: &Path) -> String {
+    let text = relative(path, &session.folder).display().to_string();
+    if text.is_empty() || text.starts_with('-') { format!("./{text}") } else { text }
+}

@@ -1,0 +1,165 @@
+//! Whose code is a command about? If it is the user's Rust, this builds it, and runs the command in that program.
+//!
+//! A fork of Raft has the spec `specs/raft.toml`, which says `protocol = "raft"`. The library has a protocol of that
+//! name too, and would pass the spec whatever the user has changed. In the folder of that fork:
+//!
+//! | command | runs in |
+//! |---|---|
+//! | `quorate check`, `quorate check raft`, `quorate replay raft.q1` | the fork |
+//! | `quorate check paxos`, `quorate check seats.py`, `quorate fork zab` | this program |
+//! | `quorate check ../lock.rs` | a program with only that file |
+//!
+//! Only the command with the protocol library does this. A user's program runs every command itself.
+//!
+//! | file | contains |
+//! |---|---|
+//! | `route` | the rules that choose the program for each target |
+//! | `builder` | building each program once, and the errors of that |
+//! | `words` | edits of the command line for that program |
+//! | `base` | an earlier version of the user's code, for `--against` |
+//! | `child` | starting the program |
+
+mod base;
+mod builder;
+mod child;
+mod route;
+mod words;
+
+use std::ffi::OsString;
+
+use self::builder::Builder;
+use self::child::Handover;
+pub(super) use self::child::keep_in_this_program;
+use self::route::{Part, Router};
+use self::words::Words;
+use super::args::{CheckArgs, Cli, Command};
+use super::commands::fail;
+use super::models::Named;
+use super::stamps::Stamps;
+use super::watch::watch;
+use super::{Error, Session, Streams};
+use crate::exit::Exit;
+use crate::program::{self, Launch, Linked};
+
+/// One command, before it is known which program runs it.
+#[derive(Clone, Copy)]
+struct Request<'a> {
+    cli: &'a Cli,
+    words: &'a Words,
+    linked: Linked,
+}
+
+/// Runs a command that is about the user's Rust. `None` if this program is to run it. `args` begin with its name.
+pub(super) fn run_elsewhere(
+    session: &Session<'_>,
+    cli: &Cli,
+    args: &[OsString],
+    streams: &mut Streams<'_>,
+) -> Option<Exit> {
+    let linked = program::linked().filter(|_| Launch::received().is_none())?;
+    let request = Request { cli, words: &Words::new(&args[1..]), linked };
+
+    // An edit can give a crate the protocol that the command names, so each round of a watch chooses again.
+    if request.check_args().is_some_and(|check| check.watch) && route::may_be_about_rust(session, cli) {
+        return Some(request.watch(session, streams).unwrap_or_else(|error| streams.error(&error)));
+    }
+
+    let mut builder = Builder::new(session, linked, None);
+    let parts = Router::new(session, request.words, &mut builder, streams).parts(cli);
+    if parts.as_ref().is_ok_and(|parts| parts.iter().all(|part| part.code.is_none())) {
+        return None;
+    }
+
+    let handovers = parts.and_then(|parts| request.prepare(session, &parts, &mut builder, streams));
+    let ended = handovers.and_then(|handovers| match <[Handover; 1]>::try_from(handovers) {
+        Ok([only]) => only.replace_this_process(session),
+        Err(several) => child::run_in_turn(session, &several, streams),
+    });
+    Some(ended.unwrap_or_else(|error| request.fail(session, &error, streams)))
+}
+
+impl Request<'_> {
+    fn check_args(&self) -> Option<&CheckArgs> {
+        match &self.cli.command {
+            Some(Command::Check(args)) => Some(args),
+            _ => None,
+        }
+    }
+
+    /// Builds and checks again whenever a source file or a spec is saved.
+    fn watch(self, session: &Session<'_>, streams: &mut Streams<'_>) -> Result<Exit, Error> {
+        let once = Request { words: &self.words.without_watch(), ..self };
+        watch(session, &|| Named::by(session, self.cli), streams, |round, _, stamps, streams| {
+            once.run_round(round, stamps, streams).unwrap_or_else(|error| once.fail(round, &error, streams))
+        })
+    }
+
+    /// Runs the command in child processes. `stamps` receives the source files.
+    fn run_round(
+        self,
+        session: &Session<'_>,
+        stamps: Option<&Stamps>,
+        streams: &mut Streams<'_>,
+    ) -> Result<Exit, Error> {
+        let mut builder = Builder::new(session, self.linked, stamps);
+        let parts = Router::new(session, self.words, &mut builder, streams).parts(self.cli)?;
+        let handovers = self.prepare(session, &parts, &mut builder, streams)?;
+        child::run_in_turn(session, &handovers, streams)
+    }
+
+    /// Builds the program of each part, and writes its command line.
+    fn prepare(
+        self,
+        session: &Session<'_>,
+        parts: &[Part],
+        builder: &mut Builder<'_>,
+        streams: &mut Streams<'_>,
+    ) -> Result<Vec<Handover>, Error> {
+        if parts.len() > 1 && !self.can_run_in_turn(session) {
+            let commands = parts.iter().map(|part| format!("\n  {}", self.words.with_targets(&part.targets).command()));
+            return Err(Error::Usage(format!(
+                "these targets are in {} programs, which cannot share one report or page; run a command for each:{}",
+                parts.len(),
+                commands.collect::<String>()
+            )));
+        }
+
+        let mut handovers = Vec::new();
+        for part in parts {
+            let keeps_targets = parts.len() == 1 && !part.is_renamed;
+            let mut words = if keeps_targets { self.words.clone() } else { self.words.with_targets(&part.targets) };
+            let Some(code) = &part.code else {
+                handovers.push(Handover::to_this_program(words)?);
+                continue;
+            };
+
+            let compiled = builder.build(code, streams)?;
+            if let Some(check) = self.check_args() {
+                words = base::with_built_base(session, code, &check.followup.against, words, builder, streams)?;
+            }
+            handovers.push(Handover::to_code(session, self.cli, code, &compiled, &words)?);
+        }
+        Ok(handovers)
+    }
+
+    /// Whether several programs can run the command one after the other: it ends, and it only prints text.
+    fn can_run_in_turn(self, session: &Session<'_>) -> bool {
+        let Some(check) = self.check_args() else { return matches!(self.cli.command, Some(Command::Replay(_))) };
+
+        let settings = check.selection().variables(session.variables.clone()).settings(session.workspace());
+        let writes_reports =
+            settings.is_ok_and(|(it, _)| it.artifacts.is_some() || it.outputs.is_some_and(|all| !all.is_empty()));
+        !writes_reports && check.report.stats.is_empty() && check.share.partition.is_none()
+    }
+
+    /// Prints an error. For `check`, the reports of CI get it too.
+    fn fail(self, session: &Session<'_>, error: &Error, streams: &mut Streams<'_>) -> Exit {
+        if session.is_interrupted() {
+            return Exit::Interrupted;
+        }
+        match self.check_args() {
+            Some(check) => fail(session, check, &Named::by(session, self.cli), error, streams),
+            None => streams.error(error),
+        }
+    }
+}

@@ -1,0 +1,118 @@
+//! Builds a program with the compiler alone, unless the cache has it for the same inputs.
+
+use std::path::{Path, PathBuf};
+use std::process::Command;
+use std::time::SystemTime;
+
+use serde::{Deserialize, Serialize};
+
+use super::cache::{BuildFolder, MODELS, time_of_command};
+use super::engine::{Engine, assignment};
+use super::error::BuildError;
+use super::inputs::Inputs;
+use super::recipe::Recipe;
+use super::tools::Tools;
+use crate::text::style::{FAINT, paint};
+use crate::text::visible::visible;
+
+/// The options of every call: messages as JSON, and no work that a model does not need.
+const OPTIONS: [&str; 6] = [
+    "--error-format=json",
+    "--json=diagnostic-rendered-ansi",
+    "--emit=link,dep-info",
+    "-Clto=off",
+    "-Cembed-bitcode=no",
+    "-Cstrip=debuginfo",
+];
+
+/// A compiled program of the user.
+#[derive(Clone)]
+pub(crate) struct Built {
+    pub(crate) program: PathBuf,
+    /// The files that it was compiled from.
+    pub(crate) sources: Vec<PathBuf>,
+}
+
+#[derive(Serialize, Deserialize)]
+struct ModelRecord {
+    time_of_command: Option<SystemTime>,
+    /// The recipe and the user's flags. The text is only compared.
+    settings: String,
+    inputs: Inputs,
+}
+
+/// Builds the code in `folder`. Builds with one `key` replace each other, and reuse what an edit has not changed.
+pub(super) fn build(recipe: &Recipe, folder: &Path, key: &str, tools: &mut Tools<'_>) -> Result<Built, BuildError> {
+    let cache = BuildFolder::lock(MODELS, key, tools)?;
+    let program = cache.path.join("program").with_extension(std::env::consts::EXE_EXTENSION);
+    let settings = format!("{recipe:?} {:?}", tools.variable("RUSTFLAGS"));
+
+    let current = cache.record::<ModelRecord>().filter(|record| {
+        record.time_of_command == time_of_command()
+            && record.settings == settings
+            && record.inputs.are_unchanged(folder, tools.variables)
+            && program.is_file()
+    });
+    let record = match current {
+        Some(record) => record,
+        None => {
+            let inputs = compile(recipe, folder, &cache, &program, tools)?;
+            let record = ModelRecord { time_of_command: time_of_command(), settings, inputs };
+            cache.end_build(&record)?;
+            record
+        }
+    };
+
+    Ok(Built { program, sources: record.inputs.files().map(|file| folder.join(file)).collect() })
+}
+
+/// Compiles the crate's library, if it has one, and then `program`. Returns what the compiler has read.
+fn compile(
+    recipe: &Recipe,
+    folder: &Path,
+    cache: &BuildFolder,
+    program: &Path,
+    tools: &mut Tools<'_>,
+) -> Result<Inputs, BuildError> {
+    let engine = Engine::find(recipe.origin.as_ref(), folder, tools)?;
+    let started = cache.begin_build()?;
+    let name = &recipe.crate_name;
+    let out = cache.path.join("out");
+    let _ = writeln!(tools.log, "{}", paint(FAINT, &format!("compiling {}", visible(&recipe.title))));
+
+    let mut calls = Vec::new();
+    let mut for_main = call(recipe, &engine, folder, &out, tools);
+    if let Some(root) = &recipe.library {
+        let mut for_library = call(recipe, &engine, folder, &out, tools);
+        // Both crates have one name, so their symbols need another difference.
+        for_library.args(["--crate-type=lib", "-Cmetadata=lib"]).arg(root);
+        calls.push(for_library);
+        for_main.arg("--extern").arg(assignment(name, &out.join(format!("lib{name}.rlib"))));
+    }
+    for_main.arg("--").arg(&recipe.main);
+    calls.push(for_main);
+
+    let mut inputs = Inputs::default();
+    let list = out.join(name).with_extension("d");
+    for rustc in calls {
+        tools.run(rustc)?;
+        inputs.add(&std::fs::read_to_string(&list).map_err(BuildError::at(&list))?, folder, started, tools.variables);
+    }
+
+    // Another command may start the program at any time, and must not find half of it.
+    let linked = out.join(name).with_extension(std::env::consts::EXE_EXTENSION);
+    std::fs::rename(linked, program).map_err(BuildError::at(program))?;
+    Ok(inputs)
+}
+
+/// A call of the compiler that writes into `out`. It still lacks its source file.
+fn call(recipe: &Recipe, engine: &Engine, folder: &Path, out: &Path, tools: &Tools<'_>) -> Command {
+    let mut rustc = tools.rustc(folder);
+    rustc.args(OPTIONS).args(&recipe.options).args(["--crate-name", &recipe.crate_name]);
+    rustc.arg("--out-dir").arg(out).arg(assignment("-Cincremental", &out.with_file_name("incremental")));
+    engine.offer(&recipe.dependencies, &mut rustc);
+
+    rustc.args(tools.variable("RUSTFLAGS").unwrap_or_default().split_whitespace());
+    rustc.envs(recipe.variables.iter().cloned()).env("CARGO_MANIFEST_DIR", folder);
+    rustc
+}

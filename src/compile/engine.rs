@@ -1,0 +1,135 @@
+//! The compiled libraries that a model is linked with: those of the installation, or else a build in the user's cache.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::ffi::OsString;
+use std::path::{Path, PathBuf};
+use std::process::Command;
+use std::time::SystemTime;
+
+use serde::{Deserialize, Serialize};
+
+use super::cache::{BuildFolder, ENGINES, time_of_command};
+use super::error::BuildError;
+use super::tools::{Artifact, Tools};
+use crate::program::Linked;
+use crate::project::Origin;
+use crate::project::scaffold::engine_manifest;
+
+/// The crates that a model can use without cargo.
+pub(super) const LIBRARIES: [&str; 4] = ["quorate", "quorate_stores", "serde", "stateright"];
+
+/// One build of the [`LIBRARIES`].
+#[derive(Default, Serialize, Deserialize)]
+pub(super) struct Engine {
+    /// The `.rlib` of each, by the name of its crate.
+    libraries: BTreeMap<String, PathBuf>,
+    /// Where their own dependencies are.
+    folders: BTreeSet<PathBuf>,
+}
+
+#[derive(Serialize, Deserialize)]
+struct EngineRecord {
+    time_of_command: Option<SystemTime>,
+    engine: Engine,
+}
+
+impl Engine {
+    /// The engine for the code in `folder`. `origin` is `None` for the sources of the running command.
+    pub(super) fn find(origin: Option<&Origin>, folder: &Path, tools: &mut Tools<'_>) -> Result<Self, BuildError> {
+        let compiler = tools.compiler_version(folder)?;
+
+        let installed = Self::of_installation(tools.linked);
+        if origin.is_none() && installed.is_readable(tools.rustc(folder)) {
+            return Ok(installed);
+        }
+
+        let origin = origin.cloned().or_else(|| Origin::find(None, folder).ok());
+        let origin = origin.ok_or_else(|| BuildError::NoSources(env!("CARGO_MANIFEST_DIR").into()))?;
+        let cache = BuildFolder::lock(ENGINES, &(compiler + &engine_manifest(&origin)), tools)?;
+        if let Some(record) = cache.record::<EngineRecord>()
+            && record.time_of_command == time_of_command()
+            && record.engine.is_readable(tools.rustc(folder))
+        {
+            return Ok(record.engine);
+        }
+
+        cache.begin_build()?;
+        let engine = Self::build(&origin, &cache, folder, tools)?;
+        let record = EngineRecord { time_of_command: time_of_command(), engine };
+        cache.end_build(&record)?;
+        Ok(record.engine)
+    }
+
+    /// Lets a call of the compiler use these of the [`LIBRARIES`].
+    pub(super) fn offer(&self, names: &[&str], rustc: &mut Command) {
+        for (name, file) in self.libraries.iter().filter(|(name, _)| names.contains(&name.as_str())) {
+            rustc.arg("--extern").arg(assignment(name, file));
+        }
+        for folder in &self.folders {
+            rustc.arg("-L").arg(assignment("dependency", folder));
+        }
+    }
+
+    fn of_installation(linked: Linked) -> Self {
+        Self {
+            libraries: linked.libraries.iter().map(|&(name, file)| (name.to_owned(), file.into())).collect(),
+            folders: linked.folders.iter().map(PathBuf::from).collect(),
+        }
+    }
+
+    /// Whether the compiler accepts a crate that only names the libraries. It refuses if a file is gone, is from
+    /// another compiler, or was compiled against another build of a dependency. So no list of such causes is needed.
+    fn is_readable(&self, mut rustc: Command) -> bool {
+        let Ok(scratch) = tempfile::tempdir() else { return false };
+        let probe = scratch.path().join("probe.rs");
+        let source = LIBRARIES.map(|name| format!("use {name} as _;\n")).concat();
+
+        self.offer(&LIBRARIES, &mut rustc);
+        rustc.args(["--edition=2024", "--crate-type=lib", "--emit=metadata", "--out-dir"]).arg(scratch.path());
+        std::fs::write(&probe, source).and_then(|()| rustc.arg(&probe).output()).is_ok_and(|it| it.status.success())
+    }
+
+    /// Lets cargo build an empty crate that depends on the libraries, with the toolchain of `folder`.
+    fn build(origin: &Origin, cache: &BuildFolder, folder: &Path, tools: &mut Tools<'_>) -> Result<Self, BuildError> {
+        tools.note(&format!(
+            "compiling quorate's engine into {}\n  that takes some minutes, once: all your models share it",
+            cache.path.display()
+        ));
+
+        cache.write("Cargo.toml", engine_manifest(origin))?;
+        cache.write("lib.rs", "")?;
+        // These versions are tested, and the installation has downloaded them.
+        if let Some(versions) =
+            origin.folder_of("quorate").and_then(|sources| std::fs::read(sources.join("Cargo.lock")).ok())
+        {
+            cache.write("Cargo.lock", versions)?;
+        }
+
+        let mut cargo = tools.cargo_build(folder);
+        cargo.arg("--manifest-path").arg(cache.path.join("Cargo.toml"));
+        cargo.arg("--target-dir").arg(cache.path.join("target"));
+        match tools.run(cargo) {
+            Ok(artifacts) => Ok(Self::of_artifacts(artifacts)),
+            Err(BuildError::Rejected(_)) => Err(BuildError::NoEngine(cache.path.clone())),
+            Err(other) => Err(other),
+        }
+    }
+
+    fn of_artifacts(artifacts: Vec<Artifact>) -> Self {
+        let mut engine = Self::default();
+        for Artifact { target, filenames, .. } in artifacts {
+            engine.folders.extend(filenames.iter().filter_map(|file| Some(file.parent()?.to_owned())));
+
+            let library = filenames.into_iter().find(|file| file.extension().is_some_and(|it| it == "rlib"));
+            engine.libraries.extend(library.map(|file| (target.name, file)));
+        }
+        engine
+    }
+}
+
+/// The argument `KEY=PATH`.
+pub(super) fn assignment(key: &str, path: &Path) -> OsString {
+    let mut argument = OsString::from(format!("{key}="));
+    argument.push(path);
+    argument
+}

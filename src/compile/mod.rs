@@ -1,0 +1,44 @@
+//! How does a user's Rust become a program, without compiling quorate again?
+//!
+//! Take a crate from `quorate fork --short raft`. Cargo would first compile its dependency `quorate`, for minutes. But
+//! the installation of the command has compiled the same sources, and has left the libraries in the clone. They are the
+//! *engine*. So one call of the compiler is enough, and takes seconds:
+//!
+//! ```text
+//! rustc src/main.rs -C opt-level=1 -C overflow-checks=on --extern quorate=CLONE/target/release/deps/libquorate-1f0c.rlib
+//! ```
+//!
+//! The result is the `main` that `cargo run --release` would start, and the crate needs no change.
+//!
+//! 1. A crate is *plain* if its manifest has nothing that such a call would ignore. So is a single file. Every other
+//!    crate goes through cargo.
+//! 2. If the compiler cannot read the installation's engine, cargo builds one into the user's cache, for all models.
+//! 3. A program is compiled again only if a file that the compiler has read for it has other contents.
+//!
+//! | file | contains |
+//! |---|---|
+//! | `code` | a crate or a file, and the program that it becomes |
+//! | `package` | which crates have protocols, and which of their binaries may be run |
+//! | `outline` | what a source file declares |
+//! | `recipe` | rule 1: the settings for the compiler, from a manifest |
+//! | `engine` | rule 2 |
+//! | `direct`, `inputs` | the calls of the compiler; rule 3 |
+//! | `cargo` | builds through cargo |
+//! | `tools`, `cache`, `error` | running the compiler and cargo; the folders of builds; what can go wrong |
+
+mod cache;
+mod cargo;
+mod code;
+mod direct;
+mod engine;
+mod error;
+mod inputs;
+mod outline;
+mod package;
+mod recipe;
+mod tools;
+
+pub(crate) use self::code::Code;
+pub(crate) use self::error::BuildError;
+pub(crate) use self::package::Package;
+pub(crate) use self::tools::Tools;

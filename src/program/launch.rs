@@ -1,0 +1,92 @@
+//! What a user's program knows about the command `quorate`, which has compiled and started it.
+//!
+//! `quorate check lock.rs` runs a program whose only protocol is called `lock`. That program must take the word `lock.rs`
+//! for this protocol, and print it in the commands that it suggests: `quorate check lock` would not find it again.
+
+use std::path::PathBuf;
+use std::sync::OnceLock;
+
+use serde::{Deserialize, Serialize};
+
+/// The libraries that a program was compiled against, from `linked_crates!`.
+#[doc(hidden)]
+#[derive(Clone, Copy, Debug)]
+pub struct Linked {
+    /// Each direct dependency, with the path of its `.rlib`.
+    pub libraries: &'static [(&'static str, &'static str)],
+    /// The folders with their own dependencies.
+    pub folders: &'static [&'static str],
+}
+
+/// The message from the command to the program that it starts.
+#[derive(Debug, Serialize, Deserialize)]
+pub(crate) struct Launch {
+    /// The executable that the message is for. Its children inherit the variable, and some of them are other programs.
+    pub(crate) program: PathBuf,
+    /// The executable of the command, which has the protocol library.
+    pub(crate) command: PathBuf,
+    /// The folder of the user's crate or file. `None` if the command has started itself.
+    pub(crate) folder: Option<PathBuf>,
+    /// The user's file if it has no crate, and then its modules.
+    pub(crate) files: Vec<PathBuf>,
+    pub(crate) naming: Naming,
+}
+
+/// How a command line reaches the user's code from the working directory.
+#[derive(Debug, Serialize, Deserialize)]
+pub(crate) enum Naming {
+    /// It needs no word for that, because the working directory is in the crate.
+    Implicit,
+    /// By `--load` with this path.
+    Loaded(String),
+    /// By the path of a file, in the place of its only protocol.
+    Target {
+        path: String,
+        /// The ways in which the command line and the specs write that path.
+        spellings: Vec<String>,
+    },
+}
+
+impl Launch {
+    /// The variable with the message, as JSON. Earlier releases warn about unknown names that begin with `QUORATE_`.
+    pub(crate) const VARIABLE: &str = "LAUNCHED_BY_QUORATE";
+
+    /// The name under which a single file is compiled. The name of the file itself need not be an identifier.
+    pub(crate) const CRATE_OF_FILE: &str = "model";
+
+    /// The message to this program. `None` if it was started in another way.
+    pub(crate) fn received() -> Option<&'static Self> {
+        static RECEIVED: OnceLock<Option<Launch>> = OnceLock::new();
+        RECEIVED.get_or_init(Self::read).as_ref()
+    }
+
+    fn read() -> Option<Self> {
+        let launch: Self = serde_json::from_str(&std::env::var(Self::VARIABLE).ok()?).ok()?;
+        let this_program = std::env::current_exe().ok()?.canonicalize().ok()?;
+        (launch.program.canonicalize().ok()? == this_program).then_some(launch)
+    }
+}
+
+/// The path that each command must give to `--load`, to reach this program.
+pub(crate) fn loaded_path() -> Option<&'static str> {
+    match &Launch::received()?.naming {
+        Naming::Loaded(path) => Some(path),
+        Naming::Implicit | Naming::Target { .. } => None,
+    }
+}
+
+/// The file in Rust that stands for the only compiled protocol of this program.
+pub(crate) fn target_file() -> Option<&'static str> {
+    match &Launch::received()?.naming {
+        Naming::Target { path, .. } => Some(path),
+        Naming::Implicit | Naming::Loaded(_) => None,
+    }
+}
+
+/// Whether a word of the command line or of a spec names the [`target_file`].
+pub(crate) fn is_target_file(word: &str) -> bool {
+    Launch::received().is_some_and(|launch| match &launch.naming {
+        Naming::Target { path, spellings } => path == word || spellings.iter().any(|spelling| spelling == word),
+        Naming::Implicit | Naming::Loaded(_) => false,
+    })
+}
