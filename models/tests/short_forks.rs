@@ -192,8 +192,7 @@ fn each_file_is_short_and_its_commands_do_what_it_says() {
         assert!(source.lines().nth(2).unwrap().starts_with("//! Why it works."));
         assert!(entry.deviations().len() <= deviations_max);
         assert_eq!(source.contains("quorate_stores"), forks.read("Cargo.toml").contains("quorate-stores"));
-        let commands =
-            Vec::from_iter(source.lines().filter_map(|line| line.strip_prefix("//! quorate")));
+        let commands = Vec::from_iter(source.lines().filter_map(|line| line.strip_prefix("//! quorate")));
         assert!(!commands.is_empty());
         for command in commands.into_iter().map(|command| command.replace('\'', "")) {
             if let Some((command, property)) = command.split_once("# violates ") {

@@ -78,6 +78,7 @@ fn compile(
     let started = cache.begin_build()?;
     let name = &recipe.crate_name;
     let out = cache.path.join("out");
+    std::fs::create_dir_all(&out).map_err(BuildError::at(&out))?;
     let _ = writeln!(tools.log, "{}", paint(FAINT, &format!("compiling {}", visible(&recipe.title))));
 
     let mut calls = Vec::new();

@@ -7,7 +7,7 @@ use std::path::{Path, PathBuf};
 #[derive(Debug, thiserror::Error)]
 pub(crate) enum BuildError {
     /// The compiler has printed its errors already.
-    #[error("it does not compile{}", .0.iter().map(|first| format!(": {}", first.message)).collect::<String>())]
+    #[error("the model does not compile{}", .0.iter().map(|first| format!(": {}", first.message)).collect::<String>())]
     Rejected(Option<CompileError>),
     #[error(
         "a model in Rust needs `{tool}`, which does not run: {reason}\n  \
@@ -30,7 +30,10 @@ pub(crate) enum BuildError {
          for a protocol that is declared in another way, add the line `quorate::main!(MyProtocol);`"
     )]
     NoModel,
-    #[error("no binary of this crate has `quorate::main!`, or calls `quorate::cli`")]
+    #[error(
+        "quorate runs a binary only if its main file has `quorate::main!`, or calls `quorate::cli`\n  \
+         to run another one, write `cargo run --release --` in the place of `quorate`"
+    )]
     NoBinary,
     #[error(
         "its `main` does not pass the command line on to quorate: `list --output json` prints no protocols\n{errors}"

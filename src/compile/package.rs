@@ -9,12 +9,14 @@ use toml_edit::{DocumentMut, Item};
 
 use super::outline::Outline;
 use crate::project::files::sources_below;
+use crate::project::find;
 use crate::text::shell::shell_word;
 
 pub(super) const MANIFEST: &str = "Cargo.toml";
 pub(super) const MAIN: &str = "src/main.rs";
+pub(super) const LIBRARY_ROOT: &str = "src/lib.rs";
 /// The package of the protocol library. Its binary is the running command.
-const LIBRARY: &str = "quorate-models";
+const OWN_PACKAGE: &str = "quorate-models";
 
 /// A crate that depends on quorate.
 #[derive(Clone)]
@@ -49,7 +51,7 @@ impl Package {
         let has_dependency =
             ["dependencies", "dev-dependencies"].iter().any(|it| package.get(&[it, "quorate"]).is_some());
         let counts = has_dependency || package.manifest.is_none() || package.has_main_of_checker();
-        (counts && package.name() != LIBRARY).then_some(package)
+        (counts && package.name() != OWN_PACKAGE).then_some(package)
     }
 
     /// The name of the package. It is empty if the manifest has none.
@@ -63,7 +65,10 @@ impl Package {
         let asks_for_commands =
             features.into_iter().flatten().any(|it| matches!(it.as_str(), Some("commands" | "cli")));
         let has_other_main = Outline::of_file(&self.folder.join(MAIN)).is_some_and(|main| main.has_main());
-        self.checker().is_some() || asks_for_commands && !has_other_main && self.folder.join(MAIN).is_file()
+        let is_library = self.folder.join(LIBRARY_ROOT).is_file() && !self.folder.join(MAIN).exists();
+        let is_fork = self.folder.join(find::ORIGINAL).is_file();
+
+        self.checker().is_some() || !is_library && (is_fork || asks_for_commands && !has_other_main)
     }
 
     /// The binary that starts quorate's command line. Of several, it is the one that `cargo run` starts, or the first.

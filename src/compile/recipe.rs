@@ -10,7 +10,7 @@ use toml_edit::{DocumentMut, Item};
 use super::engine::LIBRARIES;
 use super::error::BuildError;
 use super::outline::Outline;
-use super::package::{MAIN, Package};
+use super::package::{LIBRARY_ROOT, MAIN, Package};
 use crate::program::Launch;
 use crate::project::Origin;
 
@@ -23,7 +23,6 @@ const PROFILE_KEYS: [&str; 7] =
 const DEPENDENCY_KEYS: [&str; 6] = ["path", "git", "rev", "version", "features", "default-features"];
 /// The features of its libraries that each engine has.
 const FEATURES: [&str; 8] = ["cli", "commands", "explorer", "histories", "python", "derive", "alloc", "std"];
-const LIBRARY_ROOT: &str = "src/lib.rs";
 /// The variable that makes `protocol!` add a `main` for the type that it names.
 const MAIN_FOR: &str = "QUORATE_MAIN_FOR";
 

@@ -2,7 +2,7 @@
 //!
 //! A block marked `console` has commands after `$`, each with its output. A line `…` stands for lines that are left
 //! out: as many lines as are before it and after it are shown. `quorate` has the protocols of the library, and `cargo
-//! run --` is the program of `examples/counter`. With `--release` it is the short fork of Paxos.
+//! run --` is the program of `examples/counter`. In `rust.md`, `quorate check paxos` is in the short fork of Paxos.
 //! `QUORATE_BLESS=1 cargo test --release --test suite manual` writes the outputs.
 
 use std::cell::RefCell;
@@ -79,7 +79,9 @@ impl Place {
                 }
             }
         }
-        std::fs::create_dir_all(folder.join("paxos")).unwrap();
+        if stem == "rust" {
+            std::fs::create_dir_all(folder.join("paxos")).unwrap();
+        }
         for file in python_examples() {
             std::fs::copy(&file, folder.join(file.file_name().unwrap())).unwrap();
         }
@@ -90,10 +92,11 @@ impl Place {
     fn run(&self, command: &str) -> String {
         let words = words(command);
         let words: Vec<&str> = words.iter().map(String::as_str).collect();
+        let fork = self.0.join("paxos");
         let (catalogue, folder, args): (&[&dyn Entry], _, _) = match &words[..] {
+            ["quorate", "check", "paxos", ..] if fork.is_dir() => (SHORT_PAXOS, fork, &words[1..]),
             ["quorate", args @ ..] => (CATALOGUE, self.0.clone(), args),
             ["cargo", "run", "--", args @ ..] => (counter::CATALOGUE, self.0.join("examples/counter"), args),
-            ["cargo", "run", "--release", "--", args @ ..] => (SHORT_PAXOS, self.0.join("paxos"), args),
             _ => panic!("no program for `{command}`"),
         };
         let printed = Shared::default();
@@ -183,10 +186,7 @@ fn run_block(place: &Place, block: &str) -> String {
     for example in format!("\n{block}").split("\n$ ").skip(1) {
         let (command, now) = example.split_once('\n').unwrap_or((example, ""));
         // Only a process of its own knows the name of the program.
-        let of_cargo = command
-            .strip_prefix("cargo run --")
-            .map(|rest| rest.strip_prefix("release").map_or("counter", |_| "paxos"));
-        let program = of_cargo.unwrap_or("quorate");
+        let program = if command.starts_with("cargo run") { "counter" } else { "quorate" };
         let printed = place.run(command).replace("open:  quorate ", &format!("open:  {program} "));
         after += &format!("$ {command}\n{}", shown(&printed, now));
     }
@@ -267,7 +267,8 @@ fn rust_in_the_manual_is_from_the_example() {
     ];
     let plain = |text: &str| text.lines().map(str::trim).collect::<Vec<_>>().join("\n");
     let sources = files.map(|file| plain(&read(&Path::new("examples/counter/src").join(file))));
-    for page in pages() {
+    // The test `own_rust` compiles the model of that page itself.
+    for page in pages().into_iter().filter(|page| !page.ends_with("start.md")) {
         let text = read(&page);
         for block in blocks(&text, "rust") {
             let code = plain(&text[block]);

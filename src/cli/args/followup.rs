@@ -13,8 +13,8 @@ pub(crate) struct FollowupArgs {
     /// Compare with an earlier version: a git revision, an older model or executable, or `library`
     ///
     /// Prints which verdicts have changed, the changed line, and the first step of a new counterexample at which the base
-    /// behaves differently. A model in a file can have a revision as its base. A protocol in Rust needs an earlier build of
-    /// this program; name the revision of that build too, to get the line. For a fork, `library` is the protocol that it
+    /// behaves differently. `quorate` builds the base itself. A crate that cargo builds or runs needs an earlier build of
+    /// its program; name the revision of that build too, to get the line. For a fork, `library` is the protocol that it
     /// was copied from, and `library:NAME` gives its name.
     ///
     /// The details and limits are in docs/cli-and-formats.md#comparing-two-versions.

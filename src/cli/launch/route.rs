@@ -90,13 +90,19 @@ impl<'r, 'b, 'w> Router<'r, 'b, 'w> {
 
         let targets = targets(cli.command.as_ref());
         match &targets.scope {
-            _ if is_about_catalogue(cli) => self.add_crate_here()?,
+            _ if is_about_catalogue(cli) => {
+                self.add_crate_here()?;
+                if self.parts.iter().any(|part| part.code.is_some()) {
+                    self.streams
+                        .note("this command has the protocols of your crate; outside of it, it has the library");
+                }
+            }
             Scope::Nothing => {}
             Scope::Words => targets.words.iter().try_for_each(|word| self.add_word(word))?,
             Scope::Runs(runs) => {
-let loadable = self.loadable(cli);
-runs.iter().try_for_each(|run| self.add_run(run, &Scope::Runs(vec![run]), &loadable))?;
-}
+                let loadable = self.loadable(cli);
+                runs.iter().try_for_each(|run| self.add_run(run, &Scope::Runs(vec![run]), &loadable))?;
+            }
             Scope::Shares(files) => self.add_run(&files[0].to_string_lossy(), &targets.scope, &self.loadable(cli))?,
             Scope::Project { needs_all } => self.add_project(*needs_all)?,
         }
