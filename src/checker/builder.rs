@@ -148,7 +148,7 @@ pub trait SpawnModel<M: Model>: Sized {
     /// If `finish_when` names an unknown property.
     fn spawn_bfs(self) -> QuorateChecker<M>;
 
-    /// The same as [`spawn_bfs`](Self::spawn_bfs).
+    /// Searches breadth first, like [`spawn_bfs`](Self::spawn_bfs): quorate has no depth-first search.
     #[track_caller]
     fn spawn_dfs(self) -> QuorateChecker<M> {
         self.spawn_bfs()
@@ -218,7 +218,7 @@ impl<A: SharedActor, C: Send + Sync + 'static, H: SharedHistory> QuorateBuilder<
         self.spawn(route)
     }
 
-    /// The same as [`spawn_bfs`](Self::spawn_bfs).
+    /// Searches breadth first, like [`spawn_bfs`](Self::spawn_bfs): quorate has no depth-first search.
     #[track_caller]
     pub fn spawn_dfs(self) -> QuorateChecker<ActorModel<A, C, H>> {
         self.spawn_bfs()

@@ -32,12 +32,12 @@ impl<'a> Workspace<'a> {
         Self { trust, ..self }
     }
 
-    /// The same with the project of a file or folder. Relative paths keep their meaning.
+    /// This workspace with the project around a file or folder. Relative paths keep their meaning.
     pub(crate) fn around(self, target: &'a Path) -> Self {
         Self { target: Some(target), ..self }
     }
 
-    /// The same with the project of a protocol, if that is a model in a file.
+    /// This workspace with the project around a protocol's file, if it has one.
     pub(crate) fn around_model(self, entry: &dyn Entry) -> Self {
         model_file(entry).map_or(self, |file| self.around(Path::new(file)))
     }

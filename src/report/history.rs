@@ -37,7 +37,7 @@ pub fn checked(outcome: &Outcome, history: &History, file: &str) -> String {
     out
 }
 
-/// The same for programs.
+/// The report of `history check`, as JSON.
 pub fn checked_json(outcome: &Outcome, history: &History) -> Json {
     json!({
         "verdict": word(&outcome.verdict),

@@ -21,7 +21,7 @@ pub fn checked(outcome: &Outcome, log: &Log, protocol: &str, file: &str, text: &
     report(outcome, log, protocol, file, &quote)
 }
 
-/// The same for a log that was [read](Log::read) from files. `quote` gives the text at a place.
+/// The report of `trace check` for a log that was [read](Log::read) from files. `quote` gives the text at a place.
 pub fn checked_files(outcome: &Outcome, log: &Log, protocol: &str, quote: &dyn Fn(&Place) -> Option<String>) -> String {
     report(outcome, log, protocol, &log.file_names().collect::<Vec<_>>().join(", "), quote)
 }
@@ -78,7 +78,7 @@ fn report(
     out
 }
 
-/// The same for programs.
+/// The report of `trace check`, as JSON.
 pub fn checked_json(outcome: &Outcome, log: &Log) -> Json {
     let place = |place: &Place| json!({ "file": place.file().map(|(_, name)| name), "line": place.line() });
     let breach = |one: &Breach| json!({ "property": one.property, "evidence": one.evidence, "places": one.places.each_ref().map(place) });
@@ -128,7 +128,7 @@ pub fn compared(comparison: &Comparison, sides: [&str; 2]) -> String {
     out + &counted(comparison.states as u64, "state") + "\n"
 }
 
-/// The same for programs.
+/// The report of `trace compare`, as JSON.
 pub fn compared_json(comparison: &Comparison) -> Json {
     json!({
         "verdict": word(&comparison.verdict),

@@ -13,13 +13,13 @@ use crate::system::{Caveat, Census, Explain};
 const PROBE_STATES: u64 = 100_000;
 /// The time for that search. Compiled code needs a fraction of a second, so its report does not depend on the machine.
 const PROBE_TIME: Duration = Duration::from_secs(20);
-/// The same for a model in another process, and for a check that must end now.
+/// The [`PROBE_TIME`] of a model in another process, and of a check that must end now.
 const PROBE_TIME_BRIEF: Duration = Duration::from_millis(500);
 
 /// The time for the walks that separate growing fields from bounded ones. Compiled code needs a fraction of a second, so
 /// its report does not depend on the machine.
 const GROWTH_TIME: Duration = Duration::from_secs(20);
-/// The same for a model in another process.
+/// The [`GROWTH_TIME`] of a model in another process, whose steps are much slower.
 const GROWTH_TIME_OF_FILES: Duration = Duration::from_secs(1);
 /// A search that is interrupted after fewer steps has only just begun.
 const STALLED_STEPS: u64 = 10_000;

@@ -45,7 +45,7 @@ impl<R, N: PartialEq, C> Calls<R, N, C> {
         self.open_like(client.into(), name)
     }
 
-    /// The same for the client and the task of `first`.
+    /// Finds or [opens](Self::open) a session that has the client and the task of `first`.
     pub(crate) fn open_like(&mut self, first: Session, name: Option<N>) -> Result<Session, Refusal> {
         if let Some(session) = name.as_ref().and_then(|name| self.find(first.client(), name)) {
             return Ok(session);

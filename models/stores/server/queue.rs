@@ -27,7 +27,7 @@ pub enum Request {
     Put(Word),
     /// Waits for a visible message, and hides it for this time.
     Receive(u32),
-    /// The same, without waiting.
+    /// Hides a visible message for this time, and answers at once if there is none.
     TryReceive(u32),
     /// Deletes the message with this number, whichever consumer has it now.
     Ack(u32),

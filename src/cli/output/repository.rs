@@ -19,7 +19,7 @@ pub(crate) fn name_from_root(session: &Session<'_>, checked: &mut [CheckResult],
     rename(session, specs.chain(places.flat_map(Places::files_mut)));
 }
 
-/// The same for any files.
+/// Replaces each path by the one from the root of the repository, if the file is below that root.
 pub(super) fn rename<'f>(session: &Session<'_>, files: impl Iterator<Item = &'f mut String>) {
     let Some(root) = root(session) else { return };
     for file in files {

@@ -53,7 +53,7 @@ pub fn show(entry: &dyn Entry) -> String {
     show_with(entry, &|_| None)
 }
 
-/// The same, with the command line that reveals each deviation where one is known.
+/// The description of a protocol, with the command line that reveals each deviation where one is known.
 pub fn show_with(entry: &dyn Entry, revealing: &dyn Fn(&DeviationCard) -> Option<String>) -> String {
     title(entry, WIDTH) + &head(entry, WIDTH) + &lists(entry, revealing, WIDTH)
 }

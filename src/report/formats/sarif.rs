@@ -24,7 +24,7 @@ const SCHEMA: &str = "https://json.schemastore.org/sarif-2.1.0.json";
 const RESULTS_MAX: usize = 25_000;
 /// GitHub shows so many steps of a flow, and rejects a file with ten times as many.
 const FLOW_MAX: usize = 1_000;
-/// The same for the locations of a result.
+/// GitHub shows so many locations of a result, and rejects a file with ten times as many.
 const LOCATIONS_MAX: usize = 100;
 /// GitHub's limits for the texts of a rule.
 const NAME_CHARS_MAX: usize = 255;

@@ -136,7 +136,7 @@ impl<'a> Layout<'a> {
         self.name_with_cause(code, None)
     }
 
-    /// The same for a run that the explorer must show with this cause.
+    /// The [short name](Self::short_name) of a run, whose cause is stored beside its code for the explorer.
     pub(in crate::report) fn name_with_cause(self, code: &str, cause: Option<&Cause>) -> String {
         let has_cause = |name: &String| self.folder.is_some_and(|folder| set_cause(folder, name, cause).is_ok());
         self.saved(code, "q1").filter(has_cause).unwrap_or_else(|| code.to_owned())

@@ -120,7 +120,7 @@ pub(crate) struct Keys {
     pub(crate) deadlines: Deadlines<Word>,
     /// The keys that were written since the caller has cleared this set.
     pub(crate) written: BTreeSet<Word>,
-    /// The same for keys whose time to live was set or removed.
+    /// The keys whose time to live was set or removed since the caller has cleared this set.
     pub(crate) retimed: BTreeSet<Word>,
 }
 
