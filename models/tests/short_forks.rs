@@ -1,7 +1,7 @@
 //! The files of `fork --short`, against the forks in Python. Only the tests compile them.
 //!
 //! Both forks get their specs from one source, so the expectations in `original` are the verdicts of the file in
-//! Python. `QUORATE_TEST_ALL_CHECKS=1` adds the larger checks. The protocols in `WITHOUT_PYTHON` have their own specs.
+//! Python. The nightly effort adds the larger checks. The protocols in `WITHOUT_PYTHON` have their own specs.
 
 #![allow(clippy::unwrap_used, reason = "in a test a panic is the message")]
 #![allow(unreachable_pub, reason = "nothing of a test crate is public")]
@@ -36,6 +36,7 @@ use std::process::{Command, Output};
 use quorate::cli::Session;
 use quorate::cluster::{Entry, entry};
 use quorate::exit::Exit;
+use quorate_test_support::effort::is_nightly;
 use serde_json::Value;
 use tempfile::TempDir;
 use toml_edit::{Array, ArrayOfTables, DocumentMut, Item, Table, value};
@@ -56,10 +57,6 @@ const CATALOGUE: &[&dyn Entry] = &[
 
 /// The protocols that have no file in Python.
 const WITHOUT_PYTHON: [&str; 2] = ["multi-paxos", "zab"];
-
-fn takes_all() -> bool {
-    std::env::var_os("QUORATE_TEST_ALL_CHECKS").is_some()
-}
 
 fn quorate(folder: &Path, command: &str) -> Output {
     Command::new(env!("CARGO_BIN_EXE_quorate")).current_dir(folder).args(command.split(' ')).output().unwrap()
@@ -135,7 +132,7 @@ fn each_file_has_the_names_and_defaults_of_the_one_in_python() {
 
 #[test]
 fn each_file_has_the_verdicts_of_the_one_in_python() {
-    let selection = if takes_all() { "" } else { "--skip-tag thorough" };
+    let selection = if is_nightly() { "" } else { "--skip-tag thorough" };
     for forks in Forks::all() {
         forks.short(&format!("check original {selection}"), Exit::Expected);
         if !forks.has_python() {
@@ -165,7 +162,7 @@ fn each_deviation_fails_a_check_of_the_users_spec_that_passes_without_it() {
             };
             let checks = Vec::from_iter(spec["check"].as_array_of_tables().unwrap().iter().filter(is_tagged).cloned());
             assert!(!checks.is_empty(), "no check of {} is for {}", forks.name, deviation.name);
-            for mut check in checks.into_iter().take(if takes_all() { usize::MAX } else { 1 }) {
+            for mut check in checks.into_iter().take(if is_nightly() { usize::MAX } else { 1 }) {
                 if passed.insert(check["name"].to_string()) {
                     run(&check, Exit::Expected);
                 }
@@ -199,7 +196,7 @@ fn each_file_is_short_and_its_commands_do_what_it_says() {
             if let Some((command, property)) = command.split_once("# violates ") {
                 let printed = forks.short(command, Exit::Differs);
                 assert!(printed.contains(&format!("{property} is violated")), "{printed}");
-            } else if takes_all() {
+            } else if is_nightly() {
                 forks.short(&command, Exit::Expected);
             }
         }

@@ -12,11 +12,10 @@ import time
 import unittest
 from pathlib import Path
 
+from effort import long as long
+
 PYTHON = Path(__file__).resolve().parent.parent
 QUORATE = str(Path(os.environ.get("QUORATE", PYTHON.parent / "target/quick/quorate")).resolve())
-
-slow = unittest.skipUnless(os.environ.get("QUORATE_TEST_ALL_CHECKS"), "`.ci/long protocols` runs it")
-long = unittest.skipUnless(any(name.startswith("QUORATE_TEST_") for name in os.environ), "`.ci/long thorough` runs it")
 
 
 class Case(unittest.TestCase):

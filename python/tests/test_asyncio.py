@@ -1,15 +1,15 @@
 """Cancellation, timeouts, `gather` and locks. The oracle is the same source on asyncio, with a clock that jumps."""
 
 import asyncio
-import os
 import random
 import sys
 import textwrap
 import unittest
 
+from effort import by_effort, seeds
 from support import Case
 
-PROGRAMS = int(os.environ.get("QUORATE_TEST_PROGRAMS", 60)) // 6
+PROGRAMS = by_effort(10, 83, 500)
 
 PRELUDE = """
 class Boom(Exception):
@@ -118,7 +118,7 @@ def on_asyncio(source):
 class LikeAsyncio(Case):
     def test_random_programs_log_what_they_log_on_asyncio(self):
         logs = []
-        for seed in range(PROGRAMS):
+        for seed in seeds(PROGRAMS):
             try:
                 source = program(random.Random(seed))
             except IndexError:

@@ -2,7 +2,6 @@
 
 import contextlib
 import json
-import os
 import random
 import sys
 import textwrap
@@ -10,6 +9,7 @@ import types
 import unittest
 import warnings
 
+from effort import by_effort, seeds
 from programs import PRELUDE, WRITTEN, Generator
 from support import PYTHON
 
@@ -22,7 +22,7 @@ from quorate._tasks.reader import Reader  # noqa: E402
 from quorate._tasks.writer import Writer  # noqa: E402
 from quorate._values import decode, encode  # noqa: E402
 
-PROGRAMS = int(os.environ.get("QUORATE_TEST_PROGRAMS", 60))
+PROGRAMS = by_effort(60, 500, 5000)
 STEPS_MAX = 60
 NODE = object()
 
@@ -103,7 +103,7 @@ class Await(unittest.TestCase):
         return step_count
 
     def test_random_programs_do_what_coroutines_do(self):
-        sources = (Generator(random.Random(seed)).program() for seed in range(PROGRAMS))
+        sources = (Generator(random.Random(seed)).program() for seed in seeds(PROGRAMS))
         self.assertGreater(self.compare(sources, 2), PROGRAMS * 6)
 
     def test_closures_containers_and_context_managers_keep_their_identity(self):

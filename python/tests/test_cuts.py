@@ -2,7 +2,7 @@
 
 import json
 
-from support import PYTHON, Case, long, slow
+from support import PYTHON, Case, long
 
 HOLDS, VIOLATED, UNDECIDED = 0, 1, 3
 HORIZON = "`timing(horizon=)`"
@@ -83,7 +83,7 @@ class Cuts(Case):
     def test_bystanders_hide_no_free_timeout(self) -> None:
         self.check("lookahead_readers.py", VIOLATED, "never-forced is violated")
 
-    @slow
+    @long
     def test_bystanders_hide_no_run_that_misses_its_goal(self) -> None:
         self.check("lookahead_liveness.py", VIOLATED, "served is violated")
 

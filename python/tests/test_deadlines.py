@@ -1,6 +1,6 @@
 """The time that a key or a hidden message has left, also across a restart."""
 
-from support import StoreCase, slow
+from support import StoreCase, long
 
 TIMED = "timing(delay=0, tick=1)"
 CRASH = """--crashes '{total=1,of=["store"]}'"""
@@ -54,7 +54,7 @@ class TimeLeft(StoreCase):
         self.script("stores.Redis.one()", body, TIMED, tail)
         self.assertEqual(self.verdicts("check model.py", 0)["last-second"], "reachable")
 
-    @slow
+    @long
     def test_each_spelling_gets_a_clock_in_timed_mode_and_is_refused_otherwise(self) -> None:
         for call in (
             'ttl("k")',
@@ -73,7 +73,7 @@ class TimeLeft(StoreCase):
         self.script("stores.Redis.one()", body, "timing(delay=0)")
         self.quorate("check model.py", 1, "ticks of 500 ms")
 
-    @slow
+    @long
     def test_a_takeover_shortly_before_the_expiry_is_violated(self) -> None:
         self.model(LEASE.format(store=redis(), acquire=f'{SET} or await store.pttl("lock") in range(2000)'))
         self.quorate("check model.py", 1, "exclusive is violated")
@@ -91,7 +91,7 @@ class TimeLeft(StoreCase):
 
 
 class Restarts(StoreCase):
-    @slow
+    @long
     def test_a_lease_survives_a_restart_only_if_it_is_saved(self) -> None:
         for durability, code in (("always", 0), ("everysec", 1), ("none", 1)):
             with self.subTest(durability):

@@ -2,15 +2,15 @@
 
 import itertools
 import json
-import os
 import random
 import subprocess
 import sys
 import textwrap
 
+from effort import by_effort, seeds
 from support import PYTHON, Case, long
 
-ROUNDS = 2 if os.environ.get("QUORATE_TEST_THOROUGH") else 1
+ROUNDS = by_effort(1, 2, 8)
 UNKNOWN = 2
 
 HEAD = """
@@ -139,7 +139,7 @@ class Diagrams(Case):
     @long
     def test_each_result_is_that_of_a_call(self):
         results = []
-        for seed in range(3 * ROUNDS):
+        for seed in seeds(3 * ROUNDS):
             self.model(text := model(random.Random(seed), SPLIT + OTHERS, TESTS + ODD_TESTS))
             ask, cards = self.serve(clients=4)
             for card in cards:
@@ -169,7 +169,7 @@ class Diagrams(Case):
     @long
     def test_the_verdicts_are_those_of_the_full_search(self):
         verdicts = []
-        for seed in range(4 * ROUNDS):
+        for seed in seeds(4 * ROUNDS):
             draw = random.Random(seed)
             # One odd property ends the symmetry for all.
             bodies, tests = (SPLIT + OTHERS, TESTS + ODD_TESTS[:3]) if seed % 4 > 1 else (SPLIT, TESTS)

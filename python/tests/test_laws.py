@@ -1,10 +1,9 @@
 """Laws between the verdicts of two checks of one random service. Unlike an oracle, they repeat none of the rules.
 
-`QUORATE_TEST_SERVICES` is the number of services, which the laws share, and `QUORATE_TEST_SEED` the first seed.
+The effort sets the number of services, which the laws share.
 """
 
 import json
-import os
 import subprocess
 import sys
 import unittest
@@ -13,6 +12,7 @@ from dataclasses import dataclass
 from random import Random
 from typing import Any
 
+from effort import FIRST_SEED, by_effort
 from laws import real
 from laws.contention import Contention
 from laws.rewrites import REWRITES
@@ -20,9 +20,8 @@ from laws.services import PROGRAMS, Services
 from support import Case
 
 LAWS = 17
-FILES = -(-int(os.environ.get("QUORATE_TEST_SERVICES", 1)) // (LAWS * PROGRAMS))
+FILES = -(-by_effort(1, 1, 3000) // (LAWS * PROGRAMS))
 STATES_MAX = 200_000
-FIRST_SEED = int(os.environ.get("QUORATE_TEST_SEED", 0))
 
 FAULTS = [
     "--loss {}",

@@ -1,13 +1,12 @@
-"""A state does not record which task came first. The variables for more models are those of `test_laws`."""
+"""A state does not record which task came first."""
 
-import os
 from random import Random
 
+from effort import FIRST_SEED, by_effort
 from laws.requests import CLIENTS, STEPS, SYMMETRIC, model, random_model
 from support import Case, long
 
-FIRST_SEED = int(os.environ.get("QUORATE_TEST_SEED", 0))
-MODELS = min(max(int(os.environ.get("QUORATE_TEST_SERVICES", 0)) // 20, 3), 60)
+MODELS = by_effort(3, 3, 60)
 
 
 class Names(Case):

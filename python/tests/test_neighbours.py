@@ -1,18 +1,15 @@
 """`check --against` looks beside the checks for what an edit breaks, and blames a line only with evidence."""
 
 import json
-import os
 import shutil
 import textwrap
-import unittest
 
+from effort import IS_NIGHTLY
 from support import Case, long
 from test_account import Reports
 from test_against import Repository
 
-ALL_CHECKS = bool(os.environ.get("QUORATE_TEST_ALL_CHECKS"))
 AGAINST = "--against old/shop.py"
-slow = unittest.skipUnless(ALL_CHECKS, "`.ci/long protocols` runs it")
 
 SHOP = """
     from quorate import Node, always, param
@@ -219,39 +216,39 @@ class WeakSpecs(Case):
         "redlock": "mutual-exclusion keys-freed contention handover",
     }
 
-    def assert_found(self, name, old, new, violated):
+    def assert_found(self, name, old, new, violated, takes_all=True):
         fork = self.copy(f"../models/python/{name}.py", "old")
         model, spec = self.copy(fork), self.copy(f"tests/weak/{name}.toml")
         check = f"check {spec.name}" + "".join(f" --property {it}" for it in self.PROPERTIES[name].split())
         self.assertEqual(model.read_text().count(old), 1)
         model.write_text(model.read_text().replace(old, new))
-        selection = "" if ALL_CHECKS else "--name 'one term'"
-        time = "80s" if ALL_CHECKS else "1h"
+        selection = "" if takes_all else "--name 'one term'"
+        time = "80s" if takes_all else "1h"
         command = f"{check} {selection} --against old/{model.name} --neighbour-time {time} --output json"
         [edit] = json.loads(self.quorate(command, 0))["against"]["edits"]
         [verdict] = edit["regression"]["verdicts"]
         self.assertEqual((verdict["property"], verdict["before"], verdict["after"]), (violated, "holds", "violated"))
-        if ALL_CHECKS:
+        if takes_all:
             spec.write_text(f"{spec.read_text()}\n{edit['regression']['spec']}")
             added = f"{check} --name ', with {edit['regression']['difference']}'"
             self.quorate(added, 1, f"{violated} is violated")
             shutil.copy(fork, model)
             self.quorate(added, 0, "1 as expected")
 
-    @slow
+    @long
     def test_a_follower_that_does_not_save(self):
         old = "self.log[start:] = [entry]"
         self.assert_found("raft", f"{old}\n            self.save()", old, "leader-completeness")
 
     @long
     def test_half_as_a_majority(self):
-        self.assert_found("raft", "// 2 + 1", "// 2", "election-safety")
+        self.assert_found("raft", "// 2 + 1", "// 2", "election-safety", takes_all=IS_NIGHTLY)
 
-    @slow
+    @long
     def test_the_oldest_vote(self):
         self.assert_found("paxos", "max(votes)", "min(votes)", "agreement")
 
-    @slow
+    @long
     def test_a_release_without_a_comparison(self):
         old = 'compare_and_delete("lock", self.me)'
         self.assert_found("redlock", old, 'delete("lock")', "mutual-exclusion")

@@ -1,17 +1,16 @@
 """A law: every command gives the verdicts of `check`, on the models with discarded runs and on random services."""
 
 import json
-import os
 import subprocess
 import sys
 from random import Random
 
+from effort import by_effort, seeds
 from laws.explorer import Explorer
 from laws.services import Services
-from support import PYTHON, QUORATE, Case, long, slow
+from support import PYTHON, QUORATE, Case, long
 
-FIRST_SEED = int(os.environ.get("QUORATE_TEST_SEED", 0))
-SEEDS = range(FIRST_SEED, FIRST_SEED + 1 + int(os.environ.get("QUORATE_TEST_SERVICES", 0)) // 100)
+SEEDS = seeds(by_effort(1, 1, 11))
 CLAIMS = ("holds", "violated", "undecided")
 BUILT_IN = "handlers-behave"
 
@@ -108,7 +107,7 @@ class OneVerdict(Case):
     def test_one_model_for_each_rule_that_discards_runs(self):
         self.assert_law_of("tick_strict_ms", "deadline_spin", "horizon_goal", "refine_start_mutex")
 
-    @slow
+    @long
     def test_the_other_models_with_discarded_runs(self):
         self.audit_states = 30_000
         self.assert_law_of("tick_check_then_write", "deadline_retry", "horizon_leak")

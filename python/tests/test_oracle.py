@@ -1,19 +1,15 @@
-"""Quorate against an explorer that shares no code with it, on random models.
-
-`QUORATE_TEST_MODELS` is the number of models, and `QUORATE_TEST_SEED` the first seed.
-"""
+"""Quorate against an explorer that shares no code with it, on random models."""
 
 import json
-import os
 import random
 
+from effort import FIRST_SEED, by_effort
 from oracle.explorer import Explorer, TooLarge
 from oracle.generator import Generator
 from oracle.library import Model
 from support import Case
 
-MODELS = int(os.environ.get("QUORATE_TEST_MODELS", 40 if "QUORATE_TEST_THOROUGH" in os.environ else 10))
-FIRST_SEED = int(os.environ.get("QUORATE_TEST_SEED", 0))
+MODELS = by_effort(10, 40, 500)
 STATES_MIN, STATES_MAX = 10, 1000
 
 

@@ -2,20 +2,19 @@
 
 A file shares the names of its parameters, roles, deviations, assumptions and most properties with its Rust protocol, so
 one spec runs on both. Most of the time goes into loading a model, so by default only the checks without parameters and
-deviations run. `QUORATE_TEST_ALL_CHECKS=1` runs the others too, and the commands in the docstrings. The checks tagged
+deviations run. The nightly effort runs the others too, and the commands in the docstrings. The checks tagged
 `thorough` are too large in Rust, or need retries that only Rust has: `.ci/mutants` runs them.
 """
 
 import ast
 import json
-import os
 import re
 import shlex
 
+from effort import IS_NIGHTLY
 from support import PYTHON, Case, long
 
 FOLDER = PYTHON.parent / "models/python"
-ALL_CHECKS = bool(os.environ.get("QUORATE_TEST_ALL_CHECKS"))
 
 # The properties that only the file has.
 OWN_PROPERTIES = {
@@ -92,7 +91,7 @@ class Protocols(Case):
                 self.quorate(f"fork --python {name}", 0)
                 checks = checks_of((self.folder / name / "original/checks.toml").read_text())
                 checks = [it for it in checks if '"thorough"' not in it]
-                checks = [it for it in checks if ALL_CHECKS or not re.search("^(params|deviations)", it, re.M)]
+                checks = [it for it in checks if IS_NIGHTLY or not re.search("^(params|deviations)", it, re.M)]
                 python = self.results(f"{name}/{file_of(name)}", checks, [0])
                 # The Rust protocol has further properties, which may fail the check.
                 rust = self.results(name, [for_rust(name, *it) for it in zip(checks, python, strict=True)], [0, 1])
@@ -118,7 +117,7 @@ class Protocols(Case):
                     self.assertIn(f'deviations = ["{deviation}"]\nexpect = {{ {broken} = "violated"', spec)
 
     def test_the_commands_in_a_file_do_what_it_says(self):
-        for name in RUST_PARAMS if ALL_CHECKS else ["lease-lock"]:
+        for name in RUST_PARAMS if IS_NIGHTLY else ["lease-lock"]:
             self.copy(FOLDER / file_of(name))
             commands = re.findall(r"^    quorate (.+?)(?:  # (.+))?$", (FOLDER / file_of(name)).read_text(), re.M)
             self.assertTrue(commands)

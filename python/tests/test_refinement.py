@@ -1,6 +1,6 @@
 """`@refines`, and actions with arguments."""
 
-from support import Case, long, slow
+from support import Case, long
 
 COUNTING = """
     FIRST, STRIDE = param("first", 0), param("stride", 1, 0)
@@ -72,7 +72,7 @@ class Examples(Case):
         plain = "check allocator.py --search full -p queue=false --property exclusive"
         self.quorate(plain, 0, "400 distinct states, 1,632 generated, depth 5,")
 
-    @slow
+    @long
     def test_the_allocator_with_a_queue_refines_it_and_has_the_counts_of_tlc(self):
         self.copy("examples/allocator.py")
         self.quorate("check allocator.py --search full", 0, "1,690 distinct states, 5,853 generated, depth 6,")
@@ -92,7 +92,7 @@ class Refinement(Case):
                     for text in texts:
                         self.assertIn(text, str(found[name]))
 
-    @slow
+    @long
     def test_steps_that_are_abstract_actions_hold(self):
         self.assert_in_each_search("", 0)
 
@@ -103,13 +103,13 @@ class Refinement(Case):
     def test_a_wrong_start_is_a_violation(self):
         self.assert_in_each_search("-p first=1", 1, "the run starts with total = 2, and Total with total = 0")
 
-    @slow
+    @long
     def test_a_counterexample_of_a_walk_replays(self):
         self.model(COUNTING + MAPPINGS)
         self.quorate("simulate model.py --property by-nodes -p first=1 --output json=report.json", 1)
         self.quorate("replay report.json --load model.py", 0, "by-nodes violated")
 
-    @slow
+    @long
     def test_a_crash_that_loses_the_abstract_state_is_a_violation(self):
         self.model(COUNTING + MAPPINGS)
         self.quorate("check model.py --property by-nodes --crashes 1", 1, "from total = 1 to total = 0")
@@ -118,7 +118,7 @@ class Refinement(Case):
         self.model(COUNTING + "\n    @refines(Total)\n    def flat():\n        return {'total': counters[0].count * 0}")
         self.assertEqual(self.verdicts("check model.py", 3)["flat-moves"], "unreachable")
 
-    @slow
+    @long
     def test_values_are_compared_as_in_python(self):
         source = COUNTING.replace("total = 0", "total = set()", 1).replace("+= 1", "|= {len(self.total)}")
         self.model(
@@ -126,7 +126,7 @@ class Refinement(Case):
         )
         self.quorate("check model.py", 0)
 
-    @slow
+    @long
     def test_mistakes_are_refused_with_their_line(self):
         add = "self.total += 1"
         for old, new, texts in (
@@ -171,7 +171,7 @@ class ActionsWithArguments(Case):
         self.model(self.MODEL.replace("(over=", "(fair=False, over="))
         self.quorate("check model.py", 1, "picks-all is violated")
 
-    @slow
+    @long
     def test_a_call_that_stays_listed_can_run_again(self):
         self.model(self.MODEL.replace(" - set(self.picked)", "").replace("(over=", "(times=2, over="))
         self.quorate("check model.py", 0, "7 distinct states")

@@ -1,7 +1,7 @@
 """No verdict rests on a name, or on a guess about the source. Each model in `shortcuts/` tempts one."""
 
 from laws.rewrites import REWRITES, rewritten
-from support import PYTHON, Case, long, slow
+from support import PYTHON, Case, long
 
 HOLDS, VIOLATED, REFUSED, UNDECIDED = 0, 1, 2, 3
 VERDICTS = {
@@ -54,7 +54,7 @@ class Rewrites(ShortcutCase):
     def test_all_rewrites_together_change_no_verdict(self) -> None:
         self.assert_verdicts(rewritten)
 
-    @slow
+    @long
     def test_no_single_rewrite_changes_a_verdict(self) -> None:
         self.assert_verdicts(*REWRITES)
 

@@ -1,16 +1,13 @@
-"""Steps of stores that quorate takes without a call, compared with the same steps in Python, on random clients.
-
-`QUORATE_TEST_STORES` is the number of models for each store.
-"""
+"""Steps of stores that quorate takes without a call, compared with the same steps in Python, on random clients."""
 
 import json
-import os
 import subprocess
 from random import Random
 
+from effort import by_effort, seeds
 from support import StoreCase, long
 
-MODELS = int(os.environ.get("QUORATE_TEST_STORES", 1))
+MODELS = by_effort(1, 1, 40)
 
 STORES = {
     "Cache.one(durability='{durability}')": [
@@ -104,7 +101,7 @@ class StoreSteps(StoreCase):
     def test_reports_are_the_same_with_fewer_calls(self):
         for number, (template, calls) in enumerate(STORES.items()):
             saved_calls = 0
-            for seed in range(MODELS):
+            for seed in seeds(MODELS):
                 random = Random(f"{seed} {number}")
                 store = template.format(durability=random.choice(["always", "everysec", "none"]))
                 drawn = {"store": store.replace(".one(", ".one(name='store', "), "calls": random.sample(calls, 3)}

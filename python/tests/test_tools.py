@@ -7,7 +7,7 @@ import subprocess
 import sys
 import venv
 
-from support import PYTHON, QUORATE, Case, long, slow
+from support import PYTHON, QUORATE, Case, long
 
 RACE = """
     from quorate import *
@@ -127,14 +127,14 @@ class Testing(ProjectCase):
         self.write("race.py", FIXED.replace("self.done = True", "self.done = not False"))
         self.assertIn("CheckWarning", self.call("'race.py', against='old/race.py', neighbour_time='0'"))
 
-    @slow
+    @long
     def test_no_verdict_is_neither_a_pass_nor_a_violation(self):
         self.write("race.py", FIXED)
         self.assertRegex(self.call("'race.py', params={'clients': 3}, max_states=2"), "CheckError.*exits with 3")
         self.assertRegex(self.call("'race.py', params={'client': 2}"), "CheckError.*`clients`")
         self.assertRegex(self.call("'race.py'", QUORATE=str(self.folder / "none")), "CheckError: there is no program")
 
-    @slow
+    @long
     def test_a_warning_reaches_the_test(self):
         self.write("race.py", RACE.replace("self.done = True", "self.done = True\n            if number: print(1)"))
         self.assertRegex(self.call("'race.py'"), "test_it.py:2: CheckWarning.*race.py:11")
@@ -153,7 +153,7 @@ class Regression(ProjectCase):
             ran = self.python(test, PYTHONPATH="")
             self.assertEqual((ran.returncode, "an update is lost" in ran.stderr), (code, bool(code)), ran.stderr)
 
-    @slow
+    @long
     def test_a_witness_is_refused(self):
         self.write("race.py", RACE)
         self.quorate("check race.py --property ends --trace-dir traces", 0)
@@ -197,7 +197,7 @@ class Debugger(ProjectCase):
         self.assertEqual(printed.count("(Pdb)"), 1, printed)
         self.assertIn("step 8 of 8", printed)
 
-    @slow
+    @long
     def test_a_model_without_a_breakpoint_gets_a_note(self):
         self.assertIn("the model has no `breakpoint()`", self.debug(self.counterexample(), ""))
 

@@ -5,7 +5,7 @@ import re
 
 from support import Case, long
 from test_account import Reports
-from test_neighbours import AGAINST, ONE_MORE, SHOP, UNSOLD, Shop, slow
+from test_neighbours import AGAINST, ONE_MORE, SHOP, UNSOLD, Shop
 
 POOL = """
     from quorate import Node, action, always, deviation, param, sometimes
@@ -228,7 +228,7 @@ class Forks(Case):
         self.assertIn("commit_within=2", printed)
         self.assertNotIn("commit_within=3", printed)
 
-    @slow
+    @long
     def test_half_of_the_servers_may_commit_only_if_their_number_is_even(self):
         self.fork("raft")
         self.edit("copies >= MAJORITY", "copies >= max(2, (len(servers) + 1) // 2)")

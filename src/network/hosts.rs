@@ -67,6 +67,8 @@ mod tests {
     }
 
     proptest! {
+        #![proptest_config(quorate_test_support::effort::seeded(256))]
+
         #[test]
         fn parsed_addresses_parse_to_themselves(text in "[aB1:.# \n\\[\\]é]{0,12}") {
             if let Ok(addresses) = parse(&text) {

@@ -1,20 +1,15 @@
 //! Files that are nearly as they should be.
-//!
-//! The tests take the same cases in every run. `PROPTEST_CASES=100000` takes more, and `PROPTEST_RNG_SEED` others.
 
 use proptest::collection::vec;
 use proptest::prelude::*;
 use proptest::sample::{Index, select};
 use proptest::test_runner::RngSeed;
 
+use crate::effort::{first_seed, seeded};
+
 /// The settings of a seeded test.
 pub fn config() -> ProptestConfig {
-    let usual = ProptestConfig::default();
-    let rng_seed = match usual.rng_seed {
-        RngSeed::Random => RngSeed::Fixed(7),
-        fixed @ RngSeed::Fixed(_) => fixed,
-    };
-    ProptestConfig { rng_seed, failure_persistence: None, ..usual }
+    ProptestConfig { rng_seed: RngSeed::Fixed(first_seed() + 7), ..seeded(256) }
 }
 
 /// Marks that mean something in TOML and JSON, and numbers at the bounds.

@@ -1,50 +1,81 @@
-//! How many cases the tests take.
+//! How many cases the tests take, and which.
 //!
-//! | variable | set by | takes |
-//! |---|---|---|
-//! | none | `.ci/test`, `.ci/run` | a quarter of the random cases and of each sample |
-//! | `QUORATE_TEST_THOROUGH=1` | `.ci/long thorough` | the numbers that the tests name |
-//! | `QUORATE_TEST_ALL_CHECKS=1` | `.ci/long library` | all items in the place of a sample |
-//! | `PROPTEST_CASES=N` | `.ci/long random` | at least so many random cases |
-//! | `PROPTEST_RNG_SEED=N` | `.ci/long`, by the date | other random cases, and other samples |
+//! A test with `case_count(200)` takes 50 random cases in a quick run, 200 in a thorough one, and 5,000 at night.
+//!
+//! | `QUORATE_TEST_EFFORT` | takes |
+//! |---|---|
+//! | `quick`, the default | a quarter of the random cases and of each sample |
+//! | `thorough` | the numbers that the tests name |
+//! | `nightly` | thousands of random cases, and all items in the place of a sample |
+//!
+//! `QUORATE_TEST_SEED` chooses other cases and samples. `python/tests/effort.py` reads the same two variables.
+
+use std::env::VarError;
+
+use proptest::test_runner::{Config, RngSeed};
 
 const QUICK_DIVISOR: u32 = 4;
+const NIGHTLY_CASES_MIN: u32 = 5_000;
 
-fn number(variable: &str) -> Option<u64> {
-    let text = std::env::var(variable).ok()?;
-    Some(text.parse().unwrap_or_else(|_| panic!("{variable} must be a number, and is `{text}`")))
+/// The value for the effort of this run.
+pub fn by_effort<T>(quick: T, thorough: T, nightly: T) -> T {
+    match variable("QUORATE_TEST_EFFORT").as_deref() {
+        None | Some("quick") => quick,
+        Some("thorough") => thorough,
+        Some("nightly") => nightly,
+        Some(other) => panic!("QUORATE_TEST_EFFORT must be quick, thorough or nightly, and is `{other}`"),
+    }
 }
 
 /// Whether the tests take at least the cases that they name.
 pub fn is_thorough() -> bool {
-    let variables = ["QUORATE_TEST_THOROUGH", "QUORATE_TEST_ALL_CHECKS", "PROPTEST_CASES"];
-    variables.into_iter().any(|variable| std::env::var_os(variable).is_some())
+    by_effort(false, true, true)
 }
 
-fn divisor() -> u32 {
-    if is_thorough() { 1 } else { QUICK_DIVISOR }
+/// Whether the tests take all items in the place of a sample.
+pub fn is_nightly() -> bool {
+    by_effort(false, false, true)
 }
 
 /// The seed of the first random case.
 pub fn first_seed() -> u64 {
-    number("PROPTEST_RNG_SEED").unwrap_or(0)
+    let Some(text) = variable("QUORATE_TEST_SEED") else { return 0 };
+    text.parse().unwrap_or_else(|_| panic!("QUORATE_TEST_SEED must be a number, and is `{text}`"))
 }
 
 /// The number of random cases of a test that has `thorough` of them in a thorough run.
 pub fn case_count(thorough: u32) -> u32 {
-    thorough.div_ceil(divisor()).max(number("PROPTEST_CASES").unwrap_or(0).try_into().unwrap())
+    by_effort(thorough.div_ceil(QUICK_DIVISOR), thorough, thorough.max(NIGHTLY_CASES_MIN))
+}
+
+/// The settings of proptest for a test that takes all of its `cases` even in a quick run.
+pub fn seeded(cases: u32) -> Config {
+    Config {
+        cases: cases.max(case_count(cases)),
+        rng_seed: RngSeed::Fixed(first_seed() + 1),
+        failure_persistence: None,
+        ..Config::default()
+    }
 }
 
 /// How many cases of some kind a test must have seen, if a thorough run needs `thorough` of them. Few cases vary
 /// more, so this shrinks faster than their number.
 pub fn floor(thorough: u32) -> u32 {
-    thorough.div_ceil(divisor().pow(2))
+    if is_thorough() { thorough } else { thorough.div_ceil(QUICK_DIVISOR.pow(2)) }
 }
 
 /// Every `step`th item in a thorough run. It is empty only if the items are.
 pub fn sample<T>(items: impl IntoIterator<Item = T>, step: usize) -> Vec<T> {
     let items = Vec::from_iter(items);
-    let takes_all = std::env::var_os("QUORATE_TEST_ALL_CHECKS").is_some();
-    let step = if takes_all { 1 } else { (step * divisor() as usize).min(items.len()).max(1) };
+    let step = by_effort(step * QUICK_DIVISOR as usize, step, 1).min(items.len()).max(1);
     items.into_iter().skip((first_seed() % step as u64) as usize).step_by(step).collect()
+}
+
+/// An empty variable counts as absent, as in the shell.
+fn variable(name: &str) -> Option<String> {
+    match std::env::var(name) {
+        Ok(text) => Some(text).filter(|text| !text.is_empty()),
+        Err(VarError::NotPresent) => None,
+        Err(error) => panic!("{name}: {error}"),
+    }
 }

@@ -339,7 +339,6 @@ fn untagged(fields: Vec<(&'static str, Term)>) -> Result<Term, String> {
 #[cfg(test)]
 mod tests {
     use proptest::prelude::*;
-    use proptest::test_runner::RngSeed;
 
     use super::*;
 
@@ -364,7 +363,7 @@ mod tests {
     }
 
     proptest! {
-        #![proptest_config(ProptestConfig { rng_seed: RngSeed::Fixed(1), ..ProptestConfig::default() })]
+        #![proptest_config(quorate_test_support::effort::seeded(256))]
 
         #[test]
         fn json_round_trips(term in terms()) {

@@ -197,6 +197,8 @@ mod tests {
     }
 
     proptest! {
+        #![proptest_config(quorate_test_support::effort::seeded(256))]
+
         #[test]
         fn keys_come_back_sorted_with_their_marks(keys in prop::collection::vec([limb(), limb()], 0..3_000)) {
             let (mut read, mut limbs) = (Vec::<Key<4>>::new(), Vec::new());

@@ -111,6 +111,8 @@ mod tests {
     }
 
     proptest! {
+        #![proptest_config(quorate_test_support::effort::seeded(256))]
+
         #[test]
         fn keys_agree_with_the_packing([mut before, mut after] in any::<[[Word; 5]; 2]>()) {
             // Some word must be too large for the first position.

@@ -176,6 +176,8 @@ mod tests {
     use super::*;
 
     proptest! {
+        #![proptest_config(quorate_test_support::effort::seeded(256))]
+
         #[test]
         fn mixing_can_be_undone(key in any::<[u64; 4]>()) {
             prop_assert_eq!(unmix(&mix(&key)), key);

@@ -124,6 +124,8 @@ mod tests {
     }
 
     proptest! {
+        #![proptest_config(quorate_test_support::effort::seeded(256))]
+
         #[test]
         fn new_states_are_the_difference_of_sets(new in runs(), old in runs(), range_blocks in 1_usize..4) {
             let blocks = |runs: &[Vec<u64>]| runs.iter().flat_map(|run| sorted_blocks(&mut run.clone(), 1)).collect::<Vec<_>>();

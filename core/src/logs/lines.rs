@@ -185,6 +185,8 @@ mod tests {
     }
 
     proptest! {
+        #![proptest_config(quorate_test_support::effort::seeded(256))]
+
         #[test]
         fn lines_come_back_unchanged(given in prop::collection::vec(line(), 1..4)) {
             let mut lines = Lines::default();

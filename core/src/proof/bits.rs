@@ -238,6 +238,8 @@ mod tests {
     use super::*;
 
     proptest! {
+        #![proptest_config(quorate_test_support::effort::seeded(256))]
+
         #[test]
         fn bits_are_a_set(one in btree_set(0_u32..600, 0..6), other in btree_set(0_u32..600, 0..6)) {
             let other = &other | &one.iter().copied().step_by(2).collect();

@@ -1,12 +1,15 @@
-"""The search loses no outcome. `QUORATE_TEST_PROGRAMS` sets the number of generated programs for each store."""
+"""The search loses no outcome."""
 
-import os
 import subprocess
 import sys
 import unittest
 from pathlib import Path
 
-COUNT = int(os.environ.get("QUORATE_TEST_PROGRAMS", "8"))
+sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
+
+from effort import FIRST_SEED, by_effort  # noqa: E402
+
+COUNT = by_effort(8, 8, 200)
 
 
 def compare(*arguments):
@@ -19,7 +22,7 @@ class Enumeration(unittest.TestCase):
     def test_search_has_the_outcomes_of_all_schedules(self):
         for store in ["postgres", "redis"]:
             with self.subTest(store):
-                self.assertIn(f"{COUNT} programs, 0 differences", compare(store, 0, COUNT))
+                self.assertIn(f"{COUNT} programs, 0 differences", compare(store, FIRST_SEED, COUNT))
 
     def test_planted_flaws_are_found(self):
         for store, flaw in [("postgres", "tail"), ("redis", "tail"), ("redis", "harmless")]:

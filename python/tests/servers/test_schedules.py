@@ -1,21 +1,22 @@
-"""The proxy finds the outcomes of all schedules of real processes, and judges each as the oracle does.
+"""The proxy finds the outcomes of all schedules of real processes, and judges each as the oracle does."""
 
-`QUORATE_TEST_PROGRAMS` sets the number of generated programs for each store.
-"""
-
-import os
+import sys
 import unittest
+from pathlib import Path
 
 from schedules import generate, plain, proxied
+
+sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
+
+from effort import IS_NIGHTLY, seeds  # noqa: E402
 
 SAMPLE = {"postgres": [7, 11, 16, 24, 26], "redis": [6, 8, 15]}
 
 
 class Schedules(unittest.TestCase):
     def compare(self, store):
-        count = int(os.environ.get("QUORATE_TEST_PROGRAMS", "0"))
         with plain.server(store) as (path, admin):
-            for seed in range(count) or SAMPLE[store]:
+            for seed in seeds(100) if IS_NIGHTLY else SAMPLE[store]:
                 program = generate.generated(store, seed)
                 with self.subTest(seed=seed, clients=program.clients, reruns=program.reruns):
                     self.assertEqual(proxied.outcomes(program), plain.outcomes(program, path, admin))

@@ -6,6 +6,7 @@ use std::io::{BufRead, BufReader, Read};
 use std::process::{Child, Command, Stdio};
 use std::time::{Duration, Instant};
 
+use quorate_test_support::effort::{by_effort, first_seed};
 use rand_chacha::ChaCha8Rng;
 use rand_chacha::rand_core::{RngCore, SeedableRng};
 
@@ -268,7 +269,6 @@ fn the_memory_limit_holds_for_logs_histories_and_audits() {
     assert!(ran.exit == Exit::Undecided && ran.out.contains("undecided in 1 more"), "{ran:?}");
 }
 
-/// `QUORATE_TEST_DISRUPTIONS=1000` is the long form.
 #[test]
 fn kills_signals_and_full_disks_lose_no_result() {
     const IN_A_ROW: u32 = 5;
@@ -292,8 +292,9 @@ fn kills_signals_and_full_disks_lose_no_result() {
     assert_eq!(expected[0], 21_u64.pow(4));
     let delay_ms_max = started.elapsed().as_millis() as u64 / 2 + 1;
 
-    let disruptions = std::env::var("QUORATE_TEST_DISRUPTIONS").map_or(20, |count| count.parse().unwrap());
-    let (mut random, mut resumed) = (ChaCha8Rng::seed_from_u64(1), 0);
+    let disruptions = by_effort(20, 20, 1_000);
+    let mut random = ChaCha8Rng::seed_from_u64(first_seed() + 1);
+    let mut resumed = 0;
     for row in 0..disruptions / IN_A_ROW {
         let project = fresh();
         let is_kept = || project.path("kept/counters.cube.checkpoint/checkpoint").exists();

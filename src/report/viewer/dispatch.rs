@@ -115,7 +115,6 @@ fn called(line: &str) -> impl Iterator<Item = &str> {
 #[cfg(test)]
 mod tests {
     use proptest::prelude::*;
-    use proptest::test_runner::RngSeed;
 
     use super::super::rust::handler;
     use super::*;
@@ -167,7 +166,7 @@ fn abort(_: Msg) {}
     }
 
     proptest! {
-        #![proptest_config(ProptestConfig { rng_seed: RngSeed::Fixed(1), ..ProptestConfig::default() })]
+        #![proptest_config(quorate_test_support::effort::seeded(256))]
 
         #[test]
         fn damaged_text_keeps_its_handler(cuts: [(prop::sample::Index, char); 3]) {

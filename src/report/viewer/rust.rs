@@ -110,7 +110,6 @@ fn end_of(lines: &[&str], first: usize) -> usize {
 #[cfg(test)]
 mod tests {
     use proptest::prelude::*;
-    use proptest::test_runner::RngSeed;
 
     use super::*;
 
@@ -157,7 +156,7 @@ impl<C: Lock> quorate::Actor for Client<C> {
     }
 
     proptest! {
-        #![proptest_config(ProptestConfig { rng_seed: RngSeed::Fixed(1), ..ProptestConfig::default() })]
+        #![proptest_config(quorate_test_support::effort::seeded(256))]
 
         #[test]
         fn an_excerpt_of_damaged_text_is_what_the_file_has_there(cuts: [(prop::sample::Index, char); 3]) {

@@ -7,6 +7,7 @@ use quorate::cluster::Instance;
 use quorate::model::NoOpDelivery;
 use quorate::system::{Action, Explain, PropertyKind, PropertySet, Successors, Word};
 use quorate::trace::{Labels, Trace, Written, steps};
+use quorate_test_support::effort::{by_effort, first_seed};
 use serde_json::Value as Json;
 
 use super::Project;
@@ -199,14 +200,13 @@ const ENVIRONMENTS: [&str; 10] = [
     "--timing {mode=\"timed\",delay=1}",
 ];
 
-/// `QUORATE_TEST_SEEDS=20000` is the long form.
 #[test]
 #[ignore = "long; `.ci/long thorough` runs it"]
 fn every_clause_of_a_cause_is_true() {
     let project = Project::new("causes");
     project.write("quorate.toml", "specs = []\n");
     let (mut seen, mut wrong) = (BTreeMap::<&str, usize>::new(), Vec::new());
-    for seed in 0..std::env::var("QUORATE_TEST_SEEDS").map_or(800, |count| count.parse().unwrap()) {
+    for seed in (first_seed() as usize % 1_000_000..).take(by_effort(800, 800, 20_000)) {
         let deviation = ["", "rules", "rules", "rules", "start", "judge", "hurry"][draw((seed, "deviation"), 7)];
         let deviation = if deviation.is_empty() { String::new() } else { format!("--deviation {deviation}") };
         let property = ["stays-low", "stays-low", "ends-high", "gets-high"][draw((seed, "property"), 4)];

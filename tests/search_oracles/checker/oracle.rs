@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use indexmap::IndexMap;
 use quorate::checker::*;
+use quorate_test_support::effort::{by_effort, first_seed};
 use stateright::actor::ActorModelAction::{Crash, Drop, SelectRandom, Timeout};
 use stateright::{Checker, Expectation, Model, StateRecorder};
 
@@ -168,7 +169,8 @@ fn compare_safety(graph: &Graph, checker: &QuorateChecker<RandomModel>) {
 
 fn compare(model_count: usize) {
     let mut kinds = BTreeMap::<_, usize>::new();
-    let models = (0..).map(random::model).filter(|model| Model::within_boundary(model, &model.init_states()[0]));
+    let models =
+        (first_seed()..).map(random::model).filter(|model| Model::within_boundary(model, &model.init_states()[0]));
     for model in models.take(model_count) {
         println!("seed {}", model.cfg);
         let graph = Graph::of(&model);
@@ -206,5 +208,5 @@ fn compare(model_count: usize) {
 
 #[test]
 fn random_actor_models_equal_a_plain_search() {
-    compare(std::env::var("QUORATE_TEST_MODELS").map_or(200, |count| count.parse().unwrap()));
+    compare(by_effort(200, 200, 2_000));
 }

@@ -5,8 +5,6 @@
 //! ignored; here they become a graph, without the steps that an assumption blocks. A fair run that violates a
 //! property ends in a state where fairness requires no step, or stays in a strongly connected part of the graph. The
 //! parts are found by reachability alone, and are taken apart until they are fair or empty.
-//!
-//! `PROPTEST_CASES=20000` compares more protocols, and `PROPTEST_RNG_SEED` others.
 
 use std::cell::RefCell;
 use std::collections::{BTreeMap, BTreeSet};

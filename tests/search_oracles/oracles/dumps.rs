@@ -6,7 +6,6 @@ use std::collections::{BTreeMap, HashMap, HashSet};
 use std::fmt;
 
 use proptest::prelude::*;
-use proptest::test_runner::RngSeed;
 use quorate::machine::{Dump, Observe, SerdeDump, Wrapped};
 use quorate::system::Value;
 use serde::Serialize;
@@ -73,7 +72,7 @@ fn sorted_letters(text: &str) -> Vec<char> {
 }
 
 proptest! {
-    #![proptest_config(ProptestConfig { rng_seed: RngSeed::Fixed(1), failure_persistence: None, ..Default::default() })]
+    #![proptest_config(super::seeded(256))]
 
     #[test]
     fn dumps_are_equal_if_the_values_are(one in trees(), other in trees()) {

@@ -80,20 +80,10 @@ mod two_phase_set;
 mod unfinished;
 mod whole;
 
-use quorate_test_support::{effort, kept};
+use quorate_test_support::effort::{self, seeded};
+use quorate_test_support::kept;
 
-/// The same random cases in every run, at least so many. `PROPTEST_CASES` asks for more, `PROPTEST_RNG_SEED` for others.
-fn seeded(cases: u32) -> proptest::test_runner::Config {
-    use proptest::test_runner::{Config, RngSeed};
-    let usual = Config::default();
-    let rng_seed = match usual.rng_seed {
-        RngSeed::Random => RngSeed::Fixed(1),
-        seed @ RngSeed::Fixed(_) => seed,
-    };
-    Config { cases: usual.cases.max(cases), rng_seed, failure_persistence: None, ..usual }
-}
-
-/// Like [`seeded`], with fewer cases outside of CI.
+/// Like [`seeded`], with fewer cases in a quick run.
 fn sampled(cases: u32) -> proptest::test_runner::Config {
     proptest::test_runner::Config { cases: effort::case_count(cases), ..seeded(cases) }
 }

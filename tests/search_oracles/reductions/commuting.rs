@@ -6,7 +6,9 @@
 use quorate::engine::Method;
 use quorate::proof::commuting::{Guard, Tuning, inspect};
 use quorate::system::{ActionKind, Feature};
+use quorate_test_support::effort::is_nightly;
 
+use super::THINNING;
 use super::case::{Case, Graph, Mistake, Tally};
 use super::generators::{Dice, Family, renews_timers};
 use super::inspected::{Inspected, tests_of};
@@ -66,6 +68,11 @@ impl Inspected for Commuting {
     ];
 
     fn case_count(family: Family) -> u32 {
+        // Only the optimised build has the time for so many.
+        if is_nightly() && THINNING == 1 && !family.is_twisted() {
+            return 20_000;
+        }
+
         match family {
             // A quarter of them renew timers.
             Family::Peers => 400,

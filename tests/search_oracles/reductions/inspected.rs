@@ -97,7 +97,7 @@ pub fn find_witnesses<R: Inspected>() {
     let mut cases = drawn.filter_map(|(family, seed)| R::case(family, seed));
     let mut left = guards_without_witness::<R>();
     while !left.is_empty() {
-        let case = cases.next().unwrap_or_else(|| panic!("no protocol needs {left:?}: raise PROPTEST_CASES"));
+        let case = cases.next().unwrap_or_else(|| panic!("no protocol needs {left:?}: raise QUORATE_TEST_EFFORT"));
         let is_needed =
             |it: &mut R::Guard| fails_without::<R>(&case, *it) && is_witness::<R>(*it, case.family, case.seed);
         for guard in left.extract_if(.., is_needed) {

@@ -12,8 +12,6 @@
 //! | `short` | random protocols in `protocol!`, whose symmetry and readings the macro derives |
 //! | `manual` | the table of features against searches |
 //! | `asserted` | the same tests as a module of `quorate-core`, whose unit tests have debug assertions |
-//!
-//! `PROPTEST_CASES=5000` compares so many protocols of each family, and `PROPTEST_RNG_SEED` is the seed of the first.
 
 #![allow(unreachable_pub, missing_docs, clippy::unwrap_used, reason = "this is a test")]
 

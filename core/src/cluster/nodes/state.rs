@@ -379,6 +379,8 @@ mod tests {
     }
 
     proptest! {
+        #![proptest_config(quorate_test_support::effort::seeded(256))]
+
         /// Timers are a map in the order of the timers, whatever their numbers.
         #[test]
         fn timers_are_a_map(steps in prop::collection::vec((0_u32..6, any::<u8>()), 0..20)) {

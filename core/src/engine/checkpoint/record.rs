@@ -55,6 +55,8 @@ mod tests {
     use super::*;
 
     proptest! {
+        #![proptest_config(quorate_test_support::effort::seeded(256))]
+
         #[test]
         fn records_round_trip(maxima in prop::collection::vec(0_u32..1 << 20, 1..40), marked: bool) {
             let packing = Packing::with_room_for(&maxima, 0);

@@ -109,7 +109,7 @@ fn two_runs_do_not_share_a_folder() {
 }
 
 proptest! {
-    #![proptest_config(ProptestConfig { cases: config().cases / 4, ..config() })]
+    #![proptest_config(ProptestConfig { cases: quorate_test_support::effort::case_count(256), ..config() })]
 
     /// A part that is missing, doubled or changed, as disks and copies leave it.
     #[test]

@@ -4,6 +4,7 @@ use std::cell::Cell;
 
 use proptest::prelude::*;
 use proptest::test_runner::{Config, RngSeed, TestRunner};
+use quorate_test_support::effort::{first_seed, seeded};
 use stateright::semantics::{ConsistencyTester, LinearizabilityTester, SequentialSpec};
 
 use super::*;
@@ -221,7 +222,7 @@ fn stateright_finds_an_order(facts: &[CallFact<Ask, u8>]) -> bool {
 
 #[test]
 fn verdicts_match_the_definition_and_stateright() {
-    let config = Config { cases: 6_000, rng_seed: RngSeed::Fixed(17), failure_persistence: None, ..Config::default() };
+    let config = Config { rng_seed: RngSeed::Fixed(first_seed() + 17), ..seeded(6_000) };
     let moves = prop::collection::vec((0_usize..3, 0_u8..16, 0_u8..4), 1..13);
     let (good, bad) = (Cell::new(0), Cell::new(0));
     let outcome = TestRunner::new(config).run(&moves, |moves| {

@@ -77,6 +77,8 @@ mod tests {
     use crate::system::*;
 
     proptest! {
+        #![proptest_config(quorate_test_support::effort::seeded(256))]
+
         #[test]
         fn budgets_are_counted_lane_by_lane(pairs in prop::array::uniform8((0_u32..64, 0_u32..64)), is_less: bool) {
             let pairs = pairs.map(|(one, other)| (one, if is_less { other.min(one) } else { other }));

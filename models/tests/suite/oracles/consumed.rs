@@ -1,7 +1,7 @@
 //! The shipped checks have their expected verdicts with `no_op = "consume"` too, which implements the definition of
 //! deadlocks and liveness directly.
 //!
-//! A check whose search then has too many states is left out. `QUORATE_TEST_CONSUMED` sets that limit.
+//! A check whose search then has too many states is left out.
 
 use quorate::cluster::find_entry;
 use quorate::engine::{Limits, Paths, Settings, Silent, StopWhen, Verdict, explore};
@@ -9,7 +9,7 @@ use quorate::model::NoOpDelivery;
 use quorate::spec::{Check, Expected};
 use quorate::system::ShowsIn;
 use quorate_models::CATALOGUE;
-use quorate_test_support::effort::floor;
+use quorate_test_support::effort::{by_effort, floor};
 
 use super::shipped_checks;
 use crate::library::{in_parallel, sample};
@@ -50,7 +50,7 @@ fn differences(mut check: Check, states_max: u64) -> Option<Vec<String>> {
 
 #[test]
 fn consuming_ignored_messages_changes_no_verdict_of_a_shipped_check() {
-    let states_max = std::env::var("QUORATE_TEST_CONSUMED").map_or(20_000, |states| states.parse().unwrap());
+    let states_max = by_effort(20_000, 20_000, 5_000_000);
     let compared = in_parallel(sample(shipped_checks(), 1), |check| differences(check, states_max));
     let compared: Vec<Vec<String>> = compared.into_iter().flatten().collect();
     println!("{} checks compared", compared.len());

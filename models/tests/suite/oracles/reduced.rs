@@ -1,8 +1,8 @@
 //! The reduced search never contradicts a verdict that a shipped check expects, and its runs replay.
 //!
 //! It searches for all properties together, and for each expected finding alone, which tests the facts that the
-//! property names. Every deviation has a check that expects its violation. `QUORATE_TEST_REDUCED` sets the limit on
-//! states of the reduced searches, and takes all checks instead of a sample of the smallest.
+//! property names. Every deviation has a check that expects its violation. The nightly effort takes all checks
+//! instead of a sample of the smallest.
 
 use quorate::auto::{Searched, Searches};
 use quorate::cluster::find_entry;
@@ -11,7 +11,7 @@ use quorate::spec::{Check, Expected};
 use quorate::system::PropertySet;
 use quorate::trace::{Replay, Trace, replay};
 use quorate_models::CATALOGUE;
-use quorate_test_support::effort::floor;
+use quorate_test_support::effort::{by_effort, floor, is_nightly};
 
 use super::shipped_checks;
 use crate::library::{in_parallel, sample};
@@ -54,11 +54,9 @@ fn compare(check: &Check, names: &[String], states_max: u64) -> Vec<(Verdict, Op
 
 #[test]
 fn the_reduced_search_contradicts_no_shipped_check() {
-    let chosen = std::env::var("QUORATE_TEST_REDUCED").ok().map(|states| states.parse().unwrap());
-    let states_max = chosen.unwrap_or(2_000);
-    let is_small = |check: &Check| chosen.is_some() || check.lock.is_some_and(|lock| lock.states <= 1_000);
-    let checks = Vec::from_iter(shipped_checks().into_iter().filter(is_small));
-    let checks = if chosen.is_some() { checks } else { sample(checks, 4) };
+    let states_max = by_effort(2_000, 2_000, 10_000);
+    let is_small = |check: &Check| is_nightly() || check.lock.is_some_and(|lock| lock.states <= 1_000);
+    let checks = sample(shipped_checks().into_iter().filter(is_small), 4);
     let compared = in_parallel(checks, |check| {
         let cards = find_entry(CATALOGUE, &check.instance.protocol).unwrap().properties();
         let all: Vec<String> = cards.iter().map(|card| card.name.clone()).collect();
