@@ -30,7 +30,7 @@ jobs:
     steps:
       - uses: actions/checkout@v7
       - id: list
-        run: echo "all=$(.ci/long --list | jq --raw-input . | jq --slurp --compact-output .)" >> "$GITHUB_OUTPUT"
+        run: echo "all=$(.ci/long --names | jq --raw-input . | jq --slurp --compact-output .)" >> "$GITHUB_OUTPUT"
 
   long:
     needs: parts

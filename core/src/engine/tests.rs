@@ -142,16 +142,6 @@ pub(super) fn sample<T>(cases: impl IntoIterator<Item = T>) -> impl Iterator<Ite
 }
 
 #[test]
-#[ignore = "long; `.ci/long thorough` runs it"]
-fn every_state_is_counted_once_however_wide_the_words_become() {
-    for (width, bits) in sample([(1, 1), (3, 9), (6, 20), (12, 22), (30, 22), (60, 22), (85, 22)]) {
-        let exploration = explore(&Numbers::new(30_000, width, bits), &settings(2), &Silent);
-        assert_eq!(exploration.statistics.distinct, 30_000, "{width} words of up to {bits} bits");
-        assert_eq!(exploration.ended, Ended::Complete);
-    }
-}
-
-#[test]
 fn threads_change_nothing() {
     let system = Numbers::new(100_000, 7, 15);
     let alone = without_time(explore(&system, &settings(1), &Silent));
@@ -224,22 +214,6 @@ fn a_violating_step_beyond_the_depth_limit_leaves_its_property_undecided() {
     }
 }
 
-/// Every state has a step back to the first level, which is long gone from memory.
-#[test]
-#[ignore = "long; `.ci/long thorough` runs it"]
-fn a_disk_replaces_memory_for_keys_of_any_width() {
-    for (width, memory_bytes) in sample([(1, 1 << 20), (5, 2 << 20), (12, 4 << 20)]) {
-        let system = Numbers { back: |_| Some(0), ..Numbers::new(200_000, width, 20).never(199_999) };
-        let expected = without_time(explore(&system, &settings(2), &Silent));
-        let limits = Limits { memory_bytes: Some(memory_bytes), ..Limits::default() };
-        let (settings, folder) = (Settings { limits, ..settings(2) }, std::env::temp_dir());
-        assert_eq!(explore(&system, &settings, &Silent).ended, Ended::Cut(StopReason::Memory));
-        let resources = Resources { disk: Some(&folder), workers: None };
-        let found = without_time(explore_with(&system, &settings, &Silent, None, resources).unwrap());
-        assert_eq!((found.statistics, found.findings), (expected.statistics, expected.findings), "{width} words");
-    }
-}
-
 #[test]
 fn search_stops_after_the_level_of_its_finding() {
     let system = Numbers::new(100_000, 2, 9);
@@ -250,26 +224,6 @@ fn search_stops_after_the_level_of_its_finding() {
         assert_eq!(exploration.statistics.depth as usize, shortest(900).max(shortest(700)));
         assert_eq!(exploration.verdict(3, PropertyKind::Sometimes), Verdict::Undecided(StopReason::Stopped));
     }
-}
-
-/// A search may fit in memory while its graph does not. This is detected before the graph is built.
-#[test]
-#[ignore = "long; `.ci/long thorough` runs it"]
-fn a_graph_that_does_not_fit_is_not_begun() {
-    let mut numbers = Numbers::new(if is_thorough() { 1_000_000 } else { 250_000 }, 1, 1);
-    numbers.cards[2].kind = PropertyKind::Eventually;
-    let within = |memory_bytes| {
-        let limits = Limits { memory_bytes, ..Limits::default() };
-        explore(&numbers, &Settings { limits, ..settings(1) }, &Silent)
-    };
-    let whole = within(None);
-    assert_eq!((whole.graph_cut, whole.verdict(2, PropertyKind::Eventually)), (None, Verdict::Violated));
-    let most = whole.statistics.peak_bytes;
-    let found = within(Some(most - 1));
-    assert_eq!((found.ended, found.graph_cut), (Ended::Complete, Some(StopReason::Memory)));
-    assert_eq!(found.verdict(2, PropertyKind::Eventually), Verdict::Undecided(StopReason::Memory));
-    assert_eq!(found.verdict(0, PropertyKind::Always), Verdict::Violated);
-    assert!(found.statistics.peak_bytes < most);
 }
 
 /// The memory for analysing the graph is unknown in advance, so the analysis stops when it reaches the limit.
@@ -290,25 +244,75 @@ fn liveness_analysis_stops_at_the_memory_limit() {
     }
 }
 
-/// Progress reports the queued states between rounds, and 0 at the end.
-#[test]
-#[ignore = "long; `.ci/long thorough` runs it"]
-fn progress_reports_queued_states() {
-    #[derive(Default)]
-    struct Recorder(Mutex<Vec<(u64, u64)>>);
-    impl Progress for Recorder {
-        fn tick(&self, statistics: &Statistics, queued: u64) {
-            self.0.lock().unwrap().push((statistics.distinct, queued));
+mod nightly {
+    use super::*;
+
+    #[test]
+    #[ignore = "long"]
+    fn every_state_is_counted_once_however_wide_the_words_become() {
+        for (width, bits) in sample([(1, 1), (3, 9), (6, 20), (12, 22), (30, 22), (60, 22), (85, 22)]) {
+            let exploration = explore(&Numbers::new(30_000, width, bits), &settings(2), &Silent);
+            assert_eq!(exploration.statistics.distinct, 30_000, "{width} words of up to {bits} bits");
+            assert_eq!(exploration.ended, Ended::Complete);
         }
     }
-    for threads in [1, 2] {
-        let reported = Recorder::default();
-        let numbers = Numbers::new(300_000, 3, 9);
-        let found = explore(&numbers, &Settings { stop_when: StopWhen::Never, ..settings(threads) }, &reported);
-        let reported = reported.0.into_inner().unwrap();
-        assert!(reported.iter().all(|(distinct, queued)| distinct + queued <= 2 * found.statistics.distinct));
-        assert!(reported.iter().any(|(_, queued)| *queued > 1_000));
-        assert_eq!(reported.last(), Some(&(300_000, 0)));
+
+    /// Every state has a step back to the first level, which is long gone from memory.
+    #[test]
+    #[ignore = "long"]
+    fn a_disk_replaces_memory_for_keys_of_any_width() {
+        for (width, memory_bytes) in sample([(1, 1 << 20), (5, 2 << 20), (12, 4 << 20)]) {
+            let system = Numbers { back: |_| Some(0), ..Numbers::new(200_000, width, 20).never(199_999) };
+            let expected = without_time(explore(&system, &settings(2), &Silent));
+            let limits = Limits { memory_bytes: Some(memory_bytes), ..Limits::default() };
+            let (settings, folder) = (Settings { limits, ..settings(2) }, std::env::temp_dir());
+            assert_eq!(explore(&system, &settings, &Silent).ended, Ended::Cut(StopReason::Memory));
+            let resources = Resources { disk: Some(&folder), workers: None };
+            let found = without_time(explore_with(&system, &settings, &Silent, None, resources).unwrap());
+            assert_eq!((found.statistics, found.findings), (expected.statistics, expected.findings), "{width} words");
+        }
+    }
+
+    /// A search may fit in memory while its graph does not. This is detected before the graph is built.
+    #[test]
+    #[ignore = "long"]
+    fn a_graph_that_does_not_fit_is_not_begun() {
+        let mut numbers = Numbers::new(if is_thorough() { 1_000_000 } else { 250_000 }, 1, 1);
+        numbers.cards[2].kind = PropertyKind::Eventually;
+        let within = |memory_bytes| {
+            let limits = Limits { memory_bytes, ..Limits::default() };
+            explore(&numbers, &Settings { limits, ..settings(1) }, &Silent)
+        };
+        let whole = within(None);
+        assert_eq!((whole.graph_cut, whole.verdict(2, PropertyKind::Eventually)), (None, Verdict::Violated));
+        let most = whole.statistics.peak_bytes;
+        let found = within(Some(most - 1));
+        assert_eq!((found.ended, found.graph_cut), (Ended::Complete, Some(StopReason::Memory)));
+        assert_eq!(found.verdict(2, PropertyKind::Eventually), Verdict::Undecided(StopReason::Memory));
+        assert_eq!(found.verdict(0, PropertyKind::Always), Verdict::Violated);
+        assert!(found.statistics.peak_bytes < most);
+    }
+
+    /// Progress reports the queued states between rounds, and 0 at the end.
+    #[test]
+    #[ignore = "long"]
+    fn progress_reports_queued_states() {
+        #[derive(Default)]
+        struct Recorder(Mutex<Vec<(u64, u64)>>);
+        impl Progress for Recorder {
+            fn tick(&self, statistics: &Statistics, queued: u64) {
+                self.0.lock().unwrap().push((statistics.distinct, queued));
+            }
+        }
+        for threads in [1, 2] {
+            let reported = Recorder::default();
+            let numbers = Numbers::new(300_000, 3, 9);
+            let found = explore(&numbers, &Settings { stop_when: StopWhen::Never, ..settings(threads) }, &reported);
+            let reported = reported.0.into_inner().unwrap();
+            assert!(reported.iter().all(|(distinct, queued)| distinct + queued <= 2 * found.statistics.distinct));
+            assert!(reported.iter().any(|(_, queued)| *queued > 1_000));
+            assert_eq!(reported.last(), Some(&(300_000, 0)));
+        }
     }
 }
 

@@ -270,12 +270,16 @@ mod tests {
         }
     }
 
-    #[test]
-    #[ignore = "needs SeaweedFS; `.ci/conform` runs it"]
-    fn bucket_that_ignores_if_match_differs() {
-        let plan = Plan::<Objects<Wrong>> { name: "wrong", setup: (), events: |_| Vec::new() };
-        let difference = plan.sample(5, Random::new(0, 0), &AtomicBool::new(false)).unwrap().difference.unwrap();
-        assert!(difference.steps.last().unwrap().contains("put-if-match"), "{:?}", difference.steps);
-        assert!(difference.replies.server.contains("PreconditionFailed"), "{:?}", difference.replies);
+    mod needs_server {
+        use super::*;
+
+        #[test]
+        #[ignore = "needs SeaweedFS"]
+        fn bucket_that_ignores_if_match_differs() {
+            let plan = Plan::<Objects<Wrong>> { name: "wrong", setup: (), events: |_| Vec::new() };
+            let difference = plan.sample(5, Random::new(0, 0), &AtomicBool::new(false)).unwrap().difference.unwrap();
+            assert!(difference.steps.last().unwrap().contains("put-if-match"), "{:?}", difference.steps);
+            assert!(difference.replies.server.contains("PreconditionFailed"), "{:?}", difference.replies);
+        }
     }
 }

@@ -260,15 +260,19 @@ mod tests {
         outcome.difference.unwrap().steps.iter().filter(|step| step.contains("event")).count()
     }
 
-    #[test]
-    #[ignore = "needs beanstalkd; `.ci/conform` runs it"]
-    fn queue_that_never_delivers_again_differs() {
-        assert_eq!(events_before_difference::<false>(|_| vec![Event::Tick; 2]), 2);
-    }
+    mod needs_server {
+        use super::*;
 
-    #[test]
-    #[ignore = "needs beanstalkd; `.ci/conform` runs it"]
-    fn queue_that_forgets_in_a_crash_differs() {
-        assert_eq!(events_before_difference::<true>(|_| vec![Event::Restart]), 1);
+        #[test]
+        #[ignore = "needs beanstalkd"]
+        fn queue_that_never_delivers_again_differs() {
+            assert_eq!(events_before_difference::<false>(|_| vec![Event::Tick; 2]), 2);
+        }
+
+        #[test]
+        #[ignore = "needs beanstalkd"]
+        fn queue_that_forgets_in_a_crash_differs() {
+            assert_eq!(events_before_difference::<true>(|_| vec![Event::Restart]), 1);
+        }
     }
 }

@@ -122,14 +122,18 @@ fn compare_across_restarts(config: &str, takes_snapshots: bool) {
     }
 }
 
-#[test]
-#[ignore = "needs redis-server; `.ci/conform` runs it"]
-fn deadlines_in_an_append_only_file_run_on_during_the_downtime() {
-    compare_across_restarts("appendonly yes\nappendfsync always", false);
-}
+mod needs_server {
+    use super::*;
 
-#[test]
-#[ignore = "needs redis-server; `.ci/conform` runs it"]
-fn an_older_snapshot_has_its_own_deadlines() {
-    compare_across_restarts("appendonly no", true);
+    #[test]
+    #[ignore = "needs redis-server"]
+    fn deadlines_in_an_append_only_file_run_on_during_the_downtime() {
+        compare_across_restarts("appendonly yes\nappendfsync always", false);
+    }
+
+    #[test]
+    #[ignore = "needs redis-server"]
+    fn an_older_snapshot_has_its_own_deadlines() {
+        compare_across_restarts("appendonly no", true);
+    }
 }

@@ -82,20 +82,6 @@ fn assert_refused(command: &mut Command, expected: &str) {
 }
 
 #[test]
-#[ignore = "long; `.ci/long thorough` runs it"]
-fn workers_find_the_same_verdicts_counts_and_counterexamples() {
-    let folder = Folder::new();
-    for (args, way) in [
-        ("two-phase-commit --crashes 1 --keep-going", "--workers 5"),
-        ("quorum-commit --loss 1 --keep-going", "--workers 2 --threads 4"),
-        ("paxos --deviation pick-lowest", "--workers 5"),
-        ("raft --reduce symmetry --max-depth 17", "--workers 2 --threads 4"),
-    ] {
-        folder.assert_same(args, &[way]);
-    }
-}
-
-#[test]
 fn workers_serve_further_checks_after_one_was_cut() {
     let folder = Folder::new();
     let check =
@@ -189,24 +175,42 @@ fn bad_hosts_and_folders_are_refused_before_the_search() {
     assert_refused(folder.command("worker --listen 127.0.0.1:0").env_remove("QUORATE_SECRET"), "set QUORATE_SECRET");
 }
 
-/// Below 16 MiB only the tables count, so the allocator does not decide where these searches end.
-#[test]
-#[ignore = "long; `.ci/long thorough` runs it"]
-fn further_hosts_add_room_also_after_a_checkpoint() {
-    const EACH: &str = "--memory 8M --threads 1";
-    const MODEL: &str = "two-phase-commit -p participants=5 -p queries=0 -p multicast=at-once --property agreement \
-                         --crashes {total=2,restart=false,of=[\"participant\"]} --search full";
-    fn states(folder: &Folder, worker_count: usize, options: &str) -> u64 {
-        let workers: Vec<Worker> = (0..worker_count).map(|_| folder.worker(EACH)).collect();
-        folder.write("hosts.txt", &workers.iter().map(|worker| worker.address.clone() + "\n").collect::<String>());
-        folder.check(&format!("{MODEL} {EACH} {options}")).0[0]["counts"][0].as_u64().unwrap()
+mod nightly {
+    use super::*;
+
+    #[test]
+    #[ignore = "long"]
+    fn workers_find_the_same_verdicts_counts_and_counterexamples() {
+        let folder = Folder::new();
+        for (args, way) in [
+            ("two-phase-commit --crashes 1 --keep-going", "--workers 5"),
+            ("quorum-commit --loss 1 --keep-going", "--workers 2 --threads 4"),
+            ("paxos --deviation pick-lowest", "--workers 5"),
+            ("raft --reduce symmetry --max-depth 17", "--workers 2 --threads 4"),
+        ] {
+            folder.assert_same(args, &[way]);
+        }
     }
 
-    let folder = Folder::new();
-    let alone = states(&folder, 0, "--checkpoint saved");
-    for options in ["--hosts hosts.txt", "--hosts hosts.txt --resume saved"] {
-        let together = states(&folder, 3, options);
-        assert!(together > 2 * alone, "{options}: {together} states, and {alone} alone");
+    /// Below 16 MiB only the tables count, so the allocator does not decide where these searches end.
+    #[test]
+    #[ignore = "long"]
+    fn further_hosts_add_room_also_after_a_checkpoint() {
+        const EACH: &str = "--memory 8M --threads 1";
+        const MODEL: &str = "two-phase-commit -p participants=5 -p queries=0 -p multicast=at-once --property agreement \
+                             --crashes {total=2,restart=false,of=[\"participant\"]} --search full";
+        fn states(folder: &Folder, worker_count: usize, options: &str) -> u64 {
+            let workers: Vec<Worker> = (0..worker_count).map(|_| folder.worker(EACH)).collect();
+            folder.write("hosts.txt", &workers.iter().map(|worker| worker.address.clone() + "\n").collect::<String>());
+            folder.check(&format!("{MODEL} {EACH} {options}")).0[0]["counts"][0].as_u64().unwrap()
+        }
+
+        let folder = Folder::new();
+        let alone = states(&folder, 0, "--checkpoint saved");
+        for options in ["--hosts hosts.txt", "--hosts hosts.txt --resume saved"] {
+            let together = states(&folder, 3, options);
+            assert!(together > 2 * alone, "{options}: {together} states, and {alone} alone");
+        }
     }
 }
 

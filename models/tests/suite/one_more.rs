@@ -61,30 +61,34 @@ fn has_comment(check: &Check) -> bool {
     above.iter().rev().take_while(|line| !line.is_empty()).any(|line| line.starts_with('#'))
 }
 
-#[test]
-#[ignore = "long; `.ci/long thorough` runs it"]
-fn a_violation_of_safety_survives_one_more_client() {
-    let case_of = |check: Check| {
-        let cards = entry_of(&check).properties().into_iter();
-        let safety = cards.filter(|card| matches!(card.kind, PropertyKind::Always | PropertyKind::AlwaysStep));
-        let violated = safety.filter(|card| matches!(check.expected(card), Expected::Violated { .. }));
-        let names = Vec::from_iter(violated.map(|card| card.name));
-        let larger = with_one_more(entry_of(&check), &check.instance)?;
-        (!names.is_empty()).then_some((check, larger, names))
-    };
-    let cases = Vec::from_iter(small_checks().into_iter().filter_map(case_of));
-    assert!(cases.len() >= 400, "the law applies to only {} checks", cases.len());
-    let mistakes = in_parallel(sample(cases, 1), |(check, larger, names)| {
-        let mut verdicts = names.iter().map(|name| (name, verdict(&check, &larger, name)));
-        let lost = verdicts.find(|(_, verdict)| *verdict != Ok(Verdict::Violated));
-        let mistake = match (lost, check.tags.iter().any(|tag| tag == EXCUSE)) {
-            (Some((name, verdict)), false) => format!("with one more client, {name} is {verdict:?}"),
-            (Some(_), true) if !has_comment(&check) => format!("no comment says why it has `{EXCUSE}`"),
-            (None, true) => format!("it does not need `{EXCUSE}`"),
-            (Some(_), true) | (None, false) => return None,
+mod nightly {
+    use super::*;
+
+    #[test]
+    #[ignore = "long"]
+    fn a_violation_of_safety_survives_one_more_client() {
+        let case_of = |check: Check| {
+            let cards = entry_of(&check).properties().into_iter();
+            let safety = cards.filter(|card| matches!(card.kind, PropertyKind::Always | PropertyKind::AlwaysStep));
+            let violated = safety.filter(|card| matches!(check.expected(card), Expected::Violated { .. }));
+            let names = Vec::from_iter(violated.map(|card| card.name));
+            let larger = with_one_more(entry_of(&check), &check.instance)?;
+            (!names.is_empty()).then_some((check, larger, names))
         };
-        Some(format!("{}, {}: {mistake}", larger.protocol, check.name))
-    });
-    let mistakes = Vec::from_iter(mistakes.into_iter().flatten());
-    assert!(mistakes.is_empty(), "{}", mistakes.join("\n"));
+        let cases = Vec::from_iter(small_checks().into_iter().filter_map(case_of));
+        assert!(cases.len() >= 400, "the law applies to only {} checks", cases.len());
+        let mistakes = in_parallel(sample(cases, 1), |(check, larger, names)| {
+            let mut verdicts = names.iter().map(|name| (name, verdict(&check, &larger, name)));
+            let lost = verdicts.find(|(_, verdict)| *verdict != Ok(Verdict::Violated));
+            let mistake = match (lost, check.tags.iter().any(|tag| tag == EXCUSE)) {
+                (Some((name, verdict)), false) => format!("with one more client, {name} is {verdict:?}"),
+                (Some(_), true) if !has_comment(&check) => format!("no comment says why it has `{EXCUSE}`"),
+                (None, true) => format!("it does not need `{EXCUSE}`"),
+                (Some(_), true) | (None, false) => return None,
+            };
+            Some(format!("{}, {}: {mistake}", larger.protocol, check.name))
+        });
+        let mistakes = Vec::from_iter(mistakes.into_iter().flatten());
+        assert!(mistakes.is_empty(), "{}", mistakes.join("\n"));
+    }
 }

@@ -8,40 +8,53 @@ use quorate::run::{Job, Runner};
 use quorate::spec::{self, Source};
 use quorate_test_support::{everything, root};
 
-#[test]
-#[ignore = "long; `.ci/long thorough` runs it"]
-fn no_function_takes_a_discarded_run_for_a_proof() {
-    quorate::external::register_stores(quorate_stores::python::answer);
-    let models = [
-        ("tick_strict_ms.py", "violated"),
-        ("deadline_spin.py", "violated"),
-        ("refine_start_mutex.py", "violated"),
-        ("horizon_goal.py", "undecided"),
-        ("lease_margin.py", "holds"),
-    ];
-    for (name, expected) in models {
-        let folder = tempfile::tempdir().unwrap();
-        let file = folder.path().join(name);
-        std::fs::copy(root().join("python/tests/cuts").join(name), &file).unwrap();
-        let text = format!("protocol = '{name}'\n[[check]]\nname = 'plain'\n");
-        std::fs::write(folder.path().join("spec.toml"), &text).unwrap();
-        let entry = Loader::default().load(&file).unwrap().entry().unwrap();
-        let check = spec::read(Source::file("spec.toml".to_owned(), text), &[&entry]).unwrap().checks.remove(0);
+mod nightly {
+    use super::*;
 
-        let system = || entry.build(&check.instance).unwrap();
-        let explorations = [
-            explore(&*system(), &everything(1), &Silent),
-            Searches::new(&entry, &check.instance)
-                .explore(&*system(), &everything(1), &Silent)
-                .unwrap()
-                .into_exploration(),
-            Runner::default().run_one(&Job::new(check.clone(), &entry), &Silent).outcome().unwrap().exploration.clone(),
+    #[test]
+    #[ignore = "long"]
+    fn no_function_takes_a_discarded_run_for_a_proof() {
+        quorate::external::register_stores(quorate_stores::python::answer);
+        let models = [
+            ("tick_strict_ms.py", "violated"),
+            ("deadline_spin.py", "violated"),
+            ("refine_start_mutex.py", "violated"),
+            ("horizon_goal.py", "undecided"),
+            ("lease_margin.py", "holds"),
         ];
-        assert_eq!(explorations.map(|it| it.verdict(0, entry.properties()[0].kind).word()), [expected; 3], "{name}");
+        for (name, expected) in models {
+            let folder = tempfile::tempdir().unwrap();
+            let file = folder.path().join(name);
+            std::fs::copy(root().join("python/tests/cuts").join(name), &file).unwrap();
+            let text = format!("protocol = '{name}'\n[[check]]\nname = 'plain'\n");
+            std::fs::write(folder.path().join("spec.toml"), &text).unwrap();
+            let entry = Loader::default().load(&file).unwrap().entry().unwrap();
+            let check = spec::read(Source::file("spec.toml".to_owned(), text), &[&entry]).unwrap().checks.remove(0);
 
-        let asserted = std::panic::catch_unwind(|| {
-            quorate::cli::assert_spec(folder.path().to_str().unwrap(), "spec.toml", &[], &[]);
-        });
-        assert_eq!(asserted.is_ok(), expected == "holds", "{name}");
+            let system = || entry.build(&check.instance).unwrap();
+            let explorations = [
+                explore(&*system(), &everything(1), &Silent),
+                Searches::new(&entry, &check.instance)
+                    .explore(&*system(), &everything(1), &Silent)
+                    .unwrap()
+                    .into_exploration(),
+                Runner::default()
+                    .run_one(&Job::new(check.clone(), &entry), &Silent)
+                    .outcome()
+                    .unwrap()
+                    .exploration
+                    .clone(),
+            ];
+            assert_eq!(
+                explorations.map(|it| it.verdict(0, entry.properties()[0].kind).word()),
+                [expected; 3],
+                "{name}"
+            );
+
+            let asserted = std::panic::catch_unwind(|| {
+                quorate::cli::assert_spec(folder.path().to_str().unwrap(), "spec.toml", &[], &[]);
+            });
+            assert_eq!(asserted.is_ok(), expected == "holds", "{name}");
+        }
     }
 }

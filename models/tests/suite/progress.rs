@@ -163,10 +163,14 @@ fn the_copy_of_a_message_that_has_arrived_is_no_resend() {
     assert_check(&format!("{wrong} --network duplicating --loss 1"), 1, &["keep-outcome"]);
 }
 
-#[test]
-#[ignore = "long; `.ci/long thorough` runs it"]
-fn spent_resends_leave_safety_its_whole_search() {
-    assert_check("quorum-commit --loss 1", 3, &["result: undecided, because a bound cuts runs"]);
+mod nightly {
+    use super::*;
+
+    #[test]
+    #[ignore = "long"]
+    fn spent_resends_leave_safety_its_whole_search() {
+        assert_check("quorum-commit --loss 1", 3, &["result: undecided, because a bound cuts runs"]);
+    }
 }
 
 #[test]

@@ -115,17 +115,22 @@ fn a_question_about_a_fault_prints_a_run_that_continues_after_it() {
     }
 }
 
-#[test]
-#[ignore = "long"]
-fn each_question_whose_check_allows_a_fault_prints_one() {
-    let folder = Empty::new("each-fault");
-    for topic in topics() {
-        for check in manifest(find_entry(CATALOGUE, topic.protocol).unwrap()).checks {
-            let environment = &check.instance.environment;
-            let has_faults = FAULTS.iter().any(|fault| fault.step.is_some() && fault.total(environment).allows_any());
-            if has_faults && topic.questions.iter().any(|question| question.check == check.name) {
-                let kinds = first_run(&folder, topic.protocol, &check.name);
-                assert!(kinds.iter().any(|kind| is_fault(kind)), "{}: {}: {kinds:?}", topic.protocol, check.name);
+mod nightly {
+    use super::*;
+
+    #[test]
+    #[ignore = "long"]
+    fn each_question_whose_check_allows_a_fault_prints_one() {
+        let folder = Empty::new("each-fault");
+        for topic in topics() {
+            for check in manifest(find_entry(CATALOGUE, topic.protocol).unwrap()).checks {
+                let environment = &check.instance.environment;
+                let has_faults =
+                    FAULTS.iter().any(|fault| fault.step.is_some() && fault.total(environment).allows_any());
+                if has_faults && topic.questions.iter().any(|question| question.check == check.name) {
+                    let kinds = first_run(&folder, topic.protocol, &check.name);
+                    assert!(kinds.iter().any(|kind| is_fault(kind)), "{}: {}: {kinds:?}", topic.protocol, check.name);
+                }
             }
         }
     }

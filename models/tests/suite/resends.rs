@@ -47,26 +47,30 @@ fn each_protocol_with_a_bound_on_resends_has_an_instance() {
     }
 }
 
-#[test]
-#[ignore = "long; `.ci/long thorough` runs it"]
-fn one_more_fault_keeps_a_violation() {
-    in_parallel(checks(), |check| {
-        let ladder = ["", "--loss 1", r#"--loss 1 --partitions {total=1,in_flight="lost"}"#];
-        let results = ladder.map(|faults| verdicts(&check, faults));
-        for pair in results.windows(2) {
-            let is_kept = |(fewer, more): (&String, &String)| fewer != "violated" || more == "violated";
-            assert!(pair[0].iter().zip(&pair[1]).all(is_kept), "{check}: {results:?}");
-        }
-    });
-}
+mod nightly {
+    use super::*;
 
-#[test]
-#[ignore = "long; `.ci/long thorough` runs it"]
-fn enough_resends_changes_no_verdict_where_nothing_is_lost() {
-    in_parallel(checks(), |check| {
-        for faults in ["", "--crashes 1"] {
-            let assumed = verdicts(&check, &format!("{faults} --assume enough-resends"));
-            assert_eq!(assumed, verdicts(&check, faults), "{check} {faults}");
-        }
-    });
+    #[test]
+    #[ignore = "long"]
+    fn one_more_fault_keeps_a_violation() {
+        in_parallel(checks(), |check| {
+            let ladder = ["", "--loss 1", r#"--loss 1 --partitions {total=1,in_flight="lost"}"#];
+            let results = ladder.map(|faults| verdicts(&check, faults));
+            for pair in results.windows(2) {
+                let is_kept = |(fewer, more): (&String, &String)| fewer != "violated" || more == "violated";
+                assert!(pair[0].iter().zip(&pair[1]).all(is_kept), "{check}: {results:?}");
+            }
+        });
+    }
+
+    #[test]
+    #[ignore = "long"]
+    fn enough_resends_changes_no_verdict_where_nothing_is_lost() {
+        in_parallel(checks(), |check| {
+            for faults in ["", "--crashes 1"] {
+                let assumed = verdicts(&check, &format!("{faults} --assume enough-resends"));
+                assert_eq!(assumed, verdicts(&check, faults), "{check} {faults}");
+            }
+        });
+    }
 }

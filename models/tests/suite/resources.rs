@@ -16,19 +16,6 @@ fn check(folder: &Path, args: &str) -> (i32, Json) {
     (output.status.code().unwrap(), report.unwrap_or_else(|_| panic!("{output:?}"))["checks"][0].take())
 }
 
-#[test]
-#[ignore = "long; `.ci/long thorough` runs it"]
-fn the_reductions_work_with_every_resource_and_after_a_resume() {
-    let folder = tempfile::tempdir().unwrap();
-    let (exit, report) = check(folder.path(), &format!("{REDUCIBLE} --checkpoint saved --max-states 50000"));
-    let notes = report["caveats"].to_string();
-    assert!(exit == 3 && notes.contains("(--max-states)") && notes.contains("with --resume "), "{notes}");
-    for resource in ["--resume saved", "--disk states", "--workers 2"] {
-        let (exit, report) = check(folder.path(), &format!("{REDUCIBLE} {resource}"));
-        assert!(exit == 0 && report["properties"][0]["search"].is_string(), "{resource}: {report}");
-    }
-}
-
 #[cfg(target_os = "linux")]
 #[test]
 fn searches_take_turns_in_a_memory_that_only_one_of_them_fits_into() {
@@ -37,18 +24,6 @@ fn searches_take_turns_in_a_memory_that_only_one_of_them_fits_into() {
     let (exit, report) = check(folder.path(), args);
     let peak = report["statistics"]["peak_bytes"].as_u64().unwrap() >> 20;
     assert!(exit == 0 && (64..=160).contains(&peak), "{report}");
-}
-
-#[test]
-#[ignore = "long; `.ci/long thorough` runs it"]
-fn a_check_that_lacks_memory_beside_others_runs_again_alone() {
-    let folder = tempfile::tempdir().unwrap();
-    let large = "name = 'large'\nproperties = ['election-safety']\nsearch = 'full'";
-    let small = "name = 'small'\nproperties = ['election-safety']\nparams = { terms = 1, candidates = 1 }";
-    let spec = format!("protocol = 'raft'\n[[check]]\n{large}\n[[check]]\n{small}\n");
-    std::fs::write(folder.path().join("spec.toml"), spec).unwrap();
-    let (exit, report) = check(folder.path(), "spec.toml --memory 176M --threads 256");
-    assert!(exit == 0 && report["statistics"]["peak_bytes"].as_u64() > Some(88 << 20), "{report}");
 }
 
 /// The states of this Raft keep growing. `ulimit` ends a process that ignores its limit.
@@ -89,21 +64,51 @@ fn a_limit_on_addresses_ends_a_search_with_its_checkpoint() {
     assert!(output.status.code() == Some(3) && has_checkpoint, "{output:?}");
 }
 
-/// For each size of the binary there are some limits, 6 MiB wide, at which an allocator would reserve the last addresses.
-#[cfg(target_os = "linux")]
-#[test]
-#[ignore = "long; `.ci/long thorough` runs it"]
-fn threads_can_start_under_any_limit_on_addresses() {
-    let program = env!("CARGO_BIN_EXE_quorate");
-    let code_mib = std::fs::metadata(program).unwrap().len() >> 20;
+mod nightly {
+    use super::*;
 
-    let exit_code = |limit_mib: u64| {
-        let script = format!("ulimit -v {} && exec \"$0\" check raft --threads 2 --max-depth 3", limit_mib << 10);
-        Command::new("sh").args(["-c", &script, program]).output().unwrap().status.code()
-    };
-    let limits = (code_mib + 90..code_mib + 290).step_by(4);
-    let failures: Vec<_> = limits.map(|limit| (limit, exit_code(limit))).filter(|(_, code)| *code != Some(3)).collect();
+    #[test]
+    #[ignore = "long"]
+    fn the_reductions_work_with_every_resource_and_after_a_resume() {
+        let folder = tempfile::tempdir().unwrap();
+        let (exit, report) = check(folder.path(), &format!("{REDUCIBLE} --checkpoint saved --max-states 50000"));
+        let notes = report["caveats"].to_string();
+        assert!(exit == 3 && notes.contains("(--max-states)") && notes.contains("with --resume "), "{notes}");
+        for resource in ["--resume saved", "--disk states", "--workers 2"] {
+            let (exit, report) = check(folder.path(), &format!("{REDUCIBLE} {resource}"));
+            assert!(exit == 0 && report["properties"][0]["search"].is_string(), "{resource}: {report}");
+        }
+    }
 
-    // Rust's runtime allocates before `main`. That aborts within one range of limits, which is less than 1 MiB wide.
-    assert!(matches!(failures[..], [] | [(_, None)]), "{failures:?}");
+    #[test]
+    #[ignore = "long"]
+    fn a_check_that_lacks_memory_beside_others_runs_again_alone() {
+        let folder = tempfile::tempdir().unwrap();
+        let large = "name = 'large'\nproperties = ['election-safety']\nsearch = 'full'";
+        let small = "name = 'small'\nproperties = ['election-safety']\nparams = { terms = 1, candidates = 1 }";
+        let spec = format!("protocol = 'raft'\n[[check]]\n{large}\n[[check]]\n{small}\n");
+        std::fs::write(folder.path().join("spec.toml"), spec).unwrap();
+        let (exit, report) = check(folder.path(), "spec.toml --memory 176M --threads 256");
+        assert!(exit == 0 && report["statistics"]["peak_bytes"].as_u64() > Some(88 << 20), "{report}");
+    }
+
+    /// For each size of the binary there are some limits, 6 MiB wide, at which an allocator would reserve the last addresses.
+    #[cfg(target_os = "linux")]
+    #[test]
+    #[ignore = "long"]
+    fn threads_can_start_under_any_limit_on_addresses() {
+        let program = env!("CARGO_BIN_EXE_quorate");
+        let code_mib = std::fs::metadata(program).unwrap().len() >> 20;
+
+        let exit_code = |limit_mib: u64| {
+            let script = format!("ulimit -v {} && exec \"$0\" check raft --threads 2 --max-depth 3", limit_mib << 10);
+            Command::new("sh").args(["-c", &script, program]).output().unwrap().status.code()
+        };
+        let limits = (code_mib + 90..code_mib + 290).step_by(4);
+        let failures: Vec<_> =
+            limits.map(|limit| (limit, exit_code(limit))).filter(|(_, code)| *code != Some(3)).collect();
+
+        // Rust's runtime allocates before `main`. That aborts within one range of limits, which is less than 1 MiB wide.
+        assert!(matches!(failures[..], [] | [(_, None)]), "{failures:?}");
+    }
 }

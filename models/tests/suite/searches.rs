@@ -71,19 +71,6 @@ fn a_small_or_limited_check_gets_the_full_search() {
 }
 
 #[test]
-#[ignore = "long; `.ci/long thorough` runs it"]
-fn figure_8_is_found_from_the_empty_state_with_any_number_of_threads() {
-    let found = |threads| report("figure-8", &format!("{FIGURE_8} --threads {threads}"))["properties"][0].take();
-    let [one, three] = [1, 3].map(found);
-    assert_eq!(
-        (&one["verdict"], &one["search"], &one["shortest"]),
-        (&"violated".into(), &"walks".into(), &false.into())
-    );
-    assert!(one["steps"].as_u64().unwrap() <= 24, "it is minimised");
-    assert_eq!(one, three);
-}
-
-#[test]
 fn a_run_that_needs_duplicates_is_no_counterexample_on_a_network_without_them() {
     let words = "paxos --deviation count-duplicates -p learners=0 --property agreement --search reduced --network";
     assert_check(
@@ -266,10 +253,27 @@ fn walks_find_violations_of_liveness() {
     assert!(code == Some(1) && out.contains("lockout-free is violated"), "{out}{err}");
 }
 
-#[test]
-#[ignore = "long; `.ci/long thorough` runs it"]
-fn walks_continue_when_their_tables_are_full() {
-    let words = "simulate raft -p terms=4 --strategy bursts --walks 1500 --max-steps 60 --memory 60M --property election-safety";
-    let (code, out, err) = Empty::new("walk-memory").run(&words.split(' ').collect::<Vec<_>>());
-    assert!(code == Some(0) && out.contains("1,500 walks") && out.contains("at least"), "{out}{err}");
+mod nightly {
+    use super::*;
+
+    #[test]
+    #[ignore = "long"]
+    fn figure_8_is_found_from_the_empty_state_with_any_number_of_threads() {
+        let found = |threads| report("figure-8", &format!("{FIGURE_8} --threads {threads}"))["properties"][0].take();
+        let [one, three] = [1, 3].map(found);
+        assert_eq!(
+            (&one["verdict"], &one["search"], &one["shortest"]),
+            (&"violated".into(), &"walks".into(), &false.into())
+        );
+        assert!(one["steps"].as_u64().unwrap() <= 24, "it is minimised");
+        assert_eq!(one, three);
+    }
+
+    #[test]
+    #[ignore = "long"]
+    fn walks_continue_when_their_tables_are_full() {
+        let words = "simulate raft -p terms=4 --strategy bursts --walks 1500 --max-steps 60 --memory 60M --property election-safety";
+        let (code, out, err) = Empty::new("walk-memory").run(&words.split(' ').collect::<Vec<_>>());
+        assert!(code == Some(0) && out.contains("1,500 walks") && out.contains("at least"), "{out}{err}");
+    }
 }

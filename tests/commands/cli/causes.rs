@@ -200,30 +200,36 @@ const ENVIRONMENTS: [&str; 10] = [
     "--timing {mode=\"timed\",delay=1}",
 ];
 
-#[test]
-#[ignore = "long; `.ci/long thorough` runs it"]
-fn every_clause_of_a_cause_is_true() {
-    let project = Project::new("causes");
-    project.write("quorate.toml", "specs = []\n");
-    let (mut seen, mut wrong) = (BTreeMap::<&str, usize>::new(), Vec::new());
-    for seed in (first_seed() as usize % 1_000_000..).take(by_effort(800, 800, 20_000)) {
-        let deviation = ["", "rules", "rules", "rules", "start", "judge", "hurry"][draw((seed, "deviation"), 7)];
-        let deviation = if deviation.is_empty() { String::new() } else { format!("--deviation {deviation}") };
-        let property = ["stays-low", "stays-low", "ends-high", "gets-high"][draw((seed, "property"), 4)];
-        let environment = ENVIRONMENTS[seed % ENVIRONMENTS.len()];
-        let command = format!("check dice -p seed={seed} {deviation} {environment} --property {property} --threads 1");
-        let args: Vec<&str> = command.split_whitespace().chain(["--output=github", "--output=json=a.json"]).collect();
-        let ran = project.run_of(CATALOGUE, &args);
-        assert!([0, 1, 3].contains(&ran.exit.code()), "{command}\n{}{}", ran.out, ran.err);
-        let Some((_, cause)) = ran.out.split_once("Cause: ") else { continue };
-        let trace: &Json = &project.json("a.json")["checks"][0]["properties"][0]["trace"];
-        let trace = Trace::parse(&trace.to_string(), "a.json").unwrap();
-        for clause in cause.split_once(".%0A").unwrap().0.split("; ") {
-            let (kind, is_true) = verify(clause, &trace);
-            *seen.entry(kind).or_default() += 1;
-            wrong.extend((!is_true).then(|| format!("{command}: {clause}")));
+mod nightly {
+    use super::*;
+
+    #[test]
+    #[ignore = "long"]
+    fn every_clause_of_a_cause_is_true() {
+        let project = Project::new("causes");
+        project.write("quorate.toml", "specs = []\n");
+        let (mut seen, mut wrong) = (BTreeMap::<&str, usize>::new(), Vec::new());
+        for seed in (first_seed() as usize % 900_000..).take(by_effort(800, 800, 20_000)) {
+            let deviation = ["", "rules", "rules", "rules", "start", "judge", "hurry"][draw((seed, "deviation"), 7)];
+            let deviation = if deviation.is_empty() { String::new() } else { format!("--deviation {deviation}") };
+            let property = ["stays-low", "stays-low", "ends-high", "gets-high"][draw((seed, "property"), 4)];
+            let environment = ENVIRONMENTS[seed % ENVIRONMENTS.len()];
+            let command =
+                format!("check dice -p seed={seed} {deviation} {environment} --property {property} --threads 1");
+            let args: Vec<&str> =
+                command.split_whitespace().chain(["--output=github", "--output=json=a.json"]).collect();
+            let ran = project.run_of(CATALOGUE, &args);
+            assert!([0, 1, 3].contains(&ran.exit.code()), "{command}\n{}{}", ran.out, ran.err);
+            let Some((_, cause)) = ran.out.split_once("Cause: ") else { continue };
+            let trace: &Json = &project.json("a.json")["checks"][0]["properties"][0]["trace"];
+            let trace = Trace::parse(&trace.to_string(), "a.json").unwrap();
+            for clause in cause.split_once(".%0A").unwrap().0.split("; ") {
+                let (kind, is_true) = verify(clause, &trace);
+                *seen.entry(kind).or_default() += 1;
+                wrong.extend((!is_true).then(|| format!("{command}: {clause}")));
+            }
         }
+        assert!(wrong.is_empty(), "{} clauses are false:\n{}", wrong.len(), wrong.join("\n"));
+        assert!(seen.len() >= 12, "some kinds of clause never occur: {seen:?}");
     }
-    assert!(wrong.is_empty(), "{} clauses are false:\n{}", wrong.len(), wrong.join("\n"));
-    assert!(seen.len() >= 12, "some kinds of clause never occur: {seen:?}");
 }

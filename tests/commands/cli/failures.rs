@@ -33,21 +33,25 @@ fn every_format_starts_with_the_failure_and_has_its_cause_and_command() {
     }
 }
 
-#[test]
-#[ignore = "needs chromedriver; `.ci/test` runs it"]
-fn a_red_row_opens_its_counterexample_with_one_click() {
-    let project = late_failure("failures-html");
-    project.run(&["check", "--output", "html=report.html"]);
-    let browser = Browser::without_network();
-    browser.open(&format!("file://{}/report.html", project.folder.display()));
-    browser.expect(".checks li", "FAILEDturnstile: broken 0");
-    browser.expect(".passed tbody tr:last-child", "Open with");
-    browser.click(".checks li");
-    browser.expect("[aria-selected=true] .tag.bad", "one-at-a-time");
-    browser.expect(".why .cause", "let-all-in first acts at step");
-    browser.run("history.back()");
-    browser.expect(".start", "46 checks: 45 as expected, 1 FAILED");
-    browser.assert_quiet();
+mod needs_chromium {
+    use super::*;
+
+    #[test]
+    #[ignore = "needs chromedriver"]
+    fn a_red_row_opens_its_counterexample_with_one_click() {
+        let project = late_failure("failures-html");
+        project.run(&["check", "--output", "html=report.html"]);
+        let browser = Browser::without_network();
+        browser.open(&format!("file://{}/report.html", project.folder.display()));
+        browser.expect(".checks li", "FAILEDturnstile: broken 0");
+        browser.expect(".passed tbody tr:last-child", "Open with");
+        browser.click(".checks li");
+        browser.expect("[aria-selected=true] .tag.bad", "one-at-a-time");
+        browser.expect(".why .cause", "let-all-in first acts at step");
+        browser.run("history.back()");
+        browser.expect(".start", "46 checks: 45 as expected, 1 FAILED");
+        browser.assert_quiet();
+    }
 }
 
 #[test]

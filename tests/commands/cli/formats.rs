@@ -55,15 +55,6 @@ fn statistics_match_their_schema() {
     assert_eq!(violations(&schema("statistics"), &serde_json::from_str(&ran.out).unwrap()), NONE);
 }
 
-#[test]
-#[ignore = "needs xmllint; `.ci/test` runs it"]
-fn junit_matches_its_schema() {
-    let text = suite("format-junit", "junit");
-    assert_eq!(junit_violations(&text), NONE);
-    let head: String = text.lines().filter(|line| line.contains('<')).map(|line| format!("{line}\n")).collect();
-    insta::assert_snapshot!(without_times(&head));
-}
-
 /// Zeros for `time="…"`.
 fn without_times(text: &str) -> String {
     let mut parts = text.split(" time=\"");
@@ -71,13 +62,26 @@ fn without_times(text: &str) -> String {
     parts.fold(first, |text, part| text + " time=\"0" + &part[part.find('"').unwrap()..])
 }
 
-#[test]
-#[ignore = "needs xmllint; `.ci/test` runs it"]
-fn junit_escapes_names() {
-    let project = Project::with_spec("format-xml", "[[check]]\nname = \"a < b & \\\"c\\\" \\u0007\"\n");
-    let ran = project.run(&["check", "--output", "junit"]);
-    assert_eq!(junit_violations(&ran.out), NONE);
-    assert!(ran.out.contains("name=\"a &lt; b &amp; &quot;c&quot; \u{fffd}\""), "{}", ran.out);
+mod needs_xmllint {
+    use super::*;
+
+    #[test]
+    #[ignore = "needs xmllint"]
+    fn junit_matches_its_schema() {
+        let text = suite("format-junit", "junit");
+        assert_eq!(junit_violations(&text), NONE);
+        let head: String = text.lines().filter(|line| line.contains('<')).map(|line| format!("{line}\n")).collect();
+        insta::assert_snapshot!(without_times(&head));
+    }
+
+    #[test]
+    #[ignore = "needs xmllint"]
+    fn junit_escapes_names() {
+        let project = Project::with_spec("format-xml", "[[check]]\nname = \"a < b & \\\"c\\\" \\u0007\"\n");
+        let ran = project.run(&["check", "--output", "junit"]);
+        assert_eq!(junit_violations(&ran.out), NONE);
+        assert!(ran.out.contains("name=\"a &lt; b &amp; &quot;c&quot; \u{fffd}\""), "{}", ran.out);
+    }
 }
 
 #[test]

@@ -114,19 +114,27 @@ impl Actor for Voter {
     }
 }
 
-#[test]
-#[ignore = "long"]
-fn a_check_that_a_walk_ends_prints_the_shortest_run() {
-    let election = actor_entry("election", |()| {
-        ActorModel::new((), ())
-            .actors((0..3).map(|ix| Voter(model_peers(ix, 3))))
-            .init_network(Network::new_unordered_nonduplicating([]))
-            .max_crashes(1)
-            .property(Expectation::Always, "one leader", |_, state| {
-                let terms = state.actor_states.iter().filter(|it| it.leads).map(|it| it.term);
-                quorate::short::pairs(terms).all(|(one, other)| one != other)
-            })
-            .quorate()
-    });
-    assert_prints(&election, "check election --threads 1 --verbose", &["violated after 8 steps", "found by a walk"]);
+mod nightly {
+    use super::*;
+
+    #[test]
+    #[ignore = "long"]
+    fn a_check_that_a_walk_ends_prints_the_shortest_run() {
+        let election = actor_entry("election", |()| {
+            ActorModel::new((), ())
+                .actors((0..3).map(|ix| Voter(model_peers(ix, 3))))
+                .init_network(Network::new_unordered_nonduplicating([]))
+                .max_crashes(1)
+                .property(Expectation::Always, "one leader", |_, state| {
+                    let terms = state.actor_states.iter().filter(|it| it.leads).map(|it| it.term);
+                    quorate::short::pairs(terms).all(|(one, other)| one != other)
+                })
+                .quorate()
+        });
+        assert_prints(
+            &election,
+            "check election --threads 1 --verbose",
+            &["violated after 8 steps", "found by a walk"],
+        );
+    }
 }

@@ -31,12 +31,16 @@ pub(crate) fn junit_violations(document: &str) -> Vec<String> {
     if ran.status.success() { Vec::new() } else { vec![String::from_utf8_lossy(&ran.stderr).into_owned()] }
 }
 
-#[test]
-#[ignore = "needs xmllint; `.ci/test` runs it"]
-fn invalid_documents_are_rejected() {
-    let log = serde_json::json!({ "version": "2.0.0" });
-    assert_eq!(violations(&serde_json::from_str(SARIF).unwrap(), &log).len(), 2);
-    let suite = |inner: &str| format!("<testsuite name='a' tests='1' failures='0' errors='0'>{inner}</testsuite>");
-    assert_eq!(junit_violations(&suite("<testcase name='a'/>")), [""; 0]);
-    assert!(junit_violations(&suite("<testcase/>"))[0].contains("'name' is required"));
+mod needs_xmllint {
+    use super::*;
+
+    #[test]
+    #[ignore = "needs xmllint"]
+    fn invalid_documents_are_rejected() {
+        let log = serde_json::json!({ "version": "2.0.0" });
+        assert_eq!(violations(&serde_json::from_str(SARIF).unwrap(), &log).len(), 2);
+        let suite = |inner: &str| format!("<testsuite name='a' tests='1' failures='0' errors='0'>{inner}</testsuite>");
+        assert_eq!(junit_violations(&suite("<testcase name='a'/>")), [""; 0]);
+        assert!(junit_violations(&suite("<testcase/>"))[0].contains("'name' is required"));
+    }
 }

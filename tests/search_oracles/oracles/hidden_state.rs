@@ -204,11 +204,15 @@ fn a_finite_fingerprint_shows_that_the_observation_is_complete() {
     assert_check(&format!("{SAFE} -p fingerprint=true --deviation draws"), Exit::Expected, &[explored]);
 }
 
-#[test]
-#[ignore = "long; `.ci/long thorough` runs it"]
-fn an_endless_fingerprint_is_reported_as_unfinished() {
-    let options = format!("{SAFE} -p fingerprint=true -p updates=0 --deviation counts");
-    assert_check(&options, Exit::Undecided, &[TESTED, "their fingerprints did not finish"]);
+mod nightly {
+    use super::*;
+
+    #[test]
+    #[ignore = "long"]
+    fn an_endless_fingerprint_is_reported_as_unfinished() {
+        let options = format!("{SAFE} -p fingerprint=true -p updates=0 --deviation counts");
+        assert_check(&options, Exit::Undecided, &[TESTED, "their fingerprints did not finish"]);
+    }
 }
 
 #[test]

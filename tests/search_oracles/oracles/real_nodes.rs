@@ -366,14 +366,18 @@ fn hidden_state_is_reported_with_both_runs() {
     }
 }
 
-#[test]
-#[ignore = "long; `.ci/long thorough` runs it"]
-fn twins_may_differ_in_what_an_actor_around_them_drops() {
-    // Threads race to record each step, on different twins.
-    for thread_count in [1, 2, 4, 8].repeat(75) {
-        let cluster = Cluster::new(pair::<Muted>(Some(Quirk::Answers)), &calm(NetworkKind::Unordered)).unwrap();
-        let found = explore(&cluster, &everything(thread_count), &Silent);
-        assert_eq!(found.verdict(0, PropertyKind::Always), Verdict::Holds, "{:?}", found.refused);
+mod nightly {
+    use super::*;
+
+    #[test]
+    #[ignore = "long"]
+    fn twins_may_differ_in_what_an_actor_around_them_drops() {
+        // Threads race to record each step, on different twins.
+        for thread_count in [1, 2, 4, 8].repeat(75) {
+            let cluster = Cluster::new(pair::<Muted>(Some(Quirk::Answers)), &calm(NetworkKind::Unordered)).unwrap();
+            let found = explore(&cluster, &everything(thread_count), &Silent);
+            assert_eq!(found.verdict(0, PropertyKind::Always), Verdict::Holds, "{:?}", found.refused);
+        }
     }
 }
 

@@ -44,25 +44,33 @@ fn each_system(check: impl Fn(&dyn Explain, &IndexSet<Box<[Word]>>) -> TestCaseR
     checked.unwrap();
 }
 
-#[test]
-#[ignore = "long; `.ci/long thorough` runs it"]
-fn batches_count_the_steps_of_single_states() {
-    let excluding = Cell::new(0);
-    each_system(|system, states| {
-        let ([mut actions, mut ruled_out], mut successors) = ([[0; ActionKind::ALL.len()]; 2], Successors::default());
-        for state in states {
-            system.successors(state, &mut successors);
-            successors.iter().for_each(|successor| actions[successor.kind as usize] += 1);
-            for kind in ActionKind::ALL {
-                ruled_out[kind as usize] += u64::from(successors.ruled_out(kind));
+mod nightly {
+    use super::*;
+
+    #[test]
+    #[ignore = "long"]
+    fn batches_count_the_steps_of_single_states() {
+        let excluding = Cell::new(0);
+        each_system(|system, states| {
+            let ([mut actions, mut ruled_out], mut successors) =
+                ([[0; ActionKind::ALL.len()]; 2], Successors::default());
+            for state in states {
+                system.successors(state, &mut successors);
+                successors.iter().for_each(|successor| actions[successor.kind as usize] += 1);
+                for kind in ActionKind::ALL {
+                    ruled_out[kind as usize] += u64::from(successors.ruled_out(kind));
+                }
             }
-        }
-        let found = explore(system, &everything(1), &Silent).statistics;
-        prop_assert_eq!((found.distinct, found.actions, found.ruled_out), (states.len() as u64, actions, ruled_out));
-        excluding.update(|count| count + u32::from(ruled_out.iter().any(|steps| *steps > 0)));
-        Ok(())
-    });
-    assert!(excluding.get() >= 20, "{excluding:?}");
+            let found = explore(system, &everything(1), &Silent).statistics;
+            prop_assert_eq!(
+                (found.distinct, found.actions, found.ruled_out),
+                (states.len() as u64, actions, ruled_out)
+            );
+            excluding.update(|count| count + u32::from(ruled_out.iter().any(|steps| *steps > 0)));
+            Ok(())
+        });
+        assert!(excluding.get() >= 20, "{excluding:?}");
+    }
 }
 
 #[test]

@@ -107,20 +107,24 @@ fn is_detected(&(nodes, token): &Safra) -> bool {
         && token.sum + initiator.counter == 0
 }
 
-#[test]
-#[ignore = "long; `.ci/long thorough` runs it"]
-fn safras_algorithm_detects_termination_and_nothing_else() {
-    let start = |active: usize| {
-        let node = |ix: usize| Node { active: active >> ix & 1 == 1, black: true, counter: 0, pending: 0 };
-        ([0, 1, 2].map(node), Token { at: 0, sum: 0, black: true })
-    };
-    let ring = Shared::new((0..8).map(start).collect(), safra)
-        .within(|(nodes, _)| nodes.iter().all(|node| node.counter < 3))
-        .claim(PropertyKind::Always, |state| is_detected(state) && !has_terminated(state))
-        .asked(PropertyKind::LeadsTo, |state| !is_detected(state), has_terminated);
-    let found = ring.explored(Some(Level::Weak));
-    let counts = (found.ended, found.statistics.distinct, found.statistics.depth + 1);
-    assert_eq!(counts, (Ended::Complete, 321_370, 47));
-    assert_eq!(ring.of(&found), [Verdict::Holds, Verdict::Holds]);
-    assert_eq!(ring.verdicts(Some(Level::Nothing)), [Verdict::Holds, Verdict::Violated]);
+mod nightly {
+    use super::*;
+
+    #[test]
+    #[ignore = "long"]
+    fn safras_algorithm_detects_termination_and_nothing_else() {
+        let start = |active: usize| {
+            let node = |ix: usize| Node { active: active >> ix & 1 == 1, black: true, counter: 0, pending: 0 };
+            ([0, 1, 2].map(node), Token { at: 0, sum: 0, black: true })
+        };
+        let ring = Shared::new((0..8).map(start).collect(), safra)
+            .within(|(nodes, _)| nodes.iter().all(|node| node.counter < 3))
+            .claim(PropertyKind::Always, |state| is_detected(state) && !has_terminated(state))
+            .asked(PropertyKind::LeadsTo, |state| !is_detected(state), has_terminated);
+        let found = ring.explored(Some(Level::Weak));
+        let counts = (found.ended, found.statistics.distinct, found.statistics.depth + 1);
+        assert_eq!(counts, (Ended::Complete, 321_370, 47));
+        assert_eq!(ring.of(&found), [Verdict::Holds, Verdict::Holds]);
+        assert_eq!(ring.verdicts(Some(Level::Nothing)), [Verdict::Holds, Verdict::Violated]);
+    }
 }

@@ -160,11 +160,15 @@ fn counted_paxos<const BALLOTS: usize>() -> (u64, u32) {
     counted(&system)
 }
 
-#[test]
-#[ignore = "long; `.ci/long thorough` runs it"]
-fn paxos_has_the_states_that_tlc_counts() {
-    assert_eq!(counted_paxos::<2>(), (3_921, 17));
-    assert_eq!(counted_paxos::<3>(), (185_369, 25));
+mod nightly {
+    use super::*;
+
+    #[test]
+    #[ignore = "long"]
+    fn paxos_has_the_states_that_tlc_counts() {
+        assert_eq!(counted_paxos::<2>(), (3_921, 17));
+        assert_eq!(counted_paxos::<3>(), (185_369, 25));
+    }
 }
 
 #[test]

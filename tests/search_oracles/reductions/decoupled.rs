@@ -139,16 +139,6 @@ fn a_deadline_is_no_way_out_of_a_trap() {
     assert_eq!(Decoupled::compare(&case, None, &mut Tally::default()), Ok(()));
 }
 
-#[test]
-#[ignore = "long; `.ci/long thorough` runs it"]
-fn verdicts_agree_where_free_timers_add_millions_of_states() {
-    let case = Decoupled::case(Family::Clients, 2_026_183_791_872).unwrap();
-    let mut tally = Tally::default();
-    assert_eq!(Decoupled::compare(&case, None, &mut tally), Ok(()));
-    assert_eq!(tally.of("larger"), 1);
-    assert!(tally.of("cleared") > 0 && tally.of("found") > 0, "{tally:?}");
-}
-
 /// Searches a small protocol in which free timers let a client repeat its request without end.
 fn search_piling_requests(work_max: u64) -> Proof {
     let case = Decoupled::case(Family::TwistedClients, 2_026_183_807_331).unwrap();
@@ -158,15 +148,29 @@ fn search_piling_requests(work_max: u64) -> Proof {
     Ledger::new(&*case.system, open, fairness, &mut limit).run(|ledger| Decoupled::reduction().prove(ledger))
 }
 
-#[test]
-#[ignore = "long; `.ci/long thorough` runs it"]
-fn messages_that_pile_up_count_as_work() {
-    let proof = search_piling_requests(WORK_MAX);
-    assert_eq!((proof.cut, proof.obstacle), (Some(StopReason::States), None));
-}
+mod nightly {
+    use super::*;
 
-#[test]
-#[ignore = "long; `.ci/long thorough` runs it"]
-fn the_search_gives_up_on_a_client_whose_messages_pile_up() {
-    assert_eq!(search_piling_requests(20 * WORK_MAX).obstacle, Some(Obstacle::LargeClient));
+    #[test]
+    #[ignore = "long"]
+    fn verdicts_agree_where_free_timers_add_millions_of_states() {
+        let case = Decoupled::case(Family::Clients, 2_026_183_791_872).unwrap();
+        let mut tally = Tally::default();
+        assert_eq!(Decoupled::compare(&case, None, &mut tally), Ok(()));
+        assert_eq!(tally.of("larger"), 1);
+        assert!(tally.of("cleared") > 0 && tally.of("found") > 0, "{tally:?}");
+    }
+
+    #[test]
+    #[ignore = "long"]
+    fn messages_that_pile_up_count_as_work() {
+        let proof = search_piling_requests(WORK_MAX);
+        assert_eq!((proof.cut, proof.obstacle), (Some(StopReason::States), None));
+    }
+
+    #[test]
+    #[ignore = "long"]
+    fn the_search_gives_up_on_a_client_whose_messages_pile_up() {
+        assert_eq!(search_piling_requests(20 * WORK_MAX).obstacle, Some(Obstacle::LargeClient));
+    }
 }

@@ -28,10 +28,14 @@ fn the_comparison_fails_without_any_one_guard() {
     assert_eq!(guards_without_witness::<Ends>(), [], "run `find_witnesses`");
 }
 
-#[test]
-#[ignore = "it prints the lines that `WITNESSES` lacks"]
-fn find_witnesses() {
-    super::inspected::find_witnesses::<Ends>();
+mod by_hand {
+    use super::*;
+
+    #[test]
+    #[ignore = "it prints the lines that `WITNESSES` lacks"]
+    fn find_witnesses() {
+        super::super::inspected::find_witnesses::<Ends>();
+    }
 }
 
 #[test]

@@ -124,10 +124,14 @@ macro_rules! tests_of {
             assert_eq!(super::inspected::guards_without_witness::<$reduction>(), [], "run `find_witnesses`");
         }
 
-        #[test]
-        #[ignore = "it prints the lines that `WITNESSES` lacks"]
-        fn find_witnesses() {
-            super::inspected::find_witnesses::<$reduction>();
+        mod by_hand {
+            use super::*;
+
+            #[test]
+            #[ignore = "it prints the lines that `WITNESSES` lacks"]
+            fn find_witnesses() {
+                super::super::inspected::find_witnesses::<$reduction>();
+            }
         }
     };
 }

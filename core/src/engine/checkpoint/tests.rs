@@ -35,19 +35,23 @@ fn should_continue(folder: &Path, settings: &Settings, resume: bool) -> Explorat
     explore_keeping(&numbers(), settings, &Silent, &checkpoints(folder, resume)).unwrap()
 }
 
-#[test]
-#[ignore = "long; `.ci/long thorough` runs it"]
-fn resuming_at_every_level_gives_the_same_result() {
-    let folder = tempfile::tempdir().unwrap();
-    let alone = without_time(explore(&numbers(), &settings(1), &Silent));
-    let mut last = should_continue(folder.path(), &to_depth(0), false);
-    for depth in 1..=alone.statistics.depth + 1 {
-        last = should_continue(folder.path(), &to_depth(depth), true);
-        assert_eq!(last.statistics.distinct, alone.statistics.widths.iter().take(depth as usize + 1).sum::<u64>());
+mod nightly {
+    use super::*;
+
+    #[test]
+    #[ignore = "long"]
+    fn resuming_at_every_level_gives_the_same_result() {
+        let folder = tempfile::tempdir().unwrap();
+        let alone = without_time(explore(&numbers(), &settings(1), &Silent));
+        let mut last = should_continue(folder.path(), &to_depth(0), false);
+        for depth in 1..=alone.statistics.depth + 1 {
+            last = should_continue(folder.path(), &to_depth(depth), true);
+            assert_eq!(last.statistics.distinct, alone.statistics.widths.iter().take(depth as usize + 1).sum::<u64>());
+        }
+        let last = without_time(last);
+        assert_eq!((last.ended, &last.findings), (alone.ended, &alone.findings));
+        assert_eq!(last.statistics, alone.statistics);
     }
-    let last = without_time(last);
-    assert_eq!((last.ended, &last.findings), (alone.ended, &alone.findings));
-    assert_eq!(last.statistics, alone.statistics);
 }
 
 #[test]

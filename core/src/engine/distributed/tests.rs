@@ -117,17 +117,6 @@ fn a_violation_keeps_its_path_when_the_workers_are_lost() {
     );
 }
 
-#[test]
-#[ignore = "long; `.ci/long thorough` runs it"]
-fn workers_change_nothing_for_keys_of_any_width() {
-    for (width, bits) in sample([(1, 1), (4, 16), (12, 20)]) {
-        let build = || Box::new(Numbers::new(SIZE, width, bits).never(131_071)) as Box<dyn Explain>;
-        let (expected, found) =
-            (without_time(explore(&*build(), &settings(1), &Silent)), distributed(&build, &settings(1)));
-        assert_eq!((found.statistics, found.findings), (expected.statistics, expected.findings));
-    }
-}
-
 /// Without paths, a search drops the levels that it has expanded.
 #[test]
 fn workers_know_the_states_from_before_they_joined() {
@@ -199,11 +188,30 @@ impl Explain for Flawed {
     }
 }
 
-#[test]
-#[ignore = "long; `.ci/long thorough` runs it"]
-fn the_leader_learns_what_only_a_worker_has_noticed() {
-    for flaw in sample((131_067..131_072).flat_map(|number| [(number, false), (number, true)])) {
-        let flawed = || Flawed { numbers: Numbers::new(SIZE, 1, 1), flaw, is_noticed: AtomicBool::new(false) };
-        assert_eq!(distributed(&|| Box::new(flawed()), &settings(1)).refused.as_deref(), Some("flawed"), "{flaw:?}");
+mod nightly {
+    use super::*;
+
+    #[test]
+    #[ignore = "long"]
+    fn workers_change_nothing_for_keys_of_any_width() {
+        for (width, bits) in sample([(1, 1), (4, 16), (12, 20)]) {
+            let build = || Box::new(Numbers::new(SIZE, width, bits).never(131_071)) as Box<dyn Explain>;
+            let (expected, found) =
+                (without_time(explore(&*build(), &settings(1), &Silent)), distributed(&build, &settings(1)));
+            assert_eq!((found.statistics, found.findings), (expected.statistics, expected.findings));
+        }
+    }
+
+    #[test]
+    #[ignore = "long"]
+    fn the_leader_learns_what_only_a_worker_has_noticed() {
+        for flaw in sample((131_067..131_072).flat_map(|number| [(number, false), (number, true)])) {
+            let flawed = || Flawed { numbers: Numbers::new(SIZE, 1, 1), flaw, is_noticed: AtomicBool::new(false) };
+            assert_eq!(
+                distributed(&|| Box::new(flawed()), &settings(1)).refused.as_deref(),
+                Some("flawed"),
+                "{flaw:?}"
+            );
+        }
     }
 }

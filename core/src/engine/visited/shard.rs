@@ -280,17 +280,21 @@ mod tests {
         }
     }
 
-    /// Measures large shards, as in any search that fills memory. With so few keys, that means using only eight.
-    #[test]
-    #[ignore = "long; `.ci/long thorough` runs it"]
-    fn cells_are_as_small_as_can_be() {
-        let (packing, keys) = keys::<1>(&[20, 20, 19], 1 << 21, 1 << 21);
-        let mut shards: Vec<Shard<1>> = (0..8).map(|ix| Shard::new(ix, widths(&packing))).collect();
-        for key in &keys {
-            shards[shard_of(key) % 8].insert(key);
+    mod nightly {
+        use super::*;
+
+        /// Measures large shards, as in any search that fills memory. With so few keys, that means using only eight.
+        #[test]
+        #[ignore = "long"]
+        fn cells_are_as_small_as_can_be() {
+            let (packing, keys) = keys::<1>(&[20, 20, 19], 1 << 21, 1 << 21);
+            let mut shards: Vec<Shard<1>> = (0..8).map(|ix| Shard::new(ix, widths(&packing))).collect();
+            for key in &keys {
+                shards[shard_of(key) % 8].insert(key);
+            }
+            let (bytes, count): (usize, usize) =
+                (shards.iter().map(Shard::bytes).sum(), shards.iter().map(|shard| shard.cells.used()).sum());
+            assert!(bytes < count * 9, "{bytes} bytes for {count} keys of 62 bits");
         }
-        let (bytes, count): (usize, usize) =
-            (shards.iter().map(Shard::bytes).sum(), shards.iter().map(|shard| shard.cells.used()).sum());
-        assert!(bytes < count * 9, "{bytes} bytes for {count} keys of 62 bits");
     }
 }

@@ -158,23 +158,27 @@ fn unguarded_type_has_the_same_states() {
     assert!(text.contains("916 distinct states"), "{text}");
 }
 
-#[test]
-#[ignore = "set ETCD_RAFT_LOG to the path of tla/example.ndjson of etcd-io/raft"]
-fn falsifications_of_the_real_log_are_rejected_at_their_line() {
-    let log = std::fs::read_to_string(std::env::var_os("ETCD_RAFT_LOG").unwrap()).unwrap();
-    let edits = [
-        (3111, Edit::Set("/state/term", json!(1))),          // a term falls
-        (89, Edit::Repeat),                                  // a vote is given twice
-        (1250, Edit::Set("/state/vote", json!("3"))),        // a vote changes
-        (1434, Edit::Set("/role", json!("StateLeader"))),    // a second leader
-        (126, Edit::Set("/state/commit", json!(6))),         // a commit without a majority
-        (3419, Edit::Delete),                                // an append is not sent
-        (196, Edit::Delete),                                 // an append is not received
-        (3554, Edit::Set("/msg/commit", json!(90))),         // a heartbeat commits too much
-        (4667, Edit::Set("/msg/reject", json!(false))),      // a follower accepts a gap
-        (3291, Edit::Set("/msg/index", json!(82))),          // a message that was never sent
-        (3067, Edit::Set("/log", json!(78))),                // the leader loses an entry
-        (4880, Edit::Set("/prop/cc/newconf/5", json!("7"))), // another change is applied
-    ];
-    assert_falsifications_are_found("-p servers=10 -p members=5", &log, &edits);
+mod by_hand {
+    use super::*;
+
+    #[test]
+    #[ignore = "set ETCD_RAFT_LOG to the path of tla/example.ndjson of etcd-io/raft"]
+    fn falsifications_of_the_real_log_are_rejected_at_their_line() {
+        let log = std::fs::read_to_string(std::env::var_os("ETCD_RAFT_LOG").unwrap()).unwrap();
+        let edits = [
+            (3111, Edit::Set("/state/term", json!(1))),          // a term falls
+            (89, Edit::Repeat),                                  // a vote is given twice
+            (1250, Edit::Set("/state/vote", json!("3"))),        // a vote changes
+            (1434, Edit::Set("/role", json!("StateLeader"))),    // a second leader
+            (126, Edit::Set("/state/commit", json!(6))),         // a commit without a majority
+            (3419, Edit::Delete),                                // an append is not sent
+            (196, Edit::Delete),                                 // an append is not received
+            (3554, Edit::Set("/msg/commit", json!(90))),         // a heartbeat commits too much
+            (4667, Edit::Set("/msg/reject", json!(false))),      // a follower accepts a gap
+            (3291, Edit::Set("/msg/index", json!(82))),          // a message that was never sent
+            (3067, Edit::Set("/log", json!(78))),                // the leader loses an entry
+            (4880, Edit::Set("/prop/cc/newconf/5", json!("7"))), // another change is applied
+        ];
+        assert_falsifications_are_found("-p servers=10 -p members=5", &log, &edits);
+    }
 }

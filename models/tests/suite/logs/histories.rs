@@ -206,13 +206,17 @@ fn cut_search_is_undecided() {
     assert_ends(check("register --max-states 100", &history), Exit::Undecided, "undecided: log: the limit on states");
 }
 
-#[test]
-#[ignore = "set JEPSEN_HISTORIES to a folder with Porcupine's etcd histories and a `verdicts.tsv`"]
-fn histories_of_etcd_get_their_known_verdicts() {
-    let folder = std::path::PathBuf::from(std::env::var_os("JEPSEN_HISTORIES").unwrap());
-    let read = |file| std::fs::read_to_string(folder.join(file)).unwrap();
-    let verdicts = read("verdicts.tsv");
-    for (file, verdict) in verdicts.lines().map(|line| line.split_once('\t').unwrap()) {
-        assert!(check("cas-register", &read(file)).1.starts_with(verdict), "{file}");
+mod by_hand {
+    use super::*;
+
+    #[test]
+    #[ignore = "set JEPSEN_HISTORIES to a folder with Porcupine's etcd histories and a `verdicts.tsv`"]
+    fn histories_of_etcd_get_their_known_verdicts() {
+        let folder = std::path::PathBuf::from(std::env::var_os("JEPSEN_HISTORIES").unwrap());
+        let read = |file| std::fs::read_to_string(folder.join(file)).unwrap();
+        let verdicts = read("verdicts.tsv");
+        for (file, verdict) in verdicts.lines().map(|line| line.split_once('\t').unwrap()) {
+            assert!(check("cas-register", &read(file)).1.starts_with(verdict), "{file}");
+        }
     }
 }

@@ -106,27 +106,31 @@ fn check(logs: &[String; 3], options: &str) -> (Exit, String) {
     run_in(Session::new(CATALOGUE), &command, &files)
 }
 
-#[test]
-#[ignore = "needs etcd"]
-fn json_logs_of_a_failover_are_accepted_and_a_lost_term_is_rejected_at_its_line() {
-    let (mut logs, old) = failover(&["--logger=zap", "--pre-vote=true"]);
-    assert_accepted(check(&logs, "-p pre_vote=true"));
-    assert_ends(check(&logs, ""), Exit::Differs, "`-p pre_vote=true`");
-    let restart = logs[old].find("restarting ").unwrap();
-    let sentence = "became follower at term ";
-    let start = restart + logs[old][restart..].find(sentence).unwrap() + sentence.len();
-    let end = start + logs[old][start..].find('"').unwrap();
-    logs[old].replace_range(start..end, "1");
-    let place = format!("rejected: {}:{}: ", NAMES[old], logs[old][..start].lines().count());
-    assert_ends(check(&logs, "-p pre_vote=true"), Exit::Differs, &place);
-}
+mod needs_server {
+    use super::*;
 
-/// etcd 3.4 writes text by default, with whole seconds.
-#[test]
-#[ignore = "needs etcd"]
-fn default_logs_of_a_failover_are_accepted_and_a_leader_needs_its_votes() {
-    let (logs, _) = failover(&["--pre-vote=false"]);
-    assert_accepted(check(&logs, "--skew 1s"));
-    let refused = logs.map(|log| log.replace("cast MsgVote for", "rejected MsgVote from"));
-    assert_ends(check(&refused, "--skew 1s"), Exit::Differs, "rejected: ");
+    #[test]
+    #[ignore = "needs etcd"]
+    fn json_logs_of_a_failover_are_accepted_and_a_lost_term_is_rejected_at_its_line() {
+        let (mut logs, old) = failover(&["--logger=zap", "--pre-vote=true"]);
+        assert_accepted(check(&logs, "-p pre_vote=true"));
+        assert_ends(check(&logs, ""), Exit::Differs, "`-p pre_vote=true`");
+        let restart = logs[old].find("restarting ").unwrap();
+        let sentence = "became follower at term ";
+        let start = restart + logs[old][restart..].find(sentence).unwrap() + sentence.len();
+        let end = start + logs[old][start..].find('"').unwrap();
+        logs[old].replace_range(start..end, "1");
+        let place = format!("rejected: {}:{}: ", NAMES[old], logs[old][..start].lines().count());
+        assert_ends(check(&logs, "-p pre_vote=true"), Exit::Differs, &place);
+    }
+
+    /// etcd 3.4 writes text by default, with whole seconds.
+    #[test]
+    #[ignore = "needs etcd"]
+    fn default_logs_of_a_failover_are_accepted_and_a_leader_needs_its_votes() {
+        let (logs, _) = failover(&["--pre-vote=false"]);
+        assert_accepted(check(&logs, "--skew 1s"));
+        let refused = logs.map(|log| log.replace("cast MsgVote for", "rejected MsgVote from"));
+        assert_ends(check(&refused, "--skew 1s"), Exit::Differs, "rejected: ");
+    }
 }

@@ -54,14 +54,18 @@ fn median(check: &Check, property: &str, strategy: &Strategy) -> u64 {
     all[all.len() / 2]
 }
 
-#[test]
-#[ignore = "long; `.ci/long thorough` runs it"]
-fn deep_bugs_are_met_earlier() {
-    for (protocol, name, property, depth, claimed) in sample(BUGS, 3) {
-        let check = check_of(protocol, name);
-        let uniform = median(&check, property, &Strategy::Uniform);
-        let pct = median(&check, property, &Strategy::Pct { depth: *depth });
-        println!("{protocol}: {name}: uniform {uniform}, pct of depth {depth} {pct}");
-        assert!(!claimed || uniform > pct, "{protocol}: {name}: uniform {uniform}, PCT {pct}");
+mod nightly {
+    use super::*;
+
+    #[test]
+    #[ignore = "long"]
+    fn deep_bugs_are_met_earlier() {
+        for (protocol, name, property, depth, claimed) in sample(BUGS, 3) {
+            let check = check_of(protocol, name);
+            let uniform = median(&check, property, &Strategy::Uniform);
+            let pct = median(&check, property, &Strategy::Pct { depth: *depth });
+            println!("{protocol}: {name}: uniform {uniform}, pct of depth {depth} {pct}");
+            assert!(!claimed || uniform > pct, "{protocol}: {name}: uniform {uniform}, PCT {pct}");
+        }
     }
 }

@@ -71,20 +71,24 @@ fn agree(kind: [&str; 3], table: &[Row], walk_count: impl Fn(usize) -> u64) {
     assert!(differences.is_empty(), "{kind:?}: {differences:#?}");
 }
 
-#[test]
-#[ignore = "long; `.ci/long thorough` runs it"]
-fn table_1_push_feedback_counter() {
-    agree(["push", "feedback", "counter"], &TABLE_1, |_| 8);
-}
+mod nightly {
+    use super::*;
 
-#[test]
-#[ignore = "long; `.ci/long thorough` runs it"]
-fn table_2_push_blind_coin() {
-    agree(["push", "blind", "coin"], &TABLE_2, |k| if k == 1 { 200 } else { 8 });
-}
+    #[test]
+    #[ignore = "long"]
+    fn table_1_push_feedback_counter() {
+        agree(["push", "feedback", "counter"], &TABLE_1, |_| 8);
+    }
 
-#[test]
-#[ignore = "long; `.ci/long thorough` runs it"]
-fn table_3_pull_feedback_counter() {
-    agree(["pull", "feedback", "counter"], &TABLE_3, |k| if k == 1 { 8 } else { 3 });
+    #[test]
+    #[ignore = "long"]
+    fn table_2_push_blind_coin() {
+        agree(["push", "blind", "coin"], &TABLE_2, |k| if k == 1 { 200 } else { 8 });
+    }
+
+    #[test]
+    #[ignore = "long"]
+    fn table_3_pull_feedback_counter() {
+        agree(["pull", "feedback", "counter"], &TABLE_3, |k| if k == 1 { 8 } else { 3 });
+    }
 }

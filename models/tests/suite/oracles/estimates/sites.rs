@@ -123,24 +123,28 @@ impl Kind {
     }
 }
 
-#[test]
-#[ignore = "long; `.ci/long thorough` runs it"]
-fn numbers_are_sites_lumped() {
-    let push = Kind { pull: false, blind: false, coin: false, k: 1 };
-    let kinds = [
-        push,
-        Kind { k: 2, ..push },
-        Kind { blind: true, k: 2, ..push },
-        Kind { coin: true, k: 2, ..push },
-        Kind { blind: true, coin: true, k: 3, ..push },
-        Kind { pull: true, ..push },
-        Kind { pull: true, k: 2, ..push },
-        Kind { pull: true, blind: true, k: 2, ..push },
-    ];
-    for kind in kinds {
-        for count in [3, 4] {
-            let (sites, numbers) = (kind.residue(count), kind.by_numbers(count));
-            assert!((sites - numbers).abs() < 1e-9, "{kind:?}, {count} sites: {sites}, and by numbers {numbers}");
+mod nightly {
+    use super::*;
+
+    #[test]
+    #[ignore = "long"]
+    fn numbers_are_sites_lumped() {
+        let push = Kind { pull: false, blind: false, coin: false, k: 1 };
+        let kinds = [
+            push,
+            Kind { k: 2, ..push },
+            Kind { blind: true, k: 2, ..push },
+            Kind { coin: true, k: 2, ..push },
+            Kind { blind: true, coin: true, k: 3, ..push },
+            Kind { pull: true, ..push },
+            Kind { pull: true, k: 2, ..push },
+            Kind { pull: true, blind: true, k: 2, ..push },
+        ];
+        for kind in kinds {
+            for count in [3, 4] {
+                let (sites, numbers) = (kind.residue(count), kind.by_numbers(count));
+                assert!((sites - numbers).abs() < 1e-9, "{kind:?}, {count} sites: {sites}, and by numbers {numbers}");
+            }
         }
     }
 }
