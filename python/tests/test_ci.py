@@ -62,7 +62,7 @@ class Scripts(Case):
         self.env = {name: it for name, it in self.env.items() if not name.startswith(("QUORATE_TEST_", "GIT_"))}
         self.env.update(QUORATE=QUORATE, CARGO_TARGET_DIR=str(self.folder / "target"))
 
-        shutil.copytree(PYTHON.parent / ".ci", self.folder / ".ci")
+        shutil.copytree(PYTHON.parent / ".ci", self.folder / ".ci", ignore=shutil.ignore_patterns("__pycache__"))
         self.copy("tests/effort.py", "python/tests")
         self.write(".ci/run", "#!/usr/bin/env bash\n.ci/select rust || exit\n.ci/select python\n")
         self.write(".ci/parts.toml", PARTS)
