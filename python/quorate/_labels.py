@@ -118,7 +118,8 @@ def _has_result(method: Any) -> bool:
 
     previous = None
     for step in get_instructions(parameters(method)[0]):
-        is_after_none = previous is not None and previous.opname == "LOAD_CONST" and previous.argval is None
+        # The instruction that loads a constant depends on the version of Python. No variable is called `None`.
+        is_after_none = previous is not None and previous.argrepr == "None"
         if step.opname == "RETURN_VALUE" and (step.is_jump_target or not is_after_none):
             return True
         if step.opname == "RETURN_CONST" and step.argval is not None:

@@ -19,6 +19,7 @@ from ._environment import settings
 from ._frames import new_frame, plans
 from ._inputs import Inputs
 from ._labels import declarations
+from ._lazy import LazyImports
 from ._mentions import global_names, mentions
 from ._mistakes import mistakes, raise_mistake, unsuppressed
 from ._nodes import Durable, prepare
@@ -155,7 +156,9 @@ class Loader:
         sys.modules["__model__"] = model = ModuleType("__model__")
         model.__file__ = self._path
         with Inputs(_BUILTINS) as inputs:
+            lazy_imports = LazyImports(self.modules)
             self.exec_module(model)
+            lazy_imports.complete()
         self.inputs = inputs.paths()
         if not context.nodes:
             refuse("the model has no nodes; add some with `Role.one()` or `Role.many(count)`")

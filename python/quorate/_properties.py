@@ -8,6 +8,7 @@ from __future__ import annotations
 from types import FunctionType
 
 from ._context import PROPERTY, context, is_typo, only_while_loading, own_places, refuse, source_line, suggestion
+from ._frames import Frame
 from ._history import Recorder, kinds
 from ._nodes import RETURN, Durable, Ref
 from ._reach import Reach, place
@@ -117,6 +118,8 @@ class Condition:
                 return f"{failed}{self._origin(places)}"
             line = "".join(f" ({source_line(*place)})" for place in places)
             return f"an assertion of {name} fails{line}{self._values()}"
+        if isinstance(result, Frame):
+            refuse(f"`{name}` cannot use `async`: a property reads one state, and can neither wait nor choose")
         if self.is_witness:
             if result and result is not True and type(result) is not str:
                 refuse(f"`{name}` returns a {type(result).__name__}; return True, False or a sentence")

@@ -8,6 +8,7 @@ Sets become those of `_order`, and `_mistakes` sees what could hide a failure.
 from __future__ import annotations
 
 import ast
+import sys
 
 from ._context import context
 from ._mentions import Mentions, mentions
@@ -23,6 +24,9 @@ asserting: set[tuple[str, int, str]] = set()
 """File, first line and name of each function that has `assert` or `raise`."""
 returning: set[tuple[str, int, str]] = set()
 """The same for `return` with a value."""
+
+NEWEST_PYTHON = (3, 15)
+"""The last version of which `_grammar` has all syntax."""
 
 _LEAVES = (ast.Name, ast.Constant, ast.FunctionDef, ast.AsyncFunctionDef, ast.ClassDef, ast.Lambda)
 _DURATIONS = {"sleep": (0, 1000), "timeout": (0, 1000), "wait_for": (1, 1000)}
@@ -43,6 +47,11 @@ _LOCAL_WAITS = ("choose", "sleep", "until")
 
 def compile_model(source: str, path: str) -> CodeType:
     tree = ast.parse(source, path)
+    if sys.version_info[:2] > NEWEST_PYTHON:
+        from ._grammar import refuse_unknown_syntax
+
+        refuse_unknown_syntax(tree, path)
+
     tree = _Rewriter(path).visit(probed(tree, path))
     # With `-O`, the asserts of the properties would be removed.
     return compile(tree, path, "exec", dont_inherit=True, optimize=0)

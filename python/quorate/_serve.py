@@ -23,11 +23,11 @@ from ._context import (
 )
 from ._declare import chosen
 from ._environment import settings
-from ._history import comparable, kinds
+from ._history import call_at_once, comparable, kinds
 from ._labels import declarations
 from ._load import Loader
 from ._mentions import mentions
-from ._nodes import deliver, parameters
+from ._nodes import parameters
 from ._order import orders
 from ._probes import reached
 from ._properties import conditions, read
@@ -59,14 +59,14 @@ def _judge(request: Json) -> Json:
 
 def _record(request: Json) -> Json:
     history = restore(kinds["history"], request["history"])
-    if deliver(history, request["fact"]) is not None:
+    if call_at_once(history, request["fact"]) is not None:
         refuse("a handler cannot get a result from the history; only a property can read it")
     return {"history": fields_of(history, set())}
 
 
 def _apply(request: Json) -> Json:
     sequential = restore(kinds["object"], request["object"])
-    answer = encode(deliver(sequential, request["operation"]))
+    answer = encode(call_at_once(sequential, request["operation"]))
     return {"object": fields_of(sequential, set()), "answer": answer}
 
 

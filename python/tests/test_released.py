@@ -11,9 +11,15 @@ class Released(Case):
         shutil.copytree(PYTHON / "tests/released" / release, self.folder, dirs_exist_ok=True)
         # States have the numbers of functions, and from Python 3.12 on a comprehension is no function.
         newer = self.folder / "saved-3.12"
+        # Python 3.14 has other numbers again, and these checkpoints are from older versions.
+        self.can_resume = sys.version_info < (3, 14) or not newer.exists()
         if sys.version_info >= (3, 12) and newer.exists():
             shutil.rmtree(self.folder / "saved")
             newer.rename(self.folder / "saved")
+
+    def require_checkpoint(self):
+        if not self.can_resume:
+            self.skipTest("the checkpoint needs the version of Python that wrote it")
 
     def assert_opens(self, release):
         self.copy_release(release)
@@ -21,6 +27,7 @@ class Released(Case):
         self.quorate("report merge share.json --load model.py", 1, "is violated after")
         for file in ["trace.json", "code.q1", "share.json"]:
             self.quorate(f"replay {file} --load model.py", 0, "confirmed")
+        self.require_checkpoint()
         resumed = self.report("check model.py --resume saved", 1)
         widths = self.report("check model.py", 1)["statistics"]["widths"]
         self.assertEqual(resumed["statistics"]["widths"], widths)
@@ -81,6 +88,7 @@ class Released(Case):
 
     def test_a_checkpoint_with_former_names_can_be_resumed_twice(self):
         self.copy_release("0.4/tasks")
+        self.require_checkpoint()
         self.quorate("check model.py --resume saved --max-states 200", 3)
         self.quorate("check model.py --resume saved --trace-dir runs", 1)
         self.quorate(f"replay {next(self.folder.glob('runs/*.json'))} --load model.py", 0, "confirmed")

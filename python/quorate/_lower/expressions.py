@@ -17,7 +17,14 @@ _COMPREHENSIONS = {
     ast.SetComp: ("RESULT = _quorate_ordered({*()}); LOOP", "RESULT.add(ITEM)"),
     ast.DictComp: ("RESULT = {}; LOOP", "RESULT.__setitem__(KEY, ITEM)"),
 }
-_PARTS_OF_EXPRESSIONS = (ast.Starred, ast.keyword, ast.Slice, ast.FormattedValue)
+_UNPACKINGS = {
+    ast.ListComp: "RESULT.extend([ITEM])",
+    ast.SetComp: "RESULT.update([ITEM])",
+    ast.DictComp: "RESULT.update({**KEY})",
+}
+"""How `[*a for ...]`, `{*a for ...}` and `{**a for ...}` add an item. The last has `a` as its key, and no value."""
+_PARTS_OF_EXPRESSIONS = ("Starred", "keyword", "Slice", "FormattedValue", "Interpolation")
+"""The nodes that have no value alone. They are names, because Python lacks the last one before 3.14."""
 
 
 class Expressions(Builder):
@@ -103,6 +110,8 @@ class Expressions(Builder):
         node = _renamed(node, {it.id: self.temporary() for it in targets if isinstance(it.ctx, ast.Store)})
         whole, add = _COMPREHENSIONS[type(node)]
         item = node.value if isinstance(node, ast.DictComp) else node.elt
+        if item is None or isinstance(item, ast.Starred):
+            add = _UNPACKINGS[type(node)]
         body = template(add, node, RESULT=result, KEY=getattr(node, "key", None), ITEM=item)
         for clause in reversed(node.generators):
             for test in reversed(clause.ifs):
@@ -137,7 +146,7 @@ class Expressions(Builder):
             elif isinstance(operand, ast.FormattedValue) and keeps:
                 text = self.spill(ast.copy_location(ast.JoinedStr([self.operands(operand)]), operand))
                 owner[key] = ast.copy_location(ast.FormattedValue(text, -1, None), operand)
-            elif isinstance(operand, _PARTS_OF_EXPRESSIONS):
+            elif type(operand).__name__ in _PARTS_OF_EXPRESSIONS:
                 owner[key] = self.operands(operand, keeps)
             else:
                 owner[key] = self.spill(self.expression(operand)) if keeps else self.expression(operand)

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from .._context import HANDLER, context, emit, refuse
+from .._context import HANDLER, NO_CHOICE, OTHER, context, emit, refuse
 from .._environment import milliseconds
 from .._frames import Suspension, loose, model_place, position, refuse_at
 from .._order import Dict
@@ -162,6 +162,8 @@ class Choose(Wait):
 
 def choose(*options: Value) -> Awaitable[Value]:
     """`await choose(a, b)` is `a` in some runs and `b` in others."""
+    if context.phase is OTHER:
+        refuse(NO_CHOICE)
     if not options:
         refuse("a choice needs at least one option")
     wait = Choose(options)
