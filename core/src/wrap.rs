@@ -6,6 +6,12 @@
 //! line, and widths count characters. `textwrap::wrap` takes a whole text, and counts display columns. Its
 //! `wrap_first_fit` would give the same lines, but the adapter for it is longer than this function.
 
+/// Whether a terminal obeys a character instead of showing it: a control character, a separator of lines or paragraphs,
+/// or a bidirectional mark.
+pub fn is_hidden(letter: char) -> bool {
+    letter.is_control() || matches!(letter, '\u{2028}'..='\u{202e}' | '\u{2066}'..='\u{2069}')
+}
+
 /// Joins words by spaces into lines. The first line has at most `first` characters, and each other one `others`, unless
 /// a single word is longer.
 pub fn wrap<'t>(mut words: impl Iterator<Item = &'t str>, [first, others]: [usize; 2]) -> Vec<String> {

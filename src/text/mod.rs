@@ -4,6 +4,7 @@ pub(crate) mod document;
 pub(crate) mod file_kind;
 #[cfg(any(feature = "commands", feature = "python"))]
 pub(crate) mod log_commands;
+pub(crate) mod markdown;
 pub mod numbers;
 pub(crate) mod shell;
 pub mod style;

@@ -5,6 +5,8 @@ use std::fmt::Write;
 
 use unicode_width::{UnicodeWidthChar, UnicodeWidthStr};
 
+use crate::wrap::is_hidden;
+
 /// Escapes invisible characters.
 ///
 /// Line breaks, control characters and bidirectional marks become escapes such as `\n` and `\u{9b}`: they could break
@@ -26,11 +28,6 @@ pub fn visible(text: &str) -> Cow<'_, str> {
         }
     }
     Cow::Owned(seen.replace("##[", "#\\#["))
-}
-
-fn is_hidden(letter: char) -> bool {
-    // Line and paragraph separators, and bidirectional marks.
-    letter.is_control() || matches!(letter, '\u{2028}'..='\u{202e}' | '\u{2066}'..='\u{2069}')
 }
 
 /// The width of a text on a terminal.

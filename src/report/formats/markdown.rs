@@ -10,6 +10,7 @@ use crate::report::numbers::{count, elapsed};
 use crate::report::terminal::table::{row_status, total_line};
 use crate::report::traces::mermaid;
 use crate::report::{plain, status_word, verdicts};
+use crate::text::markdown::{escaped, longest_run};
 use crate::text::visible::visible;
 use crate::trace::{Trace, story_labelled};
 
@@ -29,7 +30,7 @@ pub(crate) fn report_with_artifacts(account: &Account<'_>, artifacts: &[Artifact
     let run = &account.run;
     let page = |finding: &Finding<'_>| {
         artifacts.iter().find(|page| std::ptr::eq(page.trace, finding.trace)).map(|page| match url {
-            Some(url) => format!("Offline page: [{}]({url})\n\n", cell(&page.file)),
+            Some(url) => format!("Offline page: [{}]({url})\n\n", escaped(&page.file)),
             None => format!("Offline page: {}\n\n", code(&page.file)),
         })
     };
@@ -67,7 +68,7 @@ pub(crate) fn labelled_page(trace: &Trace, check: &str, catalogue: &[&dyn Entry]
         "# {}: {}\n\nCheck: {}\n\n{}",
         code(&trace.property),
         trace.verdict.word(),
-        cell(check),
+        escaped(check),
         counterexample(&Finding::of(trace, catalogue), "")
     )
 }
@@ -93,14 +94,14 @@ fn matrix(account: &Account<'_>) -> String {
         let numbers = checked.outcome().map(|outcome| {
             let statistics = outcome.decisions.statistics();
             let (states, time) = (count(statistics.distinct), elapsed(statistics.elapsed_us));
-            format!("{} | {states} | {} | {time}", cell(&verdicts::found(checked)), statistics.depth)
+            format!("{} | {states} | {} | {time}", escaped(&verdicts::found(checked)), statistics.depth)
         });
         let numbers = numbers.unwrap_or_else(|| " | | | ".to_owned());
         let _ = writeln!(
             text,
             "| {} | {} | {numbers} | {} |",
-            cell(protocol),
-            cell(name),
+            escaped(protocol),
+            escaped(name),
             plain(&row_status(checked, *tone))
         );
     }
@@ -108,10 +109,12 @@ fn matrix(account: &Account<'_>) -> String {
 }
 
 fn sweep(grid: &Grid<'_>) -> String {
-    let head: Vec<String> = grid.head.iter().map(|head| cell(head)).collect();
-    let mut text = format!("\n## {}\n\n| {} |\n|{}\n", cell(&grid.title), head.join(" | "), "---|".repeat(head.len()));
+    let head: Vec<String> = grid.head.iter().map(|head| escaped(head)).collect();
+    let mut text =
+        format!("\n## {}\n\n| {} |\n|{}\n", escaped(&grid.title), head.join(" | "), "---|".repeat(head.len()));
     for (values, across) in &grid.rows {
-        let cells = values.iter().map(|value| cell(value)).chain(across.iter().map(|checked| cell(&words(*checked))));
+        let cells =
+            values.iter().map(|value| escaped(value)).chain(across.iter().map(|checked| escaped(&words(*checked))));
         let _ = writeln!(text, "| {} |", cells.collect::<Vec<_>>().join(" | "));
     }
     text
@@ -120,23 +123,23 @@ fn sweep(grid: &Grid<'_>) -> String {
 fn caveat(one: &Shared<'_>) -> String {
     let exhibits = one.caveat.exhibits();
     let exhibits = if exhibits.is_empty() { String::new() } else { format!("\n{}\n", fenced("text", &exhibits)) };
-    let advice = one.caveat.advice().map(|advice| format!("  - {}\n", cell(&advice))).unwrap_or_default();
-    format!("- {}: {}\n{advice}{exhibits}", one.caveat.level.word(), cell(&(one.sentence() + &one.caveat.tag())))
+    let advice = one.caveat.advice().map(|advice| format!("  - {}\n", escaped(&advice))).unwrap_or_default();
+    format!("- {}: {}\n{advice}{exhibits}", one.caveat.level.word(), escaped(&(one.sentence() + &one.caveat.tag())))
 }
 
 fn failure(of_check: &CheckAccount<'_>, links: &dyn Fn(&Finding<'_>) -> String) -> String {
     let checked = of_check.result;
     let check = &checked.check;
     let status = plain(&status_word(checked));
-    let mut text = format!("\n## {status} {}: {}\n\n", cell(&check.instance.protocol), cell(&check.name));
+    let mut text = format!("\n## {status} {}: {}\n\n", escaped(&check.instance.protocol), escaped(&check.name));
     text.extend(check.place.iter().map(|(file, line)| format!("{}:{line}\n\n", code(file))));
-    text.extend(of_check.reasons.iter().map(|reason| format!("- {}\n", cell(&reason.text))));
+    text.extend(of_check.reasons.iter().map(|reason| format!("- {}\n", escaped(&reason.text))));
     text.extend(of_check.new_findings().map(|finding| format!("\n{}", counterexample(finding, &links(finding)))));
     text
 }
 
 fn change(message: &ChangeAccount<'_>, page: &str) -> String {
-    let mut text = format!("\n## {} {}\n\n{page}", message.word, cell(&message.title));
+    let mut text = format!("\n## {} {}\n\n{page}", message.word, escaped(&message.title));
     if let Some(place) = message.blamed() {
         text += &format!("{}:{}\n\n{}\n", code(&place.file), place.line, fenced("diff", &diff(place)));
     }
@@ -154,7 +157,7 @@ fn fenced(language: &str, lines: &[String]) -> String {
 /// The paragraph with the cause. What the sentence quotes in backticks stays code.
 fn cause(cause: &Cause) -> String {
     let parts =
-        cause.sentence.split('`').enumerate().map(|(ix, part)| if ix % 2 == 0 { cell(part) } else { code(part) });
+        cause.sentence.split('`').enumerate().map(|(ix, part)| if ix % 2 == 0 { escaped(part) } else { code(part) });
     format!("**Cause:** {}\n\n", parts.collect::<String>())
 }
 
@@ -165,31 +168,12 @@ fn counterexample(finding: &Finding<'_>, links: &str) -> String {
     let fence = "`".repeat(longest_run(&story, '`').max(2) + 1);
     format!(
         "{}\n\n{}{links}```mermaid\n{}```\n\n<details><summary>Step by step</summary>\n\n{fence}text\n{story}{fence}\n\n</details>\n",
-        cell(labels.evidence(trace)),
+        escaped(labels.evidence(trace)),
         finding.cause.as_ref().map(cause).unwrap_or_default(),
         mermaid(trace, labels)
     )
 }
 
-/// Escapes text for Markdown, including table cells.
-fn cell(text: &str) -> String {
-    let mut cell = String::with_capacity(text.len());
-    let text = text.replace(['\n', '\r'], " ");
-    for letter in visible(&text).chars() {
-        match letter {
-            '&' => cell += "&amp;",
-            '<' => cell += "&lt;",
-            '\\' | '|' | '*' | '_' | '`' | '[' | ']' | '#' | '~' => cell.extend(['\\', letter]),
-            letter => cell.push(letter),
-        }
-    }
-    cell
-}
-
 fn code(text: &str) -> String {
     format!("`{}`", visible(text).replace('`', "'"))
-}
-
-fn longest_run(text: &str, letter: char) -> usize {
-    text.split(|other| other != letter).map(str::len).max().unwrap_or_default()
 }

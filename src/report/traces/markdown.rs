@@ -4,6 +4,7 @@ use super::ReplayedTrace;
 use super::mermaid::mermaid;
 use crate::account::Cause;
 use crate::program;
+use crate::text::markdown::{escaped, longest_run};
 use crate::trace::{Labels, story_labelled};
 
 /// The most characters of a comment. GitHub accepts 65,536; the rest is left for the user's own text.
@@ -25,17 +26,17 @@ fn compose(replayed: ReplayedTrace<'_>, labels: &Labels, diagram: Option<String>
     let steps = trace.steps.len();
     let plural = if steps == 1 { "" } else { "s" };
     let verdict = match labels.refusal() {
-        Some(_) => prose(&labels.verdict(trace).0),
+        Some(_) => escaped(&labels.verdict(trace).0),
         None => format!("`{}` is {}", trace.property, trace.verdict.word()),
     };
     let mut text = format!(
         "### {verdict} after {steps} step{plural}\n\n{}\n\n- **Claim:** {}\n- **Checked:** {}\n",
-        prose(labels.evidence(trace)),
-        prose(&trace.claim),
-        prose(&labels.setting(&trace.instance)),
+        escaped(labels.evidence(trace)),
+        escaped(&trace.claim),
+        escaped(&labels.setting(&trace.instance)),
     );
     if let Some(cause) = Cause::of(trace, labels, &[]) {
-        text += &format!("- **Cause:** {}\n", prose(&cause.sentence));
+        text += &format!("- **Cause:** {}\n", escaped(&cause.sentence));
     }
     if let Some(diagram) = diagram {
         text += &format!("\n```mermaid\n{diagram}```\n");
@@ -43,23 +44,6 @@ fn compose(replayed: ReplayedTrace<'_>, labels: &Labels, diagram: Option<String>
     let fence = "`".repeat(longest_run(story, '`').max(2) + 1);
     text += &format!("\n<details><summary>Step by step</summary>\n\n{fence}text\n{story}{fence}\n\n</details>\n");
     text + &format!("\nAgain: `{} replay {}`\n", program::name(), replayed.code)
-}
-
-/// Escapes text for Markdown.
-fn prose(text: &str) -> String {
-    let mut out = String::with_capacity(text.len());
-    for letter in text.chars() {
-        match letter {
-            '\n' | '\r' => out.push(' '),
-            '\\' | '`' | '*' | '_' | '[' | ']' | '<' | '>' | '#' | '|' | '~' | '@' => out.extend(['\\', letter]),
-            letter => out.push(letter),
-        }
-    }
-    out
-}
-
-fn longest_run(text: &str, letter: char) -> usize {
-    text.split(|other| other != letter).map(|run| run.chars().count()).max().unwrap_or(0)
 }
 
 /// The first and last lines of a text, within `chars_max` characters.
@@ -88,11 +72,5 @@ mod tests {
         assert!(short.chars().count() <= 2_000 && short.chars().count() > 1_800);
         assert!(short.starts_with("line 0 ö\n") && short.ends_with("line 9999 ö\n"));
         assert!(short.contains("lines are left out"));
-    }
-
-    #[test]
-    fn special_characters_are_escaped() {
-        assert_eq!(prose("a_b [x](y) <b>\n@all"), "a\\_b \\[x\\](y) \\<b\\> \\@all");
-        assert_eq!(longest_run("a``b`", '`'), 2);
     }
 }

@@ -1,6 +1,6 @@
 //! Text in lines that fit a terminal.
 
-use crate::wrap::wrap;
+use crate::wrap::{is_hidden, wrap};
 
 /// The width of a story.
 const WIDTH: usize = 108;
@@ -63,13 +63,13 @@ impl Lines {
     }
 }
 
-/// The text on one line, with control characters in their escaped form.
+/// The text on one line, with hidden characters in their escaped form.
 pub(super) fn visible(text: &str) -> String {
     let mut shown = String::with_capacity(text.len());
     for character in text.chars() {
         match character {
             '\n' => shown.push(' '),
-            character if character.is_control() => shown.extend(character.escape_default()),
+            character if is_hidden(character) => shown.extend(character.escape_default()),
             character => shown.push(character),
         }
     }
@@ -102,7 +102,7 @@ mod tests {
     #[test]
     fn control_characters_are_shown() {
         let mut lines = Lines::default();
-        lines.paragraph(0, "", "two\nlines \u{1b}[2J");
-        assert_eq!(lines.finish(), "two lines \\u{1b}[2J\n");
+        lines.paragraph(0, "", "two\nlines \u{1b}[2J a\u{202e}b");
+        assert_eq!(lines.finish(), "two lines \\u{1b}[2J a\\u{202e}b\n");
     }
 }
