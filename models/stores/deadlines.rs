@@ -7,7 +7,10 @@
 use std::collections::BTreeMap;
 use std::hash::{Hash, Hasher};
 
-use quorate::model::{Rename, Renaming};
+use quorate::model::{FOREVER_MS, Rename, Renaming};
+
+/// The time that is left after a deadline. With 0 a key is at its deadline, and Redis still has it.
+const OVERDUE: i64 = -1;
 
 /// The milliseconds that each key has left, or `None` without a clock.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -41,7 +44,29 @@ impl<K: Clone + Ord> Deadlines<K> {
     /// Lets time pass. From now on there is a clock.
     pub(crate) fn count_down(&mut self, ms: u32) {
         for left_ms in self.0.get_or_insert_default().values_mut() {
-            *left_ms = (*left_ms - i64::from(ms)).max(0);
+            if ms == FOREVER_MS {
+                *left_ms = 0;
+            } else if *left_ms != OVERDUE {
+                *left_ms = (*left_ms - i64::from(ms)).max(0);
+            }
+        }
+    }
+
+    /// Notes that time passes beyond the deadlines that have no time left.
+    pub(crate) fn mark_overdue(&mut self) {
+        for left_ms in self.0.iter_mut().flat_map(BTreeMap::values_mut).filter(|left_ms| **left_ms == 0) {
+            *left_ms = OVERDUE;
+        }
+    }
+
+    pub(crate) fn is_overdue(&self, key: &K) -> bool {
+        self.left_ms(key) == Some(OVERDUE)
+    }
+
+    /// Removes the deadlines that have no time left.
+    pub(crate) fn remove_ended(&mut self) {
+        if let Some(times) = &mut self.0 {
+            times.retain(|_, left_ms| *left_ms > 0);
         }
     }
 

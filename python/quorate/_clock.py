@@ -4,7 +4,8 @@ Round the time of each event of a real run down to a tick. If the tick divides a
 model. If it also divides the unit of the clock, every reading stays the same. So a second is exact for `now()`. For
 `now_ms()` only a millisecond is, which is too short for most models. They get a fixed ladder of ticks.
 
-The time that a key of Redis has left is a clock too. `PTTL` is like `now_ms()`, and `TTL` rounds at half a second.
+The time that a key of Redis has left is a clock too. It is the difference of two times, and rounding both can change
+it by a tick. So `PTTL`, `TTL`, `GT` and `LT` are all like `now_ms()`.
 """
 
 from __future__ import annotations
@@ -15,6 +16,8 @@ from ._context import context
 from ._mentions import mentions
 
 _LADDER_MS = (1000, 500, 100, 10, 1)
+TICK_MS_MAX = 2**32 - 2
+"""About 49 days. The checker keeps a tick in 32 bits."""
 _PARTS_MAX = 10
 """Into how many parts one search divides the tick of the search before it, if it has a choice."""
 
@@ -37,10 +40,8 @@ def deadline_commands() -> set[str]:
 
 def exact_tick_ms(tick_ms: int) -> int:
     """The longest divisor of a tick with which the clock shows every value that it can."""
-    if _reads("now_ms") or "PTTL" in deadline_commands():
+    if _reads("now_ms") or deadline_commands():
         return 1
-    if "TTL" in deadline_commands():
-        return gcd(tick_ms, 500)
     return gcd(tick_ms, 1000) if _reads("now") else tick_ms
 
 
@@ -50,6 +51,15 @@ def finer_ticks_ms(tick_ms: int) -> list[int]:
     first = _divided(tick_ms, exact)
     ladder = [gcd(tick_ms, it) for it in _LADDER_MS if it >= exact]
     return sorted({first, *(it for it in ladder if exact <= it < first)} - {tick_ms}, reverse=True)
+
+
+def longest_tick_ms(duration_ms: int) -> int:
+    """A tick that divides a duration into few parts."""
+    if duration_ms <= TICK_MS_MAX:
+        return duration_ms
+    fewest = -(-duration_ms // TICK_MS_MAX)
+    ticks = (duration_ms // count for count in range(fewest, fewest + 1000) if duration_ms % count == 0)
+    return next(ticks, gcd(duration_ms, 1000))
 
 
 def _divided(tick_ms: int, exact_ms: int) -> int:

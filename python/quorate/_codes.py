@@ -43,12 +43,15 @@ _ADDED_SINCE_0_6 = {
     },
 }
 """The functions that 0.6 lacks too, with a range of their own."""
+_ADDED_SINCE_0_7 = {"<quorate.stores._zookeeper>": {"<module>.ZooKeeper._countdown"}}
+"""The functions that 0.7 lacks too."""
 _RESERVED = {"<quorate.stores._released>": 19 if sys.version_info >= (3, 12) else 27}
 """How many more functions a module of 0.4 has at its end. From Python 3.12 on, a comprehension is none."""
 _numbers = count()
 _added_numbers = count(-1, -1)
 _later_numbers = count(-10_000, -1)
 _numbers_since_0_6 = count(-20_000, -1)
+_numbers_since_0_7 = count(-30_000, -1)
 
 
 def register(module: CodeType, scope: dict[str, Any]) -> None:
@@ -62,6 +65,8 @@ def register(module: CodeType, scope: dict[str, Any]) -> None:
             numbers = _later_numbers
         elif name in _ADDED_SINCE_0_6.get(module.co_filename, ()):
             numbers = _numbers_since_0_6
+        elif name in _ADDED_SINCE_0_7.get(module.co_filename, ()):
+            numbers = _numbers_since_0_7
         number = code_numbers[id(code)] = next(numbers)
         codes[number] = (code, scope)
         for inner in code.co_consts:

@@ -5,7 +5,7 @@ from __future__ import annotations
 import ast
 from math import gcd
 
-from ._clock import deadline_commands, exact_tick_ms, finer_ticks_ms
+from ._clock import TICK_MS_MAX, deadline_commands, exact_tick_ms, finer_ticks_ms, longest_tick_ms
 from ._context import ModelError, TickTooLong, context, only_while_loading, refuse
 from ._declare import chosen, declared
 from ._frames import plans
@@ -57,7 +57,7 @@ class Settings:
 
     def has_former_calls(self) -> bool:
         """Whether reads and sessions are named as in version 0.5, for the files that it has written."""
-        return chosen.get("edition") not in (None, "former-deadlines")
+        return chosen.get("edition") not in (None, "former-sessions", "former-deadlines")
 
     def has_former_names(self) -> bool:
         """Whether tasks, calls and sessions are numbered as in version 0.4, for the files that it has written."""
@@ -115,6 +115,8 @@ def timing(
         refuse('`timeouts` and `late` are whole numbers from 0; `timeouts` may also be "unlimited"')
     if tick is not None and (delay is None or not milliseconds(tick)):
         refuse("`tick` must be above 0, and needs timed mode: add `delay=`")
+    if max(milliseconds(tick or 0), milliseconds(delay or 0)) > TICK_MS_MAX:
+        refuse("`tick` and `delay` are at most 49 days")
     if horizon is not None and delay is None:
         refuse("`horizon` needs timed mode: add `delay=`")
     settings.horizon_ms = None if horizon is None else milliseconds(horizon)
@@ -169,7 +171,7 @@ def _tick_ms() -> int:
                 value = [it.value for it in parts if isinstance(it, ast.Constant)]
             numbers = value if isinstance(value, list | tuple) else [value]
             settings.durations_ms.update(round(it * unit) for it in numbers if type(it) in (int, float) and it < 1e12)
-    return gcd(*settings.durations_ms, settings.delay_ms or 0) or 1000
+    return longest_tick_ms(gcd(*settings.durations_ms, settings.delay_ms or 0) or 1000)
 
 
 def check_duration(ms: int) -> None:
@@ -215,7 +217,7 @@ def _connection(pair: tuple[str, str], callers: list[str]) -> dict[str, Any]:
 
 def _is_tick_free() -> bool:
     """To an `on_tick`, a shorter tick would be a faster clock."""
-    return settings.is_tick_inferred and not any(_counts_ticks(node._role) for node in context.nodes)
+    return settings.is_tick_inferred and not any(counts_ticks(node._role) for node in context.nodes)
 
 
 def between(tick_ms: int) -> str:
@@ -224,13 +226,13 @@ def between(tick_ms: int) -> str:
 
 
 def _describe_clock(tick_ms: int, keys: dict[str, Any]) -> None:
-    settings.exact_tick_ms = exact_tick_ms(tick_ms)
+    settings.exact_tick_ms = keys["timing"]["exact_tick_ms"] = exact_tick_ms(tick_ms)
     keys["timing"]["finer_ticks_ms"] = finer_ticks_ms(tick_ms) if _is_tick_free() else []
     if not _is_tick_free() and tick_ms != settings.exact_tick_ms:
         keys["not_explored"].append(between(tick_ms))
 
 
-def _counts_ticks(role: Any) -> bool:
+def counts_ticks(role: Any) -> bool:
     return not role.on_tick.__module__.startswith("quorate.")
 
 
@@ -247,7 +249,7 @@ def describe(callers: list[str]) -> dict[str, Any]:
         "counts_restarts": callers,
         "reads_network": bool(callers),
         "reads_setting": bool(callers),
-        "editions": bool(plans or callers),
+        "editions": bool(plans or callers or any(node._role._is_store for node in context.nodes)),
         "marks": [
             *(["excess", "owner", "urgent"] if plans or callers else []),
             *(

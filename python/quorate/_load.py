@@ -171,8 +171,9 @@ class Loader:
         for card in declared["roles"]:
             for role in {ref._role for ref in islice(members, card["count"])}:
                 card.update(declarations(role), buffered=sorted(_buffered(role)), counters=counters(role))
+                card["ignores_ticks"] = not _environment.counts_ticks(role)
                 if role._is_store:
-                    card["countdown"] = role._countdown()
+                    card.update(countdown=role._countdown(), expires_on_access=role._expires_on_access)
         description = {
             **declared,
             **_environment.describe(_callers()),

@@ -250,9 +250,12 @@ def _state(node: Any, loop: Loop) -> Json:
 
 def _effects() -> list[list[Any]]:
     effects = [effect for effect in context.effects if effect]
-    for effect in effects:
-        for ms in effect[2:] if effect[0] == "set_timer" else ():
-            check_duration(ms)
+    for place, effect in enumerate(effects):
+        if effect[0] == "set_timer":
+            # The earliest end of a session is no duration of the model. The checker rounds it.
+            ends_session = place + 1 < len(effects) and effects[place + 1][0] == "ends_session"
+            for ms in effect[3:] if ends_session else effect[2:]:
+                check_duration(ms)
     return effects
 
 

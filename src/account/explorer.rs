@@ -11,7 +11,7 @@ use super::gather::{NotableSetting, notable_settings};
 use crate::run::{CheckOutcome, Failure};
 use crate::spec::CheckRequest;
 use crate::system::Explain;
-use crate::system::caveats::{Caveat, Certainty, Kind, Subject};
+use crate::system::caveats::{Caveat, Kind, Subject};
 
 /// The witnesses that a check has missed, as warnings. Reports list them as failures, which the explorer does not have.
 pub(crate) fn missed_witnesses(outcome: &CheckOutcome) -> impl Iterator<Item = ReportedCaveat> {
@@ -33,7 +33,8 @@ pub(crate) fn onward_caveats(
     // Even a finished onward search has not taken every step of the system.
     let omissions = system.report_internals().notes.omissions(false);
     let declared = system.report_internals().declarations.map(|declarations| declarations.caveats(false));
-    select_onward(of_answer, &omissions, declared.unwrap_or_default(), notable_settings(check))
+    let selected = select_onward(of_answer, &omissions, declared.unwrap_or_default(), notable_settings(check));
+    selected.into_iter().map(|caveat| caveat.under(&check.levels)).collect()
 }
 
 /// Selects and orders the [`onward_caveats`] from their sources: the answer, the `omissions` that the system has recorded,
@@ -44,11 +45,9 @@ fn select_onward(
     declared: Vec<Caveat>,
     settings: Vec<NotableSetting>,
 ) -> Vec<ReportedCaveat> {
+    let behaviours =
+        BTreeSet::from_iter(of_answer.iter().chain(omissions).filter(|it| it.subject == Subject::Behaviour).cloned());
     let mut warnings = BTreeSet::from_iter(of_answer.into_iter().filter(limits_verdicts));
-    // The search for the run behind a raised caveat begins in the initial state, so it cannot confirm one here.
-    for raised in omissions.iter().filter(|caveat| caveat.is_raised() && !caveat.is_raised_bound()) {
-        warnings.insert(raised.clone().with_certainty(Certainty::Unconfirmed));
-    }
     warnings.extend(declared);
     let mut reported = Vec::from_iter(warnings.iter().map(ReportedCaveat::of_warning));
 
@@ -56,13 +55,13 @@ fn select_onward(
         reported.push(ReportedCaveat::new(Kind::Setting, setting.sentence));
     }
     reported.extend(omissions.iter().filter(|caveat| caveat.kind == Kind::Code).map(ReportedCaveat::of));
-    reported.extend(omissions.iter().filter(|caveat| caveat.subject == Subject::Behaviour).map(ReportedCaveat::of));
+    reported.extend(behaviours.iter().map(ReportedCaveat::of));
     reported
 }
 
 /// Whether a caveat of an answer says what its verdicts rest on, such as a reached bound or a declaration that is only
-/// tested. One that says how far a search has covered the model's code does not. Raised caveats and notes about the code
-/// are taken from the system instead.
+/// tested. One that says how far a search has covered the model's code does not. The answer has confirmed the raised
+/// caveats that its runs have. Notes about the code are taken from the system instead.
 fn limits_verdicts(caveat: &Caveat) -> bool {
     let is_about_verdicts = caveat.subject == Subject::Check || caveat.kind == Kind::CutRuns;
     is_about_verdicts && !caveat.is_raised() && caveat.kind != Kind::Code

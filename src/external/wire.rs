@@ -345,6 +345,7 @@ impl Instance {
             ("await", [timer, peers]) => {
                 Effect::Await(timer.clone(), items(peers)?.iter().map(node).collect::<Option<_>>()?)
             }
+            ("ends_session", [client]) => Effect::EndsSession(node(client)?),
             ("cut", []) => Effect::Cut,
             ("cancel_timer", [timer]) => Effect::CancelTimer(timer.clone()),
             // Keys with parentheses belong to the disk.

@@ -7,7 +7,7 @@ use std::time::Duration;
 use stateright::actor::{Command, Id, Out, model_timeout};
 
 use super::with_calls::FromCall;
-use crate::model::{CallFact, Commands, Datum};
+use crate::model::{CallFact, ChoiceKey, Commands, Datum};
 
 /// The roles of a protocol. [`protocol!`](crate::protocol) implements it.
 #[doc(hidden)]
@@ -146,6 +146,13 @@ impl<'a, P: Roles> Context<'a, P> {
         assert!(!after_ms.is_empty() && *after_ms.end() > 0, "a timer cannot fire after {after_ms:?} ms");
         let (earliest, latest) = after_ms.into_inner();
         self.effects.set_timer(timer, Duration::from_millis(earliest)..Duration::from_millis(latest));
+    }
+
+    /// Sets the timer that ends a [session](crate::cluster#sessions) of `client`. The range ends at the session's timeout.
+    #[doc(hidden)]
+    pub fn set_session_timer(&mut self, timer: P::Timer, after_ms: RangeInclusive<u64>, client: Id) {
+        self.set_timer_ms(timer, after_ms);
+        self.effects.remove_random(ChoiceKey::EndsSession(client.into()).text());
     }
 
     /// Cancels a timer, if it is set.

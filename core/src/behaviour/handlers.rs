@@ -29,6 +29,12 @@ pub(crate) trait Handlers {
     /// The state after one tick of the node's clock.
     fn tick_clock(&self, node: usize, state: u32) -> u32;
 
+    /// Like [`tick_clock`](Self::tick_clock), for a tick that no run need have. The result is only compared with others,
+    /// and may lack the parts of the state that are no progress.
+    fn wait_one_tick(&self, node: usize, state: u32) -> u32 {
+        self.tick_clock(node, state)
+    }
+
     /// The state after its times are [counted down](crate::model::CountDown) by `ms`.
     fn count_down_state(&self, _node: usize, state: u32, _ms: u32) -> u32 {
         state
@@ -63,6 +69,8 @@ pub(crate) enum Command {
     SetTimer { timer: u32, range: Range<Duration> },
     /// Let a timer that is set wait for an answer from these nodes, or from none.
     Await { timer: u32, peers: Vec<usize> },
+    /// The timer of the command before this one ends a [session](crate::cluster#sessions) of this node.
+    EndsSession { client: usize },
     /// Cancel a timer.
     CancelTimer(u32),
     /// Open a choice, replacing any with the same key; without options, close it. If it ends a save, all options but

@@ -82,6 +82,10 @@ pub(crate) struct Outline {
     pub(crate) counts_all_restarts: bool,
     /// Nodes, each with when its times are counted down. A node that is missing keeps none.
     pub(crate) countdowns: Vec<(usize, Countdown)>,
+    /// The nodes that test a deadline at each request. Their times are also counted down if they can pause.
+    pub(crate) expiring_on_access: Vec<usize>,
+    /// The longest tick with which the clocks that nodes read show all their values, if the protocol declares it.
+    pub(crate) exact_tick_ms: Option<u32>,
     /// The length of a tick that the code assumes, if it reads clocks.
     pub(crate) clock_tick_ms: Option<u32>,
     /// The tick at which those clocks stop.
@@ -153,6 +157,10 @@ pub(crate) enum Declaration<'a> {
     #[cfg(feature = "dynamic")]
     CountsAllRestarts,
     #[cfg(feature = "dynamic")]
+    ExpiresOnAccess(usize),
+    #[cfg(feature = "dynamic")]
+    ExactTick(Option<u32>),
+    #[cfg(feature = "dynamic")]
     Server {
         server: usize,
         client: usize,
@@ -174,6 +182,12 @@ pub(crate) enum Declaration<'a> {
 }
 
 impl Outline {
+    /// Whether a node has deadlines in its state, even if this check does not count them down.
+    pub(crate) fn keeps_deadlines(&self, node: usize) -> bool {
+        self.expiring_on_access.contains(&node)
+            || self.countdowns.iter().any(|(other, countdown)| *other == node && *countdown != Countdown::Never)
+    }
+
     /// The outline with the named assumptions and properties. `None` selects all properties.
     ///
     /// # Errors
@@ -215,6 +229,10 @@ impl Outline {
                 Declaration::Ordered(one, other) => outline.ordered.push((one, other)),
                 #[cfg(feature = "dynamic")]
                 Declaration::FinerTicks(ticks_ms) => outline.finer_ticks_ms = ticks_ms.to_vec(),
+                #[cfg(feature = "dynamic")]
+                Declaration::ExactTick(tick_ms) => outline.exact_tick_ms = tick_ms,
+                #[cfg(feature = "dynamic")]
+                Declaration::ExpiresOnAccess(node) => outline.expiring_on_access.push(node),
                 #[cfg(feature = "dynamic")]
                 Declaration::Clock { tick_ms, last_tick } => {
                     outline.clock_tick_ms = Some(tick_ms);

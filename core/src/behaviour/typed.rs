@@ -119,6 +119,7 @@ impl<T: 'static> Stored for T {}
 fn choice(data: &Data, key: &str, options: &dyn AnyValue, option_count: usize) -> Command {
     let ends_save = match ChoiceKey::of(key) {
         ChoiceKey::Sync(part) => return Command::Sync(part.to_owned()),
+        ChoiceKey::EndsSession(client) => return Command::EndsSession { client },
         decoded => decoded == ChoiceKey::Save,
     };
     let options = data.number(Kind::Options, options);

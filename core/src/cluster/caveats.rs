@@ -33,15 +33,16 @@ pub(super) fn reach(
     steps: &Steps,
     declaring: &dyn Declaring,
     caveats: &[Caveat],
+    start: &[Box<[Word]>],
     may_continue: &dyn Fn(usize) -> bool,
 ) -> Vec<Reach> {
-    let mut graph = Traversal::new([steps.words().initial()], Order::BreadthFirstUpTo(BROAD_STATES_MAX));
+    let first = start.last().cloned().unwrap_or_else(|| steps.words().initial());
+    let mut graph = Traversal::new([first], Order::BreadthFirstUpTo(BROAD_STATES_MAX));
     let mut search = Search { steps, declaring, caveats, runs: vec![None; caveats.len()], quiet: FxHashSet::default() };
     let nodes = 0..steps.rules().node_count();
-    for node in nodes.clone() {
-        for ix in search.raised(node, Reason::Start, NodeView::new(None, None)) {
-            search.runs[ix] = Some(run(&graph, None));
-        }
+    let raised_at_start = raised_in(steps, declaring, start);
+    for ix in (0..caveats.len()).filter(|ix| raised_at_start.contains(&caveats[*ix])) {
+        search.runs[ix] = Some(run(&graph, None));
     }
     let mut successors = Successors::default();
     let ended = graph.search(may_continue, |state, graph| {

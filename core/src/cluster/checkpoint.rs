@@ -4,10 +4,11 @@ use super::nodes::{CHANGED, Reader};
 use super::steps::Steps;
 use super::words::Words;
 use crate::behaviour::Declaring;
+use crate::model::{Countdown, InFlightAcrossSides, InFlightAtCrash};
 use crate::system::LaneKind;
 
 /// The version of the transition rules, saved with the number of nodes. It is 0 in checkpoints that predate it.
-const RULES: u32 = 6;
+const RULES: u32 = 7;
 /// Up to this version, the representative of an orbit was chosen by number. A resumed search keeps doing so.
 const RULES_BY_NUMBER: u32 = 2;
 const RULES_SHIFT: u32 = 24;
@@ -45,7 +46,7 @@ pub(super) fn restore(steps: &Steps, saved: &[u32]) -> Result<(), String> {
 /// save which messages were stale. Before version 2 a crash lost at most one save. Version 4 corrected timeouts, calls
 /// between tasks, and the deadlocks that assumptions made. Version 5 gave databases a clock, and let calls fail to any
 /// server that is down. It also changed the sessions of ZooKeeper, which alone has ordered connections. Version 6 counts
-/// the deadlines of stores down.
+/// the deadlines of stores down. Version 7 corrected those after a pause, the end of sessions, and the assumption about resends.
 pub(super) fn follows_rules_of(words: &Words, saved: &[u32]) -> bool {
     let rules = words.rules();
     let outline = words.graphs().behaviour().outline();
@@ -59,9 +60,17 @@ pub(super) fn follows_rules_of(words: &Words, saved: &[u32]) -> bool {
         if is_store { outline.last_tick == 0 } else { !rules.targets().crashing[*server] }
     });
     let as_before_6 = !rules.targets().counting_down.contains(&true);
+    let environment = rules.environment();
+    let has_sessions = outline.countdowns.iter().any(|(_, countdown)| *countdown == Countdown::ForSessions);
+    let assumes_resends = environment.assume.iter().any(|name| outline.retry_bound == Some(name));
+    let loses_at_once = environment.crashes.in_flight == InFlightAtCrash::Lost
+        || environment.partitions.in_flight == InFlightAcrossSides::Lost;
+    let has_other_times = !as_before_6 && (has_sessions || environment.pauses.total.allows_any());
+    let as_before_7 = !(has_other_times || assumes_resends && loses_at_once);
     (version >= 1 || as_before_1)
         && (version >= 2 || as_before_2)
         && (version >= 4 || as_before_4)
         && (version >= 5 || as_before_5 && outline.ordered.is_empty())
         && (version >= 6 || as_before_6)
+        && (version >= 7 || as_before_7)
 }

@@ -106,9 +106,9 @@ impl Declarations for Steps {
         declaring(self).map(|declaring| raised_in(self, declaring, states)).unwrap_or_default()
     }
 
-    fn reach(&self, caveats: &[Caveat], may_continue: &dyn Fn(usize) -> bool) -> Vec<Reach> {
+    fn reach(&self, caveats: &[Caveat], start: &[Box<[Word]>], may_continue: &dyn Fn(usize) -> bool) -> Vec<Reach> {
         match declaring(self) {
-            Some(declaring) => reach(self, declaring, caveats, may_continue),
+            Some(declaring) => reach(self, declaring, caveats, start, may_continue),
             None => vec![Reach::Unknown; caveats.len()],
         }
     }

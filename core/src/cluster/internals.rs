@@ -14,6 +14,7 @@ use super::steps::Shortcut;
 use super::unlinked::Unlinked;
 use super::verify::{Verifier, confirm_reductions};
 use crate::behaviour::NodeView;
+use crate::model::Countdown;
 use crate::refusal::{Breakdown, Refusal};
 use crate::system::{
     Action, Batch, BatchExpansion, Caveat, CodeFailures, ConditionVerifier, Feature, FormerTraces, Labeller,
@@ -112,6 +113,16 @@ fn finer_ticks_ms(cluster: &AnyCluster) -> Vec<u32> {
     declared.filter(|ms| *ms < timing.tick_ms && timing.tick_ms.is_multiple_of(*ms)).collect()
 }
 
+/// See [`Shortcuts::exact_tick_ms`]. The time that is left until a deadline can be any number of milliseconds.
+fn exact_tick_ms(cluster: &AnyCluster) -> Option<u32> {
+    let outline = cluster.behaviour().outline();
+    let counting_down = &cluster.steps.rules().targets().counting_down;
+    let reads_deadlines =
+        outline.countdowns.iter().any(|(node, countdown)| counting_down[*node] && *countdown > Countdown::ForRestarts);
+
+    if reads_deadlines { Some(1) } else { outline.exact_tick_ms }
+}
+
 impl SearchLog for AnyCluster {
     fn shortcuts(&self) -> Shortcuts {
         let outline = self.steps.graphs().behaviour().outline();
@@ -119,6 +130,7 @@ impl SearchLog for AnyCluster {
             has_presumed_answer: self.steps.shortcuts().contains(Shortcut::PresumedAnswer),
             has_stopped_time: self.steps.shortcuts().contains(Shortcut::StoppedTime),
             finer_ticks_ms: finer_ticks_ms(self),
+            exact_tick_ms: exact_tick_ms(self),
             plain_assumptions: outline.plain_assumptions(),
             retry_bound: outline.retry_bound,
         }

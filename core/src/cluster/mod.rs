@@ -61,13 +61,15 @@
 //! once. On a duplicating network a message is *owed* from each send until it next arrives. Any other arrival is a
 //! duplicate that needs no budget, and fairness applies to it only while the sender
 //! [retransmits](crate::model::Retransmission) the message. A [deadlock](crate::system::is_deadlock) is a state from
-//! which no step but a fault can change the state or storage of a node, or the history.
+//! which no step but a fault can change the state or storage of a node, or the history. A change that waiting would
+//! erase does not count: it is one of countdowns or of the readings of a clock.
 //!
 //! Under weak fairness, a timer that is set again forever need not fire, even if the event that sets it changes nothing
 //! else and so is no step.
 //!
 //! A step into a state that breaks an assumption is disabled. The [assumption about resends](crate::model::Protocol::RETRY_BOUND)
 //! disables such a step only if it loses a message: a drop, or under `in_flight = "lost"` a crash, a partition or a send.
+//! A crash or a partition that never ends loses nothing in this sense, and a send that is excluded counts as cut.
 //! On a duplicating network its condition sees no message in flight.
 //!
 //! A step that a bound of the model cuts is still enabled: it
@@ -135,7 +137,7 @@
 //! - A drop *resets* the connection of its message, and a partition those of which it cuts a direction: all messages in
 //!   both directions are lost, and each end that is up gets a notice.
 //! - A notice is delivered like a message, but passes a partition and is never dropped. Two in a row are one. A message
-//!   that equals the notice is one. Across a partition it is never overdue.
+//!   that equals the notice is one. Across a partition it is overdue only in a [session](#sessions).
 //! - What a node sends to a peer is discarded while a notice from that peer is on its way to the node. Otherwise it
 //!   waits for a restart or a heal, whatever `in_flight` says.
 //! - Messages on a connection are never duplicated or corrupted, and a no-op delivery consumes them.
@@ -144,6 +146,15 @@
 //! - A dynamic protocol may declare one end a *server*. Its notice can overtake its messages, which are then lost. A
 //!   client that sends to it while it is down gets another notice. If that arrives first, what the client has sent is
 //!   lost; if the server restarts first, the notice is.
+//!
+//! # Sessions
+//!
+//! A store may say that a timer ends the *session* of a client, as ZooKeeper does. The two exchange pings, which are not
+//! modelled as messages. In timed mode with bounded delays, they limit the notices across a partition:
+//!
+//! - A notice whose delivery leaves such a timer set for its sender is overdue like any message.
+//! - The client, unless it is paused, gets its notice before the timer fires. Its lead is a third of the timer's longest
+//!   time, rounded up to ticks, less the longest delay.
 //!
 //! # Timeouts
 //!

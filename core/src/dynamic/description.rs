@@ -105,6 +105,12 @@ pub(crate) struct Role {
     /// When the times in that store are counted down.
     #[serde(default)]
     pub(crate) countdown: Countdown,
+    /// Whether that store tests the deadline of a key at each request.
+    #[serde(default)]
+    pub(crate) expires_on_access: bool,
+    /// Whether a tick changes none of its own fields.
+    #[serde(default)]
+    pub(crate) ignores_ticks: bool,
     /// In the order of their declaration.
     #[serde(default)]
     pub(crate) fields: Vec<String>,
@@ -245,6 +251,10 @@ impl Declared {
         let divides =
             |timing: &DefaultTiming| timing.divisible && ms < timing.tick_ms && timing.tick_ms.is_multiple_of(ms);
         self.finer_ticks_ms().contains(&ms) || self.timing.as_ref().is_some_and(divides)
+    }
+
+    pub(crate) fn exact_tick_ms(&self) -> Option<u32> {
+        self.timing.as_ref()?.exact_tick_ms
     }
 
     pub(crate) fn finer_ticks_ms(&self) -> &[u32] {

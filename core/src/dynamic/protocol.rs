@@ -290,6 +290,9 @@ pub enum Effect {
     /// [cannot come](crate::cluster#timeouts). Without nodes it is an ordinary timer again. The description must have
     /// `timeouts`.
     Await(Term, Vec<usize>),
+    /// The timer of the effect before this one ends a [session](crate::cluster#sessions) of this node.
+    #[doc(hidden)]
+    EndsSession(usize),
 }
 
 /// The result of a handler.

@@ -94,7 +94,7 @@ impl StoreSteps {
         let action =
             Term::record([("store", kind.into()), ("action", "count_down".into()), ("ms", Term::Int(ms.into()))]);
         let answer = self.act(&action, record);
-        answer.get(STORED).is_some().then(|| Contents::after(record, &answer).replace(record))
+        answer.get(STORED).or(answer.get(LIVE)).is_some().then(|| Contents::after(record, &answer).replace(record))
     }
 
     fn act(&self, action: &Term, state: &Term) -> Term {

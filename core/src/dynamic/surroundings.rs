@@ -16,6 +16,8 @@ pub(super) struct DefaultTiming {
     /// Divisors of the tick with which the clocks show further values, in descending order.
     #[serde(default)]
     pub(super) finer_ticks_ms: Vec<u32>,
+    /// The longest tick with which the clocks show all their values.
+    pub(super) exact_tick_ms: Option<u32>,
     /// Whether any divisor of the tick can take its place.
     #[serde(default)]
     pub(super) divisible: bool,

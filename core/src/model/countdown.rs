@@ -11,9 +11,38 @@
 //! | the node crashes, and 2 s pass | | 5 s |
 //! | the node restarts, and sets a timer for the rest | 5 s | 5 s |
 
+use std::cell::Cell;
+use std::cmp::Ordering;
 use std::collections::BTreeMap;
 
 use serde::Deserialize;
+
+/// The time after which every deadline has run out.
+pub const FOREVER_MS: u32 = u32::MAX;
+
+thread_local! {
+    /// A second argument of [`CountDown::count_down`]. Users' types pass only `ms` on to the stores in them.
+    static IS_PAUSED: Cell<bool> = const { Cell::new(false) };
+}
+
+/// Whether the state that this thread counts down is that of a paused node. Its timers then fire late.
+pub fn is_node_paused() -> bool {
+    IS_PAUSED.get()
+}
+
+/// Calls `count_down`, for which [`is_node_paused`] returns `is_paused`.
+pub(crate) fn while_paused<T>(is_paused: bool, count_down: impl FnOnce() -> T) -> T {
+    /// Restores the previous value, even after a panic.
+    struct Restore(bool);
+    impl Drop for Restore {
+        fn drop(&mut self) {
+            IS_PAUSED.set(self.0);
+        }
+    }
+
+    let _restore = Restore(IS_PAUSED.replace(is_paused));
+    count_down()
+}
 
 /// A value with times that run out, such as a store whose keys expire.
 ///
@@ -26,11 +55,12 @@ pub trait CountDown {
     /// Lets `ms` milliseconds pass. The times must stop at 0, so that the states stay finite.
     ///
     /// It is also called with 0 after each handler. So a value can know before the first tick that it has a clock.
+    /// And it is called with `u32::MAX` on copies: a step between two values that are then equal is no progress.
     fn count_down(&mut self, ms: u32);
 }
 
-/// When a timed check counts down the times that a node keeps. Each variant includes those before it.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Deserialize)]
+/// When a timed check counts down the times that a node keeps. A greater variant includes the lesser ones.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 #[non_exhaustive]
 pub enum Countdown {
@@ -41,6 +71,33 @@ pub enum Countdown {
     ForRestarts,
     /// Any handler may read them.
     Always,
+    /// The end of a connection reads them too. This is between the two variants above.
+    #[doc(hidden)]
+    ForSessions,
+}
+
+impl Countdown {
+    /// The place in the order. The discriminants are released, so it cannot be derived.
+    fn rank(self) -> u8 {
+        match self {
+            Self::Never => 0,
+            Self::ForRestarts => 1,
+            Self::ForSessions => 2,
+            Self::Always => 3,
+        }
+    }
+}
+
+impl Ord for Countdown {
+    fn cmp(&self, other: &Self) -> Ordering {
+        self.rank().cmp(&other.rank())
+    }
+}
+
+impl PartialOrd for Countdown {
+    fn partial_cmp(&self, other: &Self) -> Option<Ordering> {
+        Some(self.cmp(other))
+    }
 }
 
 impl<T: CountDown> CountDown for Box<T> {

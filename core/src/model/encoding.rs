@@ -9,6 +9,7 @@ use super::environment::Topology;
 
 pub(crate) const SAVE_KEY: &str = "try_save()";
 pub(crate) const SYNC_PREFIX: &str = "sync() ";
+const SESSION_PREFIX: &str = "ends_session() ";
 
 /// What the key of a choice stands for. Disk commands are choices, so that an actor that uses them is still a valid
 /// stateright actor: there, every save may fail and a sync does nothing.
@@ -20,11 +21,17 @@ pub enum ChoiceKey<'a> {
     Save,
     /// A sync of the part with this name. It has no options.
     Sync(&'a str),
+    /// The timer that was just set ends a session of this node. It has no options.
+    EndsSession(usize),
 }
 
 impl<'a> ChoiceKey<'a> {
     /// Reads a key.
     pub fn of(key: &'a str) -> Self {
+        if let Some(client) = key.strip_prefix(SESSION_PREFIX).and_then(|client| client.parse().ok()) {
+            return Self::EndsSession(client);
+        }
+
         match key.strip_prefix(SYNC_PREFIX) {
             Some(part) => Self::Sync(part),
             None if key == SAVE_KEY => Self::Save,
@@ -38,6 +45,7 @@ impl<'a> ChoiceKey<'a> {
             Self::Own(key) => key.to_owned(),
             Self::Save => SAVE_KEY.to_owned(),
             Self::Sync(part) => [SYNC_PREFIX, part].concat(),
+            Self::EndsSession(client) => format!("{SESSION_PREFIX}{client}"),
         }
     }
 }

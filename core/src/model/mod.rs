@@ -27,7 +27,7 @@
 
 mod actor;
 mod condition;
-mod countdown;
+pub(crate) mod countdown;
 mod deviation;
 mod disk;
 pub(crate) mod encoding;
@@ -48,6 +48,8 @@ mod values;
 
 pub use actor::{Datum, Node, ProtocolActor};
 pub use countdown::{CountDown, Countdown};
+#[doc(hidden)]
+pub use countdown::{FOREVER_MS, is_node_paused};
 pub use deviation::{Deviation, DeviationCard, Deviations, NoDeviation};
 pub use disk::{Disk, SaveCompletion, SaveOutcome, StoragePart, WriteAhead};
 #[doc(hidden)]

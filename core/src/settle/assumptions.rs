@@ -80,7 +80,11 @@ pub(super) fn proved_without_assumptions(
     let quota = Quota::after(system, first.statistics());
     let further = searcher.search(environment, &settings, Some(quota))?;
 
-    Some(proved_beyond_doubt(searcher, &further))
+    let proved = proved_beyond_doubt(searcher, &further);
+    if !proved.intersection(wanted).is_empty() {
+        searcher.keep_raised(&further);
+    }
+    Some(proved)
 }
 
 /// The properties that hold in a further search, and that none of its discarded runs can violate. No later step settles

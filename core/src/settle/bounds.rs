@@ -107,6 +107,6 @@ fn bounds_of_handlers(inquiry: &Inquiry<'_>) -> Vec<Caveat> {
         return raised.into_iter().map(|bound| bound.with_certainty(Certainty::Certain)).collect();
     };
 
-    let reaches = declarations.reach(&raised, &inquiry.searcher.within(REACH_STATES_MAX));
+    let reaches = declarations.reach(&raised, &[], &inquiry.searcher.within(REACH_STATES_MAX));
     raised.into_iter().zip(reaches).filter_map(|(bound, reach)| bound.after_reach(&reach)).collect()
 }

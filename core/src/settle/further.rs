@@ -5,17 +5,23 @@
 //! the other 40 seconds. If the question has a *start*, the steps with which all its runs begin, the further search
 //! takes those steps first. It may also have a [`Quota`], which limits its size.
 
+use std::cell::RefCell;
 use std::sync::Arc;
 use std::time::Instant;
 
 use super::onward::Onward;
 use super::question::Question;
 use super::quota::{Quota, WithinQuota, limits_with};
-use crate::cluster::AnyCluster;
-use crate::engine::{Decisions, Ended, Limits, Phase, Progress, Settings, StopReason, decide};
+use super::raised::needs_run;
+use crate::cluster::{AnyCluster, Instance};
+use crate::engine::{Decisions, Ended, Limits, Path, Phase, Progress, Settings, StopReason, decide};
 use crate::memory::{Meter, Resident};
 use crate::model::Environment;
-use crate::system::{Explain, is_cut_before_goal};
+use crate::system::{Caveat, Explain, is_cut_before_goal};
+use crate::trace::{Labels, step_lines};
+
+/// The width of the lines of a run, in columns.
+const RUN_WIDTH: usize = 100;
 
 /// A further search that has ended.
 pub(super) struct Further {
@@ -48,12 +54,39 @@ pub(super) struct Searcher<'a> {
     started: Instant,
     /// The memory of the process before the first search.
     resident: Resident,
+    /// For each further search that a verdict rests on: its environment, and the caveats that its handlers have raised.
+    raised: RefCell<Vec<(Environment, Vec<Caveat>)>>,
 }
 
 impl<'a> Searcher<'a> {
     /// Starts the clock of a question, so it must precede the first search.
     pub(super) fn new(question: &'a Question<'a>, progress: &'a dyn Progress) -> Self {
-        Self { question, progress, started: Instant::now(), resident: Resident::now() }
+        Self { question, progress, started: Instant::now(), resident: Resident::now(), raised: RefCell::default() }
+    }
+
+    /// Keeps the caveats that the handlers have raised in a search that a verdict rests on.
+    pub(super) fn keep_raised(&self, further: &Further) {
+        let mut raised = further.system.report_internals().notes.omissions(further.decisions.has_seen_all());
+        raised.retain(needs_run);
+        if !raised.is_empty() {
+            self.raised.borrow_mut().push((further.environment.clone(), raised));
+        }
+    }
+
+    /// What [`keep_raised`](Self::keep_raised) has kept.
+    pub(super) fn take_raised(&self) -> Vec<(Environment, Vec<Caveat>)> {
+        self.raised.take()
+    }
+
+    /// The steps of a path of `system`, which is the model in `environment`, as lines of text.
+    pub(super) fn run_lines(
+        &self,
+        system: &dyn Explain,
+        path: &Path,
+        environment: &Environment,
+    ) -> Option<Vec<String>> {
+        let instance = Instance { environment: environment.clone(), ..self.question.instance()?.clone() };
+        Some(step_lines(&Labels::of_path(system, path, &instance), RUN_WIDTH).lines().map(str::to_owned).collect())
     }
 
     /// The environment of the question's system. A system that is no cluster gets the default, which is harmless

@@ -116,6 +116,9 @@ impl<'a> Inquiry<'a> {
 
         self.decisions.adopt(&further.decisions, changed, &further.system);
         self.environments.push(changed, further.environment.clone());
+        if !properties.intersection(self.proved()).is_empty() {
+            self.searcher.keep_raised(further);
+        }
         changed
     }
 

@@ -20,6 +20,8 @@
 //! | `timeouts` | in which a timeout is free that the search has charged to the budget |
 //! | `ticks` | in which a clock is read between two ticks |
 //! | `bounds` | beyond a bound of the model |
+//!
+//! Then `raised` finds the caveats that only the runs of these searches have.
 
 mod assumptions;
 mod bounds;
@@ -30,6 +32,7 @@ mod missed;
 mod onward;
 mod question;
 mod quota;
+mod raised;
 mod retries;
 mod start;
 mod ticks;
@@ -101,6 +104,9 @@ fn account_for_discarded_runs(inquiry: &mut Inquiry<'_>) {
     if question.accepts_cuts {
         inquiry.decisions.accept_cuts();
     }
+
+    let raised = raised::confirm(inquiry);
+    inquiry.caveats.extend(raised);
 }
 
 /// The caveat that some properties hold only because they were `proved` without the assumptions that block a run.

@@ -20,14 +20,11 @@ use std::sync::Arc;
 
 use super::further::Further;
 use super::inquiry::{Inquiry, bound};
-use crate::cluster::{AnyCluster, Instance};
+use crate::cluster::AnyCluster;
 use crate::engine::{Ending, Path, Paths, Settings, StopReason, StopWhen, Verdict};
 use crate::model::{Environment, NoOpDelivery};
 use crate::system::{Caveat, Explain, PropertySet, ShowsIn};
-use crate::trace::{Labels, blocked_at_end, in_whole, step_lines};
-
-/// The width of the lines of a stuck run, in columns.
-const RUN_WIDTH: usize = 100;
+use crate::trace::in_whole;
 
 /// Applies the rule of this module to the violations of deadlock freedom and liveness.
 pub(super) fn judge(inquiry: &mut Inquiry<'_>) {
@@ -128,8 +125,6 @@ impl Retries {
     }
 
     /// Replaces the counterexample of a property by the one that `further` has found, which shows the bug itself.
-    ///
-    /// The first one stays if the new run ends only because its next step would be a late loss.
     fn show_run_without_late_loss(
         &self,
         inquiry: &mut Inquiry<'_>,
@@ -137,9 +132,6 @@ impl Retries {
         property_ix: usize,
     ) -> Option<()> {
         let path = further.decisions.findings()[property_ix].as_ref()?.path.as_ref()?;
-        if blocked_at_end(&*further.system, path).iter().any(|blocked| blocked.assumption == self.assumption) {
-            return None;
-        }
 
         // The trace must replay in the environment that the user has asked for.
         let system = inquiry.searcher.build(&self.plain)?;
@@ -210,8 +202,7 @@ fn stuck_run_lines(inquiry: &Inquiry<'_>, property_ix: usize) -> Option<Vec<Stri
     let system = inquiry.searcher.build(&environment)?;
     let path = replayed(searched, path, &*system)?;
 
-    let instance = Instance { environment, ..inquiry.searcher.question.instance()?.clone() };
-    let steps = step_lines(&Labels::of_path(&*system, &path, &instance), RUN_WIDTH);
+    let steps = inquiry.searcher.run_lines(&*system, &path, &environment)?;
     let heading = format!("{} is stuck in this run:", inquiry.system.properties()[property_ix].name);
-    Some([heading].into_iter().chain(steps.lines().map(str::to_owned)).collect())
+    Some([heading].into_iter().chain(steps).collect())
 }

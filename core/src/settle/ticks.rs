@@ -12,10 +12,13 @@
 //!
 //! - A tick below a second is *optional*, unless it is the first shorter one. Its times are reported as not explored.
 //! - The times of any other tick are reported as a bound that was reached.
+//!
+//! A model that sets its own tick gets no shorter one. If its nodes compare times, the report names that tick too.
 
 use super::further::Further;
 use super::inquiry::{Inquiry, bound};
 use super::quota::Quota;
+use crate::cluster::AnyCluster;
 use crate::model::{Clocks, Environment, Time};
 use crate::system::PropertySet;
 use crate::system::caveats::{Caveat, Kind};
@@ -34,7 +37,7 @@ pub(super) fn refine(inquiry: &mut Inquiry<'_>) {
     for (tick_ix, tick_ms) in finer_ticks_ms.into_iter().enumerate() {
         let doubted = inquiry.proved();
         if doubted.is_empty() {
-            return;
+            break;
         }
 
         let searched_ms = inquiry.searched_environment.timing().map_or(0, |timing| timing.tick_ms);
@@ -57,6 +60,26 @@ pub(super) fn refine(inquiry: &mut Inquiry<'_>) {
             return;
         }
     }
+    name_inexact_tick(inquiry);
+}
+
+/// Records the last tick that was searched, if a proof rests on it.
+fn name_inexact_tick(inquiry: &mut Inquiry<'_>) {
+    let Some(exact_ms) = inquiry.system.internals().log.shortcuts().exact_tick_ms else { return };
+    let Some(searched_ms) = inquiry.searched_environment.timing().map(|timing| timing.tick_ms) else { return };
+    let has_proof = !inquiry.proved().union(inquiry.proved_without_assumptions).is_empty();
+
+    if has_proof && !exact_ms.is_multiple_of(searched_ms) {
+        inquiry.decisions.cuts_mut().set_resolution(searched_ms);
+        inquiry.caveats.push(Caveat::unexplored(times_between_ticks(inquiry, searched_ms)));
+    }
+}
+
+/// What a search with this tick leaves out, with the setting that changes it.
+fn times_between_ticks(inquiry: &Inquiry<'_>, tick_ms: u32) -> String {
+    let is_dynamic = AnyCluster::of(inquiry.system).is_some_and(|cluster| cluster.behaviour().is_dynamic());
+    let setting = if is_dynamic { "timing(tick=)" } else { "tick_ms" };
+    format!("times of the clock that are no multiple of {tick_ms} ms (`{setting}`)")
 }
 
 /// Estimates the states with a tick of `tick_ms`, from a search with `searched_ms`. They grow with the square of the
@@ -86,7 +109,7 @@ fn adopt_finer(inquiry: &mut Inquiry<'_>, further: &Further, doubted: PropertySe
 fn report_unsearched_times(inquiry: &mut Inquiry<'_>, searched_ms: u32, tick_ms: u32, is_optional: bool) {
     if is_optional {
         inquiry.decisions.cuts_mut().set_resolution(searched_ms);
-        let phrase = format!("times of the clock that are no multiple of {searched_ms} ms (`timing(tick=)`)");
+        let phrase = times_between_ticks(inquiry, searched_ms);
         inquiry.caveats.push(Caveat::new(Kind::NotExplored, phrase));
     } else {
         let seconds = f64::from(tick_ms) / 1000.0;

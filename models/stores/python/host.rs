@@ -28,13 +28,18 @@ pub(super) fn act<T: Hosted>(request: &Term) -> Option<Term> {
         let label = step.or_else(|| Some(T::request(&request["command"])?.to_string()))?;
         return Some(Term::record([("label", label.term())]));
     }
-    let before = T::load(&request["stored"], &request["live"][0], request)?;
+    let mut before = T::load(&request["stored"], &request["live"][0], request)?;
+    if action == "read" {
+        // A property sees no key after its deadline either. This copy of the store is not kept.
+        _ = before.catch_up();
+    }
     let calls = or_default(&request["live"][1])?;
     let mut host = Host { store: before.clone(), calls, replies: vec![], timers: vec![], caveats: vec![] };
     let client = Id::read(&request["client"]);
     match action.as_str() {
         "call" => host.call(client?, request, T::serve)?,
         "script" | "read" => host.call(client?, request, T::serve_in_script)?,
+        "catch_up" => host.apply(None, T::catch_up),
         "end_script" => host.apply(None, T::end_script),
         "withdraw" => host.withdraw(&request["reply"]),
         "close" => host.close(client?, Option::read(&request["session"])?.as_ref()),
@@ -53,16 +58,17 @@ pub(super) fn act<T: Hosted>(request: &Term) -> Option<Term> {
     if !needs.is_empty() {
         return Some(Term::record([("needs", list(needs))]));
     }
-    Some(if action == "read" { host.into_reading(request) } else { host.into_answer(request, &before) })
+    Some(if action == "read" { host.into_reading(request, &before) } else { host.into_answer(request, &before) })
 }
 
-/// Answers the action `count_down`. It needs only `stored`, so it also applies to a disk.
+/// Answers the action `count_down`. It also applies to a disk, which has only `stored`.
 pub(super) fn count_down<T: Hosted + CountDown>(request: &Term) -> Option<Term> {
-    let mut store = T::load(&request["stored"], &Term::Null, request)?;
+    let mut store = T::load(&request["stored"], &request["live"][0], request)?;
     store.count_down(u32::read(&request["ms"])?);
 
-    let (stored, _) = store.save();
-    Some(Term::record((stored != request["stored"]).then_some(("stored", stored))))
+    let (stored, live) = store.save();
+    let parts = [("stored", stored), ("live", tuple([live, request["live"][1].clone()]))];
+    Some(Term::record(parts.into_iter().filter(|(key, part)| request[*key] != Term::Null && request[*key] != *part)))
 }
 
 /// A store during one action.
@@ -179,8 +185,8 @@ impl<T: Hosted> Host<T> {
         }
     }
 
-    fn into_reading(self, request: &Term) -> Term {
-        let has_written = request["stored"] != Term::Null && self.store.save().0 != request["stored"];
+    fn into_reading(self, request: &Term, before: &T) -> Term {
+        let has_written = request["stored"] != Term::Null && self.store.save().0 != before.save().0;
         if has_written || !self.timers.is_empty() || self.replies.is_empty() {
             Refusal::new("a property can only read a store").raise();
         }

@@ -32,6 +32,11 @@ pub(super) trait Hosted: Store {
         Effects::default()
     }
 
+    /// Handles the deadlines that have passed in a pause, if the server does that before a command.
+    fn catch_up(&mut self) -> Effects<Self::Reply> {
+        Effects::default()
+    }
+
     /// Handles the loss of all connections of a client, after their sessions were closed.
     fn lose(&mut self, client: Id) -> Effects<Self::Reply> {
         Effects::default()

@@ -14,9 +14,10 @@
 //! | `withdraw` | `reply` | forgets the waiting call whose caller begins with this |
 //! | `close` | `client`, `session` | closes that session, or without one all sessions of the client |
 //! | `expire` | `timer` | handles a timer |
+//! | `catch_up` | | expires the keys whose deadlines have passed in a pause, as each command does first |
 //! | `choose` | `option` | takes an option from the `choices` of the last answer |
 //! | `restart` | `client`, `commands` | sets the timers again, and executes the commands that make the first contents |
-//! | `count_down` | `ms` | lets time pass in Redis or a queue. The cluster asks for it, without a call of the model |
+//! | `count_down` | `ms` | lets time pass in Redis, ZooKeeper or a queue. The cluster asks for it, without a call of the model |
 //! | `activity` | | returns the `activity` of a database: its open transactions and their locks |
 //! | `label` | `command`, `timer` or `option` | returns its `label` |
 //!
@@ -55,6 +56,7 @@ pub fn answer(request: &Term) -> Term {
         "sql" if request["action"] == "activity".into() => sql::activity(request),
         "sql" => act::<sql::Sql>(request),
         "etcd" => act::<Etcd>(request),
+        "zookeeper" if request["action"] == "count_down".into() => count_down::<zookeeper::Ensemble>(request),
         "zookeeper" => act::<zookeeper::Ensemble>(request),
         "queue" if request["action"] == "count_down".into() => count_down::<Queue>(request),
         "queue" => act::<Queue>(request),

@@ -97,8 +97,13 @@ impl Hosted for Redis {
 
     /// The clients that wait in a pop must not see the lists in the middle of a script.
     fn serve_in_script(&mut self, session: Session, request: &Request) -> Effects<Reply> {
+        let expiries = self.expire_overdue();
         let reply = self.run(&session, request, &mut Self::call_without_waiting);
-        self.announce(vec![(session, reply)].into())
+        expiries.followed_by(self.announce(vec![(session, reply)].into()))
+    }
+
+    fn catch_up(&mut self) -> Effects<Reply> {
+        self.expire_overdue()
     }
 
     fn end_script(&mut self) -> Effects<Reply> {

@@ -5,9 +5,10 @@ use std::fmt::{self, Display, Formatter};
 
 use quorate::Id;
 use quorate::dynamic::Term;
-use quorate::model::Refusal;
+use quorate::model::{CountDown, Refusal};
 
 use super::hosted::{Caveat, Hosted, Outcome, dict, item, or_default};
+use crate::deadlines::Deadlines;
 use crate::plain::{Plain, tuple};
 use crate::server::zookeeper::{Change, Error, Reply, Request, Stat, ZooKeeper};
 use crate::server::{Effects, Expiry, Session, Store};
@@ -111,18 +112,26 @@ impl Store for Ensemble {
     }
 }
 
+impl CountDown for Ensemble {
+    fn count_down(&mut self, ms: u32) {
+        self.tree.count_down(ms);
+    }
+}
+
 impl Hosted for Ensemble {
     fn load(stored: &Term, live: &Term, _: &Term) -> Option<Self> {
         let mut tree = ZooKeeper::new(or_default(item(stored, "timeout"))?);
         tree.nodes.append(&mut or_default(item(stored, "nodes"))?);
         tree.zxid = or_default(item(stored, "zxid"))?;
         tree.sessions = or_default(item(stored, "sessions"))?;
-        (tree.disconnected, tree.watches) = or_default(live)?;
+        tree.disconnected = or_default(&live[0])?;
+        tree.watches = or_default(&live[1])?;
+        tree.next_pings = Deadlines(Plain::read(&live[2])?);
         Some(Self { tree, ids: or_default(item(stored, "ids"))?, events: Vec::new() })
     }
 
     fn save(&self) -> (Term, Term) {
-        let ZooKeeper { nodes, zxid, sessions, timeout_ms, disconnected, watches } = &self.tree;
+        let ZooKeeper { nodes, zxid, sessions, timeout_ms, disconnected, watches, next_pings } = &self.tree;
         let stored = dict([
             ("nodes", nodes.term()),
             ("zxid", zxid.term()),
@@ -130,7 +139,7 @@ impl Hosted for Ensemble {
             ("timeout", timeout_ms.term()),
             ("ids", self.ids.term()),
         ]);
-        (stored, tuple([disconnected.term(), watches.term()]))
+        (stored, tuple([disconnected.term(), watches.term()].into_iter().chain(next_pings.0.as_ref().map(Plain::term))))
     }
 
     fn request(command: &Term) -> Option<Command> {

@@ -91,10 +91,13 @@ impl<R> Effects<R> {
             cx.send(session.client(), message(reply));
         }
         for (expiry, after_ms) in self.timers {
-            match after_ms {
-                Some(after_ms) if *after_ms.end() == 0 => cx.set_timer(timer(expiry)),
-                Some(after_ms) => cx.set_timer_ms(timer(expiry), after_ms),
-                None => cx.cancel_timer(timer(expiry)),
+            match (after_ms, &expiry) {
+                (Some(after_ms), _) if *after_ms.end() == 0 => cx.set_timer(timer(expiry)),
+                (Some(after_ms), &Expiry::Session(session)) => {
+                    cx.set_session_timer(timer(expiry), after_ms, session.client())
+                }
+                (Some(after_ms), _) => cx.set_timer_ms(timer(expiry), after_ms),
+                (None, _) => cx.cancel_timer(timer(expiry)),
             }
         }
     }
@@ -113,6 +116,13 @@ impl<R, S> From<Vec<(S, R)>> for Effects<R, S> {
 }
 
 impl<R, S> Effects<R, S> {
+    /// These effects, and then the `later` ones.
+    pub(crate) fn followed_by(mut self, later: Self) -> Self {
+        self.replies.extend(later.replies);
+        self.timers.extend(later.timers);
+        self
+    }
+
     pub(super) fn set_timer(&mut self, expiry: Expiry, ms: u64) {
         self.timers.push((expiry, Some(ms..=ms)));
     }

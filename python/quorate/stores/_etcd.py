@@ -182,8 +182,9 @@ class Etcd(Store):
 
     @classmethod
     def _omissions(cls) -> list[str]:
-        is_bounded = cls._has_budget and not settings.is_timed()
-        return ["leases that expire while their client is connected, beyond `Etcd.one(expiries=)`"] * is_bounded
+        if settings.is_timed():
+            return ["keys of etcd that outlive their lease, until the server revokes it"]
+        return ["leases that expire while their client is connected, beyond `Etcd.one(expiries=)`"] * cls._has_budget
 
     def _expiring(self) -> list[Any]:
         return [lease for lease, ttl in dict.items(self._contents["leases"]) if ttl is not None]

@@ -198,6 +198,8 @@ class Store(Node):
     _method_caveat: ClassVar[str | None] = "a method runs several commands in one step, and the server has no scripts"
     _first_commands: ClassVar[Any] = ()
     _durability: ClassVar[str] = "always"
+    _expires_on_access: ClassVar[bool] = False
+    """Whether each command tests deadlines, so that the store needs a clock if it can pause."""
 
     def __init_subclass__(cls) -> None:
         for name in () if cls.__module__.startswith("quorate.") else vars(Store):
@@ -263,7 +265,7 @@ class Store(Node):
 
     @classmethod
     def _countdown(cls) -> str:
-        """When a timed check counts the deadlines of the store down: "never", "for-restarts" or "always"."""
+        """When a timed check counts its deadlines down: "never", "for-restarts", "for-sessions" or "always"."""
         return "never"
 
     @classmethod
@@ -313,7 +315,9 @@ class Store(Node):
         if is_first:
             self.stored = self._first_stored
         self._act("restart", {"client": encode(self.me), "commands": encode(self._first_commands if is_first else ())})
-        context.effects[:] = [it for it in context.effects if it[0] == "set_timer" and "Fsync" not in it[1]]
+        context.effects[:] = [
+            it for it in context.effects if it[0] == "ends_session" or it[0] == "set_timer" and "Fsync" not in it[1]
+        ]
         if is_first:
             self._save()
         self._name_assumptions(has_crashed=not is_first)
@@ -418,11 +422,14 @@ class Store(Node):
         if done["changes"] or all(effect[:1] != ["note"] for effect in context.effects):
             context.effects[:] = [effect for effect in context.effects if effect != ["note", ""]]
             emit("note", done["changes"])
-        for timer, *ms in done["timers"]:
+        for encoded, *ms in done["timers"]:
+            timer = decode(encoded)
             if ms:
-                self.set_timer(self.expiry, decode(timer), ms=(ms[0], ms[1]))
+                self.set_timer(self.expiry, timer, ms=(ms[0], ms[1]))
+                if timer[0] == "Session":
+                    emit("ends_session", timer[1][0]._id)
             else:
-                self.cancel_timer(self.expiry, decode(timer))
+                self.cancel_timer(self.expiry, timer)
         replace_choices(self, self.continue_command, decode(done["choices"]))
         for kind, text in done["caveats"]:
             caveat(kind, text)

@@ -157,6 +157,7 @@ class Redis(Store):
     _kind = "redis"
     _shown_as = {"stored": "data"}
     _method_caveat = None
+    _expires_on_access = True
     _on_change: ClassVar[Callable[[Any, Any, Any, Any], object] | None] = None
 
     @classmethod
@@ -193,12 +194,16 @@ class Redis(Store):
         on_change = type(self)._on_change
         if on_change is None or action == "restart":
             return super()._act(action, fields)
+        # The keys that have expired in a pause are no change of this client.
+        if action in ("call", "script") and "left_ms" in self._contents:
+            self._act("catch_up", {})
+        client = None if action == "catch_up" else self.sender
         old = self.data
         replies = super()._act(action, fields)
         new = self.data
         for key in sorted({*dict.keys(old), *dict.keys(new)}, key=repr):
             if old.get(key) != new.get(key):
-                on_change(self.sender, key, old.get(key), new.get(key))
+                on_change(client, key, old.get(key), new.get(key))
         return replies
 
     def _only_action(self, tag: str) -> dict[str, Any] | None:

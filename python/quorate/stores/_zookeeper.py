@@ -279,8 +279,8 @@ async def _create_with_parents(store: Any, part: str, request: Any) -> Any:
 class ZooKeeper(Store):
     """`ZooKeeper.one(nodes={"/config": 1}, timeout=10, expiries=0)`.
 
-    A session expires `timeout` seconds after its client has lost the connection. `expiries` is how often one may also
-    expire at any moment, as it does in a long pause of its client.
+    A session expires `timeout` seconds after its last request or ping: two thirds of that or more after its client has
+    lost the connection. `expiries` is how often one may also expire at any moment, as it does in a long pause.
     """
 
     expiries_left = durable(0)
@@ -304,7 +304,13 @@ class ZooKeeper(Store):
 
     @classmethod
     def _omissions(cls) -> list[str]:
-        return ["sessions that expire in a pause or an unnoticed partition, beyond `ZooKeeper.one(expiries=)`"]
+        early = "sessions that expire in a pause or an unnoticed partition, beyond `ZooKeeper.one(expiries=)`"
+        late = "a session that ends late, at the next `tickTime` of its server"
+        return [early, late] if settings.is_timed() else [early]
+
+    @classmethod
+    def _countdown(cls) -> str:
+        return "for-sessions"
 
     @property
     def nodes(self) -> dict[str, Any]:

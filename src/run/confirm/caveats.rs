@@ -25,7 +25,11 @@ pub(in crate::run) fn confirm_raised(
     instance: &Instance,
     should_continue: &dyn Fn() -> bool,
 ) {
-    let raised: BTreeSet<Caveat> = outcome.caveats.extract_if(.., |caveat| caveat.is_raised()).collect();
+    let mut raised: BTreeSet<Caveat> = outcome.caveats.extract_if(.., |caveat| caveat.is_raised()).collect();
+    // The answer has already sought the runs that only a further search has.
+    raised.retain(|caveat| {
+        outcome.caveats.iter().all(|listed| (listed.kind, &listed.text) != (caveat.kind, &caveat.text))
+    });
     if raised.is_empty() || !has_verdict_about_all_runs(outcome) {
         return;
     }
@@ -80,7 +84,7 @@ fn with_real_runs(
     // The system of the check may have reductions, and it has too many values to label them.
     let Ok(system) = entry.build(instance) else { return taken_as_certain(raised) };
     let Some(declarations) = system.report_internals().declarations else { return taken_as_certain(raised) };
-    let reaches = declarations.reach(&raised, &|state_count| state_count < STATES_MAX && should_continue());
+    let reaches = declarations.reach(&raised, &[], &|state_count| state_count < STATES_MAX && should_continue());
 
     let mut standing = Vec::new();
     for (caveat, reach) in raised.into_iter().zip(reaches) {

@@ -16,8 +16,12 @@ use crate::run::judge::{Failure, lockable_counts};
 use crate::spec::{CheckRequest, Lock};
 
 /// Each earlier version with the edition that reproduces its counts, latest first.
-const VERSIONS: [(&str, Edition); 3] =
-    [("0.6", Edition::FormerDeadlines), ("0.5", Edition::FormerCalls), ("0.4", Edition::FormerRules)];
+const VERSIONS: [(&str, Edition); 4] = [
+    ("0.7", Edition::FormerSessions),
+    ("0.6", Edition::FormerDeadlines),
+    ("0.5", Edition::FormerCalls),
+    ("0.4", Edition::FormerRules),
+];
 
 /// Removes the failure of a lock that has the counts of an earlier version. The verdicts stay those of today's rules.
 pub(super) fn accept_former_lock(context: &Context<'_>, outcome: &mut CheckOutcome) {

@@ -15,7 +15,7 @@ use crate::system::CALL_TAG;
 
 const ANSWER: &str = "Return";
 const RESTARTS_OF_CALL: &str = "~id";
-const TASKS: &str = "~tasks";
+pub(super) const TASKS: &str = "~tasks";
 const RESTARTS: &str = "restarts";
 const ABANDONED: &str = "abandoned";
 const ORPHAN_TAG: &str = "-";

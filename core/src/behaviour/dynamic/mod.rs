@@ -199,6 +199,7 @@ impl Dynamic {
             Effect::Await(timer, peers) => {
                 Some(Command::Await { timer: data.number(Kind::Timer, timer), peers: peers.clone() })
             }
+            Effect::EndsSession(client) => Some(Command::EndsSession { client: *client }),
             Effect::Cut => Some(Command::Cut),
             Effect::Choose(key, options) => Some(self.choice(key, options)),
             Effect::TrySave(ends) => Some(self.choice(&ChoiceKey::Save.text(), ends)),
@@ -215,6 +216,11 @@ impl Dynamic {
         let store = code.description().0.node_roles().nth(node).and_then(|role| role.store.as_deref());
         let later = store.and_then(|store| code.count_down(store, self.get(kind, number), ms));
         later.map_or(number, |later| self.data.number(kind, &later))
+    }
+
+    /// The number of a state without its tasks and its clock.
+    fn without_tasks(&self, state: &Term) -> u32 {
+        self.data.number(Kind::State, &with_field(state, calls::TASKS, None))
     }
 
     /// The first `count` facts of a step.
@@ -281,9 +287,13 @@ impl Behaviour for Dynamic {
         if let Some((tick_ms, last_tick)) = declared.clock() {
             add(Declaration::Clock { tick_ms, last_tick });
         }
+        add(Declaration::ExactTick(declared.exact_tick_ms()));
         add(Declaration::FinerTicks(declared.finer_ticks_ms()));
         for (node, role) in declared.node_roles().enumerate() {
             add(Declaration::Countdown(node, role.countdown));
+            if role.expires_on_access {
+                add(Declaration::ExpiresOnAccess(node));
+            }
         }
         for (other, (role, _)) in self.members.iter().enumerate() {
             if declared.counts_restarts.iter().any(|counting| counting == role) {
@@ -337,6 +347,15 @@ impl Handlers for Dynamic {
             Refusal::new("a tick of the clock may change only the state; use a timer for other effects").raise();
         }
         self.data.number(Kind::State, &outcome.state)
+    }
+
+    /// A task that sleeps or awaits an answer stands for a timer or a message, so the tasks are left out.
+    fn wait_one_tick(&self, node: usize, state: u32) -> u32 {
+        let fields = self.without_tasks(self.get(Kind::State, state));
+        if self.code.code.description().0.node_roles().nth(node).is_some_and(|role| role.ignores_ticks) {
+            return fields;
+        }
+        self.without_tasks(&self.handled(node, fields, None).state)
     }
 
     fn count_down_state(&self, node: usize, state: u32, ms: u32) -> u32 {

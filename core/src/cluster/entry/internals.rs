@@ -61,14 +61,18 @@ impl EntryInternals<'_> {
     pub const NONE: Self = Self { advice: &PlainEntry, editions: &PlainEntry, compiled: &PlainEntry };
 }
 
-/// The editions of a protocol in Rust. Only the deadlines after a restart have changed.
+/// The editions of a protocol in Rust. Only the rules of time and of resends have changed.
 pub(super) struct CompiledEditions;
 
 impl Editions for CompiledEditions {
     fn in_edition(&self, instance: &Instance, edition: Edition) -> Option<Instance> {
-        let has_timed_crashes =
-            instance.environment.timing().is_some() && instance.environment.crashes.total.allows_any();
-        if edition != Edition::FormerDeadlines || !has_timed_crashes {
+        let is_timed = instance.environment.timing().is_some();
+        let may_differ = match edition {
+            Edition::FormerSessions => is_timed || !instance.environment.protocol_assumptions().is_empty(),
+            Edition::FormerDeadlines => is_timed && instance.environment.crashes.total.allows_any(),
+            _ => false,
+        };
+        if !may_differ {
             return None;
         }
 

@@ -1,5 +1,8 @@
 //! Running a handler: the only place where protocol code makes a step.
 
+use std::ops::Range;
+use std::time::Duration;
+
 use smallvec::SmallVec;
 
 use super::NodeGraphs;
@@ -9,6 +12,8 @@ use super::state::{Choices, Life, Lists, NodeState, OpenChoice, Pace, SetTimer, 
 use crate::behaviour::{Command, Input, Kind, NodeView, Reaction, Reason, StepView};
 use crate::cluster::rules::{Passing, Span};
 use crate::machine::{alive, live_inputs};
+use crate::model::Edition;
+use crate::model::countdown::while_paused;
 use crate::running::{self, Handler};
 
 /// Everything that a handler is called with.
@@ -171,7 +176,8 @@ impl NodeGraphs {
         };
 
         if let Life::Up(state) = &mut act.after.life {
-            *state = self.behaviour.count_down_state(call.node, *state, ms);
+            let is_paused = matches!(call.before.pace, Pace::Paused { .. }) && self.edition == Edition::Current;
+            *state = while_paused(is_paused, || self.behaviour.count_down_state(call.node, *state, ms));
         }
         for command in &mut act.commands {
             if let Command::Save(saved) = command {
@@ -235,12 +241,11 @@ impl NodeGraphs {
         let (mut timers, mut choices): (Option<Timers>, Option<Choices>) = (None, None);
         let set_before = |after: &NodeState| Timers::from_slice(self.lists.timers(after));
         let open_before = |after: &NodeState| Choices::from_slice(self.lists.choices(after));
-        for command in commands {
+        for (command_ix, command) in commands.iter().enumerate() {
             match *command {
                 Command::Send { message, .. } => sent.push(message),
                 Command::SetTimer { timer, ref range } => {
-                    let span = Span::of(self.rules.environment().timing(), range);
-                    let set = SetTimer { timer, span, awaited: Lists::EMPTY };
+                    let set = self.new_timer(timer, range, commands.get(command_ix + 1));
                     let compare = |one, other| self.behaviour.compare(Kind::Timer, one, other);
                     set_timer(timers.get_or_insert_with(|| set_before(after)), set, compare);
                 }
@@ -269,7 +274,7 @@ impl NodeGraphs {
                 }
                 Command::Save(_) | Command::Sync(_) => self.write(node, after, command),
                 Command::Cut => after.pace = Pace::Cut,
-                Command::Record => {}
+                Command::Record | Command::EndsSession { .. } => {}
             }
         }
         if let Some(timers) = timers {
@@ -281,10 +286,26 @@ impl NodeGraphs {
         sent
     }
 
+    /// A timer that a command sets. The `next` command may say that it ends a session.
+    fn new_timer(&self, timer: u32, range: &Range<Duration>, next: Option<&Command>) -> SetTimer {
+        let timing = self.rules.environment().timing();
+        let set = SetTimer { timer, span: Span::of(timing, range), awaited: Lists::EMPTY, session: None };
+
+        match (next, timing) {
+            (Some(Command::EndsSession { client }), Some(timing)) => {
+                set.ending_session(*client, range, timing, self.edition)
+            }
+            _ => set,
+        }
+    }
+
     fn stop_awaiting(&self, peer: usize, after: &mut NodeState) {
         let mut timers = Timers::from_slice(self.lists.timers(after));
-        for set in timers.iter_mut().filter(|set| self.lists.awaited(set).contains(&peer)) {
-            set.awaited = Lists::EMPTY;
+        for set in &mut timers {
+            if self.lists.awaited(set).contains(&peer) {
+                set.awaited = Lists::EMPTY;
+            }
+            set.keep_lead_of(peer);
         }
         after.timers = self.lists.number_timers(&timers);
     }

@@ -11,6 +11,7 @@ use super::NodeGraphs;
 use super::graph::Sent;
 use super::journal::{Logged, Renamed};
 use super::queries::Query;
+use super::sessions::SessionEnd;
 use super::state::{Life, NodeState, OpenChoice, SetTimer, Timers, set_timer};
 use crate::behaviour::Kind;
 use crate::cluster::rules::{Group, IDENTITY};
@@ -57,7 +58,8 @@ impl NodeGraphs {
         let mut timers = Timers::new();
         for set in from.lists.timers(node) {
             let awaited = self.lists.number_awaited(from.lists.awaited(set).iter().map(image).collect());
-            let set = SetTimer { timer: translate(Kind::Timer, set.timer), span: set.span, awaited };
+            let session = set.session.map(|end| SessionEnd { client: image(&end.client), ..end });
+            let set = SetTimer { timer: translate(Kind::Timer, set.timer), span: set.span, awaited, session };
             set_timer(&mut timers, set, |one, other| self.behaviour.compare(Kind::Timer, one, other));
         }
         let choice = |open: &OpenChoice| OpenChoice {

@@ -23,7 +23,8 @@ pub(crate) enum NodeEvent {
     Choose(u32),
     /// A crash within a step, by number among those of the node.
     Interrupted(u32),
-    /// The answer of this node may never come, so the timers that wait for it become ordinary ones.
+    /// The answer of this node may never come, so the timers that wait for it become ordinary ones. Those that end
+    /// its sessions leave it the time to notice.
     Unanswered(u32),
 }
 

@@ -20,6 +20,8 @@ pub(super) struct NodeGraph {
     pub(super) renews_timers: AtomicBool,
     /// (state, event) -> the list of those timers.
     pub(super) renewed: PairMemo,
+    /// (state, state) -> whether they differ in more than time.
+    pub(super) progress: PairMemo,
     /// The node's distinct states.
     pub(super) states: NodeStates,
     /// The crashes within steps: place among those that may come within the step, and code of the event that begins it.
@@ -53,7 +55,7 @@ impl NodeGraph {
     /// Size of the tables in bytes, excluding heap memory owned by the values.
     pub(super) fn bytes(&self) -> usize {
         let memos = [&self.effect_of, &self.crashes_within, &self.interruptible, &self.retransmitted, &self.stale];
-        let memos: usize = memos.into_iter().chain([&self.renewed]).map(PairMemo::bytes).sum();
+        let memos: usize = memos.into_iter().chain([&self.renewed, &self.progress]).map(PairMemo::bytes).sum();
         let values = self.states.bytes() + self.messages.bytes() + self.bundles.bytes() + self.effects.bytes();
         let images = self.state_images.bytes() + self.message_images.bytes();
         memos + values + images + self.interrupted.bytes() + self.crashes.bytes() + self.corrupted.bytes()

@@ -14,8 +14,10 @@ mod event;
 mod graph;
 mod interrupted;
 mod journal;
+mod progress;
 mod queries;
 mod saved;
+mod sessions;
 mod state;
 
 use std::sync::atomic::{AtomicBool, AtomicU32, AtomicU64, Ordering};
@@ -33,6 +35,7 @@ use self::graph::NodeGraph;
 pub(crate) use self::graph::{Effect, Sent};
 use self::journal::Journal;
 pub(crate) use self::journal::{Logged, Reader, Renamed, entries};
+pub(crate) use self::progress::is_progress;
 use self::queries::Queries;
 pub(crate) use self::queries::Query;
 pub(crate) use self::saved::{CHANGED, restore_lists, restore_pairs, save_lists, save_pairs};
@@ -40,6 +43,7 @@ use self::state::Lists;
 pub(crate) use self::state::{Life, NodeState, OpenChoice, Pace};
 use super::rules::{Channel, Rules};
 use crate::behaviour::{Behaviour, Input, Reaction};
+use crate::model::Edition;
 use crate::refusal::{Breakdown, Refusal};
 use crate::running;
 use crate::store::memo::PairMemo;
@@ -58,6 +62,8 @@ type Reactions = HashMap<(usize, u32, Input), Reaction, FxBuildHasher>;
 /// The graphs of all nodes, and the histories. Every step of a search that runs a handler does so here.
 pub(crate) struct NodeGraphs {
     rules: Rules,
+    /// That of the environment, which is slow to decode.
+    edition: Edition,
     behaviour: Arc<dyn Behaviour>,
     /// By node.
     nodes: Vec<NodeGraph>,
@@ -113,6 +119,7 @@ impl NodeGraphs {
             real_nodes: OnceLock::new(),
             real_reactions: Mutex::default(),
             running_key: running::key(behaviour.outline().protocol),
+            edition: rules.environment().fault_options().edition,
             rules,
             behaviour,
         }
@@ -129,6 +136,10 @@ impl NodeGraphs {
 
     pub(crate) fn rules(&self) -> &Rules {
         &self.rules
+    }
+
+    pub(crate) fn edition(&self) -> Edition {
+        self.edition
     }
 
     pub(crate) fn behaviour(&self) -> &Arc<dyn Behaviour> {

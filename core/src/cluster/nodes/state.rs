@@ -4,6 +4,7 @@ use std::cmp::Ordering;
 
 use smallvec::SmallVec;
 
+use super::sessions::SessionEnd;
 use crate::behaviour::{Boot, Input, NodeView};
 use crate::cluster::rules::Span;
 use crate::refusal::Breakdown;
@@ -168,6 +169,8 @@ pub(crate) struct SetTimer {
     pub(crate) span: Span,
     /// The nodes whose answer it waits for. The list is empty for an ordinary timer.
     pub(crate) awaited: u32,
+    /// In timed mode, the session that it ends.
+    pub(crate) session: Option<SessionEnd>,
 }
 
 /// A choice that is open.
@@ -386,7 +389,7 @@ mod tests {
             for (timer, left) in steps {
                 let span = Span { earliest: left.into(), latest: None };
                 // The order is the reverse of that of the numbers.
-                set_timer(&mut timers, SetTimer { timer, span, awaited: Lists::EMPTY }, |one, other| other.cmp(&one));
+                set_timer(&mut timers, SetTimer { timer, span, awaited: Lists::EMPTY, session: None }, |one, other| other.cmp(&one));
                 map.insert(timer, span);
             }
             prop_assert!(timers.iter().map(|set| (set.timer, set.span)).eq(map.into_iter().rev()));

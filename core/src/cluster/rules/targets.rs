@@ -79,16 +79,28 @@ impl Targets {
 /// By node: whether this check counts its times down.
 fn counting_down(outline: &Outline, environment: &Environment, crashing: &[bool]) -> Vec<bool> {
     let mut counting = vec![false; crashing.len()];
-    if environment.timing().is_none() || environment.fault_options().edition != Edition::Current {
+    let edition = environment.fault_options().edition;
+    if environment.timing().is_none() || !matches!(edition, Edition::Current | Edition::FormerSessions) {
         return counting;
     }
 
+    let is_current = edition == Edition::Current;
+    let Environment { loss, partitions, pauses, .. } = environment;
+    let may_disconnect = loss.total.allows_any() || partitions.total.allows_any() || crashing.contains(&true);
     for &(node, countdown) in &outline.countdowns {
         counting[node] = match countdown {
             Countdown::Never => false,
             Countdown::ForRestarts => crashing[node] && environment.crashes.restart,
+            // Only a fault closes the connections of a declared server. Other nodes may end a session by themselves.
+            Countdown::ForSessions => is_current && (may_disconnect || outline.servers.is_empty()),
             Countdown::Always => true,
         };
+    }
+
+    // The caller reports an unknown role.
+    let pausing = aimed(&outline.members, pauses.total, &pauses.of_roles).unwrap_or_default();
+    for &node in &outline.expiring_on_access {
+        counting[node] |= is_current && pausing.get(node) == Some(&true);
     }
     counting
 }

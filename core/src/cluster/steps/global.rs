@@ -3,9 +3,10 @@
 use smallvec::SmallVec;
 
 use super::connections::Connections;
-use super::losses::partition_loses_message;
+use super::losses::{is_excluded_loss, partition_loses_message};
 use super::{Shortcut, Steps};
 use crate::cluster::rules::{Cost, Passing, WHOLE, at_gain, at_loss, at_tick};
+use crate::cluster::words::with_sessions_in_time;
 use crate::model::{Clocks, InFlightAcrossSides};
 use crate::system::{StepKind, Successors, Word};
 
@@ -87,7 +88,7 @@ impl Steps {
         let visible = seen | self.judge.conditions().read_world(out.asked());
         let loses_message =
             || matches!(step, GlobalStep::Partition(split) if partition_loses_message(self, split, state));
-        if self.is_assumed_away(loses_message, seen, state, out) {
+        if self.is_assumed_away(seen, state, out) || is_excluded_loss(self, loses_message, state, out) {
             out.assume_away(kind.action_kind());
             return false;
         }
@@ -129,6 +130,7 @@ impl Steps {
             if overdue.pause || overdue.choice || overdue.timer && passing.of_clock() || message_waits() {
                 return None;
             }
+            let word = if passing.of_clock() { with_sessions_in_time(self.words(), node, state)? } else { word };
             visible |= self.edit_ticked(node, word, passing, &mut edit);
             if let Some(position) = clock_at.filter(|position| state[*position] != clock) {
                 edit(position, clock);

@@ -5,7 +5,7 @@ use smallvec::SmallVec;
 use super::Steps;
 use super::connections::Connections;
 use super::global::{GlobalStep, edit_nodes};
-use super::losses::{leaves_no_resend, step_loses_message};
+use super::losses::{is_excluded_loss, step_loses_message};
 use super::moves::{Delivery, Head, Move, Moves, delivered, read_moves, take_first};
 use super::repeats::remove_replaced;
 use crate::cluster::rules::{Cost, WHOLE};
@@ -173,9 +173,13 @@ impl Steps {
                 out.edit(at, word);
             }
         }
-        if step.is_cut || self.is_assumed_away(|| step_loses_message(self, node, step, state), step.visible, state, out)
-        {
+        if step.is_cut || self.is_assumed_away(step.visible, state, out) {
             discard(step, self.is_bounded(step), out);
+            return false;
+        }
+        if is_excluded_loss(self, || step_loses_message(self, node, step, state), state, out) {
+            // A real node would take this step, so a run that stops before it is not stuck.
+            discard(step, !step.kind.is_fault(), out);
             return false;
         }
         let is_a_step = out.finish(step.kind, visible);
@@ -193,21 +197,14 @@ impl Steps {
     }
 
     /// Whether an assumption disables the step whose edits `out` has so far. `is_visible` says whether a condition that
-    /// reads nodes may see them. `loses_message` is called only under the assumption about resends.
+    /// reads nodes may see them.
     #[inline(always)]
-    pub(super) fn is_assumed_away(
-        &self,
-        loses_message: impl FnOnce() -> bool,
-        is_visible: bool,
-        state: &[Word],
-        out: &Successors,
-    ) -> bool {
+    pub(super) fn is_assumed_away(&self, is_visible: bool, state: &[Word], out: &Successors) -> bool {
         let conditions = self.judge.conditions();
         if !conditions.assume_any() || out.ignores_assumptions() {
             return false;
         }
         self.judge.is_ruled_out(state, out.unfinished(), is_visible)
-            || conditions.assume_enough_resends() && loses_message() && leaves_no_resend(self, state, out.unfinished())
     }
 
     /// Whether the message that `step` of `node` takes, if any, passes in a split network.

@@ -7,10 +7,12 @@
 
 mod cache;
 mod network;
+mod sessions;
 
 pub(crate) use self::cache::Row;
 use self::cache::WordCache;
-use super::nodes::{NodeGraphs, NodeState, Reader, restore_lists, restore_pairs, save_lists, save_pairs};
+pub(crate) use self::sessions::with_sessions_in_time;
+use super::nodes::{NodeGraphs, NodeState, Reader, is_progress, restore_lists, restore_pairs, save_lists, save_pairs};
 use super::rules::{Inbox, Rules, message_of};
 use crate::behaviour::{Pending, WorldView};
 use crate::store::memo::PairMemo;
@@ -212,12 +214,9 @@ impl Words {
             && !(0..self.rules().node_count()).any(|node| self.differs(node, before[node], after[node]))
     }
 
-    /// Whether two words of a node differ in more than timers, choices, pauses and messages.
+    /// Whether two words of a node differ in more than time, choices, pauses and messages.
     pub(crate) fn differs(&self, node: usize, one: Word, other: Word) -> bool {
-        one != other && {
-            let [one, other] = [one, other].map(|word| self.state(node, word));
-            (one.life, one.storage) != (other.life, other.storage)
-        }
+        one != other && is_progress(&self.graphs, node, self.state_number(node, one), self.state_number(node, other))
     }
 
     /// Decides for each node whether to cache its steps. Caching stops if the node has half as many words as the system

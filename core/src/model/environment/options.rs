@@ -71,6 +71,9 @@ pub enum Edition {
     /// Nothing.
     #[default]
     Current,
+    /// Version 0.7: a session has its whole timeout after its connection, a key outlives its deadline in a pause, and a
+    /// resend to a node that stays down counts as lost.
+    FormerSessions,
     /// Version 0.6: nothing is [counted down](crate::model::CountDown), so a store forgets its deadlines in a crash.
     FormerDeadlines,
     /// Version 0.5: no read replaces another, and a session may get the name of one that is still held.
@@ -84,7 +87,8 @@ pub enum Edition {
 
 impl Edition {
     /// Those in which a stored run or checkpoint may have been written, latest first.
-    pub(crate) const OF_RELEASES: [Self; 3] = [Self::FormerDeadlines, Self::FormerCalls, Self::FormerNames];
+    pub(crate) const OF_RELEASES: [Self; 4] =
+        [Self::FormerSessions, Self::FormerDeadlines, Self::FormerCalls, Self::FormerNames];
 }
 
 /// How thoroughly a cluster looks for the timeouts that [need no budget](crate::cluster#timeouts).

@@ -85,8 +85,8 @@ pub trait Declarations {
 
     /// For each [raised](Caveat::raised) caveat, whether a step of a real run raises it. That takes a search of its own,
     /// because a search also calls handlers for events that turn out to be impossible. `may_continue` gets the number of
-    /// states so far.
-    fn reach(&self, caveats: &[Caveat], may_continue: &dyn Fn(usize) -> bool) -> Vec<Reach>;
+    /// states so far. With a `start`, only runs that begin with these states count, and each result begins in the last.
+    fn reach(&self, caveats: &[Caveat], start: &[Box<[u32]>], may_continue: &dyn Fn(usize) -> bool) -> Vec<Reach>;
 
     /// The caveats that handlers raise in the run through these states, from the start on.
     fn raised_in(&self, states: &[Box<[u32]>]) -> Vec<Caveat>;

@@ -15,6 +15,8 @@ pub struct Shortcuts {
     pub has_stopped_time: bool,
     /// Shorter ticks, in descending order, with which the clocks of the nodes show further values.
     pub finer_ticks_ms: Vec<u32>,
+    /// If nodes compare times: a search has all their results only if its tick divides this one.
+    pub exact_tick_ms: Option<u32>,
     /// The assumptions that are not declared as [guards](crate::model::Protocol::GUARDS).
     pub plain_assumptions: Vec<&'static str>,
     /// The name of the assumption that [retries suffice](crate::model::Protocol::RETRY_BOUND), if the model has one.

@@ -13,7 +13,8 @@ use crate::server::Word;
 
 /// The refusal of a command that depends on the time which a key has left.
 const NO_CLOCK: &str = "`TTL`, `PTTL`, `GT` and `LT` need the time that a key has left, and this Redis has no clock; \
-    check in timed mode, as \"Time\" in docs/stores.md describes, or set a missing time with `EXPIRE` and `NX`";
+    check a model in timed mode, as \"Time\" in docs/stores.md describes (async code has none), \
+    or set a missing time with `EXPIRE` and `NX`";
 
 /// Why a command has no normal reply.
 #[derive(Clone, Debug)]
@@ -187,6 +188,7 @@ impl Keys {
             ("INCR", [key]) => self.add(key, 1),
             ("DECR", [key]) => self.add(key, -1),
             ("INCRBY", [key, amount]) => self.add(key, number(amount)?.into()),
+            ("DECRBY", [_, amount]) if amount.number() == Some(i64::MIN) => error("ERR decrement would overflow"),
             ("DECRBY", [key, amount]) => self.add(key, -i128::from(number(amount)?)),
             ("LMOVE", [from, to, ends @ ..]) if ends.len() == 2 => self.move_item(from, to, ends),
             (_, [key, args @ ..]) => self.on_collection(&name, key, args).unwrap_or_else(|| lacks(command)),

@@ -25,7 +25,7 @@ mod wire;
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use quorate::model::{CountDown, Refusal, Rename, Renaming};
+use quorate::model::{CountDown, FOREVER_MS, Refusal, Rename, Renaming, is_node_paused};
 
 use self::blocking::{Blocked, Pop, Waiter};
 pub(crate) use self::keys::{Data, Keys};
@@ -92,7 +92,17 @@ impl<S> CountDown for Redis<S> {
             // The clock comes right after the handler that has made the store, so its keys still have their whole time.
             self.keys.deadlines = Deadlines(Some(self.keys.ttls_ms.clone()));
         }
+
+        // Only a pause keeps the timer of a key from firing at its deadline.
+        if ms > 0 && is_node_paused() {
+            self.keys.deadlines.mark_overdue();
+        }
         self.keys.deadlines.count_down(ms);
+
+        // A renewal is no progress, even if it gives the key another time to live.
+        if ms == FOREVER_MS {
+            self.keys.ttls_ms.values_mut().for_each(|ttl_ms| *ttl_ms = 0);
+        }
     }
 }
 
@@ -106,12 +116,26 @@ impl<S: Clone + Ord> Redis<S> {
 
     /// The string under a key.
     pub fn get(&self, key: impl Into<Word>) -> Option<&Word> {
-        if let Data::Text(value) = self.keys.data.get(&key.into())? { Some(value) } else { None }
+        if let Data::Text(value) = self.visible(&key.into())? { Some(value) } else { None }
     }
 
     /// Whether a key has a value of any type.
     pub fn exists(&self, key: impl Into<Word>) -> bool {
-        self.keys.data.contains_key(&key.into())
+        self.visible(&key.into()).is_some()
+    }
+
+    /// The value of a key, unless its deadline has passed.
+    fn visible(&self, key: &Word) -> Option<&Data> {
+        self.keys.data.get(key).filter(|_| !self.keys.deadlines.is_overdue(key))
+    }
+
+    /// Expires the keys whose deadlines have passed in a pause. Redis tests a deadline at each access.
+    pub(crate) fn expire_overdue(&mut self) -> Effects<Reply, S> {
+        let overdue = Vec::from_iter(self.expiring().filter(|key| self.keys.deadlines.is_overdue(key)).cloned());
+        for key in &overdue {
+            self.keys.remove(key);
+        }
+        self.announce(Effects::default())
     }
 
     /// The keys that have a time to live.
@@ -126,8 +150,9 @@ impl<S: Clone + Ord> Redis<S> {
         session: S,
         script: impl FnOnce(&mut dyn FnMut(&[Word]) -> Reply) -> Reply,
     ) -> Effects<Reply, S> {
+        let expiries = self.expire_overdue();
         let reply = script(&mut |command| Problem::into_reply(self.call_without_waiting(command)));
-        self.finish(Some((session, reply)))
+        expiries.followed_by(self.finish(Some((session, reply))))
     }
 
     /// Executes a command that needs no connection. [`Self::finish`] must follow the last one of a step.
@@ -247,12 +272,9 @@ impl Problem {
     }
 }
 
-impl Store for Redis {
-    type Request = Request;
-    type Reply = Reply;
-
-    /// `SUBSCRIBE` has one reply for each channel, as in Redis.
-    fn serve(&mut self, session: Session, request: &Request) -> Effects<Reply> {
+impl Redis {
+    /// Executes a request, when no key is overdue.
+    fn execute(&mut self, session: Session, request: &Request) -> Effects<Reply> {
         if self.blocked.contains(&session) {
             Refusal::new("the model of Redis lacks commands behind a blocking pop; use another session").raise();
         }
@@ -282,6 +304,16 @@ impl Store for Redis {
         }
         self.finish(Some((session, reply)))
     }
+}
+
+impl Store for Redis {
+    type Request = Request;
+    type Reply = Reply;
+
+    /// `SUBSCRIBE` has one reply for each channel, as in Redis.
+    fn serve(&mut self, session: Session, request: &Request) -> Effects<Reply> {
+        self.expire_overdue().followed_by(self.execute(session, request))
+    }
 
     fn disconnect(&mut self, session: Session) -> Effects<Reply> {
         self.unwatch(&session);
@@ -306,7 +338,7 @@ impl Store for Redis {
         let mut effects = Effects::default();
         for (key, ttl_ms) in self.keys.ttls_ms.clone() {
             match self.keys.deadlines.left_ms(&key) {
-                Some(0) => _ = self.keys.remove(&key),
+                Some(..=0) => _ = self.keys.remove(&key),
                 Some(left_ms) => effects.set_timer(Expiry::Key(key), left_ms.unsigned_abs()),
                 None => effects.timers.push((Expiry::Key(key), Some(0..=ttl_ms.unsigned_abs()))),
             }

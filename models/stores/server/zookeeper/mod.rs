@@ -6,17 +6,22 @@
 //! After [`disconnect`](Store::disconnect) or a restart it has no watches, and expires unless a request comes in time.
 //! For a client that is silent although it is connected, call [`expire`](Store::expire) without a timer.
 //!
+//! The server counts the timeout from the last request or ping, and an idle client pings after a third of it. So a
+//! session of 9 s ends 6 to 9 s after its connection, and no sooner than 9 s after its last request. The latter needs
+//! a [clock](CountDown). A real server also rounds the end up to its `tickTime`, which the model does not.
+//!
 //! Not modelled: reads from a server that lags behind, `multi`, access control, containers, and persistent watches.
 
 mod wire;
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use quorate::model::Refusal;
+use quorate::model::{CountDown, Countdown, Refusal};
 use serde::Serialize;
 
 pub use self::wire::{Change, CreateMode, Error, Reply, Request, Stat};
 use super::{Effects, Expiry, Session, Store, Word};
+use crate::deadlines::Deadlines;
 use crate::plain::plain;
 
 /// The state of an ensemble.
@@ -33,6 +38,18 @@ pub struct ZooKeeper {
     /// The sessions whose timers run.
     pub(crate) disconnected: BTreeSet<Session>,
     pub(crate) watches: BTreeSet<(Session, String, Watch)>,
+    /// For each connected session with a recent request: the time until its client must ping.
+    #[serde(skip)]
+    pub(crate) next_pings: Deadlines<Session>,
+}
+
+impl CountDown for ZooKeeper {
+    const COUNTDOWN: Countdown = Countdown::ForSessions;
+
+    fn count_down(&mut self, ms: u32) {
+        self.next_pings.count_down(ms);
+        self.next_pings.remove_ended();
+    }
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, Serialize, quorate::Rename)]
@@ -75,6 +92,7 @@ impl ZooKeeper {
             timeout_ms,
             disconnected: BTreeSet::new(),
             watches: BTreeSet::new(),
+            next_pings: Deadlines::default(),
         }
     }
 
@@ -208,6 +226,23 @@ impl ZooKeeper {
         self.sessions.get(&session) == Some(&true)
     }
 
+    /// How long an idle client waits between two pings.
+    fn ping_interval_ms(&self) -> u32 {
+        self.timeout_ms / 3
+    }
+
+    /// Starts the timer of a session that has lost its connection. The server has heard nothing of it for at most
+    /// `silence_ms`.
+    fn start_timer(&mut self, session: Session, silence_ms: u64, effects: &mut Effects<Reply>) {
+        self.watches.retain(|(other, ..)| *other != session);
+        self.next_pings.set(&session, None);
+
+        if self.is_alive(session) && self.disconnected.insert(session) {
+            let timeout_ms = u64::from(self.timeout_ms);
+            effects.timers.push((Expiry::Session(session), Some(timeout_ms - silence_ms..=timeout_ms)));
+        }
+    }
+
     fn stop_timer(&mut self, session: Session, effects: &mut Effects<Reply>) {
         if self.disconnected.remove(&session) {
             effects.cancel_timer(Expiry::Session(session));
@@ -216,6 +251,7 @@ impl ZooKeeper {
 
     fn end(&mut self, session: Session, effects: &mut Effects<Reply>) {
         self.sessions.insert(session, false);
+        self.next_pings.set(&session, None);
         self.stop_timer(session, effects);
         self.watches.retain(|(other, ..)| *other != session);
         let owned = self.nodes.iter().filter(|(_, (_, stat))| stat.owner == Some(session));
@@ -236,16 +272,15 @@ impl Store for ZooKeeper {
             true => self.execute(Some(session), request, &mut effects),
             false => Err(Error::SessionExpired),
         };
+        self.next_pings.set(&session, self.is_alive(session).then_some(self.ping_interval_ms().into()));
         effects.replies.push((session, reply.unwrap_or_else(Reply::Error)));
         effects
     }
 
     fn disconnect(&mut self, session: Session) -> Effects<Reply> {
         let mut effects = Effects::default();
-        self.watches.retain(|(other, ..)| *other != session);
-        if self.is_alive(session) && self.disconnected.insert(session) {
-            effects.set_timer(Expiry::Session(session), self.timeout_ms.into());
-        }
+        let until_ping_ms = self.next_pings.left_ms(&session).unwrap_or(0).unsigned_abs();
+        self.start_timer(session, u64::from(self.ping_interval_ms()) - until_ping_ms, &mut effects);
         effects
     }
 
@@ -263,8 +298,12 @@ impl Store for ZooKeeper {
     /// Each session has its whole timeout again.
     fn restart(&mut self) -> Effects<Reply> {
         self.disconnected.clear();
-        let timers = self.sessions.clone().into_keys().flat_map(|session| self.disconnect(session).timers).collect();
-        Effects { timers, ..Effects::default() }
+
+        let mut effects = Effects::default();
+        for session in self.sessions.clone().into_keys() {
+            self.start_timer(session, 0, &mut effects);
+        }
+        effects
     }
 
     fn has_session(&self, session: Session) -> bool {

@@ -174,6 +174,7 @@ fn effects(graphs: &NodeGraphs, response: &Response) -> Vec<Effect> {
         Command::Choose { .. }
         | Command::SetTimer { .. }
         | Command::Await { .. }
+        | Command::EndsSession { .. }
         | Command::CancelTimer(_)
         | Command::Sync(_)
         | Command::Cut

@@ -1,0 +1,75 @@
+//! When do the two ends of a [session](crate::cluster#sessions) learn of a partition?
+//!
+//! Across a partition, the notice of a closed connection usually has no deadline. The pings of a session give it one. Take
+//! a session of 9 s, and a partition at the time 0:
+//!
+//! | time | the client gets its notice at 1 s | the client gets it as late as it can |
+//! |--:|---|---|
+//! | 0 s | the server starts a timer of 6 to 9 s | the same |
+//! | 6 s | the session may end | the notice is overdue |
+//! | 9 s | the session must end | the session may end, and must |
+//!
+//! A client that is paused notices nothing, and its session ends all the same.
+
+use super::Words;
+use crate::cluster::nodes::{NodeEvent, NodeState};
+use crate::cluster::rules::{WHOLE, message_of};
+use crate::system::Word;
+
+/// The word of `server` from which the next tick of its clock starts. `None` if a notice must arrive before that tick.
+pub(crate) fn with_sessions_in_time(words: &Words, server: usize, state: &[Word]) -> Option<Word> {
+    let rules = words.rules();
+    let mut word = state[server];
+    if !rules.has_connections() || rules.layout().split_of(state) == WHOLE {
+        return Some(word);
+    }
+
+    for client in 0..rules.node_count() {
+        if must_start_timer(words, server, client, state) {
+            return None;
+        }
+        if waiting_notice(words, client, server, state).is_some() {
+            word = with_lead_kept(words, server, word, client)?;
+        }
+    }
+    Some(word)
+}
+
+/// Whether a notice waits that starts the timer of a session. A real server counts from the start of the silence.
+fn must_start_timer(words: &Words, server: usize, client: usize, state: &[Word]) -> bool {
+    let Some(notice) = waiting_notice(words, server, client, state) else { return false };
+
+    let graphs = words.graphs();
+    let after = graphs.effect(server, words.state_number(server, state[server]), NodeEvent::Deliver(notice)).state;
+    ticks_to_notice(words, graphs.state(server, after), client).is_some()
+}
+
+/// The word of `server` if `client` notices nothing for one more tick. `None` if it is too late for that.
+fn with_lead_kept(words: &Words, server: usize, word: Word, client: usize) -> Option<Word> {
+    match ticks_to_notice(words, words.state(server, word), client) {
+        None => Some(word),
+        Some(0) => None,
+        Some(_) => {
+            let (state, inbox) = words.parts(server, word);
+            let later = words.graphs().effect(server, state, NodeEvent::Unanswered(client as u32)).state;
+            Some(words.word(server, later, inbox))
+        }
+    }
+}
+
+/// Within how many ticks `client` must notice the silence. `None` if the server has no timer for a session of it.
+///
+/// A client that has restarted may have several sessions. Its present one is the last to end.
+fn ticks_to_notice(words: &Words, server: &NodeState, client: usize) -> Option<u32> {
+    let timers = words.graphs().lists().timers(server).iter();
+    timers.filter_map(|set| Some(set.span.latest?.saturating_sub(set.lead_of(client)?))).max()
+}
+
+/// The notice from `peer` to `node`, if it would be overdue without a partition.
+fn waiting_notice(words: &Words, node: usize, peer: usize, state: &[Word]) -> Option<u32> {
+    let notice = words.graphs().channels().notice(node, peer)?;
+    let mut messages = words.inbox(node, state[node]).iter().map(|flight| message_of(*flight));
+    let is_next = messages.find(|message| words.graphs().sender(node, *message) == peer) == Some(notice);
+
+    (is_next && words.overdue(node, state[node]).senders.contains(&peer)).then_some(notice)
+}
