@@ -75,6 +75,12 @@ class Released(Case):
         self.copy_release("0.6/deadlines")
         self.quorate("check lock.toml --resume saved", 0, "stays as it is")
 
+    def test_a_model_with_a_connection_from_release_0_7(self):
+        self.assert_opens("0.7/connection")
+
+    def test_a_model_with_a_key_that_expires_from_release_0_7(self):
+        self.assert_opens("0.7/expiry")
+
     def test_the_locks_of_release_0_5_pass(self):
         self.copy_release("0.5/locked")
         self.quorate("check clock.toml connections.toml expiry.toml sessions.toml", 0)
