@@ -100,6 +100,63 @@ fn a_client_that_never_resends_is_stuck_after_one_loss() {
     assert_has(&check_call("-p resends=0 --loss 1"), "result: answered is violated");
 }
 
+mod quorum {
+    quorate::protocol! {
+        /// A call to a quorum.
+        pub protocol Quorum;
+        enum Msg { Request, Ack }
+        enum Timer { Resend }
+        role client: Client { left: usize = 1, acks: Ids }
+        role server: [Server; 3] {}
+        /// The client gets two answers.
+        eventually answered(client) { client.acks.len() >= 2 }
+        /// No run stops before that.
+        no_deadlock never_stuck(client) { client.acks.len() >= 2 }
+        /// No message is lost while the client waits after its last resend.
+        assume enough_resends(client) { client.acks.len() >= 2 || client.left > 0 }
+        impl { const RETRY_BOUND: Option<&'static str> = Some("enough-resends"); }
+    }
+
+    impl Role for Client {
+        fn on_start(&mut self, cx: &mut Cx) {
+            cx.broadcast(cx.server.iter().filter(|id| !self.acks.contains(**id)), Msg::Request);
+            cx.set_timer(Timer::Resend);
+        }
+
+        fn on_timer(&mut self, _: Timer, cx: &mut Cx) {
+            if self.left > 0 && self.acks.len() < 2 {
+                self.left -= 1;
+                self.on_start(cx);
+            }
+        }
+
+        fn on_msg(&mut self, _: Msg, cx: &mut Cx) {
+            self.acks.insert(cx.sender());
+        }
+    }
+
+    impl Role for Server {
+        fn on_msg(&mut self, _: Msg, cx: &mut Cx) {
+            cx.reply(Msg::Ack);
+        }
+    }
+}
+
+/// The client is correct, and only its bound can make it stuck.
+#[test]
+fn a_resend_to_a_node_that_is_down_or_cut_off_makes_no_run_stuck() {
+    for fault in [
+        r#"--crashes {total=1,of=["server"],in_flight="lost",restart=false}"#,
+        r#"--crashes {total="unlimited",at_once=1,of=["server"],in_flight="lost"}"#,
+        r#"--partitions {total=1,links=1,in_flight="lost",heal=false}"#,
+    ] {
+        for (assumed, result) in [("", "result: undecided"), (" --assume enough-resends", " in every run")] {
+            let command = format!("check quorum --loss 2 {fault}{assumed}");
+            assert_has(&run(entry::<quorum::Quorum>(), &command), result);
+        }
+    }
+}
+
 mod drawn {
     use std::hash::{DefaultHasher, Hash, Hasher};
 

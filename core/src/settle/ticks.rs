@@ -10,7 +10,8 @@
 //! A shorter tick may be unaffordable: its search exceeds its [`Quota`], or cannot be built. The properties then hold
 //! up to the last tick that was searched, and the report says so:
 //!
-//! - A tick below a second is *optional*, unless it is the first shorter one. Its times are reported as not explored.
+//! - If nodes can see parts of a second, the times of each tick but the first are reported as not explored. Such a tick
+//!   below a second is *optional*: it is tried only if its search promises to be small.
 //! - The times of any other tick are reported as a bound that was reached.
 //!
 //! A model that sets its own tick gets no shorter one. If its nodes compare times, the report names that tick too.
@@ -33,6 +34,7 @@ pub(super) fn refine(inquiry: &mut Inquiry<'_>) {
     let environment = inquiry.searcher.environment();
     let quota = Quota::after(inquiry.system, inquiry.decisions.statistics());
     let finer_ticks_ms = inquiry.system.internals().log.shortcuts().finer_ticks_ms;
+    let shows_fractions = finer_ticks_ms.last().is_some_and(|shortest_ms| *shortest_ms < SECOND_MS);
 
     for (tick_ix, tick_ms) in finer_ticks_ms.into_iter().enumerate() {
         let doubted = inquiry.proved();
@@ -56,7 +58,7 @@ pub(super) fn refine(inquiry: &mut Inquiry<'_>) {
         }
 
         if !is_affordable {
-            report_unsearched_times(inquiry, searched_ms, tick_ms, is_optional);
+            report_unsearched_times(inquiry, searched_ms, tick_ms, tick_ix > 0 && shows_fractions);
             return;
         }
     }
@@ -106,8 +108,8 @@ fn adopt_finer(inquiry: &mut Inquiry<'_>, further: &Further, doubted: PropertySe
 
 /// Records that the verdicts cover only multiples of `searched_ms`, because `tick_ms` was unaffordable. No property
 /// becomes undecided.
-fn report_unsearched_times(inquiry: &mut Inquiry<'_>, searched_ms: u32, tick_ms: u32, is_optional: bool) {
-    if is_optional {
+fn report_unsearched_times(inquiry: &mut Inquiry<'_>, searched_ms: u32, tick_ms: u32, is_expected: bool) {
+    if is_expected {
         inquiry.decisions.cuts_mut().set_resolution(searched_ms);
         let phrase = times_between_ticks(inquiry, searched_ms);
         inquiry.caveats.push(Caveat::new(Kind::NotExplored, phrase));

@@ -73,6 +73,7 @@ mod searches;
 mod sessions;
 mod small_checks;
 mod tendermint;
+mod time_laws;
 mod vacuity;
 mod walks;
 mod write_ahead;

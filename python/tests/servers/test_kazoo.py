@@ -4,6 +4,7 @@ import asyncio
 import contextlib
 import inspect
 import logging
+import math
 import os
 import random
 import select
@@ -13,6 +14,7 @@ import sys
 import tempfile
 import textwrap
 import threading
+import time
 import types
 from pathlib import Path
 
@@ -29,6 +31,7 @@ from support import Case  # noqa: E402
 JAVA = ["java", "-Xmx128m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-XX:-UsePerfData"]
 SERVER = ["-cp", "/usr/share/java/zookeeper.jar", "org.apache.zookeeper.server.ZooKeeperServerMain", "zoo.cfg"]
 CONFIG = "dataDir=./data\nclientPortAddress=127.0.0.1\nadmin.enableServer=false\nforceSync=no\npreAllocSize=1024\n"
+CONFIG += "tickTime=100\nmaxSessionTimeout=60000\n"
 SECONDS = 60
 #: kazoo has a thread for each of these lists, so their order among each other means nothing.
 CLIENT = """
@@ -131,9 +134,9 @@ class Kazoo(Case):
         cls.addClassCleanup(server.wait)
         cls.addClassCleanup(server.kill)
 
-    def connect(self, port, **options):
+    def connect(self, port, timeout=SECONDS, **options):
         retry = {"max_tries": -1, "max_delay": 0.2}
-        client = KazooClient(f"127.0.0.1:{port}", timeout=SECONDS, connection_retry=retry, **options)
+        client = KazooClient(f"127.0.0.1:{port}", timeout=timeout, connection_retry=retry, **options)
         self.addCleanup(client.close)
         self.addCleanup(client.stop)
         client.start(SECONDS)
@@ -169,6 +172,27 @@ class Kazoo(Case):
         """As at an expiry, the server ends the session and closes its connection."""
         self.connect(self.address[1], client_id=self.client.client_id).stop()
         self.wait_until(lambda: self.client.state == "SUSPENDED")
+
+    def test_a_session_ends_when_the_model_allows_it(self):
+        """A busy machine only makes the real session look longer, which cannot fail this test."""
+        observer = self.connect(self.address[1])
+        relay = Relay(self.address)
+        self.addCleanup(relay.listener.close)
+        owner = self.connect(relay.listener.getsockname()[1], timeout=9)
+        self.addCleanup(relay.passes.set)
+
+        requested = time.monotonic()
+        owner.create("/session", ephemeral=True)
+        # The silence begins shortly before the first ping.
+        time.sleep(2.4)
+        relay.passes.clear()
+        self.wait_until(lambda: not observer.exists("/session"))
+        since_request = time.monotonic() - requested
+
+        self.assertGreaterEqual(since_request, 9)
+        self.copy("tests/cuts/session_end.py")
+        seconds = min(math.ceil(since_request - 2.4), 9)
+        self.quorate(f"check session_end.py -p seconds={seconds}", 1, "has-node is violated")
 
     def test_errors_and_constants_are_those_of_kazoo(self):
         errors = [it for it in vars(_zookeeper).values() if inspect.isclass(it) and issubclass(it, Exception)]

@@ -17,7 +17,8 @@ use proptest::test_runner::{Config, TestCaseResult, TestRunner};
 use quorate::cluster::{Cluster, Instance};
 use quorate::engine::{Ended, Exploration, Limits, Settings, Silent, Verdict, decide};
 use quorate::model::{
-    Budget, Condition, Delay, Environment, NetworkKind, NoOpDelivery, Property, Protocol, Reductions, Time, Timing,
+    Budget, Condition, Countdown, Delay, Environment, NetworkKind, NoOpDelivery, Property, Protocol, Reductions, Time,
+    Timing,
 };
 use quorate::simulate::{self, Walks};
 use quorate::system::{FairClass, Fairness, FairnessOverride, Level, PropertyKind, PropertySet};
@@ -162,11 +163,12 @@ impl Graph {
         reached
     }
 
-    /// Whether all these states have the same nodes, storage and history.
+    /// Whether all these states have the same history, and the same nodes and storage after a long wait.
     fn is_idle(&self, states: &States) -> bool {
         let seen = |state: &usize| {
             let nodes = Reference::<Lively>::nodes(&self.worlds[*state]);
-            (nodes.iter().map(|node| (node.state, node.storage)).collect::<Vec<_>>(), &self.worlds[*state].history)
+            let later = nodes.iter().map(|node| self.reference.after_long_wait(node));
+            (later.collect::<Vec<_>>(), &self.worlds[*state].history)
         };
         states.iter().all(|state| Some(seen(state)) == states.first().map(seen))
     }
@@ -475,7 +477,8 @@ fn verdicts_match_the_written_definition_and_every_counterexample_replays() {
         prop::option::weighted(0.2, 0..2_u8),
     );
     let compared = TestRunner::new(config).run(&cases, |(drawn, environment, fairness, optional)| {
-        compare(Lively(Drawn { optional, ..drawn }), &environment, fairness, &counts)
+        let countdown = [Countdown::Never, Countdown::Always, Countdown::ForRestarts][drawn.torn.len()];
+        compare(Lively(Drawn { optional, countdown, ..drawn }), &environment, fairness, &counts)
     });
     compared.unwrap();
     // Each verdict of each property but an unreachable goal, each ending, a second search with each reduction, and

@@ -19,6 +19,7 @@
 //! | `interrupted` | crashes within a step, and crashes that lose several saves |
 //! | `links_and_disks` | cut links, bounded partitions, failed saves and power failures |
 //! | `connections` | connections that close, and pools |
+//! | `countdowns` | times that run out in memory and on the disk |
 //! | `declarations` | wrong declarations for reductions are detected |
 //! | `drawn_runs` | every kind of property of random protocols, against the written definition |
 //! | `missed` | small protocols whose verdicts depend on a message that arrives in vain |
@@ -45,6 +46,7 @@ mod audit;
 mod both_reductions;
 mod changed_code;
 mod connections;
+mod countdowns;
 mod declarations;
 mod drawn_reductions;
 mod drawn_runs;

@@ -118,7 +118,7 @@ fn random_commands_have_the_replies_of_a_real_server() {
     for seed in 0..150 {
         let mut real = [(); 2].map(|()| client.get_connection().unwrap());
         let (mut model, mut generator, mut run) =
-            (Redis::default(), Generator(ChaCha8Rng::seed_from_u64(seed)), vec![]);
+            (Redis::with_clock(), Generator(ChaCha8Rng::seed_from_u64(seed)), vec![]);
         for command in ["FLUSHALL", "SCRIPT FLUSH"] {
             send(&mut real[0], &generator.fill(command));
         }

@@ -48,7 +48,8 @@ impl Redis {
         self.server.get(text(key))?.text()
     }
 
-    /// The reply to a command on a copy of the keys, such as `["HGET", "lock", "owner"]`, as reports show it.
+    /// The reply to a command on a copy of the keys, such as `["HGET", "lock", "owner"]`, as reports show it. `PTTL` gives the
+    /// time that was set.
     pub fn query(&self, command: &[&str]) -> String {
         let mut server = self.server.clone();
         server.count_down(0);
@@ -67,6 +68,14 @@ impl Redis {
         self.expired.contains(&(text(key), Some(text(value))))
     }
 
+    /// A server with a clock that stands still, so that it answers `PTTL`.
+    #[cfg(test)]
+    pub(super) fn with_clock() -> Self {
+        let mut redis = Self::default();
+        redis.server.count_down(0);
+        redis
+    }
+
     fn connection(&mut self, id: ConnectionId) -> &mut Connection {
         self.connections.entry(id).or_default()
     }
@@ -76,8 +85,7 @@ impl Redis {
         if request.is_first {
             self.server.unwatch(&id);
         }
-        // No time passes in async code, so a key keeps its whole time. `omissions` reports each command that reads it.
-        self.server.count_down(0);
+        // The server has no clock, so it refuses a command that reads the time which a key has left.
         let reply = self.server.run(&id, &request.body, &mut |server, command| self.scripts.execute(server, command));
         // There are no subscribers, and `expiring` stands for the timers.
         for (timer, _) in self.server.finish(None).timers {

@@ -199,11 +199,11 @@ cases! { cx;
     a_timeout_adds_no_omission: timeout(SECOND, read(patient(cx).await)).await == Ok(Some(0)) => passes().omits(&[]);
 
     // What no search here can vary.
-    a_remaining_time_is_named: {
+    a_remaining_time_is_refused: {
         let mut redis = patient(cx).await;
         _ = redis.pset_ex::<_, _, ()>("key", 1, 2_000).await;
         matches!(redis.pttl::<_, i64>("key").await, Ok(0..1_000))
-    } => passes().omits(&["a Redis that loses writes", "a `TTL` or `PTTL` below"]);
+    } => refuses("this Redis has no clock");
     the_wall_clock_is_named: {
         let start = SystemTime::now();
         read(patient(cx).await).await;

@@ -1,8 +1,8 @@
 //! Random protocols with every kind of property, and with assumptions.
 
 use quorate::model::{
-    Assumption, Condition, Facts, Node, Property, PropertyBuilder, Protocol, Reductions, Retransmission, Roster, Step,
-    StoragePart, Symmetry,
+    Assumption, Condition, Countdown, Facts, Node, Property, PropertyBuilder, Protocol, Reductions, Retransmission,
+    Roster, Step, StoragePart, Symmetry,
 };
 use quorate::system::{Evidence, Fairness, Level};
 use quorate::{Actor, Envelope, Id};
@@ -64,6 +64,18 @@ impl Protocol for Lively {
 
     fn tick_clock(&self, id: Id, state: &mut u8) {
         self.0.tick_clock(id, state);
+    }
+
+    fn countdown(&self, id: Id) -> Countdown {
+        self.0.countdown(id)
+    }
+
+    fn count_down_state(&self, state: &mut u8, ms: u32) {
+        self.0.count_down_state(state, ms);
+    }
+
+    fn count_down_storage(&self, storage: &mut u8, ms: u32) {
+        self.0.count_down_storage(storage, ms);
     }
 
     fn corrupt(&self, message: &<Member as Actor>::Msg) -> Vec<<Member as Actor>::Msg> {

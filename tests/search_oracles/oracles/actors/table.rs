@@ -7,8 +7,8 @@ use std::time::Duration;
 use proptest::collection::vec;
 use proptest::prelude::*;
 use quorate::model::{
-    Cause, Deviations, Disk, Facts, History, NoDeviation, Node, Property, Protocol, ProtocolInfo, Reductions, Rename,
-    Renaming, Roster, SaveCompletion, SaveOutcome, Step, StoragePart, Symmetry,
+    Cause, Countdown, Deviations, Disk, Facts, History, NoDeviation, Node, Property, Protocol, ProtocolInfo,
+    Reductions, Rename, Renaming, Roster, SaveCompletion, SaveOutcome, Step, StoragePart, Symmetry,
 };
 use quorate::system::Evidence;
 use quorate::{Actor, Envelope, Id, Out};
@@ -42,6 +42,8 @@ pub struct Drawn {
     pub torn: Vec<u8>,
     /// The state after a clock tick, indexed by state.
     pub clock: Vec<u8>,
+    /// When the states above 1, and the stored values, are counted down.
+    pub countdown: Countdown,
     /// For [`Lively`](super::lively::Lively): the role of which a member should reach a state, and that state.
     pub goal: (usize, u8),
     /// The states of a sender, each with a message that it retransmits there.
@@ -120,6 +122,7 @@ pub fn drawn() -> impl Strategy<Value = Drawn> {
     let clock = prop_oneof![2 => Just(still), 1 => vec(0..STATE_COUNT, usize::from(STATE_COUNT))];
     (roles, vec(fact(), usize::from(MSG_COUNT)), fact(), fact(), corrupted, torn, clock).prop_map(
         |(roles, arrivals, crash, last_state, corrupted, torn, clock)| Drawn {
+            countdown: Countdown::Never,
             goal: (0, 2),
             retransmitted: Vec::new(),
             optional: None,
@@ -266,6 +269,7 @@ pub fn written(a: &str, b: &str) -> Drawn {
         last_state: None,
         corrupted: vec![vec![1], vec![]],
         torn: Vec::new(),
+        countdown: Countdown::Never,
         clock: (0..STATE_COUNT).collect(),
         goal: (0, 2),
         retransmitted: Vec::new(),
@@ -492,6 +496,23 @@ impl Protocol for Drawn {
 
     fn tick_clock(&self, _: Id, state: &mut u8) {
         *state = self.clock[usize::from(*state)];
+    }
+
+    fn countdown(&self, _: Id) -> Countdown {
+        self.countdown
+    }
+
+    fn count_down_state(&self, state: &mut u8, ms: u32) {
+        if ms > 0 && *state > 1 {
+            *state = 1;
+        }
+    }
+
+    /// Only the second part of the storage has a time.
+    fn count_down_storage(&self, storage: &mut u8, ms: u32) {
+        if ms > 0 {
+            *storage &= 1;
+        }
     }
 
     fn corrupt(&self, (said, mark): &(u8, u8)) -> Vec<(u8, u8)> {

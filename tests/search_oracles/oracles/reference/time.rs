@@ -1,14 +1,15 @@
 //! Ticks and clocks.
 
+use std::collections::BTreeSet;
 use std::ops::Range;
 use std::time::Duration;
 
-use quorate::model::{Choosing, Clocks, Protocol};
-use quorate::{Envelope, Id};
+use quorate::model::{Budget, Choosing, Clocks, Countdown, Node, Protocol};
+use quorate::{Actor, Envelope, Id};
 
 use super::network::Pace;
 use super::state::{Clock, Due, NodeOf};
-use super::{Move, MoveOf, MsgOf, Reference, WorldOf};
+use super::{Move, MoveOf, MsgOf, Reference, WorldOf, once_each};
 
 impl<P: Protocol> Reference<P> {
     pub fn due(&self, range: &Range<Duration>) -> Due {
@@ -78,12 +79,60 @@ impl<P: Protocol> Reference<P> {
 
     /// The node after a tick of its clock.
     fn tick_node(&self, id: Id, node: &mut NodeOf<P::Actor>) {
-        let Some(memory) = &mut node.memory else { return };
-        for due in memory.timers.values_mut() {
-            due.earliest = due.earliest.max(1) - 1;
-            due.latest = due.latest.map(|latest| latest.max(1) - 1);
+        if let Some(memory) = &mut node.memory {
+            for due in memory.timers.values_mut() {
+                due.earliest = due.earliest.max(1) - 1;
+                due.latest = due.latest.map(|latest| latest.max(1) - 1);
+            }
+            self.protocol.tick_clock(id, &mut memory.state);
         }
-        self.protocol.tick_clock(id, &mut memory.state);
+        self.count_down(id, node, self.environment.timing().map_or(0, |timing| timing.tick_ms));
+    }
+
+    /// Lets time pass in the memory of a node, and in each storage that a restart may find.
+    fn count_down(&self, id: Id, node: &mut NodeOf<P::Actor>, ms: u32) {
+        let may_restart = self.may_ever_crash(id) && self.environment.crashes.restart;
+        let countdown = self.protocol.countdown(id);
+        if countdown == Countdown::Never || countdown == Countdown::ForRestarts && !may_restart {
+            return;
+        }
+
+        if let Some(memory) = &mut node.memory {
+            self.protocol.count_down_state(&mut memory.state, ms);
+        }
+        let unsynced = node.unsynced.iter_mut().map(|(_, version)| version);
+        for storage in node.storage.iter_mut().chain(node.earlier_saves.iter_mut().flatten()).chain(unsynced) {
+            self.protocol.count_down_storage(storage, ms);
+        }
+
+        // Versions that have differed only in their times may be equal now.
+        node.unsynced = once_each(node.unsynced.clone());
+        node.unsynced.retain(|(_, version)| Some(version) != node.storage.as_ref());
+        if self.environment.lost_saves.total == Budget::Unlimited {
+            node.earlier_saves = once_each(node.earlier_saves.clone());
+        }
+    }
+
+    /// The states through which a node cycles in the end if only time passes, and its storage. It has few states.
+    pub fn after_long_wait(&self, node: &Node<'_, P::Actor>) -> (BTreeSet<u8>, Option<u8>)
+    where
+        P::Actor: Actor<State = u8, Storage = u8>,
+    {
+        let ms = if self.protocol.countdown(node.id) == Countdown::Never { 0 } else { u32::MAX };
+        let mut storage = node.storage.copied();
+        if let Some(storage) = &mut storage {
+            self.protocol.count_down_storage(storage, ms);
+        }
+
+        let Some(mut state) = node.state.copied() else { return (BTreeSet::new(), storage) };
+        self.protocol.count_down_state(&mut state, ms);
+        let states = std::iter::repeat_with(|| {
+            if self.environment.timing().is_some() {
+                self.protocol.tick_clock(node.id, &mut state);
+            }
+            state
+        });
+        (states.skip(8).take(8).collect(), storage)
     }
 
     /// One tick of true time, if nothing is overdue.
