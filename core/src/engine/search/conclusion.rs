@@ -1,4 +1,20 @@
-//! Turns a finished search into its result.
+//! What has a search shown when its last level is done?
+//!
+//! Suppose that a complete search under symmetry has found a violation of one invariant, and nothing for a second
+//! invariant and a deadlock property. Then:
+//!
+//! 1. The system *confirms* that it has merged only equivalent states. If it cannot, nothing holds, and only a finding
+//!    that its own path proves remains.
+//! 2. The violation gets its path.
+//! 3. The *analysis* decides what needs all states: deadlocks, liveness, and whether time can stand still.
+//! 4. Each path is replayed without merging states.
+//!
+//! The result says which properties the search *answers* for. Such a property holds if the search is complete and has
+//! no finding for it. So if a limit ends step 3, the search answers for both invariants, and not for the deadlock
+//! property.
+//!
+//! A system that keeps ignored messages in flight lacks the runs in which they are gone. It then offers a
+//! [`SecondSearch`]. A property is *suspected* if such a run may violate it, and the second search answers for it.
 
 use std::sync::Arc;
 use std::time::Instant;
@@ -14,7 +30,7 @@ use super::super::progress::Phase;
 use super::super::retrace::{Target, with_step};
 use super::paths::paths_to;
 use super::{OVERTIME, Search};
-use crate::system::{Explain, Fairness, PropertySet, ShowsIn};
+use crate::system::{Explain, Fairness, PropertySet, SecondSearch, ShowsIn};
 
 /// The results of the analysis that follows a complete search.
 #[derive(Default)]
@@ -26,95 +42,117 @@ struct Analysis {
     skipped: PropertySet,
     /// Where time stands still, if it does.
     standstill: Option<String>,
+    /// The search for the suspected properties, if there were any.
     second: Option<SearchRun>,
-    /// See [`SearchRun::starved`].
+    /// The properties whose goal a run can miss forever, while the spent budget keeps a timer from firing.
     starved: PropertySet,
 }
 
 impl<'a> Search<'a> {
+    /// Runs the search to its end, saves it if it may be resumed, and builds its result.
     pub(super) fn conclude(mut self) -> Decisions {
         let ended = self.run();
         self.statistics.elapsed_us = self.elapsed_us();
+
         match ended {
+            // States were merged that differ, so neither a checkpoint nor the graph is of any use.
             Ended::Cut(StopReason::Refused) => return self.finish(ended),
             Ended::Cut(_) => {
                 // The memory may be full, and a checkpoint needs room for a copy of the tables.
                 self.space.drop_set();
-                self.keep();
+                self.save_checkpoint();
             }
             // Write a checkpoint first, because liveness checking can take long.
-            Ended::Complete if !self.that_show_in(ShowsIn::Graph).is_empty() => self.keep(),
+            Ended::Complete if !self.that_show_in(ShowsIn::Graph).is_empty() => self.save_checkpoint(),
             Ended::Complete | Ended::Stopped => {}
         }
+
+        // What follows reads only the levels, and the graph of states may need all the memory.
         self.leader = None;
         self.space.drop_set();
-        // The graph of states may need all the memory.
-        if let Some(others) =
-            self.others.filter(|_| ended == Ended::Complete && self.space.resources.memory.is_half_used())
+        if let Some(others) = self.others
+            && ended == Ended::Complete
+            && self.space.resources.memory.is_half_used()
         {
             others.evict();
         }
+
         if let Ended::Cut(reason) = ended {
             self.look_at_limit(reason);
         }
         self.finish(ended)
     }
 
-    fn finish(mut self, mut ended: Ended) -> Decisions {
-        let cards = self.system.properties();
-        let preserved = PropertySet::of(cards.len(), |ix| self.system.preserves(ix));
-        let refused =
-            (self.statistics.distinct == 0).then(|| "there is no initial state, so nothing was checked".to_owned());
+    /// Confirms the search, and builds the result that this allows.
+    fn finish(self, mut ended: Ended) -> Decisions {
+        let preserved = PropertySet::of(self.found.len(), |ix| self.system.preserves(ix));
         self.progress.phase(if self.system.observation().is_some() { Phase::Twins } else { Phase::Confirming });
+
+        // The confirmation covers only what was evaluated before it. Fetching the levels fails if a worker is lost.
         if ended == Ended::Complete
             && self.system.is_quotient()
             && let Err(halt) = fetching(|| self.evaluate_goals())
         {
             ended = Ended::Cut(self.report(halt));
         }
-        if let Err(Unconfirmed { doubt, has_sound_paths }) =
-            confirm(self.system, &self.limits_of_confirmation(), self.progress)
-        {
-            let findings = if has_sound_paths { self.confirmed_findings() } else { vec![None; cards.len()] };
-            self.statistics.elapsed_us = self.elapsed_us();
-            let (ended, graph_cut, refused) = match doubt {
-                Doubt::Refused(sentence) => (ended, None, Some(sentence)),
-                Doubt::Cut(cut) => (Ended::Cut(cut), Some(cut), None),
-            };
-            return Decisions::new(
-                SearchRun { graph_cut, unsound: refused, ..self.into_run(ended, preserved) },
-                findings,
-            );
+
+        match confirm(self.system, &self.limits_of_confirmation(), self.progress) {
+            Ok(()) => self.finish_confirmed(ended, preserved),
+            Err(unconfirmed) => self.finish_unconfirmed(ended, preserved, unconfirmed),
         }
+    }
+
+    /// The result of a search that may have merged different states. It counts as unsound or as cut, so no property
+    /// holds.
+    fn finish_unconfirmed(mut self, ended: Ended, preserved: PropertySet, unconfirmed: Unconfirmed) -> Decisions {
+        let findings =
+            if unconfirmed.has_sound_paths { self.confirmed_findings() } else { vec![None; self.found.len()] };
+        self.statistics.elapsed_us = self.elapsed_us();
+
+        let run = match unconfirmed.doubt {
+            Doubt::Refused(sentence) => SearchRun { unsound: Some(sentence), ..self.into_run(ended, preserved) },
+            Doubt::Cut(cut) => SearchRun { graph_cut: Some(cut), ..self.into_run(Ended::Cut(cut), preserved) },
+        };
+        Decisions::new(run, findings)
+    }
+
+    /// The result of a confirmed search. It answers for the properties that its system has `preserved`, except those
+    /// that the analysis leaves out or leaves pending.
+    fn finish_confirmed(mut self, ended: Ended, preserved: PropertySet) -> Decisions {
         self.progress.phase(Phase::Explaining);
         let mut findings = self.findings(self.settings.paths);
+
         let mut analysis = Analysis::default();
-        let graph_cut = match ended {
-            Ended::Complete => {
-                self.show_proved_safety(preserved);
-                self.in_time(|search| search.analyse(&mut findings, &mut analysis)).unwrap_or_else(Err).err()
-            }
-            Ended::Stopped | Ended::Cut(_) => None,
-        };
+        let mut graph_cut = None;
+        if ended == Ended::Complete {
+            self.show_proved_safety(preserved);
+            graph_cut = self.in_time(|search| search.analyse(&mut findings, &mut analysis)).unwrap_or_else(Err).err();
+        }
         let Analysis { mut pending, skipped, standstill, second, starved } = analysis;
         if second.is_none() {
             // A limit may have ended the analysis just after a finding.
-            pending = pending.filter(|ix| findings[ix].is_none());
+            pending = pending.intersection(unfound(&findings));
         }
-        let refused = refused.or(standstill).inspect(|_| findings.fill(None));
-        let refused = refused.or_else(|| self.wrong_path(&findings, second.as_ref(), pending));
-        if refused.is_some() {
+
+        // A model without states, or whose time stands still, gets no verdict. After a wrong path, only the findings
+        // that their own paths prove remain.
+        let has_no_state = self.statistics.distinct == 0;
+        let flaw = has_no_state.then(|| "there is no initial state, so nothing was checked".to_owned()).or(standstill);
+        if flaw.is_some() {
+            findings.fill(None);
+        }
+        let unsound = flaw.or_else(|| self.wrong_path(&findings, second.as_ref(), pending));
+        if unsound.is_some() {
             keep_confirmed(self.system, &mut findings);
         }
+
         self.statistics.elapsed_us = self.elapsed_us();
-        let first = SearchRun {
-            graph_cut,
-            starved,
-            unsound: refused,
-            ..self.into_run(ended, preserved.without(pending).without(skipped))
-        };
+        let answers = preserved.without(pending).without(skipped);
+        let first = SearchRun { graph_cut, starved, unsound, ..self.into_run(ended, answers) };
         let mut decisions = Decisions::new(first, findings);
-        second.into_iter().for_each(|second| decisions.add(second));
+        if let Some(second) = second {
+            decisions.add(second);
+        }
         decisions
     }
 
@@ -129,15 +167,18 @@ impl<'a> Search<'a> {
     /// the graph from being built, so no verdict needs the rest.
     fn evaluate_goals(&self) {
         let watch = self.watch(0);
-        evaluate_everywhere(self.system, &self.space.levels, self.asked_of_graph(), &|| watch.check_time().is_ok());
+        evaluate_everywhere(self.system, &self.space.levels, self.liveness_properties(), &|| {
+            watch.check_time().is_ok()
+        });
     }
 
-    /// A violation would be lost without the confirmation, so that then gets the limit on time afresh.
+    /// The limits for confirming the search.
+    ///
+    /// A violation would be lost without the confirmation, so that then gets the whole limit on time again. Otherwise
+    /// it gets the time that is left, or a short overtime after the limit or a signal.
     fn limits_of_confirmation(&self) -> Limits {
         let limits = self.settings.limits;
-        let unfound = self.without_finding();
-        let mut cards = self.system.properties().iter().enumerate();
-        let time = if cards.any(|(ix, card)| !card.kind.is_witness() && !unfound.contains(ix)) {
+        let time = if self.has_violation(self.without_finding()) {
             limits.time
         } else if self.progress.interrupted() {
             Some(OVERTIME)
@@ -147,6 +188,7 @@ impl<'a> Search<'a> {
         Limits { time, ..limits }
     }
 
+    /// The record of this search. It reads the system's counters last, because the conclusion calls the model too.
     fn into_run(self, ended: Ended, answers: PropertySet) -> SearchRun {
         let effort = Effort { calls: self.system.calls(), ..self.effort };
         let has_presumed_answer = self.system.internals().log.shortcuts().has_presumed_answer;
@@ -158,38 +200,55 @@ impl<'a> Search<'a> {
         }
     }
 
-    /// What the search has found so far, with these paths.
+    /// Indexed by property: what the search has found so far. `paths` selects the findings that are retraced.
     fn findings(&self, paths: Paths) -> Vec<Option<Finding>> {
-        let cards = self.system.properties();
-        let wanted = |property_ix: usize| paths.include(cards[property_ix].kind);
-        let targets: Vec<Option<&Target>> = (self.found.iter().enumerate())
-            .map(|(property_ix, target)| target.as_ref().filter(|_| wanted(property_ix)))
-            .collect();
-        let paths = paths_to(self, &targets);
-        let finding = |(property_ix, (target, path)): (usize, (&Option<Target>, Option<Path>))| {
-            let Some(target) = target else { return self.early[property_ix].clone() };
-            let depth = target.depth as u32;
-            Some(match cards[property_ix].kind.shows_in() {
-                ShowsIn::Step => {
-                    Finding { depth: depth + 1, path: path.map(|path| with_step(self.system, path, property_ix)) }
-                }
-                ShowsIn::State | ShowsIn::Deadlock | ShowsIn::Graph => Finding { depth, path },
-            })
-        };
-        self.found.iter().zip(paths).enumerate().map(finding).collect()
+        let found = self.found.iter().zip(self.system.properties());
+        let targets: Vec<Option<&Target>> =
+            found.map(|(target, card)| target.as_ref().filter(|_| paths.include(card.kind))).collect();
+
+        let paths = paths_to(self, &targets).into_iter().enumerate();
+        paths.map(|(property_ix, path)| self.finding(property_ix, path)).collect()
     }
 
-    /// The findings of a search that is not confirmed.
+    /// The finding of a property in the levels, with the `path` to its state. If they have none, an early look at the
+    /// unfinished graph may have one, which has its path already.
+    fn finding(&self, property_ix: usize, path: Option<Path>) -> Option<Finding> {
+        let Some(target) = &self.found[property_ix] else { return self.early[property_ix].clone() };
+        let depth = target.depth as u32;
+
+        Some(match self.system.properties()[property_ix].kind.shows_in() {
+            // The recorded state is the one before the violating step.
+            ShowsIn::Step => {
+                Finding { depth: depth + 1, path: path.map(|path| with_step(self.system, path, property_ix)) }
+            }
+            ShowsIn::State | ShowsIn::Deadlock | ShowsIn::Graph => Finding { depth, path },
+        })
+    }
+
+    /// The findings that their own paths prove. That takes all paths, also those that the caller does not want.
     fn confirmed_findings(&self) -> Vec<Option<Finding>> {
         let mut findings = self.findings(Paths::All);
         keep_confirmed(self.system, &mut findings);
+
         for (finding, card) in findings.iter_mut().zip(self.system.properties()) {
-            finding.iter_mut().filter(|_| !self.settings.paths.include(card.kind)).for_each(|found| found.path = None);
+            if let Some(finding) = finding
+                && !self.settings.paths.include(card.kind)
+            {
+                finding.path = None;
+            }
         }
         findings
     }
 
-    /// What is wrong with a path that was found, if anything is.
+    /// A violation as it is reported: without its path if the caller wants none.
+    pub(super) fn as_reported(&self, violation: Finding) -> Finding {
+        Finding { path: violation.path.filter(|_| self.settings.paths != Paths::None), ..violation }
+    }
+
+    /// Replays each path without merging states, and describes the first that behaves differently.
+    ///
+    /// Words have a meaning only in their own system. So the paths of the properties in `decided_there` are replayed in
+    /// that of the `second` search.
     fn wrong_path(
         &self,
         findings: &[Option<Finding>],
@@ -204,7 +263,8 @@ impl<'a> Search<'a> {
         })
     }
 
-    pub(super) fn asked_of_graph(&self) -> PropertySet {
+    /// The wanted liveness properties that this system can decide.
+    pub(super) fn liveness_properties(&self) -> PropertySet {
         let in_graph = self.that_show_in(ShowsIn::Graph);
         PropertySet::of(self.found.len(), |ix| in_graph.contains(ix) && self.system.preserves(ix))
     }
@@ -214,79 +274,115 @@ impl<'a> Search<'a> {
         self.settings.fairness.over(self.system.properties()[property_ix].fairness)
     }
 
-    /// Decides what needs all states: whether time can stop, the remaining deadlocks, and liveness.
+    /// Decides what needs all states: the remaining deadlocks, whether time can stand still, and liveness.
+    ///
+    /// A limit can end this anywhere. So at all times `analysis.pending` has every property that is not decided yet.
     fn analyse(&mut self, findings: &mut [Option<Finding>], analysis: &mut Analysis) -> Result<(), StopReason> {
-        let (system, count) = (self.system, findings.len());
-        let unfound = |findings: &[Option<Finding>]| PropertySet::of(count, |ix| findings[ix].is_none());
+        let system = self.system;
         let deadlocks = self.that_show_in(ShowsIn::Deadlock).intersection(unfound(findings));
-        analysis.skipped = deadlocks.union(self.asked_of_graph()).intersection(self.elsewhere.cleared);
+        analysis.skipped = deadlocks.union(self.liveness_properties()).intersection(self.elsewhere.cleared);
         let deadlocks = deadlocks.filter(|ix| system.preserves(ix)).without(analysis.skipped);
-        let live = self.asked_of_graph().without(analysis.skipped);
-        analysis.pending = if system.can_stall() { unfound(findings) } else { deadlocks.union(live) };
+        let live = self.liveness_properties().without(analysis.skipped);
+        analysis.pending = self.pending_before_graph(deadlocks.union(live), findings);
+
         self.progress.phase(Phase::Deadlocks);
-        let second = (!deadlocks.union(live).is_empty()).then(|| system.second_search()).flatten();
-        let suspected =
-            self.decide_deadlocks(&self.space.levels, second.as_deref(), usize::MAX, deadlocks, findings)?;
-        let mut suspected = second.as_deref().map_or(suspected, |second| self.still_suspected(second, suspected));
-        analysis.pending = if system.can_stall() { unfound(findings) } else { suspected.union(live) };
+        let second = if deadlocks.union(live).is_empty() { None } else { system.second_search() };
+        let second = second.as_deref();
+        let mut suspected = self.decide_deadlocks(&self.space.levels, second, usize::MAX, deadlocks, findings)?;
+        if let Some(second) = second {
+            suspected = self.still_suspected(second, suspected);
+        }
+        analysis.pending = self.pending_before_graph(suspected.union(live), findings);
+
         if !live.is_empty() || system.can_stall() {
             self.progress.phase(Phase::Liveness);
             let started = Instant::now();
             let levels = std::mem::take(&mut self.space.levels);
             let (graph, bytes) = self.build_graph(levels)?;
             let watch = self.watch(bytes);
+
             analysis.standstill = liveness::standstill(&graph, &watch)?;
             if analysis.standstill.is_some() {
                 return Ok(());
             }
+
             analysis.pending = suspected.union(live);
-            let (graph, live) = match &second {
-                Some(second) => {
-                    let open = live.intersection(unfound(findings));
-                    let (graph, not_cleared) = self.not_cleared(&**second, graph, open, &watch)?;
-                    (graph, live.without(open).union(not_cleared))
-                }
-                None => (graph, live),
-            };
-            for property_ix in live.iter() {
-                let finding = liveness::decide(&graph, property_ix, self.fairness(property_ix), &watch)?;
-                if graph.take_starved_run() {
-                    analysis.starved = analysis.starved.with(property_ix);
-                }
-                let is_wanted = self.settings.paths != Paths::None;
-                findings[property_ix] =
-                    finding.map(|Finding { depth, path }| Finding { depth, path: path.filter(|_| is_wanted) });
-                analysis.pending = analysis.pending.intersection(unfound(findings));
-            }
-            if let Some(second) = &second {
-                let open = live.intersection(unfound(findings));
-                suspected = suspected.union(self.suspect_liveness(&**second, graph, open, &watch)?);
-            }
+            suspected = suspected.union(self.decide_liveness(graph, second, live, &watch, findings, analysis)?);
             self.statistics.graph_us = started.elapsed().as_micros() as u64;
         }
+
         analysis.pending = suspected;
-        if let Some(second) = second.filter(|_| !suspected.is_empty()) {
+        if let Some(second) = second
+            && !suspected.is_empty()
+        {
             self.space.levels.clear();
-            analysis.second = Some(self.search_again(&*second, suspected, findings));
+            analysis.second = Some(self.search_again(second, suspected, findings));
         }
         Ok(())
     }
 
+    /// The properties that are pending until the graph is built. If time may stand still, the search may lack all later
+    /// states, so not even an invariant is proved.
+    fn pending_before_graph(&self, undecided: PropertySet, findings: &[Option<Finding>]) -> PropertySet {
+        if self.system.can_stall() { unfound(findings) } else { undecided }
+    }
+
+    /// Finds the violations of the `live` properties in the complete graph. Returns the suspected ones among the
+    /// others. The rest hold.
+    fn decide_liveness(
+        &self,
+        mut graph: Graph<'a>,
+        second: Option<&dyn SecondSearch>,
+        mut live: PropertySet,
+        watch: &Watch<'_>,
+        findings: &mut [Option<Finding>],
+        analysis: &mut Analysis,
+    ) -> Result<PropertySet, StopReason> {
+        // A property that holds even if ignored messages need not arrive is cleared, and needs no other pass.
+        if let Some(second) = second {
+            let open = live.intersection(unfound(findings));
+            let not_cleared;
+            (graph, not_cleared) = self.not_cleared(second, graph, open, watch)?;
+            live = live.without(open).union(not_cleared);
+        }
+
+        // This also replaces the finding of an early look, because the complete graph may have a shorter one.
+        for property_ix in live.iter() {
+            let finding = liveness::decide(&graph, property_ix, self.fairness(property_ix), watch)?;
+            if graph.take_starved_run() {
+                analysis.starved = analysis.starved.with(property_ix);
+            }
+            findings[property_ix] = finding.map(|finding| self.as_reported(finding));
+            analysis.pending = analysis.pending.intersection(unfound(findings));
+        }
+
+        match second {
+            Some(second) => self.suspect_liveness(second, graph, live.intersection(unfound(findings)), watch),
+            None => Ok(PropertySet::EMPTY),
+        }
+    }
+
     /// The graph of these levels, and its bytes, including the system's tables.
+    ///
+    /// # Errors
+    /// At a limit. The size is checked first, so a graph that does not fit is never started.
     pub(super) fn build_graph(&mut self, levels: Vec<Arc<Level>>) -> Result<(Graph<'a>, u64), StopReason> {
         let graph_bytes = Graph::bytes_for(&levels, &self.space.packing);
         let bytes = (graph_bytes + self.system.table_bytes()) as u64;
-        // The graph takes the place of the levels that nothing else holds.
+
+        // The graph takes the place of the levels that nothing else holds. `graph_bytes` includes all levels.
         let freed: usize = levels.iter().filter(|level| Arc::strong_count(level) == 1).map(|level| level.bytes()).sum();
         let memory = self.space.resources.memory;
         if bytes > memory.limit_bytes() || !memory.has_room_for(graph_bytes - freed) {
             return Err(StopReason::Memory);
         }
+
         self.statistics.peak_bytes = self.statistics.peak_bytes.max(bytes);
         Ok((Graph::new(self.system, levels, &self.space.packing, &self.watch(bytes))?, bytes))
     }
 
-    /// Enforces the limits, given a graph of `bytes`.
+    /// The limits of this search, for an analysis that already holds `bytes`. The time counts from the start of the
+    /// search, and includes any overtime that it was given.
     pub(super) fn watch(&self, bytes: u64) -> Watch<'_> {
         Watch {
             progress: self.progress,
@@ -297,4 +393,9 @@ impl<'a> Search<'a> {
             bytes,
         }
     }
+}
+
+/// The properties without a finding. `findings` is indexed by property.
+fn unfound(findings: &[Option<Finding>]) -> PropertySet {
+    PropertySet::of(findings.len(), |ix| findings[ix].is_none())
 }

@@ -1,5 +1,12 @@
-//! The deadlocks that expanding a state does not reveal: those in which idle steps are still possible, and those
-//! behind a missed message.
+//! Which deadlocks does expanding a state not reveal?
+//!
+//! The expansion finds the states in which only faults can happen. Two other kinds need a pass over the levels:
+//!
+//! - A client resends a request forever, and the server refuses it each time. These steps are *idle*: they change no
+//!   node. A state from which only idle steps follow is a deadlock.
+//! - A server ignores a request until it is ready. The search keeps the request in flight, but it may have arrived too
+//!   early, and be gone: it was *missed*. The *cautious* system has the same states, and does not rely on such a
+//!   message. A deadlock that only it has is *suspected*, and a second search decides.
 
 use std::sync::Arc;
 
@@ -16,8 +23,10 @@ use crate::system::{Explain, PropertySet, SecondSearch, Successors, Word, deadlo
 type Deadlock = (PropertySet, Box<[Word]>);
 
 impl Search<'_> {
-    /// Finds the nearest deadlock of each property in `open`. Returns those of the others that may have one if
-    /// messages are missed. Idle steps are followed to at most `idle_max` states.
+    /// Finds the nearest deadlock of each property in `open`. Returns the suspected ones among the others. `second` is
+    /// `None` if missed messages play no part.
+    ///
+    /// Idle steps are followed to at most `idle_max` states. A state with more counts as no deadlock.
     pub(super) fn decide_deadlocks(
         &self,
         levels: &[Arc<Level>],
@@ -26,11 +35,14 @@ impl Search<'_> {
         mut open: PropertySet,
         findings: &mut [Option<Finding>],
     ) -> Result<PropertySet, StopReason> {
-        let (watch, mut suspected) = (self.watch(0), PropertySet::EMPTY);
+        let watch = self.watch(0);
+        let mut suspected = PropertySet::EMPTY;
+
         for (depth, level) in levels.iter().enumerate() {
             if open.is_empty() {
                 break;
             }
+
             // Every deadlock is one in the cautious system too, so one pass serves both.
             let mut found = match second {
                 Some(second) => {
@@ -38,31 +50,55 @@ impl Search<'_> {
                 }
                 None => deadlocks(self.system, level, open, idle_max, &watch, &|state| self.system.may_idle(state))?,
             };
-            for (properties, state) in &mut found {
-                let Some(second) = second else { break };
-                watch.check_time()?;
-                let real = deadlocked(self.system, state, *properties, idle_max, &mut Successors::default());
-                if real != *properties && second.suspect(state) {
-                    suspected = suspected.union(*properties);
-                }
-                *properties = real;
+            if let Some(second) = second {
+                suspected = suspected.union(self.keep_real(&mut found, second, idle_max, &watch)?);
             }
+
             let violated = found.iter().fold(PropertySet::EMPTY, |all, (properties, _)| all.union(*properties));
             for property_ix in violated.iter() {
-                let states = found.iter().filter(|(properties, _)| properties.contains(property_ix));
-                let target = Target { depth, states: states.map(|(_, state)| state.clone()).collect() };
-                let target = (self.settings.paths != Paths::None).then_some(&target);
-                let path = paths_to(self, &[target]).remove(0);
-                findings[property_ix] = Some(Finding { depth: depth as u32, path });
+                findings[property_ix] = Some(self.deadlock_finding(&found, depth, property_ix));
             }
             open = open.without(violated);
             watch.check()?;
         }
         Ok(suspected.intersection(open))
     }
+
+    /// Reduces each deadlock of the cautious system to the properties that it violates in the searched one. Returns the
+    /// properties of the states in which a missed message may explain a difference.
+    fn keep_real(
+        &self,
+        found: &mut [Deadlock],
+        second: &dyn SecondSearch,
+        idle_max: usize,
+        watch: &Watch<'_>,
+    ) -> Result<PropertySet, StopReason> {
+        let mut suspected = PropertySet::EMPTY;
+        for (properties, state) in found {
+            watch.check_time()?;
+            let real = deadlocked(self.system, state, *properties, idle_max, &mut Successors::default());
+
+            // `suspect` also makes the second search track the messages that may be missed in this state.
+            if real != *properties && second.suspect(state) {
+                suspected = suspected.union(*properties);
+            }
+            *properties = real;
+        }
+        Ok(suspected)
+    }
+
+    /// The violation of a property by some of the deadlocks at `depth`, with the smallest path to any of them.
+    fn deadlock_finding(&self, found: &[Deadlock], depth: usize, property_ix: usize) -> Finding {
+        let violating = found.iter().filter(|(properties, _)| properties.contains(property_ix));
+        let target = Target { depth, states: violating.map(|(_, state)| state.clone()).collect() };
+
+        let retraced = (self.settings.paths != Paths::None).then_some(&target);
+        Finding { depth: depth as u32, path: paths_to(self, &[retraced]).remove(0) }
+    }
 }
 
-/// The deadlocks of a level among the states that are a `candidate`.
+/// The deadlocks of a level that violate an `open` property. `candidate` is a quick test, which spares most states the
+/// search along their idle steps.
 fn deadlocks(
     system: &dyn Explain,
     level: &Level,
@@ -71,20 +107,24 @@ fn deadlocks(
     watch: &Watch<'_>,
     candidate: &(dyn Fn(&[Word]) -> bool + Sync),
 ) -> Result<Vec<Deadlock>, StopReason> {
-    let find = |chunk: Chunk<'_>| {
+    let by_chunk = parallel::map(level.chunks(), |chunk: Chunk<'_>| {
         watch.check_time()?;
         // The last level of an unfinished search has steps that the tables lack.
         if watch.memory.is_exhausted() {
             return Err(StopReason::Memory);
         }
-        let (mut found, mut successors) = (Vec::new(), Successors::default());
+
+        let mut found = Vec::new();
+        let mut successors = Successors::default();
         chunk.for_each(false, &mut |state| {
             if candidate(state) {
                 let properties = deadlocked(system, state, open, idle_max, &mut successors);
-                found.extend((!properties.is_empty()).then(|| (properties, state.into())));
+                if !properties.is_empty() {
+                    found.push((properties, state.into()));
+                }
             }
         });
         Ok(found)
-    };
-    Ok(parallel::map(level.chunks(), find).into_iter().collect::<Result<Vec<_>, _>>()?.concat())
+    });
+    Ok(by_chunk.into_iter().collect::<Result<Vec<_>, _>>()?.concat())
 }

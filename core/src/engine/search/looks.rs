@@ -1,4 +1,7 @@
-//! When an unfinished search looks for deadlocks and fair runs.
+//! When does an unfinished search look for deadlocks and fair runs?
+//!
+//! Suppose that the levels have 1, 2, 4, 8, ... states. A first search has 65,535 states after 16 levels, which is past
+//! 32,768, so it looks. The next look is due with eight times as many, after 19 levels.
 
 /// The states grow by this factor between two looks, so all looks together cost little more than the last.
 const FACTOR: u64 = 8;
@@ -9,7 +12,9 @@ pub(super) struct Looks {
     due: u64,
     /// Whether to wait while the levels shrink, because the search is then near its end.
     awaits_end: bool,
+    /// The levels that were counted so far.
     level_count: usize,
+    /// The states in those levels.
     state_count: u64,
 }
 
@@ -24,17 +29,24 @@ impl Looks {
         Self { due: 16, awaits_end: false, ..Self::of_first_search() }
     }
 
-    /// Whether a look is due after the last of these levels.
+    /// Whether a look is due after the last of the levels, which have `widths` states.
+    ///
+    /// It counts each level once. A resumed search passes many new levels at once, and the looks that were due among
+    /// them move the threshold as if they had happened.
     pub(super) fn is_due(&mut self, widths: &[u64]) -> bool {
         let mut is_due = false;
         for level in self.level_count..widths.len() {
             self.state_count += widths[level];
+
+            // Shrinking levels put a look off by one factor, and not forever.
             let waits = self.awaits_end && level > 0 && widths[level] < widths[level - 1];
-            is_due = self.state_count >= if waits { self.due.saturating_mul(FACTOR) } else { self.due };
+            let threshold = if waits { self.due.saturating_mul(FACTOR) } else { self.due };
+            is_due = self.state_count >= threshold;
             if is_due {
                 self.due = self.state_count.saturating_mul(FACTOR);
             }
         }
+
         self.level_count = widths.len();
         is_due
     }

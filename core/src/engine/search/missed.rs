@@ -1,4 +1,16 @@
-//! Deadlocks and liveness that the system [delegates](crate::system::Explain::second_search) to another one.
+//! Does a deadlock or liveness property also hold on the runs in which an ignored message is gone?
+//!
+//! Suppose that a server ignores a request until it is ready. The first search keeps the request in flight, and
+//! fairness delivers it later. But it may have arrived too early, and be gone: it was *missed*. The system's
+//! [`SecondSearch`] covers such runs:
+//!
+//! 1. Its *cautious* system has the same states and steps, but fairness does not require the delivery of a message that
+//!    may have been missed. It has every real violation, so a property that holds there is *cleared*.
+//! 2. Any other property without a finding is *suspected*. The messages that may be missed where its cautious
+//!    violations end become *tracked*.
+//! 3. A second search, in which the tracked messages can be missed, decides the suspected properties.
+//!
+//! The functions that take the graph lend its states to the cautious system, and so take it by value.
 
 use super::super::decisions::{Decisions, SearchRun};
 use super::super::exploration::{Ended, Finding, Limits, Paths, Settings, StopReason, StopWhen};
@@ -18,6 +30,8 @@ impl<'a> Search<'a> {
         if suspected.is_empty() {
             return suspected;
         }
+
+        // The test runs beside the levels, and needs all tracked messages. At a limit it clears nothing.
         let watch = self.watch(self.space.levels.iter().map(|level| level.bytes() as u64).sum());
         second.suspect_all();
         second.may_deadlock(suspected, &|bytes| watch.check().and(watch.room_for(bytes)).is_ok())
@@ -37,7 +51,8 @@ impl<'a> Search<'a> {
         })
     }
 
-    /// The liveness properties in `open` that may be violated if messages are missed.
+    /// The liveness properties in `open` that may be violated if messages are missed: a cautious violation ends in a
+    /// state with such a message. `second` tracks the messages of all those states.
     pub(super) fn suspect_liveness(
         &self,
         second: &dyn SecondSearch,
@@ -51,7 +66,8 @@ impl<'a> Search<'a> {
         filtered.map(|(_, suspected)| suspected)
     }
 
-    /// The properties in `open` that pass `test` in the graph of their cautious system.
+    /// The properties in `open` that pass `test` in the graph of their cautious system. Also returns the graph, with
+    /// its own system again.
     fn filter_cautiously(
         &self,
         second: &dyn SecondSearch,
@@ -61,12 +77,16 @@ impl<'a> Search<'a> {
     ) -> Result<(Graph<'a>, PropertySet), StopReason> {
         let mut passed = PropertySet::EMPTY;
         for property_ix in open.iter() {
+            // Which steps are certain depends on the fairness: a fair timer may send a missed message again.
             let fairness = self.fairness(property_ix);
             let is_fair = self.system.properties()[property_ix].kind.assumes_fairness();
             let under = is_fair.then(|| second.under(fairness)).flatten();
             let second = under.as_deref().unwrap_or(second);
+
             let cautious = graph.with_system(second.cautious());
-            // A step that the search lacks can satisfy strong fairness.
+
+            // A step that the search lacks can satisfy strong fairness. Weak fairness allows more runs, so it hides no
+            // violation.
             if test(second, &cautious, property_ix, fairness.at_most_weak())? {
                 passed = passed.with(property_ix);
             }
@@ -75,7 +95,7 @@ impl<'a> Search<'a> {
         Ok((graph, passed))
     }
 
-    /// Confirms or refutes each suspected violation.
+    /// Confirms or refutes each suspected violation, and returns the record of the search that has done so.
     pub(super) fn search_again(
         &self,
         second: &dyn SecondSearch,
@@ -85,26 +105,43 @@ impl<'a> Search<'a> {
         second.suspect_all();
         self.progress.phase(Phase::MissedMessages);
         let SecondSystems { searched, shown } = second.systems(suspected);
-        let mut search = |system: &dyn Explain| {
-            let left = suspected.filter(|ix| findings[ix].is_none());
-            let decisions = self.search_for(system, left);
-            for property_ix in left.iter() {
-                let found = decisions.findings()[property_ix].as_ref();
-                let Some(found) = found.and_then(|found| found.path.as_ref()) else { continue };
-                let path = shown_path(system, found, &*shown).expect("the shown system has every searched run");
-                let (depth, is_wanted) = (path.steps.len() as u32, self.settings.paths != Paths::None);
-                findings[property_ix] = Some(Finding { depth, path: is_wanted.then_some(path) });
-            }
-            (left.iter().all(|ix| findings[ix].is_some()), decisions)
+
+        // A sample has only some of the runs. Its violations are real, but it proves nothing, so it is enough only if
+        // it violates all.
+        let sample = if self.statistics.distinct >= SAMPLED_STATES { second.sample() } else { None };
+        let sampled = sample.map(|sample| self.find_violations(&*sample, &*shown, suspected, findings));
+        let run = match sampled {
+            Some(run) if are_all_found(suspected, findings) => run,
+            _ => self.find_violations(&*searched, &*shown, suspected, findings),
         };
-        let sample = (self.statistics.distinct >= SAMPLED_STATES).then(|| second.sample()).flatten();
-        let sampled = sample.map(|sample| search(&*sample)).filter(|(has_found_all, _)| *has_found_all);
-        let (has_found_all, decisions) = sampled.unwrap_or_else(|| search(&*searched));
-        let run = decisions.first().clone();
+
         // It also stops when other searches have decided its properties, and has then proved nothing.
-        let ended = if run.ended == Ended::Stopped && has_found_all { Ended::Complete } else { run.ended };
+        let is_done = run.ended == Ended::Stopped && are_all_found(suspected, findings);
+        let ended = if is_done { Ended::Complete } else { run.ended };
         // This search says nothing about the properties that it did not look for.
         SearchRun { ended, answers: run.answers.intersection(suspected), system: Some(shown), ..run }
+    }
+
+    /// Searches `system` for the suspected properties that have no finding yet. Adds each violation to `findings` as a
+    /// run of `shown`, the system that traces belong to.
+    fn find_violations(
+        &self,
+        system: &dyn Explain,
+        shown: &dyn Explain,
+        suspected: PropertySet,
+        findings: &mut [Option<Finding>],
+    ) -> SearchRun {
+        let left = suspected.filter(|ix| findings[ix].is_none());
+        let decisions = self.search_for(system, left);
+
+        for property_ix in left.iter() {
+            let Some(Finding { path: Some(found), .. }) = &decisions.findings()[property_ix] else { continue };
+            // The shown run can have more steps, so its length is taken afterwards.
+            let path = shown_path(system, found, shown).expect("the shown system has every searched run");
+            let finding = Finding { depth: path.steps.len() as u32, path: Some(path) };
+            findings[property_ix] = Some(self.as_reported(finding));
+        }
+        decisions.first().clone()
     }
 
     /// Searches another system until each of the `wanted` properties has a finding.
@@ -114,13 +151,19 @@ impl<'a> Search<'a> {
         // Always compute paths, so that lengths do not depend on whether they are shown.
         let paths = Paths::Violations;
         let settings = Settings { stop_when: StopWhen::AllFound(wanted), limits, paths, ..self.settings.clone() };
+
         let mut search = Search::new(system, &settings, self.progress, self.space.resources);
         search.begin();
         // All searches share the time limit.
         search.started = self.started;
         search.others = self.others;
-        (search.wanted, search.looks) = (wanted, Some(Looks::of_second_search()));
+        search.wanted = wanted;
+        search.looks = Some(Looks::of_second_search());
         search.open = search.open.intersection(wanted);
         search.conclude()
     }
+}
+
+fn are_all_found(properties: PropertySet, findings: &[Option<Finding>]) -> bool {
+    properties.iter().all(|ix| findings[ix].is_some())
 }

@@ -3,6 +3,12 @@
 //! That system has every step of the path. It also has steps that the searched one lacks: they send or deliver a copy
 //! of a message whose arrival was not tracked, and change nothing else. Fairness requires them too, so the end of an
 //! endless run gets each of them.
+//!
+//! For example, a client resends a request forever, and the server ignores it. The searched system keeps that request
+//! in flight, so resending changes nothing, and its path *stops*. In the shown system the request arrives and is sent
+//! again. These are *extra* steps, and the same run ends in a loop of them.
+//!
+//! The two systems number their words and steps differently, so states and steps are matched by their content.
 
 use super::super::exploration::{Ending, Path};
 use crate::system::{Action, Explain, FairInstance, FairInstances, Fairness, Level, PortableStep, Successors, Word};
@@ -11,30 +17,36 @@ use crate::system::{Action, Explain, FairInstance, FairInstances, Fairness, Leve
 pub(super) fn shown_path(searched: &dyn Explain, path: &Path, shown: &dyn Explain) -> Option<Path> {
     let start = shown.initial().into_iter().find(|state| is_alike((searched, &path.states[0]), (shown, state)))?;
     let run = Path { states: vec![start], steps: Vec::new(), ending: path.ending };
-    let mut copy = Copy { searched, path, shown, run };
+    let mut translation = Translation { searched, path, shown, run };
+
+    // Fairness concerns only what repeats forever. That begins at `from`, and for a stop it is the last state alone.
     let (from, fairness) = match path.ending {
         Ending::Found | Ending::Trap => (path.steps.len(), None),
         Ending::Stop { fairness } => (path.steps.len(), Some(fairness)),
         Ending::Loop { from, fairness } => (from, Some(fairness)),
     };
-    (0..from).try_for_each(|at| copy.follow(at))?;
+    (0..from).try_for_each(|at| translation.follow(at))?;
     if let Some(fairness) = fairness {
-        copy.run.ending = copy.repeat(from, fairness)?;
+        translation.run.ending = translation.repeat(from, fairness)?;
     }
-    Some(copy.run)
+    Some(translation.run)
 }
 
 /// A path of `searched`, and the part of it that `shown` has taken.
-struct Copy<'a> {
+struct Translation<'a> {
     searched: &'a dyn Explain,
     path: &'a Path,
     shown: &'a dyn Explain,
     run: Path,
 }
 
-impl Copy<'_> {
+impl Translation<'_> {
     /// Repeats the path from the state `from` on, until a round begins as an earlier one did.
+    ///
+    /// One round may not close the loop, because `shown` also records which messages have arrived. A round without a
+    /// step is a stop.
     fn repeat(&mut self, from: usize, fairness: Fairness) -> Option<Ending> {
+        // Where in the run each round has begun.
         let mut rounds: Vec<usize> = Vec::new();
         loop {
             let now = self.run.steps.len();
@@ -43,6 +55,8 @@ impl Copy<'_> {
                 Some(&at) => return Some(Ending::Loop { from: at, fairness }),
                 None => rounds.push(now),
             }
+
+            // Once in each round is enough for an instance to be taken infinitely often. It also makes the round end.
             let mut taken = Vec::new();
             for at in from..self.path.states.len() {
                 while self.take_extra(at, fairness, &mut taken) {}
@@ -53,54 +67,72 @@ impl Copy<'_> {
         }
     }
 
-    /// Takes the step that the path takes in its state `at`.
+    /// Takes the step that the path takes in its state `at`. Returns `None` if `shown` has no such step.
     fn follow(&mut self, at: usize) -> Option<()> {
         let wanted = PortableStep::of(self.searched, &self.path.states[at], self.path.steps[at]);
         let (here, successors) = self.here();
-        let is_it = |index: &usize| {
-            is_same(&self.shown.action(&here, *index), wanted.action())
-                && is_alike(
-                    (self.searched, &self.path.states[at + 1]),
-                    (self.shown, &after(&here, &successors, *index)),
-                )
+
+        let index = match wanted.index_in(self.shown, &here, &successors) {
+            Some(index) if self.mirrors(at, wanted.action(), &here, &successors, index) => index,
+            // Where duplicates have a budget, a delivery and a duplicate both fit. The equal action comes first.
+            _ => (0..successors.len())
+                .filter(|index| self.mirrors(at, wanted.action(), &here, &successors, *index))
+                .min_by_key(|index| self.shown.action(&here, *index) != *wanted.action())?,
         };
-        // Where duplicates have a budget, a delivery and a duplicate are two steps.
-        let is_other = |index: &usize| self.shown.action(&here, *index) != *wanted.action();
-        let same = wanted.index_in(self.shown, &here, &successors).filter(is_it);
-        let index = same.or_else(|| (0..successors.len()).filter(is_it).min_by_key(is_other))?;
         self.push(&here, &successors, index);
         Some(())
     }
 
-    /// Takes a step that fairness requires and that the state `at` of the path lacks, unless its instance is among
-    /// those `taken`. Returns whether there was one.
-    fn take_extra(&mut self, at: usize, fairness: Fairness, taken: &mut Vec<FairInstance>) -> bool {
-        let (state, mut known, mut instances) =
-            (&self.path.states[at], Successors::default(), FairInstances::default());
-        self.searched.successors(state, &mut known);
-        let known: Vec<Action> = (0..known.len()).map(|index| self.searched.action(state, index)).collect();
-        let (here, successors) = self.here();
-        self.shown.fair_instances(&here, &mut instances);
-        // An event that puts off a timer without being a step of the path may be a step here.
-        let postponed = self.searched.internals().timers.timer_claims(state).postponed;
-        let mut claims = self.shown.internals().timers.timer_claims(&here);
-        claims.renewed.retain(|(_, timer)| postponed.contains(timer) && !claims.postponed.contains(timer));
-        let extra = successors.iter().zip(&instances.taken_by).enumerate().find(|(index, (successor, instance))| {
-            let is_required = !successor.optional && fairness.of_kind(successor.kind) > Level::Nothing;
-            let renews = claims.renewed.iter().any(|(by, _)| by == index);
-            (is_required || renews) && !taken.contains(instance) && {
-                let action = self.shown.action(&here, *index);
-                !known.iter().any(|known| is_same(known, &action))
-            }
-        });
-        let Some((index, (_, instance))) = extra else { return false };
-        taken.push(*instance);
-        self.push(&here, &successors, index);
-        true
+    /// Whether the step `index` from `here` has the `action` and the result of the path's step `at`.
+    fn mirrors(&self, at: usize, action: &Action, here: &[Word], successors: &Successors, index: usize) -> bool {
+        is_same(&self.shown.action(here, index), action)
+            && is_alike((self.searched, &self.path.states[at + 1]), (self.shown, &after(here, successors, index)))
     }
 
+    /// Takes a step that fairness requires and that the state `at` of the path lacks, unless its instance (its message,
+    /// timer or choice) is among those `taken`. Returns whether there was one.
+    ///
+    /// The path is already fair to the steps that the searched system has.
+    fn take_extra(&mut self, at: usize, fairness: Fairness, taken: &mut Vec<FairInstance>) -> bool {
+        let state = &self.path.states[at];
+        let known = actions(self.searched, state);
+        let (here, successors) = self.here();
+        let mut instances = FairInstances::default();
+        self.shown.fair_instances(&here, &mut instances);
+        let renewals = self.needed_renewals(state, &here);
+
+        for (index, (successor, instance)) in successors.iter().zip(&instances.taken_by).enumerate() {
+            let is_required = !successor.optional && fairness.of_kind(successor.kind) > Level::Nothing;
+            if !(is_required || renewals.contains(&index)) || taken.contains(instance) {
+                continue;
+            }
+
+            let action = self.shown.action(&here, index);
+            if !known.iter().any(|known| is_same(known, &action)) {
+                taken.push(*instance);
+                self.push(&here, &successors, index);
+                return true;
+            }
+        }
+        false
+    }
+
+    /// The steps from `here` that set a timer again which is postponed only in the searched `state`.
+    ///
+    /// There the timer need not fire, because an event that is no step can set it again forever. In `shown` that event
+    /// is a step, and the run is fair to the timer only if it takes it.
+    fn needed_renewals(&self, state: &[Word], here: &[Word]) -> Vec<usize> {
+        let postponed = self.searched.internals().timers.timer_claims(state).postponed;
+        let claims = self.shown.internals().timers.timer_claims(here);
+        let needed =
+            claims.renewed.iter().filter(|(_, timer)| postponed.contains(timer) && !claims.postponed.contains(timer));
+        needed.map(|(index, _)| *index).collect()
+    }
+
+    /// The last state of the run so far, and its steps.
     fn here(&self) -> (Box<[Word]>, Successors) {
-        let (here, mut successors) = (self.run.states[self.run.steps.len()].clone(), Successors::default());
+        let here = self.run.states[self.run.steps.len()].clone();
+        let mut successors = Successors::default();
         self.shown.successors(&here, &mut successors);
         (here, successors)
     }
@@ -111,10 +143,16 @@ impl Copy<'_> {
     }
 }
 
+/// The action of each step from `state`.
+fn actions(system: &dyn Explain, state: &[Word]) -> Vec<Action> {
+    let mut successors = Successors::default();
+    system.successors(state, &mut successors);
+    (0..successors.len()).map(|index| system.action(state, index)).collect()
+}
+
+/// The state that the step `index` leads to.
 fn after(state: &[Word], successors: &Successors, index: usize) -> Box<[Word]> {
-    let mut after: Box<[Word]> = state.into();
-    successors.iter().nth(index).expect("the index is in range").apply(&mut after);
-    after
+    successors.iter().nth(index).expect("the index is in range").after(state)
 }
 
 /// Whether states of two systems have the same nodes and history.
