@@ -1,4 +1,8 @@
 //! The edges of a region, and the parts into which the search for fair components divides it.
+//!
+//! For example, the edges 0 → 1, 0 → 2 and 2 → 0 are `targets = [1, 2, 0]` with `ends = [2, 2, 3]`. All three nodes
+//! begin in [`FIRST_PART`]. The component of 0 and 2 is then cut out as a part of its own, so one comparison shows
+//! whether an edge stays inside it.
 
 use crate::cancel;
 use crate::components::Components;
@@ -31,11 +35,13 @@ pub(super) struct Parts {
 
 /// Marks a finished node.
 const NO_PART: u32 = 0;
+/// The part in which all nodes begin.
+pub(super) const FIRST_PART: u32 = 1;
 
 impl Parts {
-    /// All nodes in one part, number 1.
+    /// All nodes in [`FIRST_PART`].
     pub(super) fn new(node_count: usize) -> Self {
-        Self { of_node: vec![1; node_count], next: 2, components: Components::new(node_count) }
+        Self { of_node: vec![FIRST_PART; node_count], next: FIRST_PART + 1, components: Components::new(node_count) }
     }
 
     /// The part of a node.
@@ -57,6 +63,8 @@ impl Parts {
     }
 
     /// The components of more than one node within a part. `nodes` are those of the part, all of them.
+    ///
+    /// A single node has no loop, because a step that changes nothing is no edge.
     pub(super) fn components(&mut self, edges: &Edges, part: u32, nodes: &[u32]) -> Vec<Vec<u32>> {
         debug_assert!(nodes.iter().all(|node| self.of(*node) == part));
         self.components.among(nodes, |node| edges.of(node).iter().copied(), |members| members.len() > 1)

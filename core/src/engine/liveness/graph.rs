@@ -2,6 +2,13 @@
 //!
 //! Edges are cheap to compute and far outnumber the states, so they are not stored. States are numbered in discovery
 //! order, so each level is contiguous.
+//!
+//! For example, levels of 1, 3 and 2 states have the numbers `0..1`, `1..4` and `4..6`. To find the edges of state 2,
+//! the graph unpacks its *key* into words, asks the system for the successors, packs each into a key, and looks that up
+//! in a hash table. A key is a fixed number of 64-bit *limbs*.
+//!
+//! Under symmetry the system is a *quotient*: the graph has one representative of each class of states, and a state
+//! must be replaced by that before it is looked up.
 
 use std::ops::Range;
 use std::sync::Arc;
@@ -34,6 +41,7 @@ pub(in super::super) struct Graph<'a> {
     has_starved_run: AtomicBool,
 }
 
+/// Marks a cell without a state.
 const EMPTY: StateIx = StateIx::MAX;
 
 /// Bytes for each state: its property marks, and whether it remains in the region.
@@ -54,6 +62,7 @@ pub(super) struct Scratch {
     first_cells: Vec<usize>,
 }
 
+/// Mixes all limbs into the high bits, which choose the cell.
 fn hash(key: &[u64]) -> u64 {
     let mixed = key.iter().fold(0_u64, |mixed, limb| {
         let mixed = (mixed ^ limb).wrapping_mul(0x9E37_79B9_7F4A_7C15);
@@ -62,7 +71,7 @@ fn hash(key: &[u64]) -> u64 {
     mixed.wrapping_mul(0xD6E8_FEB8_6659_FD93)
 }
 
-/// The load factor is three quarters.
+/// The size of a table that is three quarters full. At least one cell stays empty, so each look-up ends.
 fn cell_count(state_count: usize) -> usize {
     state_count + state_count / 3 + 1
 }
@@ -72,11 +81,13 @@ impl<'a> Graph<'a> {
     /// that a graph that does not fit is never started.
     pub(in super::super) fn bytes_for(levels: &[Arc<Level>], packing: &Packing) -> usize {
         let state_count: usize = levels.iter().map(|level| level.state_count()).sum();
-        let bytes = || levels.iter().map(|level| level.bytes());
-        // Levels become keys one by one.
-        let keys =
-            (state_count * packing.limb_count * size_of::<u64>()).max(bytes().sum()) + bytes().max().unwrap_or(0);
-        keys + cell_count(state_count) * size_of::<StateIx>() + state_count * MARK_BYTES
+        let level_bytes: usize = levels.iter().map(|level| level.bytes()).sum();
+        let largest_level_bytes = levels.iter().map(|level| level.bytes()).max().unwrap_or(0);
+        let key_bytes = state_count * packing.limb_count * size_of::<u64>();
+
+        // Levels become keys one by one, so only one of them exists in both forms at a time.
+        let state_bytes = key_bytes.max(level_bytes) + largest_level_bytes;
+        state_bytes + cell_count(state_count) * size_of::<StateIx>() + state_count * MARK_BYTES
     }
 
     /// The same states with the steps of another system that has them.
@@ -97,11 +108,13 @@ impl<'a> Graph<'a> {
         self.has_starved_run.store(true, Ordering::Relaxed);
     }
 
-    /// Whether one was noted since the last call.
+    /// Whether a starved run was [noted](Self::note_starved_run) since the last call.
     pub(in super::super) fn take_starved_run(&self) -> bool {
         self.has_starved_run.swap(false, Ordering::Relaxed)
     }
 
+    /// The steps of a state. At an open end there are none, and a step of each kind counts as leaving the graph. So
+    /// such a state is no trap, and a run may stop there only if it may stop anywhere.
     fn successors(&self, state: StateIx, words: &[Word], out: &mut Successors) {
         if state < self.expanded {
             return self.system.successors(words, out);
@@ -124,6 +137,7 @@ impl<'a> Graph<'a> {
         if state_count >= EMPTY as usize / 2 {
             return Err(StopReason::Memory);
         }
+
         let mut graph = Self {
             system,
             timers: system.internals().timers,
@@ -135,6 +149,7 @@ impl<'a> Graph<'a> {
             expanded: StateIx::MAX,
             has_starved_run: AtomicBool::new(false),
         };
+
         for level in levels {
             let start = graph.state_count();
             for chunk in level.chunks() {
@@ -146,12 +161,15 @@ impl<'a> Graph<'a> {
         Ok(graph)
     }
 
+    /// Gives a new state the next number, which is the position of its key, and enters that in the table.
     fn push(&mut self, words: &[Word]) {
-        let (state, width) = (self.state_count(), self.packing.limb_count);
+        let state = self.state_count();
+        let width = self.packing.limb_count;
         let start = self.keys.len();
         self.keys.resize(start + width, 0);
         let fits = self.packing.pack(words, &mut self.keys[start..]);
         debug_assert!(fits, "the packing has room for every state of the search");
+
         let at = self.cell(&self.keys[start..]);
         debug_assert_eq!(self.cells[at], EMPTY, "a state is found once");
         self.cells[at] = state;
@@ -162,17 +180,24 @@ impl<'a> Graph<'a> {
         self.cell_from(self.first_cell(key), key)
     }
 
+    /// Where the look-up of a key begins. The high half of the product scales the hash to the table without a division.
     fn first_cell(&self, key: &[u64]) -> usize {
         ((u128::from(hash(key)) * self.cells.len() as u128) >> u64::BITS) as usize
     }
 
+    /// The first cell from `at` on that has the key or is empty. No state is ever removed, so the key cannot be behind
+    /// an empty cell.
     fn cell_from(&self, mut at: usize, key: &[u64]) -> usize {
-        // Limb by limb: keys are too short for a call of `memcmp`.
-        let is_key = |state: StateIx| self.key(state).iter().zip(key).all(|(one, other)| one == other);
-        while self.cells[at] != EMPTY && !is_key(self.cells[at]) {
+        while self.cells[at] != EMPTY && !self.has_key(self.cells[at], key) {
             at = if at + 1 == self.cells.len() { 0 } else { at + 1 };
         }
         at
+    }
+
+    /// Compares limb by limb, because keys are too short for a call of `memcmp`.
+    #[inline]
+    fn has_key(&self, state: StateIx, key: &[u64]) -> bool {
+        self.key(state).iter().zip(key).all(|(one, other)| one == other)
     }
 
     fn key(&self, state: StateIx) -> &[u64] {
@@ -193,14 +218,15 @@ impl<'a> Graph<'a> {
 
     /// The states in which the system may start, in its order.
     pub(super) fn initial(&self) -> Vec<StateIx> {
+        self.system.initial().into_iter().map(|mut words| self.number_of(&mut words)).collect()
+    }
+
+    /// The number of a state of the graph. `words` become those of its representative.
+    fn number_of(&self, words: &mut [Word]) -> StateIx {
+        self.system.represent(words);
         let mut key = vec![0; self.packing.limb_count];
-        let number = |mut words: Box<[Word]>| {
-            self.system.represent(&mut words);
-            key.fill(0);
-            self.packing.pack(&words, &mut key);
-            self.cells[self.cell(&key)]
-        };
-        self.system.initial().into_iter().map(number).collect()
+        self.packing.pack(words, &mut key);
+        self.cells[self.cell(&key)]
     }
 
     /// Puts the words of a state into `scratch`.
@@ -217,6 +243,7 @@ impl<'a> Graph<'a> {
         self.load(state, scratch);
         let Scratch { words, after, successors, targets, keys, first_cells, .. } = scratch;
         self.successors(state, words, successors);
+
         targets.clear();
         keys.clear();
         first_cells.clear();
@@ -228,6 +255,7 @@ impl<'a> Graph<'a> {
             first_cells.push(first);
             targets.push(self.cells[first]);
         }
+
         let keys = keys.chunks_exact(self.packing.limb_count);
         for ((target, key), first) in targets.iter_mut().zip(keys).zip(first_cells) {
             *target = self.cells[self.cell_from(*first, key)];
@@ -235,12 +263,13 @@ impl<'a> Graph<'a> {
         }
     }
 
-    /// Whether a [way on](Successors::ways_on) leads from a state to one that `is_goal`. It stops at the first such
-    /// step. Puts the words and the successors into `scratch`.
+    /// Whether a [way on](Successors::ways_on), a step that a run can count on, leads from a state to one that
+    /// `is_goal`. It looks up no step after the first such one. Puts the words and all successors into `scratch`.
     pub(super) fn has_step_to(&self, state: StateIx, scratch: &mut Scratch, is_goal: impl Fn(StateIx) -> bool) -> bool {
         self.load(state, scratch);
         let Scratch { words, after, successors, keys, .. } = scratch;
         self.successors(state, words, successors);
+
         successors.ways_on().any(|(_, successor)| {
             keys.clear();
             self.push_key((state, words), successor, self.system.is_quotient().then_some(&mut *after), keys);
@@ -259,12 +288,14 @@ impl<'a> Graph<'a> {
     ) {
         let start = keys.len();
         if let Some(after) = after {
+            // The representative can differ in any word, so it is packed whole.
             words.clone_into(after);
             successor.apply(after);
             self.system.represent(after);
             keys.resize(start + self.packing.limb_count, 0);
             self.packing.pack(after, &mut keys[start..]);
         } else {
+            // A step edits few words, and each at most once, so the state's own key is patched.
             keys.extend_from_slice(self.key(state));
             for &(position, word) in successor.edits {
                 self.packing.replace(&mut keys[start..], position as usize, words[position as usize], word);
@@ -279,7 +310,7 @@ impl<'a> Graph<'a> {
         scratch.obligations.load(self.system, self.timers, &scratch.words, &scratch.successors, fairness);
     }
 
-    /// Like [`expand`](Self::expand), with the obligations.
+    /// Puts the words, the successors, their numbers and the obligations of a state into `scratch`.
     pub(super) fn expand_under(&self, state: StateIx, fairness: Fairness, scratch: &mut Scratch) {
         self.expand(state, scratch);
         scratch.obligations.load(self.system, self.timers, &scratch.words, &scratch.successors, fairness);

@@ -1,4 +1,23 @@
-//! Liveness checking on the graph of a finished search.
+//! Does the graph of a search have a fair run that misses a goal?
+//!
+//! # Example
+//!
+//! A client sends a request, and tries again if the server is busy. The goal is that it is served:
+//!
+//! ```text
+//! start --> asking --"granted" arrives--> served
+//!            ^  |
+//!      timer |  | "busy" arrives
+//!            |  v
+//!           waiting
+//! ```
+//!
+//! The *region* that misses the goal has three states. Its one strongly connected *component* is `asking` and
+//! `waiting`. "Granted" cannot arrive in `waiting`, so weak fairness lets a run stay in the component forever. The
+//! counterexample is a *lasso*: a *stem* of one step, and a loop of two.
+//!
+//! Under strong fairness, "granted" must arrive if a run visits `asking` infinitely often. Without that state no loop
+//! is left, so the property holds.
 //!
 //! # Runs
 //!
@@ -57,7 +76,7 @@ use stem::Ends;
 pub(super) use watch::Watch;
 
 use super::exploration::{Ending, Finding, StopReason};
-use crate::system::{Fairness, PropertyKind, Successors, Word};
+use crate::system::{Action, Fairness, PropertyKind, Successors, Word};
 
 /// Detects a Zeno trap: from some state on, only instantaneous steps and faults are enabled. The graph then lacks all
 /// later behaviour, so no property can be decided.
@@ -65,23 +84,29 @@ pub(super) fn standstill(graph: &Graph<'_>, watch: &Watch<'_>) -> Result<Option<
     if !graph.system.can_stall() {
         return Ok(None);
     }
+
+    // This is `always-possible`, with the goal that nothing keeps time from passing.
     let marks = Marks::of_urgent(graph, watch)?;
     let trapped = trap::trapped(graph, &marks, watch)?;
     if trapped.is_empty() {
         return Ok(None);
     }
+
     let Finding { depth, path } = stem::way_to(graph, &marks, &trapped, Ending::Trap);
     let last = path.and_then(|path| path.states.into_iter().next_back());
-    let next = last.and_then(|state| {
-        let mut successors = Successors::default();
-        graph.system.successors(&state, &mut successors);
-        let next = successors.iter().position(|successor| !successor.kind.is_fault())?;
-        Some(graph.system.action(&state, next))
-    });
+    let next = last.and_then(|state| first_action(graph, &state));
     let next = next.map_or_else(String::new, |action| format!(", first {action}"));
     Ok(Some(format!(
         "time stands still after step {depth}: steps that take no time follow one another without end{next}\n  Let messages take time (`delay`), or choices stay open"
     )))
+}
+
+/// The first step from `state` that is no fault.
+fn first_action(graph: &Graph<'_>, state: &[Word]) -> Option<Action> {
+    let mut successors = Successors::default();
+    graph.system.successors(state, &mut successors);
+    let index = successors.iter().position(|successor| !successor.kind.is_fault())?;
+    Some(graph.system.action(state, index))
 }
 
 /// Checks a liveness property. Returns `None` if it holds.
@@ -94,7 +119,8 @@ pub(super) fn decide(
     violation(graph, property_ix, fairness, watch, &mut |_| true)
 }
 
-/// Whether there is a state in which a violation could end. This is cheaper than finding a way there.
+/// Whether there is a state in which a violation could end. If not, the property holds. This is cheaper than finding a
+/// stem, which may not exist: each path there may pass the goal.
 pub(super) fn may_be_violated(
     graph: &Graph<'_>,
     property_ix: usize,
@@ -106,6 +132,8 @@ pub(super) fn may_be_violated(
         has_end = true;
         false
     })?;
+
+    // A panic of the property is a violation without an end.
     Ok(has_end || found.is_some())
 }
 
@@ -127,6 +155,7 @@ pub(super) fn any_end(
         return Ok(false);
     }
 
+    // `look` records what it sees, so it gets all ends, also after the first `true`.
     let mut has_any = false;
     for state in ends {
         watch.check_time()?;
@@ -146,16 +175,23 @@ fn violation(
 ) -> Result<Option<Finding>, StopReason> {
     let kind = graph.system.properties()[property_ix].kind;
     let mut marks = Marks::new(graph, property_ix, watch)?;
+
+    // Code that panics in a reachable state violates its property, whatever follows.
     let panicking = marks.panicking();
     if !panicking.is_empty() {
         return Ok(Some(stem::way_to(graph, &marks, &panicking, Ending::Found)));
     }
+
+    // Whether a violating loop may pass through states in which the goal holds.
     let everywhere = match kind {
+        // These are no liveness properties, and the search decides them.
         PropertyKind::Always | PropertyKind::Sometimes | PropertyKind::NoDeadlock | PropertyKind::AlwaysStep => {
             return Ok(None);
         }
         PropertyKind::AlwaysPossible => {
             let mut trapped = trap::trapped(graph, &marks, watch)?;
+
+            // A trap is no violation where the property exempts it.
             trapped.retain(|state| marks.is_asked(*state));
             let is_wanted = !trapped.is_empty() && trapped.iter().copied().all(end);
             return Ok(is_wanted.then(|| stem::way_to(graph, &marks, &trapped, Ending::Trap)));
@@ -163,12 +199,15 @@ fn violation(
         PropertyKind::Eventually | PropertyKind::LeadsTo => false,
         PropertyKind::EventuallyAlways => true,
     };
+
+    // A fair run that misses the goal ends in a fair component, or stops.
     let region = Region::new(graph, &mut marks, everywhere, fairness, watch)?;
     let fair = fair::fair_components(graph, &region, &marks, fairness, watch)?;
     let mut ends = fair.iter().flat_map(|component| &component.members).chain(&region.stops).copied().peekable();
     if ends.peek().is_none() || !ends.all(end) {
         return Ok(None);
     }
+
     let basins = fair.into_iter().map(|component| Basin::new(graph, &marks, component)).collect();
     let stops = region.stops.iter().copied().collect();
     Ends { graph, marks: &marks, kind, fairness, basins, stops }.shortest(watch)

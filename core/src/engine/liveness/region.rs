@@ -3,21 +3,32 @@
 //! One backward pass over the levels computes each edge once. A state is removed if it has no edge to a state still in
 //! the region. Most edges lead to the next level, so this pass removes most states without an infinite run, and edges
 //! are stored only for the rest. The component search discards any leftovers.
+//!
+//! For example, take `A → B → C → goal` and `A ⇄ D`. `C` has no edge within the region and is removed, and then so is
+//! `B`. `D` is kept, because `A` has not been examined yet, and `A` is kept for `D`. No state of a cycle is ever
+//! removed: the first would still have had its successor.
+//!
+//! The states that are left get dense numbers, and are then *nodes*. A run can also miss the goal by stopping, so the
+//! pass collects those states too, whether it removes them or not.
 
 use super::components::Edges;
 use super::graph::{Graph, Scratch, StateIx};
 use super::watch::Watch;
 use super::ways::Nodes;
 use crate::engine::StopReason;
-use crate::system::{Fairness, PropertyKind, PropertySet, Word, is_starved, may_stop};
+use crate::system::{Explain, Fairness, PropertyKind, PropertySet, Word, is_starved, may_stop};
 use crate::{cancel, parallel};
 
 /// States that a worker takes at once.
 const CHUNK_STATES: usize = 1 << 12;
+/// States that are marked between two checks of the limits.
+const MARKED_STATES: usize = CHUNK_STATES * 64;
+/// States that are expanded between two checks of the limits.
+const EXPANDED_STATES: usize = CHUNK_STATES * 16;
 
 /// The goal does not hold in the state.
 const MISSING: u8 = 1;
-/// The trigger holds in the state.
+/// The goal is missing and demanded: the trigger of `leads-to` holds, or `always-possible` does not exempt the state.
 const ASKED: u8 = 2;
 /// The state is in the region, and was not trimmed.
 const KEPT: u8 = 4;
@@ -36,35 +47,29 @@ impl Marks {
 
     /// Evaluates a property in every state.
     pub(super) fn new(graph: &Graph<'_>, property_ix: usize, watch: &Watch<'_>) -> Result<Self, StopReason> {
-        let open = PropertySet::EMPTY.with(property_ix);
-        let is_asked = |words: &[Word]| match graph.system.properties()[property_ix].kind {
-            PropertyKind::LeadsTo => !graph.system.asks(words, open).is_empty(),
-            PropertyKind::AlwaysPossible => !graph.system.is_exempt(words, property_ix),
-            _ => false,
-        };
-        Self::of(graph, watch, |words| {
-            let missing = !graph.system.findings(words, open).is_empty();
-            let asked = missing && is_asked(words);
-            let panics = missing && graph.system.panics(words, property_ix);
-            let flag = |is_set: bool, bit: u8| if is_set { bit } else { 0 };
-            flag(missing, MISSING) | flag(asked, ASKED) | flag(panics, PANICS)
-        })
+        Self::of(graph, watch, |words| flags(graph.system, property_ix, words))
     }
 
+    /// Calls `mark` with the words of each state, in parallel. The position of a mark is the number of its state.
     fn of(graph: &Graph<'_>, watch: &Watch<'_>, mark: impl Fn(&[Word]) -> u8 + Sync) -> Result<Self, StopReason> {
         let mut marks = vec![0; graph.state_count() as usize];
-        for (chunk_ix, chunk) in marks.chunks_mut(CHUNK_STATES * 64).enumerate() {
-            let first = chunk_ix * CHUNK_STATES * 64;
-            parallel::for_each(chunk.chunks_mut(CHUNK_STATES).enumerate(), |(part_ix, part)| {
-                let (mut scratch, first) = (Scratch::default(), first + part_ix * CHUNK_STATES);
-                for (ix, marked) in part.iter_mut().enumerate() {
-                    graph.load((first + ix) as StateIx, &mut scratch);
+        for (round_ix, round) in marks.chunks_mut(MARKED_STATES).enumerate() {
+            parallel::for_each(round.chunks_mut(CHUNK_STATES).enumerate(), |(chunk_ix, chunk)| {
+                let first_state = round_ix * MARKED_STATES + chunk_ix * CHUNK_STATES;
+                let mut scratch = Scratch::default();
+                for (offset, marked) in chunk.iter_mut().enumerate() {
+                    graph.load((first_state + offset) as StateIx, &mut scratch);
                     *marked = mark(&scratch.words);
                 }
             });
             watch.check()?;
         }
         Ok(Self(marks))
+    }
+
+    #[inline]
+    fn is_kept(&self, state: StateIx) -> bool {
+        self.0[state as usize] & KEPT != 0
     }
 
     pub(super) fn is_missing(&self, state: StateIx) -> bool {
@@ -80,6 +85,27 @@ impl Marks {
     pub(super) fn is_asked(&self, state: StateIx) -> bool {
         self.0[state as usize] & ASKED != 0
     }
+}
+
+/// The flags of a liveness property in one state.
+///
+/// A finding of such a property means that its goal is missing, or that its code panics. Without one, a trigger is
+/// answered at once, so no flag is needed.
+#[inline]
+fn flags(system: &dyn Explain, property_ix: usize, words: &[Word]) -> u8 {
+    let property = PropertySet::EMPTY.with(property_ix);
+    if system.findings(words, property).is_empty() {
+        return 0;
+    }
+
+    let is_asked = match system.properties()[property_ix].kind {
+        PropertyKind::LeadsTo => !system.asks(words, property).is_empty(),
+        PropertyKind::AlwaysPossible => !system.is_exempt(words, property_ix),
+        _ => false,
+    };
+    let asked = if is_asked { ASKED } else { 0 };
+    let panics = if system.panics(words, property_ix) { PANICS } else { 0 };
+    MISSING | asked | panics
 }
 
 /// The trimmed region.
@@ -103,7 +129,9 @@ const COMPONENT_BYTES: usize = 44;
 #[derive(Debug, Default)]
 struct Harvest {
     states: Vec<StateIx>,
+    /// Indexed like `states`: where the edges of each end in `targets`. They start where those of the one before end.
     ends: Vec<usize>,
+    /// The successors that were still in the region.
     targets: Vec<StateIx>,
     stops: Vec<StateIx>,
 }
@@ -118,19 +146,27 @@ impl Region {
         fairness: Fairness,
         watch: &Watch<'_>,
     ) -> Result<Self, StopReason> {
+        for mark in &mut marks.0 {
+            if everywhere || *mark & MISSING != 0 {
+                *mark |= KEPT;
+            }
+        }
+
         let mut region = Self::default();
-        let kept = if everywhere { KEPT } else { 0 };
-        marks.0.iter_mut().for_each(|mark| *mark |= if *mark & MISSING != 0 { KEPT } else { kept });
         for level in graph.levels.iter().rev() {
-            let members: Vec<StateIx> = level.clone().filter(|state| marks.0[*state as usize] & KEPT != 0).collect();
-            for pieces in members.chunks(CHUNK_STATES * 16) {
-                let harvest = |states: &[StateIx]| harvest(graph, marks, fairness, states);
-                let harvests = parallel::map(pieces.chunks(CHUNK_STATES), harvest);
-                harvests.into_iter().for_each(|harvest| region.take_in(harvest, marks));
+            let members: Vec<StateIx> = level.clone().filter(|state| marks.is_kept(*state)).collect();
+            for round in members.chunks(EXPANDED_STATES) {
+                // The threads do not see each other's removals, which can only keep a state too many.
+                let harvests =
+                    parallel::map(round.chunks(CHUNK_STATES), |states| harvest(graph, marks, fairness, states));
+                for harvest in harvests {
+                    region.take_in(harvest, marks);
+                }
                 watch.check()?;
                 watch.room_for(region.bytes(graph))?;
             }
         }
+
         region.number(graph);
         Ok(region)
     }
@@ -143,8 +179,10 @@ impl Region {
         nodes + numbers + size_of_val(&ends[..]) + size_of_val(&targets[..])
     }
 
+    /// Appends the states of a harvest that have an edge within the region, and removes the others from it.
     fn take_in(&mut self, harvest: Harvest, marks: &mut Marks) {
-        let (mut start, kept_before) = (0, self.edges.targets.len());
+        let mut start = 0;
+        let kept_before = self.edges.targets.len();
         for (state, end) in harvest.states.iter().zip(&harvest.ends) {
             if start == *end {
                 marks.0[*state as usize] &= !KEPT;
@@ -154,6 +192,8 @@ impl Region {
             }
             start = *end;
         }
+
+        // A removed state has no targets, so all of them belong to the appended states.
         self.edges.targets.extend(harvest.targets);
         self.stops.extend(harvest.stops);
     }
@@ -163,16 +203,21 @@ impl Region {
         if self.states.is_empty() {
             return;
         }
+
         let mut node_of = vec![NO_NODE; graph.state_count() as usize];
         self.states.iter().enumerate().for_each(|(node, state)| node_of[*state as usize] = node as u32);
+
+        // The list shrinks in place: `kept` never passes `at`, so no target is overwritten before it is read. `start`
+        // is a position in the old list.
         let Edges { ends, targets } = &mut self.edges;
-        let (mut start, mut kept) = (0, 0);
+        let mut start = 0;
+        let mut kept = 0;
         for (node, end) in ends.iter_mut().enumerate() {
             cancel::point_at(node);
             for at in start..*end {
-                let node = node_of[targets[at] as usize];
-                if node != NO_NODE {
-                    targets[kept] = node;
+                let target = node_of[targets[at] as usize];
+                if target != NO_NODE {
+                    targets[kept] = target;
                     kept += 1;
                 }
             }
@@ -189,20 +234,25 @@ impl Region {
     }
 }
 
+/// Computes the edges of `states` that stay in the region, and finds those in which a fair run may stop without the
+/// goal.
 fn harvest(graph: &Graph<'_>, marks: &Marks, fairness: Fairness, states: &[StateIx]) -> Harvest {
-    let (mut harvest, mut scratch) = (Harvest::default(), Scratch::default());
+    let mut harvest = Harvest::default();
+    let mut scratch = Scratch::default();
     for state in states {
         graph.expand(*state, &mut scratch);
-        let kept = |target: &&StateIx| marks.0[**target as usize] & KEPT != 0;
-        harvest.targets.extend(scratch.targets.iter().filter(kept));
+        harvest.targets.extend(scratch.targets.iter().filter(|target| marks.is_kept(**target)));
         harvest.states.push(*state);
         harvest.ends.push(harvest.targets.len());
+
         if !marks.is_missing(*state) {
             continue;
         }
         if may_stop(graph.system, graph.timers, &scratch.words, &scratch.successors, fairness) {
             harvest.stops.push(*state);
         } else if is_starved(graph.system, graph.timers, &scratch.words, &scratch.successors, fairness) {
+            // Only a timer that the spent budget forbids keeps the run from stopping. That is no counterexample, but a
+            // proof must account for it.
             graph.note_starved_run();
         }
     }

@@ -1,4 +1,16 @@
-//! The stem of a counterexample: the path to a stop or a loop.
+//! Which is the shortest counterexample? Its *stem* leads to a state in which a fair run may stop, or to the *base* of
+//! a loop in a *basin*, a component that has a fair run.
+//!
+//! The stems are searched breadth first. Suppose that a base at depth 2 has a loop of 6 steps, and one at depth 3 a
+//! loop of 2. The second is better, with 5 steps in all. The search ends at depth 5, where a stem alone is as long.
+//!
+//! Not every path is a stem. It must end *asked*: with a demand for the goal that is still unanswered.
+//!
+//! | kind | a path is asked |
+//! |---|---|
+//! | `eventually` | if all its states miss the goal |
+//! | `leads-to` | if all its states miss the goal, from one with the trigger on |
+//! | any other | always, because only its end matters |
 
 use super::graph::{Graph, Scratch, StateIx};
 use super::lasso::{Basin, nodes_of_loop};
@@ -22,10 +34,12 @@ struct Stem<'a> {
 }
 
 impl Stem<'_> {
-    /// The nodes that a path can reach on entering `state`.
+    /// The nodes that a path can reach on entering `state`, as its first state or from a node that `was_asked`. There
+    /// is none if the goal answers the demand.
     fn arrivals(&self, state: StateIx, is_first: bool, was_asked: bool) -> impl Iterator<Item = OnStem> {
         let missing = self.marks.is_missing(state);
         let (unasked, asked) = match self.kind {
+            // At a trigger the path forks, because the unanswered trigger may be this one or a later one.
             PropertyKind::LeadsTo => (!was_asked, if was_asked { missing } else { self.marks.is_asked(state) }),
             PropertyKind::Eventually => (false, missing && (was_asked || is_first)),
             PropertyKind::Always
@@ -79,6 +93,7 @@ struct Best {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum End {
     Stop,
+    /// A shortest loop, with its number of steps.
     Loop(usize),
     /// A loop whose shortest form was not found.
     AnyLoop,
@@ -101,10 +116,13 @@ impl Ends<'_> {
         let stem = Stem { graph: self.graph, marks: self.marks, kind: self.kind };
         let mut layers = Layers::new(&stem, stem.starts());
         let mut best: Option<Best> = None;
+
         loop {
             watch.check()?;
             let depth = layers.depth();
-            // A loop has at least two steps, because there are no self-loops.
+
+            // No deeper end can be shorter than its own stem. And where the exact search for loops was too large, the
+            // nearest bases serve.
             if matches!(&best, Some(Best { end: End::AnyLoop, .. })) || Best::length(best.as_ref()) <= depth {
                 break;
             }
@@ -113,69 +131,92 @@ impl Ends<'_> {
                 break;
             }
         }
+
         let Some(best) = best else { return Ok(None) };
         layers.go_back_to(best.depth);
         let way = layers.least_way(self.graph, &best.nodes);
         Ok(Some(self.finding(&way, best.end)))
     }
 
-    /// The best so far or one that ends at these nodes, which are `depth` steps from the start.
+    /// The best so far, or a better counterexample whose stem ends at one of `nodes`. They are `depth` steps from the
+    /// start.
     fn look(&self, nodes: &[OnStem], depth: usize, best: Option<Best>) -> Option<Best> {
-        let asked = || nodes.iter().copied().filter(|(_, asked)| *asked);
-        let stops: Vec<OnStem> = asked().filter(|(state, _)| self.stops.contains(state)).collect();
+        let best_length = Best::length(best.as_ref());
+        debug_assert!(depth < best_length, "the search ends at the length of the best counterexample");
+        let asked = nodes.iter().copied().filter(|(_, is_asked)| *is_asked);
+
+        // A stop adds no step, so nothing at this depth is shorter.
+        let stops: Vec<OnStem> = asked.clone().filter(|(state, _)| self.stops.contains(state)).collect();
         if !stops.is_empty() {
             return Some(Best { depth, nodes: stops, end: End::Stop });
         }
-        let bases: Vec<(OnStem, &Basin<'_>)> =
-            asked().filter_map(|node| Some((node, self.basins.iter().find(|basin| basin.contains(node.0))?))).collect();
-        let mut found: Option<(usize, Vec<OnStem>)> = None;
-        for (node, basin) in &bases {
-            // Accept ties at this depth, but not ties with an earlier best.
-            let below = Best::length(best.as_ref()).saturating_sub(depth);
-            let below = found.as_ref().map_or(below, |(length, _)| length + 1);
-            match (basin.shortest(node.0, below, nodes_of_loop(bases.len())), &mut found) {
-                (Some(length), Some((shortest, nodes))) if length == *shortest => nodes.push(*node),
-                (Some(length), _) => found = Some((length, vec![*node])),
-                (None, _) => {}
-            }
+
+        let bases: Vec<(OnStem, &Basin<'_>)> = asked.filter_map(|node| Some((node, self.basin_of(node.0)?))).collect();
+        if let Some((length, nodes)) = shortest_loops(&bases, best_length - depth) {
+            return Some(Best { depth, nodes, end: End::Loop(length) });
         }
-        match (found, best) {
-            (Some((length, nodes)), _) => Some(Best { depth, nodes, end: End::Loop(length) }),
-            (None, Some(best)) => Some(best),
-            (None, None) if bases.is_empty() => None,
-            (None, None) => {
-                Some(Best { depth, nodes: bases.into_iter().map(|(node, _)| node).collect(), end: End::AnyLoop })
-            }
+        if best.is_some() || bases.is_empty() {
+            return best;
         }
+
+        // Each base has a fair loop, although the exact search has not found it within its budget.
+        Some(Best { depth, nodes: bases.into_iter().map(|(node, _)| node).collect(), end: End::AnyLoop })
     }
 
+    /// The basin that has this state. Basins are disjoint.
+    fn basin_of(&self, state: StateIx) -> Option<&Basin<'_>> {
+        self.basins.iter().find(|basin| basin.contains(state))
+    }
+
+    /// Completes a stem to a counterexample. The search has kept only the length of a loop, so its steps are computed
+    /// here.
     fn finding(&self, stem: &Way<OnStem>, end: End) -> Finding {
         let mut states: Vec<StateIx> = stem.nodes.iter().map(|(state, _)| *state).collect();
         let mut steps = stem.steps.clone();
+
         let base = *states.last().expect("a way has a start");
-        let basin = || self.basins.iter().find(|basin| basin.contains(base)).expect("a loop begins in a basin");
-        let round = match end {
-            End::Stop => None,
-            End::Loop(length) => basin().least(base, length),
-            End::AnyLoop => Some(basin().any(base)),
+        let round = match (end, self.basin_of(base)) {
+            (End::Stop, _) => None,
+            (End::Loop(length), Some(basin)) => basin.least(base, length),
+            (End::AnyLoop, Some(basin)) => Some(basin.any(base)),
+            (_, None) => unreachable!("a loop begins in a basin"),
         };
         let fairness = self.fairness;
         let ending = match round {
             None => Ending::Stop { fairness },
             Some(round) => {
+                // The loop begins at the base, which the stem already has.
                 states.extend(&round.nodes[1..]);
                 steps.extend(&round.steps);
                 Ending::Loop { from: stem.steps.len(), fairness }
             }
         };
+
         let depth = steps.len() as u32;
         let states = states.into_iter().map(|state| self.graph.words(state)).collect();
         Finding { depth, path: Some(Path { states, steps, ending }) }
     }
 }
 
+/// The length of the shortest loop through any of `bases`, if one of less than `below` steps is found. Also returns all
+/// bases with that length, so that the choice does not depend on their order.
+fn shortest_loops(bases: &[(OnStem, &Basin<'_>)], mut below: usize) -> Option<(usize, Vec<OnStem>)> {
+    let mut found: Option<(usize, Vec<OnStem>)> = None;
+    for (node, basin) in bases {
+        let Some(length) = basin.shortest(node.0, below, nodes_of_loop(bases.len())) else { continue };
+        match &mut found {
+            Some((shortest, nodes)) if length == *shortest => nodes.push(*node),
+            _ => found = Some((length, vec![*node])),
+        }
+        // A later base may still tie.
+        below = length + 1;
+    }
+    found
+}
+
 /// The shortest path to one of `states`, which must include all the nearest ones.
 pub(super) fn way_to(graph: &Graph<'_>, marks: &Marks, states: &Nodes<StateIx>, ending: Ending) -> Finding {
+    // For this kind, every path is a stem.
     let stem = Stem { graph, marks, kind: PropertyKind::AlwaysPossible };
     let mut layers = Layers::new(&stem, stem.starts());
     let near = loop {
@@ -185,10 +226,12 @@ pub(super) fn way_to(graph: &Graph<'_>, marks: &Marks, states: &Nodes<StateIx>, 
         }
         assert!(layers.advance(), "every state is reached");
     };
-    // Follow concrete states, even under symmetry.
+
+    // Under symmetry the graph has representatives, whose nodes change names from step to step. `walk` follows concrete
+    // states through the sets of those on a shortest path.
     let ahead = layers.leading_to(&near).into_iter();
-    let states = |nodes: Nodes<OnStem>| nodes.into_iter().map(|(state, _)| graph.words(state)).collect();
-    let way: Vec<States> = ahead.map(states).collect();
+    let way: Vec<States> =
+        ahead.map(|nodes| nodes.into_iter().map(|(state, _)| graph.words(state)).collect()).collect();
     let path = Path { ending, ..walk(graph.system, &way) };
     Finding { depth: path.steps.len() as u32, path: Some(path) }
 }

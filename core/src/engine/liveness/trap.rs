@@ -3,6 +3,12 @@
 //! Most edges lead to the next level, so one backward pass finds most states that can reach the goal. For the rest,
 //! edges are stored and reversed, and reachability is propagated along them. Each edge is visited a constant number of
 //! times, whatever the shape of the graph.
+//!
+//! For example, take `A → goal`, `A ⇄ B` and `A → C`, where `A` is initial. The backward pass examines `B` and `C`
+//! before `A`, and so finds only that `A` reaches the goal. The second pass adds `B`, by its edge to `A`. `C` is left,
+//! and is *trapped*.
+//!
+//! Only *ways on* count as edges: no run can count on a fault, or on a message that may be gone.
 
 use super::components::Edges;
 use super::graph::{Graph, Scratch, StateIx};
@@ -14,6 +20,10 @@ use crate::{cancel, parallel};
 
 /// States that a worker takes at once.
 const CHUNK_STATES: usize = 1 << 12;
+/// States that are expanded between two checks of the limits.
+const EXPANDED_STATES: usize = CHUNK_STATES * 16;
+/// Marks a state that the backward pass has settled.
+const NO_NODE: u32 = u32::MAX;
 
 /// The states that cannot reach the goal without a fault. A state with a step out of the explored state space is
 /// assumed to reach it.
@@ -21,40 +31,52 @@ pub(super) fn trapped(graph: &Graph<'_>, marks: &Marks, watch: &Watch<'_>) -> Re
     let mut can_reach: Vec<bool> = (0..graph.state_count()).map(|state| !marks.is_missing(state)).collect();
     for level in graph.levels.iter().rev() {
         let missing: Vec<StateIx> = level.clone().filter(|state| marks.is_missing(*state)).collect();
-        for pieces in missing.chunks(CHUNK_STATES * 16) {
-            let reaching = |states: &[StateIx]| {
-                let mut scratch = Scratch::default();
-                let leads = |state: &StateIx| {
-                    graph.has_step_to(*state, &mut scratch, |target| can_reach[target as usize])
-                        || scratch.successors.may_escape()
-                };
-                states.iter().copied().filter(leads).collect::<Vec<_>>()
-            };
-            let reaching = parallel::map(pieces.chunks(CHUNK_STATES), reaching).concat();
-            reaching.into_iter().for_each(|state| can_reach[state as usize] = true);
+        for round in missing.chunks(EXPANDED_STATES) {
+            let reaching =
+                parallel::map(round.chunks(CHUNK_STATES), |states| one_step_before(graph, states, &can_reach));
+            for state in reaching.concat() {
+                can_reach[state as usize] = true;
+            }
             watch.check()?;
         }
     }
+
     let rest: Vec<StateIx> = (0..graph.state_count()).filter(|state| !can_reach[*state as usize]).collect();
     spread(graph, &rest, &mut can_reach, watch)
 }
 
+/// Those of `states` with a way on to a state that `can_reach` the goal, or out of the explored states, where the goal
+/// may be.
+fn one_step_before(graph: &Graph<'_>, states: &[StateIx], can_reach: &[bool]) -> Vec<StateIx> {
+    let mut scratch = Scratch::default();
+    let leading = states.iter().copied().filter(|state| {
+        graph.has_step_to(*state, &mut scratch, |target| can_reach[target as usize]) || scratch.successors.may_escape()
+    });
+    leading.collect()
+}
+
 /// The states in `rest` that cannot reach any state in `can_reach`.
+///
+/// `can_reach` is indexed by state, and is false exactly for those in `rest`. A *node* is an index into `rest`.
 fn spread(
     graph: &Graph<'_>,
     rest: &[StateIx],
     can_reach: &mut [bool],
     watch: &Watch<'_>,
 ) -> Result<Nodes<StateIx>, StopReason> {
-    const NO_NODE: u32 = u32::MAX;
     if rest.is_empty() {
         return Ok(Nodes::default());
     }
+
     let bytes = size_of_val(rest) + can_reach.len() * size_of::<u32>();
     watch.room_for(bytes)?;
     let mut node_of = vec![NO_NODE; can_reach.len()];
     rest.iter().enumerate().for_each(|(node, state)| node_of[*state as usize] = node as u32);
-    let (mut edges, mut reaching) = (Vec::new(), Vec::new());
+
+    // A path to the goal leaves `rest` by some edge. `reaching` gets the nodes with such an edge, and `edges` those
+    // within `rest`, target first.
+    let mut edges = Vec::new();
+    let mut reaching = Vec::new();
     let mut scratch = Scratch::default();
     for (node, state) in rest.iter().enumerate() {
         graph.expand(*state, &mut scratch);
@@ -68,12 +90,15 @@ fn spread(
         if reaches {
             reaching.push(node as u32);
         }
+
         if node.is_multiple_of(CHUNK_STATES) {
             watch.check()?;
             // Each edge is stored twice: as found, and reversed.
             watch.room_for(bytes + edges.len() * 2 * size_of::<(u32, u32)>())?;
         }
     }
+
+    // Each predecessor of a reaching node reaches the goal too. It is marked when it is pushed, so that happens once.
     reaching.iter().for_each(|node| can_reach[rest[*node as usize] as usize] = true);
     let back = reversed(&edges, rest.len());
     while let Some(node) = reaching.pop() {
@@ -84,6 +109,7 @@ fn spread(
             }
         }
     }
+
     Ok(rest.iter().copied().filter(|state| !can_reach[*state as usize]).collect())
 }
 

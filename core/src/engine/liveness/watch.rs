@@ -1,4 +1,6 @@
-//! Time and memory limits.
+//! The limits on time and memory, after the last level of a search.
+//!
+//! They are those of the whole search. If that has taken 50 of its 60 seconds, liveness checking gets the other 10.
 
 use std::time::Instant;
 

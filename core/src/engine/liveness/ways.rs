@@ -2,6 +2,10 @@
 //!
 //! State numbers depend on thread scheduling, so no choice may depend on them. Breadth-first layers are deterministic,
 //! and so is a path through them that always takes the smallest action.
+//!
+//! For example, `S` has the steps `a` to `X`, `b` to `Y` and `c` to `Z`, and only `Y` and `Z` have a step to the goal
+//! `G`. The layers are `{S}`, `{X, Y, Z}` and `{G}`. A backward pass leaves `{S}`, `{Y, Z}` and `{G}`, so the forward
+//! pass cannot get stuck. It takes `b`.
 
 use std::convert::Infallible;
 use std::hash::Hash;
@@ -12,6 +16,7 @@ use rustc_hash::FxBuildHasher;
 use super::graph::{Graph, Scratch, StateIx};
 use crate::sort::Arrange;
 
+/// Nodes that are expanded between two checks of the limits.
 const NODES_PER_CHECK: usize = 1 << 12;
 
 pub(super) type Nodes<N> = HashSet<N, FxBuildHasher>;
@@ -37,8 +42,10 @@ pub(super) struct Way<N> {
 /// Nodes by their distance from some starts, found layer by layer.
 pub(super) struct Layers<'w, W: Walk> {
     walk: &'w W,
+    /// In the caller's order, which breaks ties between them.
     starts: Vec<W::Node>,
     layers: Vec<Vec<W::Node>>,
+    /// The nodes of all layers. Each is only in the first layer that reaches it.
     seen: Nodes<W::Node>,
     scratch: Scratch,
 }
@@ -61,7 +68,7 @@ impl<'w, W: Walk> Layers<'w, W> {
         self.layers.len() - 1
     }
 
-    /// Forgets the layers beyond this distance.
+    /// Forgets the layers beyond this distance. Their nodes stay seen, so the search must not advance afterwards.
     pub(super) fn go_back_to(&mut self, depth: usize) {
         self.layers.truncate(depth + 1);
     }
@@ -77,7 +84,8 @@ impl<'w, W: Walk> Layers<'w, W> {
         has_nodes
     }
 
-    /// Like [`advance`](Self::advance), unless `check_limits` fails in between. The layers so far stay valid then.
+    /// Computes the next layer, and returns whether it has a node. If `check_limits` fails in between, the layers so
+    /// far stay valid, but cannot advance again.
     pub(super) fn advance_within<E>(&mut self, check_limits: impl Fn() -> Result<(), E>) -> Result<bool, E> {
         let mut next = Vec::new();
         let mut edges = Vec::new();
@@ -87,8 +95,13 @@ impl<'w, W: Walk> Layers<'w, W> {
             }
             edges.clear();
             self.walk.edges(*node, &mut self.scratch, &mut edges);
-            next.extend(edges.iter().map(|(_, to)| *to).filter(|to| self.seen.insert(*to)));
+            for &(_, to) in &edges {
+                if self.seen.insert(to) {
+                    next.push(to);
+                }
+            }
         }
+
         let found = !next.is_empty();
         self.layers.push(next);
         Ok(found)
@@ -98,6 +111,8 @@ impl<'w, W: Walk> Layers<'w, W> {
     pub(super) fn leading_to(&mut self, goals: &[W::Node]) -> Vec<Nodes<W::Node>> {
         let mut edges = Vec::new();
         let mut ahead: Vec<Nodes<W::Node>> = vec![goals.iter().copied().collect()];
+
+        // A shortest path has one node in each layer, so only the edges into the next layer matter.
         for layer in self.layers.iter().rev().skip(1) {
             let next = ahead.last().expect("the goals are there");
             let mut leading = Nodes::default();
@@ -110,6 +125,7 @@ impl<'w, W: Walk> Layers<'w, W> {
             }
             ahead.push(leading);
         }
+
         ahead.reverse();
         ahead
     }
@@ -120,10 +136,12 @@ impl<'w, W: Walk> Layers<'w, W> {
         let mut edges = Vec::new();
         let start = self.starts.iter().find(|start| ahead[0].contains(*start));
         let mut way = Way { nodes: vec![*start.expect("a way begins at a start")], steps: Vec::new() };
+
         for next in &ahead[1..] {
             let here = *way.nodes.last().expect("there is a start");
             edges.clear();
             self.walk.edges(here, &mut self.scratch, &mut edges);
+
             let words = graph.words(self.walk.state(here));
             let onward = edges.iter().filter(|(_, to)| next.contains(to));
             // If one step leads to two nodes of the same state, either will do. Take the smaller.
