@@ -19,7 +19,7 @@ use crate::engine::{Activity, Method, Path, Statistics, StopReason};
 use crate::parallel;
 use crate::proof::{Ledger, Obstacle, Proof, Reduction, Supervisor};
 use crate::running;
-use crate::system::PropertySet;
+use crate::system::{PropertySet, built_in_ix};
 
 /// What a reduction has achieved in all of its subsystems, by the indices of the check.
 #[derive(Clone, Default)]
@@ -252,7 +252,7 @@ impl SubsystemSupervisor<'_, '_> {
     fn without_premature_built_in(&self, proved: PropertySet) -> PropertySet {
         let open = self.run.open();
         let has_all_open = self.subsystem.in_check(self.subsystem.own(open)) == open;
-        proved.filter(|ix| has_all_open || ix + 1 < self.subsystem.system().properties().len())
+        proved.filter(|ix| has_all_open || ix < built_in_ix(self.subsystem.system().properties()))
     }
 }
 

@@ -10,7 +10,9 @@ use super::presenter::{OneNode, Presenter, Renewals, text_of, value_of};
 use crate::engine::Path;
 use crate::running::caught;
 use crate::store::Interner;
-use crate::system::{Action, ActionKind, Evidence, Explain, Level, PropertyKind, Snapshot, TransitionSystem, Value};
+use crate::system::{
+    Action, ActionKind, Evidence, Explain, Level, PropertyKind, Snapshot, TransitionSystem, Value, built_in_ix,
+};
 
 /// A model as a system that can be shown. After the model's own properties it has one more, which a panic violates.
 pub struct Replay<M: Checkable> {
@@ -49,7 +51,7 @@ impl<M: Checkable> Replay<M> {
 
     /// The index of the property that a panic violates.
     pub fn panic_ix(&self) -> usize {
-        self.system.properties().len() - 1
+        built_in_ix(self.system.properties())
     }
 
     /// A run as a path of the system. `None` if the model does not repeat it.

@@ -80,7 +80,7 @@ pub use linearization::Linearization;
 pub(crate) use obligations::{Obligation, Obligations, is_starved, may_stop};
 pub use observable::{ObservableCard, ObservableKind};
 pub use observation::Observation;
-pub(crate) use property::KnownFindings;
+pub(crate) use property::{KnownFindings, built_in_ix};
 pub use property::{PropertyCard, PropertyKind, PropertySet, ShowsIn};
 pub use snapshot::{InFlight, NodeSnapshot, Snapshot};
 pub(crate) use steps::PortableStep;

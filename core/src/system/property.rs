@@ -124,6 +124,13 @@ impl PropertyCard {
     }
 }
 
+/// The index of the built-in property, which a failure of the model's code violates. A system that has one, as each
+/// cluster does, lists it after the model's own.
+#[inline]
+pub(crate) fn built_in_ix(cards: &[PropertyCard]) -> usize {
+    cards.len() - 1
+}
+
 /// A set of properties, by their index in [`TransitionSystem::properties`](super::TransitionSystem::properties).
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct PropertySet(u64);

@@ -1,8 +1,23 @@
-//! The conditions of properties and assumptions, with their caches.
+//! Which conditions does a cluster have, and what does each read?
+//!
+//! A *condition* is the code of a property, of a trigger or of an assumption. With an invariant, a `leads_to` property
+//! and one assumption, the indices are:
+//!
+//! | index | as a property | as a condition |
+//! |---|---|---|
+//! | 0 | the invariant | the invariant |
+//! | 1 | the `leads_to` property | its goal |
+//! | 2 | the built-in [`HANDLERS_BEHAVE`] | the trigger of property 1 |
+//! | 3 | | the assumption |
+//!
+//! So a property of the protocol has the index of its condition. The built-in property has no condition, and its index
+//! must never be used as one.
+//!
+//! A *reading* is the number of what a condition needs of one node. Equal readings give equal results.
 
 use std::ops::Range;
 use std::sync::OnceLock;
-use std::sync::atomic::AtomicBool;
+use std::sync::atomic::{AtomicBool, Ordering};
 
 use hashbrown::HashSet;
 use parking_lot::RwLock;
@@ -12,7 +27,7 @@ use crate::behaviour::{ConditionInfo, Outline, Reads};
 use crate::store::memo::PairMemo;
 use crate::store::table::Table;
 use crate::store::{Chunks, Interner};
-use crate::system::{Evidence, KnownFindings, PropertyCard, PropertyKind, PropertySet, ShowsIn};
+use crate::system::{Evidence, KnownFindings, PropertyCard, PropertyKind, PropertySet, ShowsIn, built_in_ix};
 
 /// The built-in property: no handler panics, and none gives two results for one event. A panic in a witness or an
 /// assumption also violates it.
@@ -46,8 +61,10 @@ pub(super) struct CachedCondition {
     pub(super) symmetric: RwLock<HashSet<Box<[u32]>, FxBuildHasher>>,
     /// Whether its code has panicked in some state.
     pub(super) has_panicked: AtomicBool,
-    /// For a liveness condition: whether it has found nothing in some state, and whether it has found something in one.
-    pub(super) results: [AtomicBool; 2],
+    /// For a liveness condition: whether it has found nothing in some state.
+    has_passed: AtomicBool,
+    /// For a liveness condition: whether it has found something, or has panicked, in some state.
+    has_found: AtomicBool,
     /// For the trigger of a step property: its evidence in the initial state.
     pub(super) found_at_start: OnceLock<Option<Evidence>>,
 }
@@ -62,7 +79,45 @@ const MOST_READING_BITS: u32 = 7;
 const READINGS_BYTES_MAX: usize = 1 << 20;
 
 impl CachedCondition {
-    /// Whether the condition finds something in these packed readings.
+    fn new(ix: usize, info: ConditionInfo, in_search: bool, reading_ix: Option<usize>) -> Self {
+        Self {
+            info,
+            ix,
+            in_search,
+            reading_ix,
+            found_in_history: Table::default(),
+            history_readings: Table::default(),
+            found_in_histories: PairMemo::default(),
+            found_in_readings: PairMemo::default(),
+            symmetric: RwLock::default(),
+            has_panicked: AtomicBool::new(false),
+            has_passed: AtomicBool::new(false),
+            has_found: AtomicBool::new(false),
+            found_at_start: OnceLock::new(),
+        }
+    }
+
+    /// Notes one result of a liveness condition. A condition with only one kind of result makes its property vacuous.
+    pub(super) fn note_result(&self, is_found: bool) {
+        let seen = if is_found { &self.has_found } else { &self.has_passed };
+        // Only the first thread writes, so the others keep the line in their caches.
+        if !seen.load(Ordering::Relaxed) {
+            seen.store(true, Ordering::Relaxed);
+        }
+    }
+
+    /// Whether a liveness condition was evaluated, and has found something each time.
+    pub(super) fn has_always_found(&self) -> bool {
+        self.has_found.load(Ordering::Relaxed) && !self.has_passed.load(Ordering::Relaxed)
+    }
+
+    /// Whether a liveness condition was evaluated, and has found nothing.
+    pub(super) fn has_never_found(&self) -> bool {
+        self.has_passed.load(Ordering::Relaxed) && !self.has_found.load(Ordering::Relaxed)
+    }
+
+    /// Whether the condition finds something in these packed readings. `finds` evaluates it unless the cache has the
+    /// result. A full cache is still read, and no longer grows.
     #[inline]
     pub(super) fn finds_in_readings(&self, (one, other): (u32, u32), finds: impl FnOnce() -> bool) -> bool {
         match self.found_in_readings.get(one, other) {
@@ -77,7 +132,7 @@ impl CachedCondition {
 pub(crate) struct Conditions {
     /// Those of the properties, by their index; then the triggers of `leads_to` properties; then those of the
     /// assumptions.
-    pub(super) remembered: Vec<CachedCondition>,
+    pub(super) cached: Vec<CachedCondition>,
     /// The index of each property's trigger.
     pub(super) triggers: Vec<Option<usize>>,
     /// The indices of the assumptions' conditions.
@@ -92,84 +147,57 @@ pub(crate) struct Conditions {
     pub(super) inapplicable: PropertySet,
     /// The properties that read the history. The built-in one does if the code of the history can fail.
     pub(super) of_history: PropertySet,
+    /// The properties of states and steps that read the whole state, so that every step is visible to them.
     of_world: PropertySet,
     /// The distinct lists of what the conditions of the search read of a node.
     pub(super) classes: Interner<Box<[u32]>>,
     /// Readings below this power of two are packed into cache keys.
     pub(super) reading_radix: u64,
-    /// The protocol's properties whose conditions are about states: those that read the history, and the others.
+    /// The protocol's properties whose conditions are about states, and read only the history.
     pub(super) of_state_history: PropertySet,
+    /// The protocol's other properties whose conditions are about states.
     pub(super) of_state_others: PropertySet,
     /// By history: the findings of those that read it.
     pub(super) found_in_history: Chunks<KnownFindings>,
 }
 
 impl Conditions {
+    /// Sorts the conditions of a protocol by what they read, so that a search decides with a few bit operations what to
+    /// evaluate.
     pub(crate) fn new(outline: &Outline) -> Self {
         let count = outline.conditions.len();
         let assumed_ix = count - outline.assumptions.len()..count;
         let resends_at = outline.assumptions.iter().position(|name| Some(*name) == outline.retry_bound);
-        let mut conditions = Self {
-            resends_ix: resends_at.map(|at| assumed_ix.start + at),
-            remembered: Vec::new(),
-            triggers: outline.triggers.clone(),
-            assumed: outline.assumptions.clone(),
-            cards: outline.properties.clone(),
-            inapplicable: PropertySet::of(outline.properties.len(), |ix| {
-                outline.inapplicable.contains(&outline.properties[ix].name)
-            }),
-            of_history: PropertySet::EMPTY,
-            of_world: PropertySet::EMPTY,
-            classes: Interner::default(),
-            reading_radix: 1 << (PACKED_BITS / outline.members.len().max(1) as u32).min(MOST_READING_BITS),
-            of_state_history: PropertySet::EMPTY,
-            of_state_others: PropertySet::EMPTY,
-            found_in_history: Chunks::default(),
-            assumed_ix,
-        };
-        for (ix, info) in outline.conditions.iter().enumerate() {
-            let in_search = match outline.properties.get(ix) {
-                Some(card) => card.kind.shows_in() != ShowsIn::Graph,
-                None => conditions.assumed_ix.contains(&ix),
-            };
-            let reading_ix = info.reads.has_nodes().then(|| conditions.reading_count());
-            conditions.remembered.push(CachedCondition {
-                info: *info,
-                ix,
-                in_search,
-                reading_ix,
-                found_in_history: Table::default(),
-                history_readings: Table::default(),
-                found_in_histories: PairMemo::default(),
-                found_in_readings: PairMemo::default(),
-                symmetric: RwLock::default(),
-                has_panicked: AtomicBool::new(false),
-                results: Default::default(),
-                found_at_start: OnceLock::new(),
-            });
-        }
-        conditions.of_history = conditions.reading(Reads::History).union(conditions.reading(Reads::NodesAndHistory));
-        if outline.has_fallible_history {
-            conditions.of_history = conditions.of_history.with(conditions.cards.len());
-        }
-        conditions.of_world = conditions.reading(Reads::World);
-        let of_states = PropertySet::of(conditions.cards.len(), |ix| !outline.conditions[ix].of_steps);
-        conditions.of_state_history = of_states.filter(|ix| outline.conditions[ix].reads == Reads::History);
-        conditions.of_state_others = of_states.without(conditions.of_state_history);
-        conditions.cards.push(handlers_behave());
-        conditions
-    }
 
-    /// The properties to evaluate after a step that changes `reads`. Deadlock properties are evaluated only in terminal
-    /// states.
-    fn reading(&self, reads: Reads) -> PropertySet {
-        PropertySet::of(self.cards.len(), |ix| {
-            let evaluated = match self.cards[ix].kind.shows_in() {
-                ShowsIn::State | ShowsIn::Step => true,
-                ShowsIn::Deadlock | ShowsIn::Graph => false,
-            };
-            evaluated && self.remembered[ix].info.reads == reads
-        })
+        let own_count = outline.properties.len();
+        let mut cards = outline.properties.clone();
+        cards.push(handlers_behave());
+
+        let mut of_history = watching(outline, Reads::History).union(watching(outline, Reads::NodesAndHistory));
+        if outline.has_fallible_history {
+            of_history = of_history.with(built_in_ix(&cards));
+        }
+        let of_states = PropertySet::of(own_count, |ix| !outline.conditions[ix].of_steps);
+        let of_state_history = of_states.filter(|ix| outline.conditions[ix].reads == Reads::History);
+
+        // The nodes share the bits of a key equally.
+        let reading_bits = (PACKED_BITS / outline.members.len().max(1) as u32).min(MOST_READING_BITS);
+        Self {
+            cached: cached_conditions(outline, &assumed_ix),
+            triggers: outline.triggers.clone(),
+            resends_ix: resends_at.map(|at| assumed_ix.start + at),
+            assumed_ix,
+            assumed: outline.assumptions.clone(),
+            inapplicable: PropertySet::of(own_count, |ix| outline.inapplicable.contains(&cards[ix].name)),
+            cards,
+            of_history,
+            of_world: watching(outline, Reads::World),
+            classes: Interner::default(),
+            reading_radix: 1 << reading_bits,
+            of_state_history,
+            of_state_others: of_states.without(of_state_history),
+            found_in_history: Chunks::default(),
+        }
     }
 
     pub(crate) fn cards(&self) -> &[PropertyCard] {
@@ -188,12 +216,12 @@ impl Conditions {
 
     /// What a condition reads.
     pub(crate) fn reads(&self, condition_ix: usize) -> Reads {
-        self.remembered[condition_ix].info.reads
+        self.cached[condition_ix].info.reads
     }
 
     /// Number of conditions that read nodes.
     pub(super) fn reading_count(&self) -> usize {
-        self.remembered.iter().filter(|remembered| remembered.reading_ix.is_some()).count()
+        self.cached.iter().filter(|condition| condition.reading_ix.is_some()).count()
     }
 
     /// Whether one of these properties reads the history.
@@ -208,16 +236,16 @@ impl Conditions {
 
     /// Size of the caches of findings, in bytes.
     pub(crate) fn bytes(&self) -> usize {
-        let of_readings = self.remembered.iter().map(|remembered| remembered.found_in_readings.bytes());
+        let of_readings = self.cached.iter().map(|condition| condition.found_in_readings.bytes());
         of_readings.sum::<usize>() + self.found_in_history.bytes() + self.classes.bytes()
     }
 
-    /// Whether the condition of a property, or its trigger, reads something of which this is true.
+    /// Whether `has` is true of what the condition of a property reads, or of what its trigger reads.
     pub(crate) fn property_reads(&self, property_ix: usize, has: fn(Reads) -> bool) -> bool {
         self.of_property(property_ix).into_iter().flatten().any(|ix| has(self.reads(ix)))
     }
 
-    /// The same for the assumptions.
+    /// Whether `has` is true of what some assumption reads.
     pub(crate) fn assumptions_read(&self, has: fn(Reads) -> bool) -> bool {
         self.assumed_ix.clone().any(|ix| has(self.reads(ix)))
     }
@@ -242,16 +270,27 @@ impl Conditions {
         self.assumed[condition_ix - self.assumed_ix.start]
     }
 
-    /// Whether the property is the protocol's, and not the built-in one.
-    pub(super) fn is_of_protocol(&self, property_ix: usize) -> bool {
-        property_ix + 1 < self.cards.len()
+    /// The index of the property [`HANDLERS_BEHAVE`].
+    #[inline]
+    pub(crate) fn built_in_ix(&self) -> usize {
+        built_in_ix(&self.cards)
     }
 
-    /// Whether a finding of this condition can be a violation.
+    /// Whether the property is the protocol's, and not the built-in one.
+    pub(super) fn is_of_protocol(&self, property_ix: usize) -> bool {
+        property_ix < self.built_in_ix()
+    }
+
+    /// The condition of a step property. `None` for any other property.
+    #[inline]
+    pub(super) fn of_step_property(&self, property_ix: usize) -> Option<&CachedCondition> {
+        self.cached[..self.built_in_ix()].get(property_ix).filter(|condition| condition.info.of_steps)
+    }
+
+    /// Whether a finding of this condition can be a violation: it belongs neither to a witness nor to an assumption.
     pub(super) fn is_claim(&self, condition_ix: usize) -> bool {
-        let is_witness = |card: &PropertyCard| card.kind.is_witness();
-        !self.assumed_ix.contains(&condition_ix)
-            && !self.cards[..self.cards.len() - 1].get(condition_ix).is_some_and(is_witness)
+        let is_witness = self.is_of_protocol(condition_ix) && self.cards[condition_ix].kind.is_witness();
+        !is_witness && !self.assumed_ix.contains(&condition_ix)
     }
 
     /// The display name of a condition that is not a [claim](Self::is_claim).
@@ -264,7 +303,34 @@ impl Conditions {
 
     /// An assumption that reads the whole state, if one is made.
     pub(super) fn assumption_by_world(&self) -> Option<&'static str> {
-        let assumed = &self.remembered[self.assumed_ix.clone()];
-        assumed.iter().position(|remembered| remembered.info.reads == Reads::World).map(|at| self.assumed[at])
+        let assumed = &self.cached[self.assumed_ix.clone()];
+        assumed.iter().position(|condition| condition.info.reads == Reads::World).map(|at| self.assumed[at])
     }
+}
+
+/// All conditions with empty caches. Those that read nodes are numbered densely, for the tables of readings.
+fn cached_conditions(outline: &Outline, assumed_ix: &Range<usize>) -> Vec<CachedCondition> {
+    let mut cached = Vec::new();
+    let mut reading_count = 0;
+    for (ix, info) in outline.conditions.iter().enumerate() {
+        // After the properties come the triggers, which no step of the search evaluates, and the assumptions.
+        let in_search = match outline.properties.get(ix) {
+            Some(card) => card.kind.shows_in() != ShowsIn::Graph,
+            None => assumed_ix.contains(&ix),
+        };
+
+        let reading_ix = info.reads.has_nodes().then_some(reading_count);
+        reading_count += usize::from(reading_ix.is_some());
+        cached.push(CachedCondition::new(ix, *info, in_search, reading_ix));
+    }
+    cached
+}
+
+/// The properties to evaluate after a step that changes `reads`. Deadlocks and liveness are evaluated wherever a run
+/// may end, whatever step has led there.
+fn watching(outline: &Outline, reads: Reads) -> PropertySet {
+    PropertySet::of(outline.properties.len(), |ix| {
+        matches!(outline.properties[ix].kind.shows_in(), ShowsIn::State | ShowsIn::Step)
+            && outline.conditions[ix].reads == reads
+    })
 }

@@ -1,4 +1,30 @@
-//! Evaluates the conditions of properties and assumptions, and caches their results.
+//! Which properties have a finding in a state or a step, and which assumptions are broken there?
+//!
+//! A *condition* is the code of a property, of its trigger, or of an assumption. It *finds* something if it returns
+//! evidence: of a violation, a witness, a missing goal or a trigger. [`Judge`] calls that code as rarely as it can.
+//!
+//! Take "at most one leader" for three nodes. Its *reading* of a node is all that it needs of it, as a number: 0 for a
+//! follower and 1 for a leader, whatever their terms and logs are.
+//!
+//! | step | readings afterwards | the condition is |
+//! |---|---|---|
+//! | node 1 is elected | `[0, 1, 0]` | called, and finds nothing |
+//! | node 2 appends an entry | `[0, 1, 0]` | not evaluated: the step is *invisible* |
+//! | on another run, node 1 is elected in a later term | `[0, 1, 0]` | answered by the cache |
+//! | node 0 is elected too | `[1, 1, 0]` | called, and finds a violation |
+//!
+//! A condition on the history is cached for each history. One on the *world*, which includes the messages in flight, is
+//! called in every state.
+//!
+//! | file | what |
+//! |---|---|
+//! | `conditions` | how conditions are numbered, and their caches |
+//! | `readings` | the readings of nodes, and the cache keys made of them |
+//! | `findings` | the results for states and steps |
+//! | `panics` | the calls of the code, and what a panic means |
+//! | `symmetry`, `images` | whether conditions ignore the names of nodes: for the full search, and for the reductions |
+//! | `unread` | whether a proof may leave facts out of the history |
+//! | `vacuity` | whether a property that holds had anything to judge |
 
 mod conditions;
 mod findings;
@@ -45,15 +71,18 @@ pub(crate) struct Judge {
 /// What the conditions have read of one node.
 #[derive(Default)]
 struct NodeReadings {
-    /// The readings of each state, at `state * reading_stride + reading_ix`, plus 2. 0 where there is none yet.
+    /// The readings of each state, at `state * reading_stride + reading_ix`. The module `readings` has the encodings of
+    /// all three tables.
     readings: Chunks<AtomicU32>,
-    /// By state: the interned list of its readings for the conditions of the search, plus 1. 0 if not yet known.
+    /// By state: the number of the list of its readings for the conditions of the search.
     classes: Chunks<AtomicU32>,
-    /// By word: the complement of each of the first eight readings, in a byte. 0 if it is unknown or larger.
+    /// By word: the first eight readings, a byte each.
     small_readings: Pages<AtomicU64>,
 }
 
 impl Judge {
+    /// A judge with empty caches.
+    ///
     /// # Errors
     /// If an assumption does not hold initially, or a reduction hides what it reads.
     pub(crate) fn new(words: Words) -> Result<Self, String> {
@@ -63,6 +92,7 @@ impl Judge {
                 "`stale-messages` cannot be used here: assumption `{name}` reads the whole state, messages in flight included"
             ));
         }
+
         let judge = Self {
             orbit_tables: OrbitTables::new(words.rules().node_count()),
             nodes: (0..words.rules().node_count()).map(|_| NodeReadings::default()).collect(),
@@ -74,10 +104,15 @@ impl Judge {
             history_failures: Table::default(),
             words,
         };
-        match judge.conditions.assume_any().then(|| judge.broken_assumption(&judge.words.initial())).flatten() {
-            Some(name) => Err(format!("assumption `{name}` does not hold at the start")),
-            None => Ok(judge),
+
+        // From here on, an assumption is evaluated only after a step that changes what it reads. That is an induction,
+        // and this is its base.
+        if judge.conditions.assume_any()
+            && let Some(name) = judge.broken_assumption(&judge.words.initial())
+        {
+            return Err(format!("assumption `{name}` does not hold at the start"));
         }
+        Ok(judge)
     }
 
     pub(crate) fn conditions(&self) -> &Conditions {
@@ -88,7 +123,7 @@ impl Judge {
         &self.unread
     }
 
-    /// See [`WorkMeter::condition_work`](crate::system::WorkMeter::condition_work).
+    /// The work of the conditions that have run in another process, in steps of the full search.
     pub(crate) fn condition_work(&self) -> u64 {
         self.evaluation_count.as_ref().map_or(0, |count| count.load(Ordering::Relaxed) * self.graphs().call_work())
     }
@@ -121,8 +156,8 @@ impl Judge {
 
     /// Size of the tables in bytes, with those of the layers below.
     pub(crate) fn bytes(&self) -> usize {
-        let of_node = |it: &NodeReadings| it.readings.bytes() + it.classes.bytes() + it.small_readings.bytes();
+        let of_nodes = self.nodes.iter().map(|it| it.readings.bytes() + it.classes.bytes() + it.small_readings.bytes());
         let below = self.words.bytes() + self.orbits().map_or(0, |orbits| orbits.bytes());
-        below + self.conditions.bytes() + self.nodes.iter().map(of_node).sum::<usize>()
+        below + self.conditions.bytes() + of_nodes.sum::<usize>()
     }
 }

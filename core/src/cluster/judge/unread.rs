@@ -7,6 +7,10 @@
 //!
 //! A sequence that no run has may refute a correct declaration. That costs time, and changes no verdict.
 //! A wrong declaration may pass all sequences, so the result of a proof that has left out facts says that it rests on this test.
+//!
+//! For example, "at most one holder" is declared to read `Acquired`, and not `Released`. The sequence `Acquired(a),
+//! Released(a), Acquired(b)` satisfies it, and violates it without the second fact. So it is *misdeclared*, and the
+//! next proof records all facts. A made-up history is a [`Draft`], which enters no table of the search.
 
 use std::sync::atomic::{AtomicBool, Ordering};
 
@@ -47,24 +51,21 @@ impl UnreadFacts {
             || (0..self.misdeclared.len() as u32).any(|ix| readers.contains(&self.misdeclared.get(ix).as_str()))
     }
 
-    /// See [`NodeSystem::test_unread_facts`](crate::system::NodeSystem::test_unread_facts).
+    /// Tests the declarations of `properties` and of the assumptions. Returns `false` if it has refuted one that was
+    /// trusted so far. The proof must then be repeated.
     pub(crate) fn test(&self, graphs: &NodeGraphs, conditions: &Conditions, properties: PropertySet) -> bool {
+        // After a known panic all facts are recorded, so nothing rests on a declaration.
         let Some(trial) = Trial::new(graphs).filter(|_| !self.can_panic()) else { return true };
+
         let has_built_in = properties.iter().any(|ix| !conditions.is_of_protocol(ix));
         // A history that has failed records nothing more, and the lack of a fact may be why it has.
-        if graphs.has_failed_history() || has_built_in && quietly(|| trial.panics()) {
+        if graphs.has_failed_history() || (has_built_in && quietly(|| trial.panics())) {
             self.can_panic.store(true, Ordering::Relaxed);
             return false;
         }
-        let of_property = |ix: usize| {
-            let card = &conditions.cards[ix];
-            let ends_runs = matches!(card.kind.shows_in(), ShowsIn::State | ShowsIn::Step);
-            conditions.of_property(ix).into_iter().flatten().map(move |ix| Reader { ix, name: &card.name, ends_runs })
-        };
-        let assumed = conditions.assumed_ix.clone().zip(&conditions.assumed);
-        let assumed = assumed.map(|(ix, name)| Reader { ix, name, ends_runs: true });
+
         let known_count = self.misdeclared.len();
-        for reader in properties.iter().flat_map(of_property).chain(assumed) {
+        for reader in readers(conditions, properties) {
             let is_declared = conditions.reads(reader.ix).has_history() && !self.are_needed_by(&[reader.name]);
             if is_declared && quietly(|| trial.refutes(reader)) {
                 self.misdeclared.intern(reader.name.to_owned());
@@ -83,6 +84,23 @@ struct Reader<'a> {
     ends_runs: bool,
 }
 
+/// The conditions and triggers of `properties`, and then the conditions of the assumptions.
+fn readers(conditions: &Conditions, properties: PropertySet) -> Vec<Reader<'_>> {
+    let mut readers = Vec::new();
+    for property_ix in properties.iter() {
+        // A goal that is missing, or work that remains, can still be followed by anything.
+        let card = &conditions.cards[property_ix];
+        let ends_runs = matches!(card.kind.shows_in(), ShowsIn::State | ShowsIn::Step);
+        let own = conditions.of_property(property_ix).into_iter().flatten();
+        readers.extend(own.map(|ix| Reader { ix, name: &card.name, ends_runs }));
+    }
+
+    let assumed = conditions.assumed_ix.clone().zip(&conditions.assumed);
+    readers.extend(assumed.map(|(ix, name)| Reader { ix, name, ends_runs: true }));
+    readers
+}
+
+/// Draws sequences from the facts that a proof has seen. The seeds are fixed, so each run tests the same ones.
 struct Trial<'a> {
     graphs: &'a NodeGraphs,
     drafts: &'a dyn Drafts,
@@ -102,10 +120,12 @@ impl<'a> Trial<'a> {
         (!groups.is_empty()).then(|| Self { graphs, drafts, groups: groups.into_values().collect() })
     }
 
-    /// Most sequences draw from few groups: a quorum takes many facts of one variant.
+    /// A random sequence of the facts of steps, with at most `copies_max` of each. It draws from 1, 2, 4 or 8 groups
+    /// only, because a quorum takes many facts of one variant.
     fn sequence(&self, copies_max: usize, rng: &mut WalkRng) -> Vec<u32> {
         let group_count = 1 << rng.below(4);
         let groups: Vec<_> = (0..group_count).map(|_| &self.groups[rng.below(self.groups.len())]).collect();
+
         let mut sequence = Vec::new();
         for _ in 0..DRAWS_PER_SEQUENCE {
             let group = groups[rng.below(group_count)];
@@ -117,12 +137,14 @@ impl<'a> Trial<'a> {
         sequence
     }
 
+    /// The draft after the facts of one step. `None` if recording them panics.
     fn after(&self, draft: &Draft, facts: Option<u32>) -> Option<Draft> {
         crate::cancel::point();
         let _running = self.graphs.enter(Handler::Record);
         self.drafts.after(draft, facts)
     }
 
+    /// Whether recording some sequence panics.
     fn panics(&self) -> bool {
         (0..SEQUENCES).any(|number| {
             let sequence = self.sequence(FEW_COPIES, &mut WalkRng::of(0, number));
@@ -134,6 +156,7 @@ impl<'a> Trial<'a> {
 
     /// Whether some sequence shows that a condition depends on a fact which it is said to ignore.
     fn refutes(&self, reader: Reader<'_>) -> bool {
+        // A condition that is said to read every fact gets the whole history.
         if self.groups.iter().flatten().all(|facts| self.selected(reader, *facts) == Some(*facts)) {
             return false;
         }
@@ -148,6 +171,7 @@ impl<'a> Trial<'a> {
         })
     }
 
+    /// Those of a step's facts that the condition is said to read. `None` if there are none.
     fn selected(&self, reader: Reader<'_>, facts: u32) -> Option<u32> {
         self.graphs.behaviour().select_facts(facts, &[reader.name])
     }
@@ -157,15 +181,18 @@ impl<'a> Trial<'a> {
         let mut whole = self.drafts.first();
         let mut part = self.drafts.first();
         for facts in self.sequence(copies_max, rng) {
+            // A fact that the whole history rejects is skipped. If only the part rejects it, the part lacks something.
             let Some(next_whole) = self.after(&whole, Some(facts)) else { continue };
             let Some(next_part) = self.after(&part, self.selected(reader, facts)) else { return true };
+
+            // Both histories are evaluated beside the same nodes.
             let _running = self.graphs.enter(Handler::Condition);
             let Ok(readings) = attempt(|| self.readings(reader, rng)) else { continue };
-            let finds = |before, after| attempt(|| self.drafts.finds(reader.ix, &readings, before, after)).ok();
-            let found = finds(&whole, &next_whole);
-            if found != finds(&part, &next_part) {
+            let found = self.finds(reader, &readings, &whole, &next_whole);
+            if found != self.finds(reader, &readings, &part, &next_part) {
                 return true;
             }
+
             // A finding that both have would hide each later difference.
             if !reader.ends_runs || found == Some(false) {
                 whole = next_whole;
@@ -175,23 +202,35 @@ impl<'a> Trial<'a> {
         false
     }
 
-    /// The reading of a random state of each node, if the condition reads nodes.
+    /// Whether the condition finds something in the step between two drafts, or at its end. `None` if it panics.
+    fn finds(&self, reader: Reader<'_>, readings: &[u32], before: &Draft, after: &Draft) -> Option<bool> {
+        attempt(|| self.drafts.finds(reader.ix, readings, before, after)).ok()
+    }
+
+    /// The reading of a random state of each node, if the condition reads nodes. No run need have these states
+    /// together.
     fn readings(&self, reader: Reader<'_>, rng: &mut WalkRng) -> Vec<u32> {
         let behaviour = self.graphs.behaviour();
-        let reads_nodes = behaviour.outline().conditions[reader.ix].reads.has_nodes();
-        let read = |node| {
-            let state = rng.below(self.graphs.state_count(node)) as u32;
-            behaviour.read(reader.ix, node, self.graphs.state(node, state).view())
-        };
-        (0..self.graphs.rules().node_count()).filter(|_| reads_nodes).map(read).collect()
+        let mut readings = Vec::new();
+        if behaviour.outline().conditions[reader.ix].reads.has_nodes() {
+            for node in 0..self.graphs.rules().node_count() {
+                let state = rng.below(self.graphs.state_count(node)) as u32;
+                readings.push(behaviour.read(reader.ix, node, self.graphs.state(node, state).view()));
+            }
+        }
+        readings
     }
 }
 
 /// The names of the variants in a list of facts.
 fn variants(facts: Value) -> Vec<String> {
     let Value::Seq(facts) = facts else { return Vec::new() };
-    let name = |fact| if let Value::Variant { name, .. } = fact { Some(name) } else { None };
-    let mut names: Vec<_> = facts.into_iter().filter_map(name).collect();
+    let mut names = Vec::new();
+    for fact in facts {
+        if let Value::Variant { name, .. } = fact {
+            names.push(name);
+        }
+    }
     names.dedup();
     names
 }

@@ -1,13 +1,16 @@
-//! Whether a property had anything to judge, decided after a complete search.
+//! Did a property that holds have anything to judge? If not, it is *vacuous*.
 //!
-//! The search does no work for this. Its tables have every reachable history and node state, with any number of threads
+//! For example, "each request leads to a reply" holds if no client ever sends a request: its trigger has never found
+//! anything. The condition of a liveness or deadlock property *finds* something where the goal is missing, or work
+//! remains.
+//!
+//! A complete search does no work for this. Its tables have every reachable history and node state, with any number of
+//! threads
 //! and processes and after a checkpoint, and liveness conditions are evaluated in every state by this process. The
 //! tables also have values that only steps which were ruled out lead to. These can hide a vacuity, and never cause one.
 //!
 //! An invariant over nodes is never vacuous here. What it reads of a node is often just whether the node has gone
 //! wrong, which is constant because the invariant holds.
-
-use std::sync::atomic::Ordering;
 
 use super::Judge;
 use super::conditions::CachedCondition;
@@ -19,47 +22,42 @@ use crate::system::{PropertyKind, Vacuity, Word};
 /// A condition about linearizability shows that within so many histories.
 const EARLY_HISTORIES: usize = 1 << 12;
 
-/// See [`TransitionSystem::vacuity`](crate::system::TransitionSystem::vacuity).
+/// Why a property that holds after a complete search had nothing to judge. `None` unless that is certain.
 pub(crate) fn vacuity(judge: &Judge, property_ix: usize) -> Option<Vacuity> {
     let conditions = &judge.conditions;
-    let condition = conditions.is_of_protocol(property_ix).then(|| &conditions.remembered[property_ix])?;
+    let condition = conditions.is_of_protocol(property_ix).then(|| &conditions.cached[property_ix])?;
     let start = &judge.words.initial();
-    let is_constant = || is_constant(judge, condition, start);
+
     match conditions.cards[property_ix].kind {
         PropertyKind::Sometimes => None,
         _ if conditions.inapplicable.contains(property_ix) => Some(Vacuity::Inapplicable),
         PropertyKind::Always if condition.info.reads != Reads::History => None,
         PropertyKind::Always if has_no_answer(judge, condition) => Some(Vacuity::NoCallReturns),
-        PropertyKind::Always => is_constant().then_some(Vacuity::HistoryUnchanged),
+        PropertyKind::Always => is_constant(judge, condition, start).then_some(Vacuity::HistoryUnchanged),
         PropertyKind::AlwaysStep if has_unread_step(judge, &conditions.cards[property_ix].name) => None,
-        PropertyKind::AlwaysStep => is_constant().then_some(Vacuity::NoStep),
-        PropertyKind::NoDeadlock => {
-            (is_constant() && !judge.finds_in(start, property_ix)).then_some(Vacuity::NothingPending)
-        }
-        PropertyKind::Eventually | PropertyKind::EventuallyAlways if always_found(condition) => {
+        PropertyKind::AlwaysStep => is_constant(judge, condition, start).then_some(Vacuity::NoStep),
+        PropertyKind::NoDeadlock => (is_constant(judge, condition, start) && !judge.finds_in(start, property_ix))
+            .then_some(Vacuity::NothingPending),
+
+        // The goal holds nowhere, so the property can hold only because no fair run stays within the bounds.
+        PropertyKind::Eventually | PropertyKind::EventuallyAlways if condition.has_always_found() => {
             Some(Vacuity::AllRunsCut)
         }
         PropertyKind::Eventually => (!judge.finds_in(start, property_ix)).then_some(Vacuity::GoalAtStart),
         // The states in which an ignored message is gone were not evaluated here.
         _ if judge.reads_world(property_ix) && !judge.rules().environment().consumes_no_ops() => None,
         PropertyKind::LeadsTo | PropertyKind::EventuallyAlways | PropertyKind::AlwaysPossible => {
-            let trigger = conditions.triggers[property_ix].map(|ix| &conditions.remembered[ix]);
-            let never_triggered = || trigger.is_some_and(never_found).then_some(Vacuity::NeverTriggered);
-            never_found(condition).then_some(Vacuity::NothingPending).or_else(never_triggered)
+            let trigger = conditions.triggers[property_ix].map(|ix| &conditions.cached[ix]);
+            if condition.has_never_found() {
+                return Some(Vacuity::NothingPending);
+            }
+            trigger.is_some_and(CachedCondition::has_never_found).then_some(Vacuity::NeverTriggered)
         }
     }
 }
 
-fn always_found(condition: &CachedCondition) -> bool {
-    condition.results.each_ref().map(|seen| seen.load(Ordering::Relaxed)) == [false, true]
-}
-
-fn never_found(condition: &CachedCondition) -> bool {
-    let [has_passed, has_found] = condition.results.each_ref().map(|seen| seen.load(Ordering::Relaxed));
-    has_passed && !has_found
-}
-
-/// Whether what a condition reads is the same in all states as in `start`.
+/// Whether what a condition reads is certainly the same in all states as in `start`. It compares each history, or the
+/// reading of each state of each node, that the tables have.
 fn is_constant(judge: &Judge, condition: &CachedCondition, start: &[Word]) -> bool {
     match condition.info.reads {
         Reads::History => judge.graphs().histories().all(|history| history == judge.words.history_of(start)),
@@ -81,7 +79,7 @@ fn has_unread_step(judge: &Judge, property: &str) -> bool {
     })
 }
 
-/// The states of a node. Its table also has the state before it starts.
+/// The states of a node. Its table also has the state before it starts, which a run can have only after a crash.
 fn states(judge: &Judge, node: usize) -> impl Iterator<Item = u32> {
     (0..judge.graphs().state_count(node) as u32).filter(move |state| {
         judge.rules().targets().crashing[node] || *judge.graphs().state(node, *state) != NodeState::down(None)
@@ -91,8 +89,16 @@ fn states(judge: &Judge, node: usize) -> impl Iterator<Item = u32> {
 /// Whether a condition looks for a linearization, and never among calls that have an answer. It may skip some histories,
 /// such as those without calls.
 fn has_no_answer(judge: &Judge, condition: &CachedCondition) -> bool {
-    let answers = |history| judged_answers(|| _ = judge.finds_in_view(condition.ix, View::History(history)));
     // Most conditions never look for one, and evaluating them all again can take longer than the search.
-    judge.graphs().histories().take(EARLY_HISTORIES).any(|history| answers(history).is_some())
-        && judge.graphs().histories().filter_map(answers).all(|count| count == 0)
+    judge.graphs().histories().take(EARLY_HISTORIES).any(|history| answer_count(judge, condition, history).is_some())
+        && judge
+            .graphs()
+            .histories()
+            .filter_map(|history| answer_count(judge, condition, history))
+            .all(|count| count == 0)
+}
+
+/// The answered calls among those that a condition tries to linearize in a history. `None` if it does not try.
+fn answer_count(judge: &Judge, condition: &CachedCondition, history: u32) -> Option<usize> {
+    judged_answers(|| _ = judge.finds_in_view(condition.ix, View::History(history)))
 }

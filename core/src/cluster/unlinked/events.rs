@@ -99,7 +99,7 @@ impl EventSystem for Unlinked<'_> {
         let conditions = self.judge.conditions();
         // The built-in property does if the code of the history can fail.
         conditions.read_history(PropertySet::EMPTY.with(property_ix))
-            || property_ix + 1 == conditions.cards().len() && self.judge.unread_facts().can_panic()
+            || property_ix == conditions.built_in_ix() && self.judge.unread_facts().can_panic()
             || conditions.property_reads(property_ix, Reads::has_history)
     }
 

@@ -23,7 +23,7 @@ use smallvec::SmallVec;
 
 use super::graphs::Graphs;
 use super::guards::Guard;
-use crate::system::{ConditionVerifier, PropertyKind, PropertySet, TransitionSystem, Word};
+use crate::system::{ConditionVerifier, PropertyKind, PropertySet, TransitionSystem, Word, built_in_ix};
 
 /// A slot for each node, then the history. A step property gets two of these in a row: before and after the step.
 pub(super) type Scene = SmallVec<[u32; 16]>;
@@ -87,7 +87,7 @@ impl<'a> Conditions<'a> {
 
     /// Returns the index of the built-in property, which is about failures of the model's code. It is the last one.
     fn built_in_ix(&self) -> usize {
-        self.system.properties().len() - 1
+        built_in_ix(self.system.properties())
     }
 
     /// Returns what a property says about a scene, from the cache if a scene with the same readings was evaluated.

@@ -20,7 +20,7 @@ use crate::proof::delays::Delay;
 use crate::proof::{Ledger, Obstacle, Reduction, ReductionCard};
 use crate::system::{
     Delivery, EventSystem, Explain, FairClass, FairnessOverride, Faults, Feature, Level, PropertyCard, PropertySet,
-    ShowsIn,
+    ShowsIn, built_in_ix,
 };
 
 /// The commuting search, as a [`Reduction`].
@@ -84,7 +84,7 @@ impl Reduction for Commuting {
         let nodes = system.internals().views.nodes().expect("the search applies");
         let nodes = nodes.events(open);
         let cards = system.properties();
-        let built_in = cards.len() - 1;
+        let built_in = built_in_ix(cards);
 
         let ranks = open.iter().filter(|ix| *ix != built_in).map(|ix| GroupRank::of(&*nodes, cards, ix));
         let Some(lowest) = ranks.min() else { return open };
@@ -126,7 +126,7 @@ impl GroupRank {
 /// Returns whether a search for a property must record the history: the property reads it, or it is a witness, and the
 /// built-in property, which accompanies every witness, reads it.
 fn needs_history(nodes: &dyn EventSystem, cards: &[PropertyCard], property_ix: usize) -> bool {
-    let built_in = cards.len() - 1;
+    let built_in = built_in_ix(cards);
     nodes.reads_history(property_ix) || (cards[property_ix].kind.is_witness() && nodes.reads_history(built_in))
 }
 

@@ -33,7 +33,7 @@ use super::round::RelaxedRound;
 use super::symmetry::{EarlyEnd, GuessedSymmetry};
 use super::tables::MessageId;
 use crate::proof::{Ledger, Stage};
-use crate::system::{Feature, PropertySet};
+use crate::system::{Feature, PropertySet, built_in_ix};
 
 /// The rounds with pools get this many times the work of the plain rounds.
 const SHARE_FACTOR: u64 = 8;
@@ -131,7 +131,7 @@ impl<'t> PooledRounds<'t> {
             judged: None,
             found: PropertySet::EMPTY,
             declined: PropertySet::EMPTY,
-            built_in: PropertySet::EMPTY.with(ledger.system().properties().len() - 1),
+            built_in: PropertySet::EMPTY.with(built_in_ix(ledger.system().properties())),
             has_judged_built_in: false,
             uses_exchanges: true,
             round_work_max: plain_work.max(ROUND_WORK_MIN),

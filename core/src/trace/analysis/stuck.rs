@@ -13,7 +13,7 @@ use crate::engine::{Ending, Path};
 use crate::rng::WalkRng;
 use crate::running::{attempt, quietly};
 use crate::sort::Arrange;
-use crate::system::{Action, Explain, PropertyKind, PropertySet, Successors, may_stop};
+use crate::system::{Action, Explain, PropertyKind, PropertySet, Successors, built_in_ix, may_stop};
 use crate::trace::Bounds;
 use crate::trace::endless::{blocked_at_end, confirm_trap, ending, evidence};
 
@@ -181,7 +181,7 @@ impl<'a> Minimiser<'a> {
         let plain = system.internals().log.shortcuts().plain_assumptions;
         let is_blocked =
             |path| !plain.is_empty() && blocked_at_end(system, path).iter().any(|it| plain.contains(&it.assumption));
-        let built_in = PropertySet::EMPTY.with(system.properties().len() - 1);
+        let built_in = PropertySet::EMPTY.with(built_in_ix(system.properties()));
         system.findings(&path.states[path.steps.len()], built_in).is_empty()
             && !path.states.iter().any(|state| system.panics(state, self.property_ix))
             && (!is_blocked(path) || is_blocked(&self.best))

@@ -13,7 +13,7 @@
 //! waiting -> idle                        yes: the trigger has ended, and the goal is still due
 //! ```
 
-use crate::system::{Explain, PropertyKind, PropertySet, ShowsIn, Word};
+use crate::system::{Explain, PropertyKind, PropertySet, ShowsIn, Word, built_in_ix};
 
 /// What a property says of a state, or of a step.
 #[derive(Clone, Copy, Debug, Default, PartialEq)]
@@ -44,7 +44,7 @@ impl Evaluation {
         match kind.shows_in() {
             // The panic of a witness is a finding of the built-in property, which is the last one.
             ShowsIn::State if kind.is_witness() => {
-                Self::showing(system.findings(before, own.with(system.properties().len() - 1)))
+                Self::showing(system.findings(before, own.with(built_in_ix(system.properties()))))
             }
             ShowsIn::State => Self::showing(system.findings(before, own)),
             ShowsIn::Step => Self::showing(system.step_findings(before, after, own)),

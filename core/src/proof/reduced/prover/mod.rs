@@ -48,7 +48,7 @@ use super::words::RoundWords;
 use crate::engine::StopReason;
 use crate::proof::{Ledger, Stage};
 use crate::running;
-use crate::system::{NodeSystem, PropertySet};
+use crate::system::{NodeSystem, PropertySet, built_in_ix};
 
 /// A round is put off at this multiple of the work of a round without properties. Each further try multiplies its limit
 /// by the same factor.
@@ -96,6 +96,7 @@ pub(super) fn prove_with(
     tuning: Tuning,
 ) -> Result<(), StopReason> {
     let property_count = ledger.system().properties().len();
+    let built_in = PropertySet::EMPTY.with(built_in_ix(ledger.system().properties()));
     let mut symmetry = GuessedSymmetry::new(ledger, nodes, pairs, tuning.without);
 
     loop {
@@ -103,7 +104,7 @@ pub(super) fn prove_with(
             ledger,
             symmetry: &mut symmetry,
             tuning,
-            built_in: PropertySet::EMPTY.with(property_count - 1),
+            built_in,
             has_judged_built_in: false,
             failed_replay_counts: vec![0; property_count],
             finished_work: 0,
