@@ -2,6 +2,21 @@
 //!
 //! States contain no absolute time. Timers, messages and pauses store their remaining ticks. A clock stores its offset
 //! from true time, or the time since it last drifted. All of these are bounded, so the state space is finite.
+//!
+//! A *skewed* clock is ahead of true time by at most a bound, and its word is that lead. Until the first tick the word
+//! is larger by the bound plus one, because the initial lead can still be chosen. With a bound of 2:
+//!
+//! ```text
+//! 3 --is ahead from the start--> 4 --tick, which it misses--> 0 --gains a tick--> 1
+//! ```
+//!
+//! A *drifting* clock gains or misses at most one tick in `n`. Its word is the number of ticks until it may drift
+//! again, and `n + 1` means that it will miss the next tick. With `n = 3`:
+//!
+//! ```text
+//! 0 --gains a tick--> 3 --tick--> 2 --tick--> 1 --tick--> 0
+//! 0 --will miss one--> 4 --tick, which it misses--> 2 --tick--> 1 --tick--> 0
+//! ```
 
 use std::ops::Range;
 use std::time::Duration;
@@ -27,9 +42,9 @@ impl Span {
     pub(crate) fn of(timing: Option<&Timing>, range: &Range<Duration>) -> Self {
         let Some(timing) = timing.filter(|_| !range.end.is_zero()) else { return Self::ANY };
         let tick_ns = u128::from(timing.tick_ms) * 1_000_000;
-        let ticks = |count: u128| u32::try_from(count).unwrap_or(u32::MAX);
-        let earliest = ticks(range.start.as_nanos() / tick_ns);
-        Self { earliest, latest: Some(ticks(range.end.as_nanos().div_ceil(tick_ns)).max(earliest)) }
+        let earliest = u32::try_from(range.start.as_nanos() / tick_ns).unwrap_or(u32::MAX);
+        let latest = u32::try_from(range.end.as_nanos().div_ceil(tick_ns)).unwrap_or(u32::MAX);
+        Self { earliest, latest: Some(latest.max(earliest)) }
     }
 
     /// After one tick.
@@ -75,11 +90,7 @@ impl Passing {
     }
 }
 
-/// The word of a clock at the start.
-///
-/// The word of a skewed clock is the number of ticks it is ahead of true time. Until the first tick, the bound plus one
-/// is added, to mark that its initial offset can still be chosen. The word of a drifting clock is the number of ticks
-/// until it may drift again. One above the maximum means that it is about to miss a tick.
+/// The word of a clock at the start: it shows true time, and is free to deviate.
 pub(super) fn first_word(clocks: Clocks) -> Word {
     match clocks {
         Clocks::Perfect | Clocks::Drifting { .. } => 0,
@@ -110,12 +121,14 @@ pub(crate) fn at_tick(clocks: Clocks, word: Word) -> (Word, Passing) {
             0 => (0, Passing::Both),
             ahead => (ahead - 1, Passing::World),
         },
+        // The missed tick is the first of the `n` until the next drift, so `n + 1` becomes `n - 1`.
         Clocks::Drifting { one_tick_in } if word > u32::from(one_tick_in) => (word - 2, Passing::World),
         Clocks::Drifting { .. } => (word.saturating_sub(1), Passing::Both),
     }
 }
 
-/// The word of a clock that gains a tick, if it may.
+/// The word of a clock that gains a tick, if it may: a skewed one below its bound, or a drifting one that has waited
+/// long enough.
 pub(crate) fn at_gain(clocks: Clocks, word: Word) -> Option<Word> {
     match clocks {
         Clocks::Perfect => None,
@@ -127,7 +140,10 @@ pub(crate) fn at_gain(clocks: Clocks, word: Word) -> Option<Word> {
     }
 }
 
-/// The word of a clock that will miss the next tick, if it may: a skewed one only if it was ahead from the start.
+/// The word of a clock that will miss the next tick, if it may.
+///
+/// A skewed clock misses ticks only to give up a lead. So this chooses a larger initial lead, before the first tick.
+/// The word changes as for a gain, but no time passes for the node's timers.
 pub(crate) fn at_loss(clocks: Clocks, word: Word) -> Option<Word> {
     match clocks {
         Clocks::Perfect => None,
@@ -175,7 +191,8 @@ mod tests {
             });
             let strayed: Vec<_> = strayed.collect();
             reached.extend(strayed);
-            let (least, most) = (reached.iter().map(|(_, off)| *off).min(), reached.iter().map(|(_, off)| *off).max());
+            let least = reached.iter().map(|(_, off)| *off).min();
+            let most = reached.iter().map(|(_, off)| *off).max();
             assert_eq!(most, Some(true_ticks / 4 + 1), "after {true_ticks}");
             assert_eq!(least, Some(-((true_ticks + 3) / 4)), "after {true_ticks}");
             let tick = |(word, off): (u32, i64)| match at_tick(clocks, word) {

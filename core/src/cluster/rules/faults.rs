@@ -1,4 +1,15 @@
-//! Fault budgets as words of the state.
+//! Where does a state keep what is left of each fault budget, and what does a step cost?
+//!
+//! With two nodes, two losses, one partition and skewed clocks, the words of a state are:
+//!
+//! | position | 0, 1 | 2 | 3 | 4 | 5 | 6, 7 |
+//! |---|---|---|---|---|---|---|
+//! | word | the nodes | the history | losses left | partitions left | the current split | the clocks |
+//!
+//! A drop lowers word 3, and is disabled when that is 0. A budget has no word if it is unlimited, and none if it is 0,
+//! because its steps are then never offered. So a position of `None` always means that nothing is charged.
+//!
+//! Checkpoints depend on the order of the words, so a new budget comes after the others.
 
 use super::clock::first_word;
 use super::split::WHOLE;
@@ -34,41 +45,58 @@ pub(crate) struct Layout {
     first_clock: Word,
     /// Name and bound of each budget word, in the order of their positions.
     budgets: Vec<(&'static str, u32)>,
-    /// See [`free_kinds`](Self::free_kinds).
+    /// One bit for each kind of node step that needs no budget, and affects other nodes only by sending.
     free_kinds: u32,
 }
 
+/// Gives the budgets consecutive positions.
+struct BudgetWords {
+    first_position: usize,
+    /// The name and the bound of each.
+    placed: Vec<(&'static str, u32)>,
+}
+
+impl BudgetWords {
+    /// The position of a further budget. `None` if it needs no word.
+    fn place(&mut self, name: &'static str, bound: Option<u32>) -> Option<usize> {
+        let position = self.end();
+        self.placed.push((name, bound.filter(|bound| *bound > 0)?));
+        Some(position)
+    }
+
+    /// The position after the last budget.
+    fn end(&self) -> usize {
+        self.first_position + self.placed.len()
+    }
+}
+
 impl Layout {
+    /// Places the words that this environment needs, without gaps, in the order of [`first_words`](Self::first_words).
     pub(crate) fn new(outline: &Outline, environment: &Environment, targets: &Targets) -> Self {
         let node_count = outline.members.len();
-        let mut budgets = Vec::new();
-        let mut place = |name, bound: Option<u32>| {
-            let bound = bound.filter(|bound| *bound > 0)?;
-            budgets.push((name, bound));
-            Some(node_count + budgets.len())
-        };
-        let loss = place("loss", environment.loss.total.bound());
-        let duplicates = place("duplicates", environment.duplicates.total.bound());
-        let corruptions = place("corruptions", environment.corruptions.total.bound());
-        let crashes = place("crashes", environment.crashes.total.bound());
-        let down_at_once = place("down at once", bound_at_once(environment, node_count));
-        let lost_saves = place("lost saves", environment.lost_saves.total.bound());
-        let torn_saves = place("torn saves", environment.torn_saves.total.bound());
-        let pauses = place("pauses", environment.pauses.total.bound());
-        let partitions = place("partitions", environment.partitions.total.bound());
+        let mut budgets = BudgetWords { first_position: node_count + 1, placed: Vec::new() };
+        let loss = budgets.place("loss", environment.loss.total.bound());
+        let duplicates = budgets.place("duplicates", environment.duplicates.total.bound());
+        let corruptions = budgets.place("corruptions", environment.corruptions.total.bound());
+        let crashes = budgets.place("crashes", environment.crashes.total.bound());
+        let down_at_once = budgets.place("down at once", bound_at_once(environment, node_count));
+        let lost_saves = budgets.place("lost saves", environment.lost_saves.total.bound());
+        let torn_saves = budgets.place("torn saves", environment.torn_saves.total.bound());
+        let pauses = budgets.place("pauses", environment.pauses.total.bound());
+        let partitions = budgets.place("partitions", environment.partitions.total.bound());
+
         let options = environment.fault_options();
-        let failed_saves = place("failed saves", options.failed_saves.total.bound());
-        let power_failures = place("power failures", options.power_failures.total.bound());
+        let failed_saves = budgets.place("failed saves", options.failed_saves.total.bound());
+        let power_failures = budgets.place("power failures", options.power_failures.total.bound());
         let longest = options.longest_partition.filter(|_| environment.partitions.total.allows_any());
-        let partition_ticks = place("partition ticks", longest).zip(longest);
+        let partition_ticks = budgets.place("partition ticks", longest).zip(longest);
         let has_timeouts = targets.awaiting.contains(&true);
-        let timeouts = place("timeouts", options.timeouts.total.bound().filter(|_| has_timeouts));
-        let split = environment.partitions.total.allows_any().then_some(node_count + 1 + budgets.len());
+        let timeouts = budgets.place("timeouts", options.timeouts.total.bound().filter(|_| has_timeouts));
+
+        let split = environment.partitions.total.allows_any().then_some(budgets.end());
         let kind = environment.timing().map_or(Clocks::Perfect, |timing| timing.clocks);
-        let first = node_count + 1 + budgets.len() + usize::from(split.is_some());
-        let clocks = (kind != Clocks::Perfect).then_some(first);
-        let drops = if loss.is_none() && !has_timeouts { bit(StepKind::Drop) } else { 0 };
-        let free_kinds = bit(StepKind::Deliver) | bit(StepKind::Timeout) | bit(StepKind::Choose) | drops;
+        let clocks = (kind != Clocks::Perfect).then_some(budgets.end() + usize::from(split.is_some()));
+
         Self {
             node_count,
             loss,
@@ -88,12 +116,8 @@ impl Layout {
             split,
             clocks,
             first_clock: first_word(kind),
-            budgets,
-            free_kinds: if outline.connections.is_empty() && !outline.marks.contains(&Mark::Slot) {
-                free_kinds
-            } else {
-                0
-            },
+            budgets: budgets.placed,
+            free_kinds: free_kinds(outline, loss.is_some(), has_timeouts),
         }
     }
 
@@ -157,48 +181,41 @@ impl Layout {
         !self.budgets.is_empty() || self.split.is_some()
     }
 
-    /// A bit set of kinds of node steps that need no budget, and only send messages. With connections there are none. A
-    /// drop is not among them if a timer may wait for its message.
+    /// A bit set of the kinds of node steps that need no budget, and affect other nodes only by sending messages.
     #[inline]
     pub(crate) fn free_kinds(&self) -> u32 {
         self.free_kinds
     }
 
-    /// A bit set of kinds of node steps whose budget is used up.
+    /// A bit set of kinds of node steps whose budget is used up. It has only the frequent kinds, to spare them
+    /// [`spend`](Self::spend).
     #[inline]
     pub(crate) fn spent_kinds(&self, state: &[Word]) -> u32 {
-        let bit =
-            |kind: StepKind, position: Option<usize>| position.map_or(0, |at| u32::from(state[at] == 0) << kind as u32);
-        bit(StepKind::Drop, self.loss)
-            | bit(StepKind::Crash, self.crashes)
-            | bit(StepKind::Duplicate, self.duplicates)
-            | bit(StepKind::Pause, self.pauses)
+        bit_if_spent(StepKind::Drop, self.loss, state)
+            | bit_if_spent(StepKind::Crash, self.crashes, state)
+            | bit_if_spent(StepKind::Duplicate, self.duplicates, state)
+            | bit_if_spent(StepKind::Pause, self.pauses, state)
     }
 
     /// Charges a step to its budgets by calling `edit` with each position and new word. Returns `None` if a budget is
     /// exhausted, and the caller must then discard the edits.
+    ///
+    /// A crash can need three kinds of budget. They are different words, so each is edited once.
     #[inline]
-    pub(crate) fn spend(&self, cost: Cost<'_>, state: &[Word], mut edit: impl FnMut(usize, Word)) -> Option<()> {
-        let mut take = |position: Option<usize>, count: u32| match position {
-            None => Some(()),
-            Some(position) => state[position].checked_sub(count).map(|left| edit(position, left)),
-        };
-        let mut down_at_once = self.down_at_once;
+    pub(crate) fn spend(&self, cost: Cost<'_>, state: &[Word], edit: impl FnMut(usize, Word)) -> Option<()> {
+        let mut payment = Payment { state, edit };
         if let Some(within) = cost.within {
-            match within.kind {
-                StepKind::Duplicate if !within.is_again => take(self.duplicates, 1)?,
-                StepKind::Corrupt => take(self.corruptions, 1)?,
-                StepKind::FailSave => take(self.failed_saves, 1)?,
-                StepKind::EarlyTimeout => take(self.timeouts, 1)?,
-                // It was down before.
-                StepKind::Restart => down_at_once = None,
-                _ => {}
+            payment.take(self.budget_of_interrupted(within), 1)?;
+        }
+
+        if cost.kind.is_crash() {
+            payment.take(self.crashes, 1)?;
+            // A node that crashes within its restart already counts as down.
+            if cost.within.is_none_or(|within| within.kind != StepKind::Restart) {
+                payment.take(self.down_at_once, 1)?;
             }
         }
-        if cost.kind.is_crash() {
-            take(self.crashes, 1)?;
-            take(down_at_once, 1)?;
-        }
+
         match cost.kind {
             StepKind::Deliver
             | StepKind::Timeout
@@ -207,40 +224,94 @@ impl Layout {
             | StepKind::Tick
             | StepKind::Drift
             | StepKind::Crash => Some(()),
-            StepKind::Heal => match self.partition_ticks {
-                Some((position, _)) if state[position] > 0 => take(Some(position), state[position]),
-                _ => Some(()),
-            },
-            StepKind::Drop => take(self.loss, 1),
-            StepKind::Duplicate => take(self.duplicates, 1),
-            StepKind::Corrupt => take(self.corruptions, 1),
-            StepKind::LoseSave => take(self.lost_saves, cost.number + 1),
-            StepKind::TearSave => take(self.torn_saves, 1),
-            StepKind::PowerFailure => take(self.power_failures, 1),
-            StepKind::FailSave => take(self.failed_saves, 1),
-            StepKind::EarlyTimeout => take(self.timeouts, 1),
+            StepKind::Drop => payment.take(self.loss, 1),
+            StepKind::Duplicate => payment.take(self.duplicates, 1),
+            StepKind::Corrupt => payment.take(self.corruptions, 1),
+            StepKind::LoseSave => payment.take(self.lost_saves, cost.number + 1),
+            StepKind::TearSave => payment.take(self.torn_saves, 1),
+            StepKind::PowerFailure => payment.take(self.power_failures, 1),
+            StepKind::FailSave => payment.take(self.failed_saves, 1),
+            StepKind::EarlyTimeout => payment.take(self.timeouts, 1),
+            StepKind::Pause => payment.take(self.pauses, 1),
             StepKind::Restart => {
-                if let Some(position) = self.down_at_once {
-                    edit(position, state[position] + 1);
-                }
+                payment.refund_one(self.down_at_once);
                 Some(())
             }
-            StepKind::Pause => take(self.pauses, 1),
+            // A heal takes all ticks that the partition had left, which blocks the next one until a tick refills them.
+            StepKind::Heal => match self.partition_ticks {
+                Some((position, _)) if state[position] > 0 => payment.take(Some(position), state[position]),
+                _ => Some(()),
+            },
             StepKind::Partition if self.partition_ticks.is_some_and(|(position, _)| state[position] == 0) => None,
-            StepKind::Partition => take(self.partitions, 1),
+            StepKind::Partition => payment.take(self.partitions, 1),
         }
     }
+
+    /// The budget of a step that a crash interrupts. A fault that has started a handler has happened, even if that does
+    /// not finish.
+    #[inline]
+    fn budget_of_interrupted(&self, within: &Within) -> Option<usize> {
+        match within.kind {
+            StepKind::Duplicate if !within.is_again => self.duplicates,
+            StepKind::Corrupt => self.corruptions,
+            StepKind::FailSave => self.failed_saves,
+            StepKind::EarlyTimeout => self.timeouts,
+            _ => None,
+        }
+    }
+}
+
+/// The changes of one step to the budgets of `state`.
+struct Payment<'a, E> {
+    state: &'a [Word],
+    edit: E,
+}
+
+impl<E: FnMut(usize, Word)> Payment<'_, E> {
+    /// Lowers the budget at `position`, if it has a word. Returns `None` if less than `count` is left.
+    #[inline]
+    fn take(&mut self, position: Option<usize>, count: u32) -> Option<()> {
+        if let Some(position) = position {
+            (self.edit)(position, self.state[position].checked_sub(count)?);
+        }
+        Some(())
+    }
+
+    #[inline]
+    fn refund_one(&mut self, position: Option<usize>) {
+        if let Some(position) = position {
+            (self.edit)(position, self.state[position] + 1);
+        }
+    }
+}
+
+/// The kinds of node steps that need no budget, and affect other nodes only by sending messages.
+fn free_kinds(outline: &Outline, counts_losses: bool, has_timeouts: bool) -> u32 {
+    // With connections, or messages that replace earlier ones, any step may remove messages elsewhere.
+    if !outline.connections.is_empty() || outline.marks.contains(&Mark::Slot) {
+        return 0;
+    }
+
+    // A drop changes the timers that wait for its message.
+    let drops = if counts_losses || has_timeouts { 0 } else { bit(StepKind::Drop) };
+    bit(StepKind::Deliver) | bit(StepKind::Timeout) | bit(StepKind::Choose) | drops
 }
 
 fn bit(kind: StepKind) -> u32 {
     1 << kind as u32
 }
 
+/// The bit of a kind of step, if its budget has a word and that is 0.
+#[inline]
+fn bit_if_spent(kind: StepKind, position: Option<usize>, state: &[Word]) -> u32 {
+    position.map_or(0, |at| u32::from(state[at] == 0) << kind as u32)
+}
+
 /// A step that a crash interrupts.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct Within {
     pub(crate) kind: StepKind,
-    /// Whether it is a redelivery of a message that has arrived.
+    /// Whether it is a redelivery of a message that has arrived, which needs no budget.
     pub(crate) is_again: bool,
     pub(crate) number: u32,
     /// Which of the crashes that may come within it. `None` if the node has taken a message, and the handler has had
@@ -252,7 +323,7 @@ pub(crate) struct Within {
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Cost<'a> {
     pub(crate) kind: StepKind,
-    /// The number of its move.
+    /// The number of its move. For lost saves, that is how many are lost besides the last.
     pub(crate) number: u32,
     pub(crate) within: Option<&'a Within>,
 }

@@ -1,4 +1,17 @@
-//! The permutation group of interchangeable members.
+//! In which ways can interchangeable members change names?
+//!
+//! A permutation is the list of the new ids, or *images*, of all nodes. For a server 0 and the interchangeable clients
+//! 1, 2 and 3 there are six, numbered in lexicographic order:
+//!
+//! | number | 0 | 1 | 2 | 3 | 4 | 5 |
+//! |---|---|---|---|---|---|---|
+//! | images | 0 1 2 3 | 0 1 3 2 | 0 2 1 3 | 0 2 3 1 | 0 3 1 2 | 0 3 2 1 |
+//!
+//! So a number has one digit for each member: the index of its image among those that are still free, whose count is
+//! the digit's base. Number 3 has the digits 1 of 3, 1 of 2, and 0 of 1. With several groups, the first has the highest
+//! digits.
+//!
+//! Numbers 1 and 2 are the *exchanges*: each swaps two neighbours of a group.
 
 use crate::behaviour::{MemberInfo, Outline};
 
@@ -43,7 +56,6 @@ impl Group {
     /// # Errors
     /// If there are too many.
     pub(crate) fn new(node_count: usize, groups: Vec<Vec<usize>>) -> Result<Self, String> {
-        let factorial = |n: usize| (2..=n).try_fold(1_usize, usize::checked_mul);
         let order = groups.iter().try_fold(1_usize, |order, group| order.checked_mul(factorial(group.len())?));
         if node_count > usize::from(u8::MAX) || order.is_none_or(|order| order > ORDER_MAX) {
             let sizes: Vec<String> = groups.iter().map(|group| group.len().to_string()).collect();
@@ -52,18 +64,16 @@ impl Group {
                 sizes.join(" and ")
             ));
         }
+
+        // The groups are disjoint, so each permutation of one combines with each of the others.
         let mut images = vec![(0..node_count).map(|node| node as u8).collect::<Box<[u8]>>()];
         for group in &groups {
             images = images.iter().flat_map(|images| with_group_permuted(images, group)).collect();
         }
+        debug_assert_eq!(Some(images.len()), order);
+
         let sources = images.iter().map(|images| inverse(images)).collect();
-        let neighbours: Vec<&[usize]> = groups.iter().flat_map(|members| members.windows(2)).collect();
-        let moved =
-            |images: &[u8]| (0..node_count).filter(|node| usize::from(images[*node]) != *node).collect::<Vec<_>>();
-        let is_exchange = |moved: &[usize]| {
-            moved.len() == 2 && neighbours.iter().any(|pair| moved.iter().all(|node| pair.contains(node)))
-        };
-        let exchanges = (0..images.len()).filter(|ix| is_exchange(&moved(&images[*ix]))).collect();
+        let exchanges = (0..images.len()).filter(|ix| is_exchange(&images[*ix], &groups)).collect();
         Ok(Self { groups, images, sources, exchanges })
     }
 
@@ -103,6 +113,8 @@ impl Group {
         if member_ix == group.len() {
             return self.place(group_ix + 1, 0, 0, begun, fits, each);
         }
+
+        // A free position counts for the digit even if it does not fit, so the numbers stay those of all permutations.
         let mut digit = 0;
         for (place_ix, place) in group.iter().enumerate() {
             if taken >> place_ix & 1 == 1 {
@@ -137,19 +149,35 @@ impl Group {
     }
 }
 
-/// Faults target roles, so members of different roles are not interchangeable.
+/// `None` if it overflows.
+fn factorial(count: usize) -> Option<usize> {
+    (2..=count).try_fold(1, usize::checked_mul)
+}
+
+/// Whether a permutation swaps two neighbours of a group, and moves nothing else.
+fn is_exchange(images: &[u8], groups: &[Vec<usize>]) -> bool {
+    let moved: Vec<usize> = (0..images.len()).filter(|node| usize::from(images[*node]) != *node).collect();
+    let mut neighbours = groups.iter().flat_map(|members| members.windows(2));
+    moved.len() == 2 && neighbours.any(|pair| moved.iter().all(|node| pair.contains(node)))
+}
+
+/// Refuses groups that overlap, or mix roles. Faults target roles, so members of different roles are not
+/// interchangeable.
 fn check_groups(groups: &[Vec<usize>], members: &[MemberInfo]) -> Result<(), String> {
-    let role = |node: &usize| members.get(*node).map(|member| member.role);
-    let is_of_one_role =
-        |group: &Vec<usize>| role(&group[0]).is_some() && group.iter().all(|node| role(node) == role(&group[0]));
-    let mut grouped: Vec<usize> = groups.iter().flatten().copied().collect();
-    let count = grouped.len();
+    let mut grouped = groups.concat();
     grouped.sort_unstable();
-    grouped.dedup();
-    if grouped.len() < count || !groups.iter().all(is_of_one_role) {
+    let has_overlap = grouped.windows(2).any(|pair| pair[0] == pair[1]);
+
+    if has_overlap || !groups.iter().all(|group| is_of_one_role(group, members)) {
         return Err("interchangeable members must share a role, and groups must not overlap".to_owned());
     }
     Ok(())
+}
+
+/// Whether all nodes of a group exist, and have the role of the first.
+fn is_of_one_role(group: &[usize], members: &[MemberInfo]) -> bool {
+    let Some(first) = members.get(group[0]) else { return false };
+    group.iter().all(|node| members.get(*node).is_some_and(|member| member.role == first.role))
 }
 
 /// Composes `images`, which leaves `group` fixed, with each permutation of `group`, starting with the identity.
@@ -160,12 +188,16 @@ fn with_group_permuted(images: &[u8], group: &[usize]) -> Vec<Box<[u8]>> {
     all
 }
 
+/// Appends each permutation in which the first members of `group` have the images `begun`, and the others those in
+/// `left`.
 fn extend(images: &[u8], group: &[usize], left: &mut Vec<usize>, begun: &mut Vec<usize>, all: &mut Vec<Box<[u8]>>) {
     if left.is_empty() {
         let mut images: Box<[u8]> = images.into();
         group.iter().zip(begun.iter()).for_each(|(node, image)| images[*node] = *image as u8);
         all.push(images);
     }
+
+    // Each image goes back to its place, so `left` keeps its order, and the permutations come in that of their numbers.
     for at in 0..left.len() {
         let image = left.remove(at);
         begun.push(image);
@@ -195,7 +227,8 @@ mod tests {
         let distinct: BTreeSet<&[u8]> = (0..12).map(|permutation| group.images(permutation)).collect();
         assert_eq!(distinct.len(), 12);
         for permutation in 0..12 {
-            let (images, sources) = (group.images(permutation), group.sources(permutation));
+            let images = group.images(permutation);
+            let sources = group.sources(permutation);
             assert!((0..6).all(|node| usize::from(sources[usize::from(images[node])]) == node));
             assert_eq!(images[0], 0);
             assert!([4, 5].contains(&images[4]));

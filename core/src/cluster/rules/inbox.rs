@@ -2,6 +2,21 @@
 //!
 //! The network is stored by destination: a node's inbox lists the flights to it. Only this module defines how the kind
 //! of network affects an inbox's order, its deliverable messages, and what a delivery removes.
+//!
+//! Suppose that node `a` sends the messages 3, 1 and 3, and node `b` sends 12:
+//!
+//! | network | inbox | the *heads*, which can arrive or be lost next |
+//! |---|---|---|
+//! | unordered | 1, 3, 3, 12 | 1, the first 3, 12 |
+//! | duplicating | 1, 3, 12 | all |
+//! | FIFO | 3, 1, 3, 12 | the first 3, 12 |
+//!
+//! Each list is *canonical*: sends in another order that the network cannot tell apart give the same list, and so the
+//! same state.
+//!
+//! A *flight* is one copy of a message: its number, and in the lowest byte what it has *left*. That counts down with
+//! each tick. With a delay of 1 to 3 ticks it starts at 3, may arrive from 2 on, and must arrive at 0. So sorting
+//! flights puts the copies of a message together, the oldest first.
 
 use smallvec::SmallVec;
 
@@ -21,6 +36,7 @@ pub(crate) type Inbox = Box<[u32]>;
 /// An inbox under construction.
 pub(crate) type Flights = SmallVec<[u32; 32]>;
 
+/// The low bits of a flight, which hold what it has left.
 const LEFT_BITS: u32 = u8::BITS;
 
 /// If arrivals are tracked, a flight that still has to arrive has this much left besides its ticks.
@@ -90,9 +106,13 @@ impl InboxRules {
     pub(crate) fn new(environment: &Environment, is_tracking: bool, has_connections: bool) -> Result<Self, String> {
         let keeps_delivered = environment.keeps_delivered();
         let delay = environment.timing().map(|timing| timing.delay).unwrap_or_default();
+
+        // The byte of a flight must have room for `OWED` beside the ticks.
         if keeps_delivered && delay.at_least == u8::MAX {
             return Err(format!("on a duplicating network, `at_least` without `at_most` must be below {}", u8::MAX));
         }
+
+        // On other networks, the absence of a message shows that it has arrived.
         let tracks_arrivals = keeps_delivered && (is_tracking || environment.consumes_no_ops());
         let has_channels = has_connections || environment.network == NetworkKind::Fifo;
         Ok(Self { kind: environment.network, has_channels, keeps_delivered, tracks_arrivals, delay })
@@ -123,7 +143,7 @@ impl InboxRules {
         left_of(flight) <= self.first_left() - self.delay.at_least
     }
 
-    /// The inbox with one more message. `channel` gives the channel of a message.
+    /// Adds a message that is sent now, and keeps the inbox canonical. `channel` gives the channel of a message.
     ///
     /// # Panics
     /// If a node has 2^24 or more distinct messages.
@@ -134,37 +154,42 @@ impl InboxRules {
                 let at = inbox.partition_point(|&other| other <= flight);
                 inbox.insert(at, flight);
             }
-            NetworkKind::Duplicating => {
-                let at = inbox.partition_point(|&other| other < flight);
-                if at > 0 && message_of(inbox[at - 1]) == message && self.has_arrived(inbox[at - 1]) {
-                    // It was sent again, and must arrive again.
-                    inbox[at - 1] = with_message(message, OWED);
-                }
-                // A copy that stays in flight forever makes a newer one redundant.
-                let stays = self.keeps_delivered && at > 0 && message_of(inbox[at - 1]) == message;
-                if !stays && inbox.get(at) != Some(&flight) {
-                    inbox.insert(at, flight);
-                }
-            }
-            NetworkKind::Unordered | NetworkKind::Fifo => {
-                let own = channel(message);
-                let mut at = inbox.partition_point(|&other| channel(message_of(other)).sender <= own.sender);
-                while at > 0 && inbox[at - 1] > flight && own.commutes_with(channel(message_of(inbox[at - 1]))) {
-                    at -= 1;
-                }
-                inbox.insert(at, flight);
-            }
+            NetworkKind::Duplicating => self.add_to_set(inbox, flight),
+            NetworkKind::Unordered | NetworkKind::Fifo => add_to_channel(inbox, flight, channel),
+        }
+    }
+
+    /// Adds a new flight on a duplicating network, where one copy can arrive any number of times.
+    #[inline]
+    fn add_to_set(self, inbox: &mut Flights, flight: u32) {
+        // No copy has more left than a new one, so an older copy is just before its place.
+        let message = message_of(flight);
+        let at = inbox.partition_point(|&other| other < flight);
+        let has_older_copy = at > 0 && message_of(inbox[at - 1]) == message;
+
+        // It was sent again, and must arrive again.
+        if has_older_copy && self.has_arrived(inbox[at - 1]) {
+            inbox[at - 1] = with_message(message, OWED);
+        }
+
+        // A copy that stays in flight forever can arrive whenever the new one could.
+        let is_redundant = (has_older_copy && self.keeps_delivered) || inbox.get(at) == Some(&flight);
+        if !is_redundant {
+            inbox.insert(at, flight);
         }
     }
 
     /// The canonical inbox with these flights, those of one sender in the order of sending.
     pub(crate) fn in_order(self, mut flights: Vec<u32>, channel: impl Fn(u32) -> Channel) -> Inbox {
         if self.has_channels {
-            let channel = |flight: &u32| channel(message_of(*flight));
-            flights.arrange_by_key(|flight| channel(flight).sender);
-            flights
-                .chunk_by_mut(|one, other| channel(one).commutes_with(channel(other)))
-                .for_each(<[_]>::sort_unstable);
+            // This sort is stable, so each sender's messages keep their order. Only the stretches that may arrive in
+            // any order are sorted further.
+            flights.arrange_by_key(|flight| channel(message_of(*flight)).sender);
+            for stretch in
+                flights.chunk_by_mut(|one, other| channel(message_of(*one)).commutes_with(channel(message_of(*other))))
+            {
+                stretch.sort_unstable();
+            }
         } else {
             flights.sort_unstable();
         }
@@ -174,17 +199,29 @@ impl InboxRules {
     /// The indices of the messages that can be lost next: the oldest of equal messages, unless it waits behind
     /// another message of its channel.
     pub(crate) fn heads(self, inbox: &[u32], channel: impl Fn(u32) -> Channel) -> impl Iterator<Item = usize> {
-        let is_head = move |at: &usize| {
-            let Some(neighbour) = inbox.get(at.wrapping_sub(1)) else { return true };
-            let [this, other] = [inbox[*at], *neighbour].map(message_of);
-            this != other
-                && (!self.has_channels || {
-                    let own = channel(this);
-                    let earlier = inbox[..*at].iter().rev().map(|flight| channel(message_of(*flight)));
-                    earlier.take_while(|other| other.sender == own.sender).all(|other| own.commutes_with(other))
-                })
-        };
-        (0..inbox.len()).filter(is_head)
+        (0..inbox.len()).filter(move |place| self.is_head(inbox, *place, &channel))
+    }
+
+    /// Whether the flight at `place` can be the next to leave the inbox.
+    #[inline]
+    fn is_head(self, inbox: &[u32], place: usize, channel: &impl Fn(u32) -> Channel) -> bool {
+        if place == 0 {
+            return true;
+        }
+
+        // Taking the oldest of equal messages first loses no behaviour.
+        let message = message_of(inbox[place]);
+        if message == message_of(inbox[place - 1]) {
+            return false;
+        }
+        if !self.has_channels {
+            return true;
+        }
+
+        // It must be able to overtake all earlier messages of its sender, which are directly before it.
+        let own = channel(message);
+        let earlier = inbox[..place].iter().rev().map(|flight| channel(message_of(*flight)));
+        earlier.take_while(|other| other.sender == own.sender).all(|other| own.commutes_with(other))
     }
 
     /// The places in the inbox of the messages that could arrive next: those [`heads`](Self::heads) that have been on
@@ -210,32 +247,45 @@ impl InboxRules {
     /// Marks the message at `place` as arrived. It may arrive again.
     pub(crate) fn arrived(inbox: &[u32], place: usize) -> Flights {
         let message = message_of(inbox[place]);
-        let arrived = |flight: &u32| if message_of(*flight) == message { with_message(message, 0) } else { *flight };
-        inbox.iter().map(arrived).collect()
+        let arrived = with_message(message, 0);
+        inbox.iter().map(|&flight| if message_of(flight) == message { arrived } else { flight }).collect()
     }
 
     /// Restarts the delay of the messages that satisfy `waited`.
     pub(crate) fn delayed_again(self, inbox: &[u32], waited: impl Fn(u32) -> bool) -> Inbox {
-        let again = |flight: &u32| {
-            let message = message_of(*flight);
-            if waited(message) { with_message(message, self.first_left()) } else { *flight }
-        };
-        self.without_repeats(inbox.iter().map(again).collect())
+        let flights = inbox.iter().map(|&flight| {
+            let message = message_of(flight);
+            if waited(message) { with_message(message, self.first_left()) } else { flight }
+        });
+        self.without_repeats(flights.collect())
     }
 
     /// The inbox after a tick of true time.
     pub(crate) fn aged(self, inbox: &[u32]) -> Inbox {
-        let older = |flight: &u32| if self.ticks(*flight) == 0 { *flight } else { flight - 1 };
+        let older = inbox.iter().map(|&flight| if self.ticks(flight) == 0 { flight } else { flight - 1 });
         // The order is preserved, even if two flights become equal.
-        self.without_repeats(inbox.iter().map(older).collect())
+        self.without_repeats(older.collect())
     }
 
+    /// Merges the copies that have become equal, if the inbox is a set.
     fn without_repeats(self, mut flights: Vec<u32>) -> Inbox {
         if self.kind == NetworkKind::Duplicating {
             flights.dedup();
         }
         flights.into_boxed_slice()
     }
+}
+
+/// Adds a flight after those of its sender. It then moves before the larger flights that it may overtake, so that an
+/// order which does not matter makes no other inbox.
+#[inline]
+fn add_to_channel(inbox: &mut Flights, flight: u32, channel: impl Fn(u32) -> Channel) {
+    let own = channel(message_of(flight));
+    let mut at = inbox.partition_point(|&other| channel(message_of(other)).sender <= own.sender);
+    while at > 0 && inbox[at - 1] > flight && own.commutes_with(channel(message_of(inbox[at - 1]))) {
+        at -= 1;
+    }
+    inbox.insert(at, flight);
 }
 
 #[cfg(test)]

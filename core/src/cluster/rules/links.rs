@@ -1,4 +1,16 @@
 //! Enumerates the partitions that cut some links only.
+//!
+//! A *cut* lists the directions in which no message passes. For the nodes `a`, `b` and `c`:
+//!
+//! | setting | cuts |
+//! |---|---|
+//! | `links = 1` | three, such as `[(a, b), (b, a)]` |
+//! | `links = 1` and `one_way` | six, such as `[(a, b)]` |
+//! | `one_way` | six, such as `[(a, b), (a, c)]` |
+//! | `cut = ["a -> *"]` | only `[(a, b), (a, c)]` |
+//!
+//! Each cut is sorted, so equal cuts are equal lists. The list of cuts is sorted too, so that the number of a cut can
+//! be searched for.
 
 use super::group::Group;
 use crate::behaviour::MemberInfo;
@@ -18,8 +30,12 @@ pub(crate) type Links = Vec<(usize, usize)>;
 /// If there are too many.
 pub(super) fn of_links(may_be_cut_off: &[bool], most: u32, options: &FaultOptions) -> Result<Vec<Links>, String> {
     let directions = if options.one_way { 1 } else { 2 };
+
+    // After each link, `cuts` has every subset of the links so far that is small enough. The first is the empty one,
+    // which is no partition.
     let mut cuts = vec![Links::new()];
     for (from, to) in pairs(may_be_cut_off.len()) {
+        // A link with both directions is taken once, from its lower end.
         if (may_be_cut_off[from] || may_be_cut_off[to]) && (options.one_way || from < to) {
             let link = &[(from, to), (to, from)][..directions];
             let with_room = cuts.iter().filter(|cut| cut.len() / directions < most as usize);
@@ -37,10 +53,12 @@ pub(super) fn of_links(may_be_cut_off: &[bool], most: u32, options: &FaultOption
 /// If there are too many.
 pub(super) fn of_sides(splits: &[Box<[u8]>]) -> Result<Vec<Links>, String> {
     check_count(splits.len() * 2, "")?;
-    let leaving = |sides: &[u8], side: u8| {
-        pairs(sides.len()).filter(|(from, to)| sides[*from] == side && sides[*to] != side).collect()
-    };
     Ok(sorted(splits.iter().flat_map(|sides| [leaving(sides, 0), leaving(sides, 1)]).collect()))
+}
+
+/// The directions from the nodes on `side` to all others. `sides` has the side of each node.
+fn leaving(sides: &[u8], side: u8) -> Links {
+    pairs(sides.len()).filter(|(from, to)| sides[*from] == side && sides[*to] != side).collect()
 }
 
 /// The cut that the entries of [`FaultOptions::cut`] name.
@@ -54,6 +72,8 @@ pub(super) fn named(entries: &[String], members: &[MemberInfo], group: Option<&G
     }
     cut.arrange();
     cut.dedup();
+
+    // This is the only cut, so each renaming must map it to itself. The exchanges generate all renamings.
     if group.is_some_and(|group| group.exchanges().iter().any(|exchange| image(&cut, group.sources(*exchange)) != cut))
     {
         return Err("`partitions.cut` treats interchangeable nodes differently: remove the reduction `symmetry`".into());
@@ -61,14 +81,21 @@ pub(super) fn named(entries: &[String], members: &[MemberInfo], group: Option<&G
     Ok(cut)
 }
 
+/// The directions that one entry names, such as `a, b -> c` or `a <-> *`.
 fn of_entry(entry: &str, members: &[MemberInfo]) -> Result<Links, String> {
-    let (is_mutual, sides) =
-        entry.split_once("<->").map_or((false, entry.split_once("->")), |sides| (true, Some(sides)));
+    // `<->` contains `->`, so it is looked for first.
+    let is_mutual = entry.contains("<->");
+    let sides = entry.split_once(if is_mutual { "<->" } else { "->" });
     let (senders, receivers) = sides.ok_or("expected `A <-> B` for both directions, or `A -> B` for one")?;
-    let (senders, receivers) = (nodes(senders, members)?, nodes(receivers, members)?);
-    let is_named = |from, to| senders.contains(&from) && receivers.contains(&to);
-    let cut: Links =
-        pairs(members.len()).filter(|&(from, to)| is_named(from, to) || is_mutual && is_named(to, from)).collect();
+    let senders = nodes(senders, members)?;
+    let receivers = nodes(receivers, members)?;
+
+    let mut cut: Links = pairs(members.len()).collect();
+    cut.retain(|(from, to)| {
+        let is_forward = senders.contains(from) && receivers.contains(to);
+        let is_backward = senders.contains(to) && receivers.contains(from);
+        is_forward || (is_mutual && is_backward)
+    });
     if cut.is_empty() { Err("a node always reaches itself".to_owned()) } else { Ok(cut) }
 }
 
@@ -77,14 +104,15 @@ fn nodes(side: &str, members: &[MemberInfo]) -> Result<Vec<usize>, String> {
     if side.trim() == "*" {
         return Ok((0..members.len()).collect());
     }
-    let names = || members.iter().map(|member| member.name.as_str());
-    let node = |name: &str| {
-        names().position(|known| known == name).ok_or_else(|| match nearest(name, names()) {
-            Some(near) => format!("there is no node `{name}`; did you mean `{near}`?"),
-            None => format!("there is no node `{name}`; the nodes are {}", names().collect::<Vec<_>>().join(", ")),
-        })
-    };
-    side.split(',').map(str::trim).map(node).collect()
+    side.split(',').map(|name| node_named(name.trim(), members)).collect()
+}
+
+fn node_named(name: &str, members: &[MemberInfo]) -> Result<usize, String> {
+    let names: Vec<&str> = members.iter().map(|member| member.name.as_str()).collect();
+    names.iter().position(|known| *known == name).ok_or_else(|| match nearest(name, names.iter().copied()) {
+        Some(near) => format!("there is no node `{name}`; did you mean `{near}`?"),
+        None => format!("there is no node `{name}`; the nodes are {}", names.join(", ")),
+    })
 }
 
 /// The cut in which each node has the links of its preimage in `sources`.

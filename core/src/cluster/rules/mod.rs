@@ -1,6 +1,17 @@
 //! The environment, decoded once: what faults may hit, the layout of a state, and the rules of inboxes and clocks.
 //!
 //! Nothing here changes during a search, and nothing runs protocol code.
+//!
+//! Take a server and two clients, with two lost messages and one crash of the server. [`Rules`] then has:
+//!
+//! | file | question | answer |
+//! |---|---|---|
+//! | `targets` | which nodes may a fault hit? | `crashing` is `[true, false, false]` |
+//! | `faults` | where does a state keep its budgets? | after three nodes and the history: 2 losses in word 4, and 1 crash in word 5 |
+//! | `inbox` | which messages can arrive next? | on an unordered network, each distinct one |
+//! | `split`, `links` | which partitions are there? | none |
+//! | `clock` | when can a timer fire? | without timed mode, at any moment |
+//! | `group` | which nodes can change names? | with symmetry, the two clients |
 
 mod clock;
 mod faults;
@@ -21,9 +32,7 @@ use self::split::Splits;
 pub(crate) use self::split::WHOLE;
 use self::targets::Targets;
 use crate::behaviour::{Mark, Outline};
-use crate::model::{
-    Choosing, Environment, LookAhead, NetworkKind, NoOpDelivery, Reductions, Timing, Topology, WithinSteps,
-};
+use crate::model::{Choosing, Environment, LookAhead, NetworkKind, NoOpDelivery, Reductions, Topology, WithinSteps};
 use crate::system::Word;
 
 /// By node: messages by their numbers in the behaviour.
@@ -51,6 +60,9 @@ pub(crate) struct Rules {
 }
 
 impl Rules {
+    /// Decodes an environment for the protocol of `outline`. Settings that the searches could not honour are refused
+    /// here, so the layers above need not test for them.
+    ///
     /// # Errors
     /// If a fault targets an unknown role, faults conflict, or a reduction does not apply.
     pub(crate) fn new(
@@ -61,36 +73,29 @@ impl Rules {
     ) -> Result<Self, String> {
         let targets = Targets::new(outline, environment)?;
         let layout = Layout::new(outline, environment, &targets);
-        let (has_connections, has_timeouts) = (!outline.connections.is_empty(), targets.awaiting.contains(&true));
-        if has_connections && environment.network == NetworkKind::Duplicating {
-            return Err("this protocol has connections, which need the network `fifo` or `unordered`".to_owned());
+        let has_connections = !outline.connections.is_empty();
+        let has_timeouts = targets.awaiting.contains(&true);
+        check_needs(outline, environment, has_timeouts)?;
+
+        if reductions.stale_messages {
+            check_supported(outline.reductions.stale_messages, "stale-messages")?;
+            check_stale(environment, has_connections, has_timeouts)?;
         }
-        // The reductions that keep the messages themselves know no slots, and decline both timeouts and ticks.
-        let has_slots = outline.marks.contains(&Mark::Slot);
-        if has_slots && !has_timeouts && environment.timing().is_none() {
-            return Err("the mark `slot` needs timed mode, or a budget of timeouts".to_owned());
-        }
-        if let Some(ms) = outline.clock_tick_ms
-            && environment.timing().is_none_or(|timing| timing.tick_ms != ms)
-        {
-            return Err(format!("this model reads the clock, so it needs timed mode with its own tick of {ms} ms"));
-        }
-        match reductions.stale_messages {
-            true if outline.reductions.stale_messages => check_stale(environment, has_connections, has_timeouts)?,
-            true => return Err("this protocol does not support `stale-messages`".to_owned()),
-            false => {}
-        }
-        let group = match reductions.symmetry {
-            true if outline.reductions.symmetry => Some(Group::declared(outline, layout.word_count())?),
-            true => return Err("this protocol does not support `symmetry`".to_owned()),
-            false => None,
+        let group = if reductions.symmetry {
+            check_supported(outline.reductions.symmetry, "symmetry")?;
+            Some(Group::declared(outline, layout.word_count())?)
+        } else {
+            None
         };
+
         let inbox = InboxRules::new(environment, tracked.is_some(), has_connections)?;
         let options = environment.fault_options();
-        let splits = match options.cut.is_empty() || !environment.partitions.total.allows_any() {
-            true => Splits::shaped(&targets.cut_off, &environment.partitions, &options)?,
-            false => Splits::only(links::named(&options.cut, &outline.members, group.as_ref())?),
+        let splits = if !options.cut.is_empty() && environment.partitions.total.allows_any() {
+            Splits::only(links::named(&options.cut, &outline.members, group.as_ref())?)
+        } else {
+            Splits::shaped(&targets.cut_off, &environment.partitions, &options)?
         };
+
         Ok(Self {
             environment: environment.clone(),
             inbox,
@@ -105,7 +110,7 @@ impl Rules {
             look_ahead: options.look_ahead,
             no_late_losses: options.no_late_losses,
             has_excess: outline.marks.contains(&Mark::Excess),
-            has_slots,
+            has_slots: outline.marks.contains(&Mark::Slot),
             has_urgent_options: outline.marks.contains(&Mark::Urgent),
             drops_stale: reductions.stale_messages,
             tracked,
@@ -132,6 +137,7 @@ impl Rules {
         &self.layout
     }
 
+    /// The nodes have the first words of a state, so their number is the position of the history.
     pub(crate) fn node_count(&self) -> usize {
         self.layout.history()
     }
@@ -144,6 +150,7 @@ impl Rules {
         self.no_late_losses || self.inbox.keeps_delivered
     }
 
+    /// How far a search looks for the answer that a timer waits for.
     pub(crate) fn look_ahead(&self) -> LookAhead {
         self.look_ahead
     }
@@ -178,7 +185,7 @@ impl Rules {
         self.inbox.has_channels
     }
 
-    /// Whether all messages do.
+    /// Whether all messages keep their order on their channels.
     pub(crate) fn is_all_in_order(&self) -> bool {
         self.environment.network == NetworkKind::Fifo && !self.has_pools
     }
@@ -216,6 +223,7 @@ impl Rules {
         self.interrupts_steps() && self.targets.crashing[node]
     }
 
+    /// The ticks after which a paused node must resume. `None` if a pause can last forever.
     pub(crate) fn longest_pause(&self) -> Option<u32> {
         let pauses = &self.environment.pauses;
         pauses.longest.filter(|_| pauses.resume && self.environment.timing().is_some())
@@ -224,17 +232,44 @@ impl Rules {
     /// Whether a step can make another one necessary before time passes: messages that take no time, and choices that
     /// are made at once.
     pub(crate) fn has_urgent_steps(&self) -> bool {
-        let is_urgent = |timing: &Timing| timing.delay.at_most == Some(0) || timing.choices == Choosing::AtOnce;
-        self.environment.timing().is_some_and(|timing| self.has_urgent_options || is_urgent(timing))
+        let Some(timing) = self.environment.timing() else { return false };
+        self.has_urgent_options || timing.delay.at_most == Some(0) || timing.choices == Choosing::AtOnce
     }
 
-    /// Whether the environment has any global steps.
+    /// Whether some steps belong to no node: partitions, or ticks.
     pub(crate) fn has_global_steps(&self) -> bool {
         self.layout.split.is_some() || self.environment.timing().is_some()
     }
 }
 
-/// Leaving out a stale message is sound only if its sole effect is to distinguish states.
+/// Refuses an environment that lacks something which the protocol's declarations need.
+fn check_needs(outline: &Outline, environment: &Environment, has_timeouts: bool) -> Result<(), String> {
+    // A connection delivers each message at most once.
+    if !outline.connections.is_empty() && environment.network == NetworkKind::Duplicating {
+        return Err("this protocol has connections, which need the network `fifo` or `unordered`".to_owned());
+    }
+
+    // A message with a slot replaces earlier ones. The reductions that keep the messages themselves know no slots, and
+    // decline both timeouts and ticks.
+    if outline.marks.contains(&Mark::Slot) && !has_timeouts && environment.timing().is_none() {
+        return Err("the mark `slot` needs timed mode, or a budget of timeouts".to_owned());
+    }
+
+    // The code converts ticks to times itself, so with another tick its clock and its timers would disagree.
+    if let Some(ms) = outline.clock_tick_ms
+        && environment.timing().is_none_or(|timing| timing.tick_ms != ms)
+    {
+        return Err(format!("this model reads the clock, so it needs timed mode with its own tick of {ms} ms"));
+    }
+    Ok(())
+}
+
+fn check_supported(is_declared: bool, reduction: &str) -> Result<(), String> {
+    if is_declared { Ok(()) } else { Err(format!("this protocol does not support `{reduction}`")) }
+}
+
+/// A *stale* message is one that its receiver will ignore forever. Leaving it out is sound only if its sole effect is
+/// to distinguish states, so this refuses each setting in which it has another.
 fn check_stale(environment: &Environment, has_connections: bool, has_timeouts: bool) -> Result<(), String> {
     let obstacle = if environment.network == NetworkKind::Fifo {
         "on a FIFO network a stale message blocks later ones"

@@ -1,4 +1,12 @@
-//! Enumerates network partitions and their connectivity.
+//! Which partitions can the network have, and which messages pass in each?
+//!
+//! A state has the number of its *split*. Three nodes have three splits into two sides, each a list of the side of each
+//! node: `[0, 0, 1]`, `[0, 1, 0]` and `[0, 1, 1]`.
+//!
+//! `[1, 1, 0]` would be the first one again, so sides have *canonical* numbers. Side 0 has the nodes that may not be
+//! cut off, or else the first node. The other sides are numbered in the order of their first nodes.
+//!
+//! A partition that is one-way, or cuts only some links, has no sides. It is a *cut*: a list of directions.
 
 use super::links::{self, Links};
 use crate::model::{FaultOptions, Partitions};
@@ -59,30 +67,33 @@ impl Splits {
         self.cuts.get((split as usize).checked_sub(1)?)
     }
 
-    /// Adds the splits with the prefix `begun`. Side 0 has the nodes that may not be cut off, or else the first node.
-    /// Other sides are numbered in the order of their first node.
+    /// Adds the canonical splits in which the first nodes have the sides `begun`.
     fn extend(&mut self, may_be_cut_off: &[bool], most_sides: u8, begun: &mut Vec<u8>) -> Result<(), String> {
-        let everyone_may = may_be_cut_off.iter().all(|may| *may);
-        let used = begun.iter().max().map_or(0, |highest| highest + 1);
-        let Some(&may) = may_be_cut_off.get(begun.len()) else {
-            if begun.iter().any(|side| *side > 0) {
-                self.sides.push(begun.clone().into_boxed_slice());
-            }
-            let few = self.sides.len() <= SPLITS_MAX;
-            return few.then_some(()).ok_or_else(|| {
-                format!("{} nodes have too many partitions: restrict `partitions` to a role with `of`", begun.len())
-            });
-        };
-        // Side 0 is never empty. If every node may be cut off, it gets the first node.
-        let first_side_is_taken = !everyone_may || !begun.is_empty();
-        let highest = match (may, first_side_is_taken) {
-            (false, _) | (true, false) => 0,
-            (true, true) => used.max(1).min(most_sides - 1),
-        };
+        let node = begun.len();
+        if node == may_be_cut_off.len() {
+            return self.add(begun);
+        }
+
+        // A node joins a side that is in use, or opens the next one. Side 0 is always in use, by the anchor.
+        let next_side = begun.iter().max().map_or(1, |highest| highest + 1);
+        let stays = !may_be_cut_off[node] || node == anchor(may_be_cut_off);
+        let highest = if stays { 0 } else { next_side.min(most_sides - 1) };
         for side in 0..=highest {
             begun.push(side);
             self.extend(may_be_cut_off, most_sides, begun)?;
             begun.pop();
+        }
+        Ok(())
+    }
+
+    /// Adds a split, unless it has all nodes on one side.
+    fn add(&mut self, sides: &[u8]) -> Result<(), String> {
+        if sides.iter().any(|side| *side > 0) {
+            self.sides.push(sides.into());
+        }
+        if self.sides.len() > SPLITS_MAX {
+            let count = sides.len();
+            return Err(format!("{count} nodes have too many partitions: restrict `partitions` to a role with `of`"));
         }
         Ok(())
     }
@@ -108,28 +119,20 @@ impl Splits {
         !self.connects(split, one, other) || !self.connects(split, other, one)
     }
 
-    /// The split that puts each node on the side of its preimage. The permutation must preserve `may_be_cut_off`.
+    /// The split after the nodes have changed names: each takes the place of its preimage in `sources`. `split` is not
+    /// [`WHOLE`].
     ///
     /// # Panics
-    /// If `sources` is not a permutation within roles.
+    /// If the permutation does not preserve `may_be_cut_off`. One within roles does.
     pub(crate) fn image(&self, split: Word, sources: &[u8], may_be_cut_off: &[bool]) -> Word {
         if let Some(cut) = self.cut(split) {
             let at = self.cuts.binary_search(&links::image(cut, sources));
             return at.expect("cuts are permuted like the nodes that may be cut off") as Word + 1;
         }
+
         let sides = &self.sides[split as usize - 1];
         let moved: Vec<u8> = sources.iter().map(|source| sides[usize::from(*source)]).collect();
-        // Renumber the sides as `extend` does.
-        let anchor = may_be_cut_off.iter().position(|may| !may).unwrap_or(0);
-        let mut numbered = vec![moved[anchor]];
-        let mut number = |side: &u8| match numbered.iter().position(|known| known == side) {
-            Some(number) => number as u8,
-            None => {
-                numbered.push(*side);
-                numbered.len() as u8 - 1
-            }
-        };
-        let image: Box<[u8]> = moved.iter().map(&mut number).collect();
+        let image = canonical(&moved, anchor(may_be_cut_off));
         let at = self.sides.iter().position(|sides| *sides == image);
         at.expect("splits are permuted like the nodes that may be cut off") as Word + 1
     }
@@ -138,11 +141,31 @@ impl Splits {
     pub(crate) fn sides(&self, split: Word) -> Vec<Vec<usize>> {
         let Some(sides) = (split as usize).checked_sub(1).map(|ix| &self.sides[ix]) else { return Vec::new() };
         let side_count = sides.iter().max().map_or(0, |highest| highest + 1);
-        let members = |side| (0..sides.len()).filter(|node| sides[*node] == side).collect();
-        let mut sides: Vec<Vec<usize>> = (0..side_count).map(members).collect();
+        let mut sides: Vec<Vec<usize>> =
+            (0..side_count).map(|side| (0..sides.len()).filter(|node| sides[*node] == side).collect()).collect();
         sides.arrange();
         sides
     }
+}
+
+/// A node that is on side 0 in every split.
+fn anchor(may_be_cut_off: &[bool]) -> usize {
+    may_be_cut_off.iter().position(|may| !may).unwrap_or(0)
+}
+
+/// The same division of the nodes, with canonical numbers for its sides.
+fn canonical(sides: &[u8], anchor: usize) -> Box<[u8]> {
+    // Indexed by the new number of a side: its old one.
+    let mut numbered = vec![sides[anchor]];
+    let mut renumbered = Vec::with_capacity(sides.len());
+    for side in sides {
+        let number = numbered.iter().position(|known| known == side).unwrap_or(numbered.len());
+        if number == numbered.len() {
+            numbered.push(*side);
+        }
+        renumbered.push(number as u8);
+    }
+    renumbered.into()
 }
 
 #[cfg(test)]

@@ -1,4 +1,11 @@
 //! The nodes that each fault may hit, and the settings that contradict each other.
+//!
+//! For two servers and a client, one crash of the role `server` gives `crashing = [true, true, false]`. Without a role
+//! it may hit all three, and with a budget of 0 none. A lost save, a torn save and a power failure are kinds of crash,
+//! so they happen only to a node that may crash.
+//!
+//! A setting that could have no effect is refused, because the check would otherwise pass without the fault that the
+//! user has asked for.
 
 use crate::behaviour::{MemberInfo, Outline};
 use crate::model::{Budget, Clocks, Countdown, Delay, Edition, Environment, FaultOptions, Pauses, Time};
@@ -6,6 +13,7 @@ use crate::model::{Budget, Clocks, Countdown, Delay, Edition, Environment, Fault
 /// Which nodes a fault may hit, by node.
 #[derive(Clone, Debug)]
 pub(crate) struct Targets {
+    /// Whether messages to it may be lost. Duplicates and corruptions also belong to the receiver.
     pub(crate) lossy: Vec<bool>,
     pub(crate) duplicating: Vec<bool>,
     pub(crate) corrupting: Vec<bool>,
@@ -16,22 +24,29 @@ pub(crate) struct Targets {
     pub(crate) losing_power: Vec<bool>,
     /// Whether its timers wait for answers. They are ordinary ones in timed mode, and if they may always fire early.
     pub(crate) awaiting: Vec<bool>,
+    /// Whether a timer of it may fire although its answer can still come.
     pub(crate) timing_out: Vec<bool>,
     /// How many of the last saves a crash may undo or tear; `usize::MAX` if any number.
     pub(crate) loose_saves: Vec<usize>,
     pub(crate) pausing: Vec<bool>,
+    /// Whether a partition may separate it from the nodes for which this is false.
     pub(crate) cut_off: Vec<bool>,
     /// Whether the times that it keeps are [counted down](crate::model::CountDown).
     pub(crate) counting_down: Vec<bool>,
 }
 
 impl Targets {
+    /// Checks the settings of all faults, and resolves their roles to nodes.
+    ///
     /// # Errors
     /// If a fault is aimed at a role that no member has, or needs another that is not allowed.
     pub(crate) fn new(outline: &Outline, environment: &Environment) -> Result<Self, String> {
-        let (members, options) = (&outline.members, environment.fault_options());
+        let members = &outline.members;
+        let options = environment.fault_options();
         let Environment { loss, duplicates, corruptions, crashes, lost_saves, torn_saves, pauses, partitions, .. } =
             environment;
+
+        // If no node may be down, none may crash.
         let crashes_total = if crashes.at_once.allows_any() { crashes.total } else { Budget::NEVER };
         if !crashes_total.allows_any() && (lost_saves.total.allows_any() || torn_saves.total.allows_any()) {
             return Err("lost and torn saves need crashes: set a crash budget".to_owned());
@@ -44,21 +59,27 @@ impl Targets {
         if options.power_failures.total.allows_any() {
             check_power_failures(outline, crashes_total)?;
         }
+
         let crashing = aimed(members, crashes_total, &crashes.of_roles)?;
         let losing_saves = aimed(members, lost_saves.total, &lost_saves.of_roles)?;
         let tearing_saves = aimed(members, torn_saves.total, &torn_saves.of_roles)?;
         let losing_power = aimed(members, options.power_failures.total, &options.power_failures.of_roles)?;
         let losing_power: Vec<bool> = (0..members.len()).map(|node| losing_power[node] && crashing[node]).collect();
+
+        // A crash can undo as many saves as the budget allows, and can tear only the last.
         let lost_most = lost_saves.total.bound().map_or(usize::MAX, |most| most as usize);
-        let loose_saves = |node: usize| {
+        let loose_saves = (0..members.len()).map(|node| {
             let lost = if losing_saves[node] { lost_most } else { 0 };
             if crashing[node] { lost.max(usize::from(tearing_saves[node])) } else { 0 }
-        };
+        });
+
         let timing_out = aimed(members, options.timeouts.total, &options.timeouts.of_roles)?;
         let awaits = outline.awaits_answers && environment.timing().is_none();
-        let awaiting = |is_aimed: &bool| awaits && !(*is_aimed && options.timeouts.total == Budget::Unlimited);
+        let is_unlimited = options.timeouts.total == Budget::Unlimited;
+        let awaiting = timing_out.iter().map(|&is_aimed| awaits && !(is_aimed && is_unlimited)).collect();
+
         Ok(Self {
-            loose_saves: (0..members.len()).map(loose_saves).collect(),
+            loose_saves: loose_saves.collect(),
             lossy: aimed(members, loss.total, &loss.of_roles)?,
             duplicating: aimed(members, duplicates.total, &duplicates.of_roles)?,
             corrupting: aimed(members, corruptions.total, &corruptions.of_roles)?,
@@ -68,7 +89,7 @@ impl Targets {
             tearing_saves,
             failing_saves: aimed(members, options.failed_saves.total, &options.failed_saves.of_roles)?,
             losing_power,
-            awaiting: timing_out.iter().map(awaiting).collect(),
+            awaiting,
             timing_out,
             pausing: aimed(members, pauses.total, &pauses.of_roles)?,
             cut_off: aimed(members, partitions.total, &partitions.of_roles)?,
@@ -77,6 +98,9 @@ impl Targets {
 }
 
 /// By node: whether this check counts its times down.
+///
+/// Unlike a timer, such a time can be read, and survives a crash. It adds states, so it is counted only where it
+/// matters. Without ticks it cannot be, and former editions, which replay stored runs, lack the rule.
 fn counting_down(outline: &Outline, environment: &Environment, crashing: &[bool]) -> Vec<bool> {
     let mut counting = vec![false; crashing.len()];
     if environment.timing().is_none() || environment.fault_options().edition != Edition::Current {
@@ -93,10 +117,13 @@ fn counting_down(outline: &Outline, environment: &Environment, crashing: &[bool]
     counting
 }
 
+/// Refuses a partition with two shapes, or with a longest duration that nothing could enforce. Without a budget its
+/// settings play no part.
 fn check_partitions(environment: &Environment, options: &FaultOptions) -> Result<(), String> {
     let partitions = &environment.partitions;
     let has_shape =
         options.links.is_some() || options.one_way || partitions.sides > 2 || !partitions.of_roles.is_empty();
+
     let mistake = match (options.links, options.longest_partition) {
         _ if !partitions.total.allows_any() => return Ok(()),
         _ if !options.cut.is_empty() && has_shape => {
@@ -113,6 +140,7 @@ fn check_partitions(environment: &Environment, options: &FaultOptions) -> Result
     Err(mistake.to_owned())
 }
 
+/// A power failure is a crash that loses the unsynced parts of the storage, so it needs both crashes and parts.
 fn check_power_failures(outline: &Outline, crashes: Budget) -> Result<(), String> {
     let mistake = if outline.storage_parts.is_empty() {
         "a power failure loses nothing here, because only a protocol in Rust with `storage_parts` says what needs a sync: \
@@ -125,12 +153,13 @@ fn check_power_failures(outline: &Outline, crashes: Budget) -> Result<(), String
     Err(mistake.to_owned())
 }
 
-/// Validates the timing bounds.
+/// Refuses durations without ticks, an empty range of delays, and clocks whose bounds have no meaning.
 fn check_time(time: &Time, pauses: &Pauses) -> Result<(), String> {
     let Time::Timed(timing) = time else {
         let longest = pauses.longest.filter(|_| pauses.total.allows_any());
         return longest.map_or(Ok(()), |_| Err("`pauses.longest` needs timed mode".to_owned()));
     };
+
     if timing.tick_ms == 0 {
         return Err("`tick_ms` must be at least 1".to_owned());
     }
@@ -139,6 +168,7 @@ fn check_time(time: &Time, pauses: &Pauses) -> Result<(), String> {
     {
         return Err(format!("the minimum delay ({at_least} ticks) exceeds the maximum ({at_most})"));
     }
+
     match timing.clocks {
         Clocks::Skewed { ticks: 0 } => Err("`skew` must be at least 1: omit it for perfect clocks".to_owned()),
         Clocks::Drifting { one_tick_in: 0 | 1 } => {
@@ -148,12 +178,15 @@ fn check_time(time: &Time, pauses: &Pauses) -> Result<(), String> {
     }
 }
 
+/// By node: whether a fault with this budget may hit it. No roles means all. A misspelt role is refused even without a
+/// budget.
 fn aimed(members: &[MemberInfo], budget: Budget, of_roles: &[String]) -> Result<Vec<bool>, String> {
     let mut roles: Vec<&str> = members.iter().map(|member| member.role).collect();
     roles.dedup();
     if let Some(unknown) = of_roles.iter().find(|role| !roles.contains(&role.as_str())) {
         return Err(format!("a fault targets unknown role `{unknown}`; the roles are {}", roles.join(", ")));
     }
-    let hit = |role: &str| budget.allows_any() && (of_roles.is_empty() || of_roles.iter().any(|aimed| aimed == role));
-    Ok(members.iter().map(|member| hit(member.role)).collect())
+
+    let is_named = members.iter().map(|member| of_roles.is_empty() || of_roles.iter().any(|role| role == member.role));
+    Ok(is_named.map(|is_named| is_named && budget.allows_any()).collect())
 }
