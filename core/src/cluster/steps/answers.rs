@@ -3,6 +3,20 @@
 //! No rule about one state decides that: the peer may ask a third node, or wait for a lock, while unrelated nodes run
 //! forever. So this looks ahead. The result does not depend on the order of the steps, which keeps symmetry. It is also
 //! the same whether or not ignored messages are consumed, so that a path of one mode is one of the other.
+//!
+//! Only *ordinary* steps count: deliveries, choices and timeouts that a run can rely on, and further copies of a
+//! message. An *exchange* is the delivery of a message between the waiting node and one that it waits for. Suppose that
+//! a client waits for a lock:
+//!
+//! | state | ordinary steps can | so the timeout is |
+//! |---|---|---|
+//! | the request is in flight | finish the exchange: reach a state in which none is possible | a fault, because those messages arrive first |
+//! | the server has queued it, and the holder will release the lock | end the wait | a fault |
+//! | the server has queued it, and the holder has crashed | do neither | free |
+//!
+//! The first search of a check looks [near](LookAhead::Near), and at its limit presumes that the answer can come. It
+//! records that [`Shortcut`], and a further search may then look at the [whole](LookAhead::Whole) graph ahead. With
+//! [`LookAhead::Loops`], the timeout is also free on a fair loop on which the timer stays set.
 
 use std::ops::ControlFlow::{self, Break, Continue};
 
@@ -28,6 +42,7 @@ pub(super) struct Wait<'a> {
     steps: &'a Steps,
     node: usize,
     timer: u32,
+    /// The result of the move that was [followed](Self::follow) last.
     out: Successors,
     /// The states that the search has found, if it has ended at its limit.
     ahead_count: usize,
@@ -47,25 +62,33 @@ impl<'a> Wait<'a> {
             successors.note_ahead(ahead_count as usize);
             return is_possible;
         }
+
+        // The quick test shows only that an answer is possible, and not that no fair loop avoids it.
         let is_possible = match (self.steps.rules().look_ahead(), self.follow_exchange(state)) {
             (LookAhead::Near | LookAhead::Whole, Break(())) => true,
             (LookAhead::Near, Continue(is_exchanging)) => self.search(state, is_exchanging).is_break(),
             (LookAhead::Whole | LookAhead::Loops, _) => self.search_all(state),
         };
+
         successors.note_ahead(self.ahead_count);
         self.steps.known_waits.insert(&key, LookAheadResult { is_possible, ahead_count: self.ahead_count as u32 });
         is_possible
     }
 
-    /// The quick test for the usual case: a request or its answer is in flight. Continues with whether one is.
+    /// The quick test for the usual case: a request or its answer is in flight. It delivers only such messages, and
+    /// breaks if that ends the wait or finishes the exchange. Otherwise it continues with whether an exchange is
+    /// possible in `state`.
     fn follow_exchange(&mut self, state: &[Word]) -> ControlFlow<(), bool> {
         let Some(mut here) = self.exchange(state)? else { return Continue(false) };
         for _ in 0..EXCHANGED_MAX {
-            here = self.exchange(&here)?.map_or(Break(()), Continue)?;
+            let Some(next) = self.exchange(&here)? else { return Break(()) };
+            here = next;
         }
         Continue(true)
     }
 
+    /// Visits the states that ordinary steps reach, up to the limit. It continues only if it has seen them all, and
+    /// none ends the wait or finishes an exchange that `state` has begun.
     fn search(&mut self, state: &[Word], is_exchanging: bool) -> ControlFlow<()> {
         let mut seen = FxHashSet::from_iter([self.key(state)]);
         let mut open = vec![State::from_slice(state)];
@@ -78,53 +101,73 @@ impl<'a> Wait<'a> {
             if is_exchanging && self.exchange(&here)?.is_none() {
                 return Break(());
             }
+
             for node in 0..self.steps.rules().node_count() {
                 for step in read_moves(self.steps.moves(node, here[node])) {
-                    open.extend(self.take(node, &step, &here)?.filter(|next| seen.insert(self.key(next))));
+                    if let Some(next) = self.take(node, &step, &here)?
+                        && seen.insert(self.key(&next))
+                    {
+                        open.push(next);
+                    }
                 }
             }
         }
         Continue(())
     }
 
-    /// Like [`search`](Self::search), in all states ahead.
+    /// Whether the answer can come, given all states ahead. If even these are too many, it is presumed to.
     fn search_all(&mut self, state: &[Word]) -> bool {
         let steps = self.steps;
         let Some(outcome) = steps.wait_outcomes.of((self.node, self.timer), state, |here| self.vertex(here)) else {
             steps.shortcuts.add(Shortcut::PresumedAnswer);
             return true;
         };
-        let is_starved = outcome.is_starved && steps.rules().look_ahead() == LookAhead::Loops;
-        !is_starved && (outcome.can_end || outcome.can_settle && self.exchange(state) != Continue(None))
+
+        if outcome.is_starved && steps.rules().look_ahead() == LookAhead::Loops {
+            return false;
+        }
+        // Reaching a state without an exchange counts only if one is under way here.
+        outcome.can_end || (outcome.can_settle && self.exchange(state) != Continue(None))
     }
 
+    /// One state of the graph ahead: its steps that leave the timer set, and what fairness demands there. An *instance*
+    /// is the message, timer or choice of a step.
     fn vertex(&mut self, state: &[Word]) -> Vertex<State> {
         let steps = self.steps;
         let mut vertex = Vertex::default();
         vertex.outcome.can_settle = self.exchange(state) == Continue(None);
+
         for node in 0..steps.rules().node_count() {
             for (step, own) in steps.moves_with_instances(node, state[node]) {
+                // A timer that never has to fire can be part of a loop, but no answer may depend on it.
                 let is_ordinary = is_ordinary(&step);
                 let is_voluntary = step.delivery == Delivery::Voluntary && step.kind == StepKind::Timeout;
                 if !is_ordinary && !is_voluntary {
                     continue;
                 }
+
                 match self.follow(node, &step, state) {
                     Continue(None) => continue,
                     Break(()) => vertex.outcome.can_end |= is_ordinary,
                     Continue(Some(to)) => {
+                        // A timer that is set again starts over, which is fair to it too.
                         let renewed = steps.renewed_by(node, &step, state[node]);
                         let taken = renewed.map(|timer| instance(StepKind::Timeout, node, timer)).chain([own]);
                         vertex.edges.push(Edge { to, is_ordinary, taken: taken.collect() });
                     }
                 }
-                vertex.enabled.extend(self.out.goes_on().then_some(own));
+
+                // A loop must not neglect this step, even if it ends the wait or is cut.
+                if self.out.goes_on() {
+                    vertex.enabled.push(own);
+                }
             }
         }
         vertex
     }
 
-    /// The state after one message between the node and those that it waits for, if one can arrive.
+    /// The state after the first message between the node and those that it waits for, in either direction, if one can
+    /// arrive. It breaks if that ends the wait.
     fn exchange(&mut self, state: &[Word]) -> ControlFlow<(), Option<State>> {
         let awaited = self.awaited(state);
         for &node in [self.node].iter().chain(awaited) {
@@ -145,13 +188,15 @@ impl<'a> Wait<'a> {
         if is_ordinary(step) { self.follow(node, step, state) } else { Continue(None) }
     }
 
-    /// The state after any move.
+    /// The state after any move. `None` if the move is disabled, or changes nothing that matters here. It breaks if the
+    /// move ends the wait, or may.
     fn follow(&mut self, node: usize, step: &Move<'_>, state: &[Word]) -> ControlFlow<(), Option<State>> {
         self.out.clear();
         if !self.steps.apply(node, step, state, &mut self.out) {
             // Anything may follow a step that is cut.
             return if self.out.escapes() { Break(()) } else { Continue(None) };
         }
+
         let mut next = State::from_slice(state);
         self.out.iter().for_each(|successor| successor.apply(&mut next));
         if !self.steps.judge.conditions().assume_any() {
@@ -162,11 +207,12 @@ impl<'a> Wait<'a> {
         if self.key(&next) == self.key(state) {
             return Continue(None);
         }
-        let is_renewed = || self.steps.renewed_by(node, step, state[node]).any(|timer| timer == self.timer);
-        if node == self.node && (self.awaited(&next).is_empty() || is_renewed()) {
-            return Break(());
-        }
-        Continue(Some(next))
+
+        // Only the node's own step ends the wait: it cancels the timer, makes it an ordinary one, or sets it again.
+        let ends_wait = node == self.node
+            && (self.awaited(&next).is_empty()
+                || self.steps.renewed_by(node, step, state[node]).any(|timer| timer == self.timer));
+        if ends_wait { Break(()) } else { Continue(Some(next)) }
     }
 
     /// The nodes that the timer waits for. None once the wait has ended.
@@ -176,11 +222,14 @@ impl<'a> Wait<'a> {
         timers.iter().find(|set| set.timer == self.timer).map_or(&[], |set| lists.awaited(set))
     }
 
-    /// A state without the marks of arrival, which a network has that keeps delivered messages.
+    /// A state without the marks of which messages have arrived. A network that keeps delivered messages has those only
+    /// if ignored ones are consumed, and both modes must count the same states.
     fn key(&self, state: &[Word]) -> State {
         if !self.steps.rules().inbox().keeps_delivered {
             return State::from_slice(state);
         }
+
+        // Each inbox follows its length, so different states cannot give the same list.
         let (nodes, rest) = state.split_at(self.steps.rules().node_count());
         let mut key = State::from_slice(rest);
         for (node, &word) in nodes.iter().enumerate() {
@@ -192,6 +241,8 @@ impl<'a> Wait<'a> {
     }
 }
 
+/// Whether an answer may depend on a move. A further copy counts, because without marks of arrival it is a plain
+/// delivery.
 fn is_ordinary(step: &Move<'_>) -> bool {
     match step.delivery {
         Delivery::Plain => matches!(step.kind, StepKind::Deliver | StepKind::Timeout | StepKind::Choose),

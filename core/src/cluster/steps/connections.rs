@@ -1,4 +1,21 @@
 //! What steps do to [connections](crate::cluster#connections). They change the inboxes of both ends.
+//!
+//! A connection has no state of its own. A node learns that it has closed from a *notice*, which is a message from the
+//! peer in its inbox. Suppose that a server answers a client and then crashes:
+//!
+//! | step | the client's inbox | the server's inbox |
+//! |---|---|---|
+//! | the server answers the first of two requests | answer | second request |
+//! | it crashes, and restarts | answer, notice | |
+//! | the client takes the answer, and sends on the closed connection | notice | |
+//! | it takes the notice, and sends on a new connection | | third request |
+//!
+//! A protocol may declare that one end *serves* the other. While the server is down, it *refuses* each request with
+//! another notice.
+//!
+//! A `word` numbers a node's state and inbox. That of the stepping node is the one *before* its step, and `nodes` has
+//! the words after it so far. A `place` is an index into an inbox, which has each sender's messages together and in
+//! order.
 
 use super::moves::Move;
 use super::repeats::remove_replaced;
@@ -23,27 +40,41 @@ impl<'a> Connections<'a> {
     /// A request to a server that is down has two fates, so it waits for the server while a notice waits for the client.
     /// Whichever comes first, the restart or the delivery of the notice, removes the other's part.
     pub(super) fn carry(&self, node: usize, word: Word, step: &Move<'_>, nodes: &mut [Word]) {
-        let channels = self.graphs.channels();
         if let Some(place) = step.place() {
             self.take_notice(node, self.words.inbox(node, word), place, nodes);
         } else if step.kind == StepKind::Restart {
-            for (client, its_word) in nodes.iter_mut().enumerate() {
-                if channels.serves(node, client) && self.has_messages_of(node, word, client) {
-                    *its_word = self.without_messages_of(client, *its_word, node);
-                }
+            self.withdraw_refusals(node, word, nodes);
+        }
+
+        for (peer, bundle) in step.sends().filter(|(peer, _)| self.graphs.channels().are_connected(node, *peer)) {
+            self.send(node, peer, bundle, self.is_closed(node, word, step, peer), nodes);
+        }
+    }
+
+    /// A server has restarted in time for the requests that wait for it, so their clients get no notice. Its crash has
+    /// lost all earlier requests, so each of these was refused.
+    fn withdraw_refusals(&self, server: usize, word: Word, nodes: &mut [Word]) {
+        for (client, its_word) in nodes.iter_mut().enumerate() {
+            if self.graphs.channels().serves(server, client) && self.has_messages_of(server, word, client) {
+                *its_word = self.without_messages_of(client, *its_word, server);
             }
         }
-        for (peer, bundle) in step.sends().filter(|(peer, _)| channels.are_connected(node, *peer)) {
-            let is_refused = channels.serves(peer, node) && self.words.state(peer, nodes[peer]).is_down();
-            let is_carried =
-                !self.is_closed(node, word, step, peer) || is_refused && self.has_messages_of(peer, nodes[peer], node);
-            remove_replaced(self.words, node, peer, bundle, nodes);
-            if is_carried {
-                nodes[peer] = self.words.put(peer, nodes[peer], bundle);
-            }
-            if is_refused {
-                nodes[node] = self.with_notice(node, nodes[node], peer);
-            }
+    }
+
+    /// Sends a bundle of messages on a connection. It is lost if that `is_closed`, and otherwise waits even for a peer
+    /// that is down or cut off.
+    fn send(&self, node: usize, peer: usize, bundle: u32, is_closed: bool, nodes: &mut [Word]) {
+        // If earlier requests wait for the server, the notice is only their refusal, and this one shares their fate.
+        let is_refused = self.graphs.channels().serves(peer, node) && self.words.state(peer, nodes[peer]).is_down();
+        let is_carried = !is_closed || (is_refused && self.has_messages_of(peer, nodes[peer], node));
+
+        // A repeated read replaces its earlier attempt even if it is lost itself.
+        remove_replaced(self.words, node, peer, bundle, nodes);
+        if is_carried {
+            nodes[peer] = self.words.put(peer, nodes[peer], bundle);
+        }
+        if is_refused {
+            nodes[node] = self.with_notice(node, nodes[node], peer);
         }
     }
 
@@ -53,6 +84,8 @@ impl<'a> Connections<'a> {
         servers.filter_map(move |&(server, _)| {
             let notice = self.graphs.channels().notice(node, server)?;
             let place = inbox.iter().position(|flight| message_of(*flight) == notice)?;
+
+            // A notice with no message of the server before it can be delivered anyway.
             let is_behind = self.graphs.sender(node, message_of(inbox[place.checked_sub(1)?])) == server;
             (is_behind && self.words.rules().inbox().may_arrive(inbox[place])).then_some(place)
         })
@@ -60,40 +93,54 @@ impl<'a> Connections<'a> {
 
     /// If the message at `place` is a server's notice, loses the answers before it and the requests that it refuses.
     fn take_notice(&self, node: usize, inbox: &[u32], place: usize, nodes: &mut [Word]) {
-        let sender = |flight: &u32| self.graphs.sender(node, message_of(*flight));
-        let server = sender(&inbox[place]);
+        let server = self.sender(node, inbox[place]);
         if !self.graphs.channels().serves(server, node) || !self.graphs.is_notice(node, message_of(inbox[place])) {
             return;
         }
+
+        // The step has removed the notice, which has moved none of the messages before it.
         let rest = self.words.inbox(node, nodes[node]).iter().enumerate();
-        let rest = rest.filter(|(at, flight)| *at >= place || sender(flight) != server).map(|(_, flight)| *flight);
+        let rest = rest
+            .filter(|(at, flight)| *at >= place || self.sender(node, **flight) != server)
+            .map(|(_, flight)| *flight);
         nodes[node] = self.words.intern(node, self.words.state_number(node, nodes[node]), rest.collect());
+
         if self.words.state(server, nodes[server]).is_down() {
             nodes[server] = self.without_messages_of(server, nodes[server], node);
         }
     }
 
     /// Whether what a step of `node` sends to `peer` is discarded, because a notice from `peer` is on its way.
+    ///
+    /// The step that takes the notice already sends on the next connection.
     fn is_closed(&self, node: usize, word: Word, step: &Move<'_>, peer: usize) -> bool {
         let notice = self.graphs.channels().notice(node, peer);
         let mut flights = self.words.inbox(node, word).iter().enumerate();
         flights.any(|(place, flight)| Some(message_of(*flight)) == notice && Some(place) != step.place())
     }
 
+    /// The sender of an entry in the inbox of `node`.
+    #[inline]
+    fn sender(&self, node: usize, flight: u32) -> usize {
+        self.graphs.sender(node, message_of(flight))
+    }
+
     fn has_messages_of(&self, node: usize, word: Word, peer: usize) -> bool {
-        self.words.inbox(node, word).iter().any(|flight| self.graphs.sender(node, message_of(*flight)) == peer)
+        self.words.inbox(node, word).iter().any(|flight| self.sender(node, *flight) == peer)
     }
 
     /// Closes the connections that a step of `node` from this word breaks.
     pub(super) fn after_step(&self, node: usize, word: Word, step: &Move<'_>, nodes: &mut [Word]) {
-        let is_peer = |peer: &usize| self.graphs.channels().are_connected(node, *peer);
+        let channels = self.graphs.channels();
         if step.kind == StepKind::Drop {
+            // A connection never loses a message silently. The number of a drop is the place of its message.
             let sender = self.graphs.sender(node, self.words.message_at(node, word, step.number as usize));
-            if is_peer(&sender) {
+            if channels.are_connected(node, sender) {
                 self.reset(node, sender, nodes);
             }
         } else if step.kind.is_crash() {
-            for peer in (0..nodes.len()).filter(is_peer) {
+            // What the node has sent still arrives, before the notice. What was on its way to the node is lost.
+            for peer in (0..nodes.len()).filter(|peer| channels.are_connected(node, *peer)) {
                 nodes[node] = self.without_messages_of(node, nodes[node], peer);
                 nodes[peer] = self.with_notice(peer, nodes[peer], node);
             }
@@ -117,8 +164,7 @@ impl<'a> Connections<'a> {
     }
 
     fn without_messages_of(&self, node: usize, word: Word, peer: usize) -> Word {
-        let is_kept = |flight: &u32| self.graphs.sender(node, message_of(*flight)) != peer;
-        let rest = self.words.inbox(node, word).iter().copied().filter(is_kept);
+        let rest = self.words.inbox(node, word).iter().copied().filter(|flight| self.sender(node, *flight) != peer);
         self.words.intern(node, self.words.state_number(node, word), rest.collect())
     }
 
@@ -127,6 +173,8 @@ impl<'a> Connections<'a> {
     fn with_notice(&self, node: usize, word: Word, peer: usize) -> Word {
         let notice = self.graphs.channels().notice(node, peer).filter(|_| !self.words.state(node, word).is_down());
         let Some(notice) = notice else { return self.without_messages_of(node, word, peer) };
+
+        // Two notices in a row are one, or repeated faults would fill the inbox without end.
         let mut flights = Flights::from_slice(self.words.inbox(node, word));
         let last = flights.iter().map(|flight| message_of(*flight)).rfind(|it| self.graphs.sender(node, *it) == peer);
         if last != Some(notice) {

@@ -1,4 +1,12 @@
 //! The steps of the environment: partitions, ticks, and the drift of clocks.
+//!
+//! Suppose that a message must arrive within one tick, and that a timer must fire in two. A tick lowers both counts.
+//! The message is then *overdue*, and no further tick passes until it is delivered or lost. If a partition cuts off its
+//! sender, it cannot arrive, so time passes all the same.
+//!
+//! A step adds *edits* to `out`: a position of the state and its new word. The word of a node numbers its state with
+//! its inbox, and a *split* is the number of a partition. A step is *visible* if it changes something that a property
+//! reads.
 
 use smallvec::SmallVec;
 
@@ -55,49 +63,71 @@ impl Steps {
         }
     }
 
-    /// The candidate global steps in `state`.
+    /// The global steps to try in `state`, always in this order. [`apply_global`](Self::apply_global) tests their
+    /// budgets, and what is overdue.
     pub(crate) fn global_steps(&self, state: &[Word]) -> impl Iterator<Item = GlobalStep> {
+        // A partition must heal before the next one starts. They are numbered from 1.
         let splits = match self.layout().split {
             Some(position) if state[position] == WHOLE => 1..self.rules().splits().count() + 1,
             Some(_) | None => 0..0,
         };
         let heals = self.rules().environment().partitions.heal && self.layout().split_of(state) != WHOLE;
+
+        // Perfect clocks have no words, and so no drift.
         let ticks = self.rules().environment().timing().map(|_| GlobalStep::Tick);
         let drifting = 0..self.layout().clock_count();
         let drifts = drifting.clone().map(GlobalStep::Gain).chain(drifting.map(GlobalStep::Lose));
+
         splits.map(GlobalStep::Partition).chain(heals.then_some(GlobalStep::Heal)).chain(ticks).chain(drifts)
     }
 
-    /// Adds the successor for `step` to `out`, unless it is disabled or changes nothing.
+    /// Adds the successor for `step` to `out`, and returns whether there is one. If the step is disabled or changes
+    /// nothing, it leaves no edit behind.
     pub(crate) fn apply_global(&self, step: GlobalStep, state: &[Word], out: &mut Successors) -> bool {
-        let kind = step.kind();
-        let cost = Cost { kind, number: 0, within: None };
-        let spent = self.layout().spend(cost, state, |position, word| out.edit(position, word));
-        let seen = spent.and_then(|()| match step {
-            GlobalStep::Partition(split) => Some(self.split(split, state, out)),
-            GlobalStep::Heal => Some(self.split(WHOLE, state, out)),
-            GlobalStep::Tick => self.tick(state, |position, word| out.edit(position, word)),
-            GlobalStep::Gain(node) => self.drift(node, true, state, |position, word| out.edit(position, word)),
-            GlobalStep::Lose(node) => self.drift(node, false, state, |position, word| out.edit(position, word)),
-        });
-        let Some(seen) = seen else {
+        let Some(is_visible_in_nodes) = self.edit_global(step, state, out) else {
             out.abandon();
             return false;
         };
-        let visible = seen | self.judge.conditions().read_world(out.asked());
-        let loses_message =
-            || matches!(step, GlobalStep::Partition(split) if partition_loses_message(self, split, state));
-        if self.is_assumed_away(loses_message, seen, state, out) {
-            out.assume_away(kind.action_kind());
+
+        if self.is_assumed_away(|| self.loses_message(step, state), is_visible_in_nodes, state, out) {
+            out.assume_away(step.kind().action_kind());
             return false;
         }
-        out.finish(kind, visible)
+
+        // A property that reads the whole state sees every step.
+        out.finish(step.kind(), is_visible_in_nodes | self.judge.conditions().read_world(out.asked()))
     }
 
-    /// Starts or heals a partition. This is invisible to properties that read nodes.
-    fn split(&self, split: Word, state: &[Word], out: &mut Successors) -> bool {
+    /// Charges a global step to its budget, and adds its edits. Returns whether a condition that reads nodes may see
+    /// them, or `None` if the step is disabled.
+    #[inline]
+    fn edit_global(&self, step: GlobalStep, state: &[Word], out: &mut Successors) -> Option<bool> {
+        let cost = Cost { kind: step.kind(), number: 0, within: None };
+        self.layout().spend(cost, state, |position, word| out.edit(position, word))?;
+
+        match step {
+            GlobalStep::Partition(split) => self.split(split, state, out),
+            GlobalStep::Heal => self.split(WHOLE, state, out),
+            GlobalStep::Tick => return self.tick(state, |position, word| out.edit(position, word)),
+            GlobalStep::Gain(node) => return self.drift(node, true, state, |position, word| out.edit(position, word)),
+            GlobalStep::Lose(node) => return self.drift(node, false, state, |position, word| out.edit(position, word)),
+        }
+        // A split changes only inboxes and timers, which such a condition does not read.
+        Some(false)
+    }
+
+    /// Whether a global step loses a message in flight, which only the start of a partition can.
+    fn loses_message(&self, step: GlobalStep, state: &[Word]) -> bool {
+        matches!(step, GlobalStep::Partition(split) if partition_loses_message(self, split, state))
+    }
+
+    /// Starts a partition, or heals it if `split` is [`WHOLE`].
+    fn split(&self, split: Word, state: &[Word], out: &mut Successors) {
+        let before = self.layout().split_of(state);
         out.edit(self.layout().split.expect("only a network that can split does"), split);
-        let (environment, before) = (self.rules().environment(), self.layout().split_of(state));
+
+        // Messages between the sides are lost at the start, or else wait. Their delay then starts again at the heal.
+        let environment = self.rules().environment();
         let mut nodes = SmallVec::<[Word; 8]>::new();
         for (node, &word) in state[..self.rules().node_count()].iter().enumerate() {
             nodes.push(match (split, environment.partitions.in_flight) {
@@ -106,29 +136,33 @@ impl Steps {
                 _ => word,
             });
         }
+
+        // The whole network separates no nodes. So connections are reset only at the start, and the timers that have
+        // waited for an answer from another side become ordinary ones only at the heal.
         Connections::of(self.words()).after_split(split, &mut nodes);
         if self.rules().has_timeouts() {
             self.free_timers_across(before, &mut nodes);
         }
         edit_nodes(state, &nodes, out);
-        false
     }
 
     /// One tick for all nodes: calls `edit` with positions and new words. `None` if something is overdue; then the
     /// edits so far are void. Otherwise, whether a property that reads nodes may see a difference.
     pub(crate) fn tick(&self, state: &[Word], mut edit: impl FnMut(usize, Word)) -> Option<bool> {
         let clocks = self.rules().environment().timing()?.clocks;
-        let (split, splits) = (self.layout().split_of(state), self.rules().splits());
+        let split = self.layout().split_of(state);
+        // A partition that has reached its longest duration must heal first.
         self.layout().tick_partition(state, &mut edit)?;
+
         let mut visible = false;
         for (node, &word) in state[..self.rules().node_count()].iter().enumerate() {
+            // `passing` says whether the node's own clock takes part in this tick of true time.
             let clock_at = self.layout().clock(node);
             let (clock, passing) = at_tick(clocks, clock_at.map_or(0, |position| state[position]));
-            let overdue = self.words().overdue(node, word);
-            let message_waits = || overdue.senders.iter().any(|sender| splits.connects(split, *sender, node));
-            if overdue.pause || overdue.choice || overdue.timer && passing.of_clock() || message_waits() {
+            if self.holds_up_tick(node, word, passing, split) {
                 return None;
             }
+
             visible |= self.edit_ticked(node, word, passing, &mut edit);
             if let Some(position) = clock_at.filter(|position| state[*position] != clock) {
                 edit(position, clock);
@@ -137,22 +171,46 @@ impl Steps {
         Some(visible)
     }
 
-    /// The clock of `node` gains a tick, or will miss the next one; otherwise as [`tick`](Self::tick).
-    ///
-    /// A clock drifts only while it matters: while its node has a timer running, or reads it.
-    fn drift(&self, node: usize, gains: bool, state: &[Word], mut edit: impl FnMut(usize, Word)) -> Option<bool> {
-        let (clocks, word) = (self.rules().environment().timing()?.clocks, state[node]);
-        let position = self.layout().clock(node)?;
-        let is_read = || self.words().ticked(node, word, Passing::Clock) != word;
+    /// Whether something must happen at a node before a tick. A timer runs on the node's clock, so it is not late in a
+    /// tick that this clock misses. A message from another side cannot arrive, and waits.
+    #[inline]
+    fn holds_up_tick(&self, node: usize, word: Word, passing: Passing, split: Word) -> bool {
         let overdue = self.words().overdue(node, word);
-        if overdue.timer || overdue.choice || matches!(clocks, Clocks::Drifting { .. }) && !is_read() {
-            return None;
-        }
-        let clock = if gains { at_gain(clocks, state[position]) } else { at_loss(clocks, state[position]) };
-        edit(position, clock?);
-        Some(gains && self.edit_ticked(node, word, Passing::Clock, &mut edit))
+        overdue.pause
+            || overdue.choice
+            || (overdue.timer && passing.of_clock())
+            || overdue.senders.iter().any(|sender| self.rules().splits().connects(split, *sender, node))
     }
 
+    /// The clock of `node` gains a tick, or will miss the next one. Returns whether a condition that reads nodes may
+    /// see the edits, or `None` if the clock may not do so now.
+    fn drift(&self, node: usize, gains: bool, state: &[Word], mut edit: impl FnMut(usize, Word)) -> Option<bool> {
+        let clocks = self.rules().environment().timing()?.clocks;
+        let position = self.layout().clock(node)?;
+        let word = state[node];
+
+        // What is due by the node's own clock happens first. Messages and pauses follow true time, which stands still
+        // here.
+        let overdue = self.words().overdue(node, word);
+        if overdue.timer || overdue.choice {
+            return None;
+        }
+        // A clock drifts only while a tick of it would change its node. Otherwise that would only add states.
+        if matches!(clocks, Clocks::Drifting { .. }) && self.words().ticked(node, word, Passing::Clock) == word {
+            return None;
+        }
+
+        // A gain reaches the node at once. A loss is only noted in the clock, for the next tick.
+        if gains {
+            edit(position, at_gain(clocks, state[position])?);
+            Some(self.edit_ticked(node, word, Passing::Clock, &mut edit))
+        } else {
+            edit(position, at_loss(clocks, state[position])?);
+            Some(false)
+        }
+    }
+
+    /// Lets time pass for one node. Returns whether a condition that reads nodes may see the difference.
     fn edit_ticked(&self, node: usize, word: Word, passing: Passing, edit: &mut impl FnMut(usize, Word)) -> bool {
         let next = self.words().ticked(node, word, passing);
         if next == word {

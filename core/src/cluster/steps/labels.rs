@@ -1,4 +1,18 @@
 //! Labels steps with threads, local transitions and weights, for random walks.
+//!
+//! A walk gives priorities to *threads*, prefers *local transitions* that it has not seen, and draws steps by *weight*.
+//! Each node, each channel and the environment is a *source* of steps. Source `s` has the thread `2s`, and `2s + 1` for
+//! its faults. With two nodes:
+//!
+//! | source | 0, 1 | 2, 3 | 4, 5 | 6 |
+//! |---|---|---|---|---|
+//! | is | the nodes | the channels from node 0 to each node | those from node 1 | the environment |
+//!
+//! A local transition is three numbers: the node with the kind of action, the node's state, and the event. So it is the
+//! same whatever the other nodes do.
+//!
+//! The `number` of a move is the place of its message in the inbox of the node's word, or the index of its timer or
+//! option.
 
 use super::Steps;
 use super::global::GlobalStep;
@@ -8,10 +22,12 @@ use crate::cluster::rules::message_of;
 use crate::system::{Label, StepKind, Successors, Word};
 
 impl Steps {
-    /// See [`TransitionSystem::labelled`](crate::system::TransitionSystem::labelled).
+    /// Computes the successors of a state in their usual order, and one label for each. A move that adds no successor
+    /// gets no label.
     pub(crate) fn labelled(&self, state: &[Word], out: &mut Successors, labels: &mut Vec<Label>) {
         out.clear();
         labels.clear();
+
         for node in 0..self.rules().node_count() {
             for step in read_moves(self.moves(node, state[node])) {
                 if self.apply(node, &step, state, out) {
@@ -22,6 +38,7 @@ impl Steps {
                 }
             }
         }
+
         for step in self.global_steps(state) {
             if self.apply_global(step, state, out) {
                 labels.push(self.global_label(step));
@@ -30,18 +47,20 @@ impl Steps {
         self.cut_if_time_stops(state, out);
     }
 
-    /// The world is one more thread, after all nodes and channels.
+    /// The label of a global step. The environment counts as one more node, which has no state.
     fn global_label(&self, step: GlobalStep) -> Label {
-        let (count, kind) = (self.rules().node_count(), step.kind());
+        let count = self.rules().node_count();
+        let kind = step.kind();
         let number = match step {
             GlobalStep::Partition(split) => split,
             GlobalStep::Heal | GlobalStep::Tick => 0,
             GlobalStep::Gain(node) | GlobalStep::Lose(node) => node as u32,
         };
-        let thread = (count * (1 + count) * 2 + usize::from(kind.is_fault())) as u32;
-        Label { thread, local: [(count as u32) << 8 | kind.action_kind() as u32, 0, number], weight: 1.0 }
+        let thread = thread_of(count * (1 + count), kind);
+        Label { thread, local: [node_and_action(count, kind), 0, number], weight: 1.0 }
     }
 
+    /// The label of a move of `node` from this word.
     fn label(&self, node: usize, step: &Move<'_>, word: Word) -> Label {
         let state = self.words().state_number(node, word);
         let event = self.event(node, step, word);
@@ -52,37 +71,38 @@ impl Steps {
             (None, StepKind::Drop) => message_of(self.words().inbox(node, word)[step.number as usize]),
             (None, _) => step.number,
         };
-        // The protocol does not set the weights of faults.
+
+        // The protocol weighs the events that it handles, and not the faults. A weight that is negative or not finite
+        // could not be drawn from, and counts as 0.
         let reason = event
             .and_then(|event| self.graphs().reason(&self.graphs().call(node, self.graphs().state(node, state), event)));
         let weight = reason.map_or(1.0, |reason| self.graphs().behaviour().weight(node, reason));
         Label {
             thread: self.thread(node, step, word),
-            local: [(node as u32) << 8 | step.kind.action_kind() as u32, state, code],
+            local: [node_and_action(node, step.kind), state, code],
             weight: if weight.is_finite() { weight.max(0.0) } else { 0.0 },
         }
     }
 
-    /// Nodes come first, then channels by sender and receiver; each has a second thread for its faults.
+    /// The thread of a move: that of its channel if it takes a message, and otherwise that of its node.
     fn thread(&self, node: usize, step: &Move<'_>, word: Word) -> u32 {
         use StepKind::*;
-        let count = self.rules().node_count();
-        let sender = |place| self.graphs().sender(node, self.words().message_at(node, word, place));
         let place = match step.kind {
-            Timeout | Choose | Restart | Resume | Crash | LoseSave | TearSave | Pause => node,
-            FailSave | PowerFailure | EarlyTimeout => node,
-            Deliver | Drop | Duplicate => count * (1 + sender(step.number as usize)) + node,
-            Corrupt => count * (1 + sender(corrupted(step.number).0)) + node,
-            Heal | Tick | Partition | Drift => {
-                unreachable!("not a step of a node")
-            }
+            Deliver | Drop | Duplicate => step.number as usize,
+            Corrupt => corrupted(step.number).0,
+            Timeout | Choose | Restart | Resume | Crash | LoseSave | TearSave | Pause | FailSave | PowerFailure
+            | EarlyTimeout => return thread_of(node, step.kind),
+            Heal | Tick | Partition | Drift => unreachable!("not a step of a node"),
         };
-        (place * 2 + usize::from(step.kind.is_fault())) as u32
+
+        let sender = self.graphs().sender(node, self.words().message_at(node, word, place));
+        thread_of(self.rules().node_count() * (1 + sender) + node, step.kind)
     }
 
     /// What happens to `node` in a step; `None` if none of its code runs: a message is
     /// lost, or the node pauses or resumes.
     pub(crate) fn event(&self, node: usize, step: &Move<'_>, word: Word) -> Option<NodeEvent> {
+        // A crash before the first effect of a handler has no place in it, and is an ordinary crash for the node.
         let Some((within, place)) = step.within.and_then(|within| Some((within, within.place?))) else {
             return self.event_of(node, step.kind, step.number, word);
         };
@@ -90,6 +110,8 @@ impl Steps {
         Some(self.graphs().crash_at(node, begun, place))
     }
 
+    /// A step as the node's code sees it. That cannot tell a duplicate from a delivery, an early timeout from an
+    /// ordinary one, or what a crash does to the storage.
     fn event_of(&self, node: usize, kind: StepKind, number: u32, word: Word) -> Option<NodeEvent> {
         match kind {
             StepKind::Deliver | StepKind::Duplicate => {
@@ -102,6 +124,7 @@ impl Steps {
                 Some(NodeEvent::Crash)
             }
             StepKind::Corrupt => {
+                // The node gets one of the other payloads in the place of the message.
                 let (place, payload) = corrupted(number);
                 let message = self.words().message_at(node, word, place);
                 Some(NodeEvent::Deliver(self.graphs().corrupted(node, message)[payload]))
@@ -112,4 +135,14 @@ impl Steps {
             }
         }
     }
+}
+
+/// The thread for this kind of step from a source.
+fn thread_of(source: usize, kind: StepKind) -> u32 {
+    (source * 2 + usize::from(kind.is_fault())) as u32
+}
+
+/// The first number of a local transition. The kind of action has the lowest byte.
+fn node_and_action(node: usize, kind: StepKind) -> u32 {
+    (node as u32) << u8::BITS | kind.action_kind() as u32
 }

@@ -1,7 +1,30 @@
-//! The steps of a cluster.
+//! Which steps can a cluster take from a state?
 //!
-//! The moves from each word of a node are computed once, and are then a row of numbers. A global successor is a few
-//! table look-ups.
+//! A state has a *word* for each node, which numbers its state together with its inbox. What a node can do depends
+//! mostly on its own word. So its *moves* are computed once for each word, and stored as a *row* of numbers.
+//!
+//! Take the state `[2, 1, 0, 1]`: a server with a request in its inbox, a client that waits, the history, and one loss
+//! that is left. The row of the server's word 2 has two moves:
+//!
+//! | move | new word | sends | applying it to the state | successor |
+//! |---|---|---|---|---|
+//! | deliver the request | 1 | an answer to the client | adds the answer to the client's word | `[1, 2, 0, 1]` |
+//! | drop the request | 1 | nothing | charges the loss | `[1, 1, 0, 0]` |
+//!
+//! The state `[2, 1, 0, 0]` has the same row, but applying the drop fails. So a row has all that may be possible, and
+//! the rest of the state decides: budgets, partitions and assumptions. A successor takes a few look-ups, and no handler
+//! runs for it.
+//!
+//! | file | what |
+//! |---|---|
+//! | `rows`, `moves` | computing a row; its encoding |
+//! | `transitions`, `batch` | applying rows to one state; to many states at once |
+//! | `global` | the steps of no node: partitions, ticks and drift |
+//! | `connections`, `repeats` | steps that remove messages at other nodes |
+//! | `timeouts`, `answers`, `wait_outcomes`, `known_waits` | whether a timer that waits for an answer fires for free |
+//! | `losses` | the losses that the assumption about resends excludes |
+//! | `liveness`, `labels` | what fairness, and what random walks, need to know of a step |
+//! | `shortcuts` | which rules have left out runs |
 
 mod answers;
 mod batch;

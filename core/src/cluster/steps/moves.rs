@@ -2,6 +2,22 @@
 //!
 //! Every expansion reads rows in random order, so they are kept small: two numbers for a step that sends nothing, one
 //! more for each receiver.
+//!
+//! A *move* has these numbers, in this order. Most moves are *plain*: they have no form.
+//!
+//! | numbers | present | hold |
+//! |---|---|---|
+//! | head | always | from the lowest bit: the kind (4 bits), [`VISIBLE`], [`FACTS`], [`FORM`], the count of sends (8), the number of the event (17) |
+//! | word | always | the node's state and inbox afterwards |
+//! | form | with [`FORM`] | the flags of the special cases, and the kind of an interrupted step |
+//! | facts | with [`FACTS`] | what is added to the history |
+//! | two numbers | with [`WITHIN`] | the number of the interrupted step, and the place of the crash in it |
+//! | sends | by their count | a receiver (6 bits) above a *bundle* of messages (26), or with [`WIDE`] a number for each |
+//!
+//! For example, a node takes the message at place 2, gets the word 9, and sends bundle 5 to node 1. That is `[Deliver |
+//! 1 << 7 | 2 << 15, 9, 1 << 26 | 5]`.
+//!
+//! The numbers are atomic only so that threads can share stored rows without a lock. A stored row never changes.
 
 use std::sync::atomic::{AtomicU32, Ordering};
 
@@ -17,11 +33,6 @@ fn load(number: &AtomicU32) -> u32 {
 }
 
 /// A builder for a row of moves.
-///
-/// A move is `[head, word, form?, facts?, within*, send*]`. The head holds the kind, whether the move is visible,
-/// whether a form and facts follow, how many sends, and the number of the event. Most moves are *plain*, and have no
-/// form. The form of the others holds their [`Delivery`], the step that they interrupt, and whether sends are wide. A
-/// send is a receiver and a bundle in one number, or in two where they are too large for that.
 #[derive(Debug, Default)]
 pub(crate) struct Moves {
     row: SmallVec<[AtomicU32; 64]>,
@@ -60,6 +71,7 @@ pub(crate) struct Move<'a> {
     sends: Sends<'a>,
 }
 
+/// The part of a row that has the sends of one move.
 #[derive(Clone, Copy, Debug)]
 struct Sends<'a> {
     row: &'a Row,
@@ -73,6 +85,7 @@ const FACTS: u32 = 1 << 5;
 const FORM: u32 = 1 << 6;
 const SENDS_SHIFT: u32 = 7;
 const SENDS_BITS: u32 = 8;
+const SENDS_MASK: u32 = (1 << SENDS_BITS) - 1;
 const NUMBER_SHIFT: u32 = SENDS_SHIFT + SENDS_BITS;
 /// Bits of a narrow send that hold the bundle; the rest holds the receiver.
 const BUNDLE_BITS: u32 = 26;
@@ -122,20 +135,14 @@ impl Moves {
     ) {
         assert!(sends.len() < 1 << SENDS_BITS, "a step sends to fewer than 256 nodes");
         assert!(number < 1 << (u32::BITS - NUMBER_SHIFT), "fewer than 2^17 messages wait for one node");
+        debug_assert!(kind as u32 <= KIND_MASK, "a move is a step of a node");
+
+        // One flag serves all sends, so one large send makes them all wide.
         let wide =
             sends.iter().any(|(to, bundle)| *to >= 1 << (u32::BITS - BUNDLE_BITS) || *bundle >= 1 << BUNDLE_BITS);
-        let flag = |set: bool, bit: u32| if set { bit } else { 0 };
-        let of_within = |it: Within| {
-            it.kind as u32 | WITHIN | flag(it.is_again, WITHIN_AGAIN) | flag(it.place.is_some(), WITHIN_HAS_PLACE)
-        };
-        let of_delivery = match delivery {
-            Delivery::Plain => 0,
-            Delivery::Ignored => IGNORED,
-            Delivery::Again => AGAIN,
-            Delivery::Voluntary => VOLUNTARY,
-        };
-        let form = of_delivery | flag(is_cut, CUT) | flag(wide, WIDE) | within.map_or(0, of_within);
+        let form = form_of_delivery(delivery) | flag(is_cut, CUT) | flag(wide, WIDE) | within.map_or(0, form_of_within);
         let head = kind as u32 | flag(visible, VISIBLE) | flag(facts.is_some(), FACTS) | flag(form != 0, FORM);
+
         self.put(head | (sends.len() as u32) << SENDS_SHIFT | number << NUMBER_SHIFT);
         self.put(word);
         if form != 0 {
@@ -163,6 +170,32 @@ impl Moves {
     pub(crate) fn row(&self) -> &Row {
         &self.row
     }
+}
+
+#[inline]
+fn flag(is_set: bool, bit: u32) -> u32 {
+    if is_set { bit } else { 0 }
+}
+
+#[inline]
+fn form_of_delivery(delivery: Delivery) -> u32 {
+    match delivery {
+        Delivery::Plain => 0,
+        Delivery::Ignored => IGNORED,
+        Delivery::Again => AGAIN,
+        Delivery::Voluntary => VOLUNTARY,
+    }
+}
+
+#[inline]
+fn form_of_within(within: Within) -> u32 {
+    within.kind as u32 | WITHIN | flag(within.is_again, WITHIN_AGAIN) | flag(within.place.is_some(), WITHIN_HAS_PLACE)
+}
+
+/// The number of receivers in a head.
+#[inline(always)]
+fn send_count(head: u32) -> u32 {
+    head >> SENDS_SHIFT & SENDS_MASK
 }
 
 impl Move<'_> {
@@ -204,14 +237,16 @@ impl Move<'_> {
     }
 }
 
+/// Decodes the interrupted step from a form and its two numbers.
 fn read_within(form: u32, numbers: &[AtomicU32; 2]) -> Within {
     let [number, place] = numbers.each_ref().map(load);
-    let (kind, place) = (StepKind::ALL[(form & KIND_MASK) as usize], (form & WITHIN_HAS_PLACE != 0).then_some(place));
+    let kind = StepKind::ALL[(form & KIND_MASK) as usize];
+    let place = (form & WITHIN_HAS_PLACE != 0).then_some(place);
     Within { kind, is_again: form & WITHIN_AGAIN != 0, number, place }
 }
 
 /// The place in the inbox of the message that a step of this kind and number delivers, if it delivers one.
-pub(super) fn delivered(kind: StepKind, number: u32) -> Option<usize> {
+fn delivered(kind: StepKind, number: u32) -> Option<usize> {
     use StepKind::*;
     match kind {
         Deliver | Duplicate => Some(number as usize),
@@ -244,14 +279,16 @@ impl Head {
     /// Whether a plain move changes only its node.
     #[inline]
     pub(super) fn is_local(self) -> bool {
-        self.bits & (FACTS | ((1 << SENDS_BITS) - 1) << SENDS_SHIFT) == 0
+        self.bits & (FACTS | SENDS_MASK << SENDS_SHIFT) == 0
     }
 
     /// Reads a [plain](Self::is_plain_of) move, and returns the rest of the row.
     #[inline(always)]
     pub(super) fn plain(self, rest: &Row) -> (Move<'_>, &Row) {
+        debug_assert_eq!(self.bits & FORM, 0, "a plain move has no form, and so narrow sends");
         let (facts, rest) = rest.split_at(usize::from(self.bits & FACTS != 0));
-        let (sends, rest) = rest.split_at((self.bits >> SENDS_SHIFT & ((1 << SENDS_BITS) - 1)) as usize);
+        let (sends, rest) = rest.split_at(send_count(self.bits) as usize);
+
         let step = Move {
             kind: self.kind(),
             delivery: Delivery::Plain,
@@ -269,13 +306,16 @@ impl Head {
     /// The moves after this one, given what follows the head.
     #[inline]
     pub(crate) fn skip(self, rest: &Row) -> &Row {
-        let send_count = self.bits >> SENDS_SHIFT & ((1 << SENDS_BITS) - 1);
+        let send_count = send_count(self.bits);
         let facts = u32::from(self.bits & FACTS != 0);
         if self.bits & FORM == 0 {
             return &rest[(facts + send_count) as usize..];
         }
+
         let form = load(&rest[0]);
-        &rest[(1 + facts + 2 * u32::from(form & WITHIN != 0) + (send_count << u32::from(form & WIDE != 0))) as usize..]
+        let within = 2 * u32::from(form & WITHIN != 0);
+        let sends = send_count << u32::from(form & WIDE != 0);
+        &rest[(1 + facts + within + sends) as usize..]
     }
 
     #[inline]
@@ -299,14 +339,17 @@ pub(crate) fn read_moves(mut row: &Row) -> impl Iterator<Item = Move<'_>> {
 #[inline]
 pub(super) fn take_first<'a>(row: &mut &'a Row) -> Option<Move<'a>> {
     let (Head { bits: head, word }, rest) = Head::of(row)?;
+
+    // A part that is absent is an empty slice, and an absent form has no flag.
     let (form, rest) = rest.split_at(usize::from(head & FORM != 0));
     let form = form.first().map_or(0, load);
     let (facts, rest) = rest.split_at(usize::from(head & FACTS != 0));
     let (within, rest) = rest.split_at(if form & WITHIN != 0 { 2 } else { 0 });
     let wide = form & WIDE != 0;
-    let count = (head >> SENDS_SHIFT & ((1 << SENDS_BITS) - 1)) as usize;
+    let count = send_count(head) as usize;
     let (sends, rest) = rest.split_at(if wide { count * 2 } else { count });
     *row = rest;
+
     let delivery = match form & (IGNORED | AGAIN | VOLUNTARY) {
         IGNORED => Delivery::Ignored,
         AGAIN => Delivery::Again,

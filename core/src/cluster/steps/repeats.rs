@@ -1,4 +1,8 @@
 //! Messages that [replace](crate::cluster#repeated-reads) earlier ones.
+//!
+//! A read and its answer have one *slot*. Suppose that a client gives up a read and repeats it. Sending the repeat
+//! removes the first request, or its answer if the server has already handled it. The client would ignore that answer,
+//! and without this rule its retries could fill the network.
 
 use crate::behaviour::{Input, Mark};
 use crate::cluster::rules::message_of;
@@ -10,21 +14,27 @@ pub(super) fn remove_replaced(words: &Words, node: usize, peer: usize, bundle: u
     if !words.rules().has_slots() {
         return;
     }
+
     let graphs = words.graphs();
     let behaviour = graphs.behaviour();
     let sent = graphs.bundle(peer, bundle).iter().map(|message| graphs.message(peer, *message).message);
     for repeat in sent.filter(|message| behaviour.has_mark(Input::Message(*message), Mark::Slot)) {
-        for (sender, receiver) in [(node, peer), (peer, node)] {
-            let is_replaced = |flight: &u32| {
-                let message = message_of(*flight);
-                graphs.sender(receiver, message) == sender
-                    && behaviour.have_same_slot([graphs.message(receiver, message).message, repeat])
-            };
-            let inbox = words.inbox(receiver, nodes[receiver]);
-            if inbox.iter().any(is_replaced) {
-                let rest = inbox.iter().copied().filter(|flight| !is_replaced(flight));
-                nodes[receiver] = words.intern(receiver, words.state_number(receiver, nodes[receiver]), rest.collect());
-            }
-        }
+        remove_slot(words, node, peer, repeat, nodes);
+        remove_slot(words, peer, node, repeat, nodes);
     }
+}
+
+/// Removes the messages from `sender` to `receiver` that have the slot of `repeat`. The rest keep their order.
+fn remove_slot(words: &Words, sender: usize, receiver: usize, repeat: u32, nodes: &mut [Word]) {
+    let inbox = words.inbox(receiver, nodes[receiver]);
+    if inbox.iter().any(|flight| is_replaced(words, sender, receiver, *flight, repeat)) {
+        let rest = inbox.iter().copied().filter(|flight| !is_replaced(words, sender, receiver, *flight, repeat));
+        nodes[receiver] = words.intern(receiver, words.state_number(receiver, nodes[receiver]), rest.collect());
+    }
+}
+
+/// Whether an entry in the inbox of `receiver` comes from `sender`, and has the slot of `repeat`.
+fn is_replaced(words: &Words, sender: usize, receiver: usize, flight: u32, repeat: u32) -> bool {
+    let sent = words.graphs().message(receiver, message_of(flight));
+    sent.from as usize == sender && words.graphs().behaviour().have_same_slot([sent.message, repeat])
 }

@@ -1,4 +1,20 @@
-//! Computes the steps that a node can take from one word.
+//! Which moves does a node have with one *word*: one state and one inbox?
+//!
+//! Their list is the word's *row*. It is computed in two phases. The first lists a [`Plan`] for each event that can
+//! happen. The second runs the handlers, and keeps what changes something. Take a server that may lose messages, with a
+//! request and an old reply in its inbox:
+//!
+//! | plan | the handler | move |
+//! |---|---|---|
+//! | deliver the request | answers | a new word, and a send |
+//! | deliver the old reply | ignores it | none: it stays in flight, unless such messages are *consumed* |
+//! | drop the request; drop the reply | does not run | a word without that message, for each |
+//!
+//! A row is shared by all states with this word. So budgets, partitions and assumptions play no part here: they are
+//! tested when a move is applied.
+//!
+//! Paths are stored as indices of successors, so the order of a row depends only on content. A `place` is an index into
+//! the inbox. A node is *going* if it is up and not paused.
 
 use std::borrow::Cow;
 
@@ -8,7 +24,7 @@ use super::Steps;
 use super::connections::Connections;
 use super::moves::{Delivery, Moves, corruption};
 use crate::behaviour::{Input, Kind, Mark};
-use crate::cluster::nodes::{Effect, NodeEvent, Pace};
+use crate::cluster::nodes::{Effect, NodeEvent, NodeState, Pace};
 use crate::cluster::rules::{Within, message_of};
 use crate::cluster::words::{InboxAfter, Row};
 use crate::model::{InFlightAtCrash, NetworkKind};
@@ -23,6 +39,7 @@ struct Plan {
     number: u32,
     /// `None`: the node does not notice.
     event: Option<NodeEvent>,
+    /// What happens to the inbox if the event changes something.
     inbox: InboxAfter,
     /// The inbox and the kind of delivery if the event is a no-op. `None` if that is not a step.
     if_ignored: Option<(InboxAfter, Delivery)>,
@@ -78,11 +95,18 @@ impl Steps {
         word: Word,
         wanted: &dyn Fn(StepKind, Option<NodeEvent>) -> bool,
     ) -> Vec<(StepKind, Option<NodeEvent>, Moves)> {
-        // Sorting a large inbox costs more than the rest of a step, so messages are selected first.
+        // Sorting a large inbox costs more than the rest of a step, so messages are selected first. With corruption,
+        // any of them may arrive as a wanted one.
         let corrupts = self.rules().targets().corrupting[node];
-        let arrives = |message| corrupts || wanted(StepKind::Deliver, Some(NodeEvent::Deliver(message)));
-        let (mut plans, mut selected) = (Plans::new(), Vec::new());
-        self.plan(node, word, &arrives, &mut plans);
+        let mut plans = Plans::new();
+        self.plan(
+            node,
+            word,
+            &|message| corrupts || wanted(StepKind::Deliver, Some(NodeEvent::Deliver(message))),
+            &mut plans,
+        );
+
+        let mut selected = Vec::new();
         for plan in plans.iter().filter(|plan| wanted(plan.kind, plan.event)) {
             let mut moves = Moves::default();
             self.carry_out(node, word, &[*plan], &mut moves);
@@ -93,64 +117,96 @@ impl Steps {
 
     /// Lists the steps that the node may take. `arrives` selects the messages that may be delivered.
     fn plan(&self, node: usize, word: Word, arrives: &dyn Fn(u32) -> bool, plans: &mut Plans) {
-        let (graphs, rules) = (self.graphs(), self.rules());
+        let graphs = self.graphs();
+        let rules = self.rules();
         let state = self.words().state(node, word);
+
         if state.is_going() {
             self.deliveries(node, word, arrives, plans);
-            for (timer, set) in graphs.lists().timers(state).iter().enumerate() {
-                if set.span.may_fire() {
-                    let is_ordinary = graphs.lists().awaited(set).is_empty();
-                    let kind = if is_ordinary { StepKind::Timeout } else { StepKind::EarlyTimeout };
-                    let is_optional = graphs.behaviour().has_mark(Input::Timer(set.timer), Mark::Optional);
-                    let delivery = if is_optional { Delivery::Voluntary } else { Delivery::Plain };
-                    let event = Some(NodeEvent::Timeout(timer as u32));
-                    plans.push(Plan { delivery, ..Plan::new(kind, timer as u32, event, InboxAfter::Same) });
-                }
-            }
+            self.timeouts(state, plans);
             for option in 0..graphs.lists().option_count(state) {
+                // An option that fails a save is a fault, and has no kind where that is not allowed.
                 if let Some(kind) = graphs.kind_of_option(node, state, option) {
                     self.own_step(kind, option, NodeEvent::Choose(option), plans);
                 }
             }
         }
+
         if state.is_down() && rules.environment().crashes.restart {
             self.own_step(StepKind::Restart, 0, NodeEvent::Restart, plans);
         }
         if state.is_up() && !state.is_going() && rules.environment().pauses.resume {
             self.own_step(StepKind::Resume, 0, NodeEvent::Resume, plans);
         }
+
+        // A message can be lost whatever its receiver does, and a paused node can crash.
         if rules.targets().lossy[node] {
-            let inbox = self.words().inbox(node, word);
-            let heads = rules.inbox().heads(inbox, |message| graphs.channel(node, message));
-            let heads = heads.filter(|place| !graphs.is_notice(node, message_of(inbox[*place])));
-            // No budget covers the loss of any number of messages.
-            let is_unlimited = rules.environment().loss.total.bound().is_none();
-            let heads = heads.filter(|place| is_unlimited || !graphs.is_excess(node, message_of(inbox[*place])));
-            let loss = |place: usize| Plan::new(StepKind::Drop, place as u32, None, InboxAfter::Without(place));
-            for place in self.in_order(node, inbox, heads.collect()) {
-                plans.push(loss(place));
-            }
+            self.drops(node, word, plans);
         }
         if state.is_up() && rules.targets().crashing[node] {
             for crash in graphs.crashes(node, state) {
                 self.own_step(crash.kind, crash.number, crash.event(), plans);
             }
         }
+
+        // A node that has just resumed first handles what is overdue, or two pauses would be one longer pause.
         if state.is_going() && rules.targets().pausing[node] && !self.words().must_catch_up(node, word) {
             self.own_step(StepKind::Pause, 0, NodeEvent::Pause, plans);
         }
+
         if rules.may_interrupt(node) {
             self.interruptions_of(node, word, plans);
         }
     }
 
-    /// The crashes within these steps.
+    /// The timers that may fire. One that waits for an answer is listed as early, because only the whole state shows
+    /// whether it is.
+    #[inline]
+    fn timeouts(&self, state: &NodeState, plans: &mut Plans) {
+        let graphs = self.graphs();
+        for (number, set) in (0..).zip(graphs.lists().timers(state)).filter(|(_, set)| set.span.may_fire()) {
+            let is_ordinary = graphs.lists().awaited(set).is_empty();
+            let kind = if is_ordinary { StepKind::Timeout } else { StepKind::EarlyTimeout };
+            let is_optional = graphs.behaviour().has_mark(Input::Timer(set.timer), Mark::Optional);
+            let delivery = if is_optional { Delivery::Voluntary } else { Delivery::Plain };
+            plans
+                .push(Plan { delivery, ..Plan::new(kind, number, Some(NodeEvent::Timeout(number)), InboxAfter::Same) });
+        }
+    }
+
+    /// The losses of messages to `node`. Only the heads of the inbox can be lost: one of equal messages, and the first
+    /// of a channel.
+    #[inline]
+    fn drops(&self, node: usize, word: Word, plans: &mut Plans) {
+        let graphs = self.graphs();
+        let inbox = self.words().inbox(node, word);
+        let heads = self.rules().inbox().heads(inbox, |message| graphs.channel(node, message));
+
+        // The notice of a closed connection is never lost. An excess message stands for any number of messages, whose
+        // loss no bounded budget covers.
+        let is_unlimited = self.rules().environment().loss.total.bound().is_none();
+        let losable = heads.filter(|place| {
+            let message = message_of(inbox[*place]);
+            !graphs.is_notice(node, message) && (is_unlimited || !graphs.is_excess(node, message))
+        });
+
+        for place in self.in_order(node, inbox, losable.collect()) {
+            plans.push(Plan::new(StepKind::Drop, place as u32, None, InboxAfter::Without(place)));
+        }
+    }
+
+    /// Adds the crashes within each planned step that runs a handler. Each remembers the step that it interrupts, whose
+    /// budget and partition apply to it too.
     fn interruptions_of(&self, node: usize, word: Word, plans: &mut Plans) {
         let graphs = self.graphs();
-        let (state, begun) = (self.words().state_number(node, word), plans.clone());
+        let state = self.words().state_number(node, word);
+        let begun = plans.clone();
         let loses_messages = self.rules().environment().crashes.in_flight == InFlightAtCrash::Lost;
+
         for plan in begun {
             let Some(event) = plan.event.filter(|event| event.runs_handler()) else { continue };
+
+            // A crash after some of the handler's saves and sends. Here a place is the index of such a crash.
             let crashes = graphs.crashes_within(node, state, event);
             for (place, crash) in (0..).zip(crashes) {
                 let is_again = plan.delivery == Delivery::Again;
@@ -159,6 +215,9 @@ impl Steps {
                 let inbox = if loses_messages { InboxAfter::Empty } else { plan.inbox };
                 plans.push(Plan { within: Some(within), ..Plan::new(crash.kind, crash.number, Some(event), inbox) });
             }
+
+            // A crash before the first effect. It differs from an ordinary crash only in that the message is gone, so
+            // it is needed only where that shows.
             if !loses_messages && self.consumes(node, word, &plan) && graphs.is_interruptible(node, state, event) {
                 let within = Within { kind: plan.kind, is_again: false, number: plan.number, place: None };
                 for crash in graphs.crashes(node, self.words().state(node, word)) {
@@ -178,49 +237,70 @@ impl Steps {
 
     /// The deliveries to `node`: as sent, those that leave the message in flight, those with another payload.
     fn deliveries(&self, node: usize, word: Word, arrives: &dyn Fn(u32) -> bool, plans: &mut Plans) {
-        let (graphs, rules) = (self.graphs(), self.rules());
+        let graphs = self.graphs();
+        let rules = self.rules();
         let inbox = self.words().inbox(node, word);
         let duplicating = match rules.inbox().kind {
             NetworkKind::Unordered | NetworkKind::Fifo => rules.targets().duplicating[node],
             // If a delivery removes the message, duplication needs its own step.
             NetworkKind::Duplicating => !rules.environment().keeps_delivered(),
         };
+
         let deliverable = rules.inbox().deliverable(inbox, |message| graphs.channel(node, message));
         let connections = Connections::of(self.words());
         let deliverable = deliverable.chain(connections.overtaking_notices(node, inbox));
         let arriving = deliverable.filter(|place| arrives(message_of(inbox[*place])));
+
         for place in self.in_order(node, inbox, arriving.collect()) {
             let message = message_of(inbox[place]);
-            let (event, number) = (Some(NodeEvent::Deliver(message)), place as u32);
             let taken = self.after_delivery(node, message, place);
-            let is_on_connection = graphs.is_on_connection(node, message);
-            if rules.inbox().has_arrived(inbox[place]) {
-                let again = Plan::new(StepKind::Duplicate, number, event, InboxAfter::Same).unless_ignored();
-                plans.push(Plan { delivery: Delivery::Again, ..again });
-            } else {
-                // A message that blocks other messages or the clock needs an ordinary step.
-                let holds_up =
-                    is_on_connection || rules.inbox().kind == NetworkKind::Fifo || rules.environment().bounds_delays();
-                let delivery = if holds_up { Delivery::Plain } else { Delivery::Ignored };
-                let if_ignored = graphs.is_consumed(node, message).then_some((taken, delivery));
-                plans.push(Plan { if_ignored, ..Plan::new(StepKind::Deliver, number, event, taken) });
-            }
-            if is_on_connection {
+            plans.push(self.delivery(node, inbox[place], place, taken));
+
+            // A connection neither duplicates nor corrupts.
+            if graphs.is_on_connection(node, message) {
                 continue;
             }
             if duplicating {
-                plans.push(Plan::new(StepKind::Duplicate, number, event, InboxAfter::Same).unless_ignored());
+                // A duplicate that is ignored would only spend the budget.
+                let event = Some(NodeEvent::Deliver(message));
+                plans.push(Plan::new(StepKind::Duplicate, place as u32, event, InboxAfter::Same).unless_ignored());
             }
             if rules.targets().corrupting[node] {
+                // A corruption that is ignored is still a step: the real message is lost.
                 for (payload, &message) in graphs.corrupted(node, message).iter().enumerate() {
-                    let (number, event) = (corruption(place, payload), Some(NodeEvent::Deliver(message)));
+                    let number = corruption(place, payload);
+                    let event = Some(NodeEvent::Deliver(message));
                     plans.push(Plan::new(StepKind::Corrupt, number, event, taken));
                 }
             }
         }
     }
 
+    /// The arrival of the `flight` at `place`, as it was sent. `taken` is the inbox afterwards.
+    #[inline]
+    fn delivery(&self, node: usize, flight: u32, place: usize, taken: InboxAfter) -> Plan {
+        let rules = self.rules();
+        let message = message_of(flight);
+        let event = Some(NodeEvent::Deliver(message));
+
+        // On a duplicating network, each arrival after the first is a further copy.
+        if rules.inbox().has_arrived(flight) {
+            let again = Plan::new(StepKind::Duplicate, place as u32, event, InboxAfter::Same).unless_ignored();
+            return Plan { delivery: Delivery::Again, ..again };
+        }
+
+        // Fairness need not consume an ignored message, unless that blocks other messages or the clock.
+        let holds_up = self.graphs().is_on_connection(node, message)
+            || rules.inbox().kind == NetworkKind::Fifo
+            || rules.environment().bounds_delays();
+        let delivery = if holds_up { Delivery::Plain } else { Delivery::Ignored };
+        let if_ignored = self.graphs().is_consumed(node, message).then_some((taken, delivery));
+        Plan { if_ignored, ..Plan::new(StepKind::Deliver, place as u32, event, taken) }
+    }
+
     /// The inbox after the message at `place` was delivered and changed something.
+    ///
+    /// A network that keeps delivered messages records the arrival only if it also records one that is ignored.
     fn after_delivery(&self, node: usize, message: u32, place: usize) -> InboxAfter {
         if !self.rules().inbox().keeps_delivered {
             InboxAfter::Without(place)
@@ -233,12 +313,15 @@ impl Steps {
 
     /// Sorts inbox indices by message content, because message numbers depend on discovery order.
     fn in_order(&self, node: usize, inbox: &[u32], mut places: SmallVec<[usize; 16]>) -> SmallVec<[usize; 16]> {
-        let message = |place: &usize| self.graphs().message(node, message_of(inbox[*place])).message;
-        places.sort_by(|one, other| self.graphs().behaviour().compare(Kind::Message, message(one), message(other)));
+        places.sort_by(|one, other| {
+            let one = self.graphs().message(node, message_of(inbox[*one])).message;
+            let other = self.graphs().message(node, message_of(inbox[*other])).message;
+            self.graphs().behaviour().compare(Kind::Message, one, other)
+        });
         places
     }
 
-    /// A step that takes no message.
+    /// Plans a step that takes no message. Only a crash and a restart can change the inbox all the same.
     fn own_step(&self, kind: StepKind, number: u32, event: NodeEvent, plans: &mut Plans) {
         let lost = kind.is_crash() && self.rules().environment().crashes.in_flight == InFlightAtCrash::Lost;
         let inbox = match event {
@@ -254,27 +337,26 @@ impl Steps {
     fn carry_out(&self, node: usize, before: Word, plans: &[Plan], moves: &mut Moves) {
         let (state, inbox) = self.words().parts(node, before);
         for plan in plans {
-            let of_event = |event| self.graphs().effect(node, state, event);
-            let effect = plan.event.map_or(Cow::Owned(Effect::only_state(state)), of_event);
-            let changes = effect.changes(state);
-            let Some((after, delivery)) = (if changes { Some((plan.inbox, plan.delivery)) } else { plan.if_ignored })
-            else {
-                continue;
+            let effect = match plan.event {
+                Some(event) => self.graphs().effect(node, state, event),
+                None => Cow::Owned(Effect::only_state(state)),
             };
-            let word = self.words().word(node, effect.state, self.words().inbox_after(node, inbox, after));
+
+            // An event is a no-op unless it changes the node's state, sends something or records a fact.
+            let changes = effect.changes(state);
+            let outcome = if changes { Some((plan.inbox, plan.delivery)) } else { plan.if_ignored };
+            let Some((after, delivery)) = outcome else { continue };
+
             // A crash during a restart may leave the node unchanged, but still uses the budget.
-            if word != before || changes || plan.within.is_some() {
-                let visible = self.judge.sees_difference(node, state, effect.state);
-                let is_cut = self.graphs().state(node, effect.state).pace == Pace::Cut;
-                moves.push(
-                    (plan.kind, delivery, plan.number),
-                    [visible, is_cut],
-                    word,
-                    effect.facts,
-                    plan.within,
-                    &effect.sends,
-                );
+            let word = self.words().word(node, effect.state, self.words().inbox_after(node, inbox, after));
+            if word == before && !changes && plan.within.is_none() {
+                continue;
             }
+
+            let visible = self.judge.sees_difference(node, state, effect.state);
+            let is_cut = self.graphs().state(node, effect.state).pace == Pace::Cut;
+            let step = (plan.kind, delivery, plan.number);
+            moves.push(step, [visible, is_cut], word, effect.facts, plan.within, &effect.sends);
         }
     }
 }

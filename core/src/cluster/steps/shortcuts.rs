@@ -2,13 +2,16 @@
 
 use std::sync::atomic::{AtomicU32, Ordering};
 
-/// The values are bits of a checkpoint.
+/// A rule that may have left out runs. The values are bits of a checkpoint.
 #[derive(Clone, Copy)]
 pub(crate) enum Shortcut {
+    /// A look-ahead has reached its limit, and has presumed that an awaited answer can come.
     PresumedAnswer = 1,
+    /// A run was cut, because an assumption has blocked what had to happen before the next tick.
     StoppedTime = 2,
 }
 
+/// A set that all threads add to, and that never shrinks.
 #[derive(Default)]
 pub(crate) struct TakenShortcuts(AtomicU32);
 

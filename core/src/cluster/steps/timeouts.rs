@@ -3,6 +3,13 @@
 //! A row has such a timer as an early timeout, because a row knows only its own node. The whole state decides whether
 //! the step is free. A fault that may have destroyed the answer turns the timer into an ordinary one, since the state
 //! no longer shows the fault afterwards.
+//!
+//! For example, a client waits for a server that crashes. While the server is down, the timeout is free. After its
+//! restart the server looks as if it might answer, although it has forgotten the request. So the restart *frees* the
+//! client's timer.
+//!
+//! A `place` is the index of a timer among those of its node. `nodes` has the word of each node after the step so far,
+//! and is edited in place.
 
 use super::Steps;
 use super::answers::Wait;
@@ -25,17 +32,21 @@ impl Steps {
 
     /// Whether the timer waits for a node that is down or cut off.
     pub(crate) fn awaits_unreachable(&self, node: usize, place: u32, state: &[Word]) -> bool {
-        let (words, lists, split) = (self.words(), self.graphs().lists(), self.layout().split_of(state));
-        let is_unreachable = |&peer: &usize| {
-            !words.state(peer, state[peer]).is_up() || self.rules().splits().separates(split, node, peer)
-        };
-        lists.awaited(&lists.timers(words.state(node, state[node]))[place as usize]).iter().any(is_unreachable)
+        let words = self.words();
+        let lists = self.graphs().lists();
+        let split = self.layout().split_of(state);
+        let timer = &lists.timers(words.state(node, state[node]))[place as usize];
+        lists
+            .awaited(timer)
+            .iter()
+            .any(|&peer| !words.state(peer, state[peer]).is_up() || self.rules().splits().separates(split, node, peer))
     }
 
     /// Frees the timers whose answer a step of `node` from this word shows to be in doubt: the step loses a message
     /// between the two nodes, or restarts the awaited one.
     pub(super) fn free_timers_after(&self, node: usize, word: Word, step: &Move<'_>, nodes: &mut [Word]) {
         if step.kind == StepKind::Drop {
+            // The message may be a request or an answer, so either end may be the one that waits.
             let sender = self.graphs().sender(node, self.words().message_at(node, word, step.number as usize));
             self.free_timers(node, sender, nodes);
             self.free_timers(sender, node, nodes);
@@ -55,8 +66,10 @@ impl Steps {
         }
     }
 
+    /// Turns the timers of `node` that wait for `peer` into ordinary ones.
     fn free_timers(&self, node: usize, peer: usize, nodes: &mut [Word]) {
-        let (graphs, (state, inbox)) = (self.graphs(), self.words().parts(node, nodes[node]));
+        let graphs = self.graphs();
+        let (state, inbox) = self.words().parts(node, nodes[node]);
         let timers = graphs.lists().timers(graphs.state(node, state));
         if timers.iter().any(|set| graphs.lists().awaited(set).contains(&peer)) {
             let freed = graphs.effect(node, state, NodeEvent::Unanswered(peer as u32)).state;

@@ -1,4 +1,21 @@
-//! The transitions of a global state: the steps of its nodes, built from their rows.
+//! Which successors do the moves of the nodes give in one state?
+//!
+//! A node's *word* numbers its state and inbox. The *row* of that word lists its *moves*, whatever the other nodes do.
+//! A move has the node's new word, a *bundle* of messages for each receiver, and facts for the history. Suppose that a
+//! server handles a duplicate of a request, and answers it. Applying that move has these stages:
+//!
+//! | stage | function | in the example |
+//! |---|---|---|
+//! | 1. Is it possible, and is it a fault here? | `apply` | no partition, or *split*, may cut off the client |
+//! | 2. Charge its budgets. | `pay_and_apply` | one duplicate less |
+//! | 3. Change the nodes. | `apply_paid`, or `edit_coupled` | the server's new word, and the answer in the client's inbox |
+//! | 4. Change the history, and test bounds and assumptions. | `record` | the successor is complete |
+//!
+//! Each stage adds *edits* to `out`: a position and its new word. A position is edited at most once, and only if its
+//! word changes. A move without an edit is no step. The functions return whether they have added a successor, and leave
+//! no edit behind otherwise.
+//!
+//! A step is *visible* if it changes something that a property reads. Only then is its target evaluated.
 
 use smallvec::SmallVec;
 
@@ -6,7 +23,7 @@ use super::Steps;
 use super::connections::Connections;
 use super::global::{GlobalStep, edit_nodes};
 use super::losses::{leaves_no_resend, step_loses_message};
-use super::moves::{Delivery, Head, Move, Moves, delivered, read_moves, take_first};
+use super::moves::{Delivery, Head, Move, Moves, read_moves, take_first};
 use super::repeats::remove_replaced;
 use crate::cluster::rules::{Cost, WHOLE};
 use crate::cluster::words::Row;
@@ -23,24 +40,36 @@ pub(crate) enum Step<'a> {
 }
 
 impl Steps {
-    /// See [`TransitionSystem::successors`](crate::system::TransitionSystem::successors).
+    /// Puts all successors of `state` into `out`: node by node in the order of the rows, and then those of the global
+    /// steps.
+    ///
+    /// The result is that of [`apply`](Self::apply) for each move. A *plain* move, which is no special case of its
+    /// kind, skips the stages that can do nothing for it.
     #[inline]
     pub(crate) fn successors(&self, state: &[Word], out: &mut Successors) {
         out.clear();
+
+        // Bit sets of kinds. The free ones need no budget, and do nothing to other nodes but send. In a split network,
+        // each move needs stage 1.
         let free = if self.layout().split_of(state) == WHOLE { self.layout().free_kinds() } else { 0 };
         let spent = self.layout().spent_kinds(state);
         let conditions = self.judge.conditions();
-        let (reads_world, assumes) = (conditions.read_world(out.asked()), conditions.assume_any());
+        let reads_world = conditions.read_world(out.asked());
+        let assumes = conditions.assume_any();
+
         let mut uncached = None;
         for node in 0..self.rules().node_count() {
+            // All three arms give the same row.
             let mut row = match self.words().cache(node).row(state[node]) {
                 Some(row) if self.graphs().is_cached(node) => row,
                 None if self.caches_new_rows(node) => self.remember_moves(node, state[node]),
                 Some(_) | None => self.uncached_moves(node, state[node], &mut uncached),
             };
+
             while let Some((head, rest)) = Head::of(row) {
                 if head.is_plain_of(free) {
                     if head.is_local() && !assumes {
+                        // It sends and records nothing, so it is in the row only because it changes this word.
                         out.push(node, head.word, head.kind(), head.is_visible() | reads_world);
                         row = rest;
                     } else {
@@ -49,12 +78,14 @@ impl Steps {
                         self.apply_paid(node, &step, WHOLE, state, out);
                     }
                 } else if head.is_plain_of(spent) {
+                    // Its budget is used up, so stage 2 would fail.
                     row = head.plain(rest).1;
                 } else {
                     row = self.apply_first(node, row, state, out);
                 }
             }
         }
+
         if self.rules().has_global_steps() {
             self.apply_all_global(state, out);
             self.cut_if_time_stops(state, out);
@@ -66,6 +97,7 @@ impl Steps {
         self.graphs().is_cached(node) && !self.words().cache(node).is_full()
     }
 
+    /// Computes a row into `moves`, which most states never need to initialise.
     #[inline(never)]
     fn uncached_moves<'a>(&self, node: usize, word: Word, moves: &'a mut Option<Moves>) -> &'a Row {
         let moves = moves.insert(Moves::default());
@@ -88,6 +120,9 @@ impl Steps {
         if split != WHOLE && !self.passes(node, step, state, split) {
             return false;
         }
+
+        // A further copy of a message that has arrived needs no budget. It is a delivery if its sender retransmits it,
+        // and otherwise a duplicate.
         if step.delivery == Delivery::Again {
             return self.apply_paid(node, &step.begun_as(self.kind_of(node, step, state)), split, state, out);
         }
@@ -97,7 +132,8 @@ impl Steps {
         self.pay_and_apply(node, step, split, state, out)
     }
 
-    /// Like [`apply`](Self::apply), for a step that begins with a timer which waits for an answer.
+    /// Applies a move that begins with a timer which waits for an answer. If the answer cannot come, that is an
+    /// ordinary timeout. Otherwise it is a fault, which must be aimed at the node and paid for.
     #[cold]
     fn apply_timeout(&self, node: usize, step: &Move<'_>, split: Word, state: &[Word], out: &mut Successors) -> bool {
         if self.is_timeout_free(node, step.begun().1, state, out) {
@@ -106,6 +142,7 @@ impl Steps {
         self.rules().targets().timing_out[node] && self.pay_and_apply(node, step, split, state, out)
     }
 
+    /// Charges a possible move to its budgets, and applies it unless one of them is spent.
     #[inline(always)]
     fn pay_and_apply(&self, node: usize, step: &Move<'_>, split: Word, state: &[Word], out: &mut Successors) -> bool {
         let cost = Cost { kind: step.kind, number: step.number, within: step.within.as_ref() };
@@ -113,6 +150,8 @@ impl Steps {
             out.abandon();
             return false;
         }
+
+        // With any of these features, a step can do more to other nodes than send to them.
         if self.rules().has_connections() || self.rules().has_timeouts() || self.rules().has_slots() {
             self.edit_coupled(node, step, split, state, out);
             return self.record(node, step, state, out);
@@ -121,11 +160,18 @@ impl Steps {
     }
 
     /// Edits the words of the nodes for a step that may also close connections, replace messages or free timers.
+    ///
+    /// Several of these rules can change the same node. So they work on a copy of the words, and only the differences
+    /// at the end become edits.
     #[cold]
     fn edit_coupled(&self, node: usize, step: &Move<'_>, split: Word, state: &[Word], out: &mut Successors) {
-        let (words, connections) = (self.words(), Connections::of(self.words()));
+        let words = self.words();
+        let connections = Connections::of(self.words());
         let mut next = SmallVec::<[Word; 8]>::from_slice(&state[..self.rules().node_count()]);
         next[node] = step.word;
+
+        // Messages on a connection have their own rules for crashes and partitions. Any other message replaces the
+        // earlier ones with its slot, even if it is lost itself.
         connections.carry(node, state[node], step, &mut next);
         for (receiver, bundle) in step.sends().filter(|(to, _)| !self.graphs().channels().are_connected(node, *to)) {
             remove_replaced(words, node, receiver, bundle, &mut next);
@@ -133,14 +179,20 @@ impl Steps {
                 next[receiver] = words.add(receiver, next[receiver], bundle);
             }
         }
+
+        // Connections close after the sends, so that the notice of a crash follows what the node has sent before it.
         connections.after_step(node, state[node], step, &mut next);
+
+        // After a drop or a restart, the state no longer shows that an answer may be lost. So the timers that wait for
+        // it become ordinary ones now.
         self.free_timers_after(node, state[node], step, &mut next);
         edit_nodes(state, &next, out);
     }
 
-    /// Like [`apply`](Self::apply), for a step that is enabled and has been charged to its budgets.
+    /// Applies a move that is possible and paid for, and that affects other nodes only by what it sends.
     #[inline(always)]
     fn apply_paid(&self, node: usize, step: &Move<'_>, split: Word, state: &[Word], out: &mut Successors) -> bool {
+        // Each receiver occurs once. Only the node itself can change twice, so its edit comes last.
         let mut own = step.word;
         for (receiver, bundle) in step.sends() {
             if receiver == node {
@@ -150,18 +202,22 @@ impl Steps {
             if split != WHOLE && self.is_lost_between(split, node, receiver) {
                 continue;
             }
+
+            // A send changes nothing if it is lost at a node that is down, or a duplicating network already has it.
             let word = self.words().add(receiver, state[receiver], bundle);
             if word != state[receiver] {
                 out.edit(receiver, word);
             }
         }
+
         if own != state[node] {
             out.edit(node, own);
         }
         self.record(node, step, state, out)
     }
 
-    /// Adds the facts of a step to the history, and closes its successor.
+    /// Adds the facts of a step to the history, and completes its successor, unless a bound or an assumption forbids
+    /// it.
     #[inline(always)]
     fn record(&self, node: usize, step: &Move<'_>, state: &[Word], out: &mut Successors) -> bool {
         let mut visible = step.visible | self.judge.conditions().read_world(out.asked());
@@ -169,15 +225,20 @@ impl Steps {
             let at = self.layout().history();
             let word = self.graphs().record(state[at], facts);
             if word != state[at] {
+                // Once any history has failed, the built-in property must see each new one.
                 visible |= self.judge.conditions().read_history(out.asked()) | self.graphs().has_failed_history();
                 out.edit(at, word);
             }
         }
+
+        // An assumption is about the state after the step, so it needs all edits.
         if step.is_cut || self.is_assumed_away(|| step_loses_message(self, node, step, state), step.visible, state, out)
         {
             discard(step, self.is_bounded(step), out);
             return false;
         }
+
+        // Fairness requires neither of these kinds of step, but a goal may lie behind a voluntary one.
         let is_a_step = out.finish(step.kind, visible);
         if is_a_step && is_incidental(step) {
             out.mark_optional(out.len() - 1);
@@ -187,7 +248,8 @@ impl Steps {
         is_a_step
     }
 
-    /// Whether a step that is discarded has passed a bound, and so is still enabled.
+    /// Whether a step that is discarded has passed a bound, and so is still enabled. The assumption of a stateright
+    /// model is its boundary, which is a bound too.
     pub(super) fn is_bounded(&self, step: &Move<'_>) -> bool {
         step.is_cut || self.graphs().behaviour().outline().has_stateright_conditions
     }
@@ -206,6 +268,8 @@ impl Steps {
         if !conditions.assume_any() || out.ignores_assumptions() {
             return false;
         }
+
+        // The assumption about resends disables only losses. Any other one disables each step that breaks it.
         self.judge.is_ruled_out(state, out.unfinished(), is_visible)
             || conditions.assume_enough_resends() && loses_message() && leaves_no_resend(self, state, out.unfinished())
     }
@@ -213,11 +277,11 @@ impl Steps {
     /// Whether the message that `step` of `node` takes, if any, passes in a split network.
     #[cold]
     pub(crate) fn passes(&self, node: usize, step: &Move<'_>, state: &[Word], split: Word) -> bool {
-        let (kind, number) = step.begun();
-        let Some(place) = delivered(kind, number) else { return true };
+        let Some(place) = step.place() else { return true };
         self.words().passes(node, self.words().message_at(node, state[node], place), split)
     }
 
+    /// Whether a split loses what is sent from one node to another, and does not keep it until the heal.
     #[cold]
     pub(super) fn is_lost_between(&self, split: Word, from: usize, to: usize) -> bool {
         self.rules().environment().partitions.in_flight == InFlightAcrossSides::Lost
@@ -235,7 +299,8 @@ impl Steps {
         self.enabled_steps(state).nth(index).unwrap_or_else(|| panic!("the state has no successor {index}"))
     }
 
-    /// The steps behind the successors of a state, in their order.
+    /// The steps behind the successors of a state, in their order. Only applying a move shows whether it has a
+    /// successor.
     pub(crate) fn enabled_steps<'s>(&'s self, state: &[Word]) -> impl Iterator<Item = Step<'s>> {
         let of_nodes = (0..self.rules().node_count())
             .flat_map(move |node| read_moves(self.moves(node, state[node])).map(move |step| Step::OfNode(node, step)));
@@ -248,7 +313,10 @@ impl Steps {
     }
 }
 
-/// Discards the edits of a step that an assumption disables, or that a bound cuts. Fairness still applies to the latter.
+/// Discards the edits of a step that an assumption disables, or that a bound cuts.
+///
+/// A cut step is still enabled, and counts as it would with a successor: an ordinary one prevents a deadlock, a
+/// voluntary one may lead to a goal, and an incidental one does neither.
 #[cold]
 fn discard(step: &Move<'_>, is_cut: bool, out: &mut Successors) {
     let kind = step.kind.action_kind();

@@ -2,6 +2,11 @@
 //!
 //! One search settles every state that it visits, and later ones stop at those. So the work is linear in the states in
 //! which the timer is set.
+//!
+//! *Ordinary* steps are those that a run can rely on, and an *instance* is the message, timer or choice of a step.
+//! Suppose that ordinary steps give `A → B ⇄ C`, and that the answer can arrive only in `C`. Then the wait *can end*
+//! from all three states. But the answer is not enabled in `B`, so the loop is weakly fair: `B` and `C` are *starved*,
+//! and `A` is not.
 
 use indexmap::IndexSet;
 use parking_lot::Mutex;
@@ -45,6 +50,7 @@ pub(super) struct Edge<T> {
     pub(super) taken: SmallVec<[FairInstance; 1]>,
 }
 
+/// The outcomes so far. One lock covers a whole search, so no state is expanded twice.
 #[derive(Default)]
 pub(super) struct WaitOutcomes(Mutex<Known>);
 
@@ -56,7 +62,10 @@ struct Known {
 }
 
 impl WaitOutcomes {
-    /// `None` at the limit. No search follows that one, so a state never gets two results.
+    /// The outcome for a node's `timer` in the state `start`. `expand` gives the steps of a state.
+    ///
+    /// Returns `None` at the limit. The count never falls, so no later search succeeds, and a state never gets two
+    /// results.
     pub(super) fn of(
         &self,
         timer: (usize, u32),
@@ -68,24 +77,34 @@ impl WaitOutcomes {
         if let Some(outcome) = known.get(start) {
             return Some(*outcome);
         }
+
+        // Breadth first: `graph[i]` belongs to `states[i]`, and the states beyond the graph are the queue.
         let mut states = IndexSet::<State, FxBuildHasher>::from_iter([State::from_slice(start)]);
         let mut graph = Vec::new();
         while let Some(state) = states.get_index(graph.len()) {
+            // All that a known state reaches is known too. So it is on no loop with a new state, and needs no edges.
             if let Some(&outcome) = known.get(state) {
                 graph.push(Vertex { outcome, ..Vertex::default() });
                 continue;
             }
+
             *state_count += 1;
             if *state_count > STATES_MAX {
                 return None;
             }
             let Vertex { outcome, enabled, edges } = expand(state);
-            let number =
-                |Edge { to, is_ordinary, taken }| Edge { to: states.insert_full(to).0 as u32, is_ordinary, taken };
-            graph.push(Vertex { outcome, enabled, edges: edges.into_iter().map(number).collect() });
+            let edges = edges.into_iter().map(|Edge { to, is_ordinary, taken }| Edge {
+                to: states.insert_full(to).0 as u32,
+                is_ordinary,
+                taken,
+            });
+            graph.push(Vertex { outcome, enabled, edges: edges.collect() });
         }
+
         spread(&mut graph);
         mark_loops(&mut graph);
+
+        // A known state keeps its outcome: without its edges, its mark here has no meaning.
         for (state, vertex) in states.into_iter().zip(&graph) {
             known.entry(state).or_insert(vertex.outcome);
         }
@@ -93,14 +112,20 @@ impl WaitOutcomes {
     }
 }
 
-/// Each comes after those that it reaches.
+/// The strongly connected components of the edges that are followed. Each comes after those that it reaches.
 fn components(graph: &[Vertex<u32>], is_followed: fn(&Edge<u32>) -> bool) -> Vec<Vec<u32>> {
     let all: Vec<u32> = (0..graph.len() as u32).collect();
-    let targets = |from: u32| graph[from as usize].edges.iter().filter(|edge| is_followed(edge)).map(|edge| edge.to);
-    Components::new(graph.len()).among(&all, targets, |_| true)
+    Components::new(graph.len()).among(
+        &all,
+        |from| graph[from as usize].edges.iter().filter(|edge| is_followed(edge)).map(|edge| edge.to),
+        |_| true,
+    )
 }
 
 /// Gives each state the outcomes of those that ordinary steps reach from it.
+///
+/// The members of a component reach the same states, and the components behind it are already done, so one pass is
+/// enough.
 fn spread(graph: &mut [Vertex<u32>]) {
     for members in components(graph, |edge| edge.is_ordinary) {
         let edges = members.iter().flat_map(|member| &graph[*member as usize].edges);
@@ -113,14 +138,15 @@ fn spread(graph: &mut [Vertex<u32>]) {
     }
 }
 
-/// A component has a fair loop unless some instance is enabled in all its states, and taken by none of its steps.
+/// Marks the starved states. A component has a fair loop unless some instance is enabled in all its states, and taken
+/// by none of its inner steps. For a single state, that means that a run may stop there.
 fn mark_loops(graph: &mut [Vertex<u32>]) {
     for mut members in components(graph, |_| true) {
         members.sort_unstable();
         let mut neglected = graph[members[0] as usize].enabled.clone();
         for Vertex { enabled, edges, .. } in members.iter().map(|member| &graph[*member as usize]) {
-            let inner = || edges.iter().filter(|edge| members.binary_search(&edge.to).is_ok());
-            neglected.retain(|it| enabled.contains(it) && !inner().any(|edge| edge.taken.contains(it)));
+            let inner = edges.iter().filter(|edge| members.binary_search(&edge.to).is_ok());
+            neglected.retain(|it| enabled.contains(it) && !inner.clone().any(|edge| edge.taken.contains(it)));
         }
         members.iter().for_each(|member| graph[*member as usize].outcome.is_starved = neglected.is_empty());
     }
