@@ -45,7 +45,7 @@ impl Refusal {
         Self { is_mistake: true, ..self }
     }
 
-    /// See [`by_mistake`](Self::by_mistake).
+    /// Whether the check itself is wrong, and no limit of the tool was hit.
     #[doc(hidden)]
     pub fn is_mistake(&self) -> bool {
         self.is_mistake
@@ -58,7 +58,7 @@ impl Refusal {
         Self { tick_ms, ..self }
     }
 
-    /// See [`needing_tick`](Self::needing_tick).
+    /// A shorter tick with which the model can take the refused step, if one is known.
     #[doc(hidden)]
     pub fn needed_tick_ms(&self) -> Option<u32> {
         self.tick_ms

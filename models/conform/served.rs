@@ -52,7 +52,7 @@ impl<T: Store> Served<T> {
         self.unread.get_mut(&session).filter(|replies| !replies.is_empty()).map(|replies| replies.remove(0))
     }
 
-    /// The same for a request from a file, which the model may lack.
+    /// Sends a request from a file, and returns the first unread reply. A request that the model lacks is an error.
     pub(super) fn try_ask(&mut self, session: Session, request: &T::Request) -> io::Result<Option<T::Reply>> {
         catch_unwind(AssertUnwindSafe(|| self.ask(session, request))).map_err(|payload| {
             let refusal = payload.downcast::<Refusal>().unwrap_or_else(|other| resume_unwind(other));

@@ -105,7 +105,7 @@ impl Data {
         self.number(kind, other.tables[kind as usize].get(number))
     }
 
-    /// The same for the key of a choice.
+    /// The number here of the key of a choice in another instance of the same protocol.
     pub(crate) fn import_key(&self, other: &Self, key: u32) -> u32 {
         self.number_key(other.key(key))
     }

@@ -52,7 +52,7 @@ pub(crate) struct Outline {
     pub(crate) assumptions: Vec<&'static str>,
     /// The conditions of those that are [guards](crate::model::Protocol::GUARDS).
     pub(crate) guards: Vec<usize>,
-    /// See [`RETRY_BOUND`](crate::model::Protocol::RETRY_BOUND).
+    /// The name of the [assumption that resends suffice](crate::model::Protocol::RETRY_BOUND), if there is one.
     pub(crate) retry_bound: Option<&'static str>,
     /// The conditions of the properties; then the triggers; then those of the assumptions.
     pub(crate) conditions: Vec<ConditionInfo>,
@@ -86,7 +86,7 @@ pub(crate) struct Outline {
     pub(crate) clock_tick_ms: Option<u32>,
     /// The tick at which those clocks stop.
     pub(crate) last_tick: u32,
-    /// See [`Shortcuts`](crate::system::Shortcuts).
+    /// Shorter ticks, in descending order, with which those clocks show further values.
     pub(crate) finer_ticks_ms: Vec<u32>,
     /// The reductions that the protocol supports.
     pub(crate) reductions: Reductions,

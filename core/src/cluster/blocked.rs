@@ -8,7 +8,8 @@ use crate::traversal::{Order, Traversal};
 /// A trap can be large, and the nearest blocked steps explain it best.
 const STATES_MAX: usize = 10_000;
 
-/// See [`Declarations::blocked`](crate::system::Declarations::blocked).
+/// The steps other than faults that assumptions block, in the first of `states` that has any. With `looks_ahead`, the
+/// states that follow them count too.
 pub(super) fn blocked(steps: &Steps, states: &[Box<[Word]>], looks_ahead: bool) -> Vec<BlockedStep> {
     if !steps.judge().conditions().assume_any() {
         return Vec::new();

@@ -28,7 +28,7 @@ struct Search<'a> {
     quiet: FxHashSet<(usize, Word)>,
 }
 
-/// See [`Declarations::reach`](crate::system::Declarations::reach).
+/// For each caveat that a handler has raised, searches for a step of a real run that raises it.
 pub(super) fn reach(
     steps: &Steps,
     declaring: &dyn Declaring,
@@ -60,7 +60,7 @@ pub(super) fn reach(
     search.runs.into_iter().map(|run| run.unwrap_or_else(|| otherwise.clone())).collect()
 }
 
-/// See [`Declarations::raised_in`](crate::system::Declarations::raised_in).
+/// The caveats that handlers raise in the run through `states`, from the start on.
 pub(super) fn raised_in(steps: &Steps, declaring: &dyn Declaring, states: &[Box<[Word]>]) -> Vec<Caveat> {
     let mut raised = Vec::new();
     for node in 0..steps.rules().node_count() {

@@ -8,7 +8,7 @@ use crate::behaviour::Kind;
 use crate::sort::Arrange;
 use crate::system::{Action, Cut, InFlight, NodeSnapshot, Snapshot, StepKind, Value, Word};
 
-/// See [`Explain::action`](crate::system::Explain::action).
+/// The step behind the successor of `state` with this index, as plain data.
 pub(super) fn action(steps: &Steps, state: &[Word], index: usize) -> Action {
     action_of_step(steps, state, steps.nth_step(state, index))
 }

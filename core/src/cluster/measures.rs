@@ -23,7 +23,7 @@ impl Measures {
         Self { cards, of_steps, readings: observables.iter().map(of_nodes).collect(), values: Interner::default() }
     }
 
-    /// See [`Explain::measured`](crate::system::Explain::measured).
+    /// What the step `index` from `state` adds to an observable. 0 if that is measured at the end of a run.
     pub(super) fn of_step(&self, steps: &Steps, state: &[Word], index: usize, observable: usize) -> f64 {
         if !self.of_steps[observable] {
             return 0.0;

@@ -58,7 +58,7 @@ impl<A: Alphabet> Adversary<A> {
     /// The key of its choice.
     pub const SAYS: &'static str = "says";
 
-    /// As [`Actor::on_start`].
+    /// Starts the adversary, and returns what it knows at first. Call it from [`Actor::on_start`].
     pub fn start<P>(&self, out: &mut Out<P>) -> Knowledge<A::Statement>
     where
         P: Actor<Msg = A::Msg, Random: From<Utterance<A::Msg>>>,

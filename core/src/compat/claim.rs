@@ -15,47 +15,47 @@ impl Claim {
         Self { card: PropertyCard::new(name, kind, about) }
     }
 
-    /// See [`Property::always`].
+    /// An invariant, which holds in every reachable state. [`Property::always`] replaces this.
     pub fn always(name: &str, about: &str) -> Self {
         Self::new(PropertyKind::Always, name, about)
     }
 
-    /// See [`Property::sometimes`].
+    /// A witness, which holds in some reachable state. [`Property::sometimes`] replaces this.
     pub fn sometimes(name: &str, about: &str) -> Self {
         Self::new(PropertyKind::Sometimes, name, about)
     }
 
-    /// See [`Property::no_deadlock`].
+    /// Claims that no work remains in any deadlock. [`Property::no_deadlock`] replaces this.
     pub fn no_deadlock(name: &str, about: &str) -> Self {
         Self::new(PropertyKind::NoDeadlock, name, about)
     }
 
-    /// See [`Property::always_step`].
+    /// An invariant of every step. [`Property::always_step`] replaces this.
     pub fn always_step(name: &str, about: &str) -> StepClaim {
         StepClaim { card: PropertyCard::new(name, PropertyKind::AlwaysStep, about) }
     }
 
-    /// See [`Property::eventually`].
+    /// Claims that every fair run reaches a goal. [`Property::eventually`] replaces this.
     pub fn eventually(name: &str, about: &str) -> Self {
         Self::new(PropertyKind::Eventually, name, about)
     }
 
-    /// See [`Property::leads_to`].
+    /// Claims that a goal follows each trigger. [`Property::leads_to`] replaces this.
     pub fn leads_to(name: &str, about: &str) -> Self {
         Self::new(PropertyKind::LeadsTo, name, about)
     }
 
-    /// See [`Property::eventually_always`].
+    /// Claims that a goal holds forever from some point on. [`Property::eventually_always`] replaces this.
     pub fn eventually_always(name: &str, about: &str) -> Self {
         Self::new(PropertyKind::EventuallyAlways, name, about)
     }
 
-    /// See [`Property::always_possible`].
+    /// Claims that a goal stays reachable. [`Property::always_possible`] replaces this.
     pub fn always_possible(name: &str, about: &str) -> Self {
         Self::new(PropertyKind::AlwaysPossible, name, about)
     }
 
-    /// See [`PropertyBuilder::by_history`].
+    /// Judges a state by its history alone, as [`PropertyBuilder::by_history`] does.
     pub fn by_history<P: Protocol>(
         self,
         condition: impl Fn(&P, &P::History) -> Option<Evidence> + Send + Sync + 'static,
@@ -63,7 +63,7 @@ impl Claim {
         PropertyBuilder::from_card(self.card).by_history(condition)
     }
 
-    /// See [`PropertyBuilder::by_nodes`].
+    /// Judges a state by a reading of each node, as [`PropertyBuilder::by_nodes`] does.
     pub fn by_nodes<P: Protocol, R: Clone + Eq + std::hash::Hash + Send + Sync + 'static>(
         self,
         read: impl Fn(&P, &Node<'_, P::Actor>) -> R + Send + Sync + 'static,
@@ -72,7 +72,7 @@ impl Claim {
         PropertyBuilder::from_card(self.card).by_nodes(read, judge)
     }
 
-    /// See [`PropertyBuilder::by_world`].
+    /// Judges the whole state, with its messages in flight, as [`PropertyBuilder::by_world`] does.
     pub fn by_world<P: Protocol>(
         self,
         condition: impl Fn(&P, &World<'_, P>) -> Option<Evidence> + Send + Sync + 'static,
@@ -89,7 +89,7 @@ pub struct StepClaim {
 }
 
 impl StepClaim {
-    /// See [`StepPropertyBuilder::by_history`].
+    /// Judges a step by the histories at its ends, as [`StepPropertyBuilder::by_history`] does.
     pub fn by_history<P: Protocol>(
         self,
         condition: impl Fn(&P, &P::History, &P::History) -> Option<Evidence> + Send + Sync + 'static,
@@ -97,7 +97,7 @@ impl StepClaim {
         StepPropertyBuilder::from_card(self.card).by_history(condition)
     }
 
-    /// See [`StepPropertyBuilder::by_nodes`].
+    /// Judges a step by a reading of each node at its ends, as [`StepPropertyBuilder::by_nodes`] does.
     pub fn by_nodes<P: Protocol, R: Clone + Eq + std::hash::Hash + Send + Sync + 'static>(
         self,
         read: impl Fn(&P, &Node<'_, P::Actor>) -> R + Send + Sync + 'static,
@@ -106,7 +106,7 @@ impl StepClaim {
         StepPropertyBuilder::from_card(self.card).by_nodes(read, judge)
     }
 
-    /// See [`StepPropertyBuilder::by_world`].
+    /// Judges a step by the whole states at its ends, as [`StepPropertyBuilder::by_world`] does.
     pub fn by_world<P: Protocol>(
         self,
         condition: impl Fn(&P, &World<'_, P>, &World<'_, P>) -> Option<Evidence> + Send + Sync + 'static,

@@ -81,7 +81,7 @@ impl Block {
         Self { state_count: keys.len() / limb_count, bounds: bounds.into(), data: Data::Memory(data.into()) }
     }
 
-    /// The inverse of [`encoded`](Self::encoded).
+    /// A block in memory with these [encoded](Self::encoded) keys. It decodes them once, for their count and bounds.
     pub(super) fn from_encoded(data: &[u8], limb_count: usize) -> Self {
         let mut keys = Vec::new();
         decode(data, limb_count, &mut keys);

@@ -209,7 +209,7 @@ impl Decisions {
         &self.cuts
     }
 
-    /// Like [`cuts`](Self::cuts).
+    /// The runs that were cut, so that settling can add a bound.
     pub fn cuts_mut(&mut self) -> &mut Cuts {
         &mut self.cuts
     }
@@ -229,7 +229,7 @@ impl Decisions {
         &self.searches[0]
     }
 
-    /// Like [`first`](Self::first).
+    /// The search that was asked for, so that later work can amend its record.
     pub fn first_mut(&mut self) -> &mut SearchRun {
         &mut self.searches[0]
     }
@@ -249,7 +249,7 @@ impl Decisions {
         &self.findings
     }
 
-    /// Like [`findings`](Self::findings).
+    /// The findings, indexed by property, so that a caller can replace their runs.
     pub fn findings_mut(&mut self) -> &mut [Option<Finding>] {
         &mut self.findings
     }
@@ -312,7 +312,8 @@ impl Decisions {
         self.lengthened = self.lengthened.with(property_ix);
     }
 
-    /// See [`Answer::stopped_at_violation`](crate::settle::Answer::stopped_at_violation).
+    /// Reports the limits on states and depth as a stop, for a search in which they only bound the work after a
+    /// violation.
     pub(crate) fn call_limits_stops(&mut self) {
         let is_limit = |reason| matches!(reason, StopReason::States | StopReason::Depth);
         for search in &mut self.searches {

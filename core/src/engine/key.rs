@@ -108,7 +108,7 @@ pub(super) fn mix<const N: usize>(key: &Key<N>) -> Key<N> {
     with_index(key, (index ^ index >> (INDEX_BITS / 2)).wrapping_mul(FACTORS[1]))
 }
 
-/// The inverse of [`mix`].
+/// Recovers the key that [`mix`] has scrambled.
 #[inline]
 pub(super) fn unmix<const N: usize>(mixed: &Key<N>) -> Key<N> {
     let index = mixed[0].wrapping_mul(INVERSES[1]) & INDEX_MASK;

@@ -36,17 +36,17 @@ impl Numbers {
         Self { size, width, bits, back: |_| None, never: 700, cards }
     }
 
-    /// The same with another number that must not be reached.
+    /// Sets the number that must not be reached.
     pub(super) fn never(self, never: u32) -> Self {
         Self { never, ..self }
     }
 
-    /// The same with a third step.
+    /// Adds a third step, which leads where `back` says.
     pub(super) fn with_step(self, back: fn(u32) -> Option<u32>) -> Self {
         Self { back, ..self }
     }
 
-    /// The same with a step back to a third of each number, and only a property of states.
+    /// Adds a step back to a third of each number, and keeps only a property of states.
     pub(super) fn going_back(mut self) -> Self {
         self.cards.truncate(1);
         Self { back: |number| Some(number / 3), ..self }

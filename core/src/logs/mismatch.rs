@@ -21,7 +21,7 @@ const NEAREST_MAX: usize = 3;
 pub struct Mismatch {
     /// The number of the line, from 1.
     pub line: usize,
-    /// The same with its file.
+    /// The line with its file.
     #[serde(skip)]
     pub place: Place,
     /// The name and the state of the line's node before it; of all nodes if it names none. A node that is down has no

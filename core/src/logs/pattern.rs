@@ -124,7 +124,7 @@ pub(super) enum Extent {
     Part,
     /// An object names all entries of a map.
     Whole,
-    /// The same, and a list is in any order.
+    /// An object names all entries of a map, and a list is in any order.
     Set,
 }
 
@@ -197,7 +197,7 @@ impl Pattern {
         self.0.iter().map(|one| one.path.keys())
     }
 
-    /// The same, without the requirement that is only a [`name`](Self::name).
+    /// The places that it describes, without the requirement that is only a [`name`](Self::name).
     pub(super) fn field_paths(&self) -> impl Iterator<Item = &[String]> {
         self.0.iter().filter(|one| one.name().is_none()).map(|one| one.path.keys())
     }

@@ -73,7 +73,7 @@ pub struct SerdeDump(Dump);
 ///
 /// [`Dump`] and [`SerdeDump`] observe any node with `Debug` or `Serialize`. A pair observes with both of its parts.
 pub trait Observe<N>: Datum {
-    /// See [`Machine::IS_DUMPED`](super::Machine::IS_DUMPED).
+    /// Whether this observation has a dump of the node, so that [fewer twins are compared](super::Machine::IS_DUMPED).
     const IS_DUMP: bool = false;
 
     /// Observes the node. `omitted` names the fields that a dump leaves out.

@@ -86,7 +86,7 @@ impl Bounds {
     }
 }
 
-/// See [`on_shortage`].
+/// Ends spare child processes when the memory is short, and returns whether there were any. [`on_shortage`] sets it.
 static RELIEF: OnceLock<fn() -> bool> = OnceLock::new();
 
 /// Sets the function that ends spare children before a search runs out of memory. It returns whether there were any.

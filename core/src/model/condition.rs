@@ -60,7 +60,7 @@ impl<P: Protocol> StepCondition<P> {
 /// A tuple, so that its code is compiled with the protocol that the closures belong to.
 type NodeReadings<R, F, G> = (F, G, Readings<R>);
 
-/// The same with a function that reads the history, and its readings.
+/// A condition on nodes and the history: its three closures, the readings of nodes, and those of histories.
 type MixedReadings<R, H, F, E, G> = (F, E, G, Readings<R>, Readings<H>);
 
 struct Readings<R> {

@@ -32,7 +32,7 @@ impl<'a> ChoiceKey<'a> {
         }
     }
 
-    /// The inverse of [`of`](Self::of).
+    /// The key as a choice carries it, which [`of`](Self::of) reads back.
     pub fn text(self) -> String {
         match self {
             Self::Own(key) => key.to_owned(),

@@ -36,7 +36,7 @@ pub struct ProgressPremise {
     pub command: &'static str,
 }
 
-/// See [`Hints::assumes_if`].
+/// A known failure that a parameter can assume away, as [`Hints::assumes_if`] declares it.
 #[derive(Clone, Copy, Debug)]
 #[doc(hidden)]
 #[non_exhaustive]
@@ -84,7 +84,7 @@ impl Hints {
         Self { secondary: properties, ..self }
     }
 
-    /// See [`ProgressPremise`].
+    /// Declares that a property about progress rests on a bound of the model, or on the absence of a fault.
     #[doc(hidden)]
     pub fn progress_assumes(self, property: &'static str, premise: &'static str, command: &'static str) -> Self {
         self.progress_assumes_if(true, &[property], premise, command)

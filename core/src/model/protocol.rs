@@ -420,7 +420,7 @@ pub trait Nodes<P: Protocol>: Send + Sync {
     }
 }
 
-/// The same over the two ends of a step.
+/// A condition on what is read of each node at the two ends of a step.
 pub trait NodesStep<P: Protocol>: Send + Sync {
     /// The number of what is read of `node`: equal readings have equal numbers.
     fn reading(&self, protocol: &P, node: &Node<'_, P::Actor>) -> u32;

@@ -17,7 +17,7 @@ pub fn instance_of_trace(trace: &Trace, entry: &dyn Entry) -> Instance {
     })
 }
 
-/// The same for a code.
+/// The instance on which the steps of a code can be followed furthest.
 pub fn instance_of_code(code: &Code, entry: &dyn Entry) -> Instance {
     furthest(&code.instance, entry, &|system| code.follow(system).err().map(|astray| astray.step))
 }

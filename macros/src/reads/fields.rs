@@ -13,7 +13,7 @@ use super::{Call, Words, is_in, matched};
 /// Methods that return some of their receiver's items.
 const SELECTING: &str = "as_ref as_slice by_ref clone cloned collect copied first get into_iter iter last next nth peekable \
     rev skip step_by take to_vec";
-/// The same with a closure that gets an item.
+/// Methods that return some of their receiver's items, and pass each item to a closure.
 const FILTERING: &str = "filter find max_by_key min_by_key rfind skip_while take_while";
 /// Methods with such a closure, whose result has no item.
 const TESTING: &str = "all any for_each is_none_or is_some_and is_sorted_by_key position rposition sort_by_key";
@@ -26,7 +26,7 @@ pub(crate) enum Shape {
     Plain,
     /// A node of this role.
     Node(Ident),
-    /// The same at both ends of a step.
+    /// A node of this role at both ends of a step.
     Change(Ident),
     /// A slice, an iterator or an `Option`.
     Many(Box<Self>),

@@ -30,7 +30,7 @@ impl Opinion {
         matches!(self, Self::In { suspected: true, .. })
     }
 
-    /// The same, suspected.
+    /// The opinion that the member is suspected in this incarnation.
     #[must_use]
     pub fn suspected(self) -> Self {
         match self {

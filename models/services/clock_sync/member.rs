@@ -81,7 +81,7 @@ pub enum ClientState {
         estimate: Estimate,
         /// What its clock shows, in eighths of a tick.
         shows_eighths: i32,
-        /// What it should show, likewise.
+        /// What its clock should show, in eighths of a tick.
         target_eighths: i32,
         /// Its uncorrected clock, if it has restarted. The properties compute the true offset from it.
         #[serde(skip_serializing_if = "Option::is_none")]

@@ -93,7 +93,7 @@ impl ActorBehaviour {
         self.readings.refuted_in(&self.items, &self.scenes, world, conditions)
     }
 
-    /// The same in states that are made up of the values so far.
+    /// Those of these conditions that read more than is declared, in states that are made up of the values so far.
     pub(crate) fn refuted(&self, conditions: PropertySet) -> PropertySet {
         self.readings.refuted(&self.items, &self.scenes, conditions)
     }

@@ -90,7 +90,7 @@ impl Readings {
         refuted
     }
 
-    /// The same in made-up states.
+    /// Those of the `tested` conditions whose real result in a made-up state is not the declared one.
     pub(super) fn refuted(&self, items: &Items, real: &Scenes, tested: PropertySet) -> PropertySet {
         self.first_history(items);
         let mut open = tested;

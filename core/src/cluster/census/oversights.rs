@@ -11,7 +11,7 @@ use crate::cluster::nodes::{Logged, NodeEvent, NodeGraphs, entries};
 use crate::cluster::words::Words;
 use crate::system::Oversight;
 
-/// See [`TransitionSystem::oversights`](crate::system::TransitionSystem::oversights).
+/// The probable mistakes in a model that a search has revealed. What never happened counts only if it `is_complete`.
 pub(crate) fn oversights(words: &Words, levels: &Levels, is_complete: bool) -> Vec<Oversight> {
     let (graphs, now) = (words.graphs(), Sizes::now(words, 0));
     let is_whole = is_complete && now.are_small();

@@ -21,7 +21,7 @@ const WHOLE_STATES_MIN: usize = 16;
 /// A counter with fewer values does not suggest a loop.
 const COUNTED_MIN: u64 = 3;
 
-/// See [`TransitionSystem::census`](crate::system::TransitionSystem::census).
+/// Counts the values that a search has produced. `complete` is its number of states, if it has seen all.
 pub(crate) fn census(words: &Words, levels: &Levels, complete: Option<u64>) -> Option<Census> {
     let whole = complete.map(|distinct| Sizes::now(words, distinct)).filter(Sizes::are_small);
     let (last, earlier) = whole.map(|whole| (whole.clone(), whole)).or_else(|| levels.last_and_earlier())?;

@@ -48,7 +48,7 @@ pub trait Entry: Sync {
         None
     }
 
-    /// See [`Protocol::LOG_INVARIANTS`].
+    /// What two lines of a log can violate by themselves: the protocol's [`LOG_INVARIANTS`](Protocol::LOG_INVARIANTS).
     fn log_invariants(&self) -> &'static [LogInvariant] {
         &[]
     }
@@ -70,7 +70,7 @@ pub trait Entry: Sync {
         None
     }
 
-    /// See [`Protocol::not_explored`].
+    /// A phrase for each behaviour of the checked code that [no search explores](Protocol::not_explored).
     fn not_explored(&self) -> Vec<&'static str> {
         Vec::new()
     }
@@ -99,13 +99,13 @@ pub trait Entry: Sync {
         self.build_reduced(instance, Reductions::NONE)
     }
 
-    /// The same, with what makes no difference left out.
+    /// Builds the system of an instance with these reductions, which merge states that behave alike.
     ///
     /// # Errors
     /// As [`build`](Self::build), and if a reduction is not possible here.
     fn build_reduced(&self, instance: &Instance, reductions: Reductions) -> Result<Box<dyn Explain>, String>;
 
-    /// The same with the properties of these names alone, and with all if the entry cannot leave any out.
+    /// Builds the reduced system with only the named properties, or with all if the entry cannot leave any out.
     ///
     /// # Errors
     /// As [`build_reduced`](Self::build_reduced).

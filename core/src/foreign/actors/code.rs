@@ -135,7 +135,7 @@ impl<'a, A: SharedActor, C, H: SharedHistory> TypedCode<'a, A, C, H> {
         Some(out)
     }
 
-    /// See [`Traffic::renewed`].
+    /// The running timers that a handler's commands set again, as the numbers of their timeouts.
     fn renewed(&self, out: &Out<A>, runtime: &RuntimeOf<A>) -> Vec<u32> {
         let is_set = |timer: &&A::Timer| out.iter().any(|it| matches!(it, Command::SetTimer(set, _) if set == *timer));
         let number =

@@ -22,7 +22,7 @@ pub struct Help {
     pub to_failure: Option<Vec<Action>>,
 }
 
-/// The same, with only the runs that the model's own code repeats.
+/// What the other searches have decided, with only the runs that the model's own code repeats.
 pub(in crate::foreign) struct Confirmed<S> {
     pub(super) proved: PropertySet,
     pub(super) runs: Vec<(usize, ModelRun<S>)>,

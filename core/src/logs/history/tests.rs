@@ -92,7 +92,7 @@ fn records(lines: &[Line]) -> [Vec<String>; 3] {
     })
 }
 
-/// The same with a line for each.
+/// The history as a file in JSON, EDN and Jepsen's text, with a line for each record.
 fn formats(lines: &[Line]) -> [String; 3] {
     records(lines).map(|records| records.join("\n") + "\n")
 }

@@ -307,7 +307,7 @@ struct Search<'a> {
     postponed: BTreeMap<usize, Queue>,
     /// The postponed points at the furthest line in the guided order, once a round needs it.
     guided: Option<Queue>,
-    /// The same for the points that are novel.
+    /// The postponed points at the furthest line that are novel, once a round needs them.
     novel: Option<Novelty>,
     /// The index of the first line that no point has explained with all lines before it.
     furthest: usize,

@@ -5,7 +5,7 @@
 /// `collect` and `from` compile a whole sorting algorithm for each `BTreeMap` that they build, and for each type of
 /// `BTreeSet`. The few items of a protocol's state are inserted as quickly as they are sorted.
 pub trait Gather: IntoIterator + Sized {
-    /// Like [`Iterator::collect`].
+    /// Inserts all items into an empty collection, in the place of [`Iterator::collect`].
     #[inline]
     fn gather<C: Default + Extend<Self::Item>>(self) -> C {
         let mut all = C::default();

@@ -53,7 +53,7 @@ pub struct Excerpt {
     pub waits: Vec<u32>,
     /// The line at which the step has failed, if it has.
     pub fails: Vec<u32>,
-    /// See [`Grounds::is_typo`](super::Grounds::is_typo).
+    /// Whether the step fails through a slip, such as an unknown name, and not through what the run has done.
     #[serde(rename = "typo", skip_serializing)]
     pub is_typo: bool,
     /// The name and the value of each variable when the step leaves the function.

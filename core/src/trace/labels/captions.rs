@@ -121,7 +121,7 @@ impl Captions {
         step
     }
 
-    /// See [`Labels::action`](super::Labels::action).
+    /// The action with labels in place of its values, for printing. It cannot be replayed.
     pub(super) fn action(&self, action: &Action) -> Action {
         let caption = self.of_action(action).cloned().unwrap_or_default();
         let mut labelled = action.clone();

@@ -38,7 +38,7 @@ pub(super) enum Verb {
 pub(super) struct Effect {
     pub(super) verb: Verb,
     pub(super) text: Phrase,
-    /// The same with whole values.
+    /// The phrase with whole values, none of them abbreviated.
     pub(super) full: Phrase,
     /// The message that it sends or loses.
     pub(super) message: Option<Value>,

@@ -42,7 +42,7 @@ fn run_in(session: Session<'_>, command: &str, files: &[(&str, &[u8])]) -> (Exit
     (exit, String::from_utf8([out, err].concat()).unwrap())
 }
 
-/// The same with the protocol library, and the files `log` and `map`.
+/// Runs a command of the protocol library in a folder with the files `log` and `map`.
 fn run(command: &str, log: impl AsRef<[u8]>, mapping: &str) -> (Exit, String) {
     run_in(Session::new(CATALOGUE), command, &[("log", log.as_ref()), ("map", mapping.as_bytes())])
 }

@@ -19,7 +19,7 @@ const RANDOM_EDGES_MAX: usize = 12;
 /// How often a cycle is repeated before another edge, and how often if a timer starts it and nothing follows.
 const REPEAT_COUNT: usize = 64;
 const TIMER_REPEAT_COUNT: usize = 1_024;
-/// The same for a timer whose cycle draws a number. Each draw rebuilds the node, so the cost is quadratic.
+/// How often a timer's cycle is repeated if it draws a number. Each draw rebuilds the node, so the cost is quadratic.
 const DRAW_REPEAT_COUNT: usize = 128;
 /// The longest cycle that is repeated. A step that draws random numbers has an edge for each draw.
 const CYCLE_EDGES_MAX: usize = 4;

@@ -94,9 +94,9 @@ pub struct Budgets {
 /// The observation of a member.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize)]
 pub struct View<Rest, Event> {
-    /// See [`Member::status`].
+    /// What the properties read of the node, from [`Member::status`].
     pub status: Status,
-    /// See [`Member::Rest`].
+    /// Everything else that affects the node's behaviour, as [`Member::Rest`] observes it.
     pub rest: Rest,
     pub(super) left: Budgets,
     /// The events of its own that can happen.

@@ -32,7 +32,7 @@ pub struct Labels {
     /// The model's own faults and bounds in words.
     setting: Option<String>,
     has_internals: bool,
-    /// See [`Self::kept_session`].
+    /// The first step in which a restarted client uses its session from before the crash, and that client.
     kept_session: Option<(usize, String)>,
     /// The run, with its stores as readers see them.
     start: Snapshot,
@@ -243,7 +243,7 @@ impl Labels {
         &self.start
     }
 
-    /// Its steps, likewise.
+    /// The steps of the run, with its stores as readers see them.
     #[doc(hidden)]
     pub fn steps(&self) -> &[Step] {
         &self.steps
