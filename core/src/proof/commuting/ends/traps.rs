@@ -45,8 +45,11 @@ impl Ends<'_, '_, '_> {
         if trapped.is_empty() {
             return Ok(Conclusion::Holds);
         }
+
+        // Each stored state is one of the system, so the system has a trap, and the round reaches one.
         let path = self.round.stored.shortest_path([INITIAL_STATE], &|_| true, &|state| trapped.contains(&state));
-        Ok(path.map_or(Conclusion::Holds, |(stem, _)| Conclusion::Suspect { stem, cycle: Vec::new() }))
+        let (stem, _) = path.expect("a round that has a trap has a path to one");
+        Ok(Conclusion::Suspect { stem, cycle: Vec::new() })
     }
 
     /// Returns the components of the graph without faults that no edge of that graph leaves.
