@@ -11,9 +11,10 @@
 use smallvec::SmallVec;
 
 use super::connections::Connections;
-use super::losses::partition_loses_message;
+use super::losses::{is_excluded_loss, partition_loses_message};
 use super::{Shortcut, Steps};
 use crate::cluster::rules::{Cost, Passing, WHOLE, at_gain, at_loss, at_tick};
+use crate::cluster::words::with_sessions_in_time;
 use crate::model::{Clocks, InFlightAcrossSides};
 use crate::system::{StepKind, Successors, Word};
 
@@ -89,7 +90,9 @@ impl Steps {
             return false;
         };
 
-        if self.is_assumed_away(|| self.loses_message(step, state), is_visible_in_nodes, state, out) {
+        if self.is_assumed_away(is_visible_in_nodes, state, out)
+            || is_excluded_loss(self, || self.loses_message(step, state), state, out)
+        {
             out.assume_away(step.kind().action_kind());
             return false;
         }
@@ -163,6 +166,8 @@ impl Steps {
                 return None;
             }
 
+            // The ends of a session notice a partition within a deadline, so their notices can hold up the tick too.
+            let word = if passing.of_clock() { with_sessions_in_time(self.words(), node, state)? } else { word };
             visible |= self.edit_ticked(node, word, passing, &mut edit);
             if let Some(position) = clock_at.filter(|position| state[*position] != clock) {
                 edit(position, clock);
