@@ -79,6 +79,7 @@ const MOST_READING_BITS: u32 = 7;
 const READINGS_BYTES_MAX: usize = 1 << 20;
 
 impl CachedCondition {
+    /// A condition that has not been evaluated yet.
     fn new(ix: usize, info: ConditionInfo, in_search: bool, reading_ix: Option<usize>) -> Self {
         Self {
             info,

@@ -70,6 +70,8 @@ pub(crate) struct ConditionImages<'a> {
 }
 
 impl<'a> ConditionImages<'a> {
+    /// A verifier without samples, which has compared nothing. The first call of `verify` selects its exchanges and
+    /// conditions.
     pub(crate) fn new(judge: &'a Judge) -> Self {
         Self {
             judge,

@@ -1,4 +1,18 @@
 //! Running a handler: the only place where protocol code makes a step.
+//!
+//! Suppose that a candidate's election timer fires. The [`NodeCall`] has the node's state and the event, and goes
+//! through two stages:
+//!
+//! 1. *Act.* The handler returns the actor's new state and its commands: save the term, send two requests, set the
+//!    timer. The timer that has fired is removed.
+//! 2. *Conclude.* The commands apply in order, so the timer is set afterwards. The protocol's *observer* then sees the
+//!    step, and returns facts for the history.
+//!
+//! The [`CallResult`] depends only on the call, so it can be cached. Crashes, pauses and ticks take the same stages,
+//! without a handler.
+//!
+//! A node state has the numbers of its lists of timers and choices, so changing a list means numbering a new one. A
+//! `place` is an index into such a list. A *real* node is one of production code.
 
 use std::ops::Range;
 use std::time::Duration;
@@ -6,9 +20,10 @@ use std::time::Duration;
 use smallvec::SmallVec;
 
 use super::NodeGraphs;
+use super::commands::ListEdits;
 use super::event::NodeEvent;
 use super::state::HandlerFailure;
-use super::state::{Choices, Life, Lists, NodeState, OpenChoice, Pace, SetTimer, Timers, choose, set_timer};
+use super::state::{Choices, Life, Lists, NodeState, OpenChoice, Pace, SetTimer, Timers};
 use crate::behaviour::{Command, Input, Kind, NodeView, Reaction, Reason, StepView};
 use crate::cluster::rules::{Passing, Span};
 use crate::machine::{alive, live_inputs};
@@ -79,12 +94,16 @@ impl NodeGraphs {
         self.caught(call, || Ok(self.conclude(call, self.act(call))))
     }
 
+    /// Computes a step with `run`, and turns a panic or a second result into a failed node. A crash within a step is
+    /// computed from that step's commands instead.
     fn caught(&self, call: &NodeCall, run: impl FnOnce() -> Result<CallResult, String>) -> CallResult {
+        // A limit can end the work before the call, and can name the handler if it hangs.
         crate::cancel::point();
         let interrupted = self.crash_within(call.node, call.event);
         let event = interrupted.map_or(call.event, |(begun, _)| begun);
         let _running = running::enter(self.running_key, call.node, event.handler());
-        // The handler has run twice for the whole step.
+
+        // For an interrupted step one run is enough: the handler has run twice for the whole step.
         let outcome = running::attempt(|| match interrupted {
             Some((_, place)) => self.interrupted_at(&NodeCall { event, ..*call }, place),
             None => run(),
@@ -99,10 +118,13 @@ impl NodeGraphs {
         }
     }
 
+    /// Runs the handler and the observer twice, and returns their result if both runs agree.
+    ///
     /// # Errors
     /// Describes how the two runs differ.
     fn run_twice(&self, call: &NodeCall) -> Result<CallResult, String> {
-        let (first, second) = (self.handle(call), self.handle(call));
+        let first = self.handle(call);
+        let second = self.handle(call);
         if first == second {
             // Equal commands have equal effects, so apply them once. The observer is protocol code, so it also runs
             // twice.
@@ -110,42 +132,44 @@ impl NodeGraphs {
             let observed = self.observe(call, &outcome);
             return if observed == outcome.facts { Ok(outcome) } else { Err(self.two_facts(outcome.facts, observed)) };
         }
+
         // Reordered commands may still have the same effect.
-        let (first, second) = (self.conclude(call, first), self.conclude(call, second));
+        let first = self.conclude(call, first);
+        let second = self.conclude(call, second);
         if first == second { Ok(first) } else { Err(self.difference(&first, &second)) }
     }
 
+    /// The result of a handler that has failed: none of its commands apply, and the node never acts again.
     fn failed(&self, call: &NodeCall, mut failure: HandlerFailure) -> CallResult {
         // The text may contain a name. It would distinguish states that are equal up to a renaming of members.
         if self.rules.group().is_some() {
             failure = HandlerFailure { how: "went wrong".to_owned(), breakdown: None };
         }
+
         let life = Life::Failed(self.lists.number_failure(failure));
         let after = NodeState { life, ..NodeState::down(call.before.storage) };
         CallResult { after, sent: Vec::new(), facts: None, at_crash: None }
     }
 
+    /// The first stage: the node's state after the event itself, and the commands that are still to apply.
     #[inline(always)]
     fn act(&self, call: &NodeCall) -> Act {
         let mut after = call.before;
         let mut commands = Vec::new();
-        let mut handled = |reaction: Reaction| {
-            commands = reaction.commands;
-            Life::Up(reaction.state)
-        };
+
         match call.event {
             NodeEvent::Start | NodeEvent::Restart => {
-                let start = || self.behaviour.restart(call.node, call.before.storage, call.before.boot);
-                after.life = handled(running::starting(call.event == NodeEvent::Restart, start));
+                let reaction = running::starting(call.event == NodeEvent::Restart, || {
+                    self.behaviour.restart(call.node, call.before.storage, call.before.boot)
+                });
+                after.life = Life::Up(reaction.state);
+                commands = reaction.commands;
             }
             NodeEvent::Deliver(_) | NodeEvent::Timeout(_) | NodeEvent::Choose(_) => {
-                let state = call.before.actor_state().expect("only a running node gets events");
-                let input = self.input(call).expect("the event is an input");
-                let reaction = self.behaviour.react(call.node, state, input);
-                if self.real_nodes.get() == Some(&true) {
-                    self.real_reactions().insert((call.node, state, input), reaction.clone());
-                }
-                after.life = handled(reaction);
+                let reaction = self.react(call);
+                after.life = Life::Up(reaction.state);
+                commands = reaction.commands;
+                // This precedes the commands, which may set the same timer, or open the same choice, again.
                 self.take(call, &mut after);
             }
             NodeEvent::Crash | NodeEvent::LoseSave(_) | NodeEvent::Damage(_) => {
@@ -154,17 +178,34 @@ impl NodeGraphs {
             }
             NodeEvent::Interrupted(_) => unreachable!("a part of a step is carried out by itself"),
             NodeEvent::Pause => after.pace = Pace::Paused { left: self.rules.longest_pause() },
+            // Only where pauses are bounded must the node catch up before the next. Elsewhere that mark would just add
+            // states.
             NodeEvent::Resume => {
                 after.pace = if self.rules.longest_pause().is_some() { Pace::Resumed } else { Pace::Going }
             }
             NodeEvent::Tick(passing) => self.tick_node(call.node, passing, &mut after),
             NodeEvent::Unanswered(peer) => self.stop_awaiting(peer as usize, &mut after),
         }
+
         let mut act = Act { after, commands };
         if self.rules.targets().counting_down[call.node] {
             self.count_down(call, &mut act);
         }
         act
+    }
+
+    /// Calls the handler of a message, a timer or a choice. A real node's reaction is kept, because repeating it would
+    /// mean rebuilding the node.
+    #[inline(always)]
+    fn react(&self, call: &NodeCall) -> Reaction {
+        let state = call.before.actor_state().expect("only a running node gets events");
+        let input = self.input(call).expect("the event is an input");
+        let reaction = self.behaviour.react(call.node, state, input);
+
+        if self.real_nodes.get() == Some(&true) {
+            self.real_reactions().insert((call.node, state, input), reaction.clone());
+        }
+        reaction
     }
 
     /// Counts down the times that a node keeps: by the length of a tick, and by 0 after any other event. The latter gives
@@ -190,6 +231,8 @@ impl NodeGraphs {
     }
 
     /// The receivers and the messages of the notices that a crash of this node sends.
+    ///
+    /// A notice says that the node is gone for good, so with restarts there is none.
     pub(super) fn crash_notices(&self, node: usize) -> impl Iterator<Item = (usize, u32)> {
         let peers =
             (0..self.nodes.len()).filter(move |peer| *peer != node && !self.rules.environment().crashes.restart);
@@ -211,6 +254,8 @@ impl NodeGraphs {
                 timers.remove(place as usize);
                 after.timers = self.lists.number_timers(&timers);
             }
+
+            // Taking one option closes its whole choice. Usually that is the only one.
             Choose(_) if self.lists.choices(after).len() == 1 => after.choices = Lists::EMPTY,
             Choose(place) => {
                 let (made, _) = self.lists.option(&call.before, place).expect("the option index is in range");
@@ -238,51 +283,29 @@ impl NodeGraphs {
     /// Applies commands to the node in order, and returns the messages sent.
     fn apply_commands(&self, node: usize, commands: &[Command], after: &mut NodeState) -> Vec<u32> {
         let mut sent = Vec::new();
-        let (mut timers, mut choices): (Option<Timers>, Option<Choices>) = (None, None);
-        let set_before = |after: &NodeState| Timers::from_slice(self.lists.timers(after));
-        let open_before = |after: &NodeState| Choices::from_slice(self.lists.choices(after));
+        let mut lists = ListEdits::new(self);
+
         for (command_ix, command) in commands.iter().enumerate() {
             match *command {
                 Command::Send { message, .. } => sent.push(message),
                 Command::SetTimer { timer, ref range } => {
                     let set = self.new_timer(timer, range, commands.get(command_ix + 1));
-                    let compare = |one, other| self.behaviour.compare(Kind::Timer, one, other);
-                    set_timer(timers.get_or_insert_with(|| set_before(after)), set, compare);
+                    lists.set_timer(after, set);
                 }
-                Command::Await { timer, ref peers } => {
-                    let timers = timers.get_or_insert_with(|| set_before(after));
-                    if let Some(set) = timers.iter_mut().find(|set| set.timer == timer) {
-                        // No answer comes from a node that does not exist.
-                        let waits =
-                            self.rules.targets().awaiting[node] && peers.iter().all(|it| *it < self.nodes.len());
-                        set.awaited = if waits { self.lists.number_awaited(peers.clone()) } else { Lists::EMPTY };
-                    }
-                }
-                Command::CancelTimer(timer) => {
-                    timers.get_or_insert_with(|| set_before(after)).retain(|other| other.timer != timer);
-                }
-                Command::Choose { key, options, option_count: option_count @ 1.., ends_save }
-                    if choices.is_none() && after.choices == Lists::EMPTY =>
-                {
-                    after.choices = self.lists.number_single(OpenChoice { key, options, option_count, ends_save });
-                }
+                Command::Await { timer, ref peers } => lists.await_answer(node, after, timer, peers),
+                Command::CancelTimer(timer) => lists.cancel_timer(after, timer),
                 Command::Choose { key, options, option_count, ends_save } => {
-                    let choices = choices.get_or_insert_with(|| open_before(after));
-                    choose(choices, OpenChoice { key, options, option_count, ends_save }, |key| {
-                        self.behaviour.data().key(key)
-                    });
+                    lists.choose(after, OpenChoice { key, options, option_count, ends_save });
                 }
                 Command::Save(_) | Command::Sync(_) => self.write(node, after, command),
+                // The handler has passed a bound of the model, so its step will have no successor.
                 Command::Cut => after.pace = Pace::Cut,
+                // These only mark a position among the commands: of a fact, or after a timer.
                 Command::Record | Command::EndsSession { .. } => {}
             }
         }
-        if let Some(timers) = timers {
-            after.timers = self.lists.number_timers(&timers);
-        }
-        if let Some(choices) = choices {
-            after.choices = self.lists.number_choices(&choices);
-        }
+
+        lists.store(after);
         sent
     }
 
@@ -299,6 +322,8 @@ impl NodeGraphs {
         }
     }
 
+    /// Adjusts the timers to a `peer` that may not be heard from: those that wait for its answer become ordinary ones,
+    /// and those that end its sessions leave it the time to notice.
     fn stop_awaiting(&self, peer: usize, after: &mut NodeState) {
         let mut timers = Timers::from_slice(self.lists.timers(after));
         for set in &mut timers {
@@ -310,7 +335,10 @@ impl NodeGraphs {
         after.timers = self.lists.number_timers(&timers);
     }
 
+    /// Lets one tick pass for a node: of its own clock, of true time, or of both.
     fn tick_node(&self, node: usize, passing: Passing, after: &mut NodeState) {
+        // Timers and what the code reads follow the node's clock, which runs during a pause. Its count stops at the
+        // model's last tick, so the states stay finite.
         if passing.of_clock() {
             after.boot.ticks = after.boot.ticks.saturating_add(1).min(self.behaviour.outline().last_tick);
             let timers = self.lists.timers(after).iter();
@@ -320,6 +348,8 @@ impl NodeGraphs {
                 after.life = Life::Up(self.behaviour.tick_clock(node, state));
             }
         }
+
+        // A pause is measured in true time. After a tick, a node that has resumed may pause again.
         if passing.of_world() {
             after.pace = match after.pace {
                 Pace::Paused { left } => Pace::Paused { left: left.map(|left| left.saturating_sub(1)) },
@@ -329,6 +359,7 @@ impl NodeGraphs {
         }
     }
 
+    /// The facts that the protocol's observer records for a step.
     pub(super) fn observe(&self, call: &NodeCall, outcome: &CallResult) -> Option<u32> {
         self.behaviour.observe(&self.step_views(call, outcome))
     }
@@ -336,7 +367,11 @@ impl NodeGraphs {
     /// The steps that the observer sees: none for a pause, a resume or a tick, and two if a crash interrupts the step.
     pub(crate) fn step_views<'a>(&self, call: &NodeCall, outcome: &'a CallResult) -> SmallVec<[StepView<'a>; 2]> {
         let mut steps = SmallVec::new();
-        let (node, before, after) = (call.node, call.before.view(), outcome.after.view());
+        let node = call.node;
+        let before = call.before.view();
+        let after = outcome.after.view();
+
+        // An interrupted step ends in the node as it was at the crash, and the crash begins there.
         let event = self.begun(node, call.event);
         if let Some(reason) = self.reason(&NodeCall { event, ..*call }) {
             steps.push(StepView {
@@ -366,6 +401,8 @@ impl NodeGraphs {
         }
     }
 
+    /// What the handler gets for an event: the message, the timer or the option itself, and not its place. `None` for
+    /// other events.
     pub(crate) fn input(&self, call: &NodeCall) -> Option<Input> {
         use NodeEvent::*;
         match call.event {
@@ -380,19 +417,21 @@ impl NodeGraphs {
         }
     }
 
-    /// What differs between two outcomes of the same call.
+    /// Describes the first part in which two different outcomes of one call differ: the state, the messages, or else
+    /// the facts.
     fn difference(&self, first: &CallResult, second: &CallResult) -> String {
         if first.after != second.after {
             two_results("", [first, second].map(|outcome| self.described(&outcome.after)))
         } else if first.sent != second.sent {
-            let text = |sent: &Vec<u32>| {
-                let texts: Vec<_> = sent.iter().map(|message| self.behaviour.text(Kind::Message, *message)).collect();
-                format!("[{}]", texts.join(", "))
-            };
-            two_results("sent ", [first, second].map(|outcome| text(&outcome.sent)))
+            two_results("sent ", [first, second].map(|outcome| self.described_messages(&outcome.sent)))
         } else {
             self.two_facts(first.facts, second.facts)
         }
+    }
+
+    fn described_messages(&self, messages: &[u32]) -> String {
+        let texts: Vec<_> = messages.iter().map(|message| self.behaviour.text(Kind::Message, *message)).collect();
+        format!("[{}]", texts.join(", "))
     }
 
     fn two_facts(&self, first: Option<u32>, second: Option<u32>) -> String {
@@ -435,6 +474,7 @@ impl NodeGraphs {
         *self.real_nodes.get_or_init(|| (0..self.nodes.len()).any(|node| self.is_real(node)))
     }
 
+    /// Whether a node runs production code, which shows when it is started.
     pub(crate) fn is_real(&self, node: usize) -> bool {
         alive(|| self.guarded(node, || self.behaviour.start(node, None)).is_ok() && live_inputs(node).is_some())
     }

@@ -1,4 +1,11 @@
 //! The channels between nodes: whether they keep the order of messages, and the notice of a connection that has closed.
+//!
+//! For example, a client and a server have a connection on an unordered network. The server's answers may overtake each
+//! other. If it crashes, the client gets a *notice*: a message from the server that keeps its place behind those
+//! answers.
+//!
+//! The network gives each link its order. A *pool* of connections keeps none, and a connection that is declared
+//! *ordered* keeps it on any network.
 
 use super::graph::{NodeGraph, Sent};
 use crate::behaviour::{Behaviour, Kind};
@@ -33,13 +40,14 @@ impl Channels {
     pub(super) fn new(behaviour: &dyn Behaviour, rules: &Rules, graphs: &[NodeGraph]) -> Self {
         let order = if rules.environment().network == NetworkKind::Fifo { Order::Kept } else { Order::Any };
         let mut links = vec![vec![Link { order, notice: None, is_from_server: false }; graphs.len()]; graphs.len()];
-        let both_ways = |&(one, other): &(usize, usize)| [(one, other), (other, one)];
+
         for (node, peer) in behaviour.outline().connections.iter().flat_map(both_ways) {
             links[node][peer].notice = behaviour.closed(node, peer).map(|value| {
                 let message = graphs[node].messages.intern(Sent { message: value, from: peer as u32 });
                 Notice { value, message }
             });
         }
+
         for (node, peer) in behaviour.outline().pools.iter().flat_map(both_ways) {
             links[node][peer].order = Order::Any;
         }
@@ -81,17 +89,28 @@ impl Channels {
         group.exchanges().iter().all(|exchange| self.are_kept_by(behaviour, group.images(*exchange)))
     }
 
-    /// Whether giving each member a new id leaves all channels as they are.
+    /// Whether giving each member the new id in `images` leaves all channels as they are.
     pub(crate) fn are_kept_by(&self, behaviour: &dyn Behaviour, images: &[u8]) -> bool {
-        let is_same = |node: usize, peer: usize| {
-            let here = self.links[node][peer];
-            let there = self.links[usize::from(images[node])][usize::from(images[peer])];
-            let renamed = here.notice.map(|it| behaviour.rename(Kind::Message, it.value, images));
-            here.order == there.order
-                && here.is_from_server == there.is_from_server
-                && renamed == there.notice.map(|it| it.value)
-        };
-        let nodes = || 0..self.links.len();
-        nodes().all(|node| nodes().all(|peer| is_same(node, peer)))
+        self.links.iter().zip(images).all(|(links, node_image)| {
+            let renamed = &self.links[usize::from(*node_image)];
+            links
+                .iter()
+                .zip(images)
+                .all(|(link, peer_image)| link.becomes(renamed[usize::from(*peer_image)], behaviour, images))
+        })
     }
+}
+
+impl Link {
+    /// Whether renaming the members turns this link into `other`. Its notice may name them, so it is renamed too.
+    fn becomes(self, other: Self, behaviour: &dyn Behaviour, images: &[u8]) -> bool {
+        let notice = self.notice.map(|notice| behaviour.rename(Kind::Message, notice.value, images));
+        self.order == other.order
+            && self.is_from_server == other.is_from_server
+            && notice == other.notice.map(|notice| notice.value)
+    }
+}
+
+fn both_ways(&(one, other): &(usize, usize)) -> [(usize, usize); 2] {
+    [(one, other), (other, one)]
 }

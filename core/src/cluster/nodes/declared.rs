@@ -4,6 +4,13 @@
 //! nothing now and never will. Both declarations are [verified](crate::cluster::verify) after the search.
 //!
 //! An import from other graphs of the same instance translates a state as a renaming does, so it is here too.
+//!
+//! A renaming is a list `images` of the new id of each member, and an *exchange* swaps just two. With `[0, 2, 1]`, the
+//! state "node 1 has voted for node 2" has the *image* "node 2 has voted for node 1". Each node numbers its own states
+//! and messages, so that image is a number in the graph of node 2.
+//!
+//! A checkpoint restores a value by repeating the call that has made it. So the functions named `image_of_`, which the
+//! full search uses, write to the journal.
 
 use std::sync::atomic::Ordering;
 
@@ -24,6 +31,11 @@ fn exchanged_pair(images: &[u8]) -> Option<[u32; 2]> {
     moved.next().is_none().then_some(pair)
 }
 
+/// The new id of a member. An id beyond `images` stays, so an empty list renames nothing.
+fn image_of_id(images: &[u8], id: usize) -> usize {
+    images.get(id).map_or(id, |image| usize::from(*image))
+}
+
 impl NodeGraphs {
     /// The new id of each member after two have changed places.
     pub(crate) fn exchanged_ids(&self, [one, other]: [usize; 2]) -> Box<[u8]> {
@@ -34,10 +46,12 @@ impl NodeGraphs {
 
     /// A renamed value of the behaviour. The results of exchanges are kept, because verification needs each many times.
     pub(crate) fn rename(&self, kind: Kind, number: u32, images: &[u8]) -> u32 {
-        let rename = || self.behaviour.rename(kind, number, images);
-        let Some([one, other]) = exchanged_pair(images) else { return rename() };
+        let Some([one, other]) = exchanged_pair(images) else { return self.behaviour.rename(kind, number, images) };
+
+        // The two members and the kind are the digits of one number.
         let pair = one * images.len() as u32 + other;
-        self.exchanged.get_or_compute(number, pair * Kind::ALL.len() as u32 + kind as u32, rename)
+        let key = pair * Kind::ALL.len() as u32 + kind as u32;
+        self.exchanged.get_or_compute(number, key, || self.behaviour.rename(kind, number, images))
     }
 
     /// A node state with the members renamed: `images[n]` is the new id of member `n`.
@@ -53,23 +67,28 @@ impl NodeGraphs {
         translate: &dyn Fn(Kind, u32) -> u32,
         images: &[u8],
     ) -> NodeState {
-        let image = |peer: &usize| images.get(*peer).map_or(*peer, |image| usize::from(*image));
-        let stored = |storage: Option<u32>| storage.map(|storage| translate(Kind::Storage, storage));
+        // Timers are sorted by their values, which may name members, so the list is built again.
         let mut timers = Timers::new();
         for set in from.lists.timers(node) {
-            let awaited = self.lists.number_awaited(from.lists.awaited(set).iter().map(image).collect());
-            let session = set.session.map(|end| SessionEnd { client: image(&end.client), ..end });
+            let awaited = self
+                .lists
+                .number_awaited(from.lists.awaited(set).iter().map(|peer| image_of_id(images, *peer)).collect());
+            let session = set.session.map(|end| SessionEnd { client: image_of_id(images, end.client), ..end });
             let set = SetTimer { timer: translate(Kind::Timer, set.timer), span: set.span, awaited, session };
             set_timer(&mut timers, set, |one, other| self.behaviour.compare(Kind::Timer, one, other));
         }
-        let choice = |open: &OpenChoice| OpenChoice {
+
+        // Choices are sorted by the text of their keys, which stays. The storages keep their order too.
+        let choices = from.lists.choices(node).iter().map(|open| OpenChoice {
             key: self.behaviour.data().import_key(from.behaviour.data(), open.key),
             options: translate(Kind::Options, open.options),
             ..*open
-        };
-        let choices: Vec<OpenChoice> = from.lists.choices(node).iter().map(choice).collect();
-        let loose_saves: Vec<Option<u32>> = from.lists.loose_saves(node).iter().map(|before| stored(*before)).collect();
+        });
+        let choices: Vec<OpenChoice> = choices.collect();
+        let loose_saves = from.lists.loose_saves(node).iter();
+        let loose_saves: Vec<_> = loose_saves.map(|before| before.map(|it| translate(Kind::Storage, it))).collect();
         let unsynced: Vec<u32> = from.lists.unsynced(node).iter().map(|it| translate(Kind::Storage, *it)).collect();
+
         NodeState {
             life: match node.life {
                 Life::Up(state) => Life::Up(translate(Kind::State, state)),
@@ -78,7 +97,7 @@ impl NodeGraphs {
                 Life::Failed(how) => Life::Failed(self.lists.number_failure(from.lists.whole_failure(how).clone())),
             },
             pace: node.pace,
-            storage: stored(node.storage),
+            storage: node.storage.map(|storage| translate(Kind::Storage, storage)),
             loose_saves: self.lists.number_loose_saves(&loose_saves),
             unsynced: self.lists.number_unsynced(&unsynced),
             boot: node.boot,
@@ -92,9 +111,11 @@ impl NodeGraphs {
         self.behaviour.data().import(from.behaviour.data(), kind, number)
     }
 
+    /// The number here of a state of `node` in other graphs of the same instance.
     pub(crate) fn import_state(&self, from: &Self, node: usize, state: u32) -> u32 {
-        let import = |kind, number| self.import_value(from, kind, number);
-        self.nodes[node].states.intern(self.translated_state(from, from.state(node, state), &import, &[]))
+        let imported =
+            self.translated_state(from, from.state(node, state), &|kind, it| self.import_value(from, kind, it), &[]);
+        self.nodes[node].states.intern(imported)
     }
 
     pub(crate) fn import_message(&self, from: &Self, node: usize, message: u32) -> u32 {
@@ -102,7 +123,8 @@ impl NodeGraphs {
         self.nodes[node].messages.intern(Sent { message: self.import_value(from, Kind::Message, sent.message), ..sent })
     }
 
-    /// The first history if these graphs record none.
+    /// The word here of a history in other graphs of the same instance, or the first history if these graphs record
+    /// none.
     pub(crate) fn import_history(&self, from: &Self, history: Word) -> Word {
         match self.behaviour.outline().skips_observer {
             true => self.first_history(),
@@ -110,50 +132,63 @@ impl NodeGraphs {
         }
     }
 
-    /// The pairs of neighbours that may be interchangeable. Nothing is verified.
+    /// The pairs of neighbours that may be interchangeable. This is a guess, which a reduction verifies. For a dynamic
+    /// protocol it tries all neighbours.
     pub(crate) fn exchanges(&self) -> Vec<[usize; 2]> {
-        let (behaviour, members) = (self.behaviour(), &self.behaviour().outline().members);
+        let behaviour = self.behaviour();
+        let members = &self.behaviour().outline().members;
         let groups = match &behaviour.outline().groups {
             _ if behaviour.is_dynamic() => vec![(0..members.len()).collect()],
-            // Twins are compared only along the steps that a search has taken.
+            // The merged states of production code are tested only along the steps that a search has taken, and not
+            // along their images.
             Some(groups) if !self.has_real_nodes() => groups.clone(),
             Some(_) | None => Vec::new(),
         };
+
+        // Faults target roles, so both must exist and have the same one.
         let pairs = groups.iter().flat_map(|group: &Vec<usize>| group.windows(2)).map(|pair| [pair[0], pair[1]]);
-        // Faults target roles.
-        let role = |node: usize| members.get(node).map(|member| member.role);
-        pairs.filter(|[one, other]| one < other && role(*one).is_some() && role(*one) == role(*other)).collect()
+        pairs
+            .filter(|&[one, other]| one < other && other < members.len() && members[one].role == members[other].role)
+            .collect()
     }
 
     /// A message with the members renamed.
     pub(super) fn renamed_message(&self, sent: &Sent, images: &[u8]) -> Sent {
-        let from = images.get(sent.from as usize).map_or(sent.from, |image| u32::from(*image));
+        let from = image_of_id(images, sent.from as usize) as u32;
         Sent { message: self.rename(Kind::Message, sent.message, images), from }
     }
 
-    /// Like [`image_of_state`](Self::image_of_state), without a declared group and without caching.
+    /// The image of a state of `node` under any renaming, as a number in the graph of the node's image. It is not
+    /// journalled.
     pub(crate) fn state_under(&self, images: &[u8], node: usize, state: u32) -> u32 {
         self.nodes[usize::from(images[node])].states.intern(self.renamed_state(self.state(node, state), images))
     }
 
-    /// The same for a message to `node`.
+    /// The image of a message to `node` under any renaming, as a number in the graph of the node's image.
     pub(crate) fn message_under(&self, images: &[u8], node: usize, message: u32) -> u32 {
         self.nodes[usize::from(images[node])].messages.intern(self.renamed_message(self.message(node, message), images))
     }
 
-    /// The same for a history.
+    /// The image of a history under any renaming. It is cached for the exchanges of neighbours.
     pub(crate) fn history_under(&self, images: &[u8], history: Word) -> Word {
-        let rename = || self.history_word(self.rename(Kind::History, self.history(history), images));
-        // Each condition asks for all images of all histories, so those of one history share a line of the cache.
-        let Some([node, _]) = exchanged_pair(images).filter(|[one, other]| one + 1 == *other) else { return rename() };
+        let Some([node, _]) = exchanged_pair(images).filter(|[one, other]| one + 1 == *other) else {
+            return self.renamed_history(history, images);
+        };
+
+        // Each condition asks for all images of all histories, so those of one history share a line of the cache. A
+        // cell has 1 more than the image, or 0. Threads that race store the same number.
         let cell = self.exchanged_histories.cell(history as usize * images.len() + node as usize);
         if cell.load(Ordering::Acquire) == 0 {
-            cell.store(rename() + 1, Ordering::Release);
+            cell.store(self.renamed_history(history, images) + 1, Ordering::Release);
         }
         cell.load(Ordering::Relaxed) - 1
     }
 
-    /// The same for the facts of an effect.
+    fn renamed_history(&self, history: Word, images: &[u8]) -> Word {
+        self.history_word(self.rename(Kind::History, self.history(history), images))
+    }
+
+    /// The image of the facts of an effect under any renaming.
     pub(crate) fn facts_under(&self, images: &[u8], facts: u32) -> u32 {
         self.facts.intern(self.rename(Kind::Facts, self.facts(facts), images))
     }
@@ -201,13 +236,12 @@ impl NodeGraphs {
         })
     }
 
+    /// The image of a history under a permutation of the declared group.
     pub(crate) fn image_of_history(&self, group: &Group, history: Word, permutation: usize) -> Word {
         if permutation == IDENTITY {
             return history;
         }
-        let images = group.images(permutation);
-        let renamed = self.rename(Kind::History, *self.histories.get(history), images);
-        let number = self.history_word(renamed);
+        let number = self.renamed_history(history, group.images(permutation));
         self.journal.add(Logged::Renamed { what: Renamed::History, number: history, permutation, image: number });
         number
     }
@@ -240,21 +274,27 @@ impl NodeGraphs {
         declared != 0
     }
 
-    /// Like [`is_stale`](Self::is_stale), without caching.
+    /// Asks the protocol whether a message is stale for `node` in a state, without the cache and the journal.
     pub(crate) fn is_declared_stale(&self, node: usize, state: u32, message: u32) -> bool {
         self.behaviour.is_stale(node, self.state(node, state).view(), self.message(node, message).message)
     }
 
     /// Whether the sender of a message to `node` retransmits it in this state of its actor.
     pub(crate) fn retransmits(&self, node: usize, sender: u32, message: u32) -> bool {
-        let is_declared = || {
-            let sent = self.message(node, message);
-            // Under symmetry it must be declared for each image too, so a state can represent the others.
-            let images = self.rules.group().into_iter().flat_map(|it| it.others().map(|other| it.images(other)));
-            let rename = |kind, number, images| self.rename(kind, number, images);
-            let images = images.map(|it| (rename(Kind::State, sender, it), rename(Kind::Message, sent.message, it)));
-            images.chain([(sender, sent.message)]).all(|(sender, message)| self.behaviour.retransmits(sender, message))
-        };
-        self.nodes[node].retransmitted.get_or_compute(sender, message, || u32::from(is_declared())) != 0
+        let declared = self.nodes[node].retransmitted.get_or_compute(sender, message, || {
+            u32::from(self.retransmits_in_all_images(sender, self.message(node, message).message))
+        });
+        declared != 0
+    }
+
+    /// Whether the protocol declares that an actor state retransmits a message. Under symmetry it must do so for each
+    /// image too, so that a state can represent the others.
+    fn retransmits_in_all_images(&self, sender: u32, message: u32) -> bool {
+        let mut renamings = self.rules.group().into_iter().flat_map(|group| group.others().map(|it| group.images(it)));
+        let in_images = renamings.all(|images| {
+            let sender = self.rename(Kind::State, sender, images);
+            self.behaviour.retransmits(sender, self.rename(Kind::Message, message, images))
+        });
+        in_images && self.behaviour.retransmits(sender, message)
     }
 }

@@ -1,4 +1,19 @@
 //! What a crash leaves of the storage, saves that fail, and writes that a power failure loses.
+//!
+//! A node state has its storage, and two lists of what else a crash may leave. Suppose that the storage has the *parts*
+//! `(term, log)`, and is `(0, 0)`:
+//!
+//! | step | storage | `loose_saves` | `unsynced` |
+//! |---|---|---|---|
+//! | save `(1, 1)` | `(1, 1)` | `(0, 0)` | `(0, 1)`, `(1, 0)`, `(0, 0)` |
+//! | sync `term` | `(1, 1)` | `(0, 0)` | `(1, 0)` |
+//!
+//! A *lost save* goes back to an entry of `loose_saves`, which has the storage before each save, the last first. A
+//! *torn save* leaves a mixture of the first entry and the storage. A *power failure* leaves an entry of `unsynced`:
+//! each part has any value since its last sync. A list stays empty unless its fault may hit the node, so that it adds
+//! no states.
+//!
+//! `copy_part(part, from, to)` is the storage `to`, with that one part taken from `from`.
 
 use indexmap::IndexSet;
 use smallvec::SmallVec;
@@ -61,8 +76,11 @@ impl NodeGraphs {
     fn after_save(&self, node: usize, before: &NodeState, saved: u32) -> IndexSet<u32> {
         let others = self.lists.unsynced(before).iter().copied().map(Some);
         let earlier: Vec<Option<u32>> = std::iter::once(before.storage).chain(others).collect();
+
+        // After each part, `storages` has all combinations for the parts so far, and the saved value in the others.
         let mut storages = IndexSet::from([saved]);
         for part in (0..self.behaviour.outline().storage_parts.len()).filter(|it| self.behaviour.has_part(node, *it)) {
+            // Copying into the same storage makes equal values of the part equal numbers.
             let versions: IndexSet<u32> =
                 earlier.iter().map(|from| self.behaviour.copy_part(part, *from, saved)).collect();
             let others = storages.clone();
@@ -77,7 +95,8 @@ impl NodeGraphs {
         storages
     }
 
-    /// The storages that remain possible, starting with `current`.
+    /// The storages that remain possible when a part is synced, starting with `current`. Each gets the current value of
+    /// that part, and those that become equal are merged.
     fn after_sync(&self, before: &NodeState, current: u32, name: &str) -> IndexSet<u32> {
         let parts = &self.behaviour.outline().storage_parts;
         let Some(part) = parts.iter().position(|part| *part == name) else {
@@ -87,6 +106,7 @@ impl NodeGraphs {
         std::iter::once(current).chain(others.map(|to| self.behaviour.copy_part(part, Some(current), *to))).collect()
     }
 
+    /// Numbers the list of all possible storages but the first, which is the current one.
     fn number_unsynced(&self, storages: &IndexSet<u32>) -> u32 {
         self.lists.number_unsynced(&storages.iter().skip(1).copied().collect::<Vec<_>>())
     }
@@ -121,17 +141,26 @@ impl NodeGraphs {
             // Unsynced writes survive the process, and a later power failure may still lose them.
             _ => NodeState { unsynced: state.unsynced, ..NodeState::down(state.storage) },
         };
-        let restarts = match self.rules.environment().crashes.total {
-            _ if !self.behaviour.outline().counting_restarts.contains(&node) => 0,
-            Budget::Unlimited if !self.behaviour.outline().counts_all_restarts => {
-                state.boot.restarts % RESTARTS_MAX + 1
-            }
-            Budget::Unlimited | Budget::AtMost(_) => state.boot.restarts + 1,
-        };
+
+        // The clock survives. Timers and choices are gone, and no later crash can undo the earlier saves.
+        let restarts = self.next_restart(node, state.boot.restarts);
         let life = state.actor_state().map_or(Life::Down, |state| self.down_after(state));
         NodeState { life, boot: Boot { restarts, ..state.boot }, ..down }
     }
 
+    /// The number of a node's next restart. It stays 0 unless the node reads it. With unlimited crashes it wraps to
+    /// keep the states finite, unless the protocol needs each number once.
+    fn next_restart(&self, node: usize, restarts: u32) -> u32 {
+        let outline = self.behaviour.outline();
+        if !outline.counting_restarts.contains(&node) {
+            return 0;
+        }
+
+        let wraps = self.rules.environment().crashes.total == Budget::Unlimited && !outline.counts_all_restarts;
+        if wraps { restarts % RESTARTS_MAX + 1 } else { restarts + 1 }
+    }
+
+    /// A node that has crashed in this actor state, with what conditions still see of that.
     pub(super) fn down_after(&self, state: u32) -> Life {
         self.behaviour.seen_after_crash(state).map_or(Life::Down, Life::DownAfter)
     }
@@ -142,25 +171,30 @@ impl NodeGraphs {
         let last_save = self.lists.loose_saves(state).first().zip(state.storage);
         if let Some((before, saved)) = last_save.filter(|_| self.rules.targets().tearing_saves[node]) {
             for storage in self.behaviour.tear(*before, saved) {
+                // A tear that leaves the whole save is an ordinary crash.
                 let damage = Damage { kind: StepKind::TearSave, storage };
                 if storage != saved && !damages.contains(&damage) {
                     damages.push(damage);
                 }
             }
         }
+
         let unsynced = self.lists.unsynced(state).iter();
         damages.extend(unsynced.map(|&storage| Damage { kind: StepKind::PowerFailure, storage }));
         damages
     }
 
-    /// Records the previous storage after a save, if a crash may undo it.
+    /// Records the previous storage after a step that has changed it, if a crash may undo that. It keeps only as many
+    /// as the budget can lose, and `usize::MAX` stands for no limit.
     pub(super) fn note_save(&self, call: &NodeCall, after: &mut NodeState) {
-        let (most, before) = (self.rules.targets().loose_saves[call.node], call.before.storage);
+        let most = self.rules.targets().loose_saves[call.node];
+        let before = call.before.storage;
         // A tick changes the times in the storage without a save.
         let is_tick = matches!(call.event, NodeEvent::Tick(_));
         if most == 0 || is_tick || !after.is_up() || after.storage == before {
             return;
         }
+
         let earlier = self.lists.loose_saves(&call.before).iter().copied();
         // With an unlimited budget, it does not matter how many saves must be lost to reach an earlier value.
         let earlier = earlier.filter(|other| most < usize::MAX || *other != before);
@@ -169,6 +203,9 @@ impl NodeGraphs {
     }
 
     /// The crashes of a node in this state, with what they do to its last saves.
+    ///
+    /// The number of a lost save is its index in `loose_saves`. That of a torn save or a power failure is its index in
+    /// the [damages](Self::damages).
     pub(crate) fn crashes(&self, node: usize, state: &NodeState) -> SmallVec<[Crash; 4]> {
         let mut crashes = SmallVec::from_slice(&[Crash { kind: StepKind::Crash, number: 0 }]);
         if self.rules.targets().losing_saves[node] {

@@ -1,4 +1,12 @@
 //! What events do to a node, computed by its handlers and cached.
+//!
+//! Suppose that a leader in state 4 handles a vote, and sends `Append` and `Commit` to node 1, and `Append` to node 2.
+//! The new state and each message get a number, and so does the *bundle* of all messages to one receiver. The
+//! [`Effect`] is then "state 7, bundle 3 to node 1, bundle 0 to node 2". A handler depends only on its state and event,
+//! so that is cached by these two.
+//!
+//! A checkpoint has no values, and restores each by repeating a call that has produced it. So each call that numbers a
+//! new value must be in the *journal*.
 
 use std::borrow::Cow;
 use std::sync::atomic::Ordering;
@@ -52,10 +60,12 @@ impl NodeGraphs {
         if !self.is_cached(node) {
             return Cow::Owned(self.effect_once(node, state, event));
         }
+
         let number = graph.effect_of.get_or_compute(state, event.code(), || {
             self.calls.fetch_add(1, Ordering::Relaxed);
             let outcome = self.run(&self.call(node, graph.states.get(state), event));
             self.note_failed(outcome.after.has_failed());
+
             let after = graph.states.intern_anew(outcome.after);
             let (effect, sent, _) = self.number(after, &outcome);
             let number = graph.effects.intern(effect.clone());
@@ -74,6 +84,8 @@ impl NodeGraphs {
         let call = self.call(node, graph.states.get(state), event);
         let outcome = if state.is_multiple_of(CHECKED_STATES) { self.run(&call) } else { self.run_once(&call) };
         self.note_failed(outcome.after.has_failed());
+
+        // The same call may come millions of times, and a checkpoint needs it only if it has made something new.
         let (effect, sent, is_new) = self.number(graph.states.intern_anew(outcome.after), &outcome);
         if is_new {
             let Effect { state: after, facts, .. } = effect;
@@ -82,13 +94,16 @@ impl NodeGraphs {
         effect
     }
 
-    /// The corrupted variants of a message to `node`.
+    /// The distinct messages that may arrive in the place of one to `node`, in the protocol's order. They keep its
+    /// sender.
     pub(crate) fn corrupted(&self, node: usize, message: u32) -> &[u32] {
         let graph = &self.nodes[node];
         graph.corrupted.get_or_set(message as usize, || {
             let sent = graph.messages.get(message);
             let payloads = self.behaviour.corrupt(sent.message).into_iter();
             let arriving: Vec<u32> = payloads.map(|message| graph.messages.intern(Sent { message, ..*sent })).collect();
+
+            // The journal keeps repeats, because restoring compares it with all that the protocol returns.
             self.journal.add(Logged::Corrupted { node, message, payloads: &arriving });
             arriving.into_iter().collect::<IndexSet<u32>>().into_iter().collect()
         })
@@ -107,6 +122,8 @@ impl NodeGraphs {
         if outcome.sent.is_empty() && outcome.facts.is_none() {
             return (Effect::only_state(state), sent, is_new);
         }
+
+        // A message to an unknown id is discarded.
         let mut bundles: Vec<Vec<u32>> = vec![Vec::new(); self.nodes.len()];
         for (receiver, message) in outcome.sent.iter().filter_map(|message| self.received(*message)) {
             let (message, is_new_message) = self.nodes[receiver].messages.intern_anew(message);
@@ -114,22 +131,24 @@ impl NodeGraphs {
             bundles[receiver].push(message);
             sent.push(message);
         }
+        let sends = self.number_bundles(bundles);
+
+        let (facts, are_facts_new) = outcome.facts.map(|facts| self.facts.intern_anew(facts)).unzip();
+        (Effect { state, sends, facts }, sent, is_new || are_facts_new == Some(true))
+    }
+
+    /// Each receiver that gets a message, with the number of its bundle. `bundles` is indexed by receiver.
+    #[inline]
+    fn number_bundles(&self, bundles: Vec<Vec<u32>>) -> Box<[(u32, u32)]> {
         let mut sends = Vec::new();
-        for (receiver, mut bundle) in bundles.into_iter().enumerate() {
-            if bundle.is_empty() {
-                continue;
-            }
+        for (receiver, mut bundle) in bundles.into_iter().enumerate().filter(|(_, bundle)| !bundle.is_empty()) {
+            // Where the network keeps no order, all orders of sending are one bundle.
             if !self.rules.has_channels() {
                 bundle.sort_unstable();
             }
             sends.push((receiver as u32, self.nodes[receiver].bundles.intern(bundle.into_boxed_slice())));
         }
-        let facts = outcome.facts.map(|facts| {
-            let (facts, are_new) = self.facts.intern_anew(facts);
-            is_new |= are_new;
-            facts
-        });
-        (Effect { state, sends: sends.into_boxed_slice(), facts }, sent, is_new)
+        sends.into_boxed_slice()
     }
 
     /// Those of some facts that one of the named conditions reads. `None` if there are none.
@@ -181,6 +200,7 @@ impl NodeGraphs {
         }
     }
 
+    /// Notes if these commands set a running timer again. Until one does, fairness need not ask about the node's steps.
     pub(super) fn note_renewals(&self, call: &NodeCall, commands: &[Command]) {
         let may_be_first = call.before.timers != Lists::EMPTY && !self.renews_timers(call.node);
         if may_be_first && self.renewed_by(call, commands).next().is_some() {
@@ -196,6 +216,7 @@ impl NodeGraphs {
         if !self.renews_timers(node) || before.timers == Lists::EMPTY || !event.runs_handler() {
             return &[];
         }
+
         let list = self.nodes[node].renewed.get_or_compute(state, event.code(), || {
             let call = self.call(node, before, event);
             // A node whose handler fails has no timers afterwards.
@@ -205,6 +226,8 @@ impl NodeGraphs {
         self.lists.list_of_timers(list)
     }
 
+    /// The timers that were running before a call, and that its commands set. The one that fires has ended, and is not
+    /// among them.
     fn renewed_by(&self, call: &NodeCall, commands: &[Command]) -> impl Iterator<Item = SetTimer> {
         let running = (0..).zip(self.lists.timers(&call.before));
         let others = running.filter(|(place, _)| call.event != NodeEvent::Timeout(*place)).map(|(_, set)| *set);

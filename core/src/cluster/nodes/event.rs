@@ -1,4 +1,8 @@
 //! The events of a node, encoded as numbers.
+//!
+//! A *code* has a tag for the kind of event in its four highest bits, and the event's own number below. So `Timeout(2)`
+//! is `1 << 28 | 2`. Codes are the keys of caches, and checkpoints store them, so a tag never changes. No tag is 15,
+//! which leaves `u32::MAX` free to mean "none".
 
 use crate::cluster::rules::Passing;
 use crate::running::Handler;
@@ -60,7 +64,7 @@ impl NodeEvent {
         self.handler() != Handler::Other
     }
 
-    /// The handler that is called for it.
+    /// The handler that is called for it. A crash within a step has none of its own.
     pub(super) fn handler(self) -> Handler {
         use NodeEvent::*;
         match self {
@@ -74,7 +78,7 @@ impl NodeEvent {
         }
     }
 
-    /// The event with that code.
+    /// The event with that code. `None` for a tag or a tick that no event has, as in a damaged checkpoint.
     pub(crate) fn from_code(code: u32) -> Option<Self> {
         let number = code & ((1 << TAG_SHIFT) - 1);
         Some(match code >> TAG_SHIFT {

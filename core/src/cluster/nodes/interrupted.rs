@@ -14,6 +14,17 @@
 //!
 //! A handler that records facts itself, as one in Python does, has recorded all those before its first unfinished save.
 //! So a crash after a fact differs from one before the step, even if nothing is saved or sent.
+//!
+//! # Example
+//!
+//! A handler sends `a`, saves, and sends `b` and `c` to two nodes. The save divides it into two [`Stage`]s.
+//!
+//! | crashes come between | a crash leaves the old storage, and has sent | it leaves the new storage, and has sent |
+//! |---|---|---|
+//! | saves | `a` | never: the step is then complete |
+//! | messages | `a` | `a`; `a` and `b`; `a` and `c` |
+//!
+//! The crashes within one step are always listed in the same order, so a *place* in that list identifies one.
 
 use super::NodeGraphs;
 use super::calls::{Act, CallResult, NodeCall};
@@ -54,43 +65,66 @@ struct Part {
 /// Messages that are sent after the same save, each with its receiver.
 type Sends = Vec<(usize, u32)>;
 
-/// The parts after which a crash may come. `stored` has the storage before the step, and `write` applies a command.
+/// A stretch of a handler's commands in which the storage stays the same.
+struct Stage {
+    /// The node with all saves and syncs before it.
+    stored: NodeState,
+    sends: Sends,
+    /// How many facts are recorded at its end, with those of earlier stages.
+    recorded: usize,
+}
+
+/// Divides commands at each write. `stored` has the storage before the step, and `write` applies a command.
+fn stages(commands: &[Command], stored: NodeState, write: impl Fn(&mut NodeState, &Command)) -> Vec<Stage> {
+    let mut stages = Vec::new();
+    let mut current = Stage { stored, sends: Vec::new(), recorded: 0 };
+    for command in commands {
+        current.recorded += usize::from(*command == Command::Record);
+        if let Command::Send { to, message } = command {
+            current.sends.push((*to, *message));
+        }
+
+        // Saving the stored value again has no effect. Neither has a sync without new writes.
+        let mut written = current.stored;
+        write(&mut written, command);
+        if written != current.stored {
+            let next = Stage { stored: written, sends: Vec::new(), recorded: current.recorded };
+            stages.push(std::mem::replace(&mut current, next));
+        }
+    }
+    stages.push(current);
+    stages
+}
+
+/// The parts after which a crash may come: all of some first stages, and some messages of the next. `stored` has the
+/// storage before the step, and `write` applies a command.
 fn parts(
     commands: &[Command],
     stored: NodeState,
     points: WithinSteps,
     write: impl Fn(&mut NodeState, &Command),
 ) -> Vec<Part> {
-    let mut runs: Vec<(NodeState, Sends, usize)> = vec![(stored, Vec::new(), 0)];
-    for command in commands {
-        let (stored, sends, recorded) = runs.last_mut().expect("there is one from the start");
-        *recorded += usize::from(*command == Command::Record);
-        if let Command::Send { to, message } = command {
-            sends.push((*to, *message));
-        }
-        let (mut written, recorded) = (*stored, *recorded);
-        write(&mut written, command);
-        // Saving the stored value again has no effect. Neither has a sync without new writes.
-        if written != *stored {
-            runs.push((written, Vec::new(), recorded));
-        }
-    }
-    let last = runs.len() - 1;
-    let (mut parts, mut sent) = (Vec::new(), Vec::new());
-    for (ix, (stored, sends, recorded)) in runs.into_iter().enumerate() {
-        let chosen = match points {
+    let stages = stages(commands, stored, write);
+    let last = stages.len() - 1;
+    let mut parts = Vec::new();
+    let mut sent_earlier = Vec::new();
+
+    for (ix, Stage { stored, sends, recorded }) in stages.into_iter().enumerate() {
+        let subsets = match points {
             WithinSteps::Never => Vec::new(),
             WithinSteps::Saves => vec![sends.iter().map(|(_, message)| *message).collect()],
             WithinSteps::Messages => choices(&sends),
         };
-        for chosen in chosen {
-            let is_nothing = ix == 0 && chosen.is_empty() && recorded == 0;
-            let is_everything = ix == last && chosen.len() == sends.len();
+        for subset in subsets {
+            // These two are the ordinary crashes before and after the step.
+            let is_nothing = ix == 0 && subset.is_empty() && recorded == 0;
+            let is_everything = ix == last && subset.len() == sends.len();
             if !is_nothing && !is_everything {
-                parts.push(Part { stored, sent: [&sent[..], &chosen].concat(), recorded, has_saved_all: ix == last });
+                let sent = [&sent_earlier[..], &subset].concat();
+                parts.push(Part { stored, sent, recorded, has_saved_all: ix == last });
             }
         }
-        sent.extend(sends.into_iter().map(|(_, message)| message));
+        sent_earlier.extend(sends.into_iter().map(|(_, message)| message));
     }
     parts
 }
@@ -103,39 +137,48 @@ fn choices(sends: &Sends) -> Vec<Vec<u32>> {
     let mut receivers: Vec<usize> = sends.iter().map(|(to, _)| *to).collect();
     receivers.sort_unstable();
     receivers.dedup();
-    let count_to = |receiver: usize| sends.iter().filter(|(to, _)| *to == receiver).count();
-    // By receiver: how many messages reach it.
-    let mut counts: Vec<Vec<usize>> = vec![Vec::new()];
+
+    // A subset is the length of its prefix for each receiver, so all subsets are the product of those ranges.
+    let mut subsets: Vec<Vec<usize>> = vec![Vec::new()];
     for receiver in &receivers {
-        let more = |counts: &Vec<usize>| {
-            (0..=count_to(*receiver)).map(|count| [&counts[..], &[count]].concat()).collect::<Vec<_>>()
-        };
-        counts = counts.iter().flat_map(more).collect();
-        assert!(counts.len() <= CHOICES_MAX, "crashes within a step support at most 12 receivers");
+        let sent_count = sends.iter().filter(|(to, _)| to == receiver).count();
+        subsets = subsets
+            .iter()
+            .flat_map(|lengths| (0..=sent_count).map(move |length| [&lengths[..], &[length]].concat()))
+            .collect();
+        assert!(subsets.len() <= CHOICES_MAX, "crashes within a step support at most 12 receivers");
     }
-    let chosen = |mut left: Vec<usize>| {
-        let mut is_sent = |to: usize| {
-            let left = &mut left[receivers.binary_search(&to).expect("it is a receiver")];
-            let is_sent = *left > 0;
-            *left -= usize::from(is_sent);
-            is_sent
-        };
-        sends.iter().filter(|(to, _)| is_sent(*to)).map(|(_, message)| *message).collect()
-    };
-    counts.into_iter().map(chosen).collect()
+    subsets.into_iter().map(|lengths| prefixes(sends, &receivers, lengths)).collect()
+}
+
+/// The first messages to each receiver, in the order of sending. `lengths` is indexed like the sorted `receivers`.
+fn prefixes(sends: &Sends, receivers: &[usize], mut lengths: Vec<usize>) -> Vec<u32> {
+    let mut sent = Vec::new();
+    for (to, message) in sends {
+        let left = &mut lengths[receivers.binary_search(to).expect("it is a receiver")];
+        if *left > 0 {
+            *left -= 1;
+            sent.push(*message);
+        }
+    }
+    sent
 }
 
 impl NodeGraphs {
-    /// The ways to crash within a step.
+    /// The ways to crash within a step: after each part of it, each crash that is possible with the saves of that part.
     fn interruptions(&self, call: &NodeCall) -> Vec<Interruption> {
         let points = self.rules.within_steps();
+        // No command has been applied, so `after` still has the old storage.
         let Act { after, commands } = self.handle(call);
+        let parts = parts(&commands, after, points, |state, command| self.write(call.node, state, command));
+
         let mut interruptions = Vec::new();
-        let write = |state: &mut NodeState, command: &Command| self.write(call.node, state, command);
-        for Part { stored, sent, recorded, has_saved_all } in parts(&commands, after, points, write) {
+        for Part { stored, sent, recorded, has_saved_all } in parts {
+            // The observer sees the old state until all is saved. A node that restarts has none.
             let life = if has_saved_all || !call.before.is_up() { after.life } else { call.before.life };
             let mut at_crash = NodeState { life, ..stored };
             self.note_save(call, &mut at_crash);
+
             for end in self.crashes(call.node, &at_crash) {
                 let down = self.crashed(call.node, &at_crash, end.event());
                 let has_other_unsynced =
@@ -150,6 +193,7 @@ impl NodeGraphs {
         interruptions
     }
 
+    /// The result of one crash within a step. The notices of the crash follow what the node has sent.
     fn interrupt(&self, call: &NodeCall, interruption: Interruption) -> CallResult {
         let Interruption { at_crash, mut sent, recorded, end } = interruption;
         sent.extend(self.crash_notices(call.node).map(|(_, message)| message));
@@ -180,38 +224,49 @@ impl NodeGraphs {
     /// Whether a crash may come before the first effect of the step that an event of `node` begins.
     pub(crate) fn is_interruptible(&self, node: usize, state: u32, event: NodeEvent) -> bool {
         let graph = &self.nodes[node];
-        let has_effect = || {
-            let Act { after, commands } = self.handle(&self.call(node, graph.states.get(state), event));
-            commands.iter().any(|command| {
-                let mut written = after;
-                self.write(node, &mut written, command);
-                let sends = matches!(command, Command::Send { .. });
-                written != after || sends && self.rules.within_steps() == WithinSteps::Messages
-            })
-        };
-        let compute = || {
-            let _running = running::enter(self.running_key, node, event.handler());
-            u32::from(running::caught(has_effect).unwrap_or_default())
-        };
-        graph.interruptible.get_or_compute(state, event.code(), compute) != 0
-    }
-
-    /// The crashes that may come within the step that an event of `node` begins.
-    pub(crate) fn crashes_within(&self, node: usize, state: u32, event: NodeEvent) -> Vec<Crash> {
-        let graph = &self.nodes[node];
-        let compute = || {
-            let call = self.call(node, graph.states.get(state), event);
+        let has_effect = graph.interruptible.get_or_compute(state, event.code(), || {
             let _running = running::enter(self.running_key, node, event.handler());
             // A panic is reported when the handler runs for the whole step.
-            let interruptions = running::caught(|| self.interruptions(&call)).unwrap_or_default();
-            interruptions.into_iter().map(|one| one.end).collect::<Vec<_>>()
-        };
+            u32::from(
+                running::caught(|| self.has_effect(&self.call(node, graph.states.get(state), event)))
+                    .unwrap_or_default(),
+            )
+        });
+        has_effect != 0
+    }
+
+    /// Whether a handler does something that a crash can precede: a write that changes the disk, or a send if crashes
+    /// come between messages. Only the first such write matters, so each is tried on the old disk.
+    fn has_effect(&self, call: &NodeCall) -> bool {
+        let Act { after, commands } = self.handle(call);
+        let counts_sends = self.rules.within_steps() == WithinSteps::Messages;
+        commands.iter().any(|command| {
+            let mut written = after;
+            self.write(call.node, &mut written, command);
+            written != after || (counts_sends && matches!(command, Command::Send { .. }))
+        })
+    }
+
+    /// The crashes that may come within the step that an event of `node` begins. They are cached if the node's steps
+    /// are.
+    pub(crate) fn crashes_within(&self, node: usize, state: u32, event: NodeEvent) -> Vec<Crash> {
         if !self.is_cached(node) {
-            return compute();
+            return self.compute_crashes_within(node, state, event);
         }
-        let number =
-            graph.crashes_within.get_or_compute(state, event.code(), || graph.crashes.intern(compute().into()));
+
+        let graph = &self.nodes[node];
+        let number = graph.crashes_within.get_or_compute(state, event.code(), || {
+            graph.crashes.intern(self.compute_crashes_within(node, state, event).into())
+        });
         graph.crashes.get(number).to_vec()
+    }
+
+    fn compute_crashes_within(&self, node: usize, state: u32, event: NodeEvent) -> Vec<Crash> {
+        let call = self.call(node, self.state(node, state), event);
+        let _running = running::enter(self.running_key, node, event.handler());
+        // A panic is reported when the handler runs for the whole step.
+        let interruptions = running::caught(|| self.interruptions(&call)).unwrap_or_default();
+        interruptions.into_iter().map(|one| one.end).collect()
     }
 
     /// The event of the crash at this place among those within the step that `begun` begins.

@@ -1,6 +1,14 @@
 //! The journal of calls into the protocol's code and their interned results.
 //!
 //! Checkpoints store it instead of values. Audits and soundness checks replay it.
+//!
+//! An entry is a tag and its fields, and a list is its length and its items. For example, node 1 in state 4 handles its
+//! message 2, which has effect 5: it leads to state 7, records nothing, and sends one message with the number 3.
+//!
+//! ```text
+//! tag      node  state  event  effect  after  facts  sent
+//! HANDLED  1     4      2      5       7      NONE   1, 3
+//! ```
 
 use std::sync::atomic::{AtomicU64, Ordering};
 
@@ -66,7 +74,8 @@ pub(crate) struct Journal {
 }
 
 impl Journal {
-    /// Appends an entry.
+    /// Appends an entry, in the form that [`Reader::entry`] reads. It holds the lock throughout, so the entries of two
+    /// threads never mix.
     pub(super) fn add(&self, entry: Logged<'_>) {
         let mut log = self.numbers.lock();
         self.added.fetch_add(1, Ordering::Relaxed);
@@ -147,27 +156,38 @@ impl<'a> Reader<'a> {
         Ok(list)
     }
 
-    /// The next entry. `None` at the end.
+    /// The next entry, with its fields in the order in which [`Journal::add`] writes them. `None` at the end.
+    ///
+    /// # Errors
+    /// If the numbers end within an entry, or have an unknown tag or event. They may come from a damaged file.
     pub(super) fn entry(&mut self) -> Result<Option<Logged<'a>>, String> {
         if self.0.is_empty() {
             return Ok(None);
         }
+
         let tag = self.one()?;
         let entry = match tag {
             HANDLED => {
-                let (node, state, code) = (self.one()? as usize, self.one()?, self.one()?);
-                let (effect, after, facts) = (self.one()?, self.one()?, self.one()?);
+                let node = self.one()? as usize;
+                let state = self.one()?;
+                let code = self.one()?;
+                let effect = self.one()?;
+                let after = self.one()?;
+                let facts = self.one()?;
                 let event = NodeEvent::from_code(code).ok_or(INCONSISTENT)?;
                 let [effect, facts] = [effect, facts].map(|number| (number != NONE).then_some(number));
                 Logged::Handled { node, state, event, effect, after, facts, sent: self.list()? }
             }
             CORRUPTED => {
-                let (node, message) = (self.one()? as usize, self.one()?);
+                let node = self.one()? as usize;
+                let message = self.one()?;
                 Logged::Corrupted { node, message, payloads: self.list()? }
             }
             RECORDED => Logged::Recorded { history: self.one()?, facts: self.one()?, after: self.one()? },
             DECLARED | DECLARED_STALE => {
-                let (node, state, message) = (self.one()? as usize, self.one()?, self.one()?);
+                let node = self.one()? as usize;
+                let state = self.one()?;
+                let message = self.one()?;
                 Logged::Declared { node, state, message, is_stale: tag == DECLARED_STALE }
             }
             RENAMED_STATE | RENAMED_MESSAGE | RENAMED_HISTORY => {
@@ -177,7 +197,9 @@ impl<'a> Reader<'a> {
                     RENAMED_MESSAGE => Renamed::Message(node),
                     _ => Renamed::History,
                 };
-                let (number, permutation, image) = (self.one()?, self.one()? as usize, self.one()?);
+                let number = self.one()?;
+                let permutation = self.one()? as usize;
+                let image = self.one()?;
                 Logged::Renamed { what, number, permutation, image }
             }
             _ => return Err(INCONSISTENT.to_owned()),

@@ -3,10 +3,36 @@
 //! This layer knows no inboxes and no global states. A search can use it alone: [`NodeGraphs::start`] is the first
 //! effect of a node, [`NodeGraphs::effect`] gives the others, and [`NodeGraphs::record`] adds their facts to a history.
 //! States and messages are numbered separately for each node.
+//!
+//! Take a server that grants a lock once. Its table of states has 0 for "not started", 1 for "free" and 2 for "held by
+//! `a`". Its messages are 0 for the request of `a`, and 1 for that of `b`:
+//!
+//! | state | event | [`Effect`] |
+//! |---|---|---|
+//! | 0 | `Start` | state 1 |
+//! | 1 | `Deliver(0)` | state 2, a *bundle* of one message to `a`, and the fact "granted" |
+//! | 2 | `Deliver(1)` | state 2 and nothing else: a no-op |
+//!
+//! Each line is computed when a search first needs it, and then serves every global state in which it applies.
+//!
+//! There are two kinds of number. The [`Behaviour`] numbers the protocol's own values, such as an actor's state or a
+//! message. The graphs number what the cluster makes of them: a node's state with its timers and its disk, or a message
+//! among those to one node.
+//!
+//! | file | what |
+//! |---|---|
+//! | `state`, `event`, `graph` | the states, the events, and the tables of one node |
+//! | `calls`, `commands`, `effects` | running a handler; applying its commands; numbering and caching the result |
+//! | `disk`, `interrupted` | what a crash leaves of the storage, and of a step |
+//! | `channels` | the order of messages, and connections |
+//! | `progress`, `sessions` | which changes are more than the passing of time; the timers that end sessions |
+//! | `declared`, `queries` | renaming, and the protocol's other declarations |
+//! | `journal`, `checksums`, `saved` | the record of all calls, and checkpoints |
 
 mod calls;
 mod channels;
 mod checksums;
+mod commands;
 mod declared;
 mod disk;
 mod effects;
@@ -98,6 +124,7 @@ pub(crate) struct NodeGraphs {
 }
 
 impl NodeGraphs {
+    /// Graphs without states. No handler runs yet, and the only messages are the notices of connections.
     pub(crate) fn new(behaviour: Arc<dyn Behaviour>, rules: Rules) -> Self {
         let nodes: Vec<NodeGraph> = (0..rules.node_count()).map(|_| NodeGraph::default()).collect();
         Self {
@@ -249,6 +276,7 @@ impl NodeGraphs {
         !self.nodes[node].is_uncached.load(Ordering::Relaxed)
     }
 
+    /// Switches the caching of a node's steps. Once it has been off, the journal lacks steps for good.
     pub(crate) fn set_cached(&self, node: usize, is_cached: bool) {
         self.nodes[node].has_forgotten.fetch_or(!is_cached, Ordering::Relaxed);
         self.nodes[node].is_uncached.store(!is_cached, Ordering::Relaxed);
@@ -268,6 +296,8 @@ impl NodeGraphs {
         self.refusal.lock().clone()
     }
 
+    /// Keeps the limit of the tool that failed code has hit, if any. Of several the least is kept, which does not
+    /// depend on their order.
     pub(crate) fn note_refusal(&self, breakdown: &Breakdown) {
         let mut least = self.refusal.lock();
         *least = least.take().into_iter().chain(breakdown.refusal().cloned()).min();

@@ -1,4 +1,10 @@
 //! The interned state of one node, without its inbox.
+//!
+//! For example, a follower that has saved its term and has set one timer is `life: Up(7), storage: Some(2), timers: 1`,
+//! with 0 for each empty list. After a crash it is `life: Down, storage: Some(2), timers: 0`.
+//!
+//! Timers and choices are kept sorted by content. So the order in which a handler sets them makes no other state, and
+//! an index into them means the same in every run.
 
 use std::cmp::Ordering;
 
@@ -61,7 +67,7 @@ pub(crate) enum Pace {
 }
 
 impl NodeState {
-    /// A node that does not run, with what it had saved.
+    /// A node that does not run, with what it had saved. It has no timer or choice, and nothing on its disk is at risk.
     pub(crate) fn down(storage: Option<u32>) -> Self {
         Self {
             life: Life::Down,
@@ -129,6 +135,9 @@ impl NodeStates {
     }
 
     /// The number of a state, and whether it is new.
+    ///
+    /// The first node state with an actor state is found only through `firsts`, and each other one only by its hash. So
+    /// no state gets two numbers.
     pub(super) fn intern_anew(&self, state: NodeState) -> (u32, bool) {
         if let Some(actor_state) = state.actor_state() {
             let mut is_new = false;
@@ -221,6 +230,7 @@ impl Lists {
     /// The number of the empty list.
     pub(crate) const EMPTY: u32 = 0;
 
+    /// Interns the empty list of each kind first, so that it has the number [`EMPTY`](Self::EMPTY).
     pub(super) fn new() -> Self {
         let lists = Self::default();
         lists.timers.intern(Box::default());
@@ -281,6 +291,7 @@ impl Lists {
         self.awaited.get(set.awaited)
     }
 
+    /// The number of a set of nodes, whatever their order.
     pub(super) fn number_awaited(&self, mut peers: Vec<usize>) -> u32 {
         peers.sort_unstable();
         peers.dedup();
@@ -288,6 +299,8 @@ impl Lists {
     }
 
     /// Maps an index over all options of a node to its choice and the index within that choice.
+    ///
+    /// With choices of 2 and 3 options, index 3 is option 1 of the second. Index 5 gives `None`.
     pub(crate) fn option(&self, node: &NodeState, mut place: u32) -> Option<(OpenChoice, u32)> {
         for choice in self.choices(node) {
             if place < choice.option_count {
@@ -300,10 +313,9 @@ impl Lists {
 
     /// The options of all open choices.
     pub(crate) fn options(&self, node: &NodeState) -> impl Iterator<Item = Input> {
-        let of_choice = |&OpenChoice { options, option_count, .. }| {
+        self.choices(node).iter().flat_map(|&OpenChoice { options, option_count, .. }| {
             (0..option_count).map(move |place| Input::Option { options, place })
-        };
-        self.choices(node).iter().flat_map(of_choice)
+        })
     }
 
     /// Number of options of all open choices.
@@ -367,7 +379,8 @@ mod tests {
 
     #[test]
     fn an_option_is_found_by_its_place_among_all() {
-        let (lists, mut choices) = (Lists::new(), Choices::new());
+        let lists = Lists::new();
+        let mut choices = Choices::new();
         let text = |key: u32| ["b", "a", "c"][key as usize];
         choose(&mut choices, OpenChoice { key: 0, options: 7, option_count: 1, ends_save: false }, text);
         choose(&mut choices, OpenChoice { key: 1, options: 8, option_count: 2, ends_save: false }, text);
@@ -382,17 +395,18 @@ mod tests {
     }
 
     proptest! {
-        /// Timers are a map in the order of the timers, whatever their numbers.
-        #[test]
-        fn timers_are_a_map(steps in prop::collection::vec((0_u32..6, any::<u8>()), 0..20)) {
-            let (mut timers, mut map) = (Timers::new(), BTreeMap::new());
-            for (timer, left) in steps {
-                let span = Span { earliest: left.into(), latest: None };
-                // The order is the reverse of that of the numbers.
-                set_timer(&mut timers, SetTimer { timer, span, awaited: Lists::EMPTY, session: None }, |one, other| other.cmp(&one));
-                map.insert(timer, span);
+            /// Timers are a map in the order of the timers, whatever their numbers.
+            #[test]
+            fn timers_are_a_map(steps in prop::collection::vec((0_u32..6, any::<u8>()), 0..20)) {
+    let mut timers = Timers::new();
+    let mut map = BTreeMap::new();
+                for (timer, left) in steps {
+                    let span = Span { earliest: left.into(), latest: None };
+                    // The order is the reverse of that of the numbers.
+                    set_timer(&mut timers, SetTimer { timer, span, awaited: Lists::EMPTY, session: None }, |one, other| other.cmp(&one));
+                    map.insert(timer, span);
+                }
+                prop_assert!(timers.iter().map(|set| (set.timer, set.span)).eq(map.into_iter().rev()));
             }
-            prop_assert!(timers.iter().map(|set| (set.timer, set.span)).eq(map.into_iter().rev()));
         }
-    }
 }

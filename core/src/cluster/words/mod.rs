@@ -1,6 +1,19 @@
 //! Inboxes, and the words of nodes.
 //!
-//! The word of a node is the number of a pair: its state and its inbox. Stale messages are left out here.
+//! The word of a node is the number of a pair: its state and its *inbox*, the messages on their way to it. Each
+//! distinct pair gets the next number when it first occurs. For a server:
+//!
+//! | after | state | inbox | word |
+//! |---|---|---|---|
+//! | its start | idle | empty | 1 |
+//! | a client sends `Read` | idle | `Read` | 2 |
+//! | it answers | idle | empty | 1 |
+//!
+//! A state of the cluster is the words of all nodes, followed by the history, the budgets and the clocks. So it needs
+//! no word for the network, and a send is a change of the receiver's word, which is cached: `add(1, Read) = 2`.
+//!
+//! An entry of an inbox is a *flight*, and the messages of one step to one receiver are a *bundle*. A message is
+//! *stale* if its receiver will ignore it forever. The reduction of that name leaves it out here.
 //!
 //! The steps from each word are cached. That does not pay if almost every state of the system contains a new state of some
 //! node. So from 32,768 states on, such a node has its handlers called in every step.
@@ -51,6 +64,22 @@ struct NodeWords {
     cache: WordCache,
 }
 
+impl NodeWords {
+    fn save_inboxes(&self, out: &mut Vec<u32>) {
+        save_lists(&self.inboxes, out);
+    }
+
+    fn save_words(&self, out: &mut Vec<u32>) {
+        save_pairs(&self.words, out);
+    }
+
+    fn bytes(&self) -> usize {
+        let memos = self.changed_inboxes.1.bytes() + self.cut.bytes() + self.healed.bytes() + self.ticked.bytes();
+        let values = self.inboxes.bytes() + self.words.bytes();
+        memos + values + self.changed_inboxes.0.bytes() + self.overdue.bytes() + self.cache.bytes()
+    }
+}
+
 /// What must happen at a node before time passes.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Overdue {
@@ -92,9 +121,13 @@ impl Words {
 
     /// The state in which every node has started, in the order of the roster.
     pub(crate) fn initial(&self) -> Box<[Word]> {
-        let (graphs, layout, nodes) = (&self.graphs, self.rules().layout(), 0..self.nodes.len());
+        let graphs = &self.graphs;
+        let layout = self.rules().layout();
+        let nodes = 0..self.nodes.len();
         let unstarted = nodes.clone().map(|node| self.intern(node, graphs.unstarted(node), Inbox::default()));
         let mut state: Box<[Word]> = unstarted.chain([graphs.first_history()]).chain(layout.first_words()).collect();
+
+        // A node keeps its inbox, which has what earlier nodes have sent at their start.
         for node in nodes {
             let effect = graphs.start(node);
             state[node] = self.word(node, effect.state, self.parts(node, state[node]).1);
@@ -164,15 +197,17 @@ impl Words {
     pub(crate) fn word(&self, node: usize, state: u32, inbox: u32) -> Word {
         if self.rules().drops_stale() {
             let flights = self.nodes[node].inboxes.get(inbox);
-            let is_stale = |flight: &u32| self.graphs.is_stale(node, state, message_of(*flight));
-            if flights.iter().any(is_stale) {
-                return self.intern(node, state, flights.iter().copied().filter(|flight| !is_stale(flight)).collect());
+            // Most inboxes have no stale message, and keep their number without a copy.
+            if flights.iter().any(|flight| self.graphs.is_stale(node, state, message_of(*flight))) {
+                let fresh = flights.iter().filter(|flight| !self.graphs.is_stale(node, state, message_of(**flight)));
+                return self.intern(node, state, fresh.copied().collect());
             }
         }
         self.nodes[node].words.intern((state, inbox))
     }
 
-    /// The whole state as properties see it.
+    /// The whole state as properties see it, with values by their numbers in the behaviour. Each copy of a message in
+    /// flight is listed.
     pub(crate) fn world(&self, state: &[Word]) -> WorldView {
         let mut world = WorldView {
             nodes: Vec::with_capacity(self.rules().node_count()),
@@ -186,20 +221,23 @@ impl Words {
             let flights = self.inbox(node, word).iter();
             world.in_flight.extend(flights.map(|flight| self.graphs.message(node, message_of(*flight)).message));
         }
+
+        // Only the conditions of a stateright model can read timers and choices.
         if self.graphs.behaviour().outline().has_stateright_conditions {
-            let lists = self.graphs.lists();
             for (node, &word) in state[..self.nodes.len()].iter().enumerate() {
-                let own = self.state(node, word);
-                let choices = lists.choices(own).iter();
-                world.pending.extend(lists.timers(own).iter().map(|set| Pending::Timer { node, timer: set.timer }));
-                world.pending.extend(choices.map(|open| Pending::Choice {
-                    node,
-                    key: open.key,
-                    options: open.options,
-                }));
+                world.pending.extend(self.pending(node, word));
             }
         }
         world
+    }
+
+    /// The timers that a node has set, and then its open choices.
+    fn pending(&self, node: usize, word: Word) -> impl Iterator<Item = Pending> {
+        let lists = self.graphs.lists();
+        let state = self.state(node, word);
+        let timers = lists.timers(state).iter().map(move |set| Pending::Timer { node, timer: set.timer });
+        let choices = lists.choices(state).iter();
+        timers.chain(choices.map(move |open| Pending::Choice { node, key: open.key, options: open.options }))
     }
 
     /// The history of a state, by its number in the behaviour.
@@ -207,7 +245,8 @@ impl Words {
         self.graphs.history(state[self.rules().layout().history()])
     }
 
-    /// See [`TransitionSystem::is_idle`](crate::system::TransitionSystem::is_idle).
+    /// Whether two states have the same history, and no node [differs](Self::differs). A step between them is no way
+    /// out of a deadlock.
     pub(crate) fn is_idle(&self, before: &[Word], after: &[Word]) -> bool {
         let history = self.rules().layout().history();
         before[history] == after[history]
@@ -233,24 +272,28 @@ impl Words {
     }
 
     /// Appends all tables, with those of the graphs.
+    ///
+    /// The format has the inboxes of each node before its bundles, and its words after them.
     pub(crate) fn save(&self, out: &mut Vec<u32>) {
-        let inboxes = |node: usize, out: &mut Vec<u32>| save_lists(&self.nodes[node].inboxes, out);
-        self.graphs.save(out, [&inboxes, &|node, out| save_pairs(&self.nodes[node].words, out)]);
+        self.graphs.save(
+            out,
+            [&|node, out| self.nodes[node].save_inboxes(out), &|node, out| self.nodes[node].save_words(out)],
+        );
     }
 
-    /// The inverse of [`save`](Self::save).
+    /// Fills the tables of a new cluster with what [`save`](Self::save) has written, so that each word has its old
+    /// meaning.
     pub(crate) fn restore(&self, reader: Reader<'_>) -> Result<(), String> {
-        let words = |node: usize, reader: &mut Reader<'_>| restore_pairs(&self.nodes[node].words, reader, |_| true);
-        self.graphs.restore(reader, [&|node, reader| restore_lists(&self.nodes[node].inboxes, reader), &words])
+        self.graphs.restore(
+            reader,
+            [&|node, reader| restore_lists(&self.nodes[node].inboxes, reader), &|node, reader| {
+                restore_pairs(&self.nodes[node].words, reader, |_| true)
+            }],
+        )
     }
 
     /// Size of the tables in bytes, with those of the layers below.
     pub(crate) fn bytes(&self) -> usize {
-        let of_node = |it: &NodeWords| {
-            let memos = it.changed_inboxes.1.bytes() + it.cut.bytes() + it.healed.bytes() + it.ticked.bytes();
-            let values = it.inboxes.bytes() + it.words.bytes();
-            memos + values + it.changed_inboxes.0.bytes() + it.overdue.bytes() + it.cache.bytes()
-        };
-        self.graphs.bytes() + self.nodes.iter().map(of_node).sum::<usize>()
+        self.graphs.bytes() + self.nodes.iter().map(NodeWords::bytes).sum::<usize>()
     }
 }
