@@ -42,6 +42,7 @@ class Sessions(StoreCase):
         for seconds, code in ((1, 0), (2, 1)):
             self.model(HOLDER.format(after_notice=seconds, after_request=7))
             self.quorate("check model.py --partitions 1", code)
+            self.quorate("""check model.py --partitions '{total=1,cut=["holder -> zookeeper"]}'""", code)
 
     @long
     def test_a_session_has_its_whole_timeout_after_a_request(self) -> None:
@@ -92,6 +93,47 @@ class PausedRedis(StoreCase):
         self.quorate(f"check model.py {PAUSE}", 0)
 
 
+class Progress(StoreCase):
+    def test_a_goal_that_time_alone_reaches_is_no_deadlock(self) -> None:
+        self.model("""
+            timing(delay=0, tick=1)
+
+            class Waiter(Node):
+                left = 4
+                age = 0
+                done = False
+
+                def on_tick(self):
+                    self.left = max(self.left - 1, 0)
+                    self.age += 1
+                    assert self.age < 9
+
+                async def run(self):
+                    await sleep(1)
+                    await sleep(1)
+                    self.done = True
+                    while True:
+                        self.age = 0
+                        await sleep(2)
+
+            waiter = Waiter.one()
+
+            @no_deadlock
+            def runs_out():
+                return waiter.left == 0
+
+            @no_deadlock
+            def wakes():
+                return waiter.done
+
+            @no_deadlock
+            def grows_old():
+                return waiter.age > 5
+            """)
+        verdicts = self.verdicts("check model.py", 1)
+        self.assertEqual([name for name, verdict in verdicts.items() if verdict != "holds"], ["grows-old"])
+
+
 class Ticks(StoreCase):
     def test_two_comparisons_within_a_tick_are_found_or_the_tick_is_named(self) -> None:
         head = """
@@ -119,7 +161,7 @@ class Ticks(StoreCase):
             explorer = Explorer(self, "spec.toml")
             start = explorer.start()
             last = explorer.get("options", code=start)["possible"][-1]["index"]
-            status = explorer.search(explorer.get("run", code=start, at=0, take=last)["code"], 1)
+            status = explorer.search(explorer.get("run", code=start, at=0, take=last)["code"], 1, check=0)
 
             self.assertEqual(status["tone"], tone, status)
             self.assertNotIn("hit its limit", str(status))

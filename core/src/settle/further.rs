@@ -12,7 +12,6 @@ use std::time::Instant;
 use super::onward::Onward;
 use super::question::Question;
 use super::quota::{Quota, WithinQuota, limits_with};
-use super::raised::needs_run;
 use crate::cluster::{AnyCluster, Instance};
 use crate::engine::{Decisions, Ended, Limits, Path, Phase, Progress, Settings, StopReason, decide};
 use crate::memory::{Meter, Resident};
@@ -165,4 +164,9 @@ impl<'a> Searcher<'a> {
 
         is_cut_before_goal(&onward, property_ix, &self.within(states_max))
     }
+}
+
+/// Whether a caveat is raised, and is no bound.
+pub(super) fn needs_run(caveat: &Caveat) -> bool {
+    caveat.is_raised() && !caveat.is_raised_bound()
 }

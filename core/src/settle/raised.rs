@@ -9,7 +9,7 @@
 
 use std::collections::BTreeSet;
 
-use super::further::Searcher;
+use super::further::{Searcher, needs_run};
 use super::inquiry::Inquiry;
 use crate::engine::{Ending, Path, Verdict};
 use crate::model::Environment;
@@ -53,11 +53,6 @@ pub(super) fn confirm(inquiry: &Inquiry<'_>) -> Vec<Caveat> {
     let unconfirmed = open.intersection(&unknown).map(|raised| raised.clone().with_certainty(Certainty::Unconfirmed));
     standing.extend(unconfirmed.map(as_reported));
     standing
-}
-
-/// Whether a caveat is raised, and is no bound.
-pub(super) fn needs_run(caveat: &Caveat) -> bool {
-    caveat.is_raised() && !caveat.is_raised_bound()
 }
 
 /// Those of the `raised` caveats that a run of the question may have in an environment. Each comes with what the search

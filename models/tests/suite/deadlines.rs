@@ -130,9 +130,11 @@ fn a_store_without_a_clock_refuses_to_answer() {
 }
 
 #[test]
-fn the_countdown_adds_no_state_without_a_question_or_a_crash() {
+fn the_countdown_adds_no_state_without_a_question_or_a_fault_of_the_server() {
     let [counted, frozen] = ["false", "true"].map(|hidden| {
-        let printed = check(&format!("-p asks=false -p hidden={hidden} --search full --pauses 1 --loss 1"));
+        let printed = check(&format!(
+            r#"-p asks=false -p hidden={hidden} --search full --pauses {{total=1,of=["client"]}} --loss 1"#
+        ));
         printed.split_once(" distinct states").unwrap().0.rsplit(' ').next().unwrap().to_owned()
     });
     assert_eq!(counted, frozen);

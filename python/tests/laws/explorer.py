@@ -31,8 +31,8 @@ class Explorer:
         (model,) = (it for it in self.get("library")["protocols"] if (it["file"] or "").endswith("model.py"))
         return model["variants"][0]["code"]
 
-    def search(self, code: str, step: int | None = None) -> dict[str, Any]:
-        """The final status of a search from that step of a run, or of the whole check."""
-        body = json.dumps({"code": code, "from": step}).encode()
+    def search(self, code: str, step: int | None = None, check: int | None = None) -> dict[str, Any]:
+        """The final status of a search from that step of a run, or of the whole check. `check` is from a spec."""
+        body = json.dumps({"code": code, "from": step, "check": check}).encode()
         number = json.loads(self._fetch(f"checks?token={self._token}", body))["check"]
         return json.loads(self._fetch(f"checks/{number}").split(b"data: ")[-1])

@@ -64,7 +64,7 @@ LEASES = [
     (SAVED, SET, 'store.set("k", 1, ex=TTL)'),
     (EXPIRING, 'return await store.expire("k", TTL, gt=True)', EXPIRE),
     ('Queue.one(name="store", messages=[1])', "return await store.receive(TTL, wait=False)", "store.extend(1, TTL)"),
-    ('ZooKeeper.one(name="store", timeout=TTL)', 'return await store.create("/k", ephemeral=True)', 'store.exists("/")'),
+    ('ZooKeeper.one(name="store", timeout=TTL)', 'return await store.create("/k", ephemeral=True)', 'store.get("/")'),
     (
         'Etcd.one(name="store")',
         'self.lease = await store.grant(TTL); return await store.put("k", 1, self.lease, if_modified=0)',

@@ -8,14 +8,13 @@
 //!
 //! A field whose value would be 0 or empty is absent. `python/quorate/_tasks/calls.py` writes these terms.
 
-use super::Dynamic;
+use super::{Dynamic, TASKS};
 use crate::behaviour::{AbandonedCalls, CallMessage, Kind, TaggedCalls};
 use crate::dynamic::Term;
 use crate::system::CALL_TAG;
 
 const ANSWER: &str = "Return";
 const RESTARTS_OF_CALL: &str = "~id";
-pub(super) const TASKS: &str = "~tasks";
 const RESTARTS: &str = "restarts";
 const ABANDONED: &str = "abandoned";
 const ORPHAN_TAG: &str = "-";

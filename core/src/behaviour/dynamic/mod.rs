@@ -34,6 +34,8 @@ use crate::running::caught;
 use crate::store::cast;
 use crate::system::{Caption, Caveat, Diagram, Evidence, Handler, Linearization, Oversight, PropertyCard};
 
+/// The field of a state in which the Python library keeps the tasks, the calls and the clock.
+const TASKS: &str = "~tasks";
 /// A save that changes more fields can be torn in too many ways.
 const TORN_FIELDS_MAX: usize = 10;
 
@@ -220,7 +222,7 @@ impl Dynamic {
 
     /// The number of a state without its tasks and its clock.
     fn without_tasks(&self, state: &Term) -> u32 {
-        self.data.number(Kind::State, &with_field(state, calls::TASKS, None))
+        self.data.number(Kind::State, &with_field(state, TASKS, None))
     }
 
     /// The first `count` facts of a step.

@@ -9,17 +9,9 @@
 use std::ops::Range;
 use std::time::Duration;
 
-use super::state::SetTimer;
+use super::state::{SessionEnd, SetTimer};
 use crate::cluster::rules::Span;
 use crate::model::{Edition, Timing};
-
-/// What a timer knows about the session that it ends.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
-pub(crate) struct SessionEnd {
-    pub(crate) client: usize,
-    /// How long before the timer fires its client has noticed the silence, at least.
-    pub(crate) lead_ticks: u32,
-}
 
 impl SetTimer {
     /// This timer, which was just set with `range`, as the end of a session of `client`. The range ends at the timeout.

@@ -10,7 +10,6 @@ use std::cmp::Ordering;
 
 use smallvec::SmallVec;
 
-use super::sessions::SessionEnd;
 use crate::behaviour::{Boot, Input, NodeView};
 use crate::cluster::rules::Span;
 use crate::refusal::Breakdown;
@@ -180,6 +179,14 @@ pub(crate) struct SetTimer {
     pub(crate) awaited: u32,
     /// In timed mode, the session that it ends.
     pub(crate) session: Option<SessionEnd>,
+}
+
+/// What a timer knows about the session that it ends.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+pub(crate) struct SessionEnd {
+    pub(crate) client: usize,
+    /// How long before the timer fires its client has noticed the silence, at least.
+    pub(crate) lead_ticks: u32,
 }
 
 /// A choice that is open.

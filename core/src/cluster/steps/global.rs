@@ -14,7 +14,7 @@ use super::connections::Connections;
 use super::losses::{is_excluded_loss, partition_loses_message};
 use super::{Shortcut, Steps};
 use crate::cluster::rules::{Cost, Passing, WHOLE, at_gain, at_loss, at_tick};
-use crate::cluster::words::with_sessions_in_time;
+use crate::cluster::words::{is_silent_session, with_sessions_in_time};
 use crate::model::{Clocks, InFlightAcrossSides};
 use crate::system::{StepKind, Successors, Word};
 
@@ -153,7 +153,6 @@ impl Steps {
     /// edits so far are void. Otherwise, whether a property that reads nodes may see a difference.
     pub(crate) fn tick(&self, state: &[Word], mut edit: impl FnMut(usize, Word)) -> Option<bool> {
         let clocks = self.rules().environment().timing()?.clocks;
-        let split = self.layout().split_of(state);
         // A partition that has reached its longest duration must heal first.
         self.layout().tick_partition(state, &mut edit)?;
 
@@ -162,7 +161,7 @@ impl Steps {
             // `passing` says whether the node's own clock takes part in this tick of true time.
             let clock_at = self.layout().clock(node);
             let (clock, passing) = at_tick(clocks, clock_at.map_or(0, |position| state[position]));
-            if self.holds_up_tick(node, word, passing, split) {
+            if self.holds_up_tick(node, passing, state) {
                 return None;
             }
 
@@ -179,12 +178,16 @@ impl Steps {
     /// Whether something must happen at a node before a tick. A timer runs on the node's clock, so it is not late in a
     /// tick that this clock misses. A message from another side cannot arrive, and waits.
     #[inline]
-    fn holds_up_tick(&self, node: usize, word: Word, passing: Passing, split: Word) -> bool {
-        let overdue = self.words().overdue(node, word);
+    fn holds_up_tick(&self, node: usize, passing: Passing, state: &[Word]) -> bool {
+        let split = self.layout().split_of(state);
+        let overdue = self.words().overdue(node, state[node]);
         overdue.pause
             || overdue.choice
             || (overdue.timer && passing.of_clock())
-            || overdue.senders.iter().any(|sender| self.rules().splits().connects(split, *sender, node))
+            || overdue.senders.iter().any(|sender| {
+                self.rules().splits().connects(split, *sender, node)
+                    && !is_silent_session(self.words(), *sender, node, state)
+            })
     }
 
     /// The clock of `node` gains a tick, or will miss the next one. Returns whether a condition that reads nodes may

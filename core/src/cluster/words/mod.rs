@@ -24,7 +24,7 @@ mod sessions;
 
 pub(crate) use self::cache::Row;
 use self::cache::WordCache;
-pub(crate) use self::sessions::with_sessions_in_time;
+pub(crate) use self::sessions::{is_silent_session, with_sessions_in_time};
 use super::nodes::{NodeGraphs, NodeState, Reader, is_progress, restore_lists, restore_pairs, save_lists, save_pairs};
 use super::rules::{Inbox, Rules, message_of};
 use crate::behaviour::{Pending, WorldView};

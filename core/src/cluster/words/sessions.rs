@@ -35,6 +35,16 @@ pub(crate) fn with_sessions_in_time(words: &Words, server: usize, state: &[Word]
     Some(word)
 }
 
+/// Whether only the lead limits the notice from `server` to `client`. That is so even if the partition cuts only the other
+/// direction, because a server that gets no ping sends no answer.
+pub(crate) fn is_silent_session(words: &Words, server: usize, client: usize, state: &[Word]) -> bool {
+    let split = words.rules().layout().split_of(state);
+
+    words.rules().splits().separates(split, server, client)
+        && ticks_to_notice(words, words.state(server, state[server]), client).is_some()
+        && waiting_notice(words, client, server, state).is_some()
+}
+
 /// Whether a notice waits that starts the timer of a session. A real server counts from the start of the silence.
 fn must_start_timer(words: &Words, server: usize, client: usize, state: &[Word]) -> bool {
     let Some(notice) = waiting_notice(words, server, client, state) else { return false };
