@@ -402,18 +402,21 @@ mod tests {
     }
 
     proptest! {
-            /// Timers are a map in the order of the timers, whatever their numbers.
-            #[test]
-            fn timers_are_a_map(steps in prop::collection::vec((0_u32..6, any::<u8>()), 0..20)) {
-    let mut timers = Timers::new();
-    let mut map = BTreeMap::new();
-                for (timer, left) in steps {
-                    let span = Span { earliest: left.into(), latest: None };
-                    // The order is the reverse of that of the numbers.
-                    set_timer(&mut timers, SetTimer { timer, span, awaited: Lists::EMPTY, session: None }, |one, other| other.cmp(&one));
-                    map.insert(timer, span);
-                }
-                prop_assert!(timers.iter().map(|set| (set.timer, set.span)).eq(map.into_iter().rev()));
+        #![proptest_config(quorate_test_support::effort::seeded(256))]
+
+        /// Timers are a map in the order of the timers, whatever their numbers.
+        #[test]
+        fn timers_are_a_map(steps in prop::collection::vec((0_u32..6, any::<u8>()), 0..20)) {
+            let mut timers = Timers::new();
+            let mut map = BTreeMap::new();
+            for (timer, left) in steps {
+                let span = Span { earliest: left.into(), latest: None };
+                let set = SetTimer { timer, span, awaited: Lists::EMPTY, session: None };
+                // The order is the reverse of that of the numbers.
+                set_timer(&mut timers, set, |one, other| other.cmp(&one));
+                map.insert(timer, span);
             }
+            prop_assert!(timers.iter().map(|set| (set.timer, set.span)).eq(map.into_iter().rev()));
         }
+    }
 }
