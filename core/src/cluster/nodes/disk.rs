@@ -108,6 +108,7 @@ impl NodeGraphs {
 
     /// Numbers the list of all possible storages but the first, which is the current one.
     fn number_unsynced(&self, storages: &IndexSet<u32>) -> u32 {
+        debug_assert!(!storages.is_empty(), "the current storage is always possible");
         self.lists.number_unsynced(&storages.iter().skip(1).copied().collect::<Vec<_>>())
     }
 

@@ -260,6 +260,7 @@ impl Lists {
     }
 
     pub(super) fn number_choices(&self, choices: &[OpenChoice]) -> u32 {
+        debug_assert!(choices.iter().all(|choice| choice.option_count > 0), "a choice without options is closed");
         if choices.is_empty() { Self::EMPTY } else { self.choices.intern_like(choices) }
     }
 

@@ -126,6 +126,7 @@ impl Words {
         let nodes = 0..self.nodes.len();
         let unstarted = nodes.clone().map(|node| self.intern(node, graphs.unstarted(node), Inbox::default()));
         let mut state: Box<[Word]> = unstarted.chain([graphs.first_history()]).chain(layout.first_words()).collect();
+        debug_assert_eq!(state.len(), layout.word_count());
 
         // A node keeps its inbox, which has what earlier nodes have sent at their start.
         for node in nodes {
