@@ -133,6 +133,11 @@ class Progress(StoreCase):
         verdicts = self.verdicts("check model.py", 1)
         self.assertEqual([name for name, verdict in verdicts.items() if verdict != "holds"], ["grows-old"])
 
+    def test_only_a_task_that_stays_at_its_line_is_shown_as_waiting(self) -> None:
+        body = 'while not await store.get("k"):\n    await sleep(1)'
+        self.script("stores.Redis.one()", body, "timing(delay=0)")
+        self.assertNotIn("waiting", self.quorate("check model.py", 1, "no step makes progress"))
+
 
 class Ticks(StoreCase):
     def test_two_comparisons_within_a_tick_are_found_or_the_tick_is_named(self) -> None:

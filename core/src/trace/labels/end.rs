@@ -7,6 +7,10 @@ use crate::system::{Action, BlockedStep, Explain, Grounds, InFlight, PropertyKin
 use crate::trace::analysis::sequel::Sequel;
 use crate::trace::endless::{blocked_at_end, breakdown};
 use crate::trace::{Ending, Trace, Written};
+use crate::traversal::{Order, Traversal};
+
+/// A task that stays at its line in so many states after a deadlock is shown as waiting.
+const IDLE_STATES_MAX: usize = 256;
 
 /// It is true of every deadlock.
 pub(super) const NOTHING_IS_FORCED: &str = "no step has to happen";
@@ -53,7 +57,12 @@ impl End {
             // Where a trap begins, tasks may still move on.
             None => (is_endless && !is_trap && breakdown.is_none()).then(|| &path.states[first..]),
         };
-        let waits = standstill.map(|states| waits(system, states)).unwrap_or_default();
+        let waits = match standstill {
+            // In timed mode, idle steps may still move a task.
+            Some(states) if trace.kind == PropertyKind::NoDeadlock => waits(system, &with_idle_steps(system, states)),
+            Some(states) => waits(system, states),
+            None => Vec::new(),
+        };
         let ignored = standstill.map(|states| ignored(system, states)).unwrap_or_default();
         let blocked = if is_endless && breakdown.is_none() { blocked_at_end(system, path) } else { Vec::new() };
         let evidence =
@@ -64,12 +73,31 @@ impl End {
     }
 }
 
+/// The states of a deadlock, and the nearest ones to which its idle steps lead.
+fn with_idle_steps(system: &dyn Explain, deadlock: &[Box<[Word]>]) -> Vec<Box<[Word]>> {
+    let mut states = Vec::new();
+    let mut successors = Successors::default();
+    _ = Traversal::new(deadlock.iter().cloned(), Order::BreadthFirst).search(
+        |_| true,
+        |state, graph| {
+            states.push(state.clone());
+            system.successors(state, &mut successors);
+            for (index, step) in successors.ways_on().filter(|(_, step)| step.is_onward()) {
+                graph.add(index, step.after(state));
+            }
+            (states.len() == IDLE_STATES_MAX).then_some(())
+        },
+    );
+    states
+}
+
 fn after_deadlock(system: &dyn Explain, state: &[Word]) -> &'static str {
     let mut successors = Successors::default();
     system.successors(state, &mut successors);
     match successors.len() {
         0 => "no step is possible",
         count if (0..count).all(|ix| successors.kind(ix).is_fault()) => "only faults are possible",
+        _ if successors.goes_on() => "no step makes progress",
         _ => NOTHING_IS_FORCED,
     }
 }
