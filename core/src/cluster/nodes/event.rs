@@ -1,4 +1,8 @@
 //! The events of a node, encoded as numbers.
+//!
+//! A *code* has a tag for the kind of event in its four highest bits, and the event's own number below. So `Timeout(2)`
+//! is `1 << 28 | 2`. Codes are the keys of caches, and checkpoints store them, so a tag never changes. No tag is 15,
+//! which leaves `u32::MAX` free to mean "none".
 
 use crate::cluster::rules::Passing;
 use crate::running::Handler;
@@ -23,7 +27,8 @@ pub(crate) enum NodeEvent {
     Choose(u32),
     /// A crash within a step, by number among those of the node.
     Interrupted(u32),
-    /// The answer of this node may never come, so the timers that wait for it become ordinary ones.
+    /// The answer of this node may never come, so the timers that wait for it become ordinary ones. Those that end
+    /// its sessions leave it the time to notice.
     Unanswered(u32),
 }
 
@@ -59,7 +64,7 @@ impl NodeEvent {
         self.handler() != Handler::Other
     }
 
-    /// The handler that is called for it.
+    /// The handler that is called for it. A crash within a step has none of its own.
     pub(super) fn handler(self) -> Handler {
         use NodeEvent::*;
         match self {
@@ -73,7 +78,7 @@ impl NodeEvent {
         }
     }
 
-    /// The event with that code.
+    /// The event with that code. `None` for a tag or a tick that no event has, as in a damaged checkpoint.
     pub(crate) fn from_code(code: u32) -> Option<Self> {
         let number = code & ((1 << TAG_SHIFT) - 1);
         Some(match code >> TAG_SHIFT {
