@@ -258,6 +258,7 @@ impl SubsystemSupervisor<'_, '_> {
 
 impl Supervisor for SubsystemSupervisor<'_, '_> {
     fn report(&mut self, work: u64, proof: &Proof, queued: u64) -> Result<PropertySet, StopReason> {
+        self.run.task.progress().worked(work);
         self.run.check_limits(&proof.statistics)?;
 
         let statistics = proof.statistics.clone();

@@ -249,8 +249,9 @@ impl<'a> Walking<'a> {
             let has_slow_conditions = nodes.node_count() >= MANY_NODES && system.internals().work.condition_work() > 0;
             let step_work = if has_slow_conditions { nodes.call_work() / 2 } else { BURST_STEP_WORK };
             let new_values_work = (nodes.value_count() - values_before) * VALUE_CALLS * nodes.call_work();
-            self.bursts.spend(walk_count, steps * step_work + new_values_work);
-            self.count_batch(walk_count, steps);
+            let work = steps * step_work + new_values_work;
+            self.bursts.spend(walk_count, work);
+            self.count_batch(walk_count, steps, work);
 
             self.note_bytes(bytes);
             if !self.has_room(nodes.value_count(), bytes) {
@@ -305,13 +306,15 @@ impl<'a> Walking<'a> {
 
         // The work of a step already includes calls of compiled code, so the calls count only if they cost more.
         let code_work = system.internals().work.code_work() - code_work_before;
-        self.mixed.spend(walk_count, (walked.steps * MIXED_STEP_WORK).max(code_work));
-        self.count_batch(walk_count, walked.steps);
+        let work = (walked.steps * MIXED_STEP_WORK).max(code_work);
+        self.mixed.spend(walk_count, work);
+        self.count_batch(walk_count, walked.steps, work);
     }
 
     /// Counts a batch, and reports the progress. A walk counts as one more step, so that walks without steps end too.
-    fn count_batch(&mut self, walk_count: u64, steps: u64) {
+    fn count_batch(&mut self, walk_count: u64, steps: u64, work: u64) {
         self.statistics.generated += walk_count + steps;
+        self.task.progress().worked(walk_count + work);
 
         let statistics = self.statistics.clone();
         self.task.show_activity(Activity { method: Method::Walks, stage: Stage::Searching, statistics, queued: 0 });

@@ -129,6 +129,12 @@ pub trait Progress: Sync {
         self.tick(&activity.statistics, activity.queued);
     }
 
+    /// Called when a reduction or the walks have done this much more work, in steps of the full search.
+    #[doc(hidden)]
+    fn worked(&self, work: u64) {
+        let _ = work;
+    }
+
     /// Called before a check searches, with the names of the properties that it tries to prove.
     #[doc(hidden)]
     fn claims(&self, names: Vec<String>) {
