@@ -205,6 +205,7 @@ enum Harm {
     Violation,
     LostProperty,
     LostWitness,
+    LostProof,
     None,
 }
 
@@ -214,7 +215,8 @@ impl Harm {
             Some(Answer::Violated) => Self::Violation,
             None => Self::LostProperty,
             Some(Answer::Unreachable) => Self::LostWitness,
-            Some(Answer::Holds | Answer::Reachable | Answer::Undecided) => Self::None,
+            Some(Answer::Undecided) => Self::LostProof,
+            Some(Answer::Holds | Answer::Reachable) => Self::None,
         }
     }
 }
@@ -239,6 +241,7 @@ fn worst_effect(change: &Change, finding: Option<&Finding<'_>>) -> String {
         Harm::LostProperty => format!("{property} is no longer checked"),
         Harm::LostWitness if flip.before.is_some() => format!("{property} is no longer reached"),
         Harm::LostWitness => format!("{property} is never reached"),
+        Harm::LostProof => format!("{property} held, and is now undecided"),
         Harm::None => "a verdict has changed".to_owned(),
     }
 }

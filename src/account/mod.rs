@@ -16,7 +16,7 @@
 //! | `explorer` | the caveats that only the explorer shows |
 //! | `denial` | the caveats that fail their checks |
 //! | `setting`, `headline` | the first and the last line about a check: its instance; its answer and colour |
-//! | `walks` | the account of random walks |
+//! | `walks`, `growth` | the account of random walks; how far each property holds |
 //! | `change`, `survey` | what has changed since a base, and why; what an edit does beside the checks |
 
 mod attempts;
@@ -28,6 +28,8 @@ mod denial;
 mod explorer;
 mod finding;
 mod gather;
+#[cfg(feature = "explorer")]
+pub(crate) mod growth;
 mod headline;
 mod reasons;
 mod run;

@@ -1,7 +1,7 @@
 //! What does every format say about the searches beside the checks?
 //!
-//! If no check finds a bug in an edit, a *survey* searches their *neighbours*: instances with another value of one
-//! parameter, or with one more fault. A *regression* is a violation there that counts against the edit. Suppose that an
+//! If no check finds a bug in an edit, a *survey* searches their *neighbours*: instances with other values of
+//! parameters, or with more faults. A *regression* is a violation there that counts against the edit. Suppose that an
 //! edit lets a shop sell one item too many, and the only check has too few buyers for that. The account is then
 //! `MISSED  shop.py: no check notices this edit, but not-oversold is now violated with buyers = 3`.
 //!
@@ -20,13 +20,12 @@ use super::change::{ChangeAccount, Topic, finding_and_sentence, flip_text, in_ch
 use super::run::RunResult;
 use crate::caveats::{Kind, Level};
 use crate::exit::Exit;
-use crate::run::against::{Answer, Baseline, Excuse, KnownFailure, KnownFailures, Regression, Survey, Uncounted};
+use crate::run::against::{Answer, Baseline, Excuse, Gain, KnownFailure, KnownFailures, Regression, Survey, Uncounted};
 use crate::run::{CheckResult, Rank};
 use crate::text::file_kind::is_python;
 use crate::text::numbers::counted;
 use crate::text::visible::visible;
 
-const UNNOTICED: &str = "no check notices this edit";
 /// A library protocol may have dozens of known failures. The text has the checks of this many that a variant does not
 /// pass, and JSON has all.
 const UNPASSED_SPECS_MAX: usize = 3;
@@ -61,15 +60,18 @@ impl<'a> ChangeAccount<'a> {
 
     /// The changed checks have accounts of their own, which name the lines.
     fn of_examined(survey: &'a Survey, run: &RunResult<'a>) -> Self {
-        let title = format!("{}{}", protocol_prefix(survey, run), state_of_checks(survey, run));
+        let title =
+            format!("{}{}{}", protocol_prefix(survey, run), state_of_checks(survey, run), state_of_neighbours(survey));
         let note = Self::note(Topic::Survey(survey), "EXAMINED", title, coverage(survey), survey.check_ixs[0]);
         Self { details: uncounted_lines(&survey.uncounted, run), ..note }
     }
 
     fn of_unnoticed(survey: &'a Survey, run: &RunResult<'a>) -> Self {
         let check_ix = survey.check_ixs[0];
-        let title = format!("{}{UNNOTICED}", protocol_prefix(survey, run));
-        let sentence = format!("No verdict and no count differs from the base. {}", coverage(survey));
+        let open = if survey.open_count > 0 { state_of_neighbours(survey) } else { String::new() };
+        let title = format!("{}{}{open}", protocol_prefix(survey, run), unnoticed(survey, run));
+        let scope = if uncompared_count(survey, run) > 0 { " in those checks" } else { "" };
+        let sentence = format!("No verdict and no count differs from the base{scope}. {}", coverage(survey));
         let advice = "If the edit is meant to change the behaviour, add a check or a property that shows it.";
         Self {
             level: run.checks[check_ix].check.levels.of(Kind::Unnoticed),
@@ -89,7 +91,7 @@ impl<'a> ChangeAccount<'a> {
         let property = finding.as_ref().map_or("", |finding| &finding.trace.property);
 
         let protocol = visible(&origin.check.instance.protocol);
-        let unnoticed = if survey.is_noticed { String::new() } else { format!("{UNNOTICED}, but ") };
+        let unnoticed = if survey.is_noticed { String::new() } else { format!("{}, but ", unnoticed(survey, run)) };
         let title = format!("{protocol}: {unnoticed}{}", breakage(regression, property));
 
         let mut advice = vec![format!("Add this check to {}:", spec_file(origin))];
@@ -125,11 +127,15 @@ impl<'a> ChangeAccount<'a> {
 
         let mut sentence = "The spec requires none of this, so it does not change the exit code.".to_owned();
         if known.instances.iter().any(|it| it.answer == Answer::Undecided && it.error.is_none()) {
-            sentence += " --neighbour-time gives the undecided ones more time.";
+            sentence += " Raise --work to decide more.";
         }
 
         Self {
-            verdicts: known.instances.iter().map(known_failure_line).collect(),
+            verdicts: known
+                .instances
+                .iter()
+                .flat_map(|it| [known_failure_line(it)].into_iter().chain(it.gains.iter().filter_map(gain_line)))
+                .collect(),
             advice: how_to_require(&known.instances, beside),
             ..Self::note(Topic::KnownFailures(known), "COMPARED", title, sentence, known.check_ix)
         }
@@ -148,19 +154,44 @@ fn protocol_prefix(survey: &Survey, run: &RunResult<'_>) -> String {
 /// A survey runs unless a check has a new violation. A check may still fail, for example by a witness that is no longer
 /// reached. The title stands above the rows of all checks, so it counts each that does not pass, for whatever reason.
 fn state_of_checks(survey: &Survey, run: &RunResult<'_>) -> String {
-    let protocols = Vec::from_iter(survey.check_ixs.iter().map(|ix| &run.checks[*ix].check.instance.protocol));
-    let checks = run.checks.iter().filter(|checked| protocols.contains(&&checked.check.instance.protocol));
-    let unpassed = Vec::from_iter(checks.filter(|checked| checked.exit() != Exit::Expected));
+    let unpassed = Vec::from_iter(checks_of(survey, run).filter(|checked| checked.exit() != Exit::Expected));
     let failed_count = unpassed.iter().filter(|it| it.exit() == Exit::Differs || !it.denials().is_empty()).count();
 
-    let state = match (failed_count, unpassed.len()) {
-        (_, 0) => return "the checks show no new bug".to_owned(),
+    match (failed_count, unpassed.len()) {
+        (_, 0) => "the checks pass".to_owned(),
         (0, 1) => "1 check is undecided".to_owned(),
         (0, count) => format!("{count} checks are undecided"),
         (1, _) => "1 check fails".to_owned(),
         (count, _) => format!("{count} checks fail"),
-    };
-    format!("{state}; no further bug was found in the neighbours")
+    }
+}
+
+/// All checks of the surveyed protocols.
+fn checks_of<'r>(survey: &Survey, run: &RunResult<'r>) -> impl Iterator<Item = &'r CheckResult> {
+    let protocols = Vec::from_iter(survey.check_ixs.iter().map(|ix| &run.checks[*ix].check.instance.protocol));
+    run.checks.iter().filter(move |checked| protocols.contains(&&checked.check.instance.protocol))
+}
+
+fn uncompared_count(survey: &Survey, run: &RunResult<'_>) -> usize {
+    checks_of(survey, run).count() - survey.check_ixs.len()
+}
+
+/// That no check has changed, for a title. A check that was not compared might have.
+fn unnoticed(survey: &Survey, run: &RunResult<'_>) -> String {
+    match uncompared_count(survey, run) {
+        0 => "no check notices this edit".to_owned(),
+        count => format!("no compared check notices this edit ({count} not compared)"),
+    }
+}
+
+/// The end of the title of a survey without a regression.
+fn state_of_neighbours(&Survey { cleared_count, open_count, .. }: &Survey) -> String {
+    let all = counted((cleared_count + open_count) as u64, "neighbour");
+    match (cleared_count, open_count) {
+        (0, 0) => String::new(),
+        (_, 0) => format!("; the edit breaks nothing in {all}"),
+        _ => format!("; {open_count} of {all} stayed undecided"),
+    }
 }
 
 /// How many neighbours a survey without a regression has decided.
@@ -170,11 +201,11 @@ fn coverage(survey: &Survey) -> String {
     match (cleared_count, open_count) {
         (0, 0) if !survey.uncounted.is_empty() => "No neighbouring instance has a violation that counts.".to_owned(),
         (0, 0) => "There is no neighbouring instance of a check in which a property holds.".to_owned(),
-        (_, 0) => format!("The edit breaks no property in {all}, with another parameter or one more fault."),
-        (0, _) => format!("The search of {all} decided nothing; --neighbour-time gives it more time."),
+        (_, 0) => format!("The edit breaks no property in {all}, with other parameters or more faults."),
+        (0, _) => format!("The search of {all} decided nothing; raise --work."),
         _ => format!(
-            "Of {all}, with another parameter or one more fault, the edit breaks no property in {cleared_count}, and \
-             {open_count} stayed undecided; --neighbour-time gives them more time."
+            "Of {all}, with other parameters or more faults, the edit breaks no property in {cleared_count}, and \
+             {open_count} stayed undecided; raise --work to decide more."
         ),
     }
 }
@@ -202,6 +233,7 @@ pub(crate) fn excuse_text(excuse: &Excuse) -> String {
         }
         Excuse::BaseUndecided => "the base is undecided there, and may have it too".to_owned(),
         Excuse::CheckUnsafe => "that check has a deviation or a violation already".to_owned(),
+        Excuse::OtherNetwork => "no check requires that network".to_owned(),
         Excuse::Declared(name) => format!("`{}` expects it", visible(name)),
     }
 }
@@ -268,6 +300,21 @@ fn known_failure_line(KnownFailure { name, answer, properties, error, .. }: &Kno
         (None, _) => "undecided",
     };
     format!("{}: {result}, in `{name}`", visible(&properties.join(", ")))
+}
+
+/// How far a gain goes, such as `agreement holds with a crash, and not with 2 crashes`. `None` if nothing can grow.
+fn gain_line(Gain { property, survives, holds, violated, undecided }: &Gain) -> Option<String> {
+    let mut rest = String::new();
+    for (lead, instances) in
+        [(", and not with", violated), (". It also holds with", holds), (". It is undecided with", undecided)]
+    {
+        if !instances.is_empty() {
+            rest += &format!("{lead} {}", instances.join("; "));
+        }
+    }
+
+    let place = if survives.is_empty() { "there".to_owned() } else { format!("with {survives}") };
+    (!rest.is_empty()).then(|| visible(&format!("  {property} holds {place}{rest}")).into_owned())
 }
 
 /// The checks that require the variant to pass: for all instances that it passes, and for the first of the others.

@@ -13,7 +13,7 @@
 //! | `GET /api/settings?code=` | the parameters and faults that can be changed |
 //! | `GET /api/reconfigure?code=&instance=` | the same schedule under other settings |
 //! | `GET /api/export?code=&form=` | the run in another format |
-//! | `POST /api/checks?token=` | starts a search; with `from`, after that step |
+//! | `POST /api/checks?token=` | starts a search; with `from`, after that step; with `grow`, of larger instances |
 //! | `GET /api/checks/{number}` | its progress, as server-sent events |
 //! | `POST /api/checks/{number}/stop?token=` | stops it |
 
@@ -186,6 +186,7 @@ impl<'c> Router<'c> {
         let start = request.from.filter(|at| *at > 0).map(|at| run.start(at)).transpose()?;
         let (id, search) = self.searches.add()?;
         scope.spawn(move || match start {
+            _ if request.grow => search.grow(&self.runs, entry, &check, self.stopping),
             Some(start) => search.run_onward(&self.runs, entry, &start, &check, &request, self.stopping),
             None => {
                 let name = known.as_ref().map(|known| known.name.as_str());

@@ -13,6 +13,7 @@ use super::answers::{Answer, Asked};
 use super::library::default_instance;
 use super::response::HttpError;
 use super::runs::Runs;
+use crate::account::growth::{GrowthAccount, standing};
 use crate::account::{ReportedCaveat, Tone, caveats, missed_witnesses, onward_caveats};
 use crate::auto;
 use crate::caveats::Kind;
@@ -23,6 +24,7 @@ use crate::engine::{
 use crate::exit::Exit;
 use crate::model::Reductions;
 use crate::project::SelectedProperties;
+use crate::run::growth::{Means, Origin, STEPS_DEFAULT, WORK_DEFAULT, grow_outward};
 use crate::run::{CheckConclusion, Claims, Job, Runner, by_importance};
 use crate::settle::{Start, Verdicts, answer};
 use crate::spec::{CheckRequest, Expected};
@@ -56,6 +58,9 @@ pub(super) struct SearchRequest {
     pub(super) from: Option<usize>,
     /// With `from` and `first`: the property whose violation ends the search. Without it, any does.
     until: Option<String>,
+    /// Whether to grow the instance, as `check --grow` does.
+    #[serde(default)]
+    pub(super) grow: bool,
     /// As `--max-states`, it leaves only the full search.
     states: Option<u64>,
     seconds: Option<u64>,
@@ -129,6 +134,8 @@ pub(super) struct Status {
     tone: Tone,
     #[serde(flatten)]
     answer: Answer,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    growth: Option<GrowthAccount>,
     /// Whether a violation has ended it before every property was decided.
     #[serde(skip)]
     has_stopped_early: bool,
@@ -330,6 +337,35 @@ impl Search {
             }
             other => Status::failed(&other.error().map_or_else(|| NOT_BEGUN.to_owned(), |(_, reason)| reason)),
         }
+    }
+
+    /// Grows the instance of the check.
+    pub(super) fn grow(&self, runs: &Runs<'_>, entry: &dyn Entry, check: &CheckRequest, stopping: &AtomicBool) {
+        self.finish(|| {
+            if check.programs.is_some() {
+                return Status::failed("a check of programs has no larger instances");
+            }
+            let runner = Runner::default().total_time(check.limits.time);
+            let means = Means { interrupt: &Reporter { search: self, stopping }, ..runner.means(WORK_DEFAULT) };
+            let growth = grow_outward(Origin::of(check, entry), STEPS_DEFAULT, &means, &mut |growth, candidate| {
+                self.status.lock().activity = Some(standing(growth, candidate, means.work));
+            });
+            if let Some(reason) = growth.obstacle(0) {
+                return Status::failed(&reason);
+            }
+
+            let mut account = GrowthAccount::of(&growth);
+            for instance in account.properties.iter_mut().flat_map(|property| &mut property.violated) {
+                instance.code = instance.trace.take().and_then(|trace| runs.import(&trace));
+            }
+            Status {
+                done: true,
+                ended: Some(account.result.clone()),
+                caveats: account.caveats.clone(),
+                growth: Some(account),
+                ..Status::default()
+            }
+        });
     }
 
     /// Runs the check on the runs that begin with `start`.

@@ -12,7 +12,7 @@
 //! | `assurance`, `statistics` | the assumptions and the numbers of a search |
 //! | `traces/`, `comparison` | export formats of a trace; the difference of two traces |
 //! | `viewer/` | the page that shows a run |
-//! | `simulation`, `variants`, `audit`, `incidents`, `logs`, `history` | the reports of other commands |
+//! | `growth`, `simulation`, `variants`, `audit`, `incidents`, `logs`, `history` | the reports of other commands |
 //! | `schema` | JSON Schemas of inputs and outputs |
 //! | `mistakes` | errors in a spec |
 //! | `catalogue/` | descriptions of protocols: on a terminal, as Markdown and as a site; a spec to start from |
@@ -24,6 +24,8 @@ mod comparison;
 pub(crate) mod followup;
 mod formats;
 mod grid;
+#[cfg(feature = "commands")]
+pub(crate) mod growth;
 #[cfg(feature = "histories")]
 pub mod history;
 #[cfg(feature = "commands")]

@@ -1,6 +1,7 @@
 //! The checks of a run, and the progress of those that are running.
 
 use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
+use std::sync::mpsc::{Receiver, Sender, channel};
 use std::time::{Duration, Instant};
 
 use parking_lot::Mutex;
@@ -106,6 +107,8 @@ pub(crate) struct Live {
     pub(crate) frontier: Frontier,
     pub(crate) phase: Phase,
     pub(crate) claims: Claims,
+    /// What is known of a smaller instance.
+    pub(crate) partial: Option<String>,
     pub(crate) statistics: Statistics,
     /// The last progress of each other search, and when it came.
     others: Vec<(Activity, Instant)>,
@@ -243,6 +246,7 @@ impl<'s> Board<'s> {
             frontier: Frontier::default(),
             phase: Phase::default(),
             claims: Claims::default(),
+            partial: None,
             statistics: Statistics::default(),
             others: Vec::new(),
             ticked: None,
@@ -253,7 +257,7 @@ impl<'s> Board<'s> {
             announce_from: Some(heard + ANNOUNCE_AFTER),
         };
         self.with_live(|all| all.push(live));
-        Watcher { board: self, check_ix }
+        Watcher { board: self, check_ix, alarm: Mutex::default() }
     }
 
     /// The notes added since the last call.
@@ -276,9 +280,27 @@ impl<'s> Board<'s> {
 pub(crate) struct Watcher<'b> {
     board: &'b Board<'b>,
     check_ix: usize,
+    /// The work that is left until a message is sent.
+    alarm: Mutex<Option<(u64, Sender<()>)>>,
 }
 
 impl Watcher<'_> {
+    /// The result gets a message once the check has done this much work, unless the alarm is cancelled.
+    pub(super) fn alarm_after(&self, work: u64) -> Receiver<()> {
+        let (sender, receiver) = channel();
+        *self.alarm.lock() = Some((work, sender));
+        receiver
+    }
+
+    pub(super) fn cancel_alarm(&self) {
+        *self.alarm.lock() = None;
+    }
+
+    /// Puts the first partial result into the progress line.
+    pub(super) fn show_partial(&self, sentences: &[String]) {
+        self.with_live(|live| live.partial = sentences.first().cloned());
+    }
+
     fn with_live<T>(&self, change: impl FnOnce(&mut Live) -> T) -> Option<T> {
         self.board.with_live(|all| all.iter_mut().find(|live| live.check_ix == self.check_ix).map(change))
     }
@@ -307,6 +329,16 @@ impl Progress for Watcher<'_> {
                 None => live.others.push((activity, live.heard)),
             }
         });
+    }
+
+    fn worked(&self, work: u64) {
+        let mut alarm = self.alarm.lock();
+        if let Some((left, _)) = &mut *alarm {
+            *left = left.saturating_sub(work);
+        }
+        if let Some((_, sender)) = alarm.take_if(|(left, _)| *left == 0) {
+            let _ = sender.send(());
+        }
     }
 
     fn claims(&self, names: Vec<String>) {

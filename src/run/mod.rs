@@ -20,8 +20,8 @@
 //! | `rank` | which finding is the worst |
 //! | `faults` | a run or another check that shows a fault, if the counterexamples do not |
 //! | `census` | why a check is large, and what its model may have overlooked |
-//! | `neighbours` | the instances beside that of a check, for `audit` and `against` |
-//! | `variants`, `audit` | whether deviations break what they should; how much a green spec proves |
+//! | `growth` | how far properties hold beyond an instance, for `--grow`, long checks, `audit` and `against` |
+//! | `variants`, `audit`, `breakage` | whether deviations break what they should; how much a green spec proves; the rule of both |
 //! | `against`, `causes`, `source` | what has changed since a base; further counterexamples; a model with edited source |
 //! | `share`, `worker`, `remote` | dividing a run among runners; checks and results as data for another process |
 //! | `checkpoints`, `locks` | what a run writes besides its reports |
@@ -29,6 +29,7 @@
 pub(crate) mod against;
 pub mod audit;
 mod board;
+mod breakage;
 pub(crate) mod causes;
 mod census;
 mod checked;
@@ -37,12 +38,12 @@ mod claims;
 mod confirm;
 #[cfg(feature = "explorer")]
 pub(crate) mod faults;
+pub(crate) mod growth;
 mod hints;
 mod interrupt;
 mod judge;
 pub(crate) mod locks;
 mod memory;
-mod neighbours;
 mod rank;
 mod remote;
 mod restrictions;

@@ -3,6 +3,7 @@
 use serde::Serialize;
 
 use super::board::Job;
+use super::breakage::Breakage;
 use super::checked::{CheckOutcome, CheckResult};
 use super::runner::{EventListener, Runner};
 use super::unsupported::Unsupported;
@@ -203,16 +204,13 @@ impl Trial<'_> {
     }
 }
 
-/// Whether the deviation breaks a property. The correct protocol must be clear for at least as many steps.
+/// Whether the deviation breaks a property. It must have a counterexample, so a lost witness does not count.
 fn broken(plain: &CheckOutcome, deviant: &CheckOutcome, ix: usize) -> Caught {
-    let kind = plain.properties[ix].kind;
-    match (deviant.verdict(ix), plain.verdict(ix)) {
-        (Verdict::Violated, Verdict::Violated) => Caught::FailsWithout,
-        (Verdict::Violated, Verdict::Undecided(_)) if plain.decisions.clear_steps(ix, kind) < deviant.steps(ix) => {
-            Caught::Undecided
-        }
-        (Verdict::Violated, _) => Caught::AsNamed,
-        (Verdict::Undecided(_), _) => Caught::Undecided,
-        (Verdict::Holds | Verdict::Reachable | Verdict::Unreachable, _) => Caught::NotAsNamed,
+    match Breakage::of(plain, deviant, ix) {
+        _ if deviant.verdict(ix) == Verdict::Unreachable => Caught::NotAsNamed,
+        Breakage::Broken { .. } => Caught::AsNamed,
+        Breakage::Shared => Caught::FailsWithout,
+        Breakage::Doubtful | Breakage::Open(_) => Caught::Undecided,
+        Breakage::Intact => Caught::NotAsNamed,
     }
 }

@@ -18,6 +18,14 @@ pub fn counted(number: u64, noun: &str) -> String {
     format!("{} {noun}{}", count(number), if number == 1 { "" } else { "s" })
 }
 
+/// Phrases as a list: `a`, `a and b`, `a, b and c`.
+pub(crate) fn listed(phrases: &[String]) -> String {
+    match phrases {
+        [first @ .., last] if !first.is_empty() => format!("{} and {last}", first.join(", ")),
+        _ => phrases.concat(),
+    }
+}
+
 /// A duration in microseconds: `0.04 s`, `12.3 s`, `3m 12s`, `2h 05m`.
 pub fn elapsed(us: u64) -> String {
     let seconds = us / 1_000_000;

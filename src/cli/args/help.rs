@@ -6,12 +6,13 @@ use clap::{Arg, ArgAction, Command};
 use crate::program;
 
 /// The options in `-h`, each with a description that fits a line of 80 columns.
-const COMMON: [(&str, &str); 10] = [
+const COMMON: [(&str, &str); 11] = [
     ("-p NAME=VALUE", "Set a parameter"),
     ("--deviation NAME", "Enable a deliberate mistake; `show` lists them"),
     ("--crashes N", "Allow faults; also --loss, --duplicates, --partitions"),
     ("--property NAME", "Check only this property"),
     ("--keep-going", "Decide every property, also after a violation"),
+    ("--grow", "Find out how far each property holds"),
     ("--max-time DURATION", "Limit each check; also --max-states, --memory"),
     ("--name PATTERN", "Run named checks of a spec or protocol; also --tag"),
     ("--against BASE", "Explain what a change did: a git revision or a model"),

@@ -1,8 +1,9 @@
 //! `quorate check`: decides the properties, and compares the verdicts with those expected.
 
 use std::path::{Path, PathBuf};
-use std::time::{Duration, Instant};
+use std::time::Instant;
 
+use super::grow::grow;
 use crate::account::{denied_so_far, unstarted};
 use crate::cli::args::CheckArgs;
 use crate::cli::base::Bases;
@@ -24,11 +25,11 @@ use crate::run::{
     EventListener, Followup, Job, RunEvent, Runner, against, causes, checkpoints, note_on_size, restrictions_of,
 };
 
-/// The default of `--neighbour-time`.
-const NEIGHBOUR_TIME: Duration = Duration::from_secs(30);
-
 pub(super) fn check(session: &Session<'_>, args: &CheckArgs, streams: &mut Streams<'_>) -> Result<Exit, Error> {
     let mut selected = session.load(args.selection(), streams)?;
+    if args.followup.grow.is_some() {
+        return grow(session, args, &selected, streams);
+    }
     let mut bases = Bases::find(session, &args.followup.against, &selected)?;
     let assignment = take_share(session, args, &mut selected, streams)?;
     let CheckPlan { profile, inputs, .. } = &selected;
@@ -95,8 +96,8 @@ pub(super) fn check(session: &Session<'_>, args: &CheckArgs, streams: &mut Strea
     let base = args.followup.against.join(" and ");
     let followup = Followup {
         comparison: bases.map(|bases| {
-            let time = args.followup.neighbour_time.unwrap_or(NEIGHBOUR_TIME);
-            against::compare(&base, &bases.by_protocol, &jobs, &checked, explainer, session.workspace(), time)
+            let limit = against::SurveyLimit { work: args.followup.work(), time: args.followup.neighbour_time };
+            against::compare(&base, &bases.by_protocol, &jobs, &checked, explainer, session.workspace(), limit)
         }),
         causes: causes::search(&jobs, &checked, args.followup.counterexamples.map_or(1, usize::from), explainer),
     };
@@ -113,7 +114,7 @@ pub(super) fn fail(
 ) -> Exit {
     let exit = streams.error(error);
     let checked = unstarted(error);
-    if checked.is_empty() {
+    if checked.is_empty() || args.followup.grow.is_some() {
         return exit;
     }
     let Ok((profile, mut inputs)) = args.selection().variables(session.variables.clone()).settings(session.workspace())

@@ -7,6 +7,7 @@ mod debug;
 mod explore;
 #[cfg(feature = "cli")]
 mod extras;
+mod grow;
 mod incidents;
 mod init;
 mod list;

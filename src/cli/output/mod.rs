@@ -53,6 +53,10 @@ impl Destination {
         Ok(stream.flush()?)
     }
 
+    pub(crate) fn file(&self) -> Option<&Path> {
+        if let Self::File(target) = self { Some(&target.name) } else { None }
+    }
+
     /// Discards what would go to standard output or standard error.
     pub(crate) fn silence_stream(&mut self) {
         if matches!(self, Self::Out | Self::Err) {
@@ -232,6 +236,45 @@ impl Documents {
         }
         Ok(Self { text: text.unwrap_or(opened.default_destination()), json })
     }
+}
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum GrowthFormat {
+    Text,
+    Json,
+    Spec,
+}
+
+/// What `check --grow` writes. The text is always among it.
+pub(crate) fn growth_outputs(
+    session: &Session<'_>,
+    outputs: &[String],
+    inputs: &[PathBuf],
+) -> Result<Vec<(GrowthFormat, Destination)>, Error> {
+    let mut opened = Opener::new(session, inputs);
+    let mut all = Vec::new();
+    for output in outputs {
+        let (name, file) = split(output);
+        let format = match name {
+            "text" => GrowthFormat::Text,
+            "json" => GrowthFormat::Json,
+            "spec" => GrowthFormat::Spec,
+            _ => return Err(Error::Usage(format!("`--output {output}`: with --grow, expected text, json or spec"))),
+        };
+        let destination = opened.open("--output", output, file)?;
+        // Unlike a report, a spec may have been written by hand.
+        if format == GrowthFormat::Spec && destination.file().is_some_and(|file| session.folder.join(file).is_file()) {
+            return Err(Error::Usage(format!(
+                "`--output {output}` would overwrite that file; remove it, or name another"
+            )));
+        }
+        all.push((format, destination));
+    }
+
+    if all.iter().all(|(format, _)| *format != GrowthFormat::Text) {
+        all.push((GrowthFormat::Text, opened.default_destination()));
+    }
+    Ok(all)
 }
 
 fn unknown(output: &str, name: &str) -> Error {

@@ -50,7 +50,7 @@ pub(crate) fn shown<'w, T>(
     run: impl FnOnce(EventListener<'_>) -> T,
     mut print: impl FnMut(RunEvent<'_>, &Board<'_>, &mut Streams<'w>),
 ) -> T {
-    let mut line = Line { live_width: session.live_width, started: Instant::now(), last: None, on_screen: 0 };
+    let mut line = Line::new(session);
     let mut speed_note = speed_note(quorate_core::OPT_LEVEL);
     let result = run(&mut |update, board| {
         let is_cut = matches!(update, RunEvent::Ended(it) if matches!(it.exit(), Exit::Undecided | Exit::Interrupted));
@@ -95,6 +95,10 @@ fn line(board: &Board<'_>, width: usize, seconds: u64, turn: u64) -> Option<Stri
             (None, _) => format!("{distinct} distinct, {phase}, {memory}{disk}, {seconds} s"),
         };
         let numbers = if live.len() == 1 { with_claims(&first.claims, numbers, width) } else { numbers };
+        let numbers = match &first.partial {
+            Some(partial) => with_partial(partial, numbers, width, turn),
+            None => numbers,
+        };
         let others = if live.len() > 1 { format!(" and {} more", live.len() - 1) } else { String::new() };
         let counter = if total > 1 { format!("[{done}/{total}] ") } else { String::new() };
         let room = width.saturating_sub(counter.len() + numbers.len() + others.len() + 4);
@@ -113,6 +117,12 @@ fn with_claims(claims: &Claims, numbers: String, width: usize) -> String {
         Some(sentence) => format!("{}; {numbers}", visible(&sentence)),
         None => numbers,
     }
+}
+
+/// Puts a partial result before the numbers of a search. If both do not fit the `width`, they take turns.
+fn with_partial(partial: &str, numbers: String, width: usize, turn: u64) -> String {
+    let both = format!("partial result: {}; {numbers}", visible(partial));
+    if width_of(&both) < width || turn.is_multiple_of(2) { both } else { numbers }
 }
 
 fn described(Activity { method, stage, statistics, queued }: &Activity) -> String {
@@ -153,7 +163,7 @@ fn rate(live: &Live) -> u64 {
 }
 
 /// Writes the line.
-struct Line {
+pub(crate) struct Line {
     live_width: Option<usize>,
     started: Instant,
     last: Option<Instant>,
@@ -162,13 +172,22 @@ struct Line {
 }
 
 impl Line {
-    /// Writes the line again if it is due. A failure to write it does not end the run.
+    pub(crate) fn new(session: &Session<'_>) -> Self {
+        Self { live_width: session.live_width, started: Instant::now(), last: None, on_screen: 0 }
+    }
+
     fn show(&mut self, board: &Board<'_>, err: &mut dyn Write) {
+        self.write(err, &|width, seconds, turn| line(board, width, seconds, turn));
+    }
+
+    /// Writes the line again if it is due. `text` gets the width, the seconds so far, and a number that changes from time to
+    /// time. A failure to write it does not end the run.
+    pub(crate) fn write(&mut self, err: &mut dyn Write, text: &dyn Fn(usize, u64, u64) -> Option<String>) {
         let since = self.last.unwrap_or(self.started).elapsed();
         let seconds = self.started.elapsed().as_secs();
         match self.live_width {
             Some(width) if self.started.elapsed() > SILENCE => {
-                if let Some(line) = line(board, width, seconds, seconds / TURN_SECONDS) {
+                if let Some(line) = text(width, seconds, seconds / TURN_SECONDS) {
                     // Pad with spaces, because escape codes are stripped when colours are off.
                     let columns = width_of(&line);
                     let rest = " ".repeat(self.on_screen.saturating_sub(columns));
@@ -177,7 +196,7 @@ impl Line {
                 }
             }
             None if since > LINE_EVERY => {
-                if let Some(line) = line(board, 240, seconds, seconds / LINE_EVERY.as_secs()) {
+                if let Some(line) = text(240, seconds, seconds / LINE_EVERY.as_secs()) {
                     let _ = writeln!(err, "{line}").and_then(|()| err.flush());
                     self.last = Some(Instant::now());
                 }
@@ -187,7 +206,7 @@ impl Line {
     }
 
     /// Takes the line off the screen, so that other text can be written.
-    fn clear(&mut self, err: &mut dyn Write) {
+    pub(crate) fn clear(&mut self, err: &mut dyn Write) {
         let columns = std::mem::take(&mut self.on_screen);
         if columns > 0 {
             let _ = write!(err, "\r{}\r", " ".repeat(columns)).and_then(|()| err.flush());

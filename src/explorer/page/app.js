@@ -165,7 +165,7 @@ function useKeys(keys) {
 const toggled = (list, item) => (list.includes(item) ? list.filter((one) => one !== item) : [...list, item]);
 const focus = (selector) => () => document.querySelector(selector)?.focus();
 
-function RunPage({ navigation, searches, alert, fail, edition, dialog, setDialog }) {
+function RunPage({ navigation, searches, growths, alert, fail, edition, dialog, setDialog }) {
   const { run, row, move } = navigation;
   const [view, setView] = useState({ auto: true, local: false, causes: false, changedOnly: true });
   const [choice, setChoice] = useState({});
@@ -309,7 +309,7 @@ function RunPage({ navigation, searches, alert, fail, edition, dialog, setDialog
       </div>
       ${isWide && code && !isHistory(run) && html`<${Splitter} name="the panels" isVertical />${code}`}
     </main>
-    ${dialog && html`<${DIALOGS[dialog]} ...${{ ...step, ...searches, search, open, close }} lane=${machineLane}
+    ${dialog && html`<${DIALOGS[dialog]} ...${{ ...step, ...searches, search, growths, open, close }} lane=${machineLane}
       checkOther=${navigation.checkOther} />`}`;
 }
 
@@ -321,11 +321,13 @@ function Page() {
   const [dialog, setDialog] = useState(null);
   useListener("popstate", () => setDialog(null));
   const searches = useSearch();
+  const growths = useSearch();
   const navigation = useNavigation(searches, setNotice);
   const { run, searching, home } = navigation;
   const fail = (error) => setNotice(error.message);
   const revision = useRevision(({ error }) => {
     searches.forget();
+    growths.forget();
     if (!error) navigation.renew(() => setEdition((old) => old + 1));
   }, run);
   useKeptSearch(searches, revision);
@@ -340,7 +342,7 @@ function Page() {
     <button type="button" class="quiet" aria-label="Close" onClick=${() => setNotice(null)}>✕</button>
   </p>`}`;
   // Hidden lanes and pins apply only to runs with the same nodes.
-  if (run) return html`<${RunPage} key=${run.nodes.join()} ...${{ navigation, searches, alert, fail, edition, dialog, setDialog }} />`;
+  if (run) return html`<${RunPage} key=${run.nodes.join()} ...${{ navigation, searches, growths, alert, fail, edition, dialog, setDialog }} />`;
   if (searching) return html`<${Searching} setting=${searching} ...${searches} />`;
   if (home) return html`${alert}<${offline ? Report : Library} key=${edition} fail=${fail} />`;
   return html`<p class="hint waiting" role="status">Loading …</p>`;

@@ -61,8 +61,8 @@ fn uncounted(Uncounted { check_ix, difference, property, excuse }: &Uncounted) -
     json!({ "check": check_ix, "difference": difference, "property": property, "reason": excuse_text(excuse) })
 }
 
-fn known_failure(KnownFailure { name, answer, properties, error, spec }: &KnownFailure) -> Json {
-    json!({ "name": name, "verdict": answer, "properties": properties, "error": error, "spec": spec })
+fn known_failure(KnownFailure { name, answer, properties, error, spec, gains }: &KnownFailure) -> Json {
+    json!({ "name": name, "verdict": answer, "properties": properties, "error": error, "spec": spec, "gains": gains })
 }
 
 fn described(message: &ChangeAccount<'_>, checks: &Json, shown: Option<&Shown>) -> Json {

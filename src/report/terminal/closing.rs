@@ -46,11 +46,15 @@ pub(super) fn off_line(checked: &CheckResult, outcome: &CheckOutcome, property_i
 
 /// The last line of a report. Scripts read it, so it is never wrapped.
 pub(crate) fn closing_line(headline: &Headline) -> String {
-    let style = match headline.tone {
+    let short = headline.short.as_ref().filter(|_| headline.sentence.chars().count() > SENTENCE_CHARS_MAX);
+    result_line(headline.tone, short.unwrap_or(&headline.sentence))
+}
+
+pub(in crate::report) fn result_line(tone: Tone, sentence: &str) -> String {
+    let style = match tone {
         Tone::Good => GOOD,
         Tone::Doubtful => DOUBTFUL,
         Tone::Bad => BAD,
     };
-    let short = headline.short.as_ref().filter(|_| headline.sentence.chars().count() > SENTENCE_CHARS_MAX);
-    format!("\nresult: {}\n", paint(style, visible(short.unwrap_or(&headline.sentence))))
+    format!("\nresult: {}\n", paint(style, visible(sentence)))
 }

@@ -63,6 +63,7 @@ pub static ASSETS: &[Asset] = &[
     module!("dialogs/check"),
     module!("dialogs/compare"),
     module!("dialogs/dialogs"),
+    module!("dialogs/growth"),
     module!("dialogs/machine"),
     module!("dialogs/search"),
     module!("dialogs/settings"),

@@ -22,7 +22,7 @@ use crate::system::Breakdown;
 use crate::trace::{Labels, Trace};
 
 /// The base of a check without a time limit gets this, or ten times what the new version took.
-const BASE_TIME: Duration = Duration::from_secs(60);
+pub(super) const BASE_TIME: Duration = Duration::from_secs(60);
 /// The time for all versions that are tried to locate the lines of one violation.
 const LOCATING_TIME: Duration = Duration::from_secs(40);
 /// The time for the runs of one change. The search of a version that is tried gets half of it.

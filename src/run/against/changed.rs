@@ -3,7 +3,7 @@
 use serde::Serialize;
 
 use super::version::{Answer, Answers};
-use crate::engine::StopReason;
+use crate::engine::{StopReason, Verdict};
 use crate::run::checked::CheckOutcome;
 use crate::run::judge::Failure;
 use crate::spec::Lock;
@@ -41,6 +41,10 @@ impl Changed {
         let flip = |(ix, (property, after)): (usize, &(String, Answer))| {
             let before = base.verdict(property);
             let is_flip = match (before, *after) {
+                // A search that has stopped at another violation has not failed to prove it.
+                (Some(Answer::Holds), Answer::Undecided) => {
+                    outcome.verdict(ix) != Verdict::Undecided(StopReason::Stopped)
+                }
                 (_, Answer::Undecided) => false,
                 (Some(Answer::Undecided), _) => fails(ix),
                 (before, after) => before != Some(after),
@@ -54,7 +58,9 @@ impl Changed {
         let counts = base.counts.zip(new.counts).map(|(base, new)| [base, new]);
         let counts = counts.filter(|[before, after]| before != after && base.has_stopped == new.has_stopped);
         let is_flipped = |ix: usize| {
-            flips.iter().any(|it| it.property == outcome.properties[ix].name && it.before != Some(Answer::Undecided))
+            flips.iter().any(|it| {
+                it.property == outcome.properties[ix].name && ![it.before, it.after].contains(&Some(Answer::Undecided))
+            })
         };
         let is_explained = outcome.failures.iter().all(|failure| match failure {
             Failure::CountMoved { .. } | Failure::Undecided { cut: StopReason::Stopped, .. } => true,

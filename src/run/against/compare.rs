@@ -8,7 +8,7 @@ use indexmap::IndexMap;
 use super::case::{BASE_CANNOT_RUN, Base, Case, Subject, guarded, timer};
 use super::group::{Change, grouped};
 use super::known::{KnownFailures, known_failures};
-use super::survey::{Survey, Surveyor};
+use super::survey::{Survey, SurveyLimit, Surveyor};
 use crate::project::{Workspace, find};
 use crate::run::board::Job;
 use crate::run::checked::CheckResult;
@@ -41,7 +41,7 @@ pub(crate) fn compare(
     results: &[CheckResult],
     runner: Runner<'_>,
     workspace: Workspace<'_>,
-    neighbour_time: Duration,
+    limit: SurveyLimit,
 ) -> Comparison {
     let mut comparison = Comparison { base: name.to_owned(), ..Comparison::default() };
     let mut cases: Vec<Case<'_>> = Vec::new();
@@ -68,14 +68,16 @@ pub(crate) fn compare(
     let with_bug: Vec<usize> = ranks.filter(|(_, rank)| rank.is_bug()).map(|(ix, _)| ix).collect();
     comparison.changes = grouped(cases);
     let edits = comparison.uncaught_edits(bases, jobs, &with_bug);
-    let time = neighbour_time / edits.len().max(1) as u32;
+    let edit_count = edits.len() as u32;
     // The command line may have selected only some checks of the project, or may name a spec outside of it.
     let mut declared = find::checks(workspace).unwrap_or_default();
     declared.extend(jobs.iter().map(|job| job.check.clone()).filter(|check| check.place.is_some()));
-    let surveyor = Surveyor { bases, jobs, results, declared: &declared, runner, workspace, time };
+    let surveyor = Surveyor { bases, jobs, results, declared: &declared, runner, workspace, limit };
     let edits = edits.into_iter().take_while(|_| !runner.interrupt().is_set());
-    comparison.surveys = edits.map(|(check_ixs, is_noticed)| surveyor.survey(check_ixs, is_noticed)).collect();
-    comparison.known_failures = known_failures(Surveyor { time: neighbour_time, ..surveyor });
+    comparison.surveys = edits
+        .map(|(check_ixs, is_noticed)| surveyor.survey(check_ixs, is_noticed, &limit.part(edit_count, &runner)))
+        .collect();
+    comparison.known_failures = known_failures(surveyor);
     comparison
 }
 

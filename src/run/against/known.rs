@@ -3,27 +3,31 @@
 //! The spec of a fork requires only what the original satisfies. Three-phase commit violates `agreement` in a
 //! partition, so no check has that property with that fault, although a variant with quorums exists for it. But the
 //! fork keeps the checks of its original. Each that is small, has no deviation and expects a violation is a *known
-//! failure*. The variant is searched there for the properties that the original violates.
+//! failure*. The variant is searched there for the properties that the original violates. Where they hold, they
+//! are [grown](crate::run::growth): a variant may survive one partition, and not two.
 //!
 //! Nothing says which of them a variant is meant to pass, so the results fail no check.
 
 use std::path::Path;
-use std::time::{Duration, Instant};
 
+use serde::Serialize;
 use toml_edit::{ArrayOfTables, DocumentMut, Item, Table, value};
 
 use super::regression::check_text;
-use super::survey::Surveyor;
-use super::version::{Answer, Answers};
+use super::survey::{STEPS_MAX, Surveyor};
+use super::version::Answer;
 use crate::cluster::{Entry, HANDLERS_BEHAVE};
-use crate::engine::{Limits, StopWhen};
-use crate::project::{SelectedProperties, find};
-use crate::run::board::Job;
-use crate::run::neighbours::is_same;
-use crate::spec::{self, CheckRequest, Expected, Size, Source};
+use crate::engine::Limits;
+use crate::project::find;
+use crate::run::growth::neighbours::{Change, is_same};
+use crate::run::growth::{Candidate, Extent, Growth, Guide, Origin, Step, grow};
+use crate::spec::{self, CheckRequest, Size, Source};
+use crate::text::numbers::listed;
 
-/// Each instance first gets a turn this long, so that a large one does not hold up the others.
-const FIRST_TURN: Duration = Duration::from_secs(1);
+/// The known failures together get the limit of the surveys divided by this.
+const LIMIT_DIVISOR: u32 = 2;
+/// Each step is this much further, so that all known failures come before the neighbours of any.
+const STEP_DISTANCE: i32 = 4;
 
 /// The known failures of one protocol.
 #[derive(Clone, Debug)]
@@ -47,12 +51,25 @@ pub(crate) struct KnownFailure {
     pub(crate) error: Option<String>,
     /// A check that requires the variant to pass. Empty if the variant cannot run it.
     pub(crate) spec: String,
+    /// Empty unless the variant passes.
+    pub(crate) gains: Vec<Gain>,
 }
 
-/// `None` unless the project is an edited fork with known failures. All of them together get `surveyor.time`.
+/// How far a property holds beyond a known failure. Each instance is named by how it differs from that one.
+#[derive(Clone, Debug, Serialize)]
+pub(crate) struct Gain {
+    pub(crate) property: String,
+    /// The faults of the known failure itself, such as `a crash`.
+    pub(crate) survives: String,
+    pub(crate) holds: Vec<String>,
+    pub(crate) violated: Vec<String>,
+    pub(crate) undecided: Vec<String>,
+}
+
+/// `None` unless the project is an edited fork with known failures.
 pub(super) fn known_failures(surveyor: Surveyor<'_>) -> Option<KnownFailures> {
-    let Surveyor { jobs, workspace, time, .. } = surveyor;
-    let file = find::original_spec(workspace).filter(|_| !time.is_zero())?;
+    let Surveyor { jobs, workspace, limit, runner, .. } = surveyor;
+    let file = find::original_spec(workspace).filter(|_| !limit.is_zero())?;
     let original: DocumentMut = workspace.read(&file).ok()?.text.parse().ok()?;
 
     // A spec names a model by its path, and a check by the name of its file.
@@ -62,20 +79,18 @@ pub(super) fn known_failures(surveyor: Surveyor<'_>) -> Option<KnownFailures> {
     surveyor.base(check_ix).filter(|base| base.edits.exist())?;
 
     let (checks, unreadable) = read(&original, entry, surveyor.declared);
-    let mut instances = Vec::new();
+    let mut growth = Growth::default();
     for check in &checks {
+        growth.add(Origin::of(check, entry), &SameFaults);
+    }
+    grow(&mut growth, &limit.part(LIMIT_DIVISOR, &runner), &mut SameFaults);
+
+    let mut instances = Vec::new();
+    for (origin_ix, check) in checks.iter().enumerate() {
         let name = format!("survives: {}", check.name);
         let spec = check_text(&CheckRequest { name, ..check.clone() }, entry, workspace, &jobs[check_ix].check);
-        let properties = check.selected.clone();
-        instances.push(KnownFailure {
-            name: check.name.clone(),
-            answer: Answer::Undecided,
-            properties,
-            error: None,
-            spec,
-        });
+        instances.push(result(&growth, origin_ix, spec));
     }
-    search_all(surveyor, entry, &checks, &mut instances);
 
     instances.extend(unreadable);
     (!instances.is_empty()).then_some(KnownFailures { check_ix, instances })
@@ -107,6 +122,7 @@ fn read(
                 properties: Vec::new(),
                 error: Some(error),
                 spec: String::new(),
+                gains: Vec::new(),
             }),
         }
     }
@@ -160,41 +176,52 @@ fn open_question(known: &CheckRequest, entry: &dyn Entry, declared: &[CheckReque
     (!selected.is_empty()).then_some(CheckRequest { selected, limits, fairness: known.fairness, ..plain })
 }
 
-/// Gives each check a first turn. Those that need more start again, and share the time that is left.
-fn search_all(surveyor: Surveyor<'_>, entry: &dyn Entry, checks: &[CheckRequest], results: &mut [KnownFailure]) {
-    let started = Instant::now();
-    for is_first_turn in [true, false] {
-        let is_open = |ix: &usize| results[*ix].answer == Answer::Undecided && results[*ix].error.is_none();
-        let open = Vec::from_iter((0..checks.len()).filter(is_open));
-        for (done_count, ix) in open.iter().enumerate() {
-            let left = surveyor.time.saturating_sub(started.elapsed());
-            if left.is_zero() || surveyor.runner.interrupt().is_set() {
-                return;
-            }
-            let time = if is_first_turn { FIRST_TURN.min(left) } else { left / (open.len() - done_count) as u32 };
-            search(surveyor, entry, &checks[*ix], time, &mut results[*ix]);
-        }
+/// Raises the counts of an instance, and the budgets of the faults that it has.
+struct SameFaults;
+
+impl Guide for SameFaults {
+    fn distance(&self, Step { earlier, change, .. }: &Step<'_>) -> Option<i32> {
+        let distance = match change {
+            Change::Fault { from: 1.., role: None, .. } => STEP_DISTANCE,
+            Change::Parameter { .. } if change.is_growth() => STEP_DISTANCE + change.distance(),
+            _ => return None,
+        };
+        (earlier.len() < STEPS_MAX && earlier.iter().all(|it| it.axis() == change.axis())).then_some(distance)
     }
 }
 
-fn search(surveyor: Surveyor<'_>, entry: &dyn Entry, check: &CheckRequest, time: Duration, result: &mut KnownFailure) {
-    let mut check = check.clone();
-    check.limits.time = Some(time);
-    // An unexpected violation would be analysed, and no run is shown.
-    let names = entry.properties().into_iter().map(|card| card.name).chain([HANDLERS_BEHAVE.to_owned()]);
-    check.expect = names.map(|name| (name, Expected::Anything)).collect();
-    let selected = SelectedProperties::of_check(entry, &check);
-    let runner = surveyor.runner.stop_when(StopWhen::Violated);
-    let checked = runner.check_one(&Job::of(check, &selected), &runner.interrupt());
+/// What a growth has found for the known failure that is one of its origins.
+fn result(growth: &Growth<'_>, origin_ix: usize, spec: String) -> KnownFailure {
+    let CheckRequest { name, selected, .. } = &growth.origins[origin_ix].check;
+    let roots = growth.roots(origin_ix);
+    let error = growth.obstacle(origin_ix);
 
-    result.error = checked.conclusion.error().map(|(_, sentence)| sentence);
-    let Some(outcome) = checked.outcome() else { return };
-    let violated = Vec::from_iter(outcome.violated().map(|ix| outcome.properties[ix].name.clone()));
-    let answers = Answers::of(&checked.check, outcome);
+    let names = selected.iter().filter(|name| *name != HANDLERS_BEHAVE).cloned().chain([HANDLERS_BEHAVE.to_owned()]);
+    let violated = Vec::from_iter(names.filter(|name| roots.iter().any(|root| root.violates(name))));
+    let open = KnownFailure {
+        name: name.clone(),
+        answer: Answer::Undecided,
+        properties: selected.clone(),
+        error,
+        spec,
+        gains: Vec::new(),
+    };
+
     if !violated.is_empty() {
-        result.answer = Answer::Violated;
-        result.properties = violated;
-    } else if result.properties.iter().all(|name| answers.verdict(name) == Some(Answer::Holds)) {
-        result.answer = Answer::Holds;
+        KnownFailure { answer: Answer::Violated, properties: violated, ..open }
+    } else if selected.iter().all(|name| roots.iter().any(|root| root.holds(name))) {
+        let gains = selected.iter().map(|name| gain(growth, roots[0], name)).collect();
+        KnownFailure { answer: Answer::Holds, gains, ..open }
+    } else {
+        open
     }
+}
+
+fn gain(growth: &Growth<'_>, root: &Candidate, property: &str) -> Gain {
+    let extent = Extent::of(growth, root.origin_ix..root.origin_ix + 1, property);
+    let [holds, violated, undecided] = [extent.farthest, extent.violated, extent.undecided].map(|candidates| {
+        let differences = candidates.iter().map(|it| listed(&growth.differences(it, root.origin_ix)));
+        differences.filter(|difference| !difference.is_empty()).collect()
+    });
+    Gain { property: property.to_owned(), survives: listed(&root.faults()), holds, violated, undecided }
 }

@@ -11,10 +11,10 @@
 //! | holds | counts |
 //! | is undecided | counts, unless the base may have the same run |
 //! | lacks the property | counts, unless it is one of liveness and the base fails there too |
-//! | cannot run the instance | counts, unless the check of the neighbour is unsafe already |
+//! | cannot run the instance | counts, unless the neighbour fails without the new values too |
 //!
 //! In the last two rows no verdict of the base says what is intended. So a spec may declare the violation by expecting
-//! it.
+//! it. A violation on a network that no check has never counts.
 
 use std::fmt::Write;
 use std::time::Duration;
@@ -26,12 +26,12 @@ use super::changed::{Changed, Flip};
 use super::locate::Places;
 use super::version::{Answer, Answers, Question, broken_safety, is_safety};
 use crate::cluster::{Entry, HANDLERS_BEHAVE, Instance};
-use crate::engine::Paths;
-use crate::model::FAULTS;
+use crate::engine::{Method, Paths};
+use crate::model::{FAULTS, NetworkKind};
 use crate::project::{ModelOptions, Workspace, models};
 use crate::run::board::Job;
 use crate::run::checked::{CheckOutcome, CheckResult};
-use crate::run::neighbours::{Change, Neighbour, value};
+use crate::run::growth::neighbours::{Change, value};
 use crate::run::rank::Rank;
 use crate::run::runner::Runner;
 use crate::spec::{CheckRequest, Size};
@@ -81,6 +81,8 @@ pub(crate) enum Excuse {
     CheckUnsafe,
     /// The check with this name expects a violation there.
     Declared(String),
+    /// No check has that network. It was searched because a proof there would have covered the others.
+    OtherNetwork,
 }
 
 impl Excuse {
@@ -100,7 +102,11 @@ pub(super) struct Suspect<'a> {
     /// The index and the result of the check that it is a neighbour of.
     pub(super) check_ix: usize,
     pub(super) origin: &'a CheckResult,
-    pub(super) neighbour: &'a Neighbour,
+    /// The steps from that check, and their sum in words.
+    pub(super) changes: &'a [Change],
+    pub(super) difference: &'a str,
+    /// The neighbour without the steps that the base cannot take.
+    pub(super) without_new_values: Instance,
     /// The neighbour as a check of all properties, without expectations.
     pub(super) request: CheckRequest,
     /// The search that has found the violation, and its outcome.
@@ -121,10 +127,15 @@ pub(super) struct Suspect<'a> {
 
 impl Suspect<'_> {
     pub(super) fn judge(&self) -> Judgement {
+        if !self.has_known_network() {
+            return Judgement::Excused(Excuse::OtherNetwork);
+        }
+
         // The check for the spec needs the base's verdicts of all properties, unless the spec selects some anyway.
         let mut check = self.request.clone();
         if !self.origin.check.skipped.is_empty() {
             check.selected = self.flips(None).into_iter().map(|flip| flip.property).collect();
+            check.method = self.method_for_safety();
         }
         let job = Job::of(check, self.entry);
 
@@ -135,6 +146,22 @@ impl Suspect<'_> {
             Err(reason) => self.of_new_instance(&job.check, &reason),
         };
         counted.map_or_else(Judgement::Excused, |(regression, places)| Judgement::Counts(Box::new(regression), places))
+    }
+
+    /// Whether a check requires something of the protocol on the network of the neighbour.
+    fn has_known_network(&self) -> bool {
+        let own = &self.request.instance;
+        let plain = self.declared.iter().filter(|check| {
+            check.instance.deviations.is_empty() && !check.expect.keys().any(|name| check.expects_violation(name))
+        });
+        let mut instances = plain.chain([&self.origin.check]).map(|check| &check.instance);
+        instances.any(|it| it.protocol == own.protocol && it.environment.network == own.environment.network)
+    }
+
+    /// The reduced search, if it has found the violation on a duplicating network. There it is exact, and much the fastest.
+    fn method_for_safety(&self) -> Option<Method> {
+        let is_duplicating = self.request.instance.environment.network == NetworkKind::Duplicating;
+        self.checked.check.method.filter(|method| *method == Method::Reduced && is_duplicating)
     }
 
     fn ask_base(&self, job: &Job<'_>, new: &Answers) -> Result<Answers, String> {
@@ -196,7 +223,11 @@ impl Suspect<'_> {
             baseline == Baseline::LacksProperty && !flips.iter().any(|it| self.is_safety(&it.property));
         let mut cards = self.entry.properties();
         cards.retain(|card| card.kind.is_witness() || !is_new_liveness && !is_safety(card.kind));
-        let check = CheckRequest { skipped: cards.into_iter().map(|card| card.name).collect(), ..self.request.clone() };
+        let check = CheckRequest {
+            skipped: cards.into_iter().map(|card| card.name).collect(),
+            method: self.method_for_safety(),
+            ..self.request.clone()
+        };
 
         let new = Answers { has_stopped: false, ..Answers::of(&self.checked.check, self.outcome) };
         let Ok(old) = self.ask_base(&Job::of(check, self.entry), &new) else { return Ok(()) };
@@ -219,11 +250,32 @@ impl Suspect<'_> {
         }
         let flips = self.flips(None);
         self.unless_declared(&flips)?;
+        self.unless_other_steps_suffice(&flips)?;
 
         let traces = self.outcome.violated().filter_map(|ix| Some((ix, self.outcome.traces[ix].as_ref()?)));
         let worst = traces.min_by_key(|(_, trace)| Rank::of(self.checked, trace)).ok_or(Excuse::BaseUndecided)?;
         let (shown, places) = blame_feature(worst, self.entry, &self.base.edits, without_advice(reason).to_owned());
         Ok((self.regression(self.changed(flips), Baseline::LacksInstance, shown, self.spec(check, None)), places))
+    }
+
+    /// Fails if the neighbour has a new value and another step, such as a crash, that the base does not survive either.
+    fn unless_other_steps_suffice(&self, flips: &[Flip]) -> Result<(), Excuse> {
+        if [&self.origin.check.instance, &self.request.instance].contains(&&self.without_new_values) {
+            return Ok(());
+        }
+
+        let check = CheckRequest { instance: self.without_new_values.clone(), ..self.request.clone() };
+        let new = Answers { has_stopped: true, ..Answers::of(&self.checked.check, self.outcome) };
+        let old = self.ask_base(&Job::of(check, self.entry), &new).map_err(|_| Excuse::BaseUndecided)?;
+        if let Some(property) = old.broken_safety {
+            return Err(Excuse::BaseUnsafe(property));
+        }
+
+        match flips.iter().find(|flip| old.verdict(&flip.property) == Some(Answer::Violated)) {
+            _ if flips.iter().any(|flip| matches!(old.verdict(&flip.property), Some(Answer::Holds) | None)) => Ok(()),
+            Some(flip) => Err(Excuse::BaseFails(flip.property.clone())),
+            None => Err(Excuse::BaseUndecided),
+        }
     }
 
     /// Fails if a check expects these violations, or that of any safety property, in an instance that stands for this
@@ -238,10 +290,10 @@ impl Suspect<'_> {
         Ok(())
     }
 
-    /// Whether a violation in `declared` stands for this one: it has the change that makes the neighbour, and sets
+    /// Whether a violation in `declared` stands for this one: it has a change that makes the neighbour, and sets
     /// nothing that the neighbour lacks. So one check with `quorum = 1` also declares `quorum = 1` with a crash.
     fn is_covered_by(&self, declared: &Instance) -> bool {
-        let own = &self.neighbour.instance;
+        let own = &self.request.instance;
         if declared.protocol != own.protocol || !declared.deviations.iter().all(|name| own.deviations.contains(name)) {
             return false;
         }
@@ -252,10 +304,10 @@ impl Suspect<'_> {
         let has_same_faults = declared.environment == own.environment;
         let has_no_faults = declared.environment.network == own.environment.network
             && FAULTS.iter().all(|fault| !fault.total(&declared.environment).allows_any());
-        let has_change = match &self.neighbour.change {
+        let has_change = self.changes.iter().any(|change| match change {
             Change::Parameter { parameter, to, .. } => value(declared, parameter) == *to,
-            Change::Fault { .. } => has_same_faults,
-        };
+            Change::Fault { .. } | Change::AnyCrash | Change::Network(_) => has_same_faults,
+        });
         has_change && sets_nothing_else && (has_same_faults || has_no_faults)
     }
 
@@ -269,7 +321,7 @@ impl Suspect<'_> {
     }
 
     fn regression(&self, changed: Changed, baseline: Baseline, shown: Shown, spec: String) -> Regression {
-        let difference = self.neighbour.difference.clone();
+        let difference = self.difference.to_owned();
         Regression { changed, difference, baseline, checked: self.checked.clone(), shown, spec }
     }
 
@@ -325,6 +377,9 @@ pub(super) fn check_text(
         let _ = writeln!(text, "size = {}", Value::from(check.size.word()));
     }
     text += &ModelOptions::of(check, entry).keys().unwrap_or_default();
+    if let Some(method) = check.method {
+        let _ = writeln!(text, "search = {}", Value::from(method.word()));
+    }
     if !check.selected.is_empty() {
         let _ = writeln!(text, "properties = {}", Value::from_iter(&check.selected));
     }

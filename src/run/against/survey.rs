@@ -1,41 +1,58 @@
 //! Does an edit break an instance that no check has?
 //!
-//! A spec has a few small instances, and many mistakes show only with one more node or one more fault. So each
-//! [neighbour](crate::run::neighbours) of a check in which something holds is searched in the new version, in rounds of
-//! growing effort. Suppose that an edit adds the parameter `learners`, which is 0 by default. No check changes. The
-//! neighbours with `learners = 1` are searched first, because the base lacks that value, and then those with one more
-//! server or crash.
+//! A spec has a few small instances, and many mistakes show only with more nodes or more faults. So what holds in a check
+//! is [grown](crate::run::growth) in the new version. Suppose that an edit adds the parameter `learners`, which is 0 by
+//! default. No check changes. The instances with `learners = 1` are searched first, because the base lacks that value, and
+//! then those with more servers or crashes.
 //!
 //! Each violation is [judged](super::regression). The first that certainly counts ends the survey. Every other one is
 //! kept with the reason why it does not count.
 
 use std::collections::BTreeMap;
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
-use super::case::{Base, timer};
+use super::case::{BASE_TIME, Base};
 use super::locate::Places;
 use super::regression::{Baseline, Excuse, Judgement, Regression, Suspect};
-use super::version::{Answer, Answers, ParameterRow};
-use crate::cluster::{Entry, HANDLERS_BEHAVE};
-use crate::engine::{Ended, Limits, Method, StopWhen, Verdict};
-use crate::model::Reductions;
-use crate::project::{SelectedProperties, Workspace};
+use super::version::ParameterRow;
+use crate::cluster::{HANDLERS_BEHAVE, Instance};
+use crate::engine::{Limits, Verdict};
+use crate::project::Workspace;
 use crate::run::board::Job;
-use crate::run::checked::{CheckConclusion, CheckOutcome, CheckResult};
-use crate::run::neighbours::{Change, Neighbour, is_same, neighbours};
+use crate::run::checked::{CheckOutcome, CheckResult};
+use crate::run::growth::neighbours::Change;
+use crate::run::growth::{Candidate, Growth, Guide, Means, Origin, Reaction, Start, Step, WORK_DEFAULT, grow};
 use crate::run::runner::Runner;
 use crate::sort::Arrange;
-use crate::spec::{CheckRequest, Expected};
+use crate::spec::CheckRequest;
+use crate::text::numbers::listed;
 
-/// The searches of each round, with their limits on states or steps. The full search decides small instances and finds
-/// short counterexamples. Walks find long ones.
-const ROUNDS: [&[(Method, Option<u64>)]; 3] = [
-    &[(Method::Full, Some(1 << 14)), (Method::Walks, Some(1 << 13))],
-    &[(Method::Full, Some(1 << 17)), (Method::Walks, Some(1 << 16))],
-    &[(Method::Auto, None)],
-];
-/// One search gets at most one part in so many of the time.
-const SEARCH_DIVISOR: u32 = 3;
+/// A neighbour is at most so many steps from its check.
+pub(super) const STEPS_MAX: usize = 2;
+/// A value that the base lacks is where the change is, so it comes before all other steps.
+const NEW_VALUE_DISTANCE: i32 = -2;
+/// A check with a violation or a deviation has a known mistake, so its neighbours wait for the others.
+const FLAWED_DISTANCE: i32 = 4;
+
+/// How much is searched beside the checks. Without either limit, that is the default work.
+#[derive(Clone, Copy)]
+pub(crate) struct SurveyLimit {
+    pub(crate) work: Option<u64>,
+    pub(crate) time: Option<Duration>,
+}
+
+impl SurveyLimit {
+    pub(super) fn is_zero(self) -> bool {
+        self.work == Some(0) || self.time == Some(Duration::ZERO)
+    }
+
+    /// One of `count` equal parts, from now on.
+    pub(super) fn part<'r>(self, count: u32, runner: &'r Runner<'_>) -> Means<'r> {
+        let work = self.work.unwrap_or(if self.time.is_some() { u64::MAX } else { WORK_DEFAULT });
+        let own = self.time.and_then(|time| Instant::now().checked_add(time / count));
+        Means { deadline: own.into_iter().chain(runner.deadline()).min(), ..runner.means(work / u64::from(count)) }
+    }
+}
 
 /// An edit in which no check has found a bug, and what it does beside the checks.
 #[derive(Clone, Debug)]
@@ -64,64 +81,6 @@ pub(crate) struct Uncounted {
     pub(crate) difference: String,
     pub(crate) property: String,
     pub(crate) excuse: Excuse,
-}
-
-/// A neighbour that is being searched.
-struct Candidate<'a> {
-    check_ix: usize,
-    neighbour: Neighbour,
-    /// The new version, with all its properties.
-    entry: &'a dyn Entry,
-    base: &'a Base,
-    /// Those that hold in its check, and that have no known violation here.
-    properties: Vec<String>,
-    /// Whether its check has a violation. That is a known mistake, so it waits for the others by a round.
-    is_flawed: bool,
-    /// Whether it sets a parameter to a value that the base lacks.
-    is_new: bool,
-    status: Status,
-}
-
-impl Candidate<'_> {
-    /// When it gets its turn of a round. The least comes first.
-    ///
-    /// A new value is where the change is, so its bounded rounds come before all others. The last round has no bound on
-    /// states, and would leave no time for the rest.
-    fn turn(&self, round: usize) -> usize {
-        let last_round = ROUNDS.len() - 1;
-        let delayed_round = round + usize::from(self.is_flawed);
-        match self.is_new {
-            true if delayed_round < last_round => delayed_round,
-            true => last_round + 2 * delayed_round - 1,
-            false => last_round + 2 * delayed_round + self.neighbour.promise as usize,
-        }
-    }
-
-    /// Continues without the properties whose violation does not count.
-    fn set_aside(&mut self, violated: &[String], excuse: &Excuse) {
-        let count = self.properties.len();
-        self.properties.retain(|name| !violated.contains(name));
-        self.status = if excuse.covers_instance() {
-            Status::Cleared
-        } else if self.properties.len() < count {
-            Status::Open
-        } else {
-            Status::Violated
-        };
-    }
-}
-
-#[derive(Clone, Copy, PartialEq, Eq)]
-enum Status {
-    /// A larger search may decide it.
-    Open,
-    /// The new version cannot be checked there.
-    Stuck,
-    Cleared,
-    /// It has a regression, or a violation that no search gets past.
-    Violated,
-    /// The protocol has no such instance.
-    Invalid,
 }
 
 /// The violations of a survey so far.
@@ -154,21 +113,13 @@ impl Violations {
     }
 }
 
-/// Whether a neighbour sets a parameter to a value that the base, with these parameters, lacks.
-fn is_new(neighbour: &Neighbour, of_base: &[ParameterRow]) -> bool {
-    match &neighbour.change {
-        Change::Parameter { parameter, to, .. } => !of_base.iter().any(|row| row.admits(parameter.name, to)),
-        Change::Fault { .. } => false,
-    }
+/// Whether a check has a known mistake.
+fn is_flawed(checked: &CheckResult) -> bool {
+    !checked.check.instance.deviations.is_empty() || checked.outcome().is_some_and(has_violation)
 }
 
 fn has_violation(outcome: &CheckOutcome) -> bool {
-    (0..outcome.properties.len()).any(|ix| outcome.verdict(ix) == Verdict::Violated)
-}
-
-/// A check that has stopped at a violation says nothing about its other properties.
-fn has_stopped(checked: &CheckResult) -> bool {
-    checked.outcome().is_some_and(|it| has_violation(it) && it.decisions.first().ended == Ended::Stopped)
+    outcome.violated().next().is_some()
 }
 
 /// `results` are those of `jobs`.
@@ -181,36 +132,42 @@ pub(super) struct Surveyor<'a> {
     pub(super) declared: &'a [CheckRequest],
     pub(super) runner: Runner<'a>,
     pub(super) workspace: Workspace<'a>,
-    /// For the neighbours of one survey. The base gets as much again where the new version is violated.
-    pub(super) time: Duration,
+    /// For all surveys together.
+    pub(super) limit: SurveyLimit,
 }
 
 impl<'a> Surveyor<'a> {
-    pub(super) fn survey(self, check_ixs: Vec<usize>, is_noticed: bool) -> Survey {
-        let has_time_left = timer(self.runner, self.time);
-        let mut candidates = self.candidates(&check_ixs);
-        let mut turns: Vec<(usize, usize)> =
-            (0..ROUNDS.len()).flat_map(|round| (0..candidates.len()).map(move |ix| (round, ix))).collect();
-        turns.arrange_by_key(|(round, ix)| candidates[*ix].turn(*round));
+    pub(super) fn survey(self, check_ixs: Vec<usize>, is_noticed: bool, means: &Means<'_>) -> Survey {
+        let mut guide = EditGuide {
+            surveyor: self,
+            check_ixs: Vec::new(),
+            base_parameters: BTreeMap::new(),
+            violations: Violations::default(),
+        };
+        let mut growth = Growth::default();
 
-        let mut violations = Violations::default();
-        for (round, ix) in turns {
-            if violations.is_certain() || !has_time_left() {
-                break;
+        let mut ordered = check_ixs.clone();
+        ordered.arrange_by_key(|ix| is_flawed(&self.results[*ix]));
+        for check_ix in ordered {
+            if let Some(origin) = self.origin(check_ix) {
+                guide.add_check(check_ix);
+                growth.add(origin, &guide);
             }
-            self.take_turn(&mut candidates[ix], ROUNDS[round], &has_time_left, &mut violations);
         }
+        grow(&mut growth, means, &mut guide);
 
-        let count = |status: Status| candidates.iter().filter(|candidate| candidate.status == status).count();
-        let (regression, places) = violations.regression.unzip();
+        let mut neighbours = growth.by_instance();
+        neighbours.retain(|candidates| candidates.iter().all(|it| !it.changes.is_empty()) || is_open(candidates));
+        let Violations { regression, uncounted } = guide.violations;
+        let (regression, places) = regression.unzip();
         let places = places.or_else(|| Some(self.base(check_ixs[0])?.edits.places_without_violation()));
         Survey {
             is_noticed,
             places: places.unwrap_or_default(),
-            cleared_count: count(Status::Cleared),
-            open_count: count(Status::Open) + count(Status::Stuck),
+            cleared_count: neighbours.iter().filter(|candidates| is_cleared(candidates)).count(),
+            open_count: neighbours.iter().filter(|candidates| is_open(candidates)).count(),
             regression,
-            uncounted: violations.uncounted,
+            uncounted,
             check_ixs,
         }
     }
@@ -219,147 +176,135 @@ impl<'a> Surveyor<'a> {
         self.bases[&self.jobs[check_ix].check.instance.protocol].as_ref().ok()
     }
 
-    /// The distinct neighbours of the checks in which something holds, those of small checks first.
-    fn candidates(self, check_ixs: &[usize]) -> Vec<Candidate<'a>> {
-        let mut checks: Vec<_> = check_ixs.iter().filter_map(|ix| Some((*ix, self.results[*ix].outcome()?))).collect();
-        let is_plain = |ix: usize| self.jobs[ix].check.instance.deviations.is_empty();
-        checks.arrange_by_key(|(ix, outcome)| {
-            (has_violation(outcome), !is_plain(*ix), outcome.decisions.statistics().distinct)
-        });
-        let mut candidates: Vec<Candidate<'a>> = Vec::new();
-        // By protocol. A base that is a program has to start for them.
-        let mut base_parameters = BTreeMap::new();
-        for (check_ix, outcome) in checks {
-            let own = &self.jobs[check_ix].check.instance;
-            let holding = (0..outcome.properties.len()).filter(|ix| outcome.verdict(*ix) == Verdict::Holds);
-            let properties: Vec<String> = holding.map(|ix| outcome.properties[ix].name.clone()).collect();
-            let is_flawed = has_violation(outcome);
-            if properties.is_empty() || is_flawed && properties == [HANDLERS_BEHAVE] {
-                continue;
-            }
-            let Some((entry, base)) = self.workspace.entry(&own.protocol).zip(self.base(check_ix)) else { continue };
-            let parameters = entry.parameters();
-            let of_base = base_parameters
-                .entry(&own.protocol)
-                .or_insert_with(|| base.version.parameters(&own.protocol, self.runner));
-            for neighbour in neighbours(own, entry) {
-                let covers = |it: &&CheckResult| {
-                    !has_stopped(it) && properties.iter().all(|name| !it.check.skipped.contains(name))
-                };
-                let checked = self.results.iter().filter(covers).map(|it| &it.check.instance);
-                let mut known = checked.chain(candidates.iter().map(|candidate| &candidate.neighbour.instance));
-                if !known.any(|other| is_same(other, &neighbour.instance, &parameters)) {
-                    let properties = properties.clone();
-                    candidates.push(Candidate {
-                        check_ix,
-                        is_new: of_base.as_ref().is_some_and(|of_base| is_new(&neighbour, of_base)),
-                        neighbour,
-                        entry,
-                        base,
-                        properties,
-                        is_flawed,
-                        status: Status::Open,
-                    });
-                }
-            }
+    /// A check with the properties that hold in it, and without its search and limits. `None` if nothing holds.
+    fn origin(self, check_ix: usize) -> Option<Origin<'a>> {
+        let own = &self.jobs[check_ix].check;
+        let outcome = self.results[check_ix].outcome()?;
+        let holding = (0..outcome.properties.len()).filter(|ix| outcome.verdict(*ix) == Verdict::Holds);
+        let properties = Vec::from_iter(holding.map(|ix| outcome.properties[ix].name.clone()));
+        if properties.is_empty() || has_violation(outcome) && properties == [HANDLERS_BEHAVE] {
+            return None;
         }
-        candidates
+
+        let limits = Limits { memory_bytes: own.limits.memory_bytes, ..Limits::default() };
+        let check = CheckRequest { method: None, limits, ..own.clone() };
+        Some(Origin {
+            check,
+            entry: self.workspace.entry(&own.instance.protocol)?,
+            properties,
+            start: Start::Checked(outcome),
+        })
+    }
+}
+
+/// Whether a property is undecided in the instance of these candidates.
+fn is_open(candidates: &[&Candidate]) -> bool {
+    candidates.iter().any(|candidate| !candidate.open().is_empty())
+}
+
+/// Whether something is proved in the instance of these candidates, and nothing is undecided.
+fn is_cleared(candidates: &[&Candidate]) -> bool {
+    !is_open(candidates) && candidates.iter().any(|it| it.claims.keys().any(|name| it.holds(name)))
+}
+
+/// Steers a growth towards what an edit has changed, and judges its violations.
+struct EditGuide<'a> {
+    surveyor: Surveyor<'a>,
+    /// Indexed by origin.
+    check_ixs: Vec<usize>,
+    /// By protocol. A base that is a program has to start for them, and may not describe them.
+    base_parameters: BTreeMap<&'a str, Option<Vec<ParameterRow>>>,
+    violations: Violations,
+}
+
+impl EditGuide<'_> {
+    fn add_check(&mut self, check_ix: usize) {
+        let surveyor = self.surveyor;
+        let protocol = surveyor.jobs[check_ix].check.instance.protocol.as_str();
+        self.base_parameters
+            .entry(protocol)
+            .or_insert_with(|| surveyor.base(check_ix)?.version.parameters(protocol, surveyor.runner));
+        self.check_ixs.push(check_ix);
     }
 
-    fn take_turn(
-        self,
-        candidate: &mut Candidate<'a>,
-        searches: &[(Method, Option<u64>)],
-        has_time_left: &dyn Fn() -> bool,
-        violations: &mut Violations,
-    ) {
-        for &(method, states) in searches {
-            // A violation that does not count removes its property, and the search is repeated for the others.
-            while candidate.status == Status::Open && has_time_left() {
-                let checked = self.search(candidate, method, states);
-                let answers = match &checked.conclusion {
-                    CheckConclusion::Searched(outcome) => Answers::of(&checked.check, outcome),
-                    CheckConclusion::Rejected(_) if method != Method::Walks => {
-                        candidate.status = Status::Invalid;
-                        break;
-                    }
-                    _ => {
-                        candidate.status = Status::Stuck;
-                        break;
-                    }
-                };
-                if answers.verdicts.iter().all(|(_, answer)| *answer == Answer::Holds) {
-                    candidate.status = Status::Cleared;
-                } else if answers.verdicts.iter().all(|(_, answer)| *answer != Answer::Violated) {
-                    break;
-                } else {
-                    self.record(candidate, &checked, violations);
-                }
-            }
-        }
+    /// Whether a change sets a parameter to a value that the base lacks.
+    fn is_new(&self, protocol: &str, change: &Change) -> bool {
+        let Change::Parameter { parameter, to, .. } = change else { return false };
+        self.base_parameters[protocol]
+            .as_ref()
+            .is_some_and(|rows| !rows.iter().any(|row| row.admits(parameter.name, to)))
     }
 
-    /// The neighbour as a check without a spec, without limits except that on memory.
-    fn check(self, candidate: &Candidate<'_>) -> CheckRequest {
-        let own = &self.jobs[candidate.check_ix].check;
-        let Neighbour { instance, difference, .. } = &candidate.neighbour;
-        let name = match own.telling_name() {
+    /// The instance of a candidate with the values of its check in the place of those that the base lacks.
+    fn without_new_values(&self, candidate: &Candidate, of_check: &Instance) -> Instance {
+        let mut instance = candidate.instance.clone();
+        for name in candidate.changes.iter().filter(|it| self.is_new(&of_check.protocol, it)).map(Change::axis) {
+            match of_check.params.get(name) {
+                Some(value) => instance.params.insert(name.to_owned(), value.clone()),
+                None => instance.params.shift_remove(name),
+            };
+        }
+        instance
+    }
+}
+
+impl Guide for EditGuide<'_> {
+    fn distance(&self, &Step { origin_ix, earlier, change, .. }: &Step<'_>) -> Option<i32> {
+        let checked = &self.surveyor.results[self.check_ixs[origin_ix]];
+        if !change.is_narrow() || earlier.len() >= STEPS_MAX {
+            return None;
+        }
+        if let Some(last) = earlier.last() {
+            // Where one fault or node is harmless, the next of its kind is the likeliest to be too many.
+            return change.is_growth().then(|| change.distance() - i32::from(last.axis() == change.axis()));
+        }
+
+        let own =
+            if self.is_new(&checked.check.instance.protocol, change) { NEW_VALUE_DISTANCE } else { change.distance() };
+        Some(own + if is_flawed(checked) { FLAWED_DISTANCE } else { 0 })
+    }
+
+    fn violated(&mut self, growth: &Growth<'_>, candidate: &Candidate, checked: &CheckResult) -> Reaction {
+        let Surveyor { results, declared, runner, workspace, limit, .. } = self.surveyor;
+        let check_ix = self.check_ixs[candidate.origin_ix];
+        let origin = &growth.origins[candidate.origin_ix];
+        let difference = listed(&growth.differences(candidate, candidate.origin_ix));
+
+        let mut checked = checked.clone();
+        checked.check.name = match origin.check.telling_name() {
             "" => difference.clone(),
             name => format!("{name}, with {difference}"),
         };
-        CheckRequest {
-            limits: Limits { memory_bytes: own.limits.memory_bytes, ..Limits::default() },
-            fairness: own.fairness,
-            size: own.size,
-            // A reduction may be invalid under another fault.
-            reductions: if instance.environment == own.instance.environment {
-                own.reductions
-            } else {
-                Reductions::NONE
-            },
-            ..CheckRequest::of_instance(name, instance.clone())
-        }
-    }
+        let Some((outcome, base)) = checked.outcome().zip(self.surveyor.base(check_ix)) else {
+            return Reaction::Continue;
+        };
 
-    fn search(self, candidate: &Candidate<'_>, method: Method, states: Option<u64>) -> CheckResult {
-        let mut check = self.check(candidate);
-        check.method = Some(method);
-        check.limits = Limits { states, time: Some(self.time / SEARCH_DIVISOR), ..check.limits };
-        // An unexpected violation would be analysed, although most are those of the base too.
-        let names = candidate.entry.properties().into_iter().map(|card| card.name).chain([HANDLERS_BEHAVE.to_owned()]);
-        check.expect = names.map(|name| (name, Expected::Anything)).collect();
-        let selected = SelectedProperties::new(candidate.entry, candidate.properties.clone());
-        self.runner.stop_when(StopWhen::Violated).check_one(&Job::of(check, &selected), &self.runner.interrupt())
-    }
-
-    /// Judges the violations that a search of a candidate has found. It removes their properties, or ends the
-    /// candidate.
-    fn record(self, candidate: &mut Candidate<'a>, checked: &CheckResult, violations: &mut Violations) {
-        let Some(outcome) = checked.outcome() else { return };
         let suspect = Suspect {
-            check_ix: candidate.check_ix,
-            origin: &self.results[candidate.check_ix],
-            neighbour: &candidate.neighbour,
-            request: self.check(candidate),
-            checked,
+            check_ix,
+            origin: &results[check_ix],
+            changes: &candidate.changes,
+            difference: &difference,
+            request: CheckRequest { name: checked.check.name.clone(), ..origin.check_of(&candidate.instance) },
+            without_new_values: self.without_new_values(candidate, &origin.check.instance),
+            checked: &checked,
             outcome,
-            holding: &candidate.properties,
-            entry: candidate.entry,
-            base: candidate.base,
-            declared: self.declared,
-            runner: self.runner,
-            workspace: self.workspace,
-            time: self.time,
+            holding: &origin.properties,
+            entry: origin.entry,
+            base,
+            declared,
+            runner,
+            workspace,
+            time: limit.time.unwrap_or(BASE_TIME),
         };
         match suspect.judge() {
             Judgement::Counts(regression, places) => {
-                candidate.status = Status::Violated;
-                violations.add_regression(*regression, places);
+                self.violations.add_regression(*regression, places);
+                if self.violations.is_certain() { Reaction::Stop } else { Reaction::SkipInstance }
             }
             Judgement::Excused(excuse) => {
                 let violated = Vec::from_iter(outcome.violated().map(|ix| outcome.properties[ix].name.clone()));
-                candidate.set_aside(&violated, &excuse);
-                violations.add_uncounted(candidate.check_ix, &candidate.neighbour.difference, violated, &excuse);
+                self.violations.add_uncounted(check_ix, &difference, violated, &excuse);
+                if excuse.covers_instance() { Reaction::SkipInstance } else { Reaction::Continue }
             }
         }
     }

@@ -1,17 +1,19 @@
 //! Whether the properties of a check still hold just beyond its bounds.
 //!
-//! Each [neighbour](crate::run::neighbours) is searched up to a limit, and a larger one is then walked at random. A
-//! violation is *documented* if the spec has a check without deviations that makes the same kind of change and expects it.
+//! The check is [grown](crate::run::growth) by one step, with a limit on states. A larger neighbour is then walked at random.
+//! A violation is *documented* if the spec has a check without deviations that makes the same kind of change and expects it.
 
 use serde::Serialize;
 
 use super::probe::{Answer, Probe};
 use crate::cluster::HANDLERS_BEHAVE;
-use crate::engine::Verdict;
-use crate::model::Reductions;
+use crate::engine::{Limits, Verdict};
+use crate::model::{Budget, Reductions};
 use crate::parallel;
 use crate::project::ModelOptions;
-use crate::run::neighbours::{self, Change};
+use crate::run::checked::CheckConclusion;
+use crate::run::growth::neighbours::Change;
+use crate::run::growth::{Candidate, Growth, Guide, Means, Origin, Start, Step, grow};
 use crate::spec::{CheckRequest, Expected};
 use crate::system::StepKind;
 
@@ -21,85 +23,129 @@ fn label(change: &Change) -> String {
         Change::Parameter { parameter, to, .. } => format!("{}={to}", parameter.name),
         Change::Fault { fault, from, role: None } => format!("{}={}", fault.key, from.saturating_add(1)),
         Change::Fault { fault, from, role: Some(role) } => format!("{}={} of {role}", fault.key, from.max(&1)),
+        Change::AnyCrash | Change::Network(_) => change.axis().to_owned(),
     }
 }
 
 /// Tries the neighbours of the `selected` checks. `spec` has all checks of the protocol.
 pub(super) fn audit(probe: Probe<'_>, selected: &[&CheckRequest], spec: &[&CheckRequest], walks: u64) -> Beyond {
-    let mut neighbours = Vec::new();
-    let mut violated = Vec::new();
-    let cards = probe.entry.properties();
+    let mut beyond = Beyond { violated: Vec::new(), neighbours: Vec::new() };
     for check in selected {
-        let mut properties = probe.claimed(check);
-        properties.push(HANDLERS_BEHAVE.to_owned());
-        let answers = probe.search(check, &properties).unwrap_or_default();
-        for Answer { property, steps, .. } in answers.iter().filter(|answer| answer.verdict == Verdict::Violated) {
-            let card = cards.iter().find(|card| card.name == *property);
-            if card.map_or(!check.expects_violation(property), |card| check.expected(card) == Expected::Holds) {
-                violated.push(Violated { check: check.name.clone(), property: property.clone(), steps: *steps });
-            }
-        }
-        let unviolated = answers.into_iter().filter(|answer| answer.verdict != Verdict::Violated);
-        let properties: Vec<String> = unviolated.map(|answer| answer.property).collect();
-        let try_all = |all: &[neighbours::Neighbour], properties: &[String]| {
-            parallel::map(all.iter(), |one| try_one(probe, check, one, properties, spec, walks))
-        };
-        let all = neighbours::neighbours(&check.instance, probe.entry);
-        let mut with_crash = None;
-        for (one, tried) in all.iter().zip(try_all(&all, &properties)) {
-            let Some(tried) = tried else { continue };
-            if let Change::Fault { fault, from: 0, .. } = one.change
-                && fault.step == Some(StepKind::Crash)
-            {
-                // What a crash alone breaks says nothing about the faults of disks.
-                let (_, surviving) = with_crash.get_or_insert_with(|| (fault, properties.clone()));
-                surviving.retain(|name| tried.violations.iter().all(|found| found.property != *name));
-            }
-            neighbours.push(tried);
-        }
-        if let Some((crash, surviving)) = with_crash {
-            let mut instance = check.instance.clone();
-            crash.allow_once(&mut instance.environment);
-            let mut of_disks = neighbours::neighbours(&instance, probe.entry);
-            of_disks.retain(|one| matches!(one.change, Change::Fault { fault, .. } if fault.needs_crash()));
-            neighbours.extend(try_all(&of_disks, &surviving).into_iter().flatten());
+        let mut properties = unviolated(probe, check, &mut beyond.violated);
+        let growth = grown(probe, check, &properties, Change::is_narrow);
+        let tried = neighbours(probe, &growth, spec, walks);
+
+        // The faults of disks need a crash. What a crash alone breaks says nothing about them.
+        let with_crash = Vec::from_iter(tried.iter().filter(|neighbour| neighbour.has_first_crash));
+        properties.retain(|name| with_crash.iter().flat_map(|it| &it.violations).all(|it| it.property != *name));
+        let lacks_crash = !with_crash.is_empty();
+        beyond.neighbours.extend(tried);
+
+        if lacks_crash {
+            let mut crashing = (*check).clone();
+            crashing.instance.environment.crashes.total = Budget::AtMost(1);
+            let growth = grown(
+                probe,
+                &crashing,
+                &properties,
+                |it| matches!(it, Change::Fault { fault, .. } if fault.needs_crash()),
+            );
+            beyond.neighbours.extend(neighbours(probe, &growth, spec, walks));
         }
     }
-    Beyond { violated, neighbours }
+    beyond
 }
 
-/// `None` if the protocol refuses the instance.
-fn try_one(
-    probe: Probe<'_>,
+/// The properties that a check does not violate itself. Its unexpected violations are added to `violated`.
+fn unviolated(probe: Probe<'_>, check: &CheckRequest, violated: &mut Vec<Violated>) -> Vec<String> {
+    let cards = probe.entry.properties();
+    let mut properties = probe.claimed(check);
+    properties.push(HANDLERS_BEHAVE.to_owned());
+    let answers = probe.search(check, &properties).unwrap_or_default();
+
+    for Answer { property, steps, .. } in answers.iter().filter(|answer| answer.verdict == Verdict::Violated) {
+        let card = cards.iter().find(|card| card.name == *property);
+        if card.map_or(!check.expects_violation(property), |card| check.expected(card) == Expected::Holds) {
+            violated.push(Violated { check: check.name.clone(), property: property.clone(), steps: *steps });
+        }
+    }
+    answers.into_iter().filter(|answer| answer.verdict != Verdict::Violated).map(|answer| answer.property).collect()
+}
+
+/// Takes one step, if it is wanted.
+struct OneStep(fn(&Change) -> bool);
+
+impl Guide for OneStep {
+    fn distance(&self, step: &Step<'_>) -> Option<i32> {
+        (step.earlier.is_empty() && self.0(step.change)).then_some(0)
+    }
+}
+
+fn grown<'a>(
+    probe: Probe<'a>,
     check: &CheckRequest,
-    neighbours::Neighbour { change, instance, .. }: &neighbours::Neighbour,
     properties: &[String],
+    is_wanted: fn(&Change) -> bool,
+) -> Growth<'a> {
+    let limits = Limits { states: Some(probe.max_states), time: probe.time.or(check.limits.time), ..check.limits };
+    let check = CheckRequest { limits, method: None, reductions: Reductions::NONE, ..check.clone() };
+
+    let mut growth = Growth::default();
+    let mut guide = OneStep(is_wanted);
+    growth.add(Origin { check, entry: probe.entry, properties: properties.to_vec(), start: Start::Skip }, &guide);
+    grow(&mut growth, &Means { threads: parallel::thread_count(), ..probe.runner.means(u64::MAX) }, &mut guide);
+
+    for candidate in &growth.candidates {
+        if let Some(CheckConclusion::Unsupported(unsupported)) = &candidate.record.obstacle {
+            probe.refusal.get_or_init(|| unsupported.refusal.clone());
+        }
+    }
+    growth
+}
+
+fn neighbours(probe: Probe<'_>, growth: &Growth<'_>, spec: &[&CheckRequest], walks: u64) -> Vec<Neighbour> {
+    let mut instances = growth.by_instance();
+    instances.retain(|candidates| !candidates[0].changes.is_empty());
+    parallel::map(instances.iter(), |candidates| neighbour(probe, growth, candidates, spec, walks))
+}
+
+/// The result of one instance, from its `candidates` and from walks for what they have left open.
+fn neighbour(
+    probe: Probe<'_>,
+    growth: &Growth<'_>,
+    candidates: &[&Candidate],
     spec: &[&CheckRequest],
     walks: u64,
-) -> Option<Neighbour> {
-    // A reduction may be invalid under another fault.
-    let changed = CheckRequest { instance: instance.clone(), reductions: Reductions::NONE, ..check.clone() };
-    let mut answers = probe.search(&changed, properties)?;
-    let undecided = answers.iter().filter(|answer| matches!(answer.verdict, Verdict::Undecided(_)));
-    let undecided: Vec<String> = undecided.map(|answer| answer.property.clone()).collect();
+) -> Neighbour {
+    let origin = &growth.origins[0];
+    let change = &candidates[0].changes[0];
+    let check = origin.check_of(&candidates[0].instance);
+
+    let traces = origin.properties.iter().filter_map(|name| candidates.iter().find_map(|it| growth.trace(it, name)));
+    let mut found = Vec::from_iter(traces.map(|trace| (trace.property.clone(), trace.steps.len() as u32)));
+    let undecided = Vec::from_iter(candidates.iter().flat_map(|candidate| candidate.open()));
     // Without bounds, states grow with each step, and a few walks take gigabytes.
     if !undecided.is_empty() && !change.may_lift_a_bound() {
-        answers.extend(probe.walk(&changed, &undecided, walks));
+        found.extend(probe.walk(&check, &undecided, walks).into_iter().map(|answer| (answer.property, answer.steps)));
     }
-    let violation = |Answer { property, steps, .. }: Answer| {
+
+    let mut violations = Vec::new();
+    for (property, steps) in found {
         let mut similar =
             spec.iter().filter(|other| other.instance.deviations.is_empty() && change.is_in(&other.instance));
         let documented_by = similar.find(|other| other.expects_violation(&property)).map(|other| other.name.clone());
-        Violation { property, steps, documented_by }
-    };
-    Some(Neighbour {
+        violations.push(Violation { property, steps, documented_by });
+    }
+
+    Neighbour {
         check: check.name.clone(),
         change: label(change),
         beyond_bounds: change.is_beyond_bounds(),
+        has_first_crash: matches!(change, Change::Fault { fault, from: 0, .. } if fault.step == Some(StepKind::Crash)),
         complete: undecided.is_empty(),
-        violations: answers.into_iter().filter(|answer| answer.verdict == Verdict::Violated).map(violation).collect(),
-        command: ModelOptions::of(&changed, probe.entry).command(crate::program::target(probe.entry), &[]),
-    })
+        violations,
+        command: ModelOptions::of(&check, probe.entry).command(crate::program::target(probe.entry), &[]),
+    }
 }
 
 /// What happens just beyond the bounds of some checks.
@@ -123,6 +169,8 @@ pub(crate) struct Neighbour {
     pub(crate) change: String,
     /// Whether it has a larger count or a new fault. Other changes may well break a correct design, and fail no audit.
     pub(crate) beyond_bounds: bool,
+    #[serde(skip)]
+    has_first_crash: bool,
     /// Whether the search decided every property.
     pub(crate) complete: bool,
     pub(crate) violations: Vec<Violation>,

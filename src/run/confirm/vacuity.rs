@@ -30,6 +30,30 @@ pub(in crate::run) fn of_holding_properties(
     vacuous_in_proofs: &[Caveat],
     progress: &dyn Progress,
 ) -> Vec<Caveat> {
+    caveats_of(check, entry, system, decisions, vacuous_in_proofs, &|property| {
+        no_deviation_breaks(check, property, entry, DEVIANT_STATES_MAX, progress)
+    })
+}
+
+/// Like [`of_holding_properties`], without searching. A property counts as tested if its vacuity may be its claim.
+pub(in crate::run) fn without_searches(
+    check: &CheckRequest,
+    entry: &dyn Entry,
+    system: &dyn Explain,
+    decisions: &Decisions,
+    vacuous_in_proofs: &[Caveat],
+) -> Vec<Caveat> {
+    caveats_of(check, entry, system, decisions, vacuous_in_proofs, &|_| false)
+}
+
+fn caveats_of(
+    check: &CheckRequest,
+    entry: &dyn Entry,
+    system: &dyn Explain,
+    decisions: &Decisions,
+    vacuous_in_proofs: &[Caveat],
+    is_unbreakable: &dyn Fn(&str) -> bool,
+) -> Vec<Caveat> {
     let mut caveats = Vec::new();
     for (ix, card) in system.properties().iter().enumerate() {
         if decisions.verdict(ix, card.kind) != Verdict::Holds {
@@ -41,8 +65,7 @@ pub(in crate::run) fn of_holding_properties(
             _ => reported_vacuity(&card.name, vacuous_in_proofs),
         };
         if let Some(reason) = vacuity
-            && (!may_be_the_claim(reason, card.kind)
-                || no_deviation_breaks(check, &card.name, entry, DEVIANT_STATES_MAX, progress))
+            && (!may_be_the_claim(reason, card.kind) || is_unbreakable(&card.name))
         {
             caveats.push(Caveat::about(Kind::NotTested, Subject::Vacuous { property: card.name.clone(), reason }));
         } else {

@@ -14,6 +14,8 @@ use super::board::{Board, Job};
 use super::census::CensusOf;
 use super::checked::{CheckConclusion, CheckResult};
 use super::confirm::witnesses::excuse_ruled_out;
+use super::growth::Means;
+use super::growth::partial::with_partial_results;
 use super::interrupt::{Hurry, Interrupt, Until};
 use super::memory::memory_share;
 use super::restrictions::undecidable;
@@ -118,7 +120,13 @@ impl<'a> Runner<'a> {
 
     /// Searches with `auto`, and warns about what a check does not test.
     pub(crate) fn like_check(self) -> Self {
-        let policy = Policy { method: Method::Auto, census: CensusOf::Limited, falsifies: true, ..Policy::PLAIN };
+        let policy = Policy {
+            method: Method::Auto,
+            census: CensusOf::Limited,
+            falsifies: true,
+            tries_smaller: true,
+            ..Policy::PLAIN
+        };
         Self { finds_unused: true, policy, ..self }.naming_premises(true)
     }
 
@@ -158,6 +166,12 @@ impl<'a> Runner<'a> {
     /// The threads, the memory and the disk.
     pub(crate) fn allowance(self) -> Allowance<'a> {
         Allowance { threads: self.options.threads, memory_bytes: self.memory_bytes, disk: self.hardware.disk }
+    }
+
+    /// What a growth with this much work may use.
+    pub(crate) fn means(&self, work: u64) -> Means<'_> {
+        let Self { options, memory_bytes, deadline, .. } = *self;
+        Means { work, threads: options.threads, memory_bytes, deadline, interrupt: &self.interrupt }
     }
 
     /// One of `count` equal parts of the threads and the memory.
@@ -247,7 +261,12 @@ impl<'a> Runner<'a> {
         let check = |turn: &Turn| {
             let job = jobs[turn.job_ix].for_turn(turn.limits, turn.is_repeated);
             let runner = self.threads(Some(self.options.threads / turn.lane_count));
-            runner.check_one(&job, &board.watch(turn.job_ix, turn.patience))
+            let watcher = board.watch(turn.job_ix, turn.patience);
+            if self.policy.tries_smaller {
+                with_partial_results(&job, &watcher, || runner.check_one(&job, &watcher))
+            } else {
+                runner.check_one(&job, &watcher)
+            }
         };
         Pool { jobs, board, hurry: self.hurry, deadline: self.deadline, check: &check }.run(schedule, listen)
     }

@@ -51,6 +51,10 @@ pub(crate) struct Policy {
     pub(crate) continues: bool,
     /// Whether liveness that holds says what it rests on.
     pub(crate) names_premises: bool,
+    /// Whether a long check also searches smaller instances.
+    pub(crate) tries_smaller: bool,
+    /// Whether a check ends with its verdicts and traces, without the searches that confirm and explain them.
+    pub(crate) is_bare: bool,
 }
 
 impl Policy {
@@ -62,6 +66,8 @@ impl Policy {
         reduces_first: false,
         continues: false,
         names_premises: false,
+        tries_smaller: false,
+        is_bare: false,
     };
 }
 

@@ -17,6 +17,7 @@ use std::sync::Arc;
 use super::build::{Built, build};
 use super::context::Context;
 use super::explore::settings_of;
+use super::metering::code_work;
 use crate::cluster::HANDLERS_BEHAVE;
 use crate::engine::{Decisions, Limits, Method, Phase, Progress, Settings, Statistics, StopReason, StopWhen, Verdict};
 use crate::run::interrupt::Until;
@@ -200,11 +201,6 @@ fn is_breakdown(searched: &dyn Explain, decisions: &Decisions, property_ix: usiz
     let system = decisions.deciding(property_ix).system.as_deref().unwrap_or(searched);
     let path = decisions.findings()[property_ix].as_ref().and_then(|finding| finding.path.as_ref());
     path.is_some_and(|path| breakdown(system, path, property_ix).is_some())
-}
-
-/// The work that the handlers and the conditions of a system have done so far.
-fn code_work(system: &dyn Explain) -> u64 {
-    system.internals().work.code_work() + system.internals().work.condition_work()
 }
 
 /// Ends a search of `system`, as if at its limit on states, once its code has done more than `work_max`.

@@ -13,6 +13,7 @@ use std::sync::Arc;
 
 use super::context::Context;
 use super::continuing::WithinWork;
+use super::metering::step_work;
 use crate::auto::Searches;
 use crate::engine::{Decisions, Limits, Method, Path, Paths, Settings, Statistics, StopReason, StopWhen, Verdict};
 use crate::model::Reductions;
@@ -25,8 +26,6 @@ use crate::trace::breakdown;
 
 /// The least work of the search, in plain steps. It takes a second or two.
 const WORK_MIN: u64 = 1 << 24;
-/// A step counts once for each so many words of a state.
-const WORDS_PER_STEP: usize = 5;
 
 /// Whether a walk has ended the check with a violation at the end of a finite run, before the full search could find it.
 pub(super) fn may_be_long(outcome: &CheckOutcome, property_ix: usize) -> bool {
@@ -91,7 +90,6 @@ pub(super) struct ShortestPaths {
 /// The states that the full search has visited, and those that it could have visited with the work of the others.
 fn affordable_states(first: &Decisions, system: &dyn Explain) -> u64 {
     let Statistics { distinct, generated, .. } = *first.statistics();
-    let step_work = system.internals().work.step_work() * system.word_count().div_ceil(WORDS_PER_STEP).max(1) as u64;
-    let state_work = (generated / distinct.max(1)).max(1) * step_work;
+    let state_work = (generated / distinct.max(1)).max(1) * step_work(system);
     (distinct + first.shared_work() / state_work).max(WORK_MIN / state_work)
 }

@@ -22,7 +22,7 @@ use crate::run::confirm::caveats::add_unexplored;
 use crate::run::confirm::coverage::unused_code;
 use crate::run::confirm::faults::TakenSteps;
 use crate::run::confirm::invariants::of_made_up_states;
-use crate::run::confirm::vacuity::of_holding_properties;
+use crate::run::confirm::vacuity::{of_holding_properties, without_searches};
 use crate::run::interrupt::Until;
 use crate::running::attempt;
 use crate::settle::{Answer, Environments};
@@ -96,6 +96,24 @@ pub(super) fn survey(context: &Context<'_>, built: &Built<'_>, answer: Answer) -
     outcome.caveats.extend(system.observation().map(Caveat::from));
     let audit_problems = if options.audit { system.audit() } else { Vec::new() };
     (outcome, Deferred { declared, audit_problems, environments })
+}
+
+/// The outcome of a search with only those caveats that limit its proofs, and take no further search.
+pub(super) fn bare_survey(context: &Context<'_>, built: &Built<'_>, answer: Answer) -> (CheckOutcome, Environments) {
+    let Context { check, entry, .. } = *context;
+    let system = &*built.system;
+    let mut caveats = answer.caveats().to_vec();
+    let (verdicts, environments) = answer.into_parts();
+
+    let vacuous_in_proofs = take(&mut caveats, |caveat| matches!(caveat.subject, Subject::Vacuous { .. }));
+    caveats.retain(|caveat| !matches!(caveat.subject, Subject::Oversight(_)) && caveat.kind != Kind::Suspicious);
+    caveats.extend(without_searches(check, entry, system, &verdicts, &vacuous_in_proofs));
+    caveats.extend(system.observation().map(Caveat::from));
+
+    let mut outcome =
+        CheckOutcome { caveats, ..CheckOutcome::new(system.properties().to_vec(), built.expected.clone(), verdicts) };
+    add_unexplored_behaviour(context, &[], &mut outcome);
+    (outcome, environments)
 }
 
 /// Removes the wanted caveats from a list, and returns them in their order.

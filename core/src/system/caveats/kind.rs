@@ -220,6 +220,9 @@ kinds! {
     Remedy, "remedy", Note, Any, "",
         "What has kept a search from a verdict, or how it can continue",
         "change the option or the code that the note names";
+    Partial, "partial", Note, Any, "partial result: ",
+        "What is known of a smaller instance than the undecided one",
+        "raise the limits, or use `--grow` on the smaller instance";
     UnseenFault, "unseen-fault", Note, Any, "allowed, but not seen to happen: ",
         "A fault was allowed, and the proof does not show whether it happens",
         "check a smaller instance with `--search full`";

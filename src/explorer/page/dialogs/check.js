@@ -7,6 +7,7 @@ import { source } from "quorate/source";
 import { Caveats } from "quorate/panels/caveats";
 import { isPlain } from "quorate/outcome";
 import { Dialog } from "quorate/dialogs/dialogs";
+import { Growth } from "quorate/dialogs/growth";
 import { OPENING_SEARCH, Progress, isRunning } from "quorate/dialogs/search";
 import { Settings, instanceOf } from "quorate/dialogs/settings";
 
@@ -38,13 +39,20 @@ function Limits({ limits, setLimits }) {
   </div>`;
 }
 
-export function Check({ run, row, open, close, search, start, stop, checkOther }) {
+export function Check({ run, row, open, close, search, start, stop, checkOther, growths }) {
   const [limits, setLimits] = useState({ seconds: OPENING_SEARCH.seconds });
   const [isEdited, setEdited] = useState(false);
   const [refusal, setRefusal] = useState(null);
   const fail = (error) => setRefusal({ blocked: error.message });
   const fields = useFetched(() => source.settings(run.code), JSON.stringify(run.instance), fail);
+  const growth = growths.search?.instance.protocol === run.instance.protocol ? growths.search : null;
+  const grow = async (form) => {
+    stop();
+    const { code } = isEdited ? await source.reconfigure(run.code, instanceOf(form, fields, run.instance)) : run;
+    await growths.start({ ...run, code }, { ...limits, check: search?.limits.check, grow: true });
+  };
   const submit = async (form, isReplay) => {
+    growths.forget();
     const request = { ...limits, check: search?.limits.check };
     if (!isReplay && !isEdited) return start(run, request);
     const replayed = await source.reconfigure(run.code, instanceOf(form, fields, run.instance));
@@ -54,7 +62,8 @@ export function Check({ run, row, open, close, search, start, stop, checkOther }
   const onSubmit = (event) => {
     event.preventDefault();
     setRefusal(null);
-    submit(event.currentTarget, event.submitter.name === "replay").catch(fail);
+    if (event.submitter.name === "grow") grow(event.currentTarget).catch(fail);
+    else submit(event.currentTarget, event.submitter.name === "replay").catch(fail);
   };
   const edit = () => {
     setEdited(true);
@@ -68,6 +77,9 @@ export function Check({ run, row, open, close, search, start, stop, checkOther }
         <p class="row">
           ${source.canCheck && html`<button class="primary" disabled=${isRunning(search) && !isEdited}>Check</button>`}
           <button name="replay">Replay this run</button>
+          ${source.canCheck && html`<button name="grow" disabled=${isRunning(growth)}
+            title="Find out how far each property holds, with more nodes and faults">Grow</button>`}
+          ${isRunning(growth) && html`<button type="button" onClick=${growths.stop}>Stop growing</button>`}
           ${isRunning(search) && html`<button type="button" onClick=${stop}>Stop</button>`}
         </p>`}
       ${refusal && html`<p class="wrong" role="alert">${prose(refusal.blocked)}</p>`}
@@ -75,6 +87,7 @@ export function Check({ run, row, open, close, search, start, stop, checkOther }
         ${refusal.step_count ? `Keep the first ${plural(refusal.step_count, "step")}` : "Start a new run"}
       </button>`}
     </form>
-    ${search && !isEdited && html`<${Results} search=${search} open=${open} />`}
+    ${growth && html`<${Growth} search=${growth} open=${open} />`}
+    ${search && !growth && !isEdited && html`<${Results} search=${search} open=${open} />`}
   <//>`;
 }

@@ -8,6 +8,7 @@ use serde::Serialize;
 use crate::cluster::{Entry, HANDLERS_BEHAVE};
 use crate::engine::{Ended, Limits, Method, Paths, StopReason, StopWhen, Verdict};
 use crate::run::board::Job;
+use crate::run::breakage::Breakage;
 use crate::run::checked::{CheckConclusion, CheckOutcome, CheckResult};
 use crate::run::runner::Runner;
 use crate::spec::CheckRequest;
@@ -138,11 +139,16 @@ pub(super) fn is_caught(trials: &[Trial]) -> bool {
     trials.iter().any(|trial| !trial.catches.is_empty())
 }
 
+/// Whether a property may catch a variant, because it is not known to fail in the model itself.
+fn can_catch(plain: &CheckOutcome, property_ix: usize) -> bool {
+    !matches!(plain.verdict(property_ix), Verdict::Violated | Verdict::Unreachable)
+}
+
 impl Trial {
     /// A trial that has not run.
     pub(super) fn pending(plain: &CheckOutcome) -> Self {
-        let is_judged = |ix: &usize| !matches!(plain.verdict(*ix), Verdict::Violated | Verdict::Unreachable);
-        let open = (0..plain.properties.len()).filter(is_judged).map(|ix| plain.properties[ix].name.clone());
+        let open =
+            (0..plain.properties.len()).filter(|ix| can_catch(plain, *ix)).map(|ix| plain.properties[ix].name.clone());
         Self { open: open.collect(), lacks_time: true, ..Self::default() }
     }
 
@@ -178,25 +184,19 @@ impl Trial {
             let is_consequence = fails && card.name != HANDLERS_BEHAVE && labels.is_none_or(|it| it.has_failed_node());
             let (property, check) = (card.name.clone(), checked.check.name.clone());
             let catch = Catch { property, check, steps: outcome.steps(ix), is_error, clear_steps: None };
-            let clear_steps = plain.decisions.clear_steps(ix, card.kind);
-            match (plain.verdict(ix), outcome.verdict(ix)) {
-                (Verdict::Violated | Verdict::Unreachable, _) => {}
-                (_, Verdict::Violated | Verdict::Unreachable) if is_consequence => {}
-                (Verdict::Holds, Verdict::Violated) | (Verdict::Reachable, Verdict::Unreachable) => {
-                    trial.catches.push(catch);
+            match Breakage::of(plain, outcome, ix) {
+                Breakage::Broken { clear_steps } if !is_consequence => {
+                    trial.catches.push(Catch { clear_steps, ..catch })
                 }
-                (Verdict::Undecided(_), Verdict::Violated) if clear_steps.is_some() && clear_steps >= catch.steps => {
-                    trial.catches.push(Catch { clear_steps, ..catch });
-                }
-                (Verdict::Undecided(_), Verdict::Violated | Verdict::Unreachable) => {
+                Breakage::Doubtful if !is_consequence => {
                     trial.open.push(card.name.clone());
                     trial.doubtful.push(catch);
                 }
-                (_, Verdict::Undecided(cut)) => {
+                Breakage::Open(cut) if can_catch(plain, ix) => {
                     trial.lacks_time |= lacks_time || cut == StopReason::Time;
                     trial.open.push(card.name.clone());
                 }
-                (Verdict::Holds | Verdict::Reachable | Verdict::Undecided(_), _) => {}
+                _ => {}
             }
         }
         trial

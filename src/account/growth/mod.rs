@@ -1,0 +1,274 @@
+//! What does a report say about a growth? Properties with the same extent share a few rows:
+//!
+//! ```text
+//! mutual-exclusion
+//!   holds with     clients = 4; a lost message
+//!   together with  clients = 3 and a lost message
+//!   violated with  a crash of master
+//!   undecided      clients = 5; a partition
+//! ```
+//!
+//! Each instance is named by how it differs from the given one. The serialised form is that of `--output json`.
+
+use serde::Serialize;
+
+use super::caveat::ReportedCaveat;
+use super::headline::Tone;
+use super::setting::setting_of_instance;
+use crate::caveats::{Kind, Level};
+use crate::cluster::{HANDLERS_BEHAVE, Instance};
+use crate::engine::Method;
+use crate::exit::Exit;
+use crate::program;
+use crate::project::ModelOptions;
+use crate::run::CheckConclusion;
+use crate::run::growth::{Candidate, Extent, Growth, Knowledge, Origin, WORK_UNIT};
+use crate::system::caveats::Caveat;
+use crate::text::numbers::{counted, listed};
+use crate::trace::Trace;
+
+const GIVEN: &str = "the given instance";
+
+#[derive(Clone, Debug, Serialize)]
+pub(crate) struct GrowthAccount {
+    /// The given instance, and its words.
+    pub(crate) instance: Instance,
+    pub(crate) setting: String,
+    pub(crate) properties: Vec<PropertyExtent>,
+    /// What the proofs of the listed instances rest on.
+    pub(crate) caveats: Vec<ReportedCaveat>,
+    /// The number of instances without an undecided property, and of the others.
+    pub(crate) decided: usize,
+    pub(crate) undecided: usize,
+    /// In the units of `--work`.
+    pub(crate) work: u64,
+    pub(crate) result: String,
+    pub(crate) tone: Tone,
+    pub(crate) exit: Exit,
+}
+
+#[derive(Clone, Debug, Serialize)]
+pub(crate) struct PropertyExtent {
+    pub(crate) name: String,
+    /// Its verdict in the given instance.
+    given: GivenVerdict,
+    /// The largest instances that differ in one setting, and then the largest that differ in several.
+    pub(crate) holds: Vec<GrownInstance>,
+    pub(crate) holds_together: Vec<GrownInstance>,
+    pub(crate) violated: Vec<GrownInstance>,
+    pub(crate) undecided: Vec<GrownInstance>,
+    /// Why it holds nowhere, although it has a proof.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(crate) not_tested: Option<String>,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
+#[serde(rename_all = "kebab-case")]
+enum GivenVerdict {
+    Holds,
+    Violated,
+    Undecided,
+}
+
+#[derive(Clone, Debug, Serialize)]
+pub(crate) struct GrownInstance {
+    pub(crate) difference: String,
+    instance: Instance,
+    /// The command that checks the property there.
+    pub(crate) command: String,
+    #[serde(skip)]
+    pub(crate) options: ModelOptions,
+    /// The reduction that has decided it. With another search, the check may take much longer.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(crate) search: Option<Method>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(crate) trace: Option<Trace>,
+    /// The code with which the explorer opens the trace.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(crate) code: Option<String>,
+}
+
+impl GrowthAccount {
+    /// The first origin of the growth is the given instance, and the others are smaller.
+    pub(crate) fn of(growth: &Growth<'_>) -> Self {
+        let Origin { check, entry, properties: names, .. } = &growth.origins[0];
+        let mut properties = Vec::new();
+        let mut caveats = Vec::new();
+        for name in names {
+            let extent = Extent::of(growth, 0..growth.origins.len(), name);
+            if name != HANDLERS_BEHAVE || names.len() == 1 || !extent.violated.is_empty() {
+                caveats.extend(premises(growth, &extent, name));
+                properties.push(PropertyExtent::of(growth, &extent, name));
+            }
+        }
+        caveats.extend(obstacles(growth));
+
+        let mut distinct: Vec<ReportedCaveat> = Vec::new();
+        for caveat in caveats.iter().map(|caveat| ReportedCaveat::of(caveat).under(&check.levels)) {
+            if distinct.iter().all(|earlier| earlier.sentence != caveat.sentence) {
+                distinct.push(caveat);
+            }
+        }
+
+        let mut instances = growth.by_instance();
+        instances.retain(|all| all.iter().flat_map(|it| it.claims.values()).any(|known| *known != Knowledge::Skipped));
+        let undecided = instances.iter().filter(|all| all.iter().any(|it| !it.open().is_empty())).count();
+        let decided = instances.len() - undecided;
+
+        let (exit, result) = headline(&properties, &distinct, decided, undecided);
+        Self {
+            instance: check.instance.clone(),
+            setting: setting_of_instance(&check.instance, Some(*entry)),
+            tone: Tone::of(exit, undecided + distinct.iter().filter(|caveat| !caveat.is_note()).count()),
+            properties,
+            caveats: distinct,
+            decided,
+            undecided,
+            work: growth.work.div_ceil(WORK_UNIT),
+            result,
+            exit,
+        }
+    }
+}
+
+/// What a running growth is doing, for a progress line.
+pub(crate) fn standing(growth: &Growth<'_>, candidate: &Candidate, work_max: u64) -> String {
+    let searched = growth.candidates.iter().filter(|candidate| candidate.record.work > 0).count();
+    let [work, work_max] = [growth.work, work_max].map(|work| work / WORK_UNIT);
+    format!("work {work} of {work_max}, {searched} searched; now {}", difference(growth, candidate))
+}
+
+fn difference(growth: &Growth<'_>, candidate: &Candidate) -> String {
+    let differences = growth.differences(candidate, 0);
+    if differences.is_empty() { GIVEN.to_owned() } else { listed(&differences) }
+}
+
+impl PropertyExtent {
+    fn of(growth: &Growth<'_>, extent: &Extent<'_>, name: &str) -> Self {
+        let roots = growth.roots(0);
+        let given = if roots.iter().any(|root| root.violates(name)) {
+            GivenVerdict::Violated
+        } else if roots.iter().any(|root| root.holds(name)) {
+            GivenVerdict::Holds
+        } else {
+            GivenVerdict::Undecided
+        };
+
+        let mut together = extent.largest.clone();
+        together.retain(|candidate| growth.differences(candidate, 0).len() > 1);
+        // A report has room for a few. The hardest proofs say the most.
+        together.sort_by_key(|it| std::cmp::Reverse((it.changes.len(), it.faults().len().min(2), it.record.work)));
+
+        let mut all_caveats = growth.candidates.iter().flat_map(|candidate| &candidate.record.caveats);
+        let vacuity = all_caveats.find(|it| it.kind == Kind::NotTested && it.subject.property() == Some(name));
+        let not_tested =
+            vacuity.filter(|_| extent.largest.is_empty() && extent.violated.is_empty()).map(ToString::to_string);
+
+        let [holds, holds_together, violated, undecided] =
+            [&extent.farthest, &together, &extent.violated, &extent.undecided]
+                .map(|all| all.iter().map(|candidate| GrownInstance::of(growth, candidate, name)).collect());
+        Self { name: name.to_owned(), given, holds, holds_together, violated, undecided, not_tested }
+    }
+}
+
+impl GrownInstance {
+    fn of(growth: &Growth<'_>, candidate: &Candidate, property: &str) -> Self {
+        let origin = &growth.origins[candidate.origin_ix];
+        let search = match candidate.knowledge(property) {
+            Knowledge::Holds { method: method @ (Method::Reduced | Method::Commuting | Method::Decoupled), source }
+                if growth.candidates[source].instance == candidate.instance =>
+            {
+                Some(method)
+            }
+            _ => None,
+        };
+
+        let mut difference = difference(growth, candidate);
+        if candidate.has_relaxed_proof(property) && candidate.changes.is_empty() {
+            difference += " (so with any loss, duplicates, pauses and partitions)";
+        }
+
+        let options = ModelOptions::of(&candidate.check(origin), origin.entry);
+        Self {
+            difference,
+            instance: candidate.instance.clone(),
+            command: options.command(program::target(origin.entry), &[property.to_owned()]),
+            options,
+            search,
+            trace: growth.trace(candidate, property).cloned(),
+            code: None,
+        }
+    }
+}
+
+/// The caveats of the proofs that a report lists for a property.
+fn premises(growth: &Growth<'_>, extent: &Extent<'_>, property: &str) -> Vec<Caveat> {
+    let mut caveats = Vec::new();
+    for candidate in extent.farthest.iter().chain(&extent.largest) {
+        if let Knowledge::Holds { source, .. } = candidate.knowledge(property) {
+            caveats.extend_from_slice(&growth.candidates[source].record.caveats);
+        }
+    }
+    caveats.retain(|caveat| !matches!(caveat.kind, Kind::NotTested | Kind::Intended));
+    caveats
+}
+
+/// A note for each distinct reason why an instance cannot be checked.
+fn obstacles(growth: &Growth<'_>) -> Vec<Caveat> {
+    let mut reasons = Vec::new();
+    let mut notes = Vec::new();
+    for candidate in growth.candidates.iter().filter(|candidate| candidate.is_asked()) {
+        if let Some((_, reason)) = candidate.record.obstacle.as_ref().and_then(CheckConclusion::error)
+            && !reasons.contains(&reason)
+        {
+            notes.push(Caveat::new(Kind::Remedy, format!("with {}: {reason}", difference(growth, candidate))));
+            reasons.push(reason);
+        }
+    }
+    notes
+}
+
+/// The exit code and the last line. Every growth ends at undecided instances, so only the given one can make it undecided.
+fn headline(
+    properties: &[PropertyExtent],
+    caveats: &[ReportedCaveat],
+    decided: usize,
+    undecided: usize,
+) -> (Exit, String) {
+    let mut violated = Vec::from_iter(properties.iter().filter(|it| !it.violated.is_empty()));
+    violated.sort_by_key(|it| it.given != GivenVerdict::Violated);
+    if let [first, others @ ..] = &violated[..] {
+        let place = match first.given {
+            GivenVerdict::Violated => format!("in {GIVEN}"),
+            GivenVerdict::Holds | GivenVerdict::Undecided => format!("with {}", first.violated[0].difference),
+        };
+        let more = match others {
+            [] => String::new(),
+            [other] => format!("; {} has a violation too", other.name),
+            _ => format!("; {} more properties have violations", others.len()),
+        };
+        return (Exit::Differs, format!("{} is violated {place}{more}", first.name));
+    }
+
+    if let Some(denied) = caveats.iter().find(|caveat| caveat.level == Level::Error) {
+        return (denied.kind.exit(), format!("failed, because {} is denied", denied.kind.name()));
+    }
+    if let Some(open) = properties.iter().find(|it| it.given == GivenVerdict::Undecided) {
+        return (Exit::Undecided, format!("{} is undecided in {GIVEN}", open.name));
+    }
+    if properties.iter().all(|it| it.not_tested.is_some()) {
+        return (Exit::Undecided, "no instance tests a property".to_owned());
+    }
+
+    let mut sentence = format!("no violation in {}", counted(decided as u64, "instance"));
+    if caveats.iter().any(|caveat| caveat.kind == Kind::BoundReached) {
+        sentence += ", up to a bound";
+    }
+    if let Some(declaration) = caveats.iter().find_map(|caveat| caveat.only_tested) {
+        sentence += &format!("; {declaration} is tested, not proved");
+    }
+    if undecided > 0 {
+        sentence += &format!("; {undecided} more stayed undecided");
+    }
+    (Exit::Expected, sentence)
+}

@@ -1,0 +1,113 @@
+//! `quorate check --grow`: how far each property holds, and where it begins to fail.
+
+use std::path::Path;
+
+use crate::account::growth::{GrowthAccount, standing};
+use crate::cli::args::CheckArgs;
+use crate::cli::output::{Destination, GrowthFormat, growth_outputs};
+use crate::cli::terminal::progress::Line;
+use crate::cli::{Session, Streams};
+use crate::cluster::Entry;
+use crate::exit::Exit;
+use crate::memory::Ceiling;
+use crate::project::{CheckPlan, Error, models};
+use crate::report::growth::{as_json, as_spec, as_text};
+use crate::report::{Detail, cut, visible};
+use crate::run::growth::{Origin, STEPS_DEFAULT, WORK_DEFAULT, grow_outward};
+use crate::spec::CheckRequest;
+
+pub(super) fn grow(
+    session: &Session<'_>,
+    args: &CheckArgs,
+    plan: &CheckPlan<'_>,
+    streams: &mut Streams<'_>,
+) -> Result<Exit, Error> {
+    let check = given_check(args, plan, streams)?;
+    let entry = session.workspace().protocol(&check.instance.protocol)?;
+    let outputs = growth_outputs(session, &args.report.output, &plan.inputs)?;
+
+    // To its user a growth is one check, so `--max-time` limits all of it.
+    let profile = &plan.profile;
+    let time = profile.time_in_all.into_iter().chain(args.search.time).min();
+    let runner = session.runner().threads(profile.threads).total_time(time).memory(profile.memory_bytes);
+    let means = runner.means(args.followup.work().unwrap_or(WORK_DEFAULT));
+    let _ceiling = Ceiling::new(means.memory_bytes);
+
+    let mut line = Line::new(session);
+    let steps_max = args.followup.grow.flatten().unwrap_or(STEPS_DEFAULT);
+    let growth = grow_outward(Origin::of(&check, entry), steps_max, &means, &mut |growth, candidate| {
+        line.write(streams.err, &|width, _, _| {
+            Some(cut(&visible(&standing(growth, candidate, means.work)), width.saturating_sub(1)).into_owned())
+        });
+    });
+    line.clear(streams.err);
+    if let Some(reason) = growth.obstacle(0) {
+        return Err(Error::Usage(visible(&reason).into_owned()));
+    }
+    if means.is_cut() && !session.is_interrupted() {
+        streams.note("the limit on time has ended the growth");
+    }
+
+    let mut account = GrowthAccount::of(&growth);
+    if session.is_interrupted() {
+        account.exit = account.exit.and(Exit::Interrupted);
+    } else if account.exit == Exit::Undecided && check.undecided_allowed {
+        account.exit = Exit::Expected;
+    }
+
+    for (format, mut destination) in outputs {
+        let text = match format {
+            GrowthFormat::Text => {
+                as_text(&account, session.layout(if args.verbose { Detail::Full } else { Detail::Brief }))
+            }
+            GrowthFormat::Json => as_json(&account),
+            GrowthFormat::Spec => as_spec(&account, &protocol_key(session, entry, &destination)),
+        };
+        destination.write(streams, &text)?;
+    }
+    Ok(account.exit)
+}
+
+/// The check of the command line, or else the first selected one that has no deviation and expects no violation.
+fn given_check(args: &CheckArgs, plan: &CheckPlan<'_>, streams: &mut Streams<'_>) -> Result<CheckRequest, Error> {
+    let first = plan.checks.iter().min_by_key(|check| {
+        (!check.instance.deviations.is_empty(), check.expect.keys().any(|name| check.expects_violation(name)))
+    });
+    let Some(first) =
+        first.filter(|first| plan.checks.iter().all(|it| it.instance.protocol == first.instance.protocol))
+    else {
+        return Err(Error::Usage("--grow starts from one instance; name a protocol, a model or its spec".to_owned()));
+    };
+    if first.programs.is_some() {
+        return Err(Error::Usage("--grow needs a model; a check of programs has no larger instances".to_owned()));
+    }
+    if let Some(witness) =
+        plan.entry(first).properties().iter().find(|it| it.kind.is_witness() && first.selected.contains(&it.name))
+    {
+        let name = visible(&witness.name);
+        return Err(Error::Usage(format!(
+            "--grow looks for violations, and `{name}` is a witness; name another property"
+        )));
+    }
+    if plan.checks.len() > 1 {
+        streams.note(&format!("growing `{}`; --name selects another check", visible(&first.name)));
+    }
+
+    // The search and the limits of a spec are meant for one instance.
+    let mut check =
+        CheckRequest { method: args.search.method.map(Into::into), expect: Default::default(), ..first.clone() };
+    check.limits.states = args.search.max_states;
+    check.limits.depth = args.search.max_depth;
+    check.limits.time = None;
+    Ok(check)
+}
+
+/// How a spec at this destination names the protocol.
+fn protocol_key(session: &Session<'_>, entry: &dyn Entry, destination: &Destination) -> String {
+    match entry.file() {
+        Some(file) => {
+            models::seen_from(session.workspace(), destination.file().unwrap_or(Path::new("spec.toml")), file)
+        }
+        None => entry.card().name.to_owned(),
+    }
+}

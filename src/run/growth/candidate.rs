@@ -1,0 +1,268 @@
+//! What is known of one instance, and how is it searched next?
+//!
+//! A *candidate* is an instance with the properties of one [`Track`]. Say that the reduced search has proved its parent with
+//! 2 units of work. The candidate then begins with that search, and with four times that work.
+//!
+//! | if the search | the next one is |
+//! |---|---|
+//! | finds a violation | the same, for the other properties |
+//! | runs out of work | the same, with four times as much. The candidate first waits for all cheaper ones |
+//! | does not apply, or gives up | `auto` |
+
+use indexmap::IndexMap;
+
+use super::neighbours::Change;
+use super::point::Point;
+use super::probe::ProbeResult;
+use crate::cluster::{Entry, HANDLERS_BEHAVE, Instance};
+use crate::engine::{Method, Verdict};
+use crate::model::{NetworkKind, Reductions};
+use crate::run::checked::{CheckConclusion, CheckOutcome, CheckResult};
+use crate::spec::CheckRequest;
+use crate::system::caveats::{Caveat, Kind};
+use crate::trace::Trace;
+
+/// An instance from which a growth starts.
+pub(crate) struct Origin<'a> {
+    /// All searches have its fairness, its limits and its search, if it names one.
+    pub(crate) check: CheckRequest,
+    /// The protocol, with all its properties.
+    pub(crate) entry: &'a dyn Entry,
+    /// The properties to grow. None is a witness.
+    pub(crate) properties: Vec<String>,
+    pub(crate) start: Start<'a>,
+}
+
+/// What a growth does about the instance of an origin.
+#[derive(Clone, Copy)]
+pub(crate) enum Start<'a> {
+    Search,
+    /// It takes the verdicts of a check that has run.
+    Checked(&'a CheckOutcome),
+    /// It goes to the neighbours without a verdict.
+    Skip,
+}
+
+impl<'a> Origin<'a> {
+    /// Grows all properties that a check includes, unless its spec expects their violation.
+    pub(crate) fn of(check: &CheckRequest, entry: &'a dyn Entry) -> Self {
+        let claims = entry.properties().into_iter().filter(|card| !card.kind.is_witness());
+        let mut properties = Vec::from_iter(claims.map(|card| card.name).filter(|name| check.includes(name)));
+        properties.push(HANDLERS_BEHAVE.to_owned());
+        properties.retain(|name| check.place.is_none() || !check.expects_violation(name));
+
+        Self { check: check.clone(), entry, properties, start: Start::Search }
+    }
+
+    /// A check of another instance with the settings of this one, and without expectations.
+    pub(crate) fn check_of(&self, instance: &Instance) -> CheckRequest {
+        let own = &self.check;
+        CheckRequest {
+            limits: own.limits,
+            fairness: own.fairness,
+            size: own.size,
+            levels: own.levels.clone(),
+            // A reduction may be invalid under another fault.
+            reductions: if instance.environment == own.instance.environment {
+                own.reductions
+            } else {
+                Reductions::NONE
+            },
+            ..CheckRequest::of_instance(own.name.clone(), instance.clone())
+        }
+    }
+
+    /// The search of all its instances, if the growth may not choose.
+    pub(super) fn fixed_method(&self) -> Option<Method> {
+        let has_limit = self.check.limits.states.is_some() || self.check.limits.depth.is_some();
+        self.check.method.filter(|method| *method != Method::Auto).or(has_limit.then_some(Method::Full))
+    }
+}
+
+/// The properties of an origin grow on separate tracks, so that the expensive ones do not hold up the others.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum Track {
+    /// Safety on a duplicating network, by the reduced search alone. Where that succeeds, one proof covers every network,
+    /// loss, duplicate, pause and partition. Nobody has asked for these instances, so they get only one search.
+    Relaxed,
+    Safety,
+    /// Deadlocks and liveness.
+    Progress,
+}
+
+/// What is known of one property in one instance.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Knowledge {
+    Open,
+    /// The candidate with the index `source` has the proof.
+    Holds {
+        source: usize,
+        method: Method,
+    },
+    /// The candidate with the index `source` has the run.
+    Violated {
+        source: usize,
+        method: Method,
+    },
+    /// A smaller instance is violated, or the guide has no use for a verdict.
+    Skipped,
+}
+
+pub(crate) struct Candidate {
+    pub(crate) origin_ix: usize,
+    pub(crate) track: Track,
+    pub(crate) instance: Instance,
+    pub(super) point: Point,
+    /// The steps from the origin.
+    pub(crate) changes: Vec<Change>,
+    /// The sum of their distances.
+    pub(super) distance: i32,
+    /// By property: those that hold in one of its parents.
+    pub(crate) claims: IndexMap<String, Knowledge>,
+    /// Its next search. `None` if no search would decide more.
+    pub(super) method: Option<Method>,
+    /// The work that it probably needs at least.
+    pub(super) estimate: u64,
+    pub(crate) record: SearchRecord,
+}
+
+/// What the searches of a candidate have shown, besides verdicts.
+#[derive(Default)]
+pub(crate) struct SearchRecord {
+    pub(crate) work: u64,
+    /// The last search that has run out of work, and that work.
+    pub(super) unfinished: Option<(Method, u64)>,
+    pub(crate) traces: Vec<Trace>,
+    /// What its proofs rest on.
+    pub(crate) caveats: Vec<Caveat>,
+    /// Whether the fault of its last step never happens.
+    pub(crate) is_idle: bool,
+    /// Why it cannot be checked.
+    pub(crate) obstacle: Option<CheckConclusion>,
+}
+
+impl Candidate {
+    pub(crate) fn knowledge(&self, property: &str) -> Knowledge {
+        self.claims.get(property).copied().unwrap_or(Knowledge::Skipped)
+    }
+
+    pub(crate) fn holds(&self, property: &str) -> bool {
+        matches!(self.knowledge(property), Knowledge::Holds { .. })
+    }
+
+    pub(crate) fn violates(&self, property: &str) -> bool {
+        matches!(self.knowledge(property), Knowledge::Violated { .. })
+    }
+
+    pub(crate) fn open(&self) -> Vec<String> {
+        self.claims.iter().filter(|(_, known)| **known == Knowledge::Open).map(|(name, _)| name.clone()).collect()
+    }
+
+    /// A check of its instance. The reductions that a user can ask for preserve no liveness.
+    pub(crate) fn check(&self, origin: &Origin<'_>) -> CheckRequest {
+        let check = origin.check_of(&self.instance);
+        if self.track == Track::Progress { CheckRequest { reductions: Reductions::NONE, ..check } } else { check }
+    }
+
+    /// Its budgets in words.
+    pub(crate) fn faults(&self) -> Vec<String> {
+        self.point.faults()
+    }
+
+    /// Whether the protocol has no such instance.
+    pub(crate) fn is_invalid(&self) -> bool {
+        matches!(self.record.obstacle, Some(CheckConclusion::Rejected(_)))
+    }
+
+    /// Whether it is an instance of the protocol that the guide has asked for.
+    pub(crate) fn is_asked(&self) -> bool {
+        self.track != Track::Relaxed && !self.is_invalid()
+    }
+
+    /// Whether its proof of a property had nothing to judge.
+    pub(super) fn is_vacuous(&self, property: &str) -> bool {
+        self.record.caveats.iter().any(|it| it.kind == Kind::NotTested && it.subject.property() == Some(property))
+    }
+
+    /// Whether the reduced search has proved a safety property on a duplicating network. That search accepts a model only if
+    /// faults of delivery add nothing to the runs of that network.
+    pub(crate) fn has_relaxed_proof(&self, property: &str) -> bool {
+        self.track != Track::Progress
+            && self.instance.environment.network == NetworkKind::Duplicating
+            && matches!(self.knowledge(property), Knowledge::Holds { method: Method::Reduced, .. })
+    }
+
+    /// Whether it has a proof of a property that covers all runs of `point`.
+    pub(super) fn proves(&self, property: &str, point: &Point) -> bool {
+        if self.has_relaxed_proof(property) {
+            self.point.has_relaxed_runs_of(point)
+        } else {
+            self.holds(property) && self.point.has_runs_of(point)
+        }
+    }
+
+    pub(super) fn skip_open(&mut self) {
+        for known in self.claims.values_mut().filter(|known| **known == Knowledge::Open) {
+            *known = Knowledge::Skipped;
+        }
+    }
+
+    /// Takes the verdicts of a search of its instance. `source` is its own index.
+    pub(super) fn take_verdicts(&mut self, source: usize, outcome: &CheckOutcome) {
+        for (ix, card) in outcome.properties.iter().enumerate() {
+            let method = outcome.decisions.deciding(ix).method;
+            let known = match outcome.verdict(ix) {
+                Verdict::Holds if self.knowledge(&card.name) == Knowledge::Open => Knowledge::Holds { source, method },
+                Verdict::Violated => Knowledge::Violated { source, method },
+                _ => continue,
+            };
+            self.claims.insert(card.name.clone(), known);
+        }
+    }
+
+    /// Takes the result of its probe, and chooses the next search. `is_fixed` is whether it may use no other method.
+    pub(super) fn take_result(&mut self, source: usize, result: &ProbeResult, is_fixed: bool) {
+        let ProbeResult { checked, work, lacks_work } = result;
+        let method = checked.check.method.unwrap_or_default();
+        let fallback = (!is_fixed && self.track != Track::Relaxed && method != Method::Auto).then_some(Method::Auto);
+        self.record.work += work;
+
+        let Some(outcome) = checked.outcome() else {
+            self.method = fallback;
+            self.record.obstacle = fallback.is_none().then(|| checked.conclusion.clone());
+            return;
+        };
+        self.take_verdicts(source, outcome);
+        self.estimate = *work;
+        self.record.traces.extend(checked.traces().cloned());
+        self.record.caveats.extend_from_slice(&outcome.caveats);
+        self.record.is_idle = self.has_unused_fault(checked);
+
+        if self.violates(HANDLERS_BEHAVE) {
+            // Every search would stop there again.
+            self.method = None;
+        } else if outcome.violated().next().is_some() {
+            self.method = Some(method);
+        } else if *lacks_work && !outcome.is_decided() {
+            self.record.unfinished = Some((method, *work));
+            self.method = (self.track != Track::Relaxed).then_some(method);
+        } else if !outcome.is_decided() {
+            self.method = fallback;
+        }
+    }
+
+    fn has_unused_fault(&self, checked: &CheckResult) -> bool {
+        let Some(Change::Fault { fault, .. }) = self.changes.last() else { return false };
+        fault.step.is_some_and(|step| checked.unused_steps().contains(&step))
+    }
+
+    /// The first search of its neighbours: the reduction that has proved all that holds here, or else `auto`.
+    pub(super) fn winner(&self) -> Method {
+        let mut methods = self.claims.values().filter_map(|known| match known {
+            Knowledge::Holds { method, .. } => Some(*method),
+            _ => None,
+        });
+        let first = methods.next().filter(|first| *first != Method::Full);
+        first.filter(|first| methods.all(|method| method == *first)).unwrap_or(Method::Auto)
+    }
+}

@@ -1,0 +1,71 @@
+//! What are the largest instances in which a property holds, and the smallest in which it does not?
+//!
+//! Say that it holds with a loss, with 2 losses, with 3 clients, and with 3 clients and a loss. The largest are "2 losses" and
+//! "3 clients and a loss". A reader also wants to know how far each setting goes alone, which is "2 losses" and "3 clients".
+
+use std::ops::Range;
+
+use super::candidate::{Candidate, Knowledge, Track};
+use super::chart::Growth;
+
+/// How far one property holds.
+pub(crate) struct Extent<'g> {
+    /// The largest instances in which it holds, and is tested.
+    pub(crate) largest: Vec<&'g Candidate>,
+    /// The largest of those that differ from the first origin in at most one setting.
+    pub(crate) farthest: Vec<&'g Candidate>,
+    /// The smallest instances in which it is violated.
+    pub(crate) violated: Vec<&'g Candidate>,
+    /// The smallest instances that were reached and not decided.
+    pub(crate) undecided: Vec<&'g Candidate>,
+}
+
+impl<'g> Extent<'g> {
+    /// The extent around some origins, which differ only in their points.
+    pub(crate) fn of(growth: &'g Growth<'_>, origin_ixs: Range<usize>, property: &str) -> Self {
+        let mut all = Vec::from_iter(growth.candidates.iter().filter(|it| origin_ixs.contains(&it.origin_ix)));
+        let invalid =
+            Vec::from_iter(all.iter().filter(|it| it.is_invalid() && it.track != Track::Relaxed).map(|it| &it.point));
+        all.retain(|it| !invalid.contains(&&it.point));
+
+        let holding = all.iter().copied().filter(|it| is_tested(growth, it, property));
+        let alone = holding.clone().filter(|it| growth.differences(it, origin_ixs.start).len() <= 1);
+        let open = all.iter().copied().filter(|it| it.is_asked() && it.knowledge(property) == Knowledge::Open);
+
+        Self {
+            largest: extremes(holding, &|one, other| exceeds(one, other, property)),
+            farthest: extremes(alone, &|one, other| exceeds(one, other, property)),
+            violated: extremes(all.iter().copied().filter(|it| it.violates(property)), &is_at_most),
+            undecided: extremes(open, &is_at_most),
+        }
+    }
+}
+
+/// Whether a property holds in a candidate, and the proof had something to judge.
+pub(super) fn is_tested(growth: &Growth<'_>, candidate: &Candidate, property: &str) -> bool {
+    let Knowledge::Holds { source, .. } = candidate.knowledge(property) else { return false };
+    !candidate.record.is_idle && !growth.candidates[source].is_vacuous(property)
+}
+
+fn exceeds(one: &Candidate, other: &Candidate, property: &str) -> bool {
+    one.proves(property, &other.point) || one.point.is_at_least(&other.point) && !other.proves(property, &one.point)
+}
+
+fn is_at_most(one: &Candidate, other: &Candidate) -> bool {
+    other.point.is_at_least(&one.point)
+}
+
+/// The candidates for which no other one stands. Of two that stand for each other, the first stays.
+fn extremes<'g>(
+    all: impl Iterator<Item = &'g Candidate>,
+    stands_for: &dyn Fn(&Candidate, &Candidate) -> bool,
+) -> Vec<&'g Candidate> {
+    let mut kept: Vec<&Candidate> = Vec::new();
+    for candidate in all {
+        if !kept.iter().any(|other| stands_for(other, candidate)) {
+            kept.retain(|other| !stands_for(candidate, other));
+            kept.push(candidate);
+        }
+    }
+    kept
+}

@@ -1,0 +1,92 @@
+//! How much work has the full search done? Reductions and walks report theirs, and the full search reports only counts.
+//!
+//! Say that a state has 10 words, and that the search has taken 1,000 steps since its last report. Each counts twice, for
+//! the size of the states. If the model's code has done work for 600 steps meanwhile, the search has worked 2,600.
+
+use std::sync::atomic::{AtomicU64, Ordering};
+
+use crate::engine::{Activity, Frontier, Phase, Progress, Statistics, StopReason};
+use crate::system::Explain;
+
+/// A step counts once for each so many words of a state.
+const WORDS_PER_STEP: usize = 5;
+/// The work of a report itself. A counter without a bound has millions of levels with one step each.
+const REPORT_WORK: u64 = 500;
+
+/// The work of one step of a system.
+pub(super) fn step_work(system: &dyn Explain) -> u64 {
+    system.internals().work.step_work() * system.word_count().div_ceil(WORDS_PER_STEP).max(1) as u64
+}
+
+/// The work that the handlers and the conditions of a system have done so far.
+pub(super) fn code_work(system: &dyn Explain) -> u64 {
+    system.internals().work.code_work() + system.internals().work.condition_work()
+}
+
+/// Passes on all progress of the searches of a system, and adds the work of the full ones.
+pub(super) struct Metered<'a> {
+    progress: &'a dyn Progress,
+    system: &'a dyn Explain,
+    /// The counts at the last report.
+    steps: AtomicU64,
+    code_work: AtomicU64,
+}
+
+impl<'a> Metered<'a> {
+    pub(super) fn new(progress: &'a dyn Progress, system: &'a dyn Explain) -> Self {
+        Self { progress, system, steps: AtomicU64::new(0), code_work: AtomicU64::new(0) }
+    }
+}
+
+#[deny(clippy::missing_trait_methods)]
+impl Progress for Metered<'_> {
+    fn tick(&self, statistics: &Statistics, queued: u64) {
+        // A further search counts from 0 again.
+        let steps = statistics.generated.saturating_sub(self.steps.swap(statistics.generated, Ordering::Relaxed));
+        let code_work = code_work(self.system);
+        let of_code = code_work.saturating_sub(self.code_work.swap(code_work, Ordering::Relaxed));
+
+        self.progress.worked(steps * step_work(self.system) + of_code + REPORT_WORK);
+        self.progress.tick(statistics, queued);
+    }
+
+    fn frontier(&self, frontier: Frontier) {
+        self.progress.frontier(frontier);
+    }
+
+    fn phase(&self, phase: Phase) {
+        self.progress.phase(phase);
+    }
+
+    fn activity(&self, activity: Activity) {
+        self.progress.activity(activity);
+    }
+
+    fn worked(&self, work: u64) {
+        self.progress.worked(work);
+    }
+
+    fn claims(&self, names: Vec<String>) {
+        self.progress.claims(names);
+    }
+
+    fn proved(&self, names: &[String]) {
+        self.progress.proved(names);
+    }
+
+    fn note(&self, sentence: String) {
+        self.progress.note(sentence);
+    }
+
+    fn found_violation(&self, name: &str) {
+        self.progress.found_violation(name);
+    }
+
+    fn interrupted(&self) -> bool {
+        self.progress.interrupted()
+    }
+
+    fn reached_limit(&self) -> Option<StopReason> {
+        self.progress.reached_limit()
+    }
+}
