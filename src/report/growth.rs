@@ -50,6 +50,11 @@ pub(crate) fn as_text(account: &GrowthAccount, layout: Layout<'_>) -> String {
     let GrowthAccount { decided, undecided, work, .. } = *account;
     let next = if undecided > 0 { "raise --work to decide more" } else { "--grow=STEPS sets how far it goes" };
     let all = counted((decided + undecided) as u64, "instance");
+    text += &hanging(
+        layout.width,
+        2,
+        "each entry is the given instance with only those changes; nothing grows past a violation",
+    );
     let _ = writeln!(text, "  {decided} of {all} decided, with work {work}; {next}");
     text + &result_line(account.tone, &account.result)
 }

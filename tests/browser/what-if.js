@@ -60,6 +60,16 @@ export default {
     assert.deepEqual(await s.texts(".proved"), []);
   },
 
+  async "a growth says how far a property holds, and opens the run of a violation"(s) {
+    s.write("race.py", `${RACE}\n@eventually\ndef touched():\n    return lamp.first is not None\n`);
+    await s.serve("explore race.py");
+    await s.click(".tools button", "Check");
+    await s.click("button[name=grow]");
+    await s.expect(".growth .holds", "a lost message");
+    await s.click(".growth .violated button", "2 lost messages");
+    await s.expect(".top .verdict.bad", "touched");
+  },
+
   async "a search from a step decides liveness for the whole run"(s) {
     s.write("race.py", `${RACE}\n@eventually\ndef lights():\n    return lamp.lit\n`);
     await s.serve("explore race.py");

@@ -24,6 +24,7 @@ mod dice;
 mod errand;
 mod explorer;
 mod former_names;
+mod growth;
 mod imports;
 mod manifests;
 mod released;

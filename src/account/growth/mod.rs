@@ -3,9 +3,9 @@
 //! ```text
 //! mutual-exclusion
 //!   holds with     clients = 4; a lost message
-//!   together with  clients = 3 and a lost message
+//!   in combination clients = 3 and a lost message
 //!   violated with  a crash of master
-//!   undecided      clients = 5; a partition
+//!   undecided with clients = 5; a partition
 //! ```
 //!
 //! Each instance is named by how it differs from the given one. The serialised form is that of `--output json`.
@@ -124,7 +124,7 @@ impl GrowthAccount {
             caveats: distinct,
             decided,
             undecided,
-            work: growth.work.div_ceil(WORK_UNIT),
+            work: (growth.work + WORK_UNIT / 2) / WORK_UNIT,
             result,
             exit,
         }
@@ -156,8 +156,6 @@ impl PropertyExtent {
 
         let mut together = extent.largest.clone();
         together.retain(|candidate| growth.differences(candidate, 0).len() > 1);
-        // A report has room for a few. The hardest proofs say the most.
-        together.sort_by_key(|it| std::cmp::Reverse((it.changes.len(), it.faults().len().min(2), it.record.work)));
 
         let mut all_caveats = growth.candidates.iter().flat_map(|candidate| &candidate.record.caveats);
         let vacuity = all_caveats.find(|it| it.kind == Kind::NotTested && it.subject.property() == Some(name));

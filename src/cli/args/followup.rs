@@ -36,7 +36,7 @@ pub(crate) struct FollowupArgs {
         ]
     )]
     pub(crate) grow: Option<Option<u8>>,
-    /// The work for --grow, or beside the checks of --against; 1 is about a second of one core [default: 40]
+    /// The work for --grow, or beside the checks of --against; 1 is about a second of one core [default: 60]
     ///
     /// Work is counted in steps, so the result is the same on every machine.
     ///

@@ -15,12 +15,12 @@ use super::case::{BASE_TIME, Base};
 use super::locate::Places;
 use super::regression::{Baseline, Excuse, Judgement, Regression, Suspect};
 use super::version::ParameterRow;
-use crate::cluster::{HANDLERS_BEHAVE, Instance};
+use crate::cluster::{Entry, HANDLERS_BEHAVE, Instance};
 use crate::engine::{Limits, Verdict};
 use crate::project::Workspace;
 use crate::run::board::Job;
 use crate::run::checked::{CheckOutcome, CheckResult};
-use crate::run::growth::neighbours::Change;
+use crate::run::growth::neighbours::{Change, value};
 use crate::run::growth::{Candidate, Growth, Guide, Means, Origin, Reaction, Start, Step, WORK_DEFAULT, grow};
 use crate::run::runner::Runner;
 use crate::sort::Arrange;
@@ -31,6 +31,8 @@ use crate::text::numbers::listed;
 pub(super) const STEPS_MAX: usize = 2;
 /// A value that the base lacks is where the change is, so it comes before all other steps.
 const NEW_VALUE_DISTANCE: i32 = -2;
+/// Each check is there for a reason, so none is further from the defaults than this.
+const REMOTENESS_MAX: i32 = 2;
 /// A check with a violation or a deviation has a known mistake, so its neighbours wait for the others.
 const FLAWED_DISTANCE: i32 = 4;
 
@@ -118,6 +120,15 @@ fn is_flawed(checked: &CheckResult) -> bool {
     !checked.check.instance.deviations.is_empty() || checked.outcome().is_some_and(has_violation)
 }
 
+/// How far a check is from the defaults, which are the smallest instance that shows the whole protocol. Most mistakes are a
+/// few steps from there.
+fn remoteness(checked: &CheckResult, entry: &dyn Entry) -> i32 {
+    let instance = &checked.check.instance;
+    let changed_count = entry.parameters().iter().filter(|it| value(instance, it) != it.domain.default_value()).count();
+    let of_flaw = if is_flawed(checked) { FLAWED_DISTANCE } else { 0 };
+    REMOTENESS_MAX.min(changed_count as i32 + i32::from(instance.environment.has_faults())) + of_flaw
+}
+
 fn has_violation(outcome: &CheckOutcome) -> bool {
     outcome.violated().next().is_some()
 }
@@ -141,6 +152,7 @@ impl<'a> Surveyor<'a> {
         let mut guide = EditGuide {
             surveyor: self,
             check_ixs: Vec::new(),
+            remoteness: Vec::new(),
             base_parameters: BTreeMap::new(),
             violations: Violations::default(),
         };
@@ -155,6 +167,9 @@ impl<'a> Surveyor<'a> {
             }
         }
         grow(&mut growth, means, &mut guide);
+        if guide.violations.regression.is_none() && !self.limit.is_zero() && !means.is_cut() {
+            growth.mark_invalid();
+        }
 
         let mut neighbours = growth.by_instance();
         neighbours.retain(|candidates| candidates.iter().all(|it| !it.changes.is_empty()) || is_open(candidates));
@@ -212,6 +227,8 @@ struct EditGuide<'a> {
     surveyor: Surveyor<'a>,
     /// Indexed by origin.
     check_ixs: Vec<usize>,
+    /// Indexed by origin: the distance at which its neighbours start.
+    remoteness: Vec<i32>,
     /// By protocol. A base that is a program has to start for them, and may not describe them.
     base_parameters: BTreeMap<&'a str, Option<Vec<ParameterRow>>>,
     violations: Violations,
@@ -225,6 +242,7 @@ impl EditGuide<'_> {
             .entry(protocol)
             .or_insert_with(|| surveyor.base(check_ix)?.version.parameters(protocol, surveyor.runner));
         self.check_ixs.push(check_ix);
+        self.remoteness.push(remoteness(&surveyor.results[check_ix], surveyor.jobs[check_ix].entry));
     }
 
     /// Whether a change sets a parameter to a value that the base lacks.
@@ -256,12 +274,12 @@ impl Guide for EditGuide<'_> {
         }
         if let Some(last) = earlier.last() {
             // Where one fault or node is harmless, the next of its kind is the likeliest to be too many.
-            return change.is_growth().then(|| change.distance() - i32::from(last.axis() == change.axis()));
+            return change.is_growth().then(|| change.distance() + i32::from(last.axis() != change.axis()));
         }
 
         let own =
             if self.is_new(&checked.check.instance.protocol, change) { NEW_VALUE_DISTANCE } else { change.distance() };
-        Some(own + if is_flawed(checked) { FLAWED_DISTANCE } else { 0 })
+        Some(own + self.remoteness[origin_ix])
     }
 
     fn violated(&mut self, growth: &Growth<'_>, candidate: &Candidate, checked: &CheckResult) -> Reaction {

@@ -8,12 +8,15 @@
 //! | finds a violation | the same, for the other properties |
 //! | runs out of work | the same, with four times as much. The candidate first waits for all cheaper ones |
 //! | does not apply, or gives up | `auto` |
+//!
+//! Walks find many violations long before a proof would end. So they come first in the neighbours of an expensive origin, and
+//! follow a reduction that has run out of work.
 
 use indexmap::IndexMap;
 
 use super::neighbours::Change;
 use super::point::Point;
-use super::probe::ProbeResult;
+use super::probe::{ProbeResult, WORK_UNIT};
 use crate::cluster::{Entry, HANDLERS_BEHAVE, Instance};
 use crate::engine::{Method, Verdict};
 use crate::model::{NetworkKind, Reductions};
@@ -21,6 +24,15 @@ use crate::run::checked::{CheckConclusion, CheckOutcome, CheckResult};
 use crate::spec::CheckRequest;
 use crate::system::caveats::{Caveat, Kind};
 use crate::trace::Trace;
+
+/// The least allowance of a search. Few instances with enough work each show more than many with too little.
+pub(super) const ALLOWANCE_MIN: u64 = 4 * WORK_UNIT;
+/// An allowance is this many times the estimate.
+const ALLOWANCE_FACTOR: u64 = 4;
+/// The least allowance of walks, and of the first search on a network that may make the model endless.
+const GLANCE_WORK: u64 = WORK_UNIT / 5;
+/// Walks get the work of the searches before them divided by this.
+const WALKS_DIVISOR: u64 = 8;
 
 /// An instance from which a growth starts.
 pub(crate) struct Origin<'a> {
@@ -121,6 +133,8 @@ pub(crate) struct Candidate {
     pub(crate) claims: IndexMap<String, Knowledge>,
     /// Its next search. `None` if no search would decide more.
     pub(super) method: Option<Method>,
+    /// Whether some random walks precede that search.
+    pub(super) walks_first: bool,
     /// The work that it probably needs at least.
     pub(super) estimate: u64,
     pub(crate) record: SearchRecord,
@@ -201,6 +215,19 @@ impl Candidate {
         }
     }
 
+    pub(super) fn next_method(&self) -> Option<Method> {
+        if self.walks_first { Some(Method::Walks) } else { self.method }
+    }
+
+    /// The work that its next search should get.
+    pub(super) fn allowance(&self) -> u64 {
+        if self.walks_first {
+            return GLANCE_WORK.max(self.record.work / WALKS_DIVISOR);
+        }
+        let least = if self.track == Track::Relaxed && self.changes.is_empty() { GLANCE_WORK } else { ALLOWANCE_MIN };
+        least.max(self.estimate.saturating_mul(ALLOWANCE_FACTOR))
+    }
+
     pub(super) fn skip_open(&mut self) {
         for known in self.claims.values_mut().filter(|known| **known == Knowledge::Open) {
             *known = Knowledge::Skipped;
@@ -226,27 +253,36 @@ impl Candidate {
         let method = checked.check.method.unwrap_or_default();
         let fallback = (!is_fixed && self.track != Track::Relaxed && method != Method::Auto).then_some(Method::Auto);
         self.record.work += work;
+        let has_walked = std::mem::take(&mut self.walks_first);
 
         let Some(outcome) = checked.outcome() else {
             self.method = fallback;
             self.record.obstacle = fallback.is_none().then(|| checked.conclusion.clone());
             return;
         };
+        let open_count = self.open().len();
         self.take_verdicts(source, outcome);
-        self.estimate = *work;
+        // Without a new verdict, the same search would only repeat itself.
+        let has_advanced = self.open().len() < open_count;
         self.record.traces.extend(checked.traces().cloned());
+        if has_walked && !self.violates(HANDLERS_BEHAVE) {
+            return;
+        }
+
+        self.estimate = *work;
         self.record.caveats.extend_from_slice(&outcome.caveats);
         self.record.is_idle = self.has_unused_fault(checked);
 
         if self.violates(HANDLERS_BEHAVE) {
             // Every search would stop there again.
             self.method = None;
-        } else if outcome.violated().next().is_some() {
+        } else if has_advanced && outcome.violated().next().is_some() {
             self.method = Some(method);
         } else if *lacks_work && !outcome.is_decided() {
             self.record.unfinished = Some((method, *work));
+            self.walks_first = fallback.is_some();
             self.method = (self.track != Track::Relaxed).then_some(method);
-        } else if !outcome.is_decided() {
+        } else if !has_advanced || !outcome.is_decided() {
             self.method = fallback;
         }
     }

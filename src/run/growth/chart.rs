@@ -1,7 +1,7 @@
 //! What follows from the results so far, and which instance is next?
 //!
 //! Candidates wait in one queue, and the least *rank* is first. The rank is the distance from the origin, plus one for each
-//! doubling of the estimated work. So a second crash of a small instance (distance 4) comes before a first one (distance 2)
+//! doubling of the estimated work. So a second crash of a small instance (distance 2) comes before a first one (distance 1)
 //! of an instance that takes eight times as long.
 //!
 //! Before a candidate is searched, it *inherits* from its *relatives*: the searched instances that differ from it only in
@@ -10,27 +10,26 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::candidate::{Candidate, Knowledge, Origin, SearchRecord, Start, Track};
-use super::neighbours::{Change, Neighbour, neighbours};
+use super::neighbours::{Change, Neighbour, is_of_delivery, neighbours};
 use super::point::Point;
 use super::probe::{Probe, ProbeResult, WORK_UNIT};
 use crate::caveats::Kind;
 use crate::cluster::{HANDLERS_BEHAVE, Instance};
 use crate::engine::Method;
 use crate::model::{Budget, FAULTS, NetworkKind, ParamValue, Parameter};
-use crate::run::checked::{CheckOutcome, CheckResult};
+use crate::run::checked::{CheckConclusion, CheckOutcome, CheckResult};
+use crate::running;
 use crate::spec::CheckRequest;
-use crate::system::ShowsIn;
+use crate::system::{ShowsIn, StepKind};
 use crate::trace::Trace;
 
-/// The least allowance of a probe. With less, `auto` would hardly start its reductions.
-const ALLOWANCE_MIN: u64 = 2 * WORK_UNIT;
-/// An allowance is this many times the estimate.
-const ALLOWANCE_FACTOR: u64 = 4;
+/// More work than any search does.
+const AMPLE_WORK: u64 = 1 << 56;
 /// Less work than this adds nothing to a rank.
-const CHEAP_WORK: u64 = WORK_UNIT / 8;
+const CHEAP_WORK: u64 = WORK_UNIT / 2;
 /// The distance at which deadlocks and liveness start, so that safety is ahead of them.
-const PROGRESS_DISTANCE: i32 = 2;
-/// The most that an axis adds to a rank because its searches have shown nothing.
+const PROGRESS_DISTANCE: i32 = 3;
+/// The most that a fault adds to a rank because its searches have shown nothing.
 const SETBACKS_MAX: i32 = 3;
 /// A candidate may start beside a running one whose rank is less by this much. Otherwise it waits for the neighbours of
 /// that one, which may be more urgent.
@@ -83,7 +82,7 @@ pub(crate) struct Growth<'a> {
     searched: BTreeMap<(usize, Vec<ParamValue>), BTreeSet<usize>>,
     /// The candidates whose instances the guide has skipped.
     barred: BTreeSet<usize>,
-    /// By axis: how many of its searches have run out of work, or had a fault that never happens.
+    /// By fault: how often its first one has made a search run out of work, or has never happened.
     setbacks: BTreeMap<&'static str, i32>,
     /// Ranks and indices. A rank may have risen since it was entered.
     queue: BTreeSet<(i32, usize)>,
@@ -97,6 +96,8 @@ struct Frame {
     family: usize,
     /// The candidates that have a violation, and are at least as large as the origin.
     violated: BTreeSet<usize>,
+    /// The candidates that have run out of work.
+    unfinished: BTreeSet<usize>,
 }
 
 // Adding candidates.
@@ -111,6 +112,7 @@ impl<'a> Growth<'a> {
             parameters,
             family,
             violated: BTreeSet::new(),
+            unfinished: BTreeSet::new(),
         });
 
         let mut of_progress = origin.entry.properties();
@@ -124,12 +126,12 @@ impl<'a> Growth<'a> {
         if safety == [HANDLERS_BEHAVE] && !progress.is_empty() {
             return self.add_root(Track::Progress, instance, &[progress, safety].concat(), guide);
         }
+        self.add_root(Track::Safety, instance.clone(), &safety, guide);
         if may_relax {
             let mut relaxed = instance.clone();
             relaxed.environment.network = NetworkKind::Duplicating;
             self.add_root(Track::Relaxed, relaxed, &safety, guide);
         }
-        self.add_root(Track::Safety, instance.clone(), &safety, guide);
         self.add_root(Track::Progress, instance, &progress, guide);
     }
 
@@ -149,7 +151,7 @@ impl<'a> Growth<'a> {
 
         match self.origins[origin_ix].start {
             Start::Search => {}
-            Start::Checked(outcome) if track == Track::Relaxed => self.candidates[ix].estimate = work_of(outcome),
+            Start::Checked(_) if track == Track::Relaxed => {}
             Start::Checked(outcome) => {
                 self.candidates[ix].take_verdicts(ix, outcome);
                 self.candidates[ix].skip_open();
@@ -176,6 +178,7 @@ impl<'a> Growth<'a> {
             claims: Default::default(),
             method: self.origins[origin_ix].fixed_method().or(Some(method)),
             estimate: 0,
+            walks_first: false,
             record: SearchRecord::default(),
         }
     }
@@ -234,6 +237,10 @@ impl<'a> Growth<'a> {
                 changes: [&parent.changes[..], &[change]].concat(),
                 distance: parent.distance + distance,
                 estimate: parent.estimate,
+                walks_first: track == Track::Safety
+                    && parent.changes.is_empty()
+                    && parent.estimate > CHEAP_WORK
+                    && self.origins[origin_ix].fixed_method().is_none(),
                 ..self.candidate(origin_ix, track, instance, method)
             };
             self.enter(child, properties);
@@ -267,9 +274,11 @@ impl<'a> Growth<'a> {
             self.inherit(ix);
             self.expand(ix, &open, guide);
 
+            // Without the verdict of an origin nothing grows, so it may take twice as much.
+            let allowance_max = allowance_max << u32::from(self.candidates[ix].changes.is_empty());
             let needed = self.insufficient_work(ix);
-            self.candidates[ix].estimate = self.candidates[ix].estimate.max(needed);
-            if needed >= allowance_max || !self.is_worth_a_search(ix) {
+            self.candidates[ix].estimate = self.estimate(ix).max(needed);
+            if needed >= allowance_max && !self.candidates[ix].walks_first || !self.is_worth_a_search(ix) {
                 continue;
             }
             if self.rank(ix) > rank {
@@ -284,14 +293,29 @@ impl<'a> Growth<'a> {
     }
 
     fn rank(&self, ix: usize) -> i32 {
-        let Candidate { distance, estimate, changes, record, .. } = &self.candidates[ix];
-        // The verdict of an origin is worth more than all others.
-        if changes.is_empty() && record.unfinished.is_some() {
+        let Candidate { distance, estimate, changes, track, walks_first, .. } = &self.candidates[ix];
+        // The verdicts of an origin are worth the most. But expensive liveness must not take the work of all safety.
+        if changes.is_empty() && *track != Track::Relaxed {
+            return if *track == Track::Progress && *estimate > 0 { *distance } else { -1 };
+        }
+        if *walks_first {
             return *distance;
         }
 
         let setbacks = changes.iter().filter_map(|change| self.setbacks.get(change.axis())).max();
         distance + (estimate / CHEAP_WORK + 1).ilog2() as i32 + setbacks.map_or(0, |count| SETBACKS_MAX.min(*count))
+    }
+
+    /// The estimate of a candidate. It is at least the work that was too little for a smaller instance of the same origin.
+    fn estimate(&self, ix: usize) -> u64 {
+        let own = &self.candidates[ix];
+        if own.track == Track::Relaxed && own.changes.is_empty() {
+            return self.roots(own.origin_ix)[0].estimate;
+        }
+
+        let unfinished = self.frames[own.origin_ix].unfinished.iter().map(|ix| &self.candidates[*ix]);
+        let smaller = unfinished.filter(|other| other.track == own.track && own.point.is_at_least(&other.point));
+        smaller.map(|other| other.estimate).fold(own.estimate, u64::max)
     }
 
     /// Beyond a violation of all other properties, the built-in one is of no interest.
@@ -328,16 +352,15 @@ impl<'a> Growth<'a> {
         let origin = &self.origins[candidate.origin_ix];
 
         let mut check =
-            CheckRequest { method: candidate.method, selected: candidate.open(), ..candidate.check(origin) };
+            CheckRequest { method: candidate.next_method(), selected: candidate.open(), ..candidate.check(origin) };
         // An unexpected violation would be shortened and analysed, although few are shown.
         check.expect_anything(
             origin.entry.properties().into_iter().map(|card| card.name).chain([HANDLERS_BEHAVE.to_owned()]),
         );
 
         // With a limit on states, a search needs no other.
-        let wanted =
-            if check.limits.states.is_some() { u64::MAX } else { candidate.estimate.saturating_mul(ALLOWANCE_FACTOR) };
-        Probe { check, entry: origin.entry, allowance: wanted.max(ALLOWANCE_MIN).min(allowance_max) }
+        let wanted = if check.limits.states.is_some() { AMPLE_WORK } else { candidate.allowance() };
+        Probe { check, entry: origin.entry, allowance: wanted.min(allowance_max) }
     }
 }
 
@@ -348,8 +371,13 @@ impl Growth<'_> {
         let candidate = &mut self.candidates[ix];
         let open = candidate.open();
         candidate.take_result(ix, result, self.origins[candidate.origin_ix].fixed_method().is_some());
-        if let Some(change) = candidate.changes.last().filter(|_| result.lacks_work || candidate.record.is_idle) {
-            *self.setbacks.entry(change.axis()).or_default() += 1;
+        if candidate.record.unfinished.is_some() {
+            self.frames[candidate.origin_ix].unfinished.insert(ix);
+        }
+        if let Some(Change::Fault { fault, from: 0, .. }) = candidate.changes.last()
+            && (candidate.record.is_idle || candidate.record.unfinished.is_some() && is_of_delivery(fault))
+        {
+            *self.setbacks.entry(fault.key).or_default() += 1;
         }
         self.work += result.work;
         self.note_searched(ix);
@@ -377,6 +405,21 @@ impl Growth<'_> {
         for ix in 0..self.candidates.len() {
             self.inherit(ix);
             self.is_worth_a_search(ix);
+        }
+    }
+
+    /// Marks the undecided candidates whose parameters the protocol refuses, so that no report counts them.
+    pub(crate) fn mark_invalid(&mut self) {
+        let mut refusals = BTreeMap::new();
+        for ix in 0..self.candidates.len() {
+            let candidate = &self.candidates[ix];
+            if candidate.is_asked() && candidate.record.work == 0 && !candidate.open().is_empty() {
+                let entry = self.origins[candidate.origin_ix].entry;
+                let refusal = refusals
+                    .entry(self.kinship(candidate))
+                    .or_insert_with(|| running::attempt(|| entry.shape(&candidate.instance).err()).unwrap_or_default());
+                self.candidates[ix].record.obstacle = refusal.clone().map(CheckConclusion::Rejected);
+            }
         }
     }
 
@@ -424,7 +467,7 @@ impl Growth<'_> {
             self.relatives(candidate).any(|(ix, it)| self.barred.contains(&ix) && point.has_runs_of(&it.point));
         let mut violated = self.frames[candidate.origin_ix].violated.iter().map(|ix| &self.candidates[*ix]);
         let is_beyond =
-            candidate.changes.len() > 1 && violated.any(|it| it.violates(property) && point.is_at_least(&it.point));
+            candidate.changes.len() != 1 && violated.any(|it| it.violates(property) && point.is_at_least(&it.point));
         if is_barred || is_beyond { Knowledge::Skipped } else { Knowledge::Open }
     }
 
@@ -491,7 +534,14 @@ fn is_useful(parent: &Candidate, change: &Change) -> bool {
         let is_same_axis = parent.changes.last().is_some_and(|last| last.axis() == change.axis());
         return is_same_axis && matches!(change, Change::Parameter { .. });
     }
-    parent.track != Track::Relaxed || !change.is_of_delivery()
+
+    match change {
+        _ if parent.track == Track::Relaxed => !change.is_of_delivery(),
+        Change::Fault { fault, .. } if fault.step == Some(StepKind::Duplicate) => {
+            !parent.instance.environment.keeps_delivered()
+        }
+        _ => true,
+    }
 }
 
 /// Whether two checks ask the same question of instances that differ only in their points.
@@ -514,5 +564,7 @@ fn without_point(instance: &Instance) -> Instance {
 
 /// Estimates the work of a check from the counts that do not depend on its threads.
 fn work_of(outcome: &CheckOutcome) -> u64 {
-    outcome.decisions.statistics().generated + outcome.decisions.shared_work()
+    const REDUCTION_STEP_WORK: u64 = 12;
+    let step_work = if outcome.decisions.first().method == Method::Full { 1 } else { REDUCTION_STEP_WORK };
+    outcome.decisions.statistics().generated * step_work + outcome.decisions.shared_work()
 }

@@ -3,10 +3,12 @@
 //! Say that it holds with a loss, with 2 losses, with 3 clients, and with 3 clients and a loss. The largest are "2 losses" and
 //! "3 clients and a loss". A reader also wants to know how far each setting goes alone, which is "2 losses" and "3 clients".
 
+use std::cmp::Reverse;
 use std::ops::Range;
 
 use super::candidate::{Candidate, Knowledge, Track};
 use super::chart::Growth;
+use super::neighbours::Change;
 
 /// How far one property holds.
 pub(crate) struct Extent<'g> {
@@ -32,12 +34,19 @@ impl<'g> Extent<'g> {
         let alone = holding.clone().filter(|it| growth.differences(it, origin_ixs.start).len() <= 1);
         let open = all.iter().copied().filter(|it| it.is_asked() && it.knowledge(property) == Knowledge::Open);
 
-        Self {
+        let mut extent = Self {
             largest: extremes(holding, &|one, other| exceeds(one, other, property)),
             farthest: extremes(alone, &|one, other| exceeds(one, other, property)),
             violated: extremes(all.iter().copied().filter(|it| it.violates(property)), &is_at_most),
-            undecided: extremes(open, &is_at_most),
-        }
+            undecided: extremes(open.clone().filter(|it| !is_detail_of_any(it, open.clone())), &is_at_most),
+        };
+
+        // A report has room for a few, and leads with the first: the most steps that hold, and the mildest that do not.
+        extent
+            .largest
+            .sort_by_key(|it| (Reverse(it.changes.len()), it.changes.iter().map(Change::distance).sum::<i32>()));
+        extent.violated.sort_by_key(|it| (it.track == Track::Relaxed, it.changes.len()));
+        extent
     }
 }
 
@@ -45,6 +54,17 @@ impl<'g> Extent<'g> {
 pub(super) fn is_tested(growth: &Growth<'_>, candidate: &Candidate, property: &str) -> bool {
     let Knowledge::Holds { source, .. } = candidate.knowledge(property) else { return false };
     !candidate.record.is_idle && !growth.candidates[source].is_vacuous(property)
+}
+
+/// Whether a candidate has the crash of one role, was never searched, and one of the `others` has that of any role instead.
+fn is_detail_of_any<'g>(candidate: &Candidate, mut others: impl Iterator<Item = &'g Candidate>) -> bool {
+    candidate.record.work == 0
+        && matches!(candidate.changes.last(), Some(Change::Fault { role: Some(_), .. }))
+        && others.any(|it| {
+            it.changes.len() == candidate.changes.len()
+                && it.point != candidate.point
+                && it.point.has_runs_of(&candidate.point)
+        })
 }
 
 fn exceeds(one: &Candidate, other: &Candidate, property: &str) -> bool {

@@ -10,13 +10,14 @@ use std::time::Duration;
 
 use parking_lot::Mutex;
 
+use super::candidate::ALLOWANCE_MIN;
 use super::chart::{Growth, Guide, Reaction};
 use super::probe::{Means, Probe, ProbeResult};
 
 /// The most probes that are chosen and not yet taken. It must not depend on the machine.
 const PENDING_MAX: usize = 8;
-/// No probe gets more than the work of the growth divided by this.
-const ALLOWANCE_DIVISOR: u64 = 4;
+/// No neighbour gets more than the work of the growth divided by this.
+const ALLOWANCE_DIVISOR: u64 = 3;
 const TICK: Duration = Duration::from_millis(100);
 
 /// A probe, and where its result goes.
@@ -42,20 +43,28 @@ pub(crate) fn grow(growth: &mut Growth<'_>, means: &Means<'_>, guide: &mut dyn G
 /// Chooses probes, and takes their results in the same order.
 fn direct<'a>(growth: &mut Growth<'a>, means: &Means<'_>, guide: &mut dyn Guide, orders: &Sender<Order<'a>>) {
     let work_max = growth.work.saturating_add(means.work);
+    let allowance_max = means.work / ALLOWANCE_DIVISOR;
     let mut running = Vec::new();
     let mut results = VecDeque::new();
+    // The allowances of the running probes.
+    let mut reserved = 0;
 
-    while growth.work < work_max && !means.is_cut() {
+    while !means.is_cut() {
         while running.len() < PENDING_MAX
-            && let Some((ix, probe)) = growth.next_probe(&running, means.work / ALLOWANCE_DIVISOR, guide)
+            && let free = work_max.saturating_sub(growth.work).saturating_sub(reserved)
+            && (free >= ALLOWANCE_MIN.min(allowance_max).max(1) || free > 0 && running.is_empty())
+            && let Some((ix, probe)) = growth.next_probe(&running, allowance_max, guide)
         {
+            let allowance = probe.allowance.min(free);
             let (sender, receiver) = channel();
-            orders.send((probe, sender)).expect("the inbox outlives the growth");
+            orders.send((Probe { allowance, ..probe }, sender)).expect("the inbox outlives the growth");
+            reserved += allowance;
             running.push(ix);
-            results.push_back(receiver);
+            results.push_back((receiver, allowance));
         }
 
-        let Some(due) = results.pop_front() else { return };
+        let Some((due, allowance)) = results.pop_front() else { return };
+        reserved -= allowance;
         let ix = running.remove(0);
         let result = loop {
             guide.waiting(growth, &growth.candidates[ix]);

@@ -40,9 +40,9 @@ impl Change {
             Self::Parameter { to: ParamValue::Count(_), .. } if self.is_growth() => 2,
             Self::Parameter { to: ParamValue::Count(_), .. } => 4,
             Self::Parameter { .. } => 3,
-            Self::AnyCrash => 1,
+            Self::AnyCrash => 0,
             Self::Fault { fault, .. } => match fault.step {
-                Some(StepKind::Crash | StepKind::Drop) => 2,
+                Some(StepKind::Crash | StepKind::Drop) => 1,
                 Some(StepKind::Pause | StepKind::Partition) => 4,
                 _ if self.is_growth() => 3,
                 _ => 6,

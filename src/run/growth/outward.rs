@@ -36,6 +36,7 @@ pub(crate) fn grow_outward<'a>(
 
     let work = means.work.saturating_sub(growth.work).max(means.work / SMALLER_DIVISOR);
     grow_up_to(&mut growth, &given, &Means { work, ..*means }, guide.observer);
+    growth.mark_invalid();
     growth
 }
 
@@ -50,10 +51,6 @@ pub(super) fn grow_up_to<'a>(growth: &mut Growth<'a>, target: &Origin<'a>, means
     for floor in [Floor::Default, Floor::Least] {
         let mut properties = target.properties.clone();
         properties.retain(|name| !growth.candidates.iter().any(|it| it.holds(name)));
-        if floor == Floor::Least {
-            // Below its default, a count may well break a correct design. That would explain no violation.
-            properties.retain(|name| !growth.candidates.iter().any(|it| it.violates(name)));
-        }
         if properties.is_empty() || properties == [HANDLERS_BEHAVE] && target.properties.len() > 1 || means.is_cut() {
             return;
         }
@@ -109,7 +106,7 @@ impl Guide for Outward<'_> {
     fn distance(&self, step: &Step<'_>) -> Option<i32> {
         // A reader first wants to know what each setting does alone.
         let is_combined = step.earlier.iter().any(|earlier| earlier.axis() != step.change.axis());
-        let delay = if step.earlier.is_empty() { 0 } else { 2 + i32::from(is_combined) };
+        let delay = if step.earlier.is_empty() { 0 } else { 3 + i32::from(is_combined) };
         (step.earlier.len() < self.steps_max && step.change.is_growth()).then(|| step.change.distance() + delay)
     }
 

@@ -11,6 +11,8 @@
 //! The verdicts stay those of the check.
 
 use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::mpsc::RecvTimeoutError;
+use std::time::Duration;
 
 use super::candidate::{Candidate, Origin, Start};
 use super::chart::{Growth, Guide, Step};
@@ -30,9 +32,13 @@ use crate::system::caveats::{Caveat, Kind};
 use crate::text::numbers::listed;
 
 /// After this much work a check is long.
-const LONG_WORK: u64 = 12 * WORK_UNIT;
-/// The work for smaller instances. Their deviations get half as much again.
-const SMALLER_WORK: u64 = 2 * WORK_UNIT;
+const LONG_WORK: u64 = 16 * WORK_UNIT;
+/// So is one with slow handlers, after this time. It decides only when the partial results come.
+const LONG_TIME: Duration = Duration::from_secs(20);
+/// The work for smaller instances. Their deviations get a third as much again.
+const SMALLER_WORK: u64 = 5 * WORK_UNIT / 2;
+/// With less memory, the smaller instances could cost a check its verdict.
+const MEMORY_BYTES_MIN: u64 = 256 << 20;
 /// More properties than this are only counted.
 const NAMES_MAX: usize = 3;
 
@@ -51,7 +57,9 @@ pub(in crate::run) fn with_partial_results(
     std::thread::scope(|scope| {
         // It has a thread of its own, so that it takes no time from the limit of the check.
         let beside = scope.spawn(move || {
-            alarm.recv().ok()?;
+            if alarm.recv_timeout(LONG_TIME) == Err(RecvTimeoutError::Disconnected) {
+                return None;
+            }
             let means = Means { work: SMALLER_WORK, threads: 1, memory_bytes: None, deadline: None, interrupt: ended };
             let sentences = partial_results(&job.check, job.entry, &means);
             watcher.show_partial(&sentences);
@@ -74,7 +82,8 @@ pub(in crate::run) fn with_partial_results(
 
 /// A check with a lock has ended before, and one of a larger size is meant to be long. Programs have no smaller instances.
 fn may_be_too_large(check: &CheckRequest) -> bool {
-    check.lock.is_none() && check.size == Size::Small && check.programs.is_none()
+    let has_room = check.limits.memory_bytes.is_none_or(|bytes| bytes >= MEMORY_BYTES_MIN);
+    has_room && check.lock.is_none() && check.size == Size::Small && check.programs.is_none()
 }
 
 fn has_ended_at_limit(outcome: &CheckOutcome) -> bool {
@@ -106,7 +115,7 @@ fn partial_results(check: &CheckRequest, entry: &dyn Entry, means: &Means<'_>) -
     }
 
     left.retain(|name| name != HANDLERS_BEHAVE || target.properties.len() == 1);
-    let mut work = means.work / 2;
+    let mut work = means.work / 3;
     while let Some(largest) = left.iter().find_map(|name| largest_holding(&growth, name)) {
         let names = Vec::from_iter(left.extract_if(.., |name| is_tested(&growth, largest, name)));
         let is_bounded = largest.record.caveats.iter().any(|caveat| caveat.kind == Kind::BoundReached);

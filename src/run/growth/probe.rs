@@ -18,14 +18,14 @@ use crate::spec::CheckRequest;
 /// What `--work 1` stands for, in steps of the full search: about a second of one core.
 pub(crate) const WORK_UNIT: u64 = 5_000_000;
 /// The work of a growth, unless the user sets it.
-pub(crate) const WORK_DEFAULT: u64 = 40 * WORK_UNIT;
+pub(crate) const WORK_DEFAULT: u64 = 60 * WORK_UNIT;
 /// The work of building a system, which no search reports.
 const BUILD_WORK: u64 = WORK_UNIT / 100;
 
 /// What a growth may use.
 #[derive(Clone, Copy)]
 pub(crate) struct Means<'a> {
-    /// In steps of the full search. The last probe may pass it.
+    /// In steps of the full search. A probe passes its part only up to its next report.
     pub(crate) work: u64,
     pub(crate) threads: usize,
     pub(crate) memory_bytes: Option<u64>,

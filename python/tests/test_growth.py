@@ -1,0 +1,84 @@
+"""Growth of models in Python: `check --grow`, beside the checks of `--against`, and beside a long check."""
+
+import json
+
+from support import long
+from test_neighbours import AGAINST, ONE_MORE, SHOP, Shop
+
+RESTARTS = """
+    from quorate import Node, always, durable
+
+    class Shop(Node):
+        starts = durable(0)
+
+        def start(self):
+            self.starts += 1
+            self.save()
+
+    shop = Shop.one()
+
+    @always
+    def fresh():
+        assert shop.starts <= 1
+"""
+# Many counters have too many states. The deviation shows only there.
+COUNTERS = """
+    from quorate import Node, action, always, deviation, param
+
+    COUNT = param("counters", 1)
+    EAGER = deviation("eager", breaks="bounded")
+
+    class Counter(Node):
+        count = 0
+
+        @action
+        def add(self):
+            if self.count < 3 or EAGER and COUNT > 13:
+                self.count += 1
+
+    counters = Counter.many(COUNT)
+
+    @always
+    def bounded():
+        assert counters[0].count <= 3
+"""
+
+
+class Growth(Shop):
+    def test_a_model_grows_and_its_spec_names_its_file(self) -> None:
+        self.versions(ONE_MORE)
+        command = "quorate check shop.py -p buyers=3 --property not-oversold"
+        self.quorate("check shop.py --grow=1 --output spec=specs/grown.toml", 1, command)
+        self.quorate("check specs/grown.toml", 0)
+
+    def test_a_regression_two_steps_from_the_check_is_found(self) -> None:
+        self.versions(("<= 9", "<= 2"), base=RESTARTS.replace("<= 1", "<= 9"))
+        self.quorate(f"check shop.py {AGAINST} --deny missed", 1, "fresh is now violated with 2 crashes")
+
+    def test_a_new_value_is_not_blamed_for_a_fault_that_the_base_fails_too(self) -> None:
+        self.versions(("import Node", "import param, Node"), ("Shop.one()", 'Shop.one()\n    param("spare", 0)'), base=RESTARTS)
+        self.quorate(f"check shop.py {AGAINST} --deny missed", 0, "the base violates fresh there")
+
+    def test_a_variant_is_told_how_much_more_it_survives(self) -> None:
+        self.versions(("<= 1", "<= 2"), base=RESTARTS)
+        head = 'protocol = "../shop.py"\n[[check]]\nname = "one"\n'
+        self.write("quorate.toml", "")
+        self.write("specs/shop.toml", head)
+        self.write("original/checks.toml", f'{head}faults.crashes = 1\nexpect.fresh = "violated"')
+        self.quorate(f"check {AGAINST}", 0, "fresh holds with a crash, and not with 2 crashes")
+
+    def test_a_proof_that_has_become_undecided_is_a_change(self) -> None:
+        self.versions(('"buyers", 2', '"buyers", 4'), base=SHOP)
+        command = f"check shop.py {AGAINST} --max-states 5 --work 0"
+        self.assertNotIn("UNNOTICED", self.quorate(command, 3, "not-oversold held, and is now undecided"))
+
+    def test_the_title_counts_the_undecided_neighbours(self) -> None:
+        self.versions(("sold < LIMIT", "sold + 1 <= LIMIT"))
+        [edit] = json.loads(self.quorate(f"check shop.py {AGAINST} --work 0 --output json", 0))["against"]["edits"]
+        self.assertRegex(edit["title"], r"(\d+) of \1 neighbours stayed undecided")
+
+    @long
+    def test_a_long_check_names_a_smaller_instance_and_stays_undecided(self) -> None:
+        self.model(COUNTERS)
+        printed = self.quorate("check model.py -p counters=14 --max-states 9000000 --output json", 3)
+        self.assertRegex(printed, r"partial result: bounded holds with counters = \d+; the deviation eager is")
