@@ -183,6 +183,9 @@ impl Judge {
 
     /// Describes the first case where two node states have equal readings but their images do not. A condition is not
     /// re-evaluated on equal readings, so renaming must preserve their equality.
+    ///
+    /// It runs after the verifier of symmetry, which has computed the images of the node states. After `should_continue`
+    /// has returned `false`, `None` proves nothing.
     pub(crate) fn asymmetric_reading(&self, group: &Group, should_continue: &dyn Fn() -> bool) -> Option<String> {
         for condition in self.preserved_conditions().filter(|condition| condition.reading_ix.is_some()) {
             for node in 0..self.rules().node_count() {

@@ -134,7 +134,8 @@ impl NodeGraphs {
         state.loose_saves = self.lists.number_loose_saves(&saves);
     }
 
-    /// The node after a crash. What a fault of the disk leaves is durable.
+    /// The node after a crash. What a fault of the disk leaves is durable: such a fault chooses the contents of the
+    /// medium itself, so no write is left in a cache for a power failure to lose.
     pub(super) fn crashed(&self, node: usize, state: &NodeState, event: NodeEvent) -> NodeState {
         let down = match event {
             NodeEvent::LoseSave(earlier) => NodeState::down(self.lists.loose_saves(state)[earlier as usize]),

@@ -100,7 +100,8 @@ impl Layout {
         Self {
             node_count,
             loss,
-            // A network that duplicates by itself needs no budget for it.
+            // A network that duplicates by itself needs no budget for it. A declared one keeps its word, which
+            // never changes: checkpoints have it.
             duplicates: duplicates.filter(|_| environment.network != NetworkKind::Duplicating),
             corruptions,
             crashes,
