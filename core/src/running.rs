@@ -58,7 +58,9 @@ thread_local! {
 
 /// A short number for the name of a protocol. Two protocols may share one.
 pub const fn key(name: &str) -> u16 {
-    let (bytes, mut key, mut ix) = (name.as_bytes(), 0_u16, 0);
+    let bytes = name.as_bytes();
+    let mut key = 0_u16;
+    let mut ix = 0;
     while ix < bytes.len() {
         key = key.wrapping_mul(31).wrapping_add(bytes[ix] as u16);
         ix += 1;
@@ -266,7 +268,8 @@ mod tests {
     #[test]
     fn a_caught_panic_has_its_place() {
         print_caught_panics_once();
-        let (message, line) = (caught(|| panic!("a message of this test")).unwrap_err(), line!());
+        let message = caught(|| panic!("a message of this test")).unwrap_err();
+        let line = line!();
         let places = places_of_panic(&message);
         assert!(places.len() == 1 && places[0].contains(&format!("running.rs:{line}:")), "{places:?}");
         assert!(places_of_panic("another message").is_empty());

@@ -15,7 +15,8 @@ pub fn is_hidden(letter: char) -> bool {
 /// Joins words by spaces into lines. The first line has at most `first` characters, and each other one `others`, unless
 /// a single word is longer.
 pub fn wrap<'t>(mut words: impl Iterator<Item = &'t str>, [first, others]: [usize; 2]) -> Vec<String> {
-    let (mut lines, mut line) = (Vec::new(), words.next().unwrap_or_default().to_owned());
+    let mut lines = Vec::new();
+    let mut line = words.next().unwrap_or_default().to_owned();
     for word in words {
         if line.chars().count() + word.chars().count() >= if lines.is_empty() { first } else { others } {
             lines.push(std::mem::take(&mut line));

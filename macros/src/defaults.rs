@@ -155,7 +155,8 @@ fn replace_in(tokens: TokenStream, names: &[String], replacement: &mut Replaceme
     let tokens: Vec<TokenTree> = tokens.into_iter().collect();
     let mut replaced = TokenStream::new();
     for (ix, token) in tokens.iter().enumerate() {
-        let (before, after) = (&tokens[..ix], &tokens[ix + 1..]);
+        let before = &tokens[..ix];
+        let after = &tokens[ix + 1..];
         replaced.extend(match token {
             TokenTree::Group(group) if takes_any_expression(group, before) => {
                 let mut inner = Group::new(group.delimiter(), replace_in(group.stream(), names, replacement));

@@ -40,7 +40,8 @@ const KEYWORDS: [&str; 18] = [
 
 /// The parts that parse, and an error for each other part.
 pub(crate) fn declaration(input: ParseStream<'_>) -> Result<(Declaration, Vec<Error>)> {
-    let (attrs, vis) = (input.call(Attribute::parse_outer)?, input.parse()?);
+    let attrs = input.call(Attribute::parse_outer)?;
+    let vis = input.parse()?;
     if !take_word(input, "protocol") {
         return Err(input.error("expected the name first, as in `protocol Counter;`"));
     }
@@ -68,7 +69,8 @@ pub(crate) fn declaration(input: ParseStream<'_>) -> Result<(Declaration, Vec<Er
         overrides: Vec::new(),
     };
     input.parse::<Token![;]>()?;
-    let (mut mistakes, mut single) = (Vec::new(), Vec::new());
+    let mut mistakes = Vec::new();
+    let mut single = Vec::new();
     while !input.is_empty() {
         // As after a struct in Rust, a semicolon is not needed here, and people write one.
         if input.parse::<Option<Token![;]>>()?.is_some() {
@@ -130,12 +132,15 @@ fn part(input: ParseStream<'_>, into: &mut Declaration, single: &mut Vec<String>
         }
         "deviations" => (into.deviations, into.deviations_attrs) = (listed(input, deviation)?, attrs),
         "let" => {
-            let (ident, _, ty) = (input.parse()?, input.parse::<Token![:]>()?, input.parse()?);
+            let ident = input.parse()?;
+            let _ = input.parse::<Token![:]>()?;
+            let ty = input.parse()?;
             input.parse::<Token![=]>()?;
             into.setup.push(Setup::Let { attrs, ident, ty, value: ended(input)? });
         }
         "require" => {
-            let (condition, _) = (input.parse()?, input.parse::<Token![,]>()?);
+            let condition = input.parse()?;
+            let _ = input.parse::<Token![,]>()?;
             let mut message = TokenStream::new();
             while !input.peek(Token![;]) {
                 message.extend([input.parse::<TokenTree>()?]);
@@ -151,7 +156,9 @@ fn part(input: ParseStream<'_>, into: &mut Declaration, single: &mut Vec<String>
         "network" => into.network = Some(ended(input)?),
         "timed" => into.timed = Some(timed(input)?),
         "connect" => {
-            let (one, _, other) = (input.parse()?, input.parse::<Token![,]>()?, input.parse()?);
+            let one = input.parse()?;
+            let _ = input.parse::<Token![,]>()?;
+            let other = input.parse()?;
             input.parse::<Token![=>]>()?;
             into.connections.push(Connection { roles: [one, other], notice: ended(input)? });
         }
@@ -258,7 +265,8 @@ fn listed<T>(input: ParseStream<'_>, item: fn(ParseStream<'_>) -> Result<T>) -> 
 }
 
 fn param(input: ParseStream<'_>) -> Result<Param> {
-    let (attrs, ident) = (input.call(Attribute::parse_outer)?, input.parse::<Ident>()?);
+    let attrs = input.call(Attribute::parse_outer)?;
+    let ident = input.parse::<Ident>()?;
     let ty = input.parse::<Option<Token![:]>>()?.map(|_| input.parse()).transpose()?;
     let no_default = || Error::new(ident.span(), format!("`{ident}` needs a default, as in `{ident} = 2 in 1..=4`"));
     let default = assigned(input)?.ok_or_else(no_default)?;
@@ -275,7 +283,8 @@ fn param(input: ParseStream<'_>) -> Result<Param> {
 }
 
 fn deviation(input: ParseStream<'_>) -> Result<Deviation> {
-    let (attrs, ident) = (input.call(Attribute::parse_outer)?, input.parse::<Ident>()?);
+    let attrs = input.call(Attribute::parse_outer)?;
+    let ident = input.parse::<Ident>()?;
     if take_word(input, "breaks") {
         Ok(Deviation { attrs, ident, breaks: Some(input.parse()?) })
     } else if take_word(input, "harmless") {
@@ -335,7 +344,9 @@ fn timed(input: ParseStream<'_>) -> Result<Timed> {
 fn field(input: ParseStream<'_>) -> Result<Field> {
     let attrs = input.call(Attribute::parse_outer)?;
     let is_saved = !input.peek2(Token![:]) && take_word(input, "saved");
-    let (ident, _, ty) = (input.parse()?, input.parse::<Token![:]>()?, input.parse()?);
+    let ident = input.parse()?;
+    let _ = input.parse::<Token![:]>()?;
+    let ty = input.parse()?;
     Ok(Field { attrs, is_saved, ident, ty, initial: assigned(input)? })
 }
 
@@ -352,7 +363,8 @@ fn property(input: ParseStream<'_>, attrs: Vec<Attribute>, kind: Ident) -> Resul
     if kind == "refines" && returns.is_none() {
         return Err(input.error("expected the type of the abstract state before the body, as in `-> Commit { ... }`"));
     }
-    let (mut request, mut body) = (None, block(input)?);
+    let mut request = None;
+    let mut body = block(input)?;
     if let Some(arrow) = input.parse::<Option<Token![=>]>>()? {
         if kind != "leads_to" {
             return Err(Error::new_spanned(arrow, "only `leads_to` has a request before `=>`"));

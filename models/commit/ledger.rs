@@ -128,7 +128,8 @@ impl Fact {
 impl Ledger {
     /// A ledger without votes.
     pub fn new(participants: BTreeSet<Id>) -> Self {
-        let (refused, lost) = (BTreeSet::new(), BTreeSet::new());
+        let refused = BTreeSet::new();
+        let lost = BTreeSet::new();
         Self { silent: participants, refused, lost, excuse: None, offences: Vec::new() }
     }
 

@@ -45,7 +45,8 @@ pub(crate) fn agreement<P: Deciding>() -> Property<P> {
             |_: &P, node| P::logged(node),
             |_, logs| {
                 let has = |outcome| logs.iter().position(|log| *log == Some(outcome)).map(Id::from);
-                let (committed, aborted) = (has(Outcome::Commit)?, has(Outcome::Abort)?);
+                let committed = has(Outcome::Commit)?;
+                let aborted = has(Outcome::Abort)?;
                 Some(Evidence::new(format!("{committed:?} has committed and {aborted:?} has aborted")))
             },
         )

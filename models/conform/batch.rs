@@ -80,7 +80,8 @@ pub(super) fn in_parallel<T>(
     threads: usize,
     work: impl Fn(T) -> io::Result<()> + Sync,
 ) -> io::Result<()> {
-    let (threads, queue) = (threads.min(items.len()), Mutex::new(items));
+    let threads = threads.min(items.len());
+    let queue = Mutex::new(items);
     let drain = || std::iter::from_fn(|| queue.lock().ok()?.next()).try_for_each(&work);
     std::thread::scope(|scope| {
         let threads: Vec<_> = (0..threads).map(|_| scope.spawn(drain)).collect();

@@ -152,7 +152,8 @@ fn sample(args: &Args, invocation: &mut Invocation<'_>) -> io::Result<Vec<Row>> 
         scenarios.iter().map(|&scenario| Row { scenario, runs: 0, outcome: Outcome::default() }).collect();
     (0..batches).for_each(|batch| rows[batch % scenarios.len()].runs += size(batch));
 
-    let (next, interrupted) = (AtomicUsize::new(0), invocation.interrupted);
+    let next = AtomicUsize::new(0);
+    let interrupted = invocation.interrupted;
     let run_next = || {
         let batch = next.fetch_add(1, Ordering::Relaxed);
         if batch >= batches {
@@ -172,7 +173,8 @@ fn sample(args: &Args, invocation: &mut Invocation<'_>) -> io::Result<Vec<Row>> 
             scope.spawn(move || std::iter::from_fn(run_next).all(|result| sender.send(result).is_ok()));
         }
         for (batch, outcome) in results {
-            let (row, outcome) = (&mut rows[batch % scenarios.len()], outcome?);
+            let row = &mut rows[batch % scenarios.len()];
+            let outcome = outcome?;
             print_progress(args.store, row.scenario, size(batch), &outcome, invocation.err);
             row.outcome.merge(outcome);
         }
@@ -204,7 +206,8 @@ fn report_difference(
     Difference { steps, replies }: &Difference,
     invocation: &mut Invocation<'_>,
 ) -> io::Result<()> {
-    let (store, out) = (args.store.name(), &mut invocation.out);
+    let store = args.store.name();
+    let out = &mut invocation.out;
     writeln!(out, "The model and the server differ at step {} of this run ({scenario}):", steps.len())?;
     for (step, number) in steps.iter().zip(1..) {
         writeln!(out, "{number:>4}  {step}")?;

@@ -34,7 +34,8 @@ impl<A: Actor> Node<A> {
     }
 
     pub(super) fn receive(&mut self, src: Id, msg: A::Msg) {
-        let (mut state, mut out) = (Cow::Borrowed(&self.state), Out::new());
+        let mut state = Cow::Borrowed(&self.state);
+        let mut out = Out::new();
         self.actor.on_msg(self.id, &mut state, src, msg, &mut out);
         self.state = state.into_owned();
         self.apply(out);
@@ -44,7 +45,8 @@ impl<A: Actor> Node<A> {
     pub(super) fn fire(&mut self, timer: &A::Timer) {
         let Some(index) = self.timers.iter().position(|(set, _)| set == timer) else { return };
         self.timers.remove(index);
-        let (mut state, mut out) = (Cow::Borrowed(&self.state), Out::new());
+        let mut state = Cow::Borrowed(&self.state);
+        let mut out = Out::new();
         self.actor.on_timeout(self.id, &mut state, timer, &mut out);
         self.state = state.into_owned();
         self.apply(out);

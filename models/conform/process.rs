@@ -77,7 +77,8 @@ impl Process {
     /// Prepares a server without starting it.
     pub(super) fn new(program: impl Into<PathBuf>, package: &'static str) -> io::Result<Self> {
         let folder = TempDir::with_prefix("quorate-conform-")?;
-        let (program, port) = (program.into(), Port::reserve()?);
+        let program = program.into();
+        let port = Port::reserve()?;
         Ok(Self { program, package, origin: "on Debian", args: Vec::new(), port, folder, child: None, user: None })
     }
 

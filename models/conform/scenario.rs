@@ -233,7 +233,8 @@ mod tests {
 
     #[test]
     fn traces_replay_and_truncated_traces_are_rejected() {
-        let (plan, interrupted) = (plan(Fault::Wrong), AtomicBool::new(false));
+        let plan = plan(Fault::Wrong);
+        let interrupted = AtomicBool::new(false);
         for seed in 0..20 {
             let found = plan.sample(6, Random::new(seed, 0), &interrupted).unwrap().difference.unwrap();
             let text = trace::write("store", "fake", &found.steps);

@@ -57,7 +57,8 @@ pub(super) fn scenario(text: &str, store: &str) -> Result<String, String> {
 /// The events and commands of a trace.
 pub(super) fn read<S: Store>(text: &str) -> Result<(Vec<S::Event>, Rounds<S>), String> {
     let file: File<Step<S::Event, S::Command>> = serde_json::from_str(text).map_err(|error| error.to_string())?;
-    let (mut events, mut rounds) = (Vec::new(), vec![Vec::new()]);
+    let mut events = Vec::new();
+    let mut rounds = vec![Vec::new()];
     for step in file.steps {
         match step {
             Step::Command(command) => rounds[events.len()].push(command),

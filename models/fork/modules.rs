@@ -29,7 +29,8 @@ impl Copied {
         let (protocol, _) = lines.zip(CATALOGUE).find(|(_, entry)| entry.card().name == name)?;
         let (family, item) = protocol.split_once("::")?;
         let own = module_of(family, item.split("::").next()?)?;
-        let (mut modules, mut open) = (BTreeSet::from([own]), vec![own]);
+        let mut modules = BTreeSet::from([own]);
+        let mut open = vec![own];
         while let Some(module) = open.pop() {
             open.extend(imports(module).into_iter().filter(|import| modules.insert(*import)));
         }
@@ -83,8 +84,8 @@ fn family_dir(family: &str) -> Option<&'static (&'static str, Dir<'static>)> {
 /// The files of a module, by their paths in the family.
 fn files((family, module): Module) -> Vec<(&'static str, &'static str)> {
     let Some((_, dir)) = family_dir(family) else { return Vec::new() };
-    let (mut files, mut open) =
-        (Vec::from_iter(dir.get_file(format!("{module}.rs"))), Vec::from_iter(dir.get_dir(module)));
+    let mut files = Vec::from_iter(dir.get_file(format!("{module}.rs")));
+    let mut open = Vec::from_iter(dir.get_dir(module));
     while let Some(dir) = open.pop() {
         files.extend(dir.files());
         open.extend(dir.dirs());

@@ -50,7 +50,8 @@ pub(super) fn specs_of(name: &str) -> ForkSpecs {
 /// Writes the files into `folder`, which is relative to `base`. Returns what to print: the next commands.
 pub(super) fn write(protocol: &str, folder: Option<&Path>, origin: Option<&str>, base: &Path) -> io::Result<String> {
     let name = find(protocol)?;
-    let (model, spec) = (format!("{}.py", name.replace('-', "_")), format!("specs/{name}.toml"));
+    let model = format!("{}.py", name.replace('-', "_"));
+    let spec = format!("specs/{name}.toml");
     let ForkSpecs { required, original } = specs_of(name);
     let files = [(model.as_str(), shipped(&model)), (&spec, &required), (specs::ORIGINAL, &original)];
     let next = format!(

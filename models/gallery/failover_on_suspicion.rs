@@ -246,7 +246,8 @@ fn lost_write(_: &FailoverOnSuspicion, states: &[Option<State>]) -> Option<Evide
 
 fn two_main(_: &FailoverOnSuspicion, states: &[Option<State>]) -> Option<Evidence> {
     let mut main = nodes(states).filter(|(_, node)| node.is_main);
-    let ((one, _), (other, _)) = (main.next()?, main.next()?);
+    let (one, _) = main.next()?;
+    let (other, _) = main.next()?;
     Some(Evidence::new(format!("{one:?} and {other:?} both act as the main node")))
 }
 

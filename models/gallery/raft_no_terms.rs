@@ -320,7 +320,8 @@ fn one_leader() -> Property<RaftNoTerms> {
         |_: &RaftNoTerms, node: &Node<'_, RaftNode>| node.state.is_some_and(|state| state.leader == Some(node.id)),
         |_, leads| {
             let mut leaders = leads.iter().enumerate().filter(|(_, leads)| **leads).map(|(at, _)| Id::from(at));
-            let (one, other) = (leaders.next()?, leaders.next()?);
+            let one = leaders.next()?;
+            let other = leaders.next()?;
             Some(Evidence::new(format!("{one:?} and {other:?} both lead")))
         },
     )

@@ -15,7 +15,8 @@ pub(super) fn mismatch(logs: &[Vec<Entry>]) -> Option<Evidence> {
         let other = &logs[other_at];
         let same = one.iter().zip(other).rposition(|(mine, its)| mine.0 == its.0)?;
         let differ = one[..=same] != other[..=same];
-        let (at, other_at) = (Id::from(at), Id::from(other_at));
+        let at = Id::from(at);
+        let other_at = Id::from(other_at);
         differ.then(|| Evidence::new(format!("{other_at:?} and {at:?} match at {same}, and differ up to it")))
     })
 }

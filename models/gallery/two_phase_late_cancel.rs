@@ -364,7 +364,8 @@ fn agreement() -> Property<TwoPhaseLateCancel> {
     let claim = "no participant commits a transaction that another cancels";
     Property::always("agreement", claim).by_nodes(read, |commit: &TwoPhaseLateCancel, readings| {
         (1..=commit.params.coordinators as Number).find_map(|of| {
-            let (committed, cancelled) = (with(readings, of, Stage::Committed)?, with(readings, of, Stage::Cancelled)?);
+            let committed = with(readings, of, Stage::Committed)?;
+            let cancelled = with(readings, of, Stage::Cancelled)?;
             Some(Evidence::new(format!("{committed:?} has committed transaction {of}, {cancelled:?} has cancelled it")))
         })
     })

@@ -251,7 +251,8 @@ fn at(world: &World<'_, OrSet>, wanted: bool) -> Option<Id> {
 fn add_wins() -> Property<OrSet> {
     let claim = "Eventually the element is in the set everywhere if there is an add that no remove has seen";
     Property::eventually_always("add-wins", claim).by_world(|_: &OrSet, world: &World<'_, OrSet>| {
-        let (tag, id) = (world.history.unseen()?, at(world, false)?);
+        let tag = world.history.unseen()?;
+        let id = at(world, false)?;
         let Tag { replica, nth } = tag;
         Some(Evidence::new(format!(
             "no remove has seen the add by write {nth} at {replica:?}, and {id:?} lacks the element"
@@ -270,7 +271,8 @@ fn stays_removed() -> Property<OrSet> {
 fn outlived() -> Property<OrSet> {
     let claim = "All replicas have the element after a remove, because of an add that the remove has not seen";
     Property::sometimes("outlived", claim).by_world(|_: &OrSet, world: &World<'_, OrSet>| {
-        let (tag, none) = (world.history.unseen()?, at(world, false));
+        let tag = world.history.unseen()?;
+        let none = at(world, false);
         let was_removed = !world.history.seen.is_empty() && none.is_none();
         was_removed.then(|| Evidence::new(format!("the add at {:?} survives a remove", tag.replica)))
     })

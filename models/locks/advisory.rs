@@ -206,7 +206,8 @@ impl Role for Server {
     }
 
     fn on_msg(&mut self, msg: Msg, cx: &mut Cx<'_>) {
-        let (client, second) = (cx.sender(), Session::new(cx.sender(), 1));
+        let client = cx.sender();
+        let second = Session::new(cx.sender(), 1);
         let session = match cx.params.pool {
             0 => Some(Session::from(client)),
             _ => self.assigned.get(&client).map(|number| Session::new(cx.id(), *number)),

@@ -14,6 +14,7 @@ pub(crate) fn mutual_exclusion<P: Protocol>(believes: fn(&Node<'_, P::Actor>) ->
 
 /// The evidence against it, given the clients that believe that they have the lock.
 pub(crate) fn two_believers(mut believers: impl Iterator<Item = Id>) -> Option<Evidence> {
-    let (one, other) = (believers.next()?, believers.next()?);
+    let one = believers.next()?;
+    let other = believers.next()?;
     Some(Evidence::new(format!("{one:?} and {other:?} both believe that they hold the lock")))
 }

@@ -69,7 +69,8 @@ impl Resource {
     where
         A: Actor<Msg: From<Written>, Storage: From<Fence>>,
     {
-        let (Write { round, again, token, .. }, mut after) = (write, fence);
+        let Write { round, again, token, .. } = write;
+        let mut after = fence;
         let accepted = self.accepts(&mut after.0, token);
         out.send(src, Written { round, again, accepted }.into());
         (after != fence).then(|| {
@@ -208,7 +209,8 @@ impl Grants {
 
     /// A write is accepted.
     pub fn takes(&mut self, by: Id, grant: u32) {
-        let (entered, written) = (self.entered_by_others(by), self.written);
+        let entered = self.entered_by_others(by);
+        let written = self.written;
         self.breaches.extend((grant < written).then_some(Breach::Stale { by, grant, after: written }));
         self.breaches.extend((grant < entered).then_some(Breach::Late { by, grant, after: entered }));
         self.written = written.max(grant);
@@ -233,7 +235,8 @@ mod tests {
 
     #[test]
     fn a_write_may_be_late_before_it_is_stale() {
-        let (one, other) = (Id::from(0), Id::from(1));
+        let one = Id::from(0);
+        let other = Id::from(1);
         let mut grants = Grants::default();
         grants.enters(one, 1);
         grants.takes(one, 1);
@@ -248,7 +251,8 @@ mod tests {
 
     #[test]
     fn a_clients_own_next_grant_does_not_make_its_write_late() {
-        let (one, other) = (Id::from(0), Id::from(1));
+        let one = Id::from(0);
+        let other = Id::from(1);
         let mut grants = Grants::default();
         grants.enters(one, 1);
         grants.enters(one, 2);

@@ -186,7 +186,8 @@ impl Role for Client {
     /// Sends the statement of the current phase. Each can be repeated.
     fn on_start(&mut self, cx: &mut Cx<'_>) {
         let take = update(LOCK).id(1).set("held", 1).add("token", 1).returning();
-        let (release, write) = (update(LOCK).id(1).set("held", 0), |token| update(DATA).id(1).set("token", token));
+        let release = update(LOCK).id(1).set("held", 0);
+        let write = |token| update(DATA).id(1).set("token", token);
         let statement: Statement = match self.phase {
             Phase::Asking if cx.has(Deviation::SelectThenUpdate) => select(LOCK).id(1).when("held", 0).into(),
             Phase::Asking => take.when("held", 0).into(),
@@ -232,7 +233,8 @@ impl Role for Postgres {
     /// Each statement commits at once, so a session has nothing that a closed connection or a crash could end.
     fn on_msg(&mut self, msg: Msg, cx: &mut Cx<'_>) {
         let Msg::Sql(statement) = msg else { return };
-        let (before, sender) = (self.clone(), cx.sender());
+        let before = self.clone();
+        let sender = cx.sender();
         for (_, reply) in self.sql.execute(sender, statement) {
             cx.reply(Msg::Reply(reply));
         }

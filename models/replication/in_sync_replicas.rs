@@ -113,7 +113,9 @@ quorate::protocol! {
         broker.iter().filter(|b| matches!(b.mode, Mode::Leading(_))).find_map(|leader| {
             let mut acked = broker.iter().flat_map(|b| b.acked.range(..=leader.epoch));
             let (epoch, lost) = acked.find(|(_, acked)| !leader.log.starts_with(acked))?;
-            let (id, now, log) = (leader.id(), leader.epoch, &leader.log);
+            let id = leader.id();
+            let now = leader.epoch;
+            let log = &leader.log;
             Some(Evidence::new(format!(
                 "the log {lost:?} was acknowledged in epoch {epoch}, and {id:?} leads in epoch {now} with {log:?}"
             )))
@@ -271,7 +273,8 @@ impl Role for Broker {
     }
 
     fn on_msg(&mut self, msg: Msg, cx: &mut Cx) {
-        let (now, src) = (self.epoch, cx.sender());
+        let now = self.epoch;
+        let src = cx.sender();
         let epoch_start = self.end_of(now.saturating_sub(1)).1;
         match (&mut self.mode, msg) {
             (_, Msg::LeaderAndIsr(partition)) if partition.epoch > now => self.enter(partition, cx),
@@ -293,7 +296,8 @@ impl Role for Broker {
                     leading.propose(leading.isr.with(src), cx);
                 }
                 self.settle(cx);
-                let (record, watermark) = (self.log.get(offset).copied(), self.watermark);
+                let record = self.log.get(offset).copied();
+                let watermark = self.watermark;
                 return cx.reply(Msg::Records { epoch, offset, record, watermark });
             }
             (_, Msg::OffsetForEpoch { epoch, .. } | Msg::Fetch { epoch, .. }) if epoch > now => {

@@ -323,7 +323,8 @@ impl Member {
 impl Member {
     /// Takes the next step of the move, also after a restart.
     fn proceed(&self, me: &RebalancerState, out: &mut Output) {
-        let (version, sizes) = (me.version + 1, &self.sizes);
+        let version = me.version + 1;
+        let sizes = &self.sizes;
         match &me.stage {
             Stage::Settled if me.version <= sizes.moves => out.set_timer(Timer::Begin, model_timeout()),
             Stage::Switched => out.set_timer(Timer::Announce, model_timeout()),
@@ -487,7 +488,8 @@ fn owned(it: &SharedNothing, node: &Node<'_, Member>) -> Option<Writes> {
 
 fn two_owners(_: &SharedNothing, owned: &[Option<Writes>]) -> Option<Evidence> {
     let mut owners = (0..).map(Id::from).zip(owned).filter(|(_, writes)| writes.is_some());
-    let ((one, _), (other, _)) = (owners.next()?, owners.next()?);
+    let (one, _) = owners.next()?;
+    let (other, _) = owners.next()?;
     Some(Evidence::new(format!("{one:?} and {other:?} both accept writes to the key")))
 }
 

@@ -50,7 +50,8 @@ pub(crate) fn run(
         Ok(file) => Ok(file.text),
         Err(error) => Err(io::Error::other(error.to_string())),
     };
-    let (folder, interrupted) = (&session.folder, &session.interrupted);
+    let folder = &session.folder;
+    let interrupted = &session.interrupted;
     let mut invocation = Invocation { args, out: streams.out, err: streams.err, folder, interrupted, read };
     (subcommand.run)(&mut invocation).map_err(|error| match error.kind() {
         io::ErrorKind::BrokenPipe => Error::Output(error),

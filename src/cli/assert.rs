@@ -43,11 +43,13 @@ pub fn assert_spec(folder: &str, file: &str, catalogue: &[&dyn Entry], args: &[&
     // Each warning must be one line.
     let variables = [("COLUMNS".to_owned(), usize::MAX.to_string())].into();
     let session = Session { folder: folder.into(), variables, ..Session::new(catalogue) };
-    let (mut out, mut err) = (Vec::new(), Vec::new());
+    let mut out = Vec::new();
+    let mut err = Vec::new();
     // Be verbose, because the panic message is the test's only output.
     let args = ["check", file, "--verbose"].into_iter().chain(args.iter().copied());
     let exit = session.run(args, &mut out, &mut err);
-    let (out, err) = (String::from_utf8_lossy(&out), String::from_utf8_lossy(&err));
+    let out = String::from_utf8_lossy(&out);
+    let err = String::from_utf8_lossy(&err);
     assert!(exit == Exit::Expected, "{file} is not as expected (exit code {})\n\n{out}{err}", exit.code());
     for line in out.lines().filter(|line| line.starts_with("warning: ")) {
         // The harness would hide the output of `eprintln!` in a test that passes.

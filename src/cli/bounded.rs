@@ -71,7 +71,8 @@ impl Reading {
 
 impl<'a> Bounded<'a> {
     pub(super) fn new(session: &Session<'_>, args: &'a LimitArgs) -> Self {
-        let (start, memory_bytes) = (Resident::now(), session.runner().memory(args.memory).allowance().memory_bytes);
+        let start = Resident::now();
+        let memory_bytes = session.runner().memory(args.memory).allowance().memory_bytes;
         let limits = Limits {
             interrupted: Arc::clone(&session.interrupted),
             time: args.time,

@@ -31,7 +31,8 @@ pub(super) fn with_models(
     if models.is_empty() {
         return command(session, streams);
     }
-    let (loader, started) = (loader(session)?, Instant::now());
+    let loader = loader(session)?;
+    let started = Instant::now();
     let mut loaded: Vec<(Model, Box<dyn Entry>)> = Vec::new();
     for Wanted { path, spellings, is_needed, limits } in models {
         let file = path.display().to_string();
@@ -54,7 +55,8 @@ pub(super) fn with_models(
                 return Err(format!("{} has the same name; rename one of them", other.file().unwrap_or_default()));
             }
             let memory_bytes = session.runner().memory(limits.memory_bytes).allowance().memory_bytes;
-            let (loader, path) = (loader.clone().within(limits.time, memory_bytes), session.folder.join(path));
+            let loader = loader.clone().within(limits.time, memory_bytes);
+            let path = session.folder.join(path);
             let model = programs.as_ref().map_or_else(|| loader.load(&path), |it| loader.load_programs(&path, it))?;
             if let Some(stamps) = stamps.filter(|_| programs.is_some()) {
                 let files = ClientFiles::of(&path, calls_if_idle);

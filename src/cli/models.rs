@@ -159,7 +159,8 @@ pub(super) fn not_loaded(workspace: Workspace<'_>) -> BTreeSet<PathBuf> {
 impl Named {
     /// Only reads specs, and runs nothing.
     pub(super) fn by(session: &Session<'_>, cli: &Cli) -> Self {
-        let (workspace, targets) = (session.workspace(), targets(cli.command.as_ref()));
+        let workspace = session.workspace();
+        let targets = targets(cli.command.as_ref());
         let mut named = Self { models: Vec::new(), specs: Vec::new(), limits: limits(cli.command.as_ref()) };
         let (files, others): (Vec<&str>, _) = targets.words.iter().partition(|word| models::is_model(workspace, word));
         for file in files.into_iter().chain(cli.load.iter().map(String::as_str)) {

@@ -37,7 +37,9 @@ impl<'c> Session<'c> {
 
     /// This session with another catalogue, and another flag that interrupts it.
     pub(super) fn with<'o>(&self, catalogue: &'o [&'o dyn Entry], interrupted: &Arc<AtomicBool>) -> Session<'o> {
-        let (folder, variables, interrupted) = (self.folder.clone(), self.variables.clone(), Arc::clone(interrupted));
+        let folder = self.folder.clone();
+        let variables = self.variables.clone();
+        let interrupted = Arc::clone(interrupted);
         Session { catalogue, folder, interrupted, variables, live_width: self.live_width }
     }
 

@@ -32,7 +32,8 @@ fn invitation(session: &Session<'_>, wanted: &dyn Fn(&str) -> bool) -> Option<St
         let file = find::incidents(workspace).ok()?.remove(*name)?;
         let spec = find::read_specs(workspace, &[file]).ok()?.pop()?;
         let bug = spec.checks.iter().find(|check| check.name == "bug")?;
-        let (job, runner) = (Job::of(bug.clone(), workspace.entry(&bug.instance.protocol)?), session.runner());
+        let job = Job::of(bug.clone(), workspace.entry(&bug.instance.protocol)?);
+        let runner = session.runner();
         let checked = runner.check_one(&job, &runner.interrupt());
         let trace = checked.traces().find(|trace| bug.expects_violation(&trace.property))?;
         let width = session.layout(Detail::Brief).width();

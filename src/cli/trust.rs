@@ -11,7 +11,8 @@ use crate::project::trust::SAFE_ROOTS;
 /// The session in which a command runs. A project of another user is used if the command names it, refused if the
 /// command is about it, and otherwise ignored with a note.
 pub(super) fn admit<'c>(session: &Session<'c>, cli: &Cli, streams: &mut Streams<'_>) -> Result<Session<'c>, Error> {
-    let (workspace, targets) = (session.workspace(), targets(cli.command.as_ref()));
+    let workspace = session.workspace();
+    let targets = targets(cli.command.as_ref());
     let mut admitted = session.with(session.catalogue, &session.interrupted);
     let Some(foreign) = find::foreign_root(workspace).filter(|_| !matches!(targets.scope, Scope::Nothing)) else {
         return Ok(admitted);

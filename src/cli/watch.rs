@@ -46,7 +46,8 @@ pub(super) fn watch(
         let named = named();
         stamps.add(files_of(session, &named));
         stamps.begin_check();
-        let (is_over, interrupted) = (Arc::new(AtomicBool::new(false)), &session.interrupted);
+        let is_over = Arc::new(AtomicBool::new(false));
+        let interrupted = &session.interrupted;
         std::thread::scope(|scope| {
             scope.spawn(|| {
                 while !interrupted.load(Ordering::Relaxed) && !is_over.load(Ordering::Relaxed) && !stamps.renew() {

@@ -126,7 +126,8 @@ pub(super) fn released(requests: Vec<CheckRequest>) -> Vec<Check> {
 
 impl From<&Check> for CheckRequest {
     fn from(check: &Check) -> Self {
-        let (aliases, method) = (check.aliases().map(str::to_owned).collect(), check.method());
+        let aliases = check.aliases().map(str::to_owned).collect();
+        let method = check.method();
         let not_tested = check.decoded::<(String, String)>(NOT_TESTED).into_iter().collect();
         let levels = check.decoded(LEVELS).pop().unwrap_or_default();
         let Check {

@@ -36,7 +36,8 @@ impl Selection {
     /// If a name is unknown, a file cannot be read or has mistakes, or no check is selected.
     pub fn load<'a>(&self, workspace: Workspace<'a>, note: &mut dyn FnMut(&str)) -> Result<Selected<'a>, Error> {
         let mut plan = self.plan(workspace, note)?;
-        let (checks, inputs) = (released(std::mem::take(&mut plan.checks)), std::mem::take(&mut plan.inputs));
+        let checks = released(std::mem::take(&mut plan.checks));
+        let inputs = std::mem::take(&mut plan.inputs);
         Ok(Selected { checks, profile: plan.profile.clone(), inputs, model: plan.model.clone(), plan })
     }
 }

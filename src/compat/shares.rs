@@ -95,7 +95,8 @@ fn upgrade(record: &mut Json) {
 }
 
 fn upgrade_outcome(outcome: &mut Json) {
-    let (first, mut claim) = (outcome["search"].take(), String::new());
+    let first = outcome["search"].take();
+    let mut claim = String::new();
     let properties = outcome["properties"].as_array_mut().into_iter().flatten().filter(|property| property.is_object());
     for (ix, property) in properties.enumerate() {
         property["depth"] = first["depths"][ix].clone();

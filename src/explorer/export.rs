@@ -36,7 +36,8 @@ fn export_trace(runs: &Runs<'_>, run: &Run, trace: &Trace, name: &str) -> Result
 
 /// Exports any other run.
 fn export_steps(runs: &Runs<'_>, run: &Run, name: &str) -> Result<(&'static str, String), HttpError> {
-    let (view, title) = (run.view(runs.labels(run)), runs.labels(run).setting(&run.instance));
+    let view = run.view(runs.labels(run));
+    let title = runs.labels(run).setting(&run.instance);
     let exports = vec![
         Export { name: "svg", extension: "svg", text: svg(&view.diagram, &title) },
         Export { name: "code", extension: "q1", text: format!("{}\n", view.code) },

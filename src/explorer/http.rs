@@ -162,7 +162,8 @@ impl<'a> Connection<'a> {
 
     /// Writes the head of a response. Each of the `headers` ends in CRLF.
     pub(super) fn write_head(&mut self, status: u16, mime: &str, headers: &str) -> io::Result<()> {
-        let (reason, policy) = (if status == 200 { "OK" } else { "Error" }, self.policy);
+        let reason = if status == 200 { "OK" } else { "Error" };
+        let policy = self.policy;
         let head = format!(
             "HTTP/1.1 {status} {reason}\r\nContent-Type: {mime}\r\nContent-Security-Policy: {policy}\r\n\
              {COMMON_HEADERS}{headers}\r\n"

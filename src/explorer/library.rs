@@ -167,7 +167,8 @@ fn incident<'c>(contents: &'c Offered<'_>, (name, incident): &'c (String, Incide
         let qualified = format!("{name}: {part}");
         contents.checks.iter().position(|check| check.name == qualified)
     };
-    let (bug_check, fix_check) = (check("bug")?, check("fix")?);
+    let bug_check = check("bug")?;
+    let fix_check = check("fix")?;
     let violated = contents.checks[bug_check].expect.iter().filter(|(_, it)| matches!(it, Expected::Violated { .. }));
     let violates = violated.map(|(name, _)| name.as_str()).collect();
     let protocol = &contents.checks[bug_check].instance.protocol;

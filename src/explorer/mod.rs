@@ -133,7 +133,8 @@ impl<'c> Explorer<'c> {
         let memory_bytes = Runner::default().memory(self.memory_bytes).allowance().memory_bytes.unwrap_or(u64::MAX);
         let _ceiling = Ceiling::new(Some(memory_bytes));
         let revision = Revision { id: self::token(), error: self.error, follows_files: self.follows_files, is_current };
-        let (is_over, guard) = (&AtomicBool::new(false), Guard::new(address.port(), token));
+        let is_over = &AtomicBool::new(false);
+        let guard = Guard::new(address.port(), token);
         let router = &Router::new(self.contents, memory_bytes, guard, page, is_over, revision);
         let connections = Semaphore::new(CONNECTIONS_MAX);
         thread::scope(|scope| {

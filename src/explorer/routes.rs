@@ -87,7 +87,8 @@ impl<'c> Router<'c> {
         stopping: &'c AtomicBool,
         revision: Revision<'c>,
     ) -> Self {
-        let (runs, replays) = (Runs::new(contents.catalogue, memory_bytes), Semaphore::new(REPLAYS_MAX));
+        let runs = Runs::new(contents.catalogue, memory_bytes);
+        let replays = Semaphore::new(REPLAYS_MAX);
         let checks = Checks::new(contents);
         Self { contents, guard, page, stopping, revision, runs, checks, searches: Searches::default(), replays }
     }

@@ -72,7 +72,8 @@ struct ImpossibleStep {
 
 impl Run {
     fn new(system: Arc<dyn Explain>, instance: Instance, path: Path, wanted: String) -> Self {
-        let (no_return, labels) = (OnceLock::new(), OnceLock::new());
+        let no_return = OnceLock::new();
+        let labels = OnceLock::new();
         Self {
             path: with_sequel(&*system, &path),
             traced: path,
@@ -181,7 +182,8 @@ impl<'c> Runs<'c> {
 
     /// The trace with the step that makes its violation unavoidable. This takes a search.
     pub(super) fn analysed(&self, run: &Run) -> Option<Trace> {
-        let (trace, entry) = (self.trace(run)?, self.entry(&run.instance.protocol).ok());
+        let trace = self.trace(run)?;
+        let entry = self.entry(&run.instance.protocol).ok();
         let search = || {
             let meter = Meter::since(Resident::now(), Some(self.memory_bytes));
             let has_memory = || !meter.is_exhausted();
@@ -247,7 +249,8 @@ impl<'c> Runs<'c> {
         if astray.is_none() && path.steps.len() < code.step_count() {
             // The tables of the system hold the memory.
             self.systems.lock().clear();
-            let (step, limit) = (path.steps.len() + 1, bytes(self.memory_bytes));
+            let step = path.steps.len() + 1;
+            let limit = bytes(self.memory_bytes);
             return Err(HttpError::new(
                 507,
                 format!("step {step} of this run needs more than {limit}; raise --memory"),
@@ -258,7 +261,8 @@ impl<'c> Runs<'c> {
         }
         let needed = bytes_to_show(&*system, &path);
         if needed > self.memory_bytes {
-            let (needed, left) = (bytes(needed), bytes(self.memory_bytes));
+            let needed = bytes(needed);
+            let left = bytes(self.memory_bytes);
             let message =
                 format!("showing this run takes about {needed} of memory, and {left} are allowed; raise --memory");
             return Err(HttpError::new(507, message));

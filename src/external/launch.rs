@@ -239,7 +239,8 @@ impl Launcher {
         let program = self.python.as_ref().map_or(&self.file, |python| self.interpreter.get().unwrap_or(python));
         let mut command = Command::new(program);
         command.current_dir(self.folder());
-        let (mut preamble, mut advice) = (String::new(), "");
+        let mut preamble = String::new();
+        let mut advice = "";
         if self.python.is_some() {
             // With one seed, code outside the model iterates over its sets in the same order in every process.
             command.args(["-B", "-c", self.boot]).arg(&self.file).env("PYTHONHASHSEED", "0");

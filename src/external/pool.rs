@@ -119,14 +119,17 @@ impl Pool {
         if let Some(files) = answer.get("files") {
             request["files"] = files.clone();
         }
-        let (request, model, repeats) = (request.to_string(), answer["model"].clone(), answer["repeats"] == true);
+        let request = request.to_string();
+        let model = answer["model"].clone();
+        let repeats = answer["repeats"] == true;
         Ok((Self { launcher: Arc::clone(launcher), request, model, repeats, processes }, answer))
     }
 
     /// Makes a call, and makes it again to see that the answer is the same.
     pub(super) fn call(&self, request: &Term) -> Result<Term, CallError> {
         let is_of_property = request.get("op") == Some(&"judge".into());
-        let (request, started) = (request.to_json() + "\n", Instant::now());
+        let request = request.to_json() + "\n";
+        let started = Instant::now();
         let _running = RunningCall::begin();
         let answer = self.ask(&request)?;
         if let Some(again) = (!self.repeats).then(|| self.ask(&request)).transpose()?.filter(|again| *again != answer) {

@@ -120,7 +120,8 @@ impl Process {
         }
         let child = command.spawn().inspect_err(|_| drop(guard.wait()))?;
         let cleans_up = purpose == Purpose::Programs;
-        let (memory, now) = (memory::Child::new(child.id()), Instant::now());
+        let memory = memory::Child::new(child.id());
+        let now = Instant::now();
         let stream = BufReader::new(Box::new(ours) as _);
         Ok(Self {
             child,
@@ -196,7 +197,8 @@ impl Process {
             return Ok(());
         }
         self.checked = Instant::now();
-        let (limits, waited) = (&self.limits, self.sent.elapsed());
+        let limits = &self.limits;
+        let waited = self.sent.elapsed();
         if waited > CANCELLED_AFTER {
             crate::cancel::point();
         }

@@ -93,7 +93,8 @@ impl Slips {
 
     /// A field may appear late in a run, so only a complete search shows that one is misspelt.
     pub(super) fn warnings(&self, is_complete: bool) -> Vec<Caveat> {
-        let (model, seen) = (&self.model, self.seen.lock());
+        let model = &self.model;
+        let seen = self.seen.lock();
         let mut found = seen.slips.clone();
         let idle = seen.marks.iter().filter_map(|(mark, reason)| Some((mark, reason.as_ref()?)));
         found.extend(idle.map(|(mark, reason)| format!("`{mark}` has no effect, because {reason}")));
@@ -119,7 +120,8 @@ impl Seen {
     }
 
     fn absent_reads(&self, condition: &Json) -> Vec<String> {
-        let (fields, on_disks) = (|| texts(&condition["reads"]), self.on_disks(..));
+        let fields = || texts(&condition["reads"]);
+        let on_disks = self.on_disks(..);
         let known = &self.of_states | &on_disks;
         let mut slips: Vec<_> = fields().filter_map(|field| absent(field, &known, "node")).collect();
         if condition["reads_disk"] == true {

@@ -77,7 +77,8 @@ impl Dialer<'_> {
     }
 
     fn call(&mut self, hello: &Hello) -> io::Result<TcpStream> {
-        let (since, mut is_noted) = (Instant::now(), false);
+        let since = Instant::now();
+        let mut is_noted = false;
         let mut stream = loop {
             match self.connect(&hello.workers[hello.to - 1]) {
                 Ok(stream) => break stream,

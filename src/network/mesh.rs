@@ -120,7 +120,8 @@ impl Mesh {
             initialize_networking_from_sockets(local, sockets, process_ix, 1, hooks).map_err(failed)?;
         // Joining these threads would wait for peers that may be gone.
         std::mem::forget(threads);
-        let (builder, of_courier) = (builders.remove(0), Arc::clone(&shared));
+        let builder = builders.remove(0);
+        let of_courier = Arc::clone(&shared);
         let courier = std::thread::spawn(move || {
             if let Err(panic) = running::caught(|| of_courier.carry(Allocator::Tcp(builder.build()), &leave)) {
                 of_courier.fail_by_panic(&panic);
@@ -176,7 +177,8 @@ impl Shared {
     /// Moves packets between the queues and timely, until the run ends.
     fn carry(&self, mut allocator: Allocator, leave: &AtomicBool) {
         let (mut senders, mut receiver) = allocator.allocate::<Packet>(0);
-        let (mut has_left, mut left_at) = (vec![false; senders.len()], None);
+        let mut has_left = vec![false; senders.len()];
+        let mut left_at = None;
         has_left[self.process_ix] = true;
         // By sender: the pieces of a message that have arrived.
         let mut pieces = vec![Vec::new(); senders.len()];
@@ -205,7 +207,8 @@ impl Shared {
             } else if leave.load(Ordering::Relaxed) {
                 state.ended.get_or_insert_with(|| format!("{} was stopped", name(&self.workers, self.process_ix)));
             }
-            let (outgoing, ended) = (std::mem::take(&mut state.outgoing), state.ended.clone());
+            let outgoing = std::mem::take(&mut state.outgoing);
+            let ended = state.ended.clone();
             drop(state);
             self.changed.notify_all();
             for (to, packet) in outgoing {
@@ -274,7 +277,8 @@ impl Link for Endpoint {
     }
 
     fn receive(&self, from: usize, channel: Channel, is_over: &dyn Fn() -> bool) -> Result<Vec<u8>, String> {
-        let (mut state, since) = (self.shared.lock(), Instant::now());
+        let mut state = self.shared.lock();
+        let since = Instant::now();
         loop {
             if let Some(reason) = &state.ended {
                 return Err(reason.clone());

@@ -195,7 +195,8 @@ mod tests {
     #[test]
     fn a_file_is_replaced_and_keeps_its_links_and_permissions() {
         let folder = tempfile::tempdir().unwrap();
-        let (file, link) = (folder.path().join("report.xml"), folder.path().join("link"));
+        let file = folder.path().join("report.xml");
+        let link = folder.path().join("link");
         fs::write(&file, "old").unwrap();
         fs::set_permissions(&file, Permissions::from_mode(0o640)).unwrap();
         symlink("report.xml", &link).unwrap();

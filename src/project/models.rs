@@ -143,7 +143,8 @@ pub(crate) fn seen_from(workspace: Workspace<'_>, spec: &Path, model: &str) -> S
         }
         parts
     };
-    let (spec, model) = (parts(spec), parts(model.as_ref()));
+    let spec = parts(spec);
+    let model = parts(model.as_ref());
     let folder = &spec[..spec.len().saturating_sub(1)];
     let shared = folder.iter().zip(&model).take_while(|(one, other)| one == other).count();
     let ups = if shared == folder.len() { "./".to_owned() } else { "../".repeat(folder.len() - shared) };

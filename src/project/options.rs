@@ -192,7 +192,8 @@ fn unless_default<T: Default + PartialEq + serde::Serialize>(value: &T) -> Optio
         return None;
     }
     let json = |value: &T| serde_json::to_value(value).unwrap_or_default();
-    let (json, usual) = (json(value), json(&T::default()));
+    let usual = json(&T::default());
+    let json = json(value);
     let serde_json::Value::Object(members) = &json else { return Some(word(value)) };
     let others = members.iter().filter(|(key, member)| *key != "total" && usual.get(*key) != Some(*member));
     let mut table: InlineTable = others.map(|(key, member)| (key.as_str(), toml(member))).collect();

@@ -15,7 +15,8 @@ pub(crate) fn unknown_target(entry: &dyn Entry) -> Option<String> {
     let known = || cards.iter().map(|card| card.name.as_str()).chain([HANDLERS_BEHAVE]);
     let mut targets = entry.deviations().iter().filter_map(|card| Some((card.name, card.breaks?)));
     let (deviation, target) = targets.find(|(_, target)| known().all(|name| name != *target))?;
-    let (protocol, near) = (entry.card().name, suggestion(target, known()));
+    let protocol = entry.card().name;
+    let near = suggestion(target, known());
     Some(format!("the deviation `{deviation}` breaks `{target}`, but `{protocol}` has no such property{near}"))
 }
 

@@ -212,7 +212,9 @@ impl Selection {
         let of_run = self.of_project(root.as_ref())?;
         let profile = of_command.profile.clone().or(&of_run.profile);
         let mut inputs = find::project_file(workspace, root.as_ref());
-        let (mut model, mut properties, mut incident) = (None, self.properties.clone(), None);
+        let mut model = None;
+        let mut properties = self.properties.clone();
+        let mut incident = None;
         let mut larger_count = 0;
         let mut as_written = Vec::new();
         let mut configured = |mut check: CheckRequest, profile: &Profile, of_project: &Settings| {
@@ -455,7 +457,8 @@ impl Wanted<'_> {
 
     fn nothing_selected(&self, checks: &[CheckRequest]) -> String {
         let number = |takes: fn(&Self, &CheckRequest) -> bool| checks.iter().filter(|check| takes(self, check)).count();
-        let (of_size, of_name) = (number(Self::takes_size), number(Self::takes_name));
+        let of_size = number(Self::takes_size);
+        let of_name = number(Self::takes_name);
         let of_tags = match number(Self::takes_tags) {
             number if number < checks.len() => format!("{number} the tags, "),
             _ => String::new(),

@@ -164,7 +164,8 @@ mod tests {
     #[test]
     fn stream_in_utf_16_keeps_characters_that_span_chunks() {
         let text = "a😀".repeat(10_000);
-        let (bytes, mut read) = (utf16(&text), String::new());
+        let bytes = utf16(&text);
+        let mut read = String::new();
         Utf16::of(&bytes).unwrap().decoder(&bytes[..]).read_to_string(&mut read).unwrap();
         assert!(read == text);
     }

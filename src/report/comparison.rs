@@ -28,7 +28,8 @@ pub(crate) fn labelled_comparison(before: &Trace, after: &Trace, catalogue: &[&d
         trace.steps.iter().map(|step| labels.in_full(&step.action).to_string()).collect::<Vec<_>>()
     });
     let [old, new] = &actions;
-    let (mut i, mut j) = (0, 0);
+    let mut i = 0;
+    let mut j = 0;
     for (next_i, next_j) in common(old, new).into_iter().chain([(old.len(), new.len())]) {
         for action in &old[i..next_i] {
             text += &format!("{}\n", paint(BAD, format!("- {action}")));

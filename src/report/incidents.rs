@@ -34,7 +34,8 @@ impl Summary {
     }
 
     fn heading(&self) -> String {
-        let (name, protocol) = (paint(NAME, visible(&self.name)), paint(FAINT, &self.protocol));
+        let name = paint(NAME, visible(&self.name));
+        let protocol = paint(FAINT, &self.protocol);
         format!("{name}  {protocol}  {}\n", visible(&self.incident.url))
     }
 }

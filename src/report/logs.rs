@@ -33,7 +33,8 @@ fn report(
     files: &str,
     quote: &dyn Fn(&Place) -> Option<String>,
 ) -> String {
-    let (verdict, mut out) = (painted(&outcome.verdict, word(&outcome.verdict)), String::new());
+    let verdict = painted(&outcome.verdict, word(&outcome.verdict));
+    let mut out = String::new();
     let at = |place: &Place| format!("{}:{}", visible(place.file().map_or(files, |(_, name)| name)), place.line());
     let quoted = |place: &Place| shown(&quote(place).unwrap_or_default());
     if let Some(Breach { property, evidence, places, .. }) = &outcome.breach {

@@ -27,7 +27,8 @@ struct Flip<'a> {
 fn flips<'a>(variant: &Trial<'a>) -> Vec<Flip<'a>> {
     let (Some(plain), Some(deviant)) = (variant.plain.outcome(), variant.deviant.outcome()) else { return Vec::new() };
     let flip = |ix: usize| {
-        let (from, to) = (plain.verdict(ix), deviant.verdict(ix));
+        let from = plain.verdict(ix);
+        let to = deviant.verdict(ix);
         let is_flip = !matches!(to, Verdict::Undecided(_)) && from.word() != to.word();
         let property = deviant.properties[ix].name.as_str();
         is_flip.then(|| Flip { property, from: from.word(), to: to.word(), steps: deviant.steps(ix) })

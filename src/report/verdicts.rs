@@ -26,7 +26,8 @@ pub(super) fn found(checked: &CheckResult) -> String {
     let mut words =
         Words { undecided: checked.undecidable().len(), is_bounded: outcome.has_reached_bound(), ..Words::default() };
     for (ix, card) in outcome.properties.iter().enumerate() {
-        let (verdict, expected) = (outcome.verdict(ix), outcome.expected[ix]);
+        let verdict = outcome.verdict(ix);
+        let expected = outcome.expected[ix];
         let judged = !matches!(expected, Expected::Anything | Expected::NotSeen) && card.name != HANDLERS_BEHAVE;
         if judged && (checked.not_tested(ix).is_some() || checked.options_for(ix).is_some()) {
             words.not_tested += 1;

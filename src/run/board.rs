@@ -38,7 +38,8 @@ impl<'c> Job<'c> {
 
     /// A check of one of the plan's protocols, with the properties that it selects.
     pub(crate) fn in_plan(plan: &'c CheckPlan<'_>, check: CheckRequest) -> Self {
-        let (named, entry) = (plan.named_properties(&check), plan.entry(&check));
+        let named = plan.named_properties(&check);
+        let entry = plan.entry(&check);
         Self { named, ..Self::of(check, entry) }
     }
 
@@ -207,7 +208,8 @@ impl<'s> Board<'s> {
                         "{code} has not returned for {waited}: if it ends in each reachable state, use `--search full`"
                     )
                 } else {
-                    let (handler, node) = (call.handler.word(), job.node_name(call.node));
+                    let handler = call.handler.word();
+                    let node = job.node_name(call.node);
                     format!("`{handler}` of {node} has not returned for {waited}: it may never end")
                 };
                 if !std::mem::replace(&mut live.is_noted, true) && !runs_programs {
@@ -238,7 +240,8 @@ impl<'s> Board<'s> {
 
     /// Puts a search with a time limit on the board; it leaves when the watcher is dropped.
     pub(crate) fn watch(&self, check_ix: usize, time: Option<Duration>) -> Watcher<'_> {
-        let (heard, check) = (Instant::now(), &self.jobs[check_ix].check);
+        let heard = Instant::now();
+        let check = &self.jobs[check_ix].check;
         let live = Live {
             check_ix,
             name: visible(&format!("{}: {}", check.instance.protocol, check.name)).into_owned(),

@@ -40,7 +40,8 @@ pub(crate) fn assign(
             return Err(Error::Usage(CheckpointError::InUse { path }.to_string()));
         }
         if from.is_some() && resume.is_none() {
-            let (protocol, name) = (&check.instance.protocol, visible(&check.name));
+            let protocol = &check.instance.protocol;
+            let name = visible(&check.name);
             let _ = writeln!(log, "{protocol}: no checkpoint of `{name}`: it starts from the beginning");
         }
         let every = every.unwrap_or(EVERY);

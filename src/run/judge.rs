@@ -266,7 +266,8 @@ fn step_matches(step: &str, wanted: &str) -> bool {
 }
 
 fn count_moved(lock: Option<Lock>, decisions: &Decisions) -> Option<Failure> {
-    let (locked, found) = (lock?, lockable_counts(decisions)?);
+    let locked = lock?;
+    let found = lockable_counts(decisions)?;
     (locked != found).then_some(Failure::CountMoved { locked, found })
 }
 

@@ -30,7 +30,8 @@ pub(crate) fn restrictions_of(check: &CheckRequest, entry: &dyn Entry) -> Vec<St
         }
     }
     let environment = &check.instance.environment;
-    let (is_timed, tears) = (environment.timing().is_some(), environment.torn_saves.total.allows_any());
+    let is_timed = environment.timing().is_some();
+    let tears = environment.torn_saves.total.allows_any();
     if (is_timed || tears)
         && let Ok(system) = entry.build(&check.instance)
     {

@@ -147,7 +147,8 @@ impl CheckResult {
     /// Makes a check without a spec undecided if it has not tested what the user asked for: its deviations, a property
     /// that was selected by name, or any property.
     pub(crate) fn require_tests(&mut self, are_selected: bool) {
-        let (caveats, tests_nothing) = (self.caveats().to_vec(), self.tests_nothing());
+        let caveats = self.caveats().to_vec();
+        let tests_nothing = self.tests_nothing();
         let (CheckConclusion::Searched(outcome), false) = (&mut self.conclusion, self.check.undecided_allowed) else {
             return;
         };
@@ -191,7 +192,8 @@ impl Repetition<'_> {
     /// Adds a warning if the deviations of a check never acted, and one for each assumption that removed nothing.
     pub(crate) fn warn_of_unused(&self, checked: &mut CheckResult) {
         let CheckResult { check, conclusion: CheckConclusion::Searched(outcome) } = checked else { return };
-        let (mut warnings, deviations) = (Vec::new(), check.instance.deviations.clone());
+        let mut warnings = Vec::new();
+        let deviations = check.instance.deviations.clone();
         if !outcome.decisions.has_seen_all() || outcome.decisions.first().unsound.is_some() {
             let warning = self.of_proved_deviations(check, outcome);
             outcome.caveats.extend(warning);

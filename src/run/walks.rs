@@ -130,7 +130,9 @@ pub(crate) fn take_walks(
 ) -> Result<(Box<dyn Explain>, Simulation), String> {
     let is_divisible =
         settings.quantities.is_empty() && settings.strategy != WalkStrategy::Coverage && check.limits.states.is_none();
-    let (started, mut left, mut tallies) = (Instant::now(), settings.clone(), Vec::new());
+    let started = Instant::now();
+    let mut left = settings.clone();
+    let mut tallies = Vec::new();
     loop {
         let plan = walks_of(check, &left);
         let plan = if is_divisible { plan.until_half_of_memory() } else { plan };

@@ -274,7 +274,8 @@ fn delay(reader: &mut Reader, node: &Node) -> Delay {
     }
     let Some(section) = reader.section(node, DELAY_KEYS) else { return Delay::default() };
     let mut bound = |key| section.get(key).and_then(|node| ticks(reader, node, 0, u8::MAX.into()));
-    let (at_least, at_most) = (bound("at_least").unwrap_or(0) as u8, bound("at_most").map(|ticks| ticks as u8));
+    let at_least = bound("at_least").unwrap_or(0) as u8;
+    let at_most = bound("at_most").map(|ticks| ticks as u8);
     if at_most.is_some_and(|at_most| at_most < at_least) {
         reader.wrong(&node.span, "`at_most` is less than `at_least`", "at least as much");
     }

@@ -29,7 +29,8 @@ pub(super) fn params(reader: &mut Reader, node: &Node, names: Option<&Names<'_>>
 }
 
 fn value(reader: &mut Reader, Entry { node, .. }: &Entry, parameter: &Parameter) -> Option<ParamValue> {
-    let (name, domain) = (parameter.name, &parameter.domain);
+    let name = parameter.name;
+    let domain = &parameter.domain;
     let option = |word: &dyn ToString| ParamValue::Choice(word.to_string());
     let value = match (domain, &node.form) {
         // A number that does not fit `usize` is out of bounds for every parameter.

@@ -37,7 +37,8 @@ impl Source {
     /// The text of a span. Offsets are clamped to the text and rounded down to character boundaries.
     pub fn slice(&self, span: &Range<usize>) -> &str {
         let boundary = |byte: usize| (0..=byte.min(self.text.len())).rev().find(|at| self.text.is_char_boundary(*at));
-        let (start, end) = (boundary(span.start).unwrap_or(0), boundary(span.end).unwrap_or(0));
+        let start = boundary(span.start).unwrap_or(0);
+        let end = boundary(span.end).unwrap_or(0);
         &self.text[start..end.max(start)]
     }
 

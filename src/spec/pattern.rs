@@ -5,7 +5,8 @@ pub fn is_like(name: &str, pattern: &str) -> bool {
     if !pattern.contains(['*', '?']) {
         return name.contains(pattern);
     }
-    let (name, pattern): (Vec<char>, Vec<char>) = (name.chars().collect(), pattern.chars().collect());
+    let name: Vec<char> = name.chars().collect();
+    let pattern: Vec<char> = pattern.chars().collect();
     // `like[n]`: whether the first `n` characters of the name match the pattern so far.
     let mut like = vec![false; name.len() + 1];
     like[0] = true;

@@ -45,7 +45,9 @@ pub fn size(text: &str) -> Result<u64, String> {
 
 /// Sums numbers with units, which must come in descending order. `None` if the text is malformed, overflows or is 0.
 fn sum(text: &str, unit_of: impl Fn(&str) -> Option<u64>) -> Option<u64> {
-    let (mut rest, mut sum, mut last_unit) = (text.trim(), 0_u64, u64::MAX);
+    let mut rest = text.trim();
+    let mut sum = 0_u64;
+    let mut last_unit = u64::MAX;
     while !rest.is_empty() {
         let (number, after) = split(rest, |c| c.is_ascii_digit() || c == '.');
         let (unit, after) = split(after.trim_start(), char::is_alphabetic);

@@ -121,7 +121,9 @@ impl Reader {
 
     /// Records an error.
     pub(super) fn wrong(&mut self, span: &Range<usize>, wrong: impl Into<String>, expected: impl Into<String>) {
-        let (span, wrong, expected) = (span.clone(), wrong.into(), expected.into());
+        let span = span.clone();
+        let wrong = wrong.into();
+        let expected = expected.into();
         self.mistakes.push(Mistake { span, wrong, expected, nearest: None });
     }
 

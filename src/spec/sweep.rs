@@ -358,7 +358,8 @@ impl CheckScope<'_, '_> {
         let section = reader.open_section(self.check)?;
         let params = section.get("params").map(|node| instance::params(&mut reader, node, self.names));
         let deviations = section.get("deviations").map(|node| instance::deviations(&mut reader, node, self.names));
-        let (params, deviations) = (params.unwrap_or_default(), deviations.unwrap_or_default());
+        let params = params.unwrap_or_default();
+        let deviations = deviations.unwrap_or_default();
         instance::shape(&mut reader, &section, self.names?, &params, &deviations)
     }
 

@@ -40,7 +40,8 @@ pub fn elapsed(us: u64) -> String {
 /// A size in bytes: `640 B`, `1.5 KiB`, `2.0 GiB`.
 pub fn bytes(number: u64) -> String {
     let units = ["B", "KiB", "MiB", "GiB", "TiB"];
-    let (mut size, mut unit_ix) = (number as f64, 0);
+    let mut size = number as f64;
+    let mut unit_ix = 0;
     while size >= 1_024.0 && unit_ix + 1 < units.len() {
         size /= 1_024.0;
         unit_ix += 1;

@@ -13,9 +13,10 @@ pub(crate) fn wrapped(label: &str, label_width: usize, indent: usize, text: &str
 
 /// Like [`wrapped`], for lines of `columns` characters.
 pub(crate) fn wrapped_within(columns: usize, label: &str, label_width: usize, indent: usize, text: &str) -> String {
-    let (mut margin, mut taken) =
-        (label.to_owned() + &" ".repeat(indent.saturating_sub(label_width)), label_width.max(indent));
-    let (lines, mut wrapped): (Vec<&str>, _) = (text.lines().collect(), String::new());
+    let mut margin = label.to_owned() + &" ".repeat(indent.saturating_sub(label_width));
+    let mut taken = label_width.max(indent);
+    let lines: Vec<&str> = text.lines().collect();
+    let mut wrapped = String::new();
     for paragraph in lines.split(|line| line.trim().is_empty()).filter(|lines| !lines.is_empty()) {
         let rooms = [std::mem::replace(&mut taken, indent), indent].map(|taken| columns.saturating_sub(taken));
         for line in wrap(paragraph.iter().flat_map(|line| line.split_whitespace()), rooms) {

@@ -57,7 +57,8 @@ impl<P: Program> Member<P> {
         handler: impl FnOnce(&RealNode<Host<P>>, &mut Cow<'_, Observed<Host<P>>>, &mut Out<RealNode<Host<P>>>),
     ) {
         let (Self::Node(node), State::Node(before)) = (self, &**state) else { return };
-        let (mut after, mut commands) = (Cow::Borrowed(before), Out::new());
+        let mut after = Cow::Borrowed(before);
+        let mut commands = Out::new();
         handler(node, &mut after, &mut commands);
         forward(commands, out);
         if let Cow::Owned(after) = after {
@@ -123,7 +124,8 @@ impl<P: Program> Actor for Member<P> {
         else {
             return self.on_node(state, out, |node, state, out| node.on_msg(me, state, from, message, out));
         };
-        let (set, mut store) = (store.expiring(), store.clone());
+        let set = store.expiring();
+        let mut store = store.clone();
         let handle = || store.handle(Caller { node: from, tag: *tag }, request);
         let replies = catch_unwind(AssertUnwindSafe(handle)).unwrap_or_else(|payload| {
             let refusal = payload.downcast_ref::<Refusal>().filter(|refusal| refusal.place().is_none());
@@ -142,7 +144,8 @@ impl<P: Program> Actor for Member<P> {
         let (State::Store(store), Timer::Expire(name)) = (&**state, timer) else {
             return self.on_node(state, out, |node, state, out| node.on_timeout(me, state, timer, out));
         };
-        let (mut set, mut store) = (store.expiring(), store.clone());
+        let mut set = store.expiring();
+        let mut store = store.clone();
         set.remove(name);
         store.expire(name);
         let replies = store.take_replies();

@@ -198,7 +198,8 @@ impl<P: Program<Service = Objects>> ObjectStore for Client<P> {
                 Condition::IfMatch(ETag::from_header(tag))
             }
         };
-        let (path, content) = (location.to_string(), payload.iter().flatten().copied().collect::<Vec<u8>>());
+        let path = location.to_string();
+        let content = payload.iter().flatten().copied().collect::<Vec<u8>>();
         match (self.ask(Ask::put(&path, content.into(), condition)).await?, options.mode) {
             (Reply::Stored(tag), _) => {
                 Ok(PutResult { e_tag: Some(tag.to_header()), version: None, extensions: Default::default() })
@@ -243,7 +244,8 @@ impl<P: Program<Service = Objects>> ObjectStore for Client<P> {
     }
 
     fn list(&self, prefix: Option<&Path>) -> BoxStream<'static, Result<ObjectMeta>> {
-        let (client, prefix) = (self.clone(), prefix.cloned());
+        let client = self.clone();
+        let prefix = prefix.cloned();
         let found = stream::once(async move { client.under(prefix.as_ref()).await });
         found.map_ok(|found| stream::iter(found).map(Ok)).try_flatten().boxed()
     }

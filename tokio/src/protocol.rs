@@ -112,10 +112,13 @@ impl<P: Program> Protocol for Async<P> {
             roster = roster.role(role, vec![(); count]);
         }
         let stores = if P::Service::ROLE.is_some() { P::stores(&params) } else { Vec::new() };
-        let (node_count, store_count) = (roster.len(), stores.len());
+        let node_count = roster.len();
+        let store_count = stores.len();
         let connections = Connections::default();
         let host = |(me, member): (usize, &model::Member<()>)| {
-            let (role, name, params) = (member.role, member.name.clone(), params.clone());
+            let role = member.role;
+            let name = member.name.clone();
+            let params = params.clone();
             let connections = connections.clone();
             Host::new(Setup { me, role, name, params, failures, deviations, node_count, store_count, connections })
         };

@@ -103,7 +103,8 @@ impl<T: Servable> Service for Served<T> {
     type Reply = Option<T::Reply>;
 
     fn handle(&mut self, caller: Caller, ask: &Self::Request) -> Vec<(Caller, Self::Reply)> {
-        let (client, epoch) = (caller.node, caller.tag.epoch);
+        let client = caller.node;
+        let epoch = caller.tag.epoch;
         let dead = self.calls.of(client).filter(|(_, name)| name.is_some_and(|(earlier, _)| *earlier < epoch));
         dead.map(|(session, _)| session).collect::<Vec<_>>().into_iter().for_each(|session| self.close(session));
         let (number, request) = match ask {

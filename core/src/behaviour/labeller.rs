@@ -166,7 +166,8 @@ impl Labeller for Lookup<'_> {
     }
 
     fn note(&self, action: &Action, before: &[Word], after: &[Word]) -> Option<String> {
-        let (node, reason) = (self.node(action.place()?)?, *self.reasons(action)?.first()?);
+        let node = self.node(action.place()?)?;
+        let reason = *self.reasons(action)?.first()?;
         self.step_note(node, reason, (self.view_of)(before, node)?, (self.view_of)(after, node)?)
     }
 
@@ -177,7 +178,8 @@ impl Labeller for Lookup<'_> {
     fn handler(&self, action: &Action, before: &[Word], after: &[Word]) -> Option<Handler> {
         let action = if let Action::CrashWithin { step, .. } = action { step } else { action };
         let node = self.node(action.place()?)?;
-        let (before, after) = ((self.view_of)(before, node)?, (self.view_of)(after, node));
+        let before = (self.view_of)(before, node)?;
+        let after = (self.view_of)(after, node);
         let reason = self.reason_of(node, &self.reasons(action)?, before, after)?;
         self.handler_of(node, reason, before, before.state.or(after.and_then(|after| after.state)))
     }

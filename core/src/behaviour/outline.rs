@@ -197,7 +197,9 @@ impl Outline {
         assumed: &[String],
         wanted: Option<&[String]>,
     ) -> Result<Self, String> {
-        let (mut outline, mut properties, mut assumptions) = (Self::default(), Vec::new(), Vec::new());
+        let mut outline = Self::default();
+        let mut properties = Vec::new();
+        let mut assumptions = Vec::new();
         for declaration in declarations {
             match *declaration {
                 Declaration::Protocol { name, reductions } => {

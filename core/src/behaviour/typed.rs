@@ -282,7 +282,8 @@ impl<P: Protocol> Run<P> for Typed<P> {
         for message in step.sent {
             sent.push(self.message(*message).clone());
         }
-        let (before, after) = (self.node(step.node, step.before), self.node(step.node, step.after));
+        let before = self.node(step.node, step.before);
+        let after = self.node(step.node, step.after);
         run(&Step {
             node: Id::from(step.node),
             cause: self.cause(step.reason),
@@ -431,7 +432,9 @@ impl<P: Protocol> Handlers for Typed<P> {
     }
 
     fn react(&self, node: usize, before: u32, input: Input) -> Reaction {
-        let (actor, id, mut out) = (&self.1.roster.members()[node].actor, Id::from(node), Out::new());
+        let actor = &self.1.roster.members()[node].actor;
+        let id = Id::from(node);
+        let mut out = Out::new();
         let mut state = Cow::Borrowed(self.state(before));
         match input {
             Input::Message(message) => {

@@ -64,7 +64,8 @@ impl AnyCluster {
             return Err("interchangeable nodes have different connections: remove the reduction `symmetry`".to_owned());
         }
         let judge = Judge::new(Words::new(graphs))?;
-        let (steps, twins) = (Steps::new(judge), Twins::default());
+        let steps = Steps::new(judge);
+        let twins = Twins::default();
         Ok(Self {
             steps,
             measures,

@@ -162,7 +162,8 @@ impl DynamicEntry {
 impl Entry for DynamicEntry {
     fn card(&self) -> ProtocolInfo {
         let title = if self.declared.title.is_empty() { self.name } else { name(&self.declared.title) };
-        let (source, modelled) = (self.file.unwrap_or_default(), name(&self.declared.about));
+        let source = self.file.unwrap_or_default();
+        let modelled = name(&self.declared.about);
         ProtocolInfo { source, modelled, ..ProtocolInfo::new(self.name, title) }
     }
 

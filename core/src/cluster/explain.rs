@@ -40,7 +40,8 @@ pub(super) fn action_of_step(steps: &Steps, state: &[Word], step: Step<'_>) -> A
 
 /// The whole state, as plain data.
 pub(super) fn snapshot(words: &Words, state: &[Word]) -> Snapshot {
-    let (graphs, rules) = (words.graphs(), words.rules());
+    let graphs = words.graphs();
+    let rules = words.rules();
     let mut network = Vec::new();
     for (node, &word) in state[..rules.node_count()].iter().enumerate() {
         let channel = |flight: &u32| graphs.channel(node, message_of(*flight));
@@ -75,8 +76,10 @@ pub(super) fn snapshot(words: &Words, state: &[Word]) -> Snapshot {
 /// A step of a node in plain data, by its kind and its number.
 fn action_of(words: &Words, node: usize, word: Word, kind: StepKind, number: u32) -> Action {
     let graphs = words.graphs();
-    let (node_state, inbox) = (words.state(node, word), words.inbox(node, word));
-    let (name, place) = (graphs.name(node).to_owned(), number as usize);
+    let node_state = words.state(node, word);
+    let inbox = words.inbox(node, word);
+    let name = graphs.name(node).to_owned();
+    let place = number as usize;
     let subject = || in_flight(graphs, node, message_of(inbox[place]));
     match kind {
         StepKind::Restart => Action::Restart { node: name },
@@ -153,7 +156,8 @@ fn crash_within_step(steps: &Steps, node: usize, word: Word, step: &Move<'_>, wi
 }
 
 fn cut(graphs: &NodeGraphs, split: Word) -> Cut {
-    let (splits, name) = (graphs.rules().splits(), |node: usize| graphs.name(node).to_owned());
+    let splits = graphs.rules().splits();
+    let name = |node: usize| graphs.name(node).to_owned();
     match splits.cut(split) {
         Some(links) => Cut::Links(links.iter().map(|(from, to)| (name(*from), name(*to))).collect()),
         None => Cut::Sides(splits.sides(split).into_iter().map(|side| side.into_iter().map(name).collect()).collect()),
@@ -184,14 +188,18 @@ fn options_of(graphs: &NodeGraphs, number: u32) -> Vec<Value> {
 
 fn in_flight(graphs: &NodeGraphs, node: usize, message: u32) -> InFlight {
     let sent = graphs.message(node, message);
-    let (from, to) = (graphs.name(sent.from as usize), graphs.name(node));
+    let from = graphs.name(sent.from as usize);
+    let to = graphs.name(node);
     InFlight { from: from.to_owned(), to: to.to_owned(), message: value(graphs, Kind::Message, sent.message) }
 }
 
 fn node_snapshot(words: &Words, node: usize, state_words: &[Word]) -> NodeSnapshot {
-    let (lists, graphs, rules) = (words.graphs().lists(), words.graphs(), words.rules());
+    let lists = words.graphs().lists();
+    let graphs = words.graphs();
+    let rules = words.rules();
     let state = words.state(node, state_words[node]);
-    let (timing, timers) = (rules.environment().timing(), lists.timers(state));
+    let timing = rules.environment().timing();
+    let timers = lists.timers(state);
     let stored = |storage: Option<u32>| storage.map(|storage| value(graphs, Kind::Storage, storage));
     let (paused, pause_left) = match state.pace {
         Pace::Going | Pace::Resumed | Pace::Cut => (false, None),

@@ -41,7 +41,8 @@ impl<'a> Import<'a> {
 
     /// Budgets, partitions and clocks are the same numbers in both clusters.
     pub(crate) fn state(&mut self, state: &[Word]) -> Box<[Word]> {
-        let (mut copy, rules) = (Box::<[Word]>::from(state), self.to.rules());
+        let mut copy = Box::<[Word]>::from(state);
+        let rules = self.to.rules();
         for (node, word) in copy[..rules.node_count()].iter_mut().enumerate() {
             *word = self.word(node, *word);
         }
@@ -51,7 +52,8 @@ impl<'a> Import<'a> {
     }
 
     fn word(&mut self, node: usize, word: Word) -> Word {
-        let (from, to) = (self.from.graphs(), self.to.graphs());
+        let from = self.from.graphs();
+        let to = self.to.graphs();
         *self.words.entry((node, word)).or_insert_with(|| {
             let flight = |flight: &u32| {
                 let message = message_of(*flight);

@@ -119,9 +119,12 @@ impl<'a> Stepper<'a> {
             Some(NodeEvent::Deliver(message)) if split != WHOLE && !self.words.passes(node, message, split) => false,
             _ => wanted(trigger(kind, event)),
         };
-        let (mut steps, mut out) = (Vec::new(), Successors::default());
+        let mut steps = Vec::new();
+        let mut out = Successors::default();
         for (kind, event, moves) in self.steps.selected_moves(node, state[node], &is_selected) {
-            let (mut after, mut sent, mut unpaid) = (Box::<[Word]>::from(state), Vec::new(), None);
+            let mut after = Box::<[Word]>::from(state);
+            let mut sent = Vec::new();
+            let mut unpaid = None;
             if let Some(step) = read_moves(moves.row()).next() {
                 out.clear();
                 self.steps.apply(node, &step, state, &mut out);

@@ -68,7 +68,8 @@ impl ReadTree {
 
     /// The result of an earlier call that has read only numbers which this scene has too.
     pub(crate) fn get(&self, number_at: impl Fn(Place) -> u32) -> Option<Option<String>> {
-        let (tree, mut at) = (self.tree.read(), 0);
+        let tree = self.tree.read();
+        let mut at = 0;
         loop {
             match tree.vertices.get(at as usize)? {
                 Vertex::Reads(place) => at = *tree.edges.get(&(at, number_at(*place)))?,

@@ -142,7 +142,8 @@ fn encode(keys: &[u64], limb_count: usize) -> Vec<u8> {
     data[..HEADER_BYTES].copy_from_slice(&[count as u8, (count >> 8) as u8, used as u8]);
     let mut at = HEADER_BYTES;
     for limb in 0..used {
-        let (lengths_at, mut previous) = (at, 0);
+        let lengths_at = at;
+        let mut previous = 0;
         at += count.div_ceil(2);
         for (ix, key) in keys.chunks_exact(limb_count).enumerate() {
             let value = key[limb].rotate_left(rotation(limb));
@@ -160,7 +161,8 @@ fn encode(keys: &[u64], limb_count: usize) -> Vec<u8> {
 
 /// By length: the mask of that many bytes.
 static MASKS: [u64; 16] = {
-    let (mut masks, mut length) = ([u64::MAX; 16], 0);
+    let mut masks = [u64::MAX; 16];
+    let mut length = 0;
     while length < 8 {
         masks[length] = (1 << (8 * length)) - 1;
         length += 1;
@@ -169,12 +171,14 @@ static MASKS: [u64; 16] = {
 };
 
 fn decode(data: &[u8], limb_count: usize, keys: &mut Vec<u64>) {
-    let (count, used) = (usize::from(u16::from_le_bytes([data[0], data[1]])), usize::from(data[2]));
+    let count = usize::from(u16::from_le_bytes([data[0], data[1]]));
+    let used = usize::from(data[2]);
     keys.clear();
     keys.resize(count * limb_count, 0);
     let mut at = HEADER_BYTES;
     for limb in 0..used {
-        let (lengths, mut value) = (&data[at..at + count.div_ceil(2)], 0_u64);
+        let lengths = &data[at..at + count.div_ceil(2)];
+        let mut value = 0_u64;
         at += lengths.len();
         for (ix, key) in keys.chunks_exact_mut(limb_count).enumerate() {
             let length = usize::from(lengths[ix / 2] >> (ix % 2 * 4) & 15);
@@ -201,7 +205,8 @@ mod tests {
 
         #[test]
         fn keys_come_back_sorted_with_their_marks(keys in prop::collection::vec([limb(), limb()], 0..3_000)) {
-            let (mut read, mut limbs) = (Vec::<Key<4>>::new(), Vec::new());
+            let mut read = Vec::<Key<4>>::new();
+            let mut limbs = Vec::new();
             for block in sorted_blocks(&mut keys.concat(), 2) {
                 Block::from_encoded(&block.encoded(), 2).read(4, &mut limbs);
                 read.extend(limbs.as_chunks::<4>().0);

@@ -57,7 +57,9 @@ pub(super) fn confirm(
     limits: &Limits,
     progress: &dyn Progress,
 ) -> Result<(), Unconfirmed> {
-    let (began, was_interrupted, asked) = (Instant::now(), progress.interrupted(), AtomicUsize::new(0));
+    let began = Instant::now();
+    let was_interrupted = progress.interrupted();
+    let asked = AtomicUsize::new(0);
     let cut = |is_summed: bool| {
         if !was_interrupted && progress.interrupted() {
             Some(StopReason::Interrupted)

@@ -267,7 +267,8 @@ impl Decisions {
 
     /// The answer for a property of the given kind.
     pub fn verdict(&self, property_ix: usize, kind: PropertyKind) -> Verdict {
-        let (search, is_found) = (self.deciding(property_ix), self.findings[property_ix].is_some());
+        let search = self.deciding(property_ix);
+        let is_found = self.findings[property_ix].is_some();
         if !is_found
             && (self.first().unsound.is_some() || search.unsound.is_some() || self.cuts.leaves_open(property_ix))
         {

@@ -52,7 +52,8 @@ impl<const N: usize> Deposit<N> {
         packing.for_each_bit(|bit| {
             let WordTables { keys, mask, bit_count } = &mut self.words[bit.position];
             if bit.of_word == *bit_count {
-                let (keys, filled) = (&mut keys[bit.of_word / 8], 1 << (bit.of_word % 8));
+                let keys = &mut keys[bit.of_word / 8];
+                let filled = 1 << (bit.of_word % 8);
                 keys.copy_within(..filled, filled);
                 for key in keys[filled..2 * filled].iter_mut().chain([mask]) {
                     key[bit.of_key / 64] |= 1 << (bit.of_key % 64);
@@ -96,7 +97,9 @@ mod tests {
     /// Edits the key of `before` until it is that of `after`, in a packing whose words are split into pieces.
     fn assert_agrees<const N: usize>(before: [Word; 5], after: [Word; 5]) {
         let mut packing = Arc::new(Packing::with_room_for(&[0; 5], 0));
-        let (mut deposit, mut keys, mut expected) = (Deposit::<N>::new(&packing), [[0; N]; 2], [0; N]);
+        let mut deposit = Deposit::<N>::new(&packing);
+        let mut keys = [[0; N]; 2];
+        let mut expected = [0; N];
         for words in [29, 22, 21, 9, 0].into_iter().flat_map(|shift| [before, after].map(|it| it.map(|w| w >> shift))) {
             packing = Arc::new(packing.widened(&words));
             deposit.widen(&packing);

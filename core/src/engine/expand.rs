@@ -126,7 +126,8 @@ impl<'a> Expander<'a> {
         if self.open.deadlocks.is_empty() {
             return;
         }
-        let (mut goes_on, mut state) = ([false; BATCH_STATES], vec![0; batch.words.len()]);
+        let mut goes_on = [false; BATCH_STATES];
+        let mut state = vec![0; batch.words.len()];
         for step in &batch.steps {
             goes_on[usize::from(step.state_ix)] |= !step.kind.is_fault() & (step.change == Change::Something);
         }
@@ -146,7 +147,8 @@ impl<'a> Expander<'a> {
     /// Expands a batch in a distributed search. A finding, or anything else that the leader must know, makes a state
     /// notable.
     fn expand_shared(&mut self, batch: &mut Batch, dictionary: &Dictionary) {
-        let (word_count, mut shared) = (batch.words.len(), vec![0; batch.words.len()]);
+        let word_count = batch.words.len();
+        let mut shared = vec![0; batch.words.len()];
         // Translating a column at once overlaps its cache misses.
         let mut states = vec![0; batch.state_count * word_count];
         for (position, column) in batch.words.iter().enumerate() {

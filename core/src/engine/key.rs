@@ -90,7 +90,8 @@ const INVERSES: [u64; 2] = [inverse(FACTORS[0]), inverse(FACTORS[1])];
 
 /// Newton's iteration: each step doubles the number of right bits.
 const fn inverse(factor: u64) -> u64 {
-    let (mut inverse, mut step) = (factor, 0);
+    let mut inverse = factor;
+    let mut step = 0;
     while step < 6 {
         inverse = inverse.wrapping_mul(2_u64.wrapping_sub(factor.wrapping_mul(inverse)));
         step += 1;
@@ -125,7 +126,8 @@ fn with_index<const N: usize>(key: &Key<N>, index: u64) -> Key<N> {
 /// A hash of all bits except the index.
 #[inline]
 fn spread<const N: usize>(key: &Key<N>) -> u64 {
-    let (mut sum, mut factor) = (rest_of(key).wrapping_mul(0xA076_1D64_78BD_642F), 0xE703_7ED1_A0B4_28DB_u64);
+    let mut sum = rest_of(key).wrapping_mul(0xA076_1D64_78BD_642F);
+    let mut factor = 0xE703_7ED1_A0B4_28DB_u64;
     for limb in &key[1..] {
         // The shift lets the high bits of a limb reach all of the hash.
         sum = sum.wrapping_add((limb ^ limb >> u32::BITS).wrapping_mul(factor));
@@ -144,7 +146,8 @@ fn number<const N: usize>(key: &Key<N>) -> (impl Iterator<Item = &u64>, u128) {
 /// Compares keys as numbers, whatever their marks.
 #[inline]
 pub(super) fn is_less<const N: usize>(one: &Key<N>, other: &Key<N>) -> bool {
-    let ((high, low), (other_high, other_low)) = (number(one), number(other));
+    let (high, low) = number(one);
+    let (other_high, other_low) = number(other);
     if N > 2 { high.cmp(other_high).then(low.cmp(&other_low)).is_lt() } else { low < other_low }
 }
 

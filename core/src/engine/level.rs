@@ -27,7 +27,8 @@ pub(super) struct Chunk<'a> {
 
 impl Level {
     pub(super) fn new(packing: &Arc<Packing>, blocks: Vec<Block>) -> Arc<Self> {
-        let (state_count, bytes) = (block::state_count(&blocks), block::memory_bytes(&blocks));
+        let state_count = block::state_count(&blocks);
+        let bytes = block::memory_bytes(&blocks);
         Arc::new(Self { packing: Arc::clone(packing), blocks, state_count, bytes })
     }
 
@@ -64,7 +65,8 @@ impl Level {
 
     /// The same states in a packing of another family.
     pub(super) fn repacked(&self, to: &Arc<Packing>) -> Arc<Self> {
-        let (mut keys, mut repacked) = (Vec::new(), Vec::new());
+        let mut keys = Vec::new();
+        let mut repacked = Vec::new();
         for block in &self.blocks {
             block.read(self.packing.limb_count, &mut keys);
             self.packing.repack(&keys, to, &mut repacked);
@@ -76,7 +78,8 @@ impl Level {
 impl Chunk<'_> {
     /// Calls `each` with the words of every state, or of every marked one.
     pub(super) fn for_each(&self, marked_only: bool, each: &mut dyn FnMut(&[Word])) {
-        let (mut keys, mut unpacker) = (Vec::new(), Unpacker::new(self.packing));
+        let mut keys = Vec::new();
+        let mut unpacker = Unpacker::new(self.packing);
         self.block.read(self.packing.limb_count, &mut keys);
         for key in keys.chunks_exact(self.packing.limb_count) {
             if !marked_only || key[0] & MARK != 0 {

@@ -28,13 +28,15 @@ pub(super) struct Outbox<const N: usize> {
 impl<const N: usize> Outbox<N> {
     #[inline(never)]
     pub(super) fn new(word_count: usize) -> Self {
-        let (keys, batch) = ([const { Vec::new() }; SHARD_COUNT], Batch::new(word_count));
+        let keys = [const { Vec::new() }; SHARD_COUNT];
+        let batch = Batch::new(word_count);
         Self { keys, recent: Vec::new(), batch, states: Vec::new(), successors: Vec::new() }
     }
 
     /// Posts the successors of all states of a block.
     pub(super) fn expand(&mut self, block: &Block, deposit: &Deposit<N>, expander: &mut Expander<'_>) {
-        let (mut limbs, packing) = (std::mem::take(&mut self.states), &deposit.packing);
+        let mut limbs = std::mem::take(&mut self.states);
+        let packing = &deposit.packing;
         block.read(N, &mut limbs);
         for states in limbs.as_chunks::<N>().0.chunks(BATCH_STATES) {
             self.batch.state_count = states.len();
@@ -71,7 +73,9 @@ impl<const N: usize> Outbox<N> {
             // No unmarked key equals this one.
             self.recent = vec![[MARK; N]; cell_count];
         }
-        let (keys, recent, mut kept) = (&mut self.successors[..], &mut self.recent[..], 0);
+        let keys = &mut self.successors[..];
+        let recent = &mut self.recent[..];
+        let mut kept = 0;
         let last_cell = recent.len().checked_sub(1).expect("the filter has cells");
         for ix in 0..keys.len() {
             let key = unmarked(&keys[ix]);

@@ -139,13 +139,14 @@ impl Packing {
     /// Appends `keys` to `out` in another packing, which has room for them. They keep their marks.
     pub(super) fn repack(&self, keys: &[u64], to: &Self, out: &mut Vec<u64>) {
         // By bit of an old key: its place in a new one.
-        let (mut of_word, mut places) =
-            (vec![[0; Word::BITS as usize]; to.word_count()], vec![0; self.limb_count * 64]);
+        let mut of_word = vec![[0; Word::BITS as usize]; to.word_count()];
+        let mut places = vec![0; self.limb_count * 64];
         to.for_each_bit(|bit| of_word[bit.position][bit.of_word] = bit.of_key);
         self.for_each_bit(|bit| places[bit.of_key] = of_word[bit.position][bit.of_word]);
         places[MARK.ilog2() as usize] = MARK.ilog2() as usize;
         // Sorted keys differ in few bits, so each is made from the last.
-        let (mut last, mut repacked) = (vec![0; self.limb_count], vec![0; to.limb_count]);
+        let mut last = vec![0; self.limb_count];
+        let mut repacked = vec![0; to.limb_count];
         for key in keys.chunks_exact(self.limb_count) {
             for ((limb, last), places) in key.iter().zip(&mut last).zip(places.as_chunks::<64>().0) {
                 let mut flipped = std::mem::replace(last, *limb) ^ limb;
@@ -161,7 +162,8 @@ impl Packing {
 
     fn widen(&mut self, maxima: &[Word]) {
         for (word_ix, max) in maxima.iter().enumerate() {
-            let (need, width) = (bits(*max), self.width(word_ix));
+            let need = bits(*max);
+            let width = self.width(word_ix);
             if need > width {
                 self.give(word_ix, need - width);
             }
@@ -235,7 +237,8 @@ impl Packing {
     /// Replaces, in `key`, the word at `position`. `false` if the new one has no room.
     #[inline]
     pub(super) fn replace(&self, key: &mut [u64], position: usize, before: Word, after: Word) -> bool {
-        let (place, difference) = (&self.places[position], before ^ after);
+        let place = &self.places[position];
+        let difference = before ^ after;
         // Always process both pieces, which is cheaper than a branch.
         for piece in place.pieces {
             turn(key, piece.limb, piece.of(difference));
@@ -282,7 +285,8 @@ impl Packing {
                 (*low, *high) = (key[limb] as Word, (key[limb] >> Word::BITS) as Word);
             }
             for piece in self.pieces().filter(|piece| usize::from(piece.limb) == limb) {
-                let (words, shift) = (&mut columns[piece.word as usize][..count], u32::from(piece.shift) % Word::BITS);
+                let words = &mut columns[piece.word as usize][..count];
+                let shift = u32::from(piece.shift) % Word::BITS;
                 let mut add = |half: &Column, shift: u32, mask: Word, from: u32| {
                     words.iter_mut().zip(half).for_each(|(word, half)| *word |= (half >> shift & mask) << from);
                 };
@@ -387,7 +391,8 @@ mod tests {
     #[test]
     fn oversized_word_is_detected() {
         let packing = Packing::with_room_for(&[1; 31], 0);
-        let (mut key, mut words) = ([0], [1; 31]);
+        let mut key = [0];
+        let mut words = [1; 31];
         assert!(packing.pack(&words, &mut key));
         words[30] = 4;
         assert!(!packing.pack(&words, &mut [0]));
@@ -407,7 +412,8 @@ mod tests {
             packing = packing.widened(&maxima);
             let mut again = vec![0; 32];
             assert!(packing.pack(&words, &mut again) && again == key);
-            let (mut large, mut back) = (vec![0; packing.limb_count], [0; 9]);
+            let mut large = vec![0; packing.limb_count];
+            let mut back = [0; 9];
             assert!(packing.pack(&maxima, &mut large));
             packing.unpack(&large, &mut back);
             assert_eq!(back, maxima);

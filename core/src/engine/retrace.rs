@@ -52,8 +52,10 @@ fn leading_on(system: &dyn Explain, level: &Level, ways: &[Vec<States>], depth: 
     let ahead: Vec<(usize, &States)> =
         ways.iter().enumerate().filter_map(|(ix, way)| Some((ix, way.get(depth + 1)?))).collect();
     let leading = parallel::map(level.chunks(), |chunk| {
-        let (mut successors, mut leading) = (Successors::default(), Vec::new());
-        let (mut next, mut leads) = (vec![0; system.word_count()], vec![false; ahead.len()]);
+        let mut successors = Successors::default();
+        let mut leading = Vec::new();
+        let mut next = vec![0; system.word_count()];
+        let mut leads = vec![false; ahead.len()];
         chunk.for_each(false, &mut |words| {
             system.successors(words, &mut successors);
             leads.fill(false);

@@ -49,7 +49,8 @@ impl Sieve<'_> {
     fn sift<const N: usize>(&self, starts: &[Key<N>], range_ix: usize) -> Vec<Block> {
         let mut keys = self.candidates_between(&starts[range_ix], starts.get(range_ix + 1));
         let (Some(&least), Some(&greatest)) = (keys.first(), keys.last()) else { return Vec::new() };
-        let (mut is_known, mut limbs) = (vec![false; keys.len()], Vec::new());
+        let mut is_known = vec![false; keys.len()];
+        let mut limbs = Vec::new();
         for block in self.known.iter().flat_map(|level| level.blocks()) {
             let [first, last] = block.bounds();
             if is_less(&last, &least) || is_less(&greatest, &first) {
@@ -68,7 +69,8 @@ impl Sieve<'_> {
 
     /// The distinct candidates from `start` up to but not including `end`, ascending.
     fn candidates_between<const N: usize>(&self, start: &Key<N>, end: Option<&Key<N>>) -> Vec<Key<N>> {
-        let (mut keys, mut limbs) = (Vec::new(), Vec::new());
+        let mut keys = Vec::new();
+        let mut limbs = Vec::new();
         for block in self.candidates {
             let [first, last] = block.bounds();
             if !is_less(&last, start) && end.is_none_or(|end| is_less(&first, end)) {
@@ -100,7 +102,8 @@ fn mark_common<const N: usize>(keys: &[Key<N>], mut known: &[Key<N>], is_known: 
 /// How many of the sorted keys are less than `bound`. The search gallops, because the answer is usually small.
 #[inline]
 fn count_below<const N: usize>(keys: &[Key<N>], bound: &Key<N>) -> usize {
-    let (mut from, mut step) = (0, 8);
+    let mut from = 0;
+    let mut step = 8;
     while keys.get(from + step).is_some_and(|key| is_less(key, bound)) {
         from += step;
         step *= 4;
@@ -131,7 +134,8 @@ mod tests {
             let blocks = |runs: &[Vec<u64>]| runs.iter().flat_map(|run| sorted_blocks(&mut run.clone(), 1)).collect::<Vec<_>>();
             let set = |runs: &[Vec<u64>]| runs.concat().iter().map(|key| key & !MARK).collect::<BTreeSet<_>>();
             let known = [Level::new(&Arc::new(Packing::with_room_for(&[400], 0)), blocks(&old))];
-            let (mut found, mut keys) = (Vec::new(), Vec::new());
+            let mut found = Vec::new();
+            let mut keys = Vec::new();
             let sieve = Sieve { candidates: &blocks(&new), known: &known, limb_count: 2, range_blocks };
             sieve.run(&mut |blocks| {
                 for block in blocks {

@@ -265,7 +265,8 @@ mod nightly {
             let system = Numbers { back: |_| Some(0), ..Numbers::new(200_000, width, 20).never(199_999) };
             let expected = without_time(explore(&system, &settings(2), &Silent));
             let limits = Limits { memory_bytes: Some(memory_bytes), ..Limits::default() };
-            let (settings, folder) = (Settings { limits, ..settings(2) }, std::env::temp_dir());
+            let settings = Settings { limits, ..settings(2) };
+            let folder = std::env::temp_dir();
             assert_eq!(explore(&system, &settings, &Silent).ended, Ended::Cut(StopReason::Memory));
             let resources = Resources { disk: Some(&folder), workers: None };
             let found = without_time(explore_with(&system, &settings, &Silent, None, resources).unwrap());

@@ -38,12 +38,14 @@ impl Breach {
                 let group = (invariant_ix, key.as_str().into(), chooser.map(|chooser| chooser as u32));
                 let (first, number) = *seen.entry(group).or_insert((node as u32, line.number));
                 (first as usize != node).then(|| {
-                    let (nodes, field) = (&model.names.nodes, invariant.field);
+                    let nodes = &model.names.nodes;
+                    let field = invariant.field;
                     let subject = match chooser {
                         Some(chooser) => format!("{field} of {}", nodes[chooser]),
                         None => invariant.variant.unwrap_or(field).to_owned(),
                     };
-                    let (first, second) = (&nodes[first as usize], &nodes[node]);
+                    let first = &nodes[first as usize];
+                    let second = &nodes[node];
                     let evidence = format!("{subject} with {} {key}: {first}, and {second}", invariant.key);
                     let places = [number, line.number].map(|number| log.place(number));
                     Self { property: invariant.property.to_owned(), evidence, places }
@@ -62,7 +64,8 @@ struct Claim {
 
 impl Claim {
     fn of(model: &Model, invariant: &LogInvariant, own: usize, state: &Pattern) -> Option<Self> {
-        let (names, value) = (&model.names, state.value_at(invariant.field)?);
+        let names = &model.names;
+        let value = state.value_at(invariant.field)?;
         let (chooser, node) = match invariant.variant {
             Some(variant) => is_same(&names.text(value)?, variant).then_some((None, own))?,
             // Another spelling of the same value must not count, so only nodes do.

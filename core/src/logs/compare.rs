@@ -88,7 +88,10 @@ pub fn compare(
         pairs: IndexMap::default(),
         has_lines: false,
     };
-    let (mut steps, mut sent, mut mismatch, mut code) = (Vec::new(), Vec::new(), None, None);
+    let mut steps = Vec::new();
+    let mut sent = Vec::new();
+    let mut mismatch = None;
+    let mut code = None;
     let ending = search.run();
     let usage = search.translator.usage();
     if let (Continue(()), Some((_, problem))) = (&ending, usage.typo()) {
@@ -114,7 +117,9 @@ pub fn compare(
     };
     let not_compared =
         if verdict == Verdict::Accepted { search.coverage.omissions(implementation, model) } else { Vec::new() };
-    let (states, missing_fields, unused_rules) = (search.pairs.len(), usage.missing_fields(), usage.unused_rules());
+    let states = search.pairs.len();
+    let missing_fields = usage.missing_fields();
+    let unused_rules = usage.unused_rules();
     Ok(Comparison { verdict, states, steps, sent, mismatch, code, missing_fields, unused_rules, not_compared })
 }
 
@@ -288,7 +293,8 @@ impl Search<'_> {
             }
             reached = next;
         }
-        let (mut finished, mut unsent) = (Reached::default(), None);
+        let mut finished = Reached::default();
+        let mut unsent = None;
         for (state, route) in reached {
             match model.nodes(None).find_map(|node| model.overdue_send(&state, node)) {
                 Some(message) => unsent = unsent.or(Some((state, route, message))),
@@ -302,12 +308,14 @@ impl Search<'_> {
     }
 
     fn add_unlogged_steps(&mut self, reached: &mut Reached, line: &Line) -> ControlFlow<Stop> {
-        let (known, mut state_ix) = (reached.len(), 0);
+        let known = reached.len();
+        let mut state_ix = 0;
         while let Some((state, route)) = reached.get_index(state_ix) {
             if state_ix >= known {
                 self.count(0)?;
             }
-            let (successors, route) = (self.model.unlogged_steps(state, line.node), route.clone());
+            let successors = self.model.unlogged_steps(state, line.node);
+            let route = route.clone();
             extend(reached, &route, successors);
             state_ix += 1;
         }
@@ -319,8 +327,10 @@ impl Search<'_> {
         let Some((pair_ix, last)) = &divergence.step else {
             return (Vec::new(), vec![self.implementation.start().words]);
         };
-        let (mut steps, mut run) = (Vec::new(), vec![last.after.clone()]);
-        let (mut parent, mut route) = (Some((*pair_ix, last.trigger)), &divergence.route);
+        let mut steps = Vec::new();
+        let mut run = vec![last.after.clone()];
+        let mut parent = Some((*pair_ix, last.trigger));
+        let mut route = &divergence.route;
         while let Some((pair_ix, trigger)) = parent {
             let model = route.steps.iter().map(|step| self.model.describe(*step)).collect();
             steps.push(PairedStep { implementation: self.implementation.describe(trigger), model });

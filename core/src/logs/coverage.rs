@@ -23,7 +23,8 @@ pub(super) struct Coverage {
 impl Coverage {
     pub(super) fn new(implementation: &Model, model: &Model) -> Self {
         let vocabularies = [implementation, model].map(Vocabulary::of);
-        let ([ours, theirs], params) = (&vocabularies, [implementation, model].map(|side| &side.instance.params));
+        let [ours, theirs] = &vocabularies;
+        let params = [implementation, model].map(|side| &side.instance.params);
         let is_same = implementation.instance.protocol == model.instance.protocol;
         // Bounds are enforced by not setting a timer, so a model with larger bounds has more timers.
         let has_same_bounds = match is_same {
@@ -66,7 +67,8 @@ impl Coverage {
 
     /// What may differ although the model follows every run.
     pub(super) fn omissions(&self, implementation: &Model, model: &Model) -> Vec<String> {
-        let ([ours, theirs], sides) = (&self.vocabularies, [implementation, model]);
+        let [ours, theirs] = &self.vocabularies;
+        let sides = [implementation, model];
         let is_same = implementation.instance.protocol == model.instance.protocol;
         let mut omitted = Vec::new();
         // Without rules, a line has all that the implementation has.

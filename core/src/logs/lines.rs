@@ -106,7 +106,10 @@ impl Lines {
             let pattern: Pattern = requirements.collect();
             if self.names.is_empty() { pattern } else { self.contents.renamed(&pattern, &self.names) }
         });
-        let (number, time_ns, node, event) = (head.number, head.time_ns(), head.node(), head.event);
+        let number = head.number;
+        let time_ns = head.time_ns();
+        let node = head.node();
+        let event = head.event;
         Line { number, time_ns, node, event, from, to, input, before, state, rest }
     }
 

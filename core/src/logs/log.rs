@@ -109,7 +109,8 @@ impl Log {
     /// If a line has no time or no node, or the times cannot be compared.
     pub fn with_skew(mut self, skew: Duration) -> Result<Self, LogError> {
         let heads = &mut Arc::make_mut(&mut self.lines).heads;
-        let (mut clocks, omission) = (FxHashMap::default(), heads[0].time_ns().map(Omission::of));
+        let mut clocks = FxHashMap::default();
+        let omission = heads[0].time_ns().map(Omission::of);
         for line in heads.iter_mut() {
             let error = |problem: &str| Err(self.summary.places.get(line.number).error(problem.to_owned()));
             let (Some(node), Some(time)) = (line.node(), line.time_ns()) else {

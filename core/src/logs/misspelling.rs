@@ -75,7 +75,8 @@ impl Checker<'_> {
     }
 
     fn requirement(&self, label: &str, requirement: &Requirement, values: &[Value]) -> Option<Misspelling> {
-        let (names, keys) = (&self.model.names, requirement.path.keys());
+        let names = &self.model.names;
+        let keys = requirement.path.keys();
         // The keys up to `depth` lead somewhere.
         let parts =
             |depth| values.iter().filter_map(|value| names.find(value, &keys[..depth]).ok()).collect::<Vec<_>>();
@@ -111,7 +112,8 @@ impl Checker<'_> {
         let near = elsewhere.or(sibling.map(str::to_owned));
         // A variant that was never reached may have the field.
         (is_record || is_list || near.is_some()).then(|| {
-            let (path, near) = (keys[..=depth].join("."), near.map(|near| format!(" (did you mean `{near}`?)")));
+            let path = keys[..=depth].join(".");
+            let near = near.map(|near| format!(" (did you mean `{near}`?)"));
             let problem =
                 format!("unknown field `{label}{path}`{}; known: {}", near.unwrap_or_default(), listed(&known));
             Misspelling { problem, is_certain }

@@ -338,7 +338,8 @@ impl Model {
     }
 
     pub(super) fn describe_message(&self, message: u32) -> String {
-        let ((from, to), nodes) = (self.ends(message), &self.names.nodes);
+        let (from, to) = self.ends(message);
+        let nodes = &self.names.nodes;
         format!("{} -> {}: {}", nodes[from], nodes[to], self.names.named(&self.input(Input::Message(message))))
     }
 

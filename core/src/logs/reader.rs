@@ -61,7 +61,8 @@ impl<'m> Reader<'m> {
 
     pub(super) fn read(&mut self, name: Option<&str>, input: &mut dyn BufRead) -> Result<(), LogError> {
         name.into_iter().for_each(|name| self.summary.places.begin_file(name));
-        let (in_file, stem) = (|error: LogError| error.in_file(name), name.map(stem));
+        let in_file = |error: LogError| error.in_file(name);
+        let stem = name.map(stem);
         let mut records = Records::new(input, &JSON);
         while let Some((line, text)) = records.next().map_err(in_file)? {
             let number = self.summary.places.add(line);
@@ -109,8 +110,8 @@ impl<'m> Reader<'m> {
 
     fn skip(&mut self, number: usize, text: &str, form: &Form) {
         self.summary.skipped += 1;
-        let (damage, is_json) =
-            (if let Form::Broken(damage) = form { Some(damage) } else { None }, *form == Form::Json);
+        let damage = if let Form::Broken(damage) = form { Some(damage) } else { None };
+        let is_json = *form == Form::Json;
         if damage.is_some() {
             let start = number - self.summary.places.get(number).record;
             if self.summary.undamaged.last().is_none_or(|last| last.start != start) {
@@ -119,8 +120,8 @@ impl<'m> Reader<'m> {
         }
         let is_worse = |first: &Skipped| (damage.is_some(), !is_json) > (first.damage.is_some(), !first.is_json);
         if self.summary.first_skipped.as_ref().is_none_or(is_worse) {
-            let (place, text) =
-                (self.summary.places.get(number), text.lines().map(str::trim).collect::<Vec<_>>().join(" "));
+            let place = self.summary.places.get(number);
+            let text = text.lines().map(str::trim).collect::<Vec<_>>().join(" ");
             self.summary.first_skipped = Some(Skipped { place, text, damage: damage.cloned(), is_json });
         }
     }
@@ -151,7 +152,8 @@ impl<'m> Reader<'m> {
             }
             lines.rename(&translator.new_nodes(), contents);
         }
-        let (usage, new_nodes) = (translator.usage(), translator.new_nodes());
+        let usage = translator.usage();
+        let new_nodes = translator.new_nodes();
         Ok((
             lines,
             Summary {

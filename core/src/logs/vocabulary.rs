@@ -29,7 +29,8 @@ pub(super) struct Vocabulary {
 
 impl Vocabulary {
     pub(super) fn of(model: &Model) -> Self {
-        let (mut vocabulary, mut random) = (Self::default(), ChaCha8Rng::seed_from_u64(0));
+        let mut vocabulary = Self::default();
+        let mut random = ChaCha8Rng::seed_from_u64(0);
         for _ in 0..WALKS {
             let mut words = model.start().words;
             for _ in 0..WALK_STEPS {

@@ -58,12 +58,15 @@ impl<M: Machine> RealNode<M> {
         missing_draw: MissingDraw,
         out: &mut Out<Self>,
     ) -> Cow<'a, Observed<M>> {
-        let (given, earlier) = (Arc::new(given), before.map(|state| &state.inputs));
+        let given = Arc::new(given);
+        let earlier = before.map(|state| &state.inputs);
         live::keep_after(me.into(), self.resume(me, earlier), |run| {
             let seen = self.advance(me, run, &given);
             let Run { node, io, inputs, .. } = run;
             record(&|| {
-                let (actor, earlier, mut effects) = (self.clone(), earlier.cloned(), io.effects.clone());
+                let actor = self.clone();
+                let earlier = earlier.cloned();
+                let mut effects = io.effects.clone();
                 normalise(&mut effects);
                 let step = RecordedStep { actor, me, earlier, given: Arc::clone(&given), seen: seen.clone(), effects };
                 io.missing_draw().is_none().then(|| Box::new(step) as _)

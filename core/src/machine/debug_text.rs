@@ -18,14 +18,16 @@ struct Group<'a> {
 impl<'a> Group<'a> {
     fn of(text: &'a str) -> Option<Self> {
         let mut brackets = outermost(text).filter(|(_, byte)| b"([{}])".contains(byte));
-        let (open, close) = (brackets.next()?, brackets.next()?);
+        let open = brackets.next()?;
+        let close = brackets.next()?;
         if ![*b"()", *b"[]", *b"{}"].contains(&[open.1, close.1]) || close.0 + 1 != text.len() {
             return None;
         }
         let inside = &text[open.0 + 1..close.0];
         let padding =
             usize::from(open.1 == b'{' && inside.len() > 1 && inside.starts_with(' ') && inside.ends_with(' '));
-        let (mut rest, mut items) = (&inside[padding..inside.len() - padding], Vec::new());
+        let mut rest = &inside[padding..inside.len() - padding];
+        let mut items = Vec::new();
         while let Some((item, after)) = split_at(rest, b',') {
             items.push(item);
             rest = after;
@@ -37,7 +39,8 @@ impl<'a> Group<'a> {
 
 /// The brackets, commas and colons outside of quotes, with their places.
 fn marks(text: &str) -> impl Iterator<Item = (usize, u8)> {
-    let (bytes, mut at) = (text.as_bytes(), 0);
+    let bytes = text.as_bytes();
+    let mut at = 0;
     std::iter::from_fn(move || {
         while at < bytes.len() {
             let byte = bytes[at];
@@ -80,7 +83,9 @@ fn split_at(text: &str, separator: u8) -> Option<(&str, &str)> {
 ///
 /// This runs after every step of a node. So it reads the text once, and rewrites only the groups that change.
 pub(crate) fn canonical(text: &str, omitted: &[&str]) -> String {
-    let (mut out, mut copied, mut item_start) = (String::with_capacity(text.len()), 0, 0);
+    let mut out = String::with_capacity(text.len());
+    let mut copied = 0;
+    let mut item_start = 0;
     let mut open = Vec::<Open>::with_capacity(16);
     for (at, byte) in marks(text) {
         match (byte, open.last_mut()) {

@@ -437,7 +437,8 @@ mod tests {
     const ID: usize = 0;
 
     fn receive(member: &Member, before: &State, msg: Msg) -> (Option<State>, Vec<String>) {
-        let (mut state, mut out) = (Cow::Borrowed(before), Out::new());
+        let mut state = Cow::Borrowed(before);
+        let mut out = Out::new();
         member.on_msg(ID.into(), &mut state, ID.into(), msg, &mut out);
         let is_idle = is_no_op::<Member>(&state, &out);
         let after = if let Cow::Owned(after) = state { Some(after) } else { None };
@@ -448,7 +449,8 @@ mod tests {
 
     #[test]
     fn a_state_that_stays_equal_is_no_change() {
-        let (member, before) = (Member::Unnamed(Register), State::Unnamed(3));
+        let member = Member::Unnamed(Register);
+        let before = State::Unnamed(3);
         assert_eq!(receive(&member, &before, Msg::Read), (None, vec![]));
         assert_eq!(receive(&member, &before, Msg::Set(3)), (None, vec![]));
         assert_eq!(receive(&member, &before, Msg::Set(4)), (Some(State::Unnamed(4)), vec![]));
@@ -481,7 +483,8 @@ mod tests {
 
     #[test]
     fn each_event_reaches_its_handler() {
-        let (member, before) = (Member::Named(Register), State::Named { number: 1 });
+        let member = Member::Named(Register);
+        let before = State::Named { number: 1 };
         let mut state = Cow::Borrowed(&before);
         member.on_timeout(ID.into(), &mut state, &Tick, &mut Out::new());
         assert_eq!(*state, State::Named { number: 2 });

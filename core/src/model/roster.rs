@@ -45,7 +45,8 @@ impl<A> Roster<A> {
 
     fn with_role(mut self, role: &'static str, actors: Vec<A>) -> Self {
         assert!(self.members.iter().all(|member| member.role != role), "role {role} exists already");
-        let (first, count) = (self.members.len(), actors.len());
+        let first = self.members.len();
+        let count = actors.len();
         for actor in actors {
             self.members.push(Member { role, name: member_name(role, self.members.len() - first, count), actor });
         }

@@ -71,7 +71,8 @@ impl<P: Protocol> Symmetry<P> {
     /// Sorted options, such as one for each member, stay sorted after renaming.
     #[doc(hidden)]
     pub fn renamed_options<R: Ord>(options: &[R], names: &Renaming<'_>, rename: Renamer<R>) -> Vec<R> {
-        let (mut renamed, is_sorted) = (Vec::with_capacity(options.len()), options.is_sorted());
+        let mut renamed = Vec::with_capacity(options.len());
+        let is_sorted = options.is_sorted();
         // There are few, and a sort would be compiled for each protocol.
         for option in options {
             let option = rename(option, names);

@@ -243,7 +243,8 @@ mod tests {
         #[test]
         fn bits_are_a_set(one in btree_set(0_u32..600, 0..6), other in btree_set(0_u32..600, 0..6)) {
             let other = &other | &one.iter().copied().step_by(2).collect();
-            let (mut left, right) = (Bits::from_iter(one.iter().copied()), Bits::from_iter(other.iter().copied()));
+            let mut left = Bits::from_iter(one.iter().copied());
+            let right = Bits::from_iter(other.iter().copied());
             prop_assert!(left.iter().eq(one.iter().copied()));
             prop_assert_eq!(left.intersection(&right), Bits::from_iter(&one & &other));
             prop_assert_eq!(left.without(&right), Bits::from_iter(&one - &other));

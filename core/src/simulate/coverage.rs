@@ -52,7 +52,8 @@ impl Coverage {
 
     /// Adds what a walk has seen. Returns how many of its states and of its local transitions are new.
     pub(super) fn absorb(&mut self, walk: Self, states_max: usize) -> (u32, u32) {
-        let (mut states, mut taken) = (0, 0);
+        let mut states = 0;
+        let mut taken = 0;
         for state in walk.states {
             states += u32::from(self.put_state(state, states_max));
         }

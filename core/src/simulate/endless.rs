@@ -55,13 +55,16 @@ impl<'a> Endless<'a> {
         steps: &[u32],
         open: PropertySet,
     ) -> (PropertySet, Vec<(usize, Ending)>) {
-        let (system, cards, at) = (self.system, self.system.properties(), self.states.len());
+        let system = self.system;
+        let cards = self.system.properties();
+        let at = self.states.len();
         self.states.push(state.into());
         let visits = self.visits.entry(state.into()).or_default();
         let earlier = visits.clone();
         visits.push(at);
         let live = open.filter(|ix| cards[ix].kind.shows_in() == ShowsIn::Graph);
-        let (missing, mut found) = (system.findings(state, live), Vec::new());
+        let missing = system.findings(state, live);
+        let mut found = Vec::new();
         for ix in live.iter() {
             self.follow(ix, missing.contains(ix));
             let fairness = self.fairness.over(cards[ix].fairness);
@@ -89,7 +92,8 @@ impl<'a> Endless<'a> {
 
     /// Updates [`missed_at`](Self::missed_at) for the last state.
     fn follow(&mut self, property_ix: usize, is_missing: bool) {
-        let (at, before) = (self.states.len() - 1, self.missed_at[property_ix]);
+        let at = self.states.len() - 1;
+        let before = self.missed_at[property_ix];
         let is_asked = || !self.system.asks(&self.states[at], PropertySet::EMPTY.with(property_ix)).is_empty();
         self.missed_at[property_ix] = match self.system.properties()[property_ix].kind {
             PropertyKind::EventuallyAlways => is_missing.then_some(at).or(before),
@@ -115,7 +119,8 @@ impl<'a> Endless<'a> {
     }
 
     fn is_fair(&mut self, from: usize, steps: &[u32], fairness: Fairness) -> bool {
-        let (system, states) = (self.system, &self.states[from..steps.len()]);
+        let system = self.system;
+        let states = &self.states[from..steps.len()];
         self.steps_read += states.len();
         // Time may stand still on such a loop, which only a complete search can decide.
         if system.can_stall() && states.iter().all(|state| system.is_urgent(state)) {

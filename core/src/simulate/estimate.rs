@@ -215,7 +215,9 @@ mod tests {
     /// In many small experiments, about 95 % of the intervals contain the true value.
     #[test]
     fn intervals_have_their_nominal_coverage() {
-        let (mut mean, mut median, mut part) = (0, 0, 0);
+        let mut mean = 0;
+        let mut median = 0;
+        let mut part = 0;
         for study in 0..1_000 {
             let mut rng = WalkRng::of(11, study);
             let rolls: Vec<f64> = (0..300).map(|_| rng.unit()).collect();

@@ -33,7 +33,8 @@ pub struct Bound {
 
 impl Bound {
     pub(super) fn new(threads: u32, steps: u32, depth: u32) -> Self {
-        let (n, k) = (f64::from(threads.max(1)), f64::from(steps.max(1)));
+        let n = f64::from(threads.max(1));
+        let k = f64::from(steps.max(1));
         Self { threads, steps, depth, probability: 1.0 / (n * k.powi(depth as i32 - 1)) }
     }
 }

@@ -64,7 +64,8 @@ impl Tally {
     pub fn of(simulation: &Simulation) -> Self {
         let Simulation { stopped, walks, walks_at_rest, walks_cut, steps, steps_max, actions, covered, fresh, .. } =
             *simulation;
-        let (met, evaluated) = (simulation.met.clone(), simulation.evaluated.clone());
+        let met = simulation.met.clone();
+        let evaluated = simulation.evaluated.clone();
         let findings = simulation.meetings.iter().map(|hit| (hit.property_ix, hit.walk)).collect();
         Self {
             stopped,

@@ -128,7 +128,8 @@ impl Index {
             return;
         }
         let old = self.capacity.load(Ordering::Relaxed);
-        let (mut entries, mut count) = (vec![EMPTY; self.used.load(Ordering::Relaxed) + 1], 0);
+        let mut entries = vec![EMPTY; self.used.load(Ordering::Relaxed) + 1];
+        let mut count = 0;
         for cell in (0..old).map(|at| self.cells.cell(at)) {
             entries[count] = cell.load(Ordering::Relaxed);
             count += usize::from(entries[count] != EMPTY);
@@ -165,7 +166,9 @@ mod tests {
     fn threads_agree_while_the_index_grows() {
         let spread: fn(u32) -> u32 = |value| value.wrapping_mul(0x9E37_79B1);
         for (count, hash) in [(100_000, spread), (500, |_| 0), (500, |value| u32::MAX - value % 32)] {
-            let (index, values, start) = (Index::default(), Table::default(), Barrier::new(4));
+            let index = Index::default();
+            let values = Table::default();
+            let start = Barrier::new(4);
             let is_it = |number: u32, value: &u32| values.get(number as usize).unwrap() == value;
             let work = || {
                 start.wait();

@@ -191,7 +191,8 @@ impl Cell for WideCell {
     }
 
     fn held(&self) -> Option<(u64, u32)> {
-        let (key, value) = (self.key.load(Ordering::Relaxed), self.value.load(Ordering::Acquire));
+        let key = self.key.load(Ordering::Relaxed);
+        let value = self.value.load(Ordering::Acquire);
         (key != NOTHING && value != NOTHING).then_some((key, value as u32))
     }
 }
@@ -268,7 +269,8 @@ impl<C: Cell> Generation<C> {
 
     /// Copies `full` into a table of twice the size.
     fn after(full: &Self) -> Self {
-        let (mut larger, mut used) = (Self::new(full.cells.len() * 2), 0);
+        let mut larger = Self::new(full.cells.len() * 2);
+        let mut used = 0;
         for (key, value) in full.cells.iter().filter_map(C::held) {
             let mut at = larger.start(key);
             while larger.cells[at].held().is_some() {

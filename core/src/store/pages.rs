@@ -72,7 +72,8 @@ mod tests {
 
     #[test]
     fn each_index_has_its_own_cell() {
-        let (pages, count) = (Pages::<AtomicUsize>::default(), 3 * NEAR_PAGES * PAGE_CELLS);
+        let pages = Pages::<AtomicUsize>::default();
+        let count = 3 * NEAR_PAGES * PAGE_CELLS;
         (0..count).rev().for_each(|ix| pages.cell(ix).store(ix, Ordering::Relaxed));
         assert!((0..count).all(|ix| pages.cell(ix).load(Ordering::Relaxed) == ix));
         assert_eq!(pages.bytes() / count, size_of::<usize>());

@@ -26,7 +26,8 @@ impl Slices {
     #[inline(always)]
     pub(crate) fn get(&self, span: &Span) -> Option<&[AtomicU32]> {
         let span = span.0.load(Ordering::Acquire);
-        let (offset, chunk_ix) = (span as u32 as usize, (span >> OFFSET_BITS) as usize % (1 << CHUNK_BITS));
+        let offset = span as u32 as usize;
+        let chunk_ix = (span >> OFFSET_BITS) as usize % (1 << CHUNK_BITS);
         match (span >> LENGTH_SHIFT) as usize {
             0 => None,
             1 => Some(&[]),
@@ -66,7 +67,8 @@ mod tests {
     #[test]
     fn threads_read_back_slices_of_any_length() {
         let numbers = |ix: usize| ix as u32..(ix + (700 + ix * 7) % 1_001) as u32;
-        let (slices, spans) = (Slices::default(), Vec::from_iter((0..2_000).map(|_| Span::default())));
+        let slices = Slices::default();
+        let spans = Vec::from_iter((0..2_000).map(|_| Span::default()));
         assert!(slices.get(&spans[0]).is_none());
         let set = |ix: usize| _ = slices.set(&spans[ix], &Vec::from_iter(numbers(ix).map(AtomicU32::new)));
         parallel::with_threads(4, || parallel::for_each_index(spans.len(), &set));

@@ -60,7 +60,8 @@ mod tests {
     fn each_value_is_computed_once_whatever_its_size() {
         let seconds = [u32::MAX, SECOND_BOUND + 1, SECOND_BOUND, SECOND_BOUND - 1, 0, 1, 2, 3];
         for base in [0, VALUE_BOUND - 5, u32::MAX - 9] {
-            let (slots, rest) = (Slots::<3>::default(), PairMemo::default());
+            let slots = Slots::<3>::default();
+            let rest = PairMemo::default();
             for (value, second) in (base..).zip(seconds) {
                 assert_eq!(slots.get_or_compute(&rest, (7, second), || value), value);
             }

@@ -83,7 +83,9 @@ mod tests {
 
     #[test]
     fn a_step_that_reads_and_loses_a_message_does_not_depend_on_itself() {
-        let (from, to, message) = ("a".to_owned(), "b".to_owned(), Value::Int(1));
+        let from = "a".to_owned();
+        let to = "b".to_owned();
+        let message = Value::Int(1);
         let sent = InFlight { from: from.clone(), to: to.clone(), message: message.clone() };
         let start = Snapshot { network: vec![sent.clone()], ..Snapshot::default() };
         let steps = [Step { lost: vec![sent], ..step(Action::Deliver { from, to, message }) }];
@@ -93,7 +95,9 @@ mod tests {
     /// A corrupted delivery keeps the message in flight if a normal one does, so a later drop depends on both.
     #[test]
     fn corrupted_delivery_keeps_the_message_like_a_normal_one() {
-        let (from, to, message) = ("a".to_owned(), "b".to_owned(), Value::Int(1));
+        let from = "a".to_owned();
+        let to = "b".to_owned();
+        let message = Value::Int(1);
         let sent = InFlight { from: from.clone(), to: to.clone(), message: message.clone() };
         let start = Snapshot { network: vec![sent], ..Snapshot::default() };
         let corrupt =

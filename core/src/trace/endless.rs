@@ -18,10 +18,12 @@ use crate::traversal::{Ended, Order, Traversal};
 /// anywhere on it.
 #[doc(hidden)]
 pub fn breakdown(system: &dyn Explain, path: &Path, property_ix: usize) -> Option<Breakdown> {
-    let (cards, last) = (system.properties(), path.states.len() - 1);
+    let cards = system.properties();
+    let last = path.states.len() - 1;
     let first = if cards[property_ix].kind.shows_in() == ShowsIn::Graph { 0 } else { last };
     (first..=last).rev().find_map(|at| {
-        let (before, state) = (at.checked_sub(1).map(|before| &*path.states[before]), &path.states[at]);
+        let before = at.checked_sub(1).map(|before| &*path.states[before]);
+        let state = &path.states[at];
         // A system that has not been searched learns of failures when it evaluates the properties.
         let evaluated = PropertySet::of(cards.len(), |ix| ix == property_ix || at == last);
         let _ = (system.findings(state, evaluated), system.asks(state, evaluated));

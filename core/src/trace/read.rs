@@ -102,7 +102,9 @@ impl Trace {
 }
 
 fn syntax_error(error: &serde_json::Error, file: &str) -> TraceError {
-    let (file, line, column) = (file.to_owned(), error.line(), error.column());
+    let file = file.to_owned();
+    let line = error.line();
+    let column = error.column();
     if error.is_eof() {
         TraceError::Truncated { file, line, column }
     } else {

@@ -244,7 +244,8 @@ fn diverged(step: usize, action: &Action, transitions: &[Transition]) -> Replay 
 /// The enabled action most similar to `action`: by kind, then by nodes, then by text. It must share the kind or the
 /// nodes.
 pub(super) fn nearest<'a>(action: &Action, enabled: &'a [Action]) -> Option<&'a Action> {
-    let (nodes, text) = (action.nodes(), action.subject());
+    let nodes = action.nodes();
+    let text = action.subject();
     let other_kind = |other: &Action| other.kind() != action.kind();
     let other_nodes = |other: &Action| {
         let alike = other.nodes().iter().zip(&nodes).filter(|(a, b)| a == b).count();
@@ -384,7 +385,8 @@ mod tests {
     #[test]
     fn similar_actions_share_kind_or_nodes() {
         let delivered = deliver("n0", "n1", &acquire());
-        let (same_nodes, same_kind) = (lost("n0", "n1", &acquire()), deliver("n2", "n3", &acquire()));
+        let same_nodes = lost("n0", "n1", &acquire());
+        let same_kind = deliver("n2", "n3", &acquire());
         let unlike = [crash("n0"), lost("n1", "n0", &acquire())];
         assert_eq!(nearest(&delivered, &unlike), None);
         let all = [&unlike[0], &same_nodes, &same_kind].map(Clone::clone);

@@ -30,7 +30,8 @@ pub fn in_whole(system: &dyn Explain, path: &Path, whole: &dyn Explain) -> Optio
     let is_endless = matches!(path.ending, crate::engine::Ending::Loop { .. });
     // Ignore the network: the reduced system omits stale messages from the start.
     let begins = |state: &[Word]| {
-        let (whole, reduced) = (whole.snapshot(state), system.snapshot(&path.states[0]));
+        let whole = whole.snapshot(state);
+        let reduced = system.snapshot(&path.states[0]);
         (whole.nodes, whole.history) == (reduced.nodes, reduced.history)
     };
     let start = whole.initial().into_iter().find(|state| begins(state));

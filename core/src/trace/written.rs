@@ -121,7 +121,8 @@ mod tests {
 
     #[test]
     fn equals_writing_and_reading() {
-        let (value, name) = (|| Value::of(&(1, 'a')), || "n".to_owned());
+        let value = || Value::of(&(1, 'a'));
+        let name = || "n".to_owned();
         assert_ne!(value().written(), value());
         let flights = || vec![InFlight { from: name(), to: name(), message: value() }];
         let action = Action::CrashWithin {

@@ -30,19 +30,23 @@ pub(super) fn deviation_type(declaration: &Declaration) -> TokenStream {
 
 pub(super) fn all(declaration: &Declaration) -> TokenStream {
     let items = declaration.data.iter().map(|item| data(declaration, item.clone()));
-    let (params, deviations) = (params(declaration), deviations(declaration));
+    let params = params(declaration);
+    let deviations = deviations(declaration);
     quote!(#params #deviations #(#items)*)
 }
 
 fn params(declaration: &Declaration) -> Option<TokenStream> {
     let (Listed::Here(params), vis) = (&declaration.params, &declaration.vis) else { return None };
     let fields = params.iter().map(|param| {
-        let (about, ident, ty, default) =
-            (summary(&param.attrs, &param.ident), &param.ident, &param.ty, &param.default);
+        let about = summary(&param.attrs, &param.ident);
+        let ident = &param.ident;
+        let ty = &param.ty;
+        let default = &param.default;
         let bounds = param.bounds.iter();
         quote!(#[doc = #about] pub #ident: #ty = #default #(, in #bounds)*;)
     });
-    let (ident, attrs) = (&declaration.params_ident, documented(&declaration.params_attrs, "The parameters."));
+    let ident = &declaration.params_ident;
+    let attrs = documented(&declaration.params_attrs, "The parameters.");
     Some(quote! {
         ::quorate::params! {
             #attrs
@@ -54,7 +58,8 @@ fn params(declaration: &Declaration) -> Option<TokenStream> {
 fn deviations(declaration: &Declaration) -> Option<TokenStream> {
     let (Listed::Here(deviations), vis) = (&declaration.deviations, &declaration.vis) else { return None };
     let variants = deviations.iter().map(|deviation| {
-        let (about, ident) = (summary(&deviation.attrs, &deviation.ident), &deviation.ident);
+        let about = summary(&deviation.attrs, &deviation.ident);
+        let ident = &deviation.ident;
         let name = kebab(ident);
         let effect = deviation.breaks.as_ref().map(kebab).map_or(quote!(harmless), |broken| quote!(breaks #broken));
         quote!(#[doc = #about] #ident = #name #effect;)
@@ -148,7 +153,8 @@ fn choice_param(item: &ItemEnum) -> TokenStream {
     let ItemEnum { attrs, vis, ident, .. } = item;
     let derives = derives(attrs, ["PartialOrd", "Ord"]);
     let options = item.variants.iter().map(|variant| {
-        let (about, ident) = (summary(&variant.attrs, &variant.ident), &variant.ident);
+        let about = summary(&variant.attrs, &variant.ident);
+        let ident = &variant.ident;
         let name = match &variant.discriminant {
             Some((_, Expr::Lit(ExprLit { lit: Lit::Str(name), .. }))) => name.value(),
             _ => kebab(ident),

@@ -23,17 +23,20 @@ use crate::syntax::{Connection, Declaration, History, RoleBody, Setup, Timed, ke
 
 pub(crate) fn protocol(declaration: &Declaration) -> TokenStream {
     let Declaration { attrs, vis, ident, overrides, labels, .. } = declaration;
-    let (params, deviation) = (data::params_type(declaration), data::deviation_type(declaration));
+    let params = data::params_type(declaration);
+    let deviation = data::deviation_type(declaration);
     let fields = declaration.setup.iter().filter_map(|setup| match setup {
         Setup::Let { attrs, ident, ty, .. } => Some(quote!(#(#attrs)* pub(crate) #ident: #ty)),
         Setup::Role(role) => {
-            let (ident, one) = (&role.ident, quote!(::quorate::Id));
+            let ident = &role.ident;
+            let one = quote!(::quorate::Id);
             let ty = if role.count.is_some() { quote!(&'static [#one]) } else { one };
             Some(quote!(#[allow(dead_code)] pub(crate) #ident: #ty))
         }
         Setup::Require { .. } => None,
     });
-    let (data, roles) = (data::all(declaration), declaration.actor().is_none().then(|| roles::all(declaration)));
+    let data = data::all(declaration);
+    let roles = declaration.actor().is_none().then(|| roles::all(declaration));
     let items = items(declaration).into_iter().filter(|(name, _)| !is_overridden(declaration, name));
     let items = items.map(|(_, item)| item);
     let labels = labels.iter();
@@ -92,7 +95,8 @@ fn items(declaration: &Declaration) -> Vec<(&'static str, TokenStream)> {
         ("properties", quote!(fn properties() -> ::std::vec::Vec<#model::Property<Self>> { #properties })),
         ("assumptions", quote!(fn assumptions() -> ::std::vec::Vec<#model::Assumption<Self>> { #assumptions })),
     ];
-    let (symmetry, stale_messages) = (!declaration.symmetric.is_empty(), is_overridden(declaration, "is_stale"));
+    let symmetry = !declaration.symmetric.is_empty();
+    let stale_messages = is_overridden(declaration, "is_stale");
     let reductions = quote!(#model::Reductions { symmetry: #symmetry, stale_messages: #stale_messages });
     items.push(("REDUCTIONS", quote!(const REDUCTIONS: #model::Reductions = #reductions;)));
     if symmetry {
@@ -160,7 +164,8 @@ fn closed(declaration: &Declaration) -> TokenStream {
             }
         }
     });
-    let (id, scope) = (quote!(::quorate::Id), roles::scope(declaration));
+    let id = quote!(::quorate::Id);
+    let scope = roles::scope(declaration);
     quote! {
         #[allow(unused_variables, clippy::clone_on_copy)]
         fn closed(&self, one: #id, other: #id) -> Option<<Self::Actor as ::quorate::Actor>::Msg> {
@@ -172,7 +177,8 @@ fn closed(declaration: &Declaration) -> TokenStream {
 }
 
 fn card(declaration: &Declaration) -> TokenStream {
-    let (name, title) = (kebab(&declaration.ident), summary(&declaration.attrs, &declaration.ident));
+    let name = kebab(&declaration.ident);
+    let title = summary(&declaration.attrs, &declaration.ident);
     let title = title.trim_end_matches('.');
     let (fields, texts): (Vec<_>, Vec<_>) = declaration.card.iter().cloned().unzip();
     quote! {
@@ -211,7 +217,8 @@ fn new(declaration: &Declaration) -> TokenStream {
 
 fn roster(declaration: &Declaration) -> TokenStream {
     let roles = declaration.roles().map(|role| {
-        let (name, ids) = (role.ident.to_string(), roles::ids(role));
+        let name = role.ident.to_string();
+        let ids = roles::ids(role);
         let adapter = roles::adapter(declaration);
         match &role.body {
             RoleBody::State(..) => quote!(.role(#name, ::std::vec![member.clone(); #ids.len()])),

@@ -19,7 +19,9 @@ pub(super) fn ids(role: &Role) -> TokenStream {
 pub(super) fn scope(declaration: &Declaration) -> TokenStream {
     let names = declaration.names();
     quote! {
-        let (protocol, params, deviations) = (self, &self.params, self.deviations);
+        let protocol = self;
+        let params = &self.params;
+        let deviations = self.deviations;
         #(let #names = ::core::clone::Clone::clone(&self.#names);)*
     }
 }
@@ -53,12 +55,14 @@ fn input_type(declaration: &Declaration, name: &str) -> TokenStream {
 }
 
 pub(super) fn all(declaration: &Declaration) -> TokenStream {
-    let (vis, protocol) = (&declaration.vis, &declaration.ident);
+    let vis = &declaration.vis;
+    let protocol = &declaration.ident;
     let [timer, choice] = ["Timer", "Choice"].map(|name| {
         let none = format_ident!("No{name}");
         if declaration.declares(name) { input_type(declaration, name) } else { quote!(::quorate::short::#none) }
     });
-    let (states, behaviour) = (states(declaration), behaviour(declaration, &timer, &choice));
+    let states = states(declaration);
+    let behaviour = behaviour(declaration, &timer, &choice);
     quote! {
         #[allow(unused_imports)]
         use ::quorate::short::prelude::*;
@@ -101,10 +105,12 @@ pub(super) fn all(declaration: &Declaration) -> TokenStream {
 /// A struct for each role, and the enums `State` and `Saved`.
 fn states(declaration: &Declaration) -> TokenStream {
     let [state_type, saved_type] = ["State", "Saved"].map(|name| declaration.generated(name));
-    let (vis, generics) = (&declaration.vis, Generics::default());
+    let vis = &declaration.vis;
+    let generics = Generics::default();
     let tokens = |idents: Vec<&Ident>| idents.into_iter().map(ToTokens::into_token_stream).collect::<Vec<_>>();
     let own = structs(declaration).map(|(role, name)| {
-        let (attrs, derives) = (&role.attrs, derives(&role.attrs, TRAITS));
+        let attrs = &role.attrs;
+        let derives = derives(&role.attrs, TRAITS);
         let fields = role.fields().iter().map(|field @ Field { attrs, ident, ty, .. }| {
             let serde = outside_attribute(declaration, role, field);
             quote!(#(#attrs)* #serde pub(crate) #ident: #ty)
@@ -147,7 +153,9 @@ fn states(declaration: &Declaration) -> TokenStream {
 
 fn behaviour(declaration: &Declaration, timer: &TokenStream, choice: &TokenStream) -> TokenStream {
     let [state_type, saved_type] = ["State", "Saved"].map(|name| declaration.generated(name));
-    let (protocol, generated, scope) = (&declaration.ident, quote!(::quorate::short::generated), scope(declaration));
+    let protocol = &declaration.ident;
+    let generated = quote!(::quorate::short::generated);
+    let scope = scope(declaration);
     let all_ids = declaration.roles().map(ids);
     let initial = with_structs(declaration).map(|(role, name)| {
         let fields = role.fields().iter().map(|Field { ident, ty, initial, .. }| match initial {

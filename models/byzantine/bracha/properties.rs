@@ -70,7 +70,8 @@ fn another_value(bracha: &Bracha, delivered: &[Reading<Value>]) -> Option<Eviden
 }
 
 fn one_waits_in_vain(_: &Bracha, delivered: &[Reading<Value>]) -> Option<Evidence> {
-    let ((process, value), waits) = (known(delivered).next()?, without(delivered)?);
+    let (process, value) = known(delivered).next()?;
+    let waits = without(delivered)?;
     Some(Evidence::new(format!("{process:?} has delivered {value}, and {waits:?} has not")))
 }
 

@@ -289,7 +289,8 @@ impl DolevStrong {
             (true, _) => Member::Liar,
             (false, true) => Member::Sender { processes: others },
             (false, false) => {
-                let (sizes, deviations) = (self.params.clone(), self.deviations);
+                let sizes = self.params.clone();
+                let deviations = self.deviations;
                 Member::Correct(Process { id, others, liars: Liars(liars), sizes, deviations })
             }
         }

@@ -254,7 +254,8 @@ impl Pbft {
     }
 
     fn replica(&self, id: Id) -> Member {
-        let (mut liars, params) = (self.liars(), self.params.clone());
+        let mut liars = self.liars();
+        let params = self.params.clone();
         if liars.contains(&id) {
             return Member::Liar(Liar);
         }

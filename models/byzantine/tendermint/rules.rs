@@ -89,7 +89,8 @@ impl Validator {
     /// A polka makes its block the valid block. A validator that has not precommitted also locks and precommits it. A
     /// quorum for nil makes it precommit nil, and any other quorum starts the prevote timer.
     fn count_prevotes(&self, me: &mut ValidatorState, lie: Option<Msg>, out: &mut Out<Commands>) {
-        let (round, quorum) = (me.round, self.params.quorum());
+        let round = me.round;
+        let quorum = self.params.quorum();
         let prevotes = |block| self.count(me, lie, &|vote| vote == Msg::Prevote(round, block));
         let needed = quorum - usize::from(self.breaks(Deviation::PrevoteQuorumSmall));
         let winner = Block::ALL.into_iter().find(|block| self.is_valid(*block) && prevotes(Some(*block)) >= needed);

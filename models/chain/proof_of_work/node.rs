@@ -60,7 +60,8 @@ impl Role for Node {
     /// two chains of one length it keeps the one that it has received first.
     fn on_msg(&self, _: Id, me: &mut NodeState, _: Id, chain: Chain, out: &mut Out<Commands>) {
         let is_valid = chain.first_invalid().is_none() || self.breaks(Deviation::AcceptInvalid);
-        let (height, own_height) = (chain.height(), me.chain.height());
+        let height = chain.height();
+        let own_height = me.chain.height();
         let is_longer = height > own_height
             || self.breaks(Deviation::AcceptEqual) && height == own_height
             || self.breaks(Deviation::AcceptShorter) && height < own_height;

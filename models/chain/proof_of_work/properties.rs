@@ -97,7 +97,8 @@ fn same_height() -> Property<ProofOfWork> {
         |_: &ProofOfWork, node| read(node).map(|chain| chain.height()),
         |_, heights| {
             let heights: Vec<usize> = heights.iter().flatten().copied().collect();
-            let (low, high) = (heights.iter().min()?, heights.iter().max()?);
+            let low = heights.iter().min()?;
+            let high = heights.iter().max()?;
             (low < high).then(|| Evidence::new(format!("one node is at height {low}, and another at {high}")))
         },
     )

@@ -37,7 +37,8 @@ pub(super) fn observe(step: &Step<'_, Site>, facts: &mut Facts<Fact>) {
         facts.push(Fact::Excused(Excuse::Overdue));
     }
     let outcome = |record: Option<&Record>| record.and_then(|record| record.phase.outcome());
-    let (old, new) = (outcome(step.stored_before), outcome(step.stored_after));
+    let old = outcome(step.stored_before);
+    let new = outcome(step.stored_after);
     facts.extend(Fact::of_log(step.node, old, new));
     // A log here forgets nothing.
     facts.extend(old.filter(|_| new.is_none()).map(|old| Fact::Retracted(step.node, old)));
@@ -150,7 +151,8 @@ fn recovered(sites: &[Option<Reading>], outcome: Outcome) -> Option<Evidence> {
     let by = |site: &Reading| {
         site.phase == Phase::Decided(outcome) && site.attempted == site.elected.0 && site.attempted > 1
     };
-    let (who, open) = (find(sites, by)?, find(sites, |site| site.phase.outcome().is_none())?);
+    let who = find(sites, by)?;
+    let open = find(sites, |site| site.phase.outcome().is_none())?;
     Some(Evidence::new(format!("{who:?} has the outcome {outcome:?} by a recovery, and {open:?} has none")))
 }
 

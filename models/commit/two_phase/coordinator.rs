@@ -197,7 +197,8 @@ impl Coordinator {
     }
 
     fn send_outcome(&self, outcome: Outcome, receivers: BTreeSet<Id>, out: &mut Out<Commands>) -> CoordinatorState {
-        let (unacked, resends_left) = (self.participants.clone(), self.sizes.resends);
+        let unacked = self.participants.clone();
+        let resends_left = self.sizes.resends;
         self.multicast(CoordinatorState::Decided { outcome, unsent: receivers, unacked, resends_left }, out)
     }
 

@@ -224,7 +224,8 @@ fn all_decide() -> Property<TwoPhase> {
 fn outcome_spreads() -> Property<TwoPhase> {
     let property = "In a final state, all participants that are up have decided, or none of them has";
     Property::no_deadlock("outcome-spreads", property).by_nodes(up_and_decided, |_, decided| {
-        let (knows, waits) = (position_of(decided, true)?, position_of(decided, false)?);
+        let knows = position_of(decided, true)?;
+        let waits = position_of(decided, false)?;
         Some(Evidence::new(format!("{waits:?} has not decided, and will never learn the outcome from {knows:?}")))
     })
 }

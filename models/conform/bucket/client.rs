@@ -25,7 +25,8 @@ pub(super) fn call(port: &Port, request: &str, header: Option<(&str, &str)>, bod
     let mut stream = port.connect()?;
     stream.write_all(format!("{head}\r\n\r\n{body}").as_bytes())?;
     let invalid = |head: &str| io::Error::other(format!("invalid or incomplete reply to `{request}`: {head:?}"));
-    let (mut reader, mut head) = (BufReader::new(stream), String::new());
+    let mut reader = BufReader::new(stream);
+    let mut head = String::new();
     while !head.ends_with("\r\n\r\n") {
         if reader.read_line(&mut head)? == 0 {
             return Err(invalid(&head));

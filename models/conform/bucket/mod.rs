@@ -189,7 +189,8 @@ impl<M: Model<Request = Ask<String>, Reply = Reply<String>> + Default + Send> St
     fn commands((): (), random: &mut Random) -> Vec<Command> {
         let command = |random: &mut Random| {
             let key = random.pick(&[Key::A, Key::A, Key::Ab, Key::B]);
-            let (text, old) = (random.pick(&Text::ALL), random.pick(&Text::ALL));
+            let text = random.pick(&Text::ALL);
+            let old = random.pick(&Text::ALL);
             match random.below(12) {
                 0 | 1 => Command::Get(key),
                 2 => Command::Head(key),

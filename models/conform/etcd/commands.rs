@@ -60,7 +60,8 @@ pub(super) fn random(random: &mut Random) -> Vec<Command> {
         commands.push(Command::Grant);
     }
     for _ in 0..2 + random.below(3) {
-        let (key, lease) = (name(random), random.pick(&[1, 1, 1, 2, 2, 3]));
+        let key = name(random);
+        let lease = random.pick(&[1, 1, 1, 2, 2, 3]);
         let write = random.pick(&[
             Op::Put { key, lease: Some(lease) },
             Op::Put { key, lease: Some(lease) },

@@ -167,7 +167,8 @@ impl Run {
                 (Operation::Delete(range), json!({"request_delete_range": request}))
             }
             Op::Put(name, value, number) => {
-                let (key, id) = (self.key(name), number.map_or(0, |number| self.lease_id(number)));
+                let key = self.key(name);
+                let id = number.map_or(0, |number| self.lease_id(number));
                 let request =
                     json!({"key": bytes(&key), "value": bytes(&value.to_string()), "lease": id, "prev_kv": true});
                 (Operation::Put(key.into(), (*value).into(), number.map(lease)), json!({"request_put": request}))
@@ -204,11 +205,13 @@ impl Run {
 
     fn transact(&mut self, compare: &[(Name, Sign, Side)], success: &[Op], failure: &[Op]) -> io::Result<Replies> {
         let both = |ops: &[Op]| -> (Vec<_>, Vec<_>) { ops.iter().map(|op| self.operation(op)).unzip() };
-        let ((success, then), (failure, otherwise)) = (both(success), both(failure));
+        let (success, then) = both(success);
+        let (failure, otherwise) = both(failure);
         let (compare, tests): (Vec<_>, Vec<_>) = compare.iter().map(|it| self.condition(it)).unzip();
         let reply =
             self.connection.call("kv/txn", &json!({"compare": tests, "success": then, "failure": otherwise}))?;
-        let (mut ours, mut theirs) = (Seen::default(), Seen::default());
+        let mut ours = Seen::default();
+        let mut theirs = Seen::default();
         match self.model.ask(session(0), &Request::Txn { compare, success, failure }) {
             Some(Reply::Txn { revision, succeeded, found }) => {
                 let is_write = |response: &Value| {
@@ -268,14 +271,16 @@ impl Run {
 
     /// Writes a marker and reads the events before it. Events arrive in order, so this needs no timeout.
     fn events(&mut self, prefix: &str, listed: &[Value], mut stream: Stream) -> io::Result<Replies> {
-        let (marker, mut events) = (json!({"key": bytes(&self.key(&format!("{prefix}marker")))}), Vec::new());
+        let marker = json!({"key": bytes(&self.key(&format!("{prefix}marker")))});
+        let mut events = Vec::new();
         self.connection.call("kv/put", &marker)?;
         let is_marker = |event: &Value| event["kv"]["key"] == marker["key"];
         while !events.iter().any(is_marker) {
             events.extend_from_slice(list(&stream.receive()?["events"]));
         }
         self.settled = integer(&self.connection.call("kv/deleterange", &marker)?["header"]["revision"]);
-        let (mut ours, mut theirs) = (Seen::default(), Seen::default());
+        let mut ours = Seen::default();
+        let mut theirs = Seen::default();
         listed.iter().for_each(|found| self.see_server(found, &mut theirs));
         for event in events.iter().take_while(|event| !is_marker(event)) {
             if event["type"] == "DELETE" {

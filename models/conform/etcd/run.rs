@@ -125,7 +125,8 @@ impl Run {
 
     fn transact(&mut self, condition: Option<(Name, Revision)>, then: &[Op], otherwise: &[Op]) -> io::Result<Replies> {
         let both = |ops: &[Op]| -> (Vec<_>, Vec<_>) { ops.iter().filter_map(|op| self.names.operation(*op)).unzip() };
-        let ((success, then), (failure, otherwise)) = (both(then), both(otherwise));
+        let (success, then) = both(then);
+        let (failure, otherwise) = both(otherwise);
         let test = condition.map(
             |(key, created)| json!({"key": self.names.key(key), "target": "CREATE", "create_revision": created.server}),
         );

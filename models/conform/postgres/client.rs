@@ -114,7 +114,8 @@ fn field(body: &[u8], code: u8) -> String {
 }
 
 fn values(body: &[u8]) -> io::Result<Vec<Option<String>>> {
-    let (mut rest, mut values) = (body.get(2..).ok_or_else(malformed)?, Vec::new());
+    let mut rest = body.get(2..).ok_or_else(malformed)?;
+    let mut values = Vec::new();
     while !rest.is_empty() {
         let size = Some(number(rest)?).filter(|size| *size != u32::MAX);
         let (value, others) = rest[4..].split_at_checked(size.unwrap_or(0) as usize).ok_or_else(malformed)?;

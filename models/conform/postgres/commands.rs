@@ -123,7 +123,8 @@ pub(super) enum Operation {
 
 impl Operation {
     fn on_rows(random: &mut Random) -> Self {
-        let (filter, id) = (Filter::random(random), id(random));
+        let filter = Filter::random(random);
+        let id = id(random);
         match random.below(16) {
             0..=4 => Self::Select(filter),
             5 => Self::SelectFirst(filter),
@@ -176,7 +177,8 @@ impl Operation {
 
     /// The statement. `None` if the connection only closes.
     pub(super) fn statement(self) -> Option<Statement> {
-        let (select, update) = (|filter: Filter| filter.on(sql::select(TABLE)), sql::update(TABLE));
+        let select = |filter: Filter| filter.on(sql::select(TABLE));
+        let update = sql::update(TABLE);
         let insert = |id| sql::insert(TABLE, &Row::new(id).with("n", 0));
         Some(match self {
             Self::Begin(level) => Statement::Begin(match level {

@@ -80,7 +80,9 @@ impl Store for Postgres {
     }
 
     fn execute(&self, run: &mut Self::Run, &(client, operation): &Self::Command) -> io::Result<Option<Replies>> {
-        let (client, statement, mut sessions) = (client as usize, operation.statement(), self.sessions());
+        let client = client as usize;
+        let statement = operation.statement();
+        let mut sessions = self.sessions();
         let before = match run {
             Some(model) => model,
             None => run.insert(sessions.reset(&self.server)?),
@@ -160,8 +162,8 @@ impl Sessions {
             // A process that waits for a lock does not look at its socket.
             self.admin.require(&format!("SELECT pg_terminate_backend({pid})"))?;
         }
-        let (start, locks) =
-            (Instant::now(), format!("SELECT FROM pg_locks WHERE pid = {pid} AND mode <> 'SIReadLock'"));
+        let start = Instant::now();
+        let locks = format!("SELECT FROM pg_locks WHERE pid = {pid} AND mode <> 'SIReadLock'");
         let is_alive = format!("SELECT EXISTS (SELECT FROM pg_stat_get_activity({pid})) OR EXISTS ({locks})");
         while self.admin.require(&is_alive)? == "t" {
             if start.elapsed() > TIMEOUT {
@@ -181,7 +183,8 @@ impl Sessions {
         }
         for client in 0..NAMES.len() {
             let Some(blocker) = model.blocker(session(client)) else { continue };
-            let (old, holder) = (before.blocker(session(client)), usize::from(blocker.client()));
+            let old = before.blocker(session(client));
+            let holder = usize::from(blocker.client());
             // The queue of an advisory lock is one wait, whichever session has the lock.
             let is_on_rows = matches!(self.unanswered[client], Some(Statement::Rows(_)));
             let is_new = old.is_none() || is_on_rows && old != Some(blocker);

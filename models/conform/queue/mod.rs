@@ -116,7 +116,8 @@ impl<M: server::Store<Request = Request, Reply = Reply>> Run<M> {
     }
 
     fn receive(&mut self, body: u8, ttl: Duration) -> io::Result<Replies> {
-        let (session, start) = (Client::B.id().into(), Instant::now());
+        let session = Client::B.id().into();
+        let start = Instant::now();
         let [producer, consumer] = &mut self.connections;
         consumer.send(&format!("reserve-with-timeout {}", PATIENCE.as_secs()))?;
         let mut modelled = self.model.ask(session, &Request::Receive(VISIBILITY));

@@ -125,7 +125,8 @@ impl Run {
     }
 
     fn subscribe(&mut self, server: &Server) -> io::Result<()> {
-        let (mut connection, prefix) = (server.connect()?, &self.prefix);
+        let mut connection = server.connect()?;
+        let prefix = &self.prefix;
         // The server reports an expiry when it notices it, and the model has reported it at the tick.
         connection.require(&self.words(&format!("EXISTS {}", KEYS.join(" ")), 0).join(" "))?;
         let id = connection.id()?;
@@ -165,7 +166,8 @@ impl Run {
 
     /// Messages arrive in order, so the reply to `PING` follows the last one.
     fn messages(&mut self, mut connection: Connection) -> io::Result<Replies> {
-        let (mut messages, mut next) = (Vec::new(), connection.call("PING")?);
+        let mut messages = Vec::new();
+        let mut next = connection.call("PING")?;
         while let Reply::Array(parts) = decode(next)
             && let [kind, channel, payload] = &parts[..]
         {
@@ -247,7 +249,8 @@ impl Store for General {
     fn apply(&mut self, event: Event, runs: &mut [Run], clock: &mut Clock<'_>) -> io::Result<()> {
         match event {
             Event::Tick => {
-                let (last, ttl) = (self.ticked.replace(Instant::now()), self.ttl + Duration::from_millis(5));
+                let last = self.ticked.replace(Instant::now());
+                let ttl = self.ttl + Duration::from_millis(5);
                 clock.tick(|| Ok(last.is_none_or(|last| last.elapsed() > ttl)))?;
                 for run in runs {
                     run.model.count_down(1);

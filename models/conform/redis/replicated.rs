@@ -285,7 +285,8 @@ impl Store for Replicated {
     }
 
     fn execute(&self, run: &mut Run, operation: &Operation) -> io::Result<Option<Replies>> {
-        let (get, incr) = (Command::Get { key: KEY }, Command::Incr { key: KEY });
+        let get = Command::Get { key: KEY };
+        let incr = Command::Incr { key: KEY };
         let (model, reply) = match *operation {
             Operation::Get => return self.call(run, get).map(Some),
             Operation::Incr => return self.call(run, incr).map(Some),

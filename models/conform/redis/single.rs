@@ -85,7 +85,8 @@ impl Operation {
             Key::Lock => "lock",
             Key::Data => "data",
         };
-        let (value, number) = (Value::Token { client: client.id(), round: 1 }, |n: u8| Value::Number(n.into()));
+        let value = Value::Token { client: client.id(), round: 1 };
+        let number = |n: u8| Value::Number(n.into());
         match self {
             Self::SetNx => Command::SetNx { key, value },
             Self::SetNxPx => Command::SetNxPx { key, value },
@@ -167,7 +168,8 @@ impl Store for Single {
     fn commands(_: Self::Setup, random: &mut Random) -> Vec<Self::Command> {
         let mut commands = Vec::new();
         for _ in 0..2 + random.below(5) {
-            let (client, key) = (random.pick(&Client::ALL), random.pick(&[Key::Lock, Key::Data]));
+            let client = random.pick(&Client::ALL);
+            let key = random.pick(&[Key::Lock, Key::Data]);
             // Transactions are frequent and short, so that often a single command or expiry decides them.
             if random.one_in(3) {
                 let exec = random.pick(&[Operation::ExecSet, Operation::ExecPartly, Operation::ExecDel]);
@@ -212,7 +214,8 @@ impl Store for Single {
         match event {
             Event::Tick => {
                 // Redis checks the deadline of a key on each access, to the millisecond.
-                let (last, ttl) = (self.ticked.replace(Instant::now()), self.ttl + Duration::from_millis(5));
+                let last = self.ticked.replace(Instant::now());
+                let ttl = self.ttl + Duration::from_millis(5);
                 clock.tick(|| Ok(last.is_none_or(|last| last.elapsed() > ttl)))?;
                 for run in runs {
                     run.count_down(1);

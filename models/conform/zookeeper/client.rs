@@ -94,7 +94,8 @@ impl Session {
         let request = Writer::default().int(0).long(self.zxid).int(self.timeout.as_millis() as i32);
         send(&mut stream, &request.long(self.id).buffer(&self.password).flag(false))?;
         let mut reply = Reader::receive(&mut stream)?;
-        let (_protocol, timeout) = (reply.int()?, reply.int()?);
+        let _protocol = reply.int()?;
+        let timeout = reply.int()?;
         if timeout > 0 {
             (self.id, self.password) = (reply.long()?, reply.buffer()?);
         }
@@ -108,12 +109,16 @@ impl Session {
         send(stream, &Writer::default().int(1).int(op as i32).raw(&request.0))?;
         loop {
             let mut reply = Reader::receive(stream)?;
-            let (xid, zxid, code) = (reply.int()?, reply.long()?, reply.int()?);
+            let xid = reply.int()?;
+            let zxid = reply.long()?;
+            let code = reply.int()?;
             if xid != XID_OF_EVENTS {
                 self.zxid = self.zxid.max(zxid);
                 return Ok(if code == OK { Ok(reply) } else { Err(code) });
             }
-            let (kind, _state, path) = (reply.int()?, reply.int()?, reply.string()?);
+            let kind = reply.int()?;
+            let _state = reply.int()?;
+            let path = reply.string()?;
             self.watches.remove(&path);
             self.events.push((path, kind));
         }

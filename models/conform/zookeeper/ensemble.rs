@@ -42,7 +42,8 @@ impl Ensemble {
     pub(super) fn start(clock: &Clock<'_>) -> io::Result<Self> {
         let classpath = classpath()?;
         let peers = (0..2 * MEMBERS).map(|_| Port::reserve()).collect::<io::Result<Vec<_>>>()?;
-        let (tick, timeout_max) = (TICK_TIME.as_millis(), SESSION_TIMEOUT_MAX.as_millis());
+        let tick = TICK_TIME.as_millis();
+        let timeout_max = SESSION_TIMEOUT_MAX.as_millis();
         let mut config = format!("{CONFIG}tickTime={tick}\nmaxSessionTimeout={timeout_max}\n");
         for (ports, id) in peers.chunks(2).zip(1..) {
             config += &format!("server.{id}=127.0.0.1:{}:{}\n", ports[0], ports[1]);

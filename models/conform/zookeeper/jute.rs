@@ -75,8 +75,13 @@ impl Reader {
     }
 
     pub(super) fn stat(&mut self) -> io::Result<Stat> {
-        let (czxid, mzxid, _ctime, _mtime) = (self.long()?, self.long()?, self.long()?, self.long()?);
-        let (version, cversion, _aversion) = (self.int()?, self.int()?, self.int()?);
+        let czxid = self.long()?;
+        let mzxid = self.long()?;
+        let _ctime = self.long()?;
+        let _mtime = self.long()?;
+        let version = self.int()?;
+        let cversion = self.int()?;
+        let _aversion = self.int()?;
         let ephemeral_owner = self.long()?;
         let _data_length = self.int()?;
         Ok(Stat { czxid, mzxid, version, cversion, child_count: self.int()?, ephemeral_owner })

@@ -99,7 +99,8 @@ impl Run {
 
     fn ask_model(&mut self, call: Call, command: Command) -> (Option<Reply>, Vec<Path>) {
         self.model.receive(call.session.client, Msg::Request(Request { call, command }));
-        let (mut answer, mut events) = (None, Vec::new());
+        let mut answer = None;
+        let mut events = Vec::new();
         for (_, msg) in self.model.outbox.extract_if(.., |(dst, _)| *dst == call.session.client) {
             match msg {
                 Msg::FromEnsemble(FromEnsemble::Reply { reply, .. }) => answer = Some(reply),
@@ -112,7 +113,8 @@ impl Run {
 
     /// An operation for the model and for the server. A node holds the number of the client that wrote it.
     fn encode(&self, operation: Operation, client: Client) -> (Command, OpCode, Writer) {
-        let (data, bytes) = (mark(client as u8), [client as u8]);
+        let data = mark(client as u8);
+        let bytes = [client as u8];
         let path = |target| match target {
             Target::Lock => Path::Plain(LOCK),
             Target::Queued(back) => self.paths.keys().rev().nth(back.into()).copied().unwrap_or(Path::Plain(LOCK)),
@@ -157,7 +159,8 @@ impl Run {
             (Command::Delete { .. } | Command::Set { .. }, Ok(_)) => Reply::Ok,
             (Command::Ping, Ok(_)) => Reply::Pong,
             (Command::Create { path, .. }, Ok(mut body)) => {
-                let (name, czxid) = (body.string()?, body.stat()?.czxid);
+                let name = body.string()?;
+                let czxid = body.stat()?.czxid;
                 self.created.push(czxid);
                 let zxid = self.rank(czxid);
                 if let NewPath::Queued(prefix) = path {
@@ -172,9 +175,11 @@ impl Run {
                 Reply::Children(names.iter().map(|name| self.model_path(&format!("{}/{name}", self.prefix))).collect())
             }
             (Command::Get { .. }, Ok(mut body)) => {
-                let (data, stat) = (body.buffer()?, body.stat()?);
+                let data = body.buffer()?;
+                let stat = body.stat()?;
                 let [writer] = data[..] else { return Ok(Err(format!("data {data:?}"))) };
-                let (czxid, owner) = (self.rank(stat.czxid), self.sessions.get(&stat.ephemeral_owner).copied());
+                let czxid = self.rank(stat.czxid);
+                let owner = self.sessions.get(&stat.ephemeral_owner).copied();
                 Reply::Data(Znode { data: mark(writer), version: stat.version as u32, czxid, owner })
             }
         }))

@@ -99,7 +99,8 @@ impl Actor for Server {
     }
 
     fn on_msg(&self, id: Id, state: &mut Cow<'_, ServerState>, src: Id, msg: Msg, out: &mut Out<Self>) {
-        let (mut me, mut sends) = (**state, Out::new());
+        let mut me = **state;
+        let mut sends = Out::new();
         let Durable { term: own, vote } = me.durable;
         let is_free = vote == Some(src) || vote.is_none() && me.leader.is_none();
         match (msg, &mut me.role) {
@@ -128,7 +129,9 @@ impl Actor for Server {
     }
 
     fn on_timeout(&self, id: Id, state: &mut Cow<'_, ServerState>, timer: &Timer, out: &mut Out<Self>) {
-        let (mut me, mut sends, term) = (ServerState::follower(state.durable), Out::new(), state.durable.term + 1);
+        let mut me = ServerState::follower(state.durable);
+        let mut sends = Out::new();
+        let term = state.durable.term + 1;
         match timer {
             Timer::PreCampaign => {
                 me.role = Role::PreCandidate { granted: Ids::EMPTY };

@@ -26,7 +26,8 @@ pub enum Effect {
 
 impl Effect {
     pub(super) fn of(server: &Server, step: &Step<'_, Server>) -> Option<Self> {
-        let (before, after) = (step.before?, step.after?);
+        let before = step.before?;
+        let after = step.after?;
         match step.cause {
             Cause::Timeout(Timer::CheckQuorum) => after.leads().is_none().then_some(Self::StepsDown),
             Cause::Deliver { msg: Msg::PreVoteResp { reject: true, .. }, .. } => {

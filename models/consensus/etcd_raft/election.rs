@@ -12,7 +12,8 @@ impl Server {
         me.become_follower(me.durable.term + 1);
         me.durable.vote = Some(self.id);
         me.take_role(Role::Candidate { granted: Ids::EMPTY, rejected: Ids::EMPTY });
-        let (term, (log_term, index)) = (me.durable.term, me.durable.log.last());
+        let term = me.durable.term;
+        let (log_term, index) = me.durable.log.last();
         out.send(self.id, Msg::VoteResp { term, reject: false });
         self.ask_voters(me, &Msg::Vote { term, index, log_term }, out);
     }
@@ -21,7 +22,8 @@ impl Server {
     pub(super) fn pre_campaign(&self, me: &mut ServerState, out: &mut Out<Self>) {
         me.take_role(Role::PreCandidate { granted: Ids::EMPTY, rejected: Ids::EMPTY });
         me.contact.pre_votes += usize::from(self.params.bounded);
-        let (term, (log_term, index)) = (me.durable.term + 1, me.durable.log.last());
+        let term = me.durable.term + 1;
+        let (log_term, index) = me.durable.log.last();
         out.send(self.id, Msg::PreVoteResp { term, reject: false });
         self.ask_voters(me, &Msg::PreVote { term, index, log_term }, out);
     }

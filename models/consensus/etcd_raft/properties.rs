@@ -123,7 +123,8 @@ fn committed<P: Etcd>(raft: &P, views: &[View]) -> Option<Evidence> {
 
 fn two_terms<P: Etcd>(_: &P, history: &P::History) -> Option<Evidence> {
     let history = P::elections(history);
-    let ((first, _), (last, _)) = (history.0.first()?, history.0.last()?);
+    let (first, _) = history.0.first()?;
+    let (last, _) = history.0.last()?;
     (first < last).then(|| Evidence::new(format!("terms {first} and {last} have leaders")))
 }
 

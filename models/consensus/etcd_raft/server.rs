@@ -25,14 +25,16 @@ impl Actor for Server {
     }
 
     fn on_msg(&self, _: Id, state: &mut Cow<'_, ServerState>, src: Id, msg: Msg, out: &mut Out<Self>) {
-        let (mut me, mut sends) = (ServerState::clone(state), Out::new());
+        let mut me = ServerState::clone(state);
+        let mut sends = Out::new();
         self.step(&mut me, src, msg, &mut sends);
         self.finish(state, &me, None, sends, out);
         *state = Cow::Owned(me);
     }
 
     fn on_timeout(&self, _: Id, state: &mut Cow<'_, ServerState>, timer: &Timer, out: &mut Out<Self>) {
-        let (mut me, mut sends) = (ServerState::clone(state), Out::new());
+        let mut me = ServerState::clone(state);
+        let mut sends = Out::new();
         match *timer {
             Timer::Election => self.campaign(&mut me, &mut sends),
             Timer::Beat => self.broadcast_heartbeat(&mut me, &mut sends),
@@ -126,7 +128,8 @@ impl Server {
         {
             return;
         }
-        let (old, new) = (self.timers(before), self.timers(me));
+        let old = self.timers(before);
+        let new = self.timers(me);
         old.iter().filter(|timer| !new.contains(timer)).for_each(|timer| out.cancel_timer(*timer));
         for timer in new.into_iter().filter(|timer| fired == Some(*timer) || !old.contains(timer)) {
             out.set_timer(timer, model_timeout());
@@ -135,9 +138,11 @@ impl Server {
 
     /// The timers that may fire.
     fn timers(&self, me: &ServerState) -> Vec<Timer> {
-        let (params, durable) = (&self.params, &me.durable);
+        let params = &self.params;
+        let durable = &me.durable;
         let within = |count: usize, bound: usize| !params.bounded || count < bound;
-        let (is_voter, must_apply) = (durable.voters.contains(self.id), durable.next_change().is_some());
+        let is_voter = durable.voters.contains(self.id);
+        let must_apply = durable.next_change().is_some();
         let mut timers = Vec::from_iter(must_apply.then_some(Timer::Apply));
         let Role::Leader { heartbeats, .. } = me.role else {
             let is_allowed = within(self.id.into(), params.candidates) && within(durable.term, params.elections + 1);

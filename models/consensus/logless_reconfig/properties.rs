@@ -52,7 +52,8 @@ impl History {
 pub(super) fn observe(step: &Step<'_, Member>, facts: &mut Facts<Fact>) {
     let Some(State::Server(me)) = step.after else { return };
     let Role::Primary(progress) = &me.role else { return };
-    let (term, log) = (me.durable.term, &me.durable.log);
+    let term = me.durable.term;
+    let log = &me.durable.log;
     let known = step.before.and_then(|State::Server(before)| match &before.role {
         Role::Primary(progress) if before.durable.term == term => Some(progress.commit),
         _ => None,
@@ -106,7 +107,8 @@ fn conflict(_: &LoglessReconfig, history: &History) -> Option<Evidence> {
 }
 
 fn committed_again(_: &LoglessReconfig, history: &History) -> Option<Evidence> {
-    let ((first, _), (last, _)) = (history.commits().next()?, history.commits().last()?);
+    let (first, _) = history.commits().next()?;
+    let (last, _) = history.commits().last()?;
     (first < last).then(|| Evidence::new(format!("entries are committed in terms {first} and {last}")))
 }
 
@@ -116,7 +118,8 @@ fn config(_: &LoglessReconfig, node: &Node<'_, Member>) -> Option<Config> {
 
 fn behind(_: &LoglessReconfig, configs: &[Option<Config>]) -> Option<Evidence> {
     let versions = || configs.iter().flatten().map(|config| config.version);
-    let (low, high) = (versions().min()?, versions().max()?);
+    let low = versions().min()?;
+    let high = versions().max()?;
     (high >= low + 2).then(|| Evidence::new(format!("versions {low} and {high} are both in use")))
 }
 

@@ -174,7 +174,8 @@ fn leads(_: &MultiPaxos, node: &Node<'_, Member>) -> Option<(Ballot, Id)> {
 
 fn two_leaders(_: &MultiPaxos, leaders: &[Option<(Ballot, Id)>]) -> Option<Evidence> {
     let mut leaders = leaders.iter().flatten();
-    let ((one, _), (other, _)) = (leaders.next()?, leaders.next()?);
+    let (one, _) = leaders.next()?;
+    let (other, _) = leaders.next()?;
     Some(Evidence::new(format!("there are leaders in {one} and in {other}")))
 }
 

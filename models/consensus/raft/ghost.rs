@@ -239,7 +239,8 @@ fn of_commitment(server: Id, before: Option<&ServerState>, after: &ServerState, 
 
 fn of_log(server: Id, before: Option<&ServerState>, after: &ServerState, facts: &mut Facts<Fact>) {
     let Some(before) = before else { return };
-    let (was, is) = (&before.durable.log, &after.durable.log);
+    let was = &before.durable.log;
+    let is = &after.durable.log;
     if after.durable.snapshot > was.len() {
         facts.push(Fact::Installed);
     }
@@ -300,7 +301,8 @@ fn refused_leader(step: &Step<'_, Server>) -> Option<Breach> {
 fn of_client(servers: usize, before: &ServerState, after: &ServerState, facts: &mut Facts<Fact>) {
     let Some(term) = after.leads().filter(|_| before.leads() == after.leads()) else { return };
     let client = Id::from(servers + term - 1);
-    let (was, is) = (&before.durable.log, &after.durable.log);
+    let was = &before.durable.log;
+    let is = &after.durable.log;
     if is.requests_of(term) > was.requests_of(term) {
         facts.push(Fact::Call(CallFact::Invoked(client, Operation::Append)));
     }

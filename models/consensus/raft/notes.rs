@@ -7,7 +7,8 @@ use super::state::{Role, ServerState};
 
 /// The state of a server that does not start empty.
 pub(super) fn start(server: &Server, me: &ServerState) -> Option<String> {
-    let (term, log) = (me.durable.term, &me.durable.log);
+    let term = me.durable.term;
+    let log = &me.durable.log;
     let role = if matches!(me.role, Role::Leader { .. }) { "leader" } else { "follower" };
     let role = if matches!(me.role, Role::Candidate { .. }) { "candidate" } else { role };
     let everyone = Config::Simple(Members::first(server.params.servers));
@@ -26,7 +27,9 @@ pub(super) fn start(server: &Server, me: &ServerState) -> Option<String> {
 
 /// Elections, changes of the log and commits. For other steps the default is as good.
 pub(super) fn step(server: &Server, before: &ServerState, after: &ServerState) -> Option<String> {
-    let (old, new, term) = (&before.durable.log, &after.durable.log, after.durable.term);
+    let old = &before.durable.log;
+    let new = &after.durable.log;
+    let term = after.durable.term;
     let kept = (0..=old.len().min(new.len())).rfind(|index| old.prefix(*index) == new.prefix(*index))?;
     let leads = |me: &ServerState| matches!(me.role, Role::Leader { .. });
     let parts = [

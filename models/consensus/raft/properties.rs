@@ -190,7 +190,8 @@ fn mismatch(_: &Raft, logs: &[Option<Log>]) -> Option<Evidence> {
 fn falls(_: &Raft, node: &Node<'_, Server>) -> Option<Evidence> {
     let log = &node.state?.durable.log;
     let index = log.fall()?;
-    let (before, entry) = (log.get(index - 1)?, log.get(index)?);
+    let before = log.get(index - 1)?;
+    let entry = log.get(index)?;
     Some(Evidence::new(format!("the log of {:?} has {before} and then, at index {index}, {entry}", node.id)))
 }
 
@@ -226,7 +227,8 @@ fn disturbed(raft: &Raft, ghost: &Ghost) -> Option<Evidence> {
     let is_disturbed =
         watches_first_leader(params) && !has_resigned && ghost.stood > 1 && !params.first().has_majority(silent);
     is_disturbed.then(|| {
-        let (term, silent) = (ghost.stood, &ghost.silent);
+        let term = ghost.stood;
+        let silent = &ghost.silent;
         Evidence::new(format!("term {term} has begun, and only {silent:?} may have ceased to hear of the leader"))
     })
 }
@@ -333,7 +335,8 @@ fn committed(_: &Raft, ghost: &Ghost) -> Option<Evidence> {
 }
 
 fn committed_in_two_terms(_: &Raft, ghost: &Ghost) -> Option<Evidence> {
-    let (first, last) = (ghost.committed.values().min()?, ghost.committed.values().max()?);
+    let first = ghost.committed.values().min()?;
+    let last = ghost.committed.values().max()?;
     (first < last).then(|| Evidence::new(format!("entries are committed in term {first} and in term {last}")))
 }
 

@@ -103,7 +103,8 @@ impl Server {
         self.maybe_send_timeout_now(me, out);
         self.maybe_answer_follower_read(me);
         self.store_committed_config(me);
-        let (on_disk, was_on_disk) = (self.on_disk(me), self.on_disk(before));
+        let on_disk = self.on_disk(me);
+        let was_on_disk = self.on_disk(before);
         if on_disk != was_on_disk {
             self.save(&on_disk, out);
         }

@@ -51,7 +51,8 @@ impl Start {
         if !params.first().contains(server) && self != Self::Promoted {
             return Durable::default();
         }
-        let (zero, one) = (Some(Id::from(0)), Some(Id::from(1)));
+        let zero = Some(Id::from(0));
+        let one = Some(Id::from(1));
         let (term, voted_for, log) = match (self, usize::from(server)) {
             (Self::Empty, _) => return Durable::default(),
             (Self::Leader, _) | (Self::Contested, 0 | 1) => (1, zero, Log::default()),

@@ -161,7 +161,8 @@ impl Protocol for RaftTimers {
     }
 
     fn step_note(&self, step: &Step<'_, Server>) -> Option<String> {
-        let (before, after) = (step.before?, step.after?);
+        let before = step.before?;
+        let after = step.after?;
         let term = after.durable.term;
         let is_request =
             matches!(step.cause, Cause::Deliver { msg: Msg::RequestPreVote { .. } | Msg::RequestVote { .. }, .. });

@@ -58,7 +58,8 @@ fn lease(_: &RaftTimers, node: &Node<'_, Server>) -> Option<(usize, Id)> {
 
 fn two_leases(_: &RaftTimers, leases: &[Option<(usize, Id)>]) -> Option<Evidence> {
     let mut leases = leases.iter().flatten();
-    let ((term, one), (other_term, other)) = (leases.next()?, leases.next()?);
+    let (term, one) = leases.next()?;
+    let (other_term, other) = leases.next()?;
     Some(Evidence::new(format!("{one:?} has a lease in term {term}, and {other:?} in term {other_term}")))
 }
 

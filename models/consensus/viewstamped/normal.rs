@@ -24,7 +24,9 @@ impl Replica {
             return;
         }
         me.record.log.push(entry);
-        let (view, op, commit) = (me.view, me.op(), me.record.commit);
+        let view = me.view;
+        let op = me.op();
+        let commit = me.record.commit;
         out.broadcast(&self.peers, &Msg::Prepare { view, op, entry, commit });
         if self.breaks(Deviation::ReplyEarly) {
             self.reply(me, entry, op, out);

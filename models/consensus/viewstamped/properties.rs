@@ -166,7 +166,8 @@ fn leads(vr: &Viewstamped, node: &Node<'_, Member>) -> Option<(View, Id)> {
 
 fn two_primaries(_: &Viewstamped, primaries: &[Option<(View, Id)>]) -> Option<Evidence> {
     let mut primaries = primaries.iter().flatten();
-    let ((view, one), (later, other)) = (primaries.next()?, primaries.next()?);
+    let (view, one) = primaries.next()?;
+    let (later, other) = primaries.next()?;
     Some(Evidence::new(format!("{one:?} is the primary of view {view}, and {other:?} of view {later}")))
 }
 

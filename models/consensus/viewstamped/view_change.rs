@@ -45,7 +45,8 @@ impl Replica {
 
     /// 2: the replica sends its state to the primary of the new view, which may be itself.
     fn vote(&self, me: &mut ReplicaState, out: &mut Out<Commands>) {
-        let (view, vote) = (me.view, Vote { last_normal: me.last_normal, record: me.record.clone() });
+        let view = me.view;
+        let vote = Vote { last_normal: me.last_normal, record: me.record.clone() };
         match self.primary_of(view) {
             primary if primary == self.id => self.do_view_change(me, self.id, view, vote, out),
             primary => out.send(primary, Msg::DoViewChange { view, vote }),

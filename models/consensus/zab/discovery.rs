@@ -52,7 +52,8 @@ impl Server {
             || self.breaks(Deviation::AcceptEpochTwice)
             || self.breaks(Deviation::NewEpochNoCheck);
         me.durable.accepted = epoch;
-        let (current, history) = (me.durable.current, me.durable.history.clone());
+        let current = me.durable.current;
+        let history = me.durable.history.clone();
         self.answer(me, Body::AckEpoch { counts, current, history }, out);
     }
 

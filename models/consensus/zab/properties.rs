@@ -288,7 +288,8 @@ fn delivered(_: &Zab, ghost: &Ghost) -> Option<Evidence> {
 
 fn of_two_epochs(_: &Zab, ghost: &Ghost) -> Option<Evidence> {
     let epochs = || ghost.delivered.keys().map(|(_, txn)| txn.zxid.epoch);
-    let (first, last) = (epochs().min()?, epochs().max()?);
+    let first = epochs().min()?;
+    let last = epochs().max()?;
     (first < last).then(|| Evidence::new(format!("transactions of epochs {first} and {last} are delivered")))
 }
 

@@ -43,7 +43,8 @@ impl Start {
 
     /// The history that led to this state, apart from what the observer sees when the servers start.
     pub(super) fn ghost(self, servers: usize) -> Ghost {
-        let (zero, one) = (Id::from(0), Id::from(1));
+        let zero = Id::from(0);
+        let one = Id::from(1);
         let led = [(1, zero, History::new()), (2, one, History::new())];
         let broadcast = [(1, History::new()), (2, History::new())];
         let epochs = match self {

@@ -196,7 +196,9 @@ impl Server {
         acknowledged.clear();
         *requests += 1;
         state.logs.push((state.current_term, what));
-        let (term, last_log_index, logs) = (state.current_term, state.logs.len() - 1, state.logs.clone());
+        let term = state.current_term;
+        let last_log_index = state.logs.len() - 1;
+        let logs = state.logs.clone();
         out.broadcast(&self.others, &Msg::AppendEntries { term, last_log_index, logs });
         self.offer(me, state, out);
     }

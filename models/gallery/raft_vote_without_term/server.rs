@@ -111,7 +111,8 @@ impl Server {
         state.voted_for = Some(me);
         state.current_term += 1;
         state.role = Role::Candidate(BTreeSet::from([me]));
-        let (term, last_log_index) = (state.current_term, state.log.len());
+        let term = state.current_term;
+        let last_log_index = state.log.len();
         let last_log_term = state.term_at(last_log_index);
         out.broadcast(&self.others, &Msg::RequestVote { term, last_log_index, last_log_term });
     }
@@ -187,8 +188,10 @@ impl Server {
         let Role::Leader(next_index) = &state.role else { return };
         for (server, next) in next_index {
             let entries = state.log[next - 1..].to_vec();
-            let (prev_log_index, leader_commit) = (next - 1, state.commit_index);
-            let (term, prev_log_term) = (state.current_term, state.term_at(prev_log_index));
+            let prev_log_index = next - 1;
+            let leader_commit = state.commit_index;
+            let term = state.current_term;
+            let prev_log_term = state.term_at(prev_log_index);
             out.send(*server, Msg::AppendEntries { term, prev_log_index, prev_log_term, entries, leader_commit });
         }
         self.offer(me, state, out);
@@ -213,7 +216,9 @@ impl Actor for Server {
         if self.may_stand {
             out.set_timer(ElectionTimeout, model_timeout());
         }
-        let (voted_for, log, role) = (None, Vec::new(), Role::Follower);
+        let voted_for = None;
+        let log = Vec::new();
+        let role = Role::Follower;
         ServerState { current_term: 0, voted_for, log, commit_index: 0, role, requests: 0 }
     }
 

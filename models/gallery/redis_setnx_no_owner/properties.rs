@@ -106,7 +106,8 @@ fn asks(node: &Node<'_, Member>) -> bool {
 fn handover(lock: &RedisSetnxNoOwner, phases: &[Option<Phase>]) -> Option<Evidence> {
     let released = if lock.params.rounds == 0 { Phase::Releasing } else { Phase::Done };
     let at = |wanted| clients(phases, |phase| phase == wanted).first().copied();
-    let (before, after) = (at(released)?, at(Phase::Critical)?);
+    let before = at(released)?;
+    let after = at(Phase::Critical)?;
     Some(Evidence::new(format!("{after:?} has the lock after {before:?}")))
 }
 

@@ -35,7 +35,8 @@ fn never_forgets() -> Property<AntiEntropy> {
         |_: &AntiEntropy, node| items(node),
         |_, before, after| {
             before.iter().zip(after).enumerate().find_map(|(ix, (before, after))| {
-                let (before, after) = (before.as_ref()?, after.as_ref()?);
+                let before = before.as_ref()?;
+                let after = after.as_ref()?;
                 let (item, entry) = before.iter().find(|(item, entry)| after.get(item) < Some(entry))?;
                 Some(Evidence::new(format!("{:?} had {entry:?} of {item:?}, and has lost it", Id::from(ix))))
             })

@@ -103,7 +103,8 @@ impl Spread {
 
     /// A site that spreads the rumour sends it to one of the others.
     fn pushes(&self, population: &Population, kind: Hot) -> Vec<Contact> {
-        let (susceptible, fresh) = (population.susceptible, population.fresh);
+        let susceptible = population.susceptible;
+        let fresh = population.fresh;
         let informed = self.sites() - 1 - susceptible - fresh;
         let reached = [(Reached::Susceptible, susceptible), (Reached::Fresh, fresh), (Reached::Informed, informed)];
         reached

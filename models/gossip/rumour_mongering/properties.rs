@@ -48,7 +48,9 @@ fn traffic() -> Property<RumourMongering> {
     let property =
         "With push, feedback and counters, reaching m sites takes between (k + 1) m - 1 and k (2 m - 1) messages";
     Property::no_deadlock("traffic", property).by_world(|protocol: &RumourMongering, world| {
-        let (k, m, messages) = (protocol.params.k, knowing(world), world.history.messages);
+        let k = protocol.params.k;
+        let m = knowing(world);
+        let messages = world.history.messages;
         let is_over = world.nodes.iter().all(|node| node.state.is_some_and(|site| !site.is_hot()));
         if !protocol.is_bounded() || protocol.params.backup || !is_over {
             return None;

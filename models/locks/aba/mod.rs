@@ -253,7 +253,8 @@ impl Aba {
         else {
             return;
         };
-        let (read, found) = (from.writes, memory.head.writes);
+        let read = from.writes;
+        let found = memory.head.writes;
         if read != found && step.sent.iter().any(|sent| sent.msg == Msg::Swung(true)) {
             facts.push(Stale { by: *src, read, found });
         }

@@ -289,7 +289,8 @@ impl RedisFailover {
     fn server(&self, is_primary: bool) -> Server {
         let replicas = if is_primary { self.replica.to_vec() } else { Vec::new() };
         let clients = (0..self.params.clients).map(Id::from).collect();
-        let (min_replicas, deviations) = (self.params.min_replicas, self.deviations);
+        let min_replicas = self.params.min_replicas;
+        let deviations = self.deviations;
         Server { is_primary, replicas, clients, min_replicas, keys_end: self.keys_end, deviations }
     }
 

@@ -115,7 +115,8 @@ fn lost_lock(readings: &[Reading]) -> Option<String> {
 fn two_primaries(readings: &[Reading]) -> Option<String> {
     let serving = |(_, reading): &(usize, &Reading)| matches!(reading, Reading::Serves(_));
     let mut primaries = readings.iter().enumerate().filter(serving).map(|(ix, _)| Id::from(ix));
-    let (one, other) = (primaries.next()?, primaries.next()?);
+    let one = primaries.next()?;
+    let other = primaries.next()?;
     Some(format!("{one:?} and {other:?} are both primaries"))
 }
 

@@ -95,7 +95,8 @@ fn can_share(params: &Params, clients: &[Id]) -> bool {
 }
 
 fn overtaken(it: &FairLock, before: &[Option<ServerState>], after: &[Option<ServerState>]) -> Option<Evidence> {
-    let (before, after) = (before.iter().flatten().next()?, after.iter().flatten().next()?);
+    let before = before.iter().flatten().next()?;
+    let after = after.iter().flatten().next()?;
     let new = after.holders().find(|owner| before.holders().all(|old| old != *owner))?;
     let ahead = before.ahead_of(new);
     let first = ahead.first()?.client;

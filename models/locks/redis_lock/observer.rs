@@ -17,7 +17,8 @@ pub(super) fn held(state: &State) -> bool {
 ///
 /// `only_timely` says whether keys are assumed to expire only after their owner has finished or crashed.
 pub(super) fn of_store(step: &Step<'_, Member>, only_timely: bool, facts: &mut Facts<Fact>) {
-    let (was_held, is_held) = (step.before.is_some_and(held), step.after.is_some_and(held));
+    let was_held = step.before.is_some_and(held);
+    let is_held = step.after.is_some_and(held);
     match step.cause {
         Cause::Deliver { src, msg: Msg::Request(request) } => {
             let by = Grant { client: src, round: request.call.round };
@@ -52,7 +53,8 @@ pub(super) fn of_resource(step: &Step<'_, Member>, facts: &mut Facts<Fact>) {
 
 /// Records a client's stance, and whether it reports success.
 pub(super) fn of_client(step: &Step<'_, Member>, facts: &mut Facts<Fact>) {
-    let (before, after) = (client(step.before), client(step.after));
+    let before = client(step.before);
+    let after = client(step.after);
     if let (Some(before), Some(after)) = (before, after)
         && before.outcome == Some(Outcome::Written)
         && after.outcome.is_none()
@@ -73,7 +75,8 @@ fn of_calls(step: &Step<'_, Member>, before: Option<ClientState>, after: Option<
         let grant = Grant { client: step.node, round: client.round };
         client.wants().map(|want| (grant, want))
     };
-    let (was, is) = (before.and_then(call), call(after));
+    let was = before.and_then(call);
+    let is = call(after);
     if was == is {
         return;
     }

@@ -225,7 +225,8 @@ impl Client {
         let me =
             ClientState { phase: Phase::Asking { granted: Ids::EMPTY, refused: Ids::EMPTY }, round, since: 0, ..me };
         out.save(Storage::Client(round));
-        let (key, value) = (LOCK, self.token(&me));
+        let key = LOCK;
+        let value = self.token(&me);
         let command = if self.sizes.keys_end && !self.breaks(Deviation::NoTtl) {
             Command::SetNxPx { key, value }
         } else {
@@ -266,7 +267,8 @@ impl Client {
     /// "Making the algorithm more reliable": a client that needs more time asks all servers to renew its key.
     fn extend(&self, me: ClientState, out: &mut Output) -> ClientState {
         let me = ClientState { phase: Phase::Extending { granted: Ids::EMPTY, refused: Ids::EMPTY }, asked: 0, ..me };
-        let (key, value) = (LOCK, self.token(&me));
+        let key = LOCK;
+        let value = self.token(&me);
         let script = if self.sizes.extend_or_set {
             Script::ExpireOrSet { key, value, expires: !self.breaks(Deviation::RestoreWithoutTtl) }
         } else {

@@ -149,7 +149,8 @@ fn of_client(step: &Step<'_, Member>, facts: &mut Facts<Fact>) {
         Some(State::Client(client)) => Some(*client),
         Some(State::Master(_) | State::Resource(_)) | None => None,
     };
-    let (before, after) = (client(step.before), client(step.after));
+    let before = client(step.before);
+    let after = client(step.after);
     let engaged = |client: Option<ClientState>| client.and_then(|client| client.engaged());
     if engaged(before) != engaged(after) {
         facts.push(Fact::Engaged { client: step.node, round: engaged(after) });

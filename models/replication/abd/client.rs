@@ -88,7 +88,8 @@ impl Client {
                 Some(self.queried(me.number, highest, out))
             }
             (Phase::Storing { heard, tagged }, Msg::Stored { number }) if *number == me.number => {
-                let (heard, tagged) = (with(heard, src), *tagged);
+                let heard = with(heard, src);
+                let tagged = *tagged;
                 if heard.len() < self.needed(Deviation::StoreAtOne) {
                     return Some((ClientState { phase: Phase::Storing { heard, tagged }, ..*me }, None));
                 }

@@ -64,6 +64,8 @@ fn copy(it: &CapRegister, node: &Node<'_, Replica>) -> Option<Value> {
 
 fn unequal(_: &CapRegister, values: &[Option<Value>]) -> Option<Evidence> {
     let (first, other) = values.iter().enumerate().find(|(_, value)| **value != values[0]).map(|it| (values[0], it))?;
-    let (first, (replica, other)) = (first?, (Id::from(other.0), (*other.1)?));
+    let first = first?;
+    let replica = Id::from(other.0);
+    let other = (*other.1)?;
     Some(Evidence::new(format!("{:?} has {first}, {replica:?} has {other}", Id::from(0))))
 }

@@ -137,6 +137,7 @@ fn payloads(_: &Checksum, node: &Node<'_, Member>) -> Vec<u8> {
 }
 
 fn damage(_: &Checksum, all: &[Vec<u8>]) -> Option<Evidence> {
-    let (sent, delivered) = (&all[0], &all[1]);
+    let sent = &all[0];
+    let delivered = &all[1];
     (!sent.starts_with(delivered)).then(|| Evidence::new(format!("{sent:?} was sent, and {delivered:?} delivered")))
 }

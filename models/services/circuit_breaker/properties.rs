@@ -55,7 +55,8 @@ fn call_while_open(
     before: &[Option<CallerState>],
     after: &[Option<CallerState>],
 ) -> Option<Evidence> {
-    let (before, after) = (of(before)?, of(after)?);
+    let before = of(before)?;
+    let after = of(after)?;
     let number = after.calls.keys().find(|number| !before.calls.contains_key(number))?;
     (before.breaker == Breaker::Open).then(|| Evidence::new(format!("call {number} is made while the breaker is open")))
 }
@@ -70,7 +71,8 @@ fn closed_by_another(
     before: &[Option<CallerState>],
     after: &[Option<CallerState>],
 ) -> Option<Evidence> {
-    let (before, after) = (of(before)?, of(after)?);
+    let before = of(before)?;
+    let after = of(after)?;
     let is_closed = |me: &CallerState| matches!(me.breaker, Breaker::Closed { .. });
     let by_probe = before.calls.iter().any(|(number, call)| call.is_probe && !after.calls.contains_key(number));
     let is_wrong = !is_closed(before) && is_closed(after) && !by_probe;

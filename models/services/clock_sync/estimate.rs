@@ -44,7 +44,8 @@ impl Estimate {
     /// Computes the estimate with a formula.
     pub(super) fn new(at: Timestamps, formula: Formula, deviations: Deviations<Deviation>) -> Self {
         let Timestamps { asked, received, answered, returned } = at;
-        let (round_trip, hold) = (returned - asked, answered - received);
+        let round_trip = returned - asked;
+        let hold = answered - received;
         let there = received - asked;
         let back = if deviations.has(Deviation::WrongSign) { returned - answered } else { answered - returned };
         let offset_eighths = match formula {

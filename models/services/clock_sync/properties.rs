@@ -84,7 +84,8 @@ fn error_eighths(estimate: Estimate, ahead: i32) -> i32 {
 
 fn out_of_bound(it: &ClockSync, all: &[Reading]) -> Option<Evidence> {
     let (estimate, ahead) = estimate_and_offset(it, all)?;
-    let (error, bound) = (error_eighths(estimate, ahead), 4 * estimate.delay);
+    let error = error_eighths(estimate, ahead);
+    let bound = 4 * estimate.delay;
     (error > bound).then(|| {
         Evidence::new(format!(
             "the server is {ahead} ticks ahead, and the estimate is off by {error} eighths of a tick, more than {bound}"
@@ -126,6 +127,7 @@ fn shows(_: &ClockSync, node: &Node<'_, Member>) -> Option<(i32, i32)> {
 }
 
 fn went_back(_: &ClockSync, before: &[Option<(i32, i32)>], after: &[Option<(i32, i32)>]) -> Option<Evidence> {
-    let (before, after) = (before.iter().flatten().next()?.0, after.iter().flatten().next()?.0);
+    let before = before.iter().flatten().next()?.0;
+    let after = after.iter().flatten().next()?.0;
     (after < before).then(|| Evidence::new(format!("the clock showed {before} eighths of a tick, and then {after}")))
 }

@@ -69,7 +69,8 @@ fn instances<'a>(it: &ServiceRegistry, all: &'a [Seen]) -> impl Iterator<Item = 
 }
 
 fn wrongly_ended(it: &ServiceRegistry, before: &[Seen], after: &[Seen]) -> Option<Evidence> {
-    let (before, now) = (listed(before)?, listed(after)?);
+    let before = listed(before)?;
+    let now = listed(after)?;
     let mut up = instances(it, after).filter(|(_, is_up)| *is_up);
     let (instance, _) = up.find(|(id, _)| before.contains(id) && !now.contains(id))?;
     Some(Evidence::new(format!("{instance:?} is up, but its entry expires")))

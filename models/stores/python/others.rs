@@ -79,7 +79,8 @@ impl Hosted for Etcd {
 impl Hosted for Queue {
     fn load(stored: &Term, live: &Term, _: &Term) -> Option<Self> {
         let (hidden, receivers) = or_default(live)?;
-        let (messages, count) = (or_default(item(stored, "messages"))?, or_default(item(stored, "count"))?);
+        let messages = or_default(item(stored, "messages"))?;
+        let count = or_default(item(stored, "count"))?;
         Some(Self { messages, count, hidden, deadlines: load_deadlines(stored)?, receivers })
     }
 

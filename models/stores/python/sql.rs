@@ -125,7 +125,8 @@ impl Hosted for Sql {
         let ("Rows", [verb, table, id, equal, test, set, computed, limit]) = tagged(command)? else {
             return Statement::read(command);
         };
-        let (verb, id) = (Verb::read(verb)?, Option::<Value>::read(id)?);
+        let verb = Verb::read(verb)?;
+        let id = Option::<Value>::read(id)?;
         let conditions = Columns::read(equal)?.into_iter().map(|(column, value)| (column, Comparison::Is, value));
         let set = Columns::read(set)?.into_iter().map(|(column, value)| (column, Change::Set(value)));
         let computed = Columns::read(computed)?.into_iter().map(|(column, it)| (column, Change::Compute(it)));
@@ -136,7 +137,9 @@ impl Hosted for Sql {
         if verb.is_insert() && id.is_none() {
             Refusal::new("the model of SQL lacks generated keys; give the row an `id`").raise();
         }
-        let (table, test, limit) = (Plain::read(table)?, Plain::read(test)?, Plain::read(limit)?);
+        let table = Plain::read(table)?;
+        let test = Plain::read(test)?;
+        let limit = Plain::read(limit)?;
         Some(Statement::Rows(Access { verb, table, id, conditions: conditions.collect(), test, changes, limit }))
     }
 

@@ -667,7 +667,8 @@ mod tests {
 
     #[test]
     fn failed_incr_does_not_abort_a_transaction() {
-        let (client, key) = (Id::from(0), "lock");
+        let client = Id::from(0);
+        let key = "lock";
         let value = Value::Token { client, round: 1 };
         let mut store = after(&[Command::Set { key, value }, Command::Watch { key }, Command::Incr { key }]);
         assert_eq!(store.apply(client, &Command::ExecDel { key }), Reply::Number(1));
@@ -706,7 +707,8 @@ mod tests {
 
     #[test]
     fn exec_goes_through_only_if_nobody_wrote_the_key() {
-        let (one, other) = (Id::from(0), Id::from(1));
+        let one = Id::from(0);
+        let other = Id::from(1);
         let exec = Command::Exec { key: "n", value: A };
         let set = |value| Command::Set { key: "n", value };
         let mut store = RedisStore::default();
@@ -731,7 +733,8 @@ mod tests {
 
     #[test]
     fn a_key_that_is_renewed_was_written() {
-        let (one, key) = (Id::from(0), "lock");
+        let one = Id::from(0);
+        let key = "lock";
         let mut store = after(&[Command::SetNxPx { key, value: A }, Command::Watch { key }]);
         assert_eq!(store.apply(Id::from(1), &Command::PExpire { key }), Reply::Number(1));
         assert_eq!(store.apply(one, &Command::ExecDel { key }), Reply::Nil);
@@ -742,7 +745,8 @@ mod tests {
 
     #[test]
     fn a_transaction_may_delete_and_does_so_only_if_nobody_wrote_the_key() {
-        let (one, key) = (Id::from(0), "lock");
+        let one = Id::from(0);
+        let key = "lock";
         let mut store = after(&[Command::SetNxPx { key, value: A }, Command::Watch { key }]);
         let mut ended = store.clone();
         assert_eq!(store.apply(one, &Command::ExecDel { key }), Reply::Number(1));

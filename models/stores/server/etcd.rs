@@ -250,13 +250,16 @@ impl Etcd {
 
     /// Executes operations in one revision. Returns what each has found.
     fn transact(&mut self, operations: &[Operation], effects: &mut Effects<Reply>) -> Vec<Vec<KeyValue>> {
-        let (modified, mut found) = (self.revision + 1, Vec::new());
+        let modified = self.revision + 1;
+        let mut found = Vec::new();
         for operation in operations {
             found.push(match operation {
                 Operation::Get(range) => self.range(range).cloned().collect(),
                 Operation::Put(key, value, lease) => {
                     let (created, version) = self.keys.get(key).map_or((modified, 0), |old| (old.created, old.version));
-                    let (key, value, version) = (key.clone(), value.clone(), version + 1);
+                    let key = key.clone();
+                    let value = value.clone();
+                    let version = version + 1;
                     let new = KeyValue { key, value, created, modified, version, lease: *lease };
                     self.write(Change { key: new.key.clone(), revision: modified, new: Some(new.clone()) }, effects);
                     Vec::from_iter(self.keys.insert(new.key.clone(), new))

@@ -222,7 +222,8 @@ impl Database {
 
     fn run(&mut self, pending: &mut Pending, functions: &mut Functions<'_>) -> Result<Reply, Stop> {
         let Pending { session, statement, cursor, order, .. } = pending;
-        let (session, transaction) = (*session, self.transactions.entry(*session).or_default());
+        let session = *session;
+        let transaction = self.transactions.entry(session).or_default();
         let reply = match (&*statement, transaction.phase) {
             (Statement::Rollback, _) | (Statement::Commit, Phase::Failed) => {
                 self.end(session, None);

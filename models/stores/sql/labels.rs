@@ -73,7 +73,8 @@ impl Display for Statement {
 /// The short form writes the row with the key 1 as `table[1]`.
 impl Display for Access {
     fn fmt(&self, f: &mut Formatter<'_>) -> Result {
-        let (is_exact, table) = (f.alternate(), self.table);
+        let is_exact = f.alternate();
+        let table = self.table;
         let target = self.id.filter(|_| !is_exact).map_or_else(|| table.to_owned(), |id| format!("{table}[{id}]"));
         let word = |word: &'static str| if is_exact { word } else { "" };
         let changes = self.changes.iter().map(|(column, change)| match change {

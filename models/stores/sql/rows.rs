@@ -308,7 +308,8 @@ impl Scan<'_, '_> {
 
     /// The unique index sees all versions, whatever the snapshot.
     fn insert(&mut self, versions: &mut Vec<Version>, id: Value) -> Result<Reply, Stop> {
-        let (viewer, yields) = (self.viewer, self.access.verb == Verb::InsertOrNothing);
+        let viewer = self.viewer;
+        let yields = self.access.verb == Verb::InsertOrNothing;
         if !yields {
             self.conflicts.write(viewer, [])?;
         }

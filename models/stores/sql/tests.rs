@@ -34,7 +34,8 @@ fn only_serializable_prevents_write_skew() {
 
 #[test]
 fn closing_a_session_rolls_back_and_passes_its_locks_on() {
-    let ([a, b, c], mut database) = (sessions(), two_rows());
+    let [a, b, c] = sessions();
+    let mut database = two_rows();
     database.execute(a, Begin(ReadCommitted));
     database.execute(a, Statement::Advisory(Advisory::Lock, 7));
     database.execute(a, delete("t").id(1));
@@ -45,7 +46,8 @@ fn closing_a_session_rolls_back_and_passes_its_locks_on() {
 
 #[test]
 fn a_statement_waits_behind_the_earlier_one_of_its_session() {
-    let ([a, b, _], mut database) = (sessions(), two_rows());
+    let [a, b, _] = sessions();
+    let mut database = two_rows();
     database.execute(a, Statement::Advisory(Advisory::Lock, 7));
     database.execute(b, Statement::Advisory(Advisory::Lock, 7));
     assert_eq!(database.execute(b, delete("t")), []);
@@ -55,7 +57,8 @@ fn a_statement_waits_behind_the_earlier_one_of_its_session() {
 
 #[test]
 fn a_restart_keeps_only_committed_rows() {
-    let ([a, ..], mut database) = (sessions(), two_rows());
+    let [a, ..] = sessions();
+    let mut database = two_rows();
     database.execute(a, Begin(Serializable));
     database.execute(a, Statement::Advisory(Advisory::Lock, 7));
     database.execute(a, update("t").add("n", 1));
@@ -65,7 +68,8 @@ fn a_restart_keeps_only_committed_rows() {
 /// Otherwise a protocol that retries forever would have infinitely many states.
 #[test]
 fn finished_transactions_leave_no_trace() {
-    let ([a, b, _], mut database) = (sessions(), two_rows());
+    let [a, b, _] = sessions();
+    let mut database = two_rows();
     database.execute(b, Begin(Serializable));
     database.execute(b, select("t"));
     for amount in [1, -1] {
@@ -87,7 +91,8 @@ fn a_label_is_shorter_than_the_statement() {
 
 #[test]
 fn a_condition_may_name_the_primary_key() {
-    let ([a, ..], mut database) = (sessions(), two_rows());
+    let [a, ..] = sessions();
+    let mut database = two_rows();
     assert_eq!(database.execute(a, update("t").when("id", 2).set("n", 0)), [(a, Reply::Count(1))]);
     assert_eq!(database.execute(a, delete("t").when_at_most("id", 1)), [(a, Reply::Count(1))]);
     assert_eq!(database.rows("t").map(|row| [row.number("id"), row.number("n")]).collect::<Vec<_>>(), [[2, 0]]);
@@ -95,7 +100,8 @@ fn a_condition_may_name_the_primary_key() {
 
 #[test]
 fn only_one_of_two_deletes_returns_the_row() {
-    let ([a, b, _], mut database) = (sessions(), two_rows());
+    let [a, b, _] = sessions();
+    let mut database = two_rows();
     let take = delete("t").id(1).returning();
     assert_eq!(format!("{:#}", Statement::from(take.clone())), "DELETE FROM t WHERE id=1 RETURNING *");
 
@@ -114,7 +120,8 @@ fn an_update_of_the_primary_key_is_refused() {
 
 #[test]
 fn a_transaction_survives_a_duplicate_key_only_in_a_savepoint() {
-    let ([a, ..], duplicate) = (sessions(), insert("t", &Row::new(1)));
+    let [a, ..] = sessions();
+    let duplicate = insert("t", &Row::new(1));
     for (statement, end) in [(duplicate.clone().in_savepoint(), Reply::Committed), (duplicate, Reply::RolledBack)] {
         let mut database = two_rows();
         database.execute(a, Begin(ReadCommitted));
@@ -125,7 +132,8 @@ fn a_transaction_survives_a_duplicate_key_only_in_a_savepoint() {
 
 #[test]
 fn a_condition_on_the_primary_key_reads_no_other_row() {
-    let ([a, b, _], mut database) = (sessions(), two_rows());
+    let [a, b, _] = sessions();
+    let mut database = two_rows();
     for (session, id) in [(a, 1), (b, 2)] {
         database.execute(session, Begin(Serializable));
         database.execute(session, update("t").when("id", id).add("n", 1));

@@ -17,7 +17,8 @@ const TEMPLATE: &str = "{about-with-newline}\n{usage-heading} {usage}\n\n{before
 pub(crate) fn with_groups(all: Command) -> Command {
     let shown = || all.get_subcommands().filter(|command| !command.is_hide_set());
     let width = shown().map(|command| command.get_name().len()).max().unwrap_or_default();
-    let (header, literal) = (all.get_styles().get_header(), all.get_styles().get_literal());
+    let header = all.get_styles().get_header();
+    let literal = all.get_styles().get_literal();
     let section = |title: &str, commands: Vec<&Command>| {
         let line = |command: &&Command| {
             let about = command.get_about().map(ToString::to_string).unwrap_or_default();

@@ -29,7 +29,8 @@ const EXAMPLES: [(&str, &str); 4] = [
 
 /// Replaces the options in the short help of `check` by a shorter list. One line of it may stand for several options.
 pub(crate) fn with_short_help(check: Command) -> Command {
-    let (header, literal) = (*check.get_styles().get_header(), *check.get_styles().get_literal());
+    let header = *check.get_styles().get_header();
+    let literal = *check.get_styles().get_literal();
     let options = COMMON.map(|(option, about)| format!("\n  {literal}{option:24}{literal:#}{about}")).concat();
     let name = program::file_name();
     let examples = EXAMPLES.map(|(words, about)| format!("\n  {name} check {words:25}# {about}")).concat();

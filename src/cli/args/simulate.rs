@@ -46,7 +46,8 @@ pub(crate) struct SimulateArgs {
 impl SimulateArgs {
     pub(crate) fn selection(&self) -> Selection {
         let WalkArgs { threads, max_states, time, time_in_all, undecided, memory: memory_bytes, .. } = self.walk;
-        let (threads, undecided_allowed) = (threads.map(usize::from), undecided.map(UndecidedArg::is_allowed));
+        let threads = threads.map(usize::from);
+        let undecided_allowed = undecided.map(UndecidedArg::is_allowed);
         let overrides =
             Profile { threads, max_states, time, time_in_all, memory_bytes, undecided_allowed, ..Profile::default() };
         self.selection

@@ -135,7 +135,9 @@ fn write(folder: &Path, blobs: &mut [Blob], copy: &Path) -> std::io::Result<()> 
         git(folder, &["cat-file", "--batch"]).stdin(names).stdout(Stdio::piped()).stderr(Stdio::null()).spawn()?;
     let mut objects = BufReader::new(child.stdout.take().ok_or(std::io::ErrorKind::BrokenPipe)?);
     let written = blobs.iter().try_for_each(|blob| {
-        let (mut head, mut content, path) = (String::new(), vec![0; blob.bytes as usize + 1], copy.join(&blob.path));
+        let mut head = String::new();
+        let mut content = vec![0; blob.bytes as usize + 1];
+        let path = copy.join(&blob.path);
         objects.read_line(&mut head)?;
         if !head.contains(" blob ") {
             return Err(std::io::Error::other(format!("this clone lacks {}", blob.path.display())));

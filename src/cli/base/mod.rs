@@ -177,10 +177,11 @@ fn crate_folder(session: &Session<'_>) -> PathBuf {
 
 /// The base of a model in a file.
 fn of_model(session: &Session<'_>, entry: &dyn Entry, old: &Path, checkout: Option<&Checkout>) -> Result<Base, String> {
-    let (file, name) = (Path::new(program::target(entry)), entry.card().name);
+    let file = Path::new(program::target(entry));
+    let name = entry.card().name;
     let unloaded = |error| format!("{} does not load in the base: {error}", file.display());
-    let (base, own) =
-        (source(session, old, None).map_err(unloaded)?, source(session, &session.folder.join(file), None)?);
+    let base = source(session, old, None).map_err(unloaded)?;
+    let own = source(session, &session.folder.join(file), None)?;
     if let Some(edited) = base.data_files().iter().find(|file| checkout.is_some_and(|it| it.has_other(file))) {
         return Err(format!("the base would read the edited {}; put it beside the model", edited.display()));
     }
@@ -234,7 +235,8 @@ fn of_library(
     let interrupt = session.runner().interrupt();
     let library = Program::new(&file, interrupt)
         .map_err(|error| format!("the library is in `quorate`, from the PATH: {error}"))?;
-    let (library, is_python) = (Rc::new(library), entry.file().is_some());
+    let library = Rc::new(library);
+    let is_python = entry.file().is_some();
     // The copy is never built, so it needs no source of quorate, which may be gone.
     let words = ["fork", &name, "original", "--quorate=file:///unused"];
     let args: Vec<&str> = words.into_iter().chain(is_python.then_some("--python")).collect();

@@ -29,7 +29,8 @@ pub(super) fn load_and_audit(
 }
 
 fn audit(session: &Session<'_>, args: &AuditArgs, streams: &mut Streams<'_>) -> Result<Exit, Error> {
-    let (mut models, mut others) = (Vec::new(), Vec::new());
+    let mut models = Vec::new();
+    let mut others = Vec::new();
     for target in &args.targets {
         let in_python = |entry: &dyn Entry| entry.file().filter(|file| is_python(file) && !args.beyond);
         match session.workspace().entry(target).and_then(|entry| Some((entry, in_python(entry)?))) {
@@ -48,7 +49,8 @@ fn audit(session: &Session<'_>, args: &AuditArgs, streams: &mut Streams<'_>) -> 
                 .to_owned(),
         ));
     }
-    let (mut documents, mut exit) = (Vec::new(), Exit::Expected);
+    let mut documents = Vec::new();
+    let mut exit = Exit::Expected;
     if has_specs {
         exit = by_deviations(session, args, others, &mut documents, streams)?;
     }

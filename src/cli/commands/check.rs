@@ -40,7 +40,8 @@ pub(super) fn check(session: &Session<'_>, args: &CheckArgs, streams: &mut Strea
     for folder in args.report.trace_dir.as_deref().into_iter().chain(artifacts) {
         artifacts::prepare(session, folder)?;
     }
-    let (started, is_ad_hoc) = (Instant::now(), selected.model.is_some());
+    let started = Instant::now();
+    let is_ad_hoc = selected.model.is_some();
     let paths =
         if args.report.trace_dir.is_some() || selected.shows_witnesses() { Paths::All } else { Paths::Violations };
     let mut runner = session.attach(Runner::for_plan(&selected)).paths(paths).audit(args.search.audit);
@@ -151,7 +152,8 @@ fn take_share(
     }
     let timings = args.share.timings.as_ref().map(|file| timings(session.workspace(), file)).transpose()?;
     selected.inputs.extend(args.share.timings.clone());
-    let (all, options) = (selected.checks.len() as u64, format!("check {:?} {}", args.properties, args.search.audit));
+    let all = selected.checks.len() as u64;
+    let options = format!("check {:?} {}", args.properties, args.search.audit);
     let assignment = Assignment::retain(&mut selected.checks, partition, &timings.unwrap_or_default(), &options);
     let _ = writeln!(streams.err, "share {partition}: {} of {}", selected.checks.len(), counted(all, "check"));
     Ok(Some(assignment))

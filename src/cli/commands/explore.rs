@@ -37,7 +37,8 @@ pub(super) fn explore(
 ) -> Result<Exit, Error> {
     let mut listening: Option<(Port, String)> = None;
     loop {
-        let (named, stamps) = (named(), Stamps::default());
+        let named = named();
+        let stamps = Stamps::default();
         let files: Vec<_> = named.files().map(|file| session.folder.join(file)).collect();
         // A spec may come from a pipe.
         let files: Vec<_> = files.into_iter().filter(|file| file.is_file() || !file.exists()).collect();

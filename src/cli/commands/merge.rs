@@ -27,7 +27,8 @@ pub(super) fn merge(
                 checked.check.levels = checked.check.levels.clone().then(&args.levels.levels());
                 outputs.row(streams, &denied_so_far(checked));
             }
-            let (artifacts, args) = (args.artifacts.as_deref(), &CheckArgs { command, ..CheckArgs::default() });
+            let artifacts = args.artifacts.as_deref();
+            let args = &CheckArgs { command, ..CheckArgs::default() };
             let report = Report { session, args, artifacts, local: None, started: Instant::now(), earlier_us };
             return Ok(report.finish(checked, Followup::NONE, &mut outputs, streams));
         }

@@ -24,7 +24,8 @@ pub(super) fn simulate(session: &Session<'_>, args: &SimulateArgs, streams: &mut
             check.name
         )));
     }
-    let (mut settings, runner) = (args.settings(&selected.profile)?, Runner::for_plan(&selected));
+    let mut settings = args.settings(&selected.profile)?;
+    let runner = Runner::for_plan(&selected);
     let reporting = ReportOptions { minimise: !args.walk.no_minimise, all: args.walk.all };
     let header = args.share.partition.map(|partition| {
         let options = format!("simulate {:?} {reporting:?}", WalkSettings { threads: 1, ..settings.clone() });
@@ -34,9 +35,11 @@ pub(super) fn simulate(session: &Session<'_>, args: &SimulateArgs, streams: &mut
         settings = tally::range(&settings, partition.number - 1, partition.count);
     }
     let mut outputs = Documents::open(session, &args.output, &[])?;
-    let (mut all, mut results) = (Vec::new(), Vec::new());
+    let mut all = Vec::new();
+    let mut results = Vec::new();
     for check in selected.checks.iter().take_while(|_| !progress.is_set()) {
-        let (entry, job) = (selected.entry(check), WalkJob::new(check.clone(), &settings, runner));
+        let entry = selected.entry(check);
+        let job = WalkJob::new(check.clone(), &settings, runner);
         let simulated = match args.share.workers {
             Some(count @ 2..) => job.conclude(entry, walkers::run(session, &job, count)?, reporting),
             _ => walk_check(job.check.clone(), entry, &job.settings, &args.estimate.estimate, reporting, &progress)

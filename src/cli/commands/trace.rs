@@ -115,7 +115,8 @@ fn converted(session: &Session<'_>, source: &str, format: &TraceFormat) -> Resul
 
 fn as_test(session: &Session<'_>, source: &str, catalogue: &str) -> Result<String, Error> {
     let replayed = replay_saved(session, source)?;
-    let (trace, code) = (&replayed.trace, code(&replayed));
+    let trace = &replayed.trace;
+    let code = code(&replayed);
     Ok(match session.workspace().entry(&trace.instance.protocol).and_then(Entry::file) {
         Some(file) => python_test(trace, &Labels::in_system(trace, &*replayed.system), &code, file),
         None => test_source(trace, &code, catalogue),

@@ -11,7 +11,8 @@ use crate::run::variants::{Trials, try_each};
 use crate::run::{EventListener, RunEvent};
 
 pub(super) fn variants(session: &Session<'_>, args: &VariantsArgs, streams: &mut Streams<'_>) -> Result<Exit, Error> {
-    let (workspace, model) = (session.workspace(), args.instance.options());
+    let workspace = session.workspace();
+    let model = args.instance.options();
     let entry = workspace.protocol(&args.protocol)?;
     if let Some(sentence) = unknown_target(entry) {
         return Err(Error::Usage(sentence));

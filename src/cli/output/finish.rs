@@ -126,7 +126,8 @@ impl Report<'_> {
     }
 
     fn run<'r>(&'r self, checks: &'r [CheckResult], followup: &'r Followup, exit: Exit) -> RunResult<'r> {
-        let (command, catalogue) = (self.args.command.as_str(), self.session.catalogue);
+        let command = self.args.command.as_str();
+        let catalogue = self.session.catalogue;
         let elapsed_us = self.earlier_us + self.started.elapsed().as_micros() as u64;
         let larger_count = self.local.map_or(0, |(selected, _)| selected.larger_count);
         RunResult { checks, larger_count, exit, command, elapsed_us, catalogue, followup }

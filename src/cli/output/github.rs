@@ -54,7 +54,8 @@ fn cut(text: &str, room: usize) -> String {
         return text.to_owned();
     }
     let Some(room) = room.checked_sub(NOTE.len()) else { return String::new() };
-    let (mut end, mut last) = (0, 0);
+    let mut end = 0;
+    let mut last = 0;
     // The fence of the open code block.
     let mut fence: Option<&str> = None;
     let mut is_folded = false;

@@ -130,7 +130,8 @@ impl Outputs {
         inputs: &[PathBuf],
     ) -> Result<Self, Error> {
         let mut opened = Opener::new(session, inputs);
-        let (mut texts, mut formats) = (Vec::new(), Vec::new());
+        let mut texts = Vec::new();
+        let mut formats = Vec::new();
         for output in outputs {
             match split(output) {
                 ("text", file) => texts.push(opened.open("--output", output, file)?),
@@ -142,7 +143,8 @@ impl Outputs {
                 }
             }
         }
-        let (mut statistics_text, mut statistics_json) = (false, Vec::new());
+        let mut statistics_text = false;
+        let mut statistics_json = Vec::new();
         for stats in stats {
             match split(stats) {
                 ("text", None) => statistics_text = true,
@@ -223,7 +225,8 @@ pub(crate) struct Documents {
 impl Documents {
     pub(crate) fn open(session: &Session<'_>, outputs: &[String], inputs: &[PathBuf]) -> Result<Self, Error> {
         let mut opened = Opener::new(session, inputs);
-        let (mut text, mut json) = (None, Vec::new());
+        let mut text = None;
+        let mut json = Vec::new();
         for output in outputs {
             match split(output) {
                 ("text", _) if text.is_some() => {

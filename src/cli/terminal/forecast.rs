@@ -28,7 +28,8 @@ pub(crate) fn forecast(widths: &[u64]) -> Forecast {
         return Forecast::Growing(growth);
     }
     let trend = per_level(per_level(earlier as f64, before as f64), growth).min(1.0);
-    let (mut width, mut left) = (last as f64, 0.0);
+    let mut width = last as f64;
+    let mut left = 0.0;
     for _ in 0..HORIZON {
         growth *= trend;
         width *= growth;

@@ -83,7 +83,8 @@ fn line(board: &Board<'_>, width: usize, seconds: u64, turn: u64) -> Option<Stri
             0 => String::new(),
             disk_bytes => format!(", {} on disk", bytes(disk_bytes)),
         };
-        let (distinct, phase) = (count(sum(|live| live.statistics.distinct)), first.phase.words());
+        let distinct = count(sum(|live| live.statistics.distinct));
+        let phase = first.phase.words();
         let memory = bytes(sum(|live| live.frontier.memory_bytes));
         let numbers = match (first.activity(turn), first.phase) {
             (Some(activity), _) => format!("{}, {seconds} s", described(activity)),

@@ -130,7 +130,8 @@ fn spec_parsing_time_is_linear() {
         ran_ns() - started
     };
     time(100);
-    let (small, large) = (time(2_000), time(20_000));
+    let small = time(2_000);
+    let large = time(20_000);
     assert!(large < 30 * small, "{small} ns, and {large} ns for ten times as many checks");
 }
 

@@ -62,7 +62,8 @@ impl Project {
     fn run_in(&self, folder: &str, variables: &[(&str, &str)], args: &[&str]) -> Ran {
         let variables = variables.iter().map(|(name, value)| ((*name).to_owned(), (*value).to_owned())).collect();
         let session = Session { folder: self.path(folder), variables, ..Session::new(CATALOGUE) };
-        let (mut out, mut err) = (Vec::new(), Vec::new());
+        let mut out = Vec::new();
+        let mut err = Vec::new();
         let exit = session.run(args, &mut out, &mut err);
         Ran { exit, out: String::from_utf8(out).unwrap(), err: String::from_utf8(err).unwrap() }
     }

@@ -299,7 +299,8 @@ fn kills_signals_and_full_disks_lose_no_result() {
         let project = fresh();
         let is_kept = || project.path("kept/counters.cube.checkpoint/checkpoint").exists();
         for _ in 0..IN_A_ROW {
-            let (was_kept, is_full) = (is_kept(), random.next_u32() % 3 == 0);
+            let was_kept = is_kept();
+            let is_full = random.next_u32() % 3 == 0;
             let running = if is_full {
                 start_with_full_disk(&project, &args, random.next_u32() % 40)
             } else if row > 0 && resumed == 0 {

@@ -157,7 +157,8 @@ impl NewCrate {
     #[must_use]
     pub(crate) fn with_first_protocol(self) -> Self {
         let named = |text: &str| text.replace("NAME", &self.name.replace('_', "-"));
-        let (main, spec) = (named(include_str!("templates/main.rs.in")), named(include_str!("templates/spec.toml")));
+        let main = named(include_str!("templates/main.rs.in"));
+        let spec = named(include_str!("templates/spec.toml"));
         let file = named("specs/NAME.toml");
         Self { engine_level: "\"z\"", ..self }.file("src/main.rs", main).file(file, spec)
     }

@@ -84,7 +84,8 @@ fn beyond(audit: &Beyond, protocol: &str, is_verbose: bool) -> String {
         let _ = writeln!(text, "{}  {}", paint(NAME, protocol), paint(BAD, found));
     }
     for neighbours in audit.neighbours.chunk_by(|one, next| one.check == next.check) {
-        let (tried, check) = (counted(neighbours.len() as u64, "neighbour"), visible(&neighbours[0].check));
+        let tried = counted(neighbours.len() as u64, "neighbour");
+        let check = visible(&neighbours[0].check);
         let complete = neighbours.iter().filter(|neighbour| neighbour.complete).count();
         let _ = writeln!(text, "{}  {tried} of `{check}`, {complete} searched completely", paint(NAME, protocol));
         for Neighbour { change, violations, command, beyond_bounds, .. } in neighbours {

@@ -16,7 +16,8 @@ const REASON_WIDTH_MAX: usize = 200;
 
 /// `file` is the path of the model.
 pub(crate) fn text(audit: &Safeguards, file: &str) -> String {
-    let (removed, settings) = (counted(audit.safeguards.len() as u64, "safeguard"), audit.settings.len() as u64);
+    let removed = counted(audit.safeguards.len() as u64, "safeguard");
+    let settings = audit.settings.len() as u64;
     let undecided = audit.undecided_count();
     let lead =
         if undecided > 0 { paint(DOUBTFUL, format!("{undecided} of {removed} undecided")) } else { removed.clone() };

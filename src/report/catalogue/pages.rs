@@ -98,7 +98,9 @@ pub(crate) fn counterexample_page(entry: &dyn Entry, found: &[(&CheckRequest, &T
         ),
     );
     for (check, trace) in found {
-        let (name, claim, evidence) = (line(&check.name), line(&trace.claim), line(&trace.evidence));
+        let name = line(&check.name);
+        let claim = line(&trace.claim);
+        let evidence = line(&trace.evidence);
         push(&mut page, format_args!("\n## {name}\n\n{}.\n\n", line(&setting(&check.instance))));
         push(&mut page, format_args!("{} is violated: {claim}. {evidence}.\n\n", code(&trace.property)));
         page += &fenced(&outline_labelled(trace, &Labels::of(trace, &[entry]), WIDTH));

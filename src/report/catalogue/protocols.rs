@@ -38,7 +38,8 @@ fn list_with_counts(catalogue: &[&dyn Entry]) -> String {
     let title_width = catalogue.iter().map(|entry| entry.card().title.chars().count()).max().unwrap_or_default();
     let line = |entry: &&dyn Entry| {
         let card = entry.card();
-        let (properties, deviations) = (entry.properties().len(), entry.deviations().len());
+        let properties = entry.properties().len();
+        let deviations = entry.deviations().len();
         let name = paint(NAME, format!("{:name_width$}", card.name));
         let of_properties = if properties == 1 { "property,  " } else { "properties," };
         let of_deviations = if deviations == 1 { "deviation" } else { "deviations" };
@@ -83,7 +84,8 @@ pub(super) fn head(entry: &dyn Entry, columns: usize) -> String {
 
 /// The parameters, deviations and properties, each with its description.
 pub(super) fn lists(entry: &dyn Entry, revealing: &dyn Fn(&DeviationCard) -> Option<String>, columns: usize) -> String {
-    let (parameters, properties) = (entry.parameters(), entry.properties());
+    let parameters = entry.parameters();
+    let properties = entry.properties();
     let deviations = entry.deviations().iter().map(|card| (deviation(card), revealing(card)));
     section("parameters", parameters.iter().map(|one| (parameter(one), None)), columns)
         + &section("deviations", deviations, columns)

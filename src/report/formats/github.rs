@@ -76,7 +76,8 @@ fn annotation(check: &CheckAccount<'_>) -> String {
         lines.push(String::new());
         lines.extend(brief_labelled(trace, labels, WIDTH).lines().map(str::to_owned));
     }
-    let (place, title) = (place(&checked.check), property(&title(checked)));
+    let place = place(&checked.check);
+    let title = property(&title(checked));
     format!("::{} {place}title={title}::{}\n", level(checked), message(&truncated(&lines)))
 }
 

@@ -128,7 +128,8 @@ fn replayed(run: &RunResult<'_>, checked: &CheckResult, trace: &Trace) -> Option
     let mut trace = trace.clone();
     if trace.no_return.is_none() && trace.contrast.is_none() {
         // The check has not analysed this trace. The analysis stays within its limits.
-        let (started, limits) = (Instant::now(), checked.check.limits);
+        let started = Instant::now();
+        let limits = checked.check.limits;
         let should_continue =
             || run.exit != Exit::Interrupted && limits.time.is_none_or(|time| started.elapsed() < time);
         let bounds = Bounds::new(&should_continue, limits.memory_bytes);

@@ -234,7 +234,8 @@ fn finding(finding: &Finding<'_>) -> Json {
 }
 
 pub(in crate::report) fn row(checked: &CheckResult) -> Row<'_> {
-    let (check, outcome) = (&checked.check, checked.outcome());
+    let check = &checked.check;
+    let outcome = checked.outcome();
     let not_run = |word, sentence: &str| vec![FailureRow { word, property: None, sentence: sentence.to_owned() }];
     let (ended, failures) = match &checked.conclusion {
         CheckConclusion::Searched(outcome) => (ended(outcome.decisions.first().ended), failures(outcome)),
@@ -308,7 +309,8 @@ fn properties<'a>(checked: &CheckResult, outcome: &'a CheckOutcome) -> Vec<Prope
 }
 
 fn property(outcome: &CheckOutcome, ix: usize) -> PropertyRow<'_> {
-    let (card, verdict) = (&outcome.properties[ix], outcome.verdict(ix));
+    let card = &outcome.properties[ix];
+    let verdict = outcome.verdict(ix);
     let why = match verdict {
         Verdict::Undecided(cut) => Some(undecided(outcome, cut)),
         Verdict::Holds | Verdict::Violated | Verdict::Reachable | Verdict::Unreachable => None,

@@ -81,7 +81,9 @@ fn case<'a>(account: &Account<'a>, of_check: &CheckAccount<'a>, text: &mut Strin
     let findings = of_changes.chain(of_check.new_findings().filter(|_| !of_check.is_explained));
     lines.extend(findings.map(|Finding { trace, labels, .. }| format!("\n{}", story_labelled(trace, labels))));
     let element = if is_failure(checked) { "failure" } else { "error" };
-    let (word, message, body) = (quoted(first.word), quoted(&first.text), escaped(&plain(&lines.join("\n"))));
+    let word = quoted(first.word);
+    let message = quoted(&first.text);
+    let body = escaped(&plain(&lines.join("\n")));
     let _ = writeln!(text, ">\n      <{element} type={word} message={message}>{body}</{element}>\n    </testcase>");
 }
 

@@ -90,10 +90,12 @@ fn matrix(account: &Account<'_>) -> String {
     let mut text =
         "\n| protocol | check | verdict | states | depth | time | |\n|---|---|---|--:|--:|--:|---|\n".to_owned();
     for CheckAccount { result: checked, tone, .. } in account.failures_first() {
-        let (protocol, name) = (&checked.check.instance.protocol, &checked.check.name);
+        let protocol = &checked.check.instance.protocol;
+        let name = &checked.check.name;
         let numbers = checked.outcome().map(|outcome| {
             let statistics = outcome.decisions.statistics();
-            let (states, time) = (count(statistics.distinct), elapsed(statistics.elapsed_us));
+            let states = count(statistics.distinct);
+            let time = elapsed(statistics.elapsed_us);
             format!("{} | {states} | {} | {time}", escaped(&verdicts::found(checked)), statistics.depth)
         });
         let numbers = numbers.unwrap_or_else(|| " | | | ".to_owned());

@@ -43,8 +43,8 @@ pub(crate) fn single_report(account: &CheckAccount<'_>, runs: Runs<'_>, layout: 
         }
         CheckConclusion::Skipped | CheckConclusion::OutOfTime => format!("{}: {title}\n", paint(DOUBTFUL, "not run")),
         CheckConclusion::Searched(outcome) => {
-            let (properties, stories) =
-                (properties(checked, outcome, runs, layout), stories(checked, outcome, runs, layout));
+            let properties = properties(checked, outcome, runs, layout);
+            let stories = stories(checked, outcome, runs, layout);
             let other_searches = if layout.is_full() { other_searches(outcome, layout.width) } else { String::new() };
             let caveats = own_caveats(account.caveats.iter().filter(|caveat| !is_said_above(caveat)), layout);
             format!(
@@ -84,7 +84,8 @@ fn listed(outcome: &CheckOutcome, layout: Layout<'_>) -> (Vec<usize>, Vec<usize>
     let is_undecided = |ix: &usize| matches!(outcome.verdict(*ix), Verdict::Undecided(_));
     let (built_in, mut shown): (Vec<_>, Vec<_>) = all.partition(|ix| outcome.properties[*ix].name == HANDLERS_BEHAVE);
     // It matters if it is violated, or if no other row explains the result.
-    let (is_alone, is_rest_decided) = (shown.is_empty(), !shown.iter().any(is_undecided));
+    let is_alone = shown.is_empty();
+    let is_rest_decided = !shown.iter().any(is_undecided);
     shown.extend(built_in.into_iter().filter(|ix| match outcome.verdict(*ix) {
         Verdict::Violated => true,
         Verdict::Undecided(reason) if reason != StopReason::Stopped => is_rest_decided,

@@ -109,8 +109,10 @@ impl Table {
     }
 
     fn line(&self, name: &str, verdict: &str, [states, depth, time]: [&str; 3]) -> String {
-        let (a, b) = (self.name, self.verdict);
-        let (name, verdict) = (cut(name, a), cut(verdict, self.verdict_max));
+        let a = self.name;
+        let b = self.verdict;
+        let name = cut(name, a);
+        let verdict = cut(verdict, self.verdict_max);
         let optional = if self.is_narrow { String::new() } else { format!("  {depth:>5}  {time:>7}") };
         format!("{}  {}  {states:>9}{optional}", padded(&name, a), padded(&verdict, b))
     }

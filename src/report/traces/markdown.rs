@@ -13,7 +13,8 @@ pub const LIMIT_CHARS: usize = 60_000;
 /// The trace as a comment. If it is too long, the diagram is dropped first, then the middle of the steps.
 pub(super) fn markdown(replayed: ReplayedTrace<'_>) -> String {
     let labels = replayed.labels();
-    let (story, diagram) = (story_labelled(replayed.trace, &labels), mermaid(replayed.trace, &labels));
+    let story = story_labelled(replayed.trace, &labels);
+    let diagram = mermaid(replayed.trace, &labels);
     let text = |diagram, story: &str| compose(replayed, &labels, diagram, story);
     let mut texts = [Some(diagram), None].into_iter().map(|diagram| text(diagram, &story));
     texts
@@ -54,7 +55,8 @@ fn shortened(text: &str, chars_max: usize) -> String {
         let mut chars = 0;
         lines.take_while(|line| (chars += line.chars().count() + 1, chars <= half).1).count()
     };
-    let (head, tail) = (fitting(&mut lines.iter()), fitting(&mut lines.iter().rev()));
+    let head = fitting(&mut lines.iter());
+    let tail = fitting(&mut lines.iter().rev());
     let gone = lines.len().saturating_sub(head + tail);
     let note = format!("… {gone} lines are left out: the trace file has all steps …");
     let kept = lines[..head].iter().copied().chain([note.as_str()]).chain(lines[lines.len() - tail..].iter().copied());

@@ -103,7 +103,8 @@ impl Crate {
         let starts = [by_cargo, std::env::current_dir().ok(), std::env::current_exe().ok()];
         let mut packages = starts.iter().flatten().flat_map(|start| start.ancestors());
         let (package, root) = packages.find_map(|package| Some((package, root_in(package, name)?)))?;
-        let (mut files, mut open) = (Vec::new(), vec![root.clone()]);
+        let mut files = Vec::new();
+        let mut open = vec![root.clone()];
         while let Some(path) = open.pop().filter(|_| files.len() < FILES_MAX) {
             let is_other = path.ends_with("target") || path.is_symlink() || path.join("Cargo.toml").exists();
             if path.is_dir() && (path == root || !is_other) {

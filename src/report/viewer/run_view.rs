@@ -152,7 +152,9 @@ impl RunView {
     ) -> Self {
         let snapshots: Vec<Snapshot> = path.states.iter().map(|state| shown_snapshot(system, state)).collect();
         let taken = steps(system, path, &snapshots, instance);
-        let (mut calls, mut pool, mut states) = (Vec::new(), Pool::default(), Vec::new());
+        let mut calls = Vec::new();
+        let mut pool = Pool::default();
+        let mut states = Vec::new();
         for (row, state) in path.states.iter().enumerate() {
             let snapshot = displayed(system, state);
             // The keys of a displayed history are no longer the names of clients.

@@ -64,7 +64,8 @@ pub(super) fn uses_of_deviation(files: &[&SourceFile], deviation: &str) -> Vec<E
         for at in (0..lines.len()).filter(|at| !lines[*at].trim_start().starts_with("//") && names_it(lines[*at])) {
             let mut functions = (0..=at).rev().filter_map(|first| Some((first, function_name(lines[first])?)));
             let Some((first, name)) = functions.find(|(first, _)| at < end_of(&lines, *first)) else { continue };
-            let (new, line) = (excerpt(file, &lines, first, name.to_owned()), at as u32 + 1);
+            let new = excerpt(file, &lines, first, name.to_owned());
+            let line = at as u32 + 1;
             match found.last_mut().filter(|last| (&last.file, last.line) == (&new.file, new.line)) {
                 Some(last) => last.ran.push(line),
                 None => found.push(Excerpt { ran: vec![line], ..new }),

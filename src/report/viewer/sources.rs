@@ -32,7 +32,8 @@ pub(crate) struct Sources {
 impl Sources {
     pub(crate) fn of(system: &dyn Explain, path: &Path, instance: &Instance) -> Self {
         let Some(labeller) = system.report_internals().notes.labeller() else { return Self::default() };
-        let (mut sources, mut compiled) = (Self::default(), BTreeMap::new());
+        let mut sources = Self::default();
+        let mut compiled = BTreeMap::new();
         let starts = labeller.start_handlers(&path.states[0]).into_iter();
         let starts: IndexSet<usize> =
             starts.flat_map(|handler| sources.add(handler, Vec::new(), &mut compiled)).collect();

@@ -61,7 +61,8 @@ fn x(lane: usize) -> usize {
 
 /// The position of the cross of a lost message.
 fn crossing(arrow: &Arrow) -> f64 {
-    let (from, to) = (x(arrow.from) as f64, x(arrow.to) as f64);
+    let from = x(arrow.from) as f64;
+    let to = x(arrow.to) as f64;
     from + (to - from) * 0.6
 }
 
@@ -107,7 +108,8 @@ impl Pen<'_> {
 
     fn bands(&mut self, width: usize) {
         for band in &self.diagram.bands {
-            let (top, bottom) = (y(band.from), band.to.map_or(y(self.rows()) + 14, y));
+            let top = y(band.from);
+            let bottom = band.to.map_or(y(self.rows()) + 14, y);
             let height = bottom - top;
             self.put(&format!("<rect class=\"band\" x=\"0\" y=\"{top}\" width=\"{width}\" height=\"{height}\"/>"));
             self.cut_links(band.from);
@@ -126,8 +128,10 @@ impl Pen<'_> {
         let links: Vec<_> = self.diagram.arrows.iter().filter(|one| one.kind == "cut" && one.sent == row).collect();
         for (ix, link) in links.iter().enumerate() {
             let side = if link.to > link.from { 1 } else { -1 };
-            let (from, to) = (x(link.from), x(link.to).saturating_add_signed(-6 * side));
-            let (y, back) = (y(row) - 16 + 32 * (ix + 1) / (links.len() + 1), -7 * side);
+            let from = x(link.from);
+            let to = x(link.to).saturating_add_signed(-6 * side);
+            let y = y(row) - 16 + 32 * (ix + 1) / (links.len() + 1);
+            let back = -7 * side;
             self.put(&format!(
                 "<g class=\"split\" fill=\"none\" stroke-width=\"2\"><path stroke-dasharray=\"4 3\" d=\"M{from} {y}H{to}\"/>\
                  <path d=\"M{to} {y}l{back} -4m0 8L{to} {y}m0 -5v10\"/></g>"
@@ -136,8 +140,10 @@ impl Pen<'_> {
     }
 
     fn span(&mut self, span: &Span) {
-        let (top, bottom) = (y(span.from), span.to.map_or(y(self.rows()) + 14, y));
-        let (x, height) = (x(span.lane) - 9, bottom - top);
+        let top = y(span.from);
+        let bottom = span.to.map_or(y(self.rows()) + 14, y);
+        let x = x(span.lane) - 9;
+        let height = bottom - top;
         let class = span.what;
         self.put(&format!("<rect class=\"{class}\" x=\"{x}\" y=\"{top}\" width=\"18\" height=\"{height}\" rx=\"4\"/>"));
     }
@@ -149,14 +155,17 @@ impl Pen<'_> {
             "corrupt" => ("warn", "warntip"),
             _ => ("msg", "tip"),
         };
-        let (from, to) = (x(arrow.from) as f64, x(arrow.to) as f64);
+        let from = x(arrow.from) as f64;
+        let to = x(arrow.to) as f64;
         let side = if to >= from { 1.0 } else { -1.0 };
         let Some(ends) = arrow.ends else {
-            let (x, y) = (from + side * 8.0, y(arrow.sent) as f64);
+            let x = from + side * 8.0;
+            let y = y(arrow.sent) as f64;
             self.put(&format!("<path class=\"{class}\" d=\"M{x} {y} l{} 9\" stroke-dasharray=\"3 3\"/>", side * 26.0));
             return;
         };
-        let (top, bottom) = (y(arrow.sent) as f64, y(ends) as f64);
+        let top = y(arrow.sent) as f64;
+        let bottom = y(ends) as f64;
         let mut start = (from + side * 6.0, top);
         let end = match arrow.kind {
             _ if arrow.from == arrow.to => (to + 9.0, bottom),
@@ -192,12 +201,14 @@ impl Pen<'_> {
     /// Whether the line from `start` to `end` comes too close to the mark in `row`.
     fn touches(&self, start: (f64, f64), end: (f64, f64), row: usize) -> bool {
         let Some(lane) = self.diagram.events.get(row - 1).and_then(|event| event.lane) else { return false };
-        let (dx, dy) = (end.0 - start.0, end.1 - start.1);
+        let dx = end.0 - start.0;
+        let dy = end.1 - start.1;
         (dx * (y(row) as f64 - start.1) - dy * (x(lane) as f64 - start.0)).abs() < CLEARANCE * dx.hypot(dy)
     }
 
     fn event(&mut self, row: usize, event: &Event) {
-        let (left, y) = (labels_x(self.diagram), y(row));
+        let left = labels_x(self.diagram);
+        let y = y(row);
         self.text("faint mono", (34, y + 4), "end", &row.to_string());
         if let Some(x) = event.lane.map(x) {
             self.put(&mark(event.kind, x, y));
@@ -228,7 +239,8 @@ impl Pen<'_> {
 
     fn back(&mut self) {
         let Some(to) = self.diagram.loop_to else { return };
-        let (top, bottom) = (y(to), y(self.rows()));
+        let top = y(to);
+        let bottom = y(self.rows());
         self.put(&format!(
             "<path class=\"warn\" stroke-width=\"2\" d=\"M16 {bottom} h-2 q-8 0 -8 -8 V{} q0 -8 8 -8 h2\"/>\
              <path class=\"warntip\" d=\"M21 {top}l-8 -4.5v9z\"/>",

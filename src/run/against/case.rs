@@ -72,7 +72,8 @@ pub(super) fn guarded<T>(work: impl FnOnce() -> Result<T, String>) -> Result<T, 
 
 /// Whether there is time left of `time` from now, and of the whole run.
 pub(super) fn timer<'r>(runner: Runner<'r>, time: Duration) -> impl Fn() -> bool + 'r {
-    let (started, time) = (Instant::now(), runner.limits(Limits { time: Some(time), ..Limits::default() }).time);
+    let started = Instant::now();
+    let time = runner.limits(Limits { time: Some(time), ..Limits::default() }).time;
     move || !runner.interrupt().is_set() && Some(started.elapsed()) < time
 }
 

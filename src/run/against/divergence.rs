@@ -57,7 +57,8 @@ pub(super) fn divergence(
     }
     let mut states = vec![START];
     for (ix, step) in labels.steps().iter().enumerate() {
-        let (mut same, mut differing) = (Vec::new(), None);
+        let mut same = Vec::new();
+        let mut differing = None;
         for (state, index) in matching(other, &states, &step.action)? {
             let there = other.step(state, index)?;
             match [only(step, &there, &ignored), only(&there, step, &ignored)] {
@@ -151,7 +152,9 @@ fn at_start(here: &Snapshot, there: &Snapshot, ignored: &[String], labels: &Labe
         }
     };
     (0..here.nodes.len()).find_map(|ix| {
-        let (node, here, there) = (here.nodes[ix].name.clone(), start(here, ix), start(there, ix));
+        let node = here.nodes[ix].name.clone();
+        let here = start(here, ix);
+        let there = start(there, ix);
         let pair = [only(&here, &there, ignored), only(&there, &here, ignored)];
         let [here, there] = labels.differing_phrases(&pair[0], &pair[1]);
         (!pair.iter().all(has_no_effect)).then_some(Divergence::Start { node, here, there })

@@ -126,7 +126,8 @@ impl Program {
         model: Option<&str>,
         interrupt: Interrupt<'_>,
     ) -> Result<Remote, String> {
-        let (code, load) = (Code::of_start(instance), model.map(|file| format!("--load={file}")));
+        let code = Code::of_start(instance);
+        let load = model.map(|file| format!("--load={file}"));
         let args: Vec<&str> = ["explore", &code, "--port=0"].into_iter().chain(load.as_deref()).collect();
         let mut server = self.start(&args)?;
         Self::wait(&mut server, Duration::ZERO, interrupt, &|| self.read("out").contains('\n'))?;

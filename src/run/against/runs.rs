@@ -84,7 +84,9 @@ pub(super) fn only_in_one(
 
 /// As much of a run as a version allows, in its words if it has any.
 pub(super) fn worded(walker: &mut dyn Walker, run: &[Action]) -> Result<Option<Vec<String>>, String> {
-    let (mut states, mut taken, mut last) = (vec![START], Vec::new(), None);
+    let mut states = vec![START];
+    let mut taken = Vec::new();
+    let mut last = None;
     for action in run {
         let transitions = matching(walker, &states, action)?;
         let Some(&(state, index)) = transitions.first() else { break };

@@ -313,7 +313,8 @@ fn in_program(
     question: Question<'_>,
     with_expectations: bool,
 ) -> Result<Answers, String> {
-    let (limits, method) = (question.limits(), question.method());
+    let limits = question.limits();
+    let method = question.method();
     let time = limits.time.filter(|time| !time.is_zero()).ok_or("the run has ended before")?;
     let protocol = model.unwrap_or(&question.job.check.instance.protocol);
     program.write("base.toml", &question.spec(protocol, with_expectations)?)?;

@@ -58,7 +58,8 @@ pub(super) fn matching(
     states: &[usize],
     action: &Action,
 ) -> Result<Vec<(usize, usize)>, String> {
-    let (wanted, mut found) = (essence(action, &[]), Vec::new());
+    let wanted = essence(action, &[]);
+    let mut found = Vec::new();
     for &state in states {
         let actions = walker.actions(state)?;
         found.extend((0..actions.len()).filter(|ix| essence(&actions[*ix], &[]) == wanted).map(|ix| (state, ix)));
@@ -87,7 +88,8 @@ impl Local {
     pub(super) fn new(entry: &dyn Entry, instance: &Instance) -> Result<Self, String> {
         let system = entry.build(instance)?;
         let initial = system.initial().into_iter().next().ok_or("it has no initial state")?;
-        let (start, instance) = (shown_snapshot(&*system, &initial).written(), instance.clone());
+        let start = shown_snapshot(&*system, &initial).written();
+        let instance = instance.clone();
         let states = IndexSet::from_iter([initial]);
         Ok(Self { system, instance, start, states, successors: Successors::default(), expanded: None })
     }

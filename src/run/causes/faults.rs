@@ -18,11 +18,14 @@ use crate::trace::{Labels, Trace};
 /// Adds to `others`, and returns `false` if a limit has ended the search.
 pub(super) fn search(sought: Sought<'_>, others: &mut Vec<(Trace, Vec<Novelty>)>) -> bool {
     let Sought { job, first, limits, runner, .. } = sought;
-    let (started, entry) = (Instant::now(), SelectedProperties::new(job.entry, vec![first.property.clone()]));
+    let started = Instant::now();
+    let entry = SelectedProperties::new(job.entry, vec![first.property.clone()]);
     let mut check = CheckRequest { method: job.check.method.or(Some(Method::Full)), ..job.check.clone() };
     check.loosen();
     check.expect = [(first.property.clone(), Expected::Anything)].into();
-    let (mut known, mut tried, mut is_complete) = (Vec::new(), Vec::new(), true);
+    let mut known = Vec::new();
+    let mut tried = Vec::new();
+    let mut is_complete = true;
     let Ok(system) = job.entry.build(&first.instance) else { return false };
     let mut open = VecDeque::from([(check.instance.environment.clone(), first.clone())]);
     while let Some((environment, trace)) = open.pop_front() {

@@ -41,7 +41,8 @@ struct Search<'a> {
 /// Adds to `others`, and returns `false` if a limit has ended the search.
 pub(super) fn search(sought: Sought<'_>, others: &mut Vec<(Trace, Vec<Novelty>)>) -> bool {
     let Sought { job, first, limits, .. } = sought;
-    let (started, memory) = (Instant::now(), Meter::since(Resident::now(), limits.memory_bytes));
+    let started = Instant::now();
+    let memory = Meter::since(Resident::now(), limits.memory_bytes);
     let Ok(system) = job.entry.build_for(std::slice::from_ref(&first.property), &first.instance, Default::default())
     else {
         return false;
@@ -106,7 +107,9 @@ pub(super) fn search(sought: Sought<'_>, others: &mut Vec<(Trace, Vec<Novelty>)>
 impl Search<'_> {
     /// The violation in a step, or in the state after it.
     fn evidence(&self, before: &[Word], after: &[Word]) -> Option<Evidence> {
-        let (system, ix, open) = (self.system, self.property_ix, PropertySet::EMPTY.with(self.property_ix));
+        let system = self.system;
+        let ix = self.property_ix;
+        let open = PropertySet::EMPTY.with(self.property_ix);
         match system.properties()[ix].kind.shows_in() {
             ShowsIn::Step if system.step_findings(before, after, open).is_empty() => None,
             ShowsIn::Step => system.step_evidence(before, after, ix),
@@ -125,7 +128,8 @@ impl Search<'_> {
         let mut steps: Vec<_> = std::iter::successors(Some(last), |(state, ..)| self.states[*state].step).collect();
         steps.reverse();
         let before = steps.iter().filter_map(|(state, ..)| Some(self.states.get_index(*state)?.0));
-        let (states, indices) = (before.chain([end]).cloned().collect(), steps.iter().map(|step| step.1).collect());
+        let states = before.chain([end]).cloned().collect();
+        let indices = steps.iter().map(|step| step.1).collect();
         let path = Path { states, steps: indices, ending: Ending::Found };
         let actions = self.actions(&path);
         let symptom = self.symptoms.entry(evidence.clone()).or_insert_with(|| {
@@ -146,7 +150,8 @@ impl Search<'_> {
 
     /// Whether the run has no violation once any one fault is left out, and with it the steps that depend on it.
     fn needs_its_faults(&self, path: &Path) -> bool {
-        let (actions, mut successors) = (self.actions(path), Successors::default());
+        let actions = self.actions(path);
+        let mut successors = Successors::default();
         (0..actions.len()).all(|ix| {
             self.system.successors(&path.states[ix], &mut successors);
             let instead = match actions[ix].clone() {

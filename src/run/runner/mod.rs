@@ -203,7 +203,8 @@ impl<'a> Runner<'a> {
 
     /// Runs one check on this thread, which only `progress` can interrupt. A panic fails only this check.
     pub(crate) fn check_one(self, job: &Job<'_>, progress: &dyn Progress) -> CheckResult {
-        let (Self { mut options, hardware, .. }, entry) = (self, job.entry);
+        let Self { mut options, hardware, .. } = self;
+        let entry = job.entry;
         if !self.has_time() {
             return CheckResult { check: job.check.clone(), conclusion: CheckConclusion::OutOfTime };
         }
@@ -218,7 +219,8 @@ impl<'a> Runner<'a> {
                 search_with(check.clone(), entry, options, self.policy, job.checkpoints.clone(), hardware, progress);
             let progress = &Until::new(progress, deadline);
             if self.finds_unused {
-                let (limits, started) = (self.limits(check.limits), Instant::now());
+                let limits = self.limits(check.limits);
+                let started = Instant::now();
                 let repetition = Repetition { entry, threads: options.threads, limits, hardware, progress };
                 if cancel::within(deadline, || repetition.warn_of_unused(&mut checked)).is_err()
                     || progress.interrupted()

@@ -44,7 +44,8 @@ pub(crate) fn merge_shares(workspace: Workspace<'_>, files: &[PathBuf]) -> Resul
     let shares = read_all(workspace, files)?;
     let check_count = shares[0].header.check_count;
     // The shares of one run are all of one kind.
-    let (mut searches, mut walks) = (Vec::new(), Vec::new());
+    let mut searches = Vec::new();
+    let mut walks = Vec::new();
     for share in shares {
         match share.results {
             Results::Searches(results) => searches.push(results),

@@ -214,7 +214,10 @@ impl OutcomeRecord {
             setting,
             sampled_steps,
         } = self;
-        let (mut properties, mut expected, mut findings, mut traces) = (Vec::new(), Vec::new(), Vec::new(), Vec::new());
+        let mut properties = Vec::new();
+        let mut expected = Vec::new();
+        let mut findings = Vec::new();
+        let mut traces = Vec::new();
         for one in records {
             properties.push(PropertyCard { name: one.name, kind: one.kind, about: one.about, fairness: one.fairness });
             expected.push(one.expected);

@@ -34,10 +34,13 @@ pub(crate) fn hunks(old: &Texts, new: &Texts) -> Vec<Hunk> {
 
 fn between(file: &str, old: &str, new: &str) -> Vec<Hunk> {
     let [old, new] = [old, new].map(|text| text.lines().map(str::to_owned).collect::<Vec<_>>());
-    let (mut hunks, mut i, mut j) = (Vec::new(), 0, 0);
+    let mut hunks = Vec::new();
+    let mut i = 0;
+    let mut j = 0;
     for (next_i, next_j) in common(&old, &new).into_iter().chain([(old.len(), new.len())]) {
         if (i, j) != (next_i, next_j) {
-            let (removed, added) = (old[i..next_i].to_vec(), new[j..next_j].to_vec());
+            let removed = old[i..next_i].to_vec();
+            let added = new[j..next_j].to_vec();
             hunks.push(Hunk { file: file.to_owned(), at: j, removed, added });
         }
         (i, j) = (next_i + 1, next_j + 1);
@@ -105,7 +108,8 @@ mod tests {
             digits.map(|rest| ["", "a\n", "b\n", "c\n"][rest as usize % 4]).collect()
         };
         for (old, new) in (0..256).flat_map(|old| (0..256).step_by(5).map(move |new| (text(old), text(new)))) {
-            let (old, new) = (texts(&old), texts(&new));
+            let old = texts(&old);
+            let new = texts(&new);
             let all = hunks(&old, &new);
             assert_eq!(with_old_lines(new, &Vec::from_iter(&all), &[]), old);
         }

@@ -193,7 +193,8 @@ impl<P: Program> Host<P> {
         input: &InputOf<P>,
         expected: Option<&Stepped<P>>,
     ) -> Vec<Branch<P>> {
-        let (past, first) = (&node.past(&self.setup, input), node.first_varied());
+        let past = &node.past(&self.setup, input);
+        let first = node.first_varied();
         let variants = Variants { past, input, first, depth, journal: &self.journal };
         variants
             .branches(expected)
@@ -271,8 +272,8 @@ impl<P: Program> Host<P> {
             branch = own.iter().find(|own| own.is_like(wanted)).unwrap_or(&own[0]);
             decisions = node.rerun(&self.setup, &input, branch);
         }
-        let (plan, outcome) =
-            (branch.plans.last().cloned().unwrap_or_default(), outcome_of::<P>(branch.stepped.clone()));
+        let plan = branch.plans.last().cloned().unwrap_or_default();
+        let outcome = outcome_of::<P>(branch.stepped.clone());
         let decisions = decisions.unwrap_or_else(|| node.refuse(&not_deterministic("behaves differently")));
         let step = Step { input, plan, outcome, decisions };
         node.record(step, Some(branch_ix), branch.sleeps);

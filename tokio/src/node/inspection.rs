@@ -12,7 +12,8 @@ use crate::task::{Effect, Place, Watch};
 /// `cx` is that of the process which has taken the steps. `input_count` counts the inputs since the checkpoint.
 pub(super) fn inspect<P: Program>(journal: &Journal, past: &Past<'_, P>, cx: &Cx<P>, input_count: usize) {
     let Some(step) = past.steps.last() else { return };
-    let (outcome, polled) = (&step.outcome, &step.decisions.polled);
+    let outcome = &step.outcome;
+    let polled = &step.decisions.polled;
     for effect in &outcome.effects {
         if let Effect::Send(to, Msg::Request(_, request)) = effect
             && usize::from(*to) >= past.setup.node_count
@@ -25,7 +26,8 @@ pub(super) fn inspect<P: Program>(journal: &Journal, past: &Past<'_, P>, cx: &Cx
     }
     let sleeps = replay(journal, past);
     let shared = cx.shared();
-    let (call_count, event_count) = (outcome.view.awaited().count(), outcome.view.events.len());
+    let call_count = outcome.view.awaited().count();
+    let event_count = outcome.view.events.len();
     let accepts = !shared.acceptors.is_empty() && !outcome.view.has_ended;
     let source_count = call_count + event_count + usize::from(accepts);
     let facts = [

@@ -83,7 +83,8 @@ impl Journal {
 
 /// What a search of the nodes with these journals omits. `is_complete` is whether it has seen all their steps.
 pub(crate) fn omissions<'a, P: Program>(journals: impl Iterator<Item = &'a Journal>, is_complete: bool) -> Vec<Caveat> {
-    let (mut all, mut endless) = (Facts::new(), BTreeMap::<_, Vec<&str>>::new());
+    let mut all = Facts::new();
+    let mut endless = BTreeMap::<_, Vec<&str>>::new();
     for journal in journals {
         let facts = journal.facts().clone();
         if let Some(phrase) = end_of_run(&facts, is_complete) {

@@ -81,7 +81,8 @@ impl Candidate {
 
 /// A plan that repeats the decisions of a step, whatever the stream of random numbers is.
 pub(super) fn fixed<P: Program>(run: &Run<P>, step: usize) -> Plan {
-    let (mut plan, Decisions { polled, choices }) = (run.plans[step].clone(), &run.decisions[step]);
+    let mut plan = run.plans[step].clone();
+    let Decisions { polled, choices } = &run.decisions[step];
     plan.choices = choices.iter().map(|choice| choice.number).collect();
     plan.buckets.retain(|poll, _| polled.buckets.contains_key(poll));
     for (poll, drawn) in &polled.buckets {
@@ -117,9 +118,11 @@ impl<'a, P: Program> Neighbours<'a, P> {
 
     /// The plans that differ from a run in one decision, and those in which every input is late.
     pub(super) fn of_decisions(&self, run: &Run<P>) -> Vec<Candidate> {
-        let (mut all, mut all_late) = (Vec::new(), run.plans.clone());
+        let mut all = Vec::new();
+        let mut all_late = run.plans.clone();
         for step in self.first..=self.past.steps.len() {
-            let (fixed, Decisions { polled, choices }) = (fixed(run, step), &run.decisions[step]);
+            let fixed = fixed(run, step);
+            let Decisions { polled, choices } = &run.decisions[step];
             let mut add = |plan: Plan| all.push(Candidate::of(replaced(&run.plans, step, plan)));
             for (ix, choice) in choices.iter().enumerate() {
                 for number in (0..choice.options).filter(|number| *number != choice.number) {
@@ -153,7 +156,8 @@ impl<'a, P: Program> Neighbours<'a, P> {
     pub(super) fn of_orders(&self, run: &Run<P>) -> Vec<Candidate> {
         let mut all = Vec::new();
         for step in self.raced() {
-            let (fixed, polled) = (fixed(run, step), &run.decisions[step].polled);
+            let fixed = fixed(run, step);
+            let polled = &run.decisions[step].polled;
             if polled.tasks.len() > 1 && fixed.yields.len() < YIELDS_MAX {
                 for poll in &polled.contested {
                     let mut plan = fixed.clone();
@@ -175,7 +179,8 @@ impl<'a, P: Program> Neighbours<'a, P> {
         let mut all = Vec::new();
         for step in self.raced().filter(|step| self.may_be_late(&run.plans, *step)) {
             let Some(deadline) = self.deadline(&run.plans[..step]) else { continue };
-            let (fixed, late) = (fixed(run, step), deadline + DELAY_MAX);
+            let fixed = fixed(run, step);
+            let late = deadline + DELAY_MAX;
             let delays: &[_] = match self.is_timer(step) {
                 true => &[(late, false)],
                 false => &[(deadline, false), (deadline, true), (late, false), (late, true)],
@@ -204,7 +209,8 @@ impl<'a, P: Program> Neighbours<'a, P> {
     /// For each power of two, the plans in which all steps are late by so much, as far as their timers allow. If a timer
     /// or an earlier step is in the way, also those in which the last step alone is late.
     pub(super) fn of_lengths(&self, run: &Run<P>) -> Vec<Candidate> {
-        let (prompt, last) = (self.prompt_steps(run), self.past.steps.len());
+        let prompt = self.prompt_steps(run);
+        let last = self.past.steps.len();
         let deadline = (P::RACES && prompt.contains(&last)).then(|| self.deadline(&run.plans[..last])).flatten();
         let mut all = Vec::new();
         for delay in (0..RUNGS).map(|rung| TICK * 2_u32.pow(rung)) {

@@ -55,7 +55,8 @@ impl<P: Program> Past<'_, P> {
 
     /// A new process that has taken as many steps as there are plans, and the decisions of each.
     pub(super) fn replay(&self, plans: &[Plan], watch: Watch) -> Replayed<P> {
-        let (mut process, mut decisions) = (Process::new(self.setup, self.boot, watch), Vec::new());
+        let mut process = Process::new(self.setup, self.boot, watch);
+        let mut decisions = Vec::new();
         for (ix, (step, plan)) in self.steps.iter().zip(plans).enumerate() {
             let (stepped, decided) = process.step(&step.input, plan);
             let is_same = stepped.as_ref() == Ok(&step.outcome) || plan.waits && self.is_silent(ix);

@@ -76,7 +76,8 @@ impl Hooks {
         let Current { count, draws, yields, polled } = &mut *self.current();
         *count += 1;
         draws.iter_mut().for_each(|draws| draws.before_poll(*count));
-        let (id, spawn) = (task.id(), Some(task.spawned_at()).filter(|site| !is_own(site)));
+        let id = task.id();
+        let spawn = Some(task.spawned_at()).filter(|site| !is_own(site));
         if spawn.is_none() && self.first_task.get() != Some(&id) {
             return;
         }

@@ -70,7 +70,8 @@ impl<P: Program> Process<P> {
         let Input::Boot { saved, is_restart } = boot else { unreachable!("the first input is the boot") };
         let cx = Cx::new(setup, saved.clone(), *is_restart);
         let hooks = Arc::new(Hooks::default());
-        let (before, after) = (Arc::clone(&hooks), Arc::clone(&hooks));
+        let before = Arc::clone(&hooks);
+        let after = Arc::clone(&hooks);
         let runtime = seeded()
             .unhandled_panic(UnhandledPanic::ShutdownRuntime)
             .on_task_spawn(|task| mark(task.spawned_at()))

@@ -48,7 +48,8 @@ fn withhold(facilities: &[Facility]) -> Option<()> {
     #[allow(clippy::useless_conversion, reason = "the numbers have 32 bits on some targets")]
     let rules = facilities.iter().flat_map(calls).map(|call| (call.into(), Vec::new())).collect();
     // After `ENOSYS` or `EPERM`, libraries try another way.
-    let (failure, arch) = (SeccompAction::Errno(libc::EIO.unsigned_abs()), std::env::consts::ARCH.try_into().ok()?);
+    let failure = SeccompAction::Errno(libc::EIO.unsigned_abs());
+    let arch = std::env::consts::ARCH.try_into().ok()?;
     let filter: BpfProgram = SeccompFilter::new(rules, SeccompAction::Allow, failure, arch).ok()?.try_into().ok()?;
     seccompiler::apply_filter(&filter).ok()
 }

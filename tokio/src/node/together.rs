@@ -29,7 +29,8 @@ fn gist<P: Program>(outcomes: &[OutcomeOf<P>], sleeps: bool) -> Option<GistOf<P>
     let mut view = outcomes.last()?.view.clone();
     let mut awaited: Vec<_> = view.awaited().map(|(to, _, request)| (to, request.clone())).collect();
     (view.calls, view.lanes) = Default::default();
-    let (mut sent, mut saved) = (Vec::new(), Vec::new());
+    let mut sent = Vec::new();
+    let mut saved = Vec::new();
     for effect in outcomes.iter().flat_map(|outcome| &outcome.effects).cloned() {
         match effect {
             Effect::Send(to, Msg::Request(_, request)) => sent.push((to, Msg::Request(Tag::default(), request))),
@@ -53,7 +54,9 @@ struct Trial<P: Program> {
 /// `None` if a step panics or is refused.
 fn trial<P: Program>(past: &Past<'_, P>, plans: &[Plan], steps: &[(&InputOf<P>, Plan)]) -> Option<Trial<P>> {
     let (mut process, _) = past.replay(plans, Watch::of_trial()).ok()?;
-    let (mut outcomes, mut forgets, mut has_selected) = (Vec::<OutcomeOf<P>>::new(), false, false);
+    let mut outcomes = Vec::<OutcomeOf<P>>::new();
+    let mut forgets = false;
+    let mut has_selected = false;
     for (input, plan) in steps {
         let (stepped, decisions) = process.step(input, plan);
         let outcome = stepped.ok()?;
@@ -71,7 +74,8 @@ pub(super) fn is_sequential<P: Program>(past: &Past<'_, P>, input: &InputOf<P>, 
     else {
         return false;
     };
-    let (together, timer) = (gist::<P>(std::slice::from_ref(outcome), run.sleeps), Input::Timer(Timer::Time));
+    let together = gist::<P>(std::slice::from_ref(outcome), run.sleeps);
+    let timer = Input::Timer(Timer::Time);
     let own = Plan { choices: run.last_plan().choices.clone(), ..Plan::default() };
     (1..=TIMERS_MAX).flat_map(|count| [(count, count), (count, 0)]).any(|(count, position)| {
         let mut steps = vec![(&timer, Plan::default()); count];

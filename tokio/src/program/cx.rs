@@ -118,7 +118,8 @@ impl<P: Program> Cx<P> {
         request: RequestOf<P>,
         may_fail: bool,
     ) -> impl Future<Output = Result<ReplyOf<P>, Failed>> {
-        let (to, site) = (self.address(to), Location::caller());
+        let to = self.address(to);
+        let site = Location::caller();
         async move {
             mark(site);
             let reply = self.shared().call(to, request, may_fail, None);

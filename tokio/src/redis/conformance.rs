@@ -111,19 +111,22 @@ fn random_commands_have_the_replies_of_a_real_server() {
     let mut start = Process::new("redis-server");
     start.args(["--port", "0", "--save", "", "--unixsocket"]).arg(&socket).current_dir(&folder).stdout(Stdio::null());
     let _server = Server(start.spawn().expect("redis-server is installed"));
-    let (client, started) = (::redis::Client::open(format!("unix://{}", socket.display())).unwrap(), Instant::now());
+    let client = ::redis::Client::open(format!("unix://{}", socket.display())).unwrap();
+    let started = Instant::now();
     while client.get_connection().is_err() && started.elapsed() < Duration::from_secs(60) {
         std::thread::sleep(Duration::from_millis(10));
     }
     for seed in 0..150 {
         let mut real = [(); 2].map(|()| client.get_connection().unwrap());
-        let (mut model, mut generator, mut run) =
-            (Redis::with_clock(), Generator(ChaCha8Rng::seed_from_u64(seed)), vec![]);
+        let mut model = Redis::with_clock();
+        let mut generator = Generator(ChaCha8Rng::seed_from_u64(seed));
+        let mut run = vec![];
         for command in ["FLUSHALL", "SCRIPT FLUSH"] {
             send(&mut real[0], &generator.fill(command));
         }
         for _ in 0..60 {
-            let (node, body) = (generator.pick(&[0, 1]), generator.body());
+            let node = generator.pick(&[0, 1]);
+            let body = generator.body();
             let expected = match &body {
                 Body::Command(command) => send(&mut real[node], command),
                 Body::Transaction(commands) => {

@@ -137,7 +137,8 @@ impl<P: Program<Service = Redis>> Pipe<P> {
         mut due: mpsc::UnboundedReceiver<Pending>,
     ) -> Option<()> {
         loop {
-            let (Reply(reply), mut bytes) = (due.recv().await?.await.ok()?, Vec::new());
+            let Reply(reply) = due.recv().await?.await.ok()?;
+            let mut bytes = Vec::new();
             encode(&reply, &mut bytes, &|text| self.unnamed(text));
             writer.write_all(&bytes).await.ok()?;
         }

@@ -73,8 +73,8 @@ mod tests {
         let frames =
             |files: &[&str]| files.iter().map(|file| format!("  7: f\n     at {file}:12:5\n")).collect::<String>();
         let own = concat!(env!("CARGO_MANIFEST_DIR"), "/src/task/stop.rs");
-        let (library, scheduler) =
-            ("/c/registry/src/i/redis-1/src/a.rs", "/c/registry/src/i/tokio-1/src/runtime/task/a.rs");
+        let library = "/c/registry/src/i/redis-1/src/a.rs";
+        let scheduler = "/c/registry/src/i/tokio-1/src/runtime/task/a.rs";
         let found = Place::in_backtrace(&frames(&["/rustc/1/a.rs", own, library, "./app/a.rs", "./app/b.rs"]));
         assert_eq!(found.map(|place| place.to_string()).as_deref(), Some("app/a.rs:12"));
         assert_eq!(Place::in_backtrace(&frames(&[library, scheduler, "./app/main.rs"])), None);

@@ -83,7 +83,8 @@ impl Past {
 
 impl Serialize for Past {
     fn serialize<S: Serializer>(&self, to: S) -> Result<S::Ok, S::Error> {
-        let (own, has_calls) = (self.own.as_ref().map_or(&[][..], Term::fields), self.calls.calls().next().is_some());
+        let own = self.own.as_ref().map_or(&[][..], Term::fields);
+        let has_calls = self.calls.calls().next().is_some();
         if self.own == Ok(Term::Null) && !has_calls {
             return to.serialize_unit();
         }

@@ -62,7 +62,8 @@ pub(crate) fn erased(protocol: &'static str, code: Arc<Memoised>) -> Erased {
     let members = declared.members();
     let groups = declared.roles.iter().filter(|role| role.symmetric && role.count() > 1);
     let ids = |role: &str| (0..members.len()).filter(|ix| members[*ix].0 == role).map(Id::from).collect();
-    let (properties, reader) = (declared.properties.iter(), |condition| Reader::new(condition, &code));
+    let properties = declared.properties.iter();
+    let reader = |condition| Reader::new(condition, &code);
     let buffered = declared.buffered.iter().chain(declared.roles.iter().flat_map(|role| &role.buffered));
     Erased(Box::new(Dynamic {
         name: protocol,
@@ -120,8 +121,8 @@ impl Dynamic {
     }
 
     fn choice(&self, key: &str, options: &[Term]) -> Command {
-        let ((options, option_count), ends_save) =
-            (self.number_options(options.to_vec()), ChoiceKey::of(key) == ChoiceKey::Save);
+        let (options, option_count) = self.number_options(options.to_vec());
+        let ends_save = ChoiceKey::of(key) == ChoiceKey::Save;
         Command::Choose { key: self.data.number_key(key), options, option_count, ends_save }
     }
 
@@ -375,7 +376,8 @@ impl Handlers for Dynamic {
 
 impl FaultEffects for Dynamic {
     fn corrupt(&self, message: u32) -> Vec<u32> {
-        let ((from, to), sent) = (self.ends(message), &self.message(message).msg);
+        let (from, to) = self.ends(message);
+        let sent = &self.message(message).msg;
         let payloads = or_fail(self.code.corrupt(to, sent));
         payloads
             .iter()
@@ -391,7 +393,8 @@ impl FaultEffects for Dynamic {
 
     /// Each field is written atomically, so a torn save has some of the changed fields.
     fn tear(&self, before: Option<u32>, saved: u32) -> Vec<u32> {
-        let (before, saved) = (self.disk(before), self.get::<Term>(Kind::Storage, saved));
+        let before = self.disk(before);
+        let saved = self.get::<Term>(Kind::Storage, saved);
         let is_changed = |(field, value): &&(&str, Term)| before.and_then(|before| before.get(field)) != Some(value);
         let changed: Vec<_> = saved.fields().iter().filter(is_changed).map(|(field, _)| *field).collect();
         if changed.len() > TORN_FIELDS_MAX {
@@ -431,7 +434,8 @@ impl NumberedValues for Dynamic {
     }
 
     fn rename(&self, kind: Kind, number: u32, images: &[u8]) -> u32 {
-        let (data, names) = (&self.data, &Renaming::new(images));
+        let data = &self.data;
+        let names = &Renaming::new(images);
         match kind {
             Kind::State | Kind::Storage | Kind::Timer => {
                 data.number(kind, &self.get::<Term>(kind, number).rename(names))

@@ -46,7 +46,8 @@ impl Usage {
             if let Effect::SetTimer(timer, range) = effect
                 && !range.end.is_zero()
             {
-                let (mut seen, new) = (self.seen(), (node, timer.clone()));
+                let mut seen = self.seen();
+                let new = (node, timer.clone());
                 let known = seen.durations.entry((role, range.start, range.end)).or_insert_with(|| new.clone());
                 *known = new.min(known.clone());
             }

@@ -65,7 +65,8 @@ pub(crate) struct Levels(Mutex<Vec<Sizes>>);
 impl Levels {
     /// Called after a level, with the number of states so far.
     pub(crate) fn add(&self, words: &Words, distinct: u64) {
-        let (mut levels, sizes) = (self.all(), Sizes::now(words, distinct));
+        let mut levels = self.all();
+        let sizes = Sizes::now(words, distinct);
         // A second search of the same system repeats the first levels.
         let is_new = levels.last().is_none_or(|last| last.distinct < distinct);
         if is_new && levels.len() < LEVELS_MAX && sizes.are_small() {

@@ -13,7 +13,8 @@ use crate::system::Oversight;
 
 /// The probable mistakes in a model that a search has revealed. What never happened counts only if it `is_complete`.
 pub(crate) fn oversights(words: &Words, levels: &Levels, is_complete: bool) -> Vec<Oversight> {
-    let (graphs, now) = (words.graphs(), Sizes::now(words, 0));
+    let graphs = words.graphs();
+    let now = Sizes::now(words, 0);
     let is_whole = is_complete && now.are_small();
     let Some(sizes) = is_whole.then_some(now).or_else(|| Some(levels.last_and_earlier()?.0)) else { return Vec::new() };
     let mut found = unknown_receivers(graphs, sizes.messages);

@@ -27,7 +27,8 @@ pub(crate) fn census(words: &Words, levels: &Levels, complete: Option<u64>) -> O
     let (last, earlier) = whole.map(|whole| (whole.clone(), whole)).or_else(|| levels.last_and_earlier())?;
     let earlier = if complete.is_some() { last.clone() } else { earlier };
     let graphs = words.graphs();
-    let (fields, messages) = (fields(graphs, &last, &earlier), messages(graphs, &last, &earlier));
+    let fields = fields(graphs, &last, &earlier);
+    let messages = messages(graphs, &last, &earlier);
     let mut growing: Vec<Variety> =
         fields.iter().chain(&messages).filter(|it| it.is_growing && it.values > 1).cloned().collect();
     growing.arrange_by_key(|it| (it.largest.is_none(), Reverse((it.values, it.largest))));
@@ -133,11 +134,14 @@ fn roles(graphs: &NodeGraphs, last: &Sizes, earlier: &Sizes) -> Vec<Variety> {
 }
 
 fn fields(graphs: &NodeGraphs, last: &Sizes, earlier: &Sizes) -> Vec<Variety> {
-    let (mut volatile, mut saved, mut seen) = (Tally::default(), Tally::default(), BTreeSet::new());
+    let mut volatile = Tally::default();
+    let mut saved = Tally::default();
+    let mut seen = BTreeSet::new();
     // The earlier states come first, so that a value is late only if no node had it before.
     for is_late in [false, true] {
         for node in 0..last.nodes.len() {
-            let (role, first_late) = (role(graphs, node), earlier.nodes[node].states);
+            let role = role(graphs, node);
+            let first_late = earlier.nodes[node].states;
             for state in if is_late { first_late..last.nodes[node].states } else { 0..first_late } {
                 let view = graphs.state(node, state as u32).view();
                 for (kind, number, tally) in
@@ -227,7 +231,8 @@ fn copies(words: &Words, last: &Sizes, earlier: &Sizes) -> Option<Variety> {
     let [now, before] = [0, 1].map(|when| most.values().map(|counts| counts[when]).max().unwrap_or(1));
     let graphs = words.graphs();
     let name = |&(node, message): &(usize, u32)| {
-        let (from, to) = (graphs.name(graphs.sender(node, message)), graphs.name(node));
+        let from = graphs.name(graphs.sender(node, message));
+        let to = graphs.name(node);
         format!("{} from {from} to {to}", kind_of_message(graphs, node, message))
     };
     let name = most.iter().filter(|(_, counts)| counts[0] == now).map(|(message, _)| name(message)).min()?;

@@ -35,7 +35,8 @@ impl<'a> Cautious<'a> {
     /// Computes the successors, and calls `resent` with the index of each that is certain only because its message is
     /// resent, and with the reason.
     fn steps(&self, state: &[Word], out: &mut Successors, mut resent: impl FnMut(usize, u32)) {
-        let (steps, certainty) = (&self.any.steps, &*self.certainty);
+        let steps = &self.any.steps;
+        let certainty = &*self.certainty;
         let nodes = 0..steps.rules().node_count();
         let may_evade = |node: usize| self.fairness.is_some() && certainty.may_evade(node, state[node]);
         if !nodes.clone().any(|node| certainty.may_miss(node, state[node]) || may_evade(node)) {
@@ -69,7 +70,8 @@ impl<'a> Cautious<'a> {
 
     /// Whether a condition that reads the network finds something once some of the messages that may be gone are.
     fn finds_without_some(&self, state: &[Word], condition_ix: usize) -> bool {
-        let (judge, words) = (self.any.steps.judge(), self.any.steps.words());
+        let judge = self.any.steps.judge();
+        let words = self.any.steps.words();
         if judge.conditions().reads(condition_ix) != Reads::World {
             return false;
         }

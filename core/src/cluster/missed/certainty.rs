@@ -47,7 +47,8 @@ enum Reason {
 impl<'a> Certainty<'a> {
     /// `None` if every step is certain.
     pub(super) fn new(steps: &'a Steps) -> Option<Self> {
-        let (gone, cards) = (Gone::of(steps.words()), steps.judge().conditions().cards());
+        let gone = Gone::of(steps.words());
+        let cards = steps.judge().conditions().cards();
         // A duplicating network has the same messages in flight, whether they have arrived or not.
         let reading_network = PropertySet::of(cards.len(), |ix| {
             let is_of_runs = matches!(cards[ix].kind.shows_in(), ShowsIn::Deadlock | ShowsIn::Graph);
@@ -125,7 +126,9 @@ impl<'a> Certainty<'a> {
     /// The moves, each with its node, that only send copies of messages in flight on a duplicating network. They are no
     /// steps of the search. In a real run they are, because these messages must then arrive again.
     pub(super) fn hidden(&self, state: &[Word]) -> Vec<(usize, Move<'a>)> {
-        let (steps, mut out, mut hidden) = (self.steps, Successors::default(), Vec::new());
+        let steps = self.steps;
+        let mut out = Successors::default();
+        let mut hidden = Vec::new();
         let split = steps.rules().layout().split_of(state);
         for (node, &word) in state[..steps.rules().node_count()].iter().enumerate() {
             for step in read_moves(steps.moves(node, word)).filter(|step| self.only_sends(word, step)) {
@@ -148,8 +151,10 @@ impl<'a> Certainty<'a> {
     /// The messages that are certain to be sent again while the state stays as it is, each with the number of its
     /// reason. A hidden step sends them: a timer, or the delivery of a message that is retransmitted or resent itself.
     pub(super) fn resent(&self, state: &[Word], fairness: Option<Fairness>) -> IndexMap<Receipt, u32, FxBuildHasher> {
-        let (words, graphs) = (self.steps.words(), self.steps.graphs());
-        let (hidden, mut resent) = (self.hidden(state), IndexMap::default());
+        let words = self.steps.words();
+        let graphs = self.steps.graphs();
+        let hidden = self.hidden(state);
+        let mut resent = IndexMap::default();
         let send = |resent: &mut IndexMap<_, _, _>, step: &Move<'a>, reason: u32| {
             for receipt in self.sent(step) {
                 resent.entry(receipt).or_insert_with(|| self.reasons.intern(Reason::Sent(reason, receipt)));
@@ -163,7 +168,8 @@ impl<'a> Certainty<'a> {
         };
         let mut answers: IndexMap<Receipt, &Move<'a>, FxBuildHasher> = IndexMap::default();
         for (node, step) in &hidden {
-            let (node, word) = (*node, state[*node]);
+            let node = *node;
+            let word = state[node];
             if step.kind == StepKind::Timeout && step.delivery == Delivery::Plain && timers_fire {
                 let timer = graphs.lists().timers(words.state(node, word))[step.number as usize].timer;
                 if !is_renewed(FairInstance { kind: step.kind.action_kind(), node: node as u32, number: timer }) {

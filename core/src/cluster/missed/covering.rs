@@ -29,12 +29,15 @@ pub(super) fn deadlocks(any: &AnyCluster, open: PropertySet, has_room: &dyn Fn(u
         of_word: nodes.clone().map(|_| Table::default()).collect(),
         settled: nodes.map(|_| Table::default()).collect(),
     };
-    let (mut maxima, mut found) = (Maxima::new(&arrivals), PropertySet::EMPTY);
+    let mut maxima = Maxima::new(&arrivals);
+    let mut found = PropertySet::EMPTY;
     for mut state in any.initial() {
         arrivals.normalise(&mut state);
         maxima.insert(&state);
     }
-    let (mut state, mut next, mut successors) = (Vec::new(), Vec::new(), Successors::default());
+    let mut state = Vec::new();
+    let mut next = Vec::new();
+    let mut successors = Successors::default();
     for count in 1_usize.. {
         if found == open || !maxima.pop(&mut state) {
             break;
@@ -87,8 +90,10 @@ struct OfWord {
 impl Arrivals<'_> {
     fn of_word(&self, node: usize, word: Word) -> OfWord {
         *self.of_word[node].get_or_set(word as usize, || {
-            let (words, rules) = (self.any.steps.words(), self.any.steps.rules().inbox());
-            let (mut inbox, mut owed) = (Box::<[u32]>::from(words.inbox(node, word)), 0);
+            let words = self.any.steps.words();
+            let rules = self.any.steps.rules().inbox();
+            let mut inbox = Box::<[u32]>::from(words.inbox(node, word));
+            let mut owed = 0;
             for (place, flight) in inbox.iter_mut().enumerate().take(u64::BITS as usize) {
                 if rules.ticks(*flight) == 0 && !rules.has_arrived(*flight) {
                     (*flight, owed) = (with_message(message_of(*flight), 0), owed | 1 << place);
@@ -117,7 +122,8 @@ impl Arrivals<'_> {
         }
         // The arrivals must not decide the order of the nodes, or states that cover each other would look different.
         let Some(orbits) = self.any.steps.judge().orbits() else { return };
-        let (mut rest, mut permutations) = (state.to_vec(), Vec::new());
+        let mut rest = state.to_vec();
+        let mut permutations = Vec::new();
         (0..self.of_word.len()).for_each(|node| rest[node] = self.of_word(node, state[node]).rest);
         orbits.orient(&mut rest, &mut permutations);
         let orbit = orbits.orbit(state);
@@ -129,7 +135,8 @@ impl Arrivals<'_> {
         let node_count = self.of_word.len();
         let covers = |node: usize| {
             one[node] == other[node] || {
-                let (one, other) = (self.of_word(node, one[node]), self.of_word(node, other[node]));
+                let one = self.of_word(node, one[node]);
+                let other = self.of_word(node, other[node]);
                 one.rest == other.rest && one.owed & !other.owed == 0
             }
         };
@@ -138,7 +145,8 @@ impl Arrivals<'_> {
 
     /// Equal for states of which one covers the other.
     fn hash(&self, state: &[Word]) -> u64 {
-        let (mut hasher, (nodes, others)) = (FxBuildHasher.build_hasher(), state.split_at(self.of_word.len()));
+        let mut hasher = FxBuildHasher.build_hasher();
+        let (nodes, others) = state.split_at(self.of_word.len());
         nodes.iter().enumerate().for_each(|(node, word)| hasher.write_u32(self.of_word(node, *word).rest));
         others.iter().for_each(|word| hasher.write_u32(*word));
         hasher.finish()
@@ -165,7 +173,9 @@ struct Maxima<'a> {
 
 impl<'a> Maxima<'a> {
     fn new(arrivals: &'a Arrivals<'a>) -> Self {
-        let (word_count, places, queue) = (arrivals.any.word_count(), HashTable::new(), VecDeque::new());
+        let word_count = arrivals.any.word_count();
+        let places = HashTable::new();
+        let queue = VecDeque::new();
         Self { arrivals, words: Vec::new(), word_count, places, is_queued: Vec::new(), hashes: Vec::new(), queue }
     }
 
@@ -184,12 +194,14 @@ impl<'a> Maxima<'a> {
     /// Stores a state instead of those that it covers, unless it is covered. Returns its place if that must be queued.
     fn store(&mut self, state: &[Word]) -> Option<u32> {
         let Self { arrivals, words, word_count, places, is_queued, hashes, .. } = self;
-        let (hash, at) = (arrivals.hash(state), |place: u32| place as usize * *word_count..);
+        let hash = arrivals.hash(state);
+        let at = |place: u32| place as usize * *word_count..;
         let stored = |place: &u32| &words[at(*place)][..*word_count];
         if places.find(hash, |place| arrivals.covers(stored(place), state)).is_some() {
             return None;
         }
-        let (mut place, mut was_queued) = (is_queued.len() as u32, false);
+        let mut place = is_queued.len() as u32;
+        let mut was_queued = false;
         while let Ok(covered) = places.find_entry(hash, |place| arrivals.covers(state, stored(place))) {
             place = covered.remove().0;
             was_queued = std::mem::take(&mut is_queued[place as usize]);

@@ -94,7 +94,8 @@ impl Seen {
         let mut known: HashSet<(u32, u32), FxBuildHasher> = HashSet::default();
         for word in 0..words.count(node) as u32 {
             cancel::point_at(word as usize);
-            let (state, inbox) = (words.state_number(node, word), words.inbox(node, word));
+            let state = words.state_number(node, word);
+            let inbox = words.inbox(node, word);
             if words.graphs().state(node, state).is_going() {
                 let places = words.rules().inbox().deliverable(inbox, |message| words.graphs().channel(node, message));
                 for message in places.map(|place| message_of(inbox[place])).filter(|it| known.insert((state, *it))) {
@@ -130,7 +131,8 @@ impl Seen {
             bits[*state as usize * stride + *message as usize / 64] |= 1 << (message % 64);
         }
         // States are numbered as they were found, so most edges lead forward and few rounds are needed.
-        let (mut is_open, mut has_changed) = (vec![true; state_count], true);
+        let mut is_open = vec![true; state_count];
+        let mut has_changed = true;
         while std::mem::take(&mut has_changed) {
             for from in 0..state_count {
                 if !std::mem::take(&mut is_open[from]) {

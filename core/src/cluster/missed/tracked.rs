@@ -27,7 +27,9 @@ pub(super) struct Tracked {
 impl Tracked {
     /// Adds what matters in a state to a property with this fairness. Returns whether a real run can differ there.
     pub(super) fn add(&mut self, certainty: &Certainty<'_>, state: &[Word], fairness: Option<Fairness>) -> bool {
-        let (steps, mut out, mut needed) = (certainty.steps(), Successors::default(), Vec::new());
+        let steps = certainty.steps();
+        let mut out = Successors::default();
+        let mut needed = Vec::new();
         let graphs = steps.graphs();
         // Under fairness, a message that is resent for changing reasons need not arrive.
         let resent = if fairness.is_none() { certainty.resent(state, None) } else { Default::default() };
@@ -80,8 +82,8 @@ impl Tracked {
 
     /// The messages that matter in one state, if they are only a small part of all.
     pub(super) fn sample(&self, graphs: &NodeGraphs) -> Option<Messages> {
-        let (sample, count) =
-            (self.with_requests(graphs, self.fewest.clone()), |it: &Messages| it.iter().flatten().count());
+        let sample = self.with_requests(graphs, self.fewest.clone());
+        let count = |it: &Messages| it.iter().flatten().count();
         (!self.fewest.is_empty() && 2 * count(&sample) <= count(&self.messages(graphs))).then_some(sample)
     }
 

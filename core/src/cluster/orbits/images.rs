@@ -98,7 +98,8 @@ impl<'a> Orbits<'a> {
         if split == WHOLE {
             return WHOLE;
         }
-        let (rules, sources) = (self.rules, self.group.sources(permutation));
+        let rules = self.rules;
+        let sources = self.group.sources(permutation);
         let of_split = || rules.splits().image(split, sources, &rules.targets().cut_off);
         self.tables.splits.get_or_compute(split, permutation as u32, of_split)
     }
@@ -115,7 +116,8 @@ impl<'a> Orbits<'a> {
     /// Calls `each` with the permutations that sort the members of each group by their classes.
     #[inline]
     fn each_sorting(&self, state: &[Word], each: &mut impl FnMut(usize)) {
-        let (mut classes, mut sorted) = ([0; NODES_MAX], [0; NODES_MAX]);
+        let mut classes = [0; NODES_MAX];
+        let mut sorted = [0; NODES_MAX];
         for group in &self.group.groups {
             for node in group {
                 classes[*node] = self.class(*node, state[*node]);
@@ -136,7 +138,8 @@ impl<'a> Orbits<'a> {
     /// Replaces `state` with the least of its images by number, and lists the permutations that give it. Numbers depend
     /// on the order in which values are found, so this suits only a search on one thread.
     pub(crate) fn orient(&self, state: &mut [Word], permutations: &mut Vec<usize>) {
-        let (orbit, places) = (self.orbit(state), 0..state.len());
+        let orbit = self.orbit(state);
+        let places = 0..state.len();
         permutations.clear();
         self.each_sorting(state, &mut |permutation| permutations.push(permutation));
         let mut least = [0; WORDS_MAX];
@@ -149,7 +152,8 @@ impl<'a> Orbits<'a> {
 
     /// Replaces `state` with the representative of its orbit.
     pub(crate) fn represent(&self, state: &mut [Word], text: Text<'_>) {
-        let (orbit, mut best) = (self.orbit(state), None::<usize>);
+        let orbit = self.orbit(state);
+        let mut best = None::<usize>;
         self.each_sorting(state, &mut |permutation| {
             if best.is_none_or(|best| orbit.is_less([permutation, best], text)) {
                 best = Some(permutation);
@@ -180,7 +184,8 @@ impl Orbit<'_> {
     /// The word at a place of an image.
     #[inline]
     fn word(&self, permutation: usize, at: usize) -> Word {
-        let (&Self { orbits, state, .. }, layout) = (self, self.orbits.rules.layout());
+        let &Self { orbits, state, .. } = self;
+        let layout = self.orbits.rules.layout();
         if at < layout.history() {
             self.node_word(permutation, at)
         } else if at == layout.history() {
@@ -199,9 +204,11 @@ impl Orbit<'_> {
     fn is_less(&self, permutations: [usize; 2], text: Text<'_>) -> bool {
         let mut differ = false;
         for at in 0..self.state.len() {
-            let (one, other) = (self.word(permutations[0], at), self.word(permutations[1], at));
+            let one = self.word(permutations[0], at);
+            let other = self.word(permutations[1], at);
             if one != other {
-                let (one, other) = (self.orbits.rank_of_word(at, one), self.orbits.rank_of_word(at, other));
+                let one = self.orbits.rank_of_word(at, one);
+                let other = self.orbits.rank_of_word(at, other);
                 if one != other {
                     return one < other;
                 }

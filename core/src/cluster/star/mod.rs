@@ -59,7 +59,8 @@ impl StarSystem for Star<'_> {
     }
 
     fn first_conflict(&self) -> Option<[usize; 2]> {
-        let (words, outline) = (self.steps.words(), self.steps.graphs().behaviour().outline());
+        let words = self.steps.words();
+        let outline = self.steps.graphs().behaviour().outline();
         let initial = words.initial();
         let sent = self.leaves().iter().flat_map(|&node| {
             words.inbox(node, initial[node]).iter().map(move |it| [words.graphs().sender(node, message_of(*it)), node])
@@ -117,7 +118,8 @@ impl StarSystem for Star<'_> {
     }
 
     fn is_in_doubt(&mut self, centre: Centre, part: Option<Part>) -> bool {
-        let (steps, state) = (self.steps, self.parts.project(centre, part));
+        let steps = self.steps;
+        let state = self.parts.project(centre, part);
         let nodes = part.map_or_else(|| self.parts.hubs().to_vec(), |part| vec![self.parts.owner(part).1]);
         nodes.into_iter().any(|node| {
             let lists = steps.graphs().lists();
@@ -134,7 +136,9 @@ impl StarSystem for Star<'_> {
     }
 
     fn renewed(&mut self, centre: Centre, part: Option<Part>) -> Vec<FairInstance> {
-        let (graphs, state, mut timers) = (self.steps.graphs(), self.parts.project(centre, part), Vec::new());
+        let graphs = self.steps.graphs();
+        let state = self.parts.project(centre, part);
+        let mut timers = Vec::new();
         let nodes = self.parts.hubs().iter().copied().chain(part.map(|part| self.parts.owner(part).1));
         for node in nodes.filter(|node| graphs.renews_timers(*node)) {
             let own = self.steps.words().state_number(node, state[node]);

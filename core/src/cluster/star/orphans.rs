@@ -30,7 +30,8 @@ pub(super) fn is_at_bound(words: &Words, hubs: &[usize], part: &PartValue) -> bo
 
 /// The part after one of its messages was forgotten. `None` if none can be.
 pub(super) fn simpler(words: &Words, node: usize, hubs: &[usize], part: &PartValue) -> Option<PartValue> {
-    let (graphs, (state, inbox)) = (words.graphs(), words.parts(node, part.word));
+    let graphs = words.graphs();
+    let (state, inbox) = words.parts(node, part.word);
     // The order of a notice and an answer decides whether a further notice comes.
     if words.numbered_inbox(node, inbox).iter().any(|flight| graphs.is_notice(node, message_of(*flight))) {
         return None;
@@ -46,7 +47,8 @@ pub(super) fn simpler(words: &Words, node: usize, hubs: &[usize], part: &PartVal
         let (place, (state, rest)) = places.into_iter().find_map(forget)?;
         let rest = rest.map(|message| with_message(message, left_of(flights[place])));
         let flights = [&flights[..place], rest.as_slice(), &flights[place + 1..]].concat();
-        let (number, mut simpler) = (canonical(words, receiver, flights), part.clone());
+        let number = canonical(words, receiver, flights);
+        let mut simpler = part.clone();
         at.checked_sub(1).into_iter().for_each(|hub| simpler.sent[hub] = number);
         Some(PartValue { word: words.word(node, state, if at == 0 { number } else { inbox }), ..simpler })
     })

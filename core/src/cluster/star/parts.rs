@@ -53,7 +53,8 @@ pub(super) struct Parts<'a> {
 impl<'a> Parts<'a> {
     pub(super) fn new(judge: &'a Judge, hubs: &[usize]) -> Self {
         let words = judge.words();
-        let (graphs, nodes) = (words.graphs(), 0..words.rules().node_count());
+        let graphs = words.graphs();
+        let nodes = 0..words.rules().node_count();
         let leaves: Vec<usize> = nodes.clone().filter(|node| !hubs.contains(node)).collect();
         Self {
             judge,
@@ -102,7 +103,8 @@ impl<'a> Parts<'a> {
     }
 
     pub(super) fn project(&mut self, centre: Centre, parts: impl IntoIterator<Item = Part>) -> State {
-        let (words, mut state) = (self.words, State::from_slice(self.stage(centre)));
+        let words = self.words;
+        let mut state = State::from_slice(self.stage(centre));
         for part in parts {
             let PartValue { leaf, word, ref sent } = self.parts[part as usize];
             state[self.leaves[leaf]] = word;
@@ -230,7 +232,8 @@ impl<'a> Parts<'a> {
     }
 
     fn select(&mut self, hub: usize, state: &[Word], leaf: Option<usize>) -> u32 {
-        let (words, inbox) = (self.words, self.words.parts(hub, state[hub]).1);
+        let words = self.words;
+        let inbox = self.words.parts(hub, state[hub]).1;
         *self.selected.entry((hub, inbox, leaf)).or_insert_with(|| {
             let is_its = |flight: &u32| self.leaf_of[words.graphs().sender(hub, message_of(*flight))] == leaf;
             words.number_inbox(hub, words.numbered_inbox(hub, inbox).iter().copied().filter(is_its).collect())
@@ -270,7 +273,8 @@ impl<'a> Parts<'a> {
     }
 
     pub(super) fn exchanged_part(&mut self, part: Part, exchange: Exchange) -> Part {
-        let (images, (leaf, node, word)) = (self.images(exchange), self.owner(part));
+        let images = self.images(exchange);
+        let (leaf, node, word) = self.owner(part);
         let sent = self.hubs.iter().zip(&self.parts[part as usize].sent);
         let mut image = PartValue {
             leaf: self.leaf_of[usize::from(images[node])].unwrap_or(leaf),

@@ -74,11 +74,14 @@ impl<'a> Rows<'a> {
         part: Option<Part>,
         free: FreeTimeouts,
     ) -> StarRow {
-        let (steps, mut row, owner) = (self.steps, StarRow::default(), part.map(|part| parts.owner(part)));
+        let steps = self.steps;
+        let mut row = StarRow::default();
+        let owner = part.map(|part| parts.owner(part));
         let here = Projection { centre, part, leaf: owner.map(|it| it.0), state: parts.project(centre, part) };
         let hubs = (0..parts.hubs().len()).map(|at| parts.hubs()[at]).collect::<smallvec::SmallVec<[usize; 8]>>();
         for node in owner.map(|it| it.1).into_iter().chain(hubs) {
-            let (word, is_own) = (here.state[node], parts.leaf_of(node) == here.leaf);
+            let word = here.state[node];
+            let is_own = parts.leaf_of(node) == here.leaf;
             row.flight_count += steps.words().inbox(node, word).len() as u32;
             if is_own {
                 row.conflict = row.conflict.or_else(|| awaited_leaf(steps, parts, node, word));
@@ -112,7 +115,8 @@ impl<'a> Rows<'a> {
         free: FreeTimeouts,
         row: &mut StarRow,
     ) {
-        let (steps, (begun, place)) = (self.steps, step.begun());
+        let steps = self.steps;
+        let (begun, place) = step.begun();
         let is_deadline = begun == StepKind::EarlyTimeout;
         let is_waiting = is_deadline && !steps.awaits_unreachable(node, place, &here.state);
         row.is_waiting |= is_waiting;
@@ -125,7 +129,8 @@ impl<'a> Rows<'a> {
             return;
         };
         self.verify_delivery(parts, node, here.state[node], step);
-        let (centre, part) = (parts.centre_of(&next), here.leaf.map(|leaf| parts.part_of(&next, leaf)));
+        let centre = parts.centre_of(&next);
+        let part = here.leaf.map(|leaf| parts.part_of(&next, leaf));
         // A further copy is owed only while its sender retransmits it.
         let is_onward = self.out.goes_on() && step.delivery != Delivery::Again;
         let is_early =
@@ -135,7 +140,8 @@ impl<'a> Rows<'a> {
             row.owed.push(Owed { instance, is_deadline });
         }
         if is_early {
-            let (cost, unpaid) = (Cost { kind: StepKind::EarlyTimeout, number: 0, within: None }, next.clone());
+            let cost = Cost { kind: StepKind::EarlyTimeout, number: 0, within: None };
+            let unpaid = next.clone();
             let paid = steps.layout().spend(cost, &unpaid, |position, word| next[position] = word);
             if paid.is_none() || !steps.rules().targets().timing_out[node] {
                 return;
@@ -230,7 +236,8 @@ impl<'a> Rows<'a> {
     }
 
     fn name(&self, node: usize, word: Word, step: &Move<'_>) -> Name {
-        let (event, message) = (self.steps.event(node, step, word), self.message(node, word, step));
+        let event = self.steps.event(node, step, word);
+        let message = self.message(node, word, step);
         Name { kinds: [step.kind, step.begun().0], event, message }
     }
 

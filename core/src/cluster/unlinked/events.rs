@@ -9,7 +9,8 @@ use crate::system::{Cause, EventSystem, Faults, Handling, NodeStep, PropertySet,
 
 impl Unlinked<'_> {
     fn cause(&self, node: usize, word: Word, step: &Move<'_>) -> Option<Cause> {
-        let (state, lists) = (self.words.state(node, word), self.graphs.lists());
+        let state = self.words.state(node, word);
+        let lists = self.graphs.lists();
         Some(match self.steps.event(node, step, word)? {
             NodeEvent::Deliver(message) => Cause::Message(message),
             NodeEvent::Timeout(place) if step.kind == StepKind::Timeout => {
@@ -28,7 +29,8 @@ impl Unlinked<'_> {
 
 impl EventSystem for Unlinked<'_> {
     fn faults(&self) -> Faults {
-        let (environment, targets) = (self.steps.rules().environment(), self.steps.rules().targets());
+        let environment = self.steps.rules().environment();
+        let targets = self.steps.rules().targets();
         let has_budget = environment.network != NetworkKind::Duplicating;
         Faults {
             crashes: environment.crashes.total.bound().expect("crashes without a bound are declined"),
@@ -46,7 +48,8 @@ impl EventSystem for Unlinked<'_> {
             return Err(format!("{} reaches a bound of the model", self.graphs.name(node)));
         }
         let of_move = |step: Move<'_>| {
-            let (cause, step) = (self.cause(node, word, &step)?, self.of_move(node, state, &step));
+            let cause = self.cause(node, word, &step)?;
+            let step = self.of_move(node, state, &step);
             (step.costs.len() == usize::from(cause == Cause::Crash)).then_some((cause, step))
         };
         let moves = read_moves(self.steps.moves(node, word)).filter(|step| step.kind != StepKind::Pause);
@@ -144,7 +147,8 @@ impl EventSystem for Unlinked<'_> {
     }
 
     fn exchanged_cause(&self, node: usize, cause: Cause, pair: [usize; 2]) -> Cause {
-        let (behaviour, images) = (self.graphs.behaviour(), self.graphs.exchanged_ids(pair));
+        let behaviour = self.graphs.behaviour();
+        let images = self.graphs.exchanged_ids(pair);
         match cause {
             Cause::Message(message) => Cause::Message(self.graphs.message_under(&images, node, message)),
             Cause::Timer(timer) => Cause::Timer(behaviour.rename(Kind::Timer, timer, &images)),

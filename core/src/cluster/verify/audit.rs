@@ -93,7 +93,8 @@ fn changed(
 ) -> Option<String> {
     let text = |number: Option<u32>| number.map_or_else(|| "[]".to_owned(), |n| graphs.behaviour().text(kind, n));
     (kept != again).then(|| {
-        let (kept, again) = (text(kept), text(again));
+        let kept = text(kept);
+        let again = text(again);
         format!("{} gives a different result when run again: {kept}, and then {again}", what())
     })
 }

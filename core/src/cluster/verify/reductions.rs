@@ -14,7 +14,8 @@ use crate::cluster::nodes::{Logged, entries};
 /// # Errors
 /// Describes a declaration that does not hold.
 pub(crate) fn confirm_reductions(judge: &Judge, should_continue: ShouldContinue<'_>) -> Result<bool, String> {
-    let (graphs, rules) = (judge.graphs(), judge.rules());
+    let graphs = judge.graphs();
+    let rules = judge.rules();
     if !rules.drops_stale() && rules.group().is_none() {
         return Ok(true);
     }

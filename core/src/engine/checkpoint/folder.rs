@@ -80,7 +80,9 @@ impl Folder {
     pub(super) fn write(&self, name: &str, pieces: impl IntoIterator<Item: AsRef<[u8]>>) -> io::Result<Kept> {
         fs::create_dir_all(&self.path)?;
         let unfinished = self.path.join(format!("{name}.tmp"));
-        let (mut file, mut sum, mut bytes) = (File::create(&unfinished)?, crc32fast::Hasher::new(), 0);
+        let mut file = File::create(&unfinished)?;
+        let mut sum = crc32fast::Hasher::new();
+        let mut bytes = 0;
         for piece in pieces {
             let piece = piece.as_ref();
             file.write_all(piece)?;

@@ -28,7 +28,8 @@ pub(super) fn is_of_another_build(kept: &Json, here: &Json) -> bool {
 
 /// The identity of a search with that of the program. Its member `revision` belongs to the program.
 pub(super) fn with_build(identity: &Json) -> Json {
-    let (mut all, mut identity) = (Map::new(), identity.clone());
+    let mut all = Map::new();
+    let mut identity = identity.clone();
     all.extend(identity.as_object_mut().and_then(|members| members.shift_remove_entry("revision")));
     all.insert("quorate".to_owned(), env!("CARGO_PKG_VERSION").into());
     all.insert("search".to_owned(), identity);

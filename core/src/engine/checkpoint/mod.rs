@@ -262,7 +262,8 @@ impl Keeper {
             return Ok(());
         }
         for (depth, level) in kernel.levels.iter().enumerate().skip(self.levels.len()) {
-            let (record, mut keys) = (Record::of(level.packing()), Vec::new());
+            let record = Record::of(level.packing());
+            let mut keys = Vec::new();
             let parts = vec![(self.packing_ix(level.packing()), level.state_count() * record.bytes())];
             let pieces = level.blocks().iter().map(|block| {
                 block.read(level.packing().limb_count, &mut keys);

@@ -60,7 +60,8 @@ mod tests {
         #[test]
         fn records_round_trip(maxima in prop::collection::vec(0_u32..1 << 20, 1..40), marked: bool) {
             let packing = Packing::with_room_for(&maxima, 0);
-            let (record, mut key) = (Record::of(&packing), vec![0; packing.limb_count]);
+            let record = Record::of(&packing);
+            let mut key = vec![0; packing.limb_count];
             prop_assert!(packing.pack(&maxima, &mut key));
             key[0] |= if marked { MARK } else { 0 };
             let records = record.write(&key.repeat(2));

@@ -111,7 +111,8 @@ impl<'a> Leader<'a> {
             self.order(&Order::Expand { open }, &[]);
         }
         let mut tally = self.member.expand(space, open);
-        let (mut notable, mut has_more) = (std::mem::take(&mut tally.notable), self.member.has_more());
+        let mut notable = std::mem::take(&mut tally.notable);
+        let mut has_more = self.member.has_more();
         for (reply, data) in self.replies()? {
             tally.counts.add(&reply.counts);
             has_more |= reply.has_more;
@@ -127,9 +128,11 @@ impl<'a> Leader<'a> {
 
     /// Expands the notable states, adds their findings to `tally`, and defines the words of their successors.
     fn examine(&mut self, space: &Space<'_>, open: Open, notable: &[Word], tally: &mut Tally) -> Vec<Word> {
-        let (system, dictionary) = (space.system, &self.member.dictionary);
+        let system = space.system;
+        let dictionary = &self.member.dictionary;
         let examined = parallel::map(notable.chunks(BATCH * system.word_count()), |states| {
-            let (mut expander, mut unknown) = (Expander::new(system, open, None), Vec::new());
+            let mut expander = Expander::new(system, open, None);
+            let mut unknown = Vec::new();
             for state in states.chunks_exact(system.word_count()) {
                 expander.expand(state);
                 for (edit_ix, &(position, word)) in expander.successors.edits().iter().enumerate() {

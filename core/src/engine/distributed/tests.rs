@@ -196,8 +196,8 @@ mod nightly {
     fn workers_change_nothing_for_keys_of_any_width() {
         for (width, bits) in sample([(1, 1), (4, 16), (12, 20)]) {
             let build = || Box::new(Numbers::new(SIZE, width, bits).never(131_071)) as Box<dyn Explain>;
-            let (expected, found) =
-                (without_time(explore(&*build(), &settings(1), &Silent)), distributed(&build, &settings(1)));
+            let expected = without_time(explore(&*build(), &settings(1), &Silent));
+            let found = distributed(&build, &settings(1));
             assert_eq!((found.statistics, found.findings), (expected.statistics, expected.findings));
         }
     }

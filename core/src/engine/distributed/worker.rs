@@ -148,10 +148,13 @@ impl Worker<'_> {
 
     /// Finds the local word for each definition.
     fn learn(&mut self, definitions: &[Word]) -> Result<(), Halt> {
-        let (system, dictionary) = (self.space.system, &self.member.dictionary);
+        let system = self.space.system;
+        let dictionary = &self.member.dictionary;
         let definitions = Definition::read_all(definitions, system.word_count());
         let edits = parallel::map(definitions.chunks(BATCH), |definitions| {
-            let (mut expander, mut edits, mut local) = (Expander::new(system, NOTHING, None), Vec::new(), Vec::new());
+            let mut expander = Expander::new(system, NOTHING, None);
+            let mut edits = Vec::new();
+            let mut local = Vec::new();
             for of_state in definitions.chunk_by(|one, next| one.state == next.state) {
                 expander.expand(dictionary.localise(of_state[0].state, &mut local));
                 let all = expander.successors.edits();
@@ -195,9 +198,11 @@ impl Worker<'_> {
     }
 
     fn judge(&self, open: PropertySet) {
-        let (system, dictionary) = (self.space.system, &self.member.dictionary);
+        let system = self.space.system;
+        let dictionary = &self.member.dictionary;
         let notable = parallel::map(self.member.frontier.chunks(), |chunk| {
-            let (mut notable, mut local) = (Vec::new(), Vec::new());
+            let mut notable = Vec::new();
+            let mut local = Vec::new();
             chunk.for_each(true, &mut |shared| {
                 let learned = system.learned();
                 let found = system.findings(dictionary.localise(shared, &mut local), open);

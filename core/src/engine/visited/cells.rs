@@ -51,7 +51,8 @@ struct Shape<const N: usize> {
 
 /// By number of earlier probes: how far the bucket is from the home.
 static DISTANCES: [u32; PROBES_MAX] = {
-    let (mut distances, mut probe) = ([0; PROBES_MAX], 1);
+    let mut distances = [0; PROBES_MAX];
+    let mut probe = 1;
     while probe < PROBES_MAX {
         distances[probe] = distances[probe - 1] + probe as u32;
         probe += 1;
@@ -222,7 +223,8 @@ impl<const N: usize> Cells<N> {
     #[inline(always)]
     fn place<const MAY_BE_KNOWN: bool>(&mut self, mixed: &Key<N>, Probe { at: start, head }: Probe) -> Put {
         let Self { shape, bytes, used } = self;
-        let (tag, mut tail) = (head >> PROBE_BITS & (USED - 1) | USED, *mixed);
+        let tag = head >> PROBE_BITS & (USED - 1) | USED;
+        let mut tail = *mixed;
         tail[0] = head >> TAG_BITS & !PROBE_MASK | head & PROBE_MASK;
         let tags_at = start + shape.tail_bits;
         let tags = read(bytes, tags_at);
@@ -290,10 +292,13 @@ impl<const N: usize> Cells<N> {
     #[inline(never)]
     pub(super) fn mixed_keys(&self, shard_ix: usize) -> Vec<Key<N>> {
         let shape = self.shape;
-        let (mut keys, mut count) = (vec![[0; N]; self.used], 0);
-        let (bucket_count, place_mask) = (shape.bucket_count as u32, (1 << shape.place_bits) - 1);
+        let mut keys = vec![[0; N]; self.used];
+        let mut count = 0;
+        let bucket_count = shape.bucket_count as u32;
+        let place_mask = (1 << shape.place_bits) - 1;
         for (bucket_ix, bucket) in (0_u32..).zip(self.bytes.chunks_exact(shape.bucket_bytes())) {
-            let (mut tags, mut at) = (read(bucket, shape.tail_bits), 0);
+            let mut tags = read(bucket, shape.tail_bits);
+            let mut at = 0;
             while tags != 0 {
                 let mixed = &mut keys[count];
                 for (limb, value) in mixed.iter_mut().enumerate() {

@@ -138,7 +138,8 @@ impl<const N: usize> Visited for Shards<N> {
     }
 
     fn post_block(&mut self, block: &Block, share: Share) {
-        let (mut limbs, shards) = (Vec::new(), share.shards());
+        let mut limbs = Vec::new();
+        let shards = share.shards();
         block.read(N, &mut limbs);
         for mixed in limbs.as_chunks::<N>().0.iter().map(mix) {
             if shards.contains(&shard_of(&mixed)) {
@@ -228,7 +229,8 @@ fn split_by_size<const N: usize>(keys: &mut [Key<N>], part_count: usize) -> Vec<
     let mut sample: Vec<Key<N>> = keys.iter().step_by(keys.len() / 256).copied().collect();
     sort(&mut sample);
     let low_count = part_count / 2;
-    let (pivot, mut below) = (sample[sample.len() * low_count / part_count], 0);
+    let pivot = sample[sample.len() * low_count / part_count];
+    let mut below = 0;
     for ix in 0..keys.len() {
         let is_below = is_less(&keys[ix], &pivot);
         keys.swap(below, ix);

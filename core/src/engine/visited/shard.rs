@@ -31,7 +31,9 @@ impl<const N: usize> Shard<N> {
     #[inline(never)]
     pub(super) fn absorb(&mut self, marked_keys: &[Key<N>]) {
         // A key that finds a full bucket waits for the next pass, in which that cache miss overlaps with others too.
-        let (mut waiting, mut count, mut rest) = ([(&[0; N], Probe::default()); BATCH], 0, marked_keys);
+        let mut waiting = [(&[0; N], Probe::default()); BATCH];
+        let mut count = 0;
+        let mut rest = marked_keys;
         let mut is_crowded = false;
         while count > 0 || !rest.is_empty() {
             let more = rest.split_off(..rest.len().min(BATCH - count)).expect("the range is within the slice");
@@ -200,7 +202,8 @@ mod tests {
     /// The cells of a large shard start within bytes. Its keys then widen bit by bit, into a second limb.
     #[test]
     fn a_large_shard_is_a_set_while_its_keys_widen() {
-        let (mut shard, mut set) = (Shard::<2>::new(0, [40, 0]), BTreeSet::new());
+        let mut shard = Shard::<2>::new(0, [40, 0]);
+        let mut set = BTreeSet::new();
         let all_widths = (41..=63).map(|bits| [bits, 0]).chain((1..=64).step_by(3).map(|bits| [63, bits]));
         for widths in all_widths {
             shard.widen(widths);
@@ -292,8 +295,8 @@ mod tests {
             for key in &keys {
                 shards[shard_of(key) % 8].insert(key);
             }
-            let (bytes, count): (usize, usize) =
-                (shards.iter().map(Shard::bytes).sum(), shards.iter().map(|shard| shard.cells.used()).sum());
+            let bytes: usize = shards.iter().map(Shard::bytes).sum();
+            let count: usize = shards.iter().map(|shard| shard.cells.used()).sum();
             assert!(bytes < count * 9, "{bytes} bytes for {count} keys of 62 bits");
         }
     }

@@ -29,7 +29,8 @@ pub(super) fn restore<M: Model<State: PartialEq + Hash>>(states: &States<M>, sav
     let records = with_hashes.map_or_else(|| saved.chunks_exact(2), |rest| rest.chunks_exact(3));
     let mut hashes = Vec::with_capacity(records.len());
     for (number, record) in (0..).zip(records) {
-        let (from, ix) = (record[0], record[1]);
+        let from = record[0];
+        let ix = record[1];
         let fits = |hash: u64| record.get(2).is_none_or(|low| *low == hash as u32);
         let state = match from {
             INITIAL => states.successor(None, ix, fits),

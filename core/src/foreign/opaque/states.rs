@@ -119,7 +119,9 @@ impl<M: Model<State: PartialEq + Hash>> States<M> {
     /// A state, which is kept from now on.
     pub(super) fn get(&self, number: Word) -> &M::State {
         // A loop, because a chain of origins can have millions of states.
-        let (mut missing, mut at, mut state) = (Vec::new(), number, None);
+        let mut missing = Vec::new();
+        let mut at = number;
+        let mut state = None;
         while at != INITIAL {
             state = self.present(at);
             if state.is_some() {

@@ -67,7 +67,9 @@ impl History {
     /// If a record other than the last is damaged, a call does not fit the object, or there is no call.
     pub fn read(object: Object, input: &mut dyn BufRead) -> Result<Self, LogError> {
         let (pairs, skipped) = pairs::read(object, input)?;
-        let (keys, values, call_count) = (IndexMap::new(), Values::new(object), pairs.len());
+        let keys = IndexMap::new();
+        let values = Values::new(object);
+        let call_count = pairs.len();
         let mut history = Self { keys, values, initial: Values::NIL, object, call_count, skipped };
         let function = |(placed, _): &Pair| {
             word("function", &placed.event.function, object.functions()).map_err(|problem| error(placed.line, problem))

@@ -90,7 +90,8 @@ fn number(word: &str) -> Option<String> {
     let padded = Some([whole, fraction].concat()).filter(|all| all.bytes().all(|digit| digit.is_ascii_digit()))?;
     let trailing_zeros = padded.len() - padded.trim_end_matches('0').len();
     let exponent = i64::from(exponent.parse::<i32>().ok()?) + trailing_zeros as i64 - fraction.len() as i64;
-    let (sign, digits) = (if signed.starts_with('-') { "-" } else { "" }, padded.trim_matches('0'));
+    let sign = if signed.starts_with('-') { "-" } else { "" };
+    let digits = padded.trim_matches('0');
     let is_float = digits.len() <= if word.ends_with('M') { f64::DIGITS as usize } else { FLOAT_DIGITS_MAX };
     let float = signed.parse().ok().filter(|float: &f64| is_float && float.is_normal());
     Some(match (exponent, float) {

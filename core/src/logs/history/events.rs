@@ -56,8 +56,8 @@ impl Event {
 
     fn of(map: Option<Datum>) -> Result<Option<Self>, Problem> {
         let Some(Datum::Map(entries)) = map else { return Ok(None) };
-        let ([mut process, mut phase, mut function, mut key, mut value], mut others) =
-            ([const { None }; 5], Vec::new());
+        let [mut process, mut phase, mut function, mut key, mut value] = [const { None }; 5];
+        let mut others = Vec::new();
         for (name, datum) in entries {
             let Datum::Text(name) = name else { continue };
             match name.trim_start_matches(':') {
@@ -151,7 +151,8 @@ fn columns(line: &str) -> Result<Option<Datum>, Problem> {
     if process.parse::<u64>().is_err() {
         return Ok(None);
     }
-    let (mut entries, mut rest) = (vec![(Datum::word("process"), Datum::word(process))], &line[start..]);
+    let mut entries = vec![(Datum::word("process"), Datum::word(process))];
+    let mut rest = &line[start..];
     for name in ["type", "f", "value"] {
         let datum;
         (datum, rest) = edn::edn_value(rest).map_err(Problem::Syntax)?;

@@ -142,13 +142,16 @@ struct Search<'a> {
 impl<'a> Search<'a> {
     /// Only the returns before the event with the number `end` must be explained.
     fn new(calls: &'a [Call], end: Option<usize>, values: &'a mut Values, limits: Limits<'a>) -> Self {
-        let (mut returns, mut classes) = (Vec::new(), IndexMap::<_, Vec<_>, _>::default());
+        let mut returns = Vec::new();
+        let mut classes = IndexMap::<_, Vec<_>, _>::default();
         for (ix, call) in (0..).zip(calls) {
             if call.span.1.is_some() { &mut returns } else { classes.entry(call.effect).or_default() }.push(ix);
         }
         returns.sort_unstable_by_key(|ix| calls[*ix as usize].span.1);
         let goal = returns.partition_point(|ix| end.is_none() || calls[*ix as usize].span.1 < end);
-        let (visits, used, seen) = (Vec::new(), vec![Used::default()], FxHashMap::default());
+        let visits = Vec::new();
+        let used = vec![Used::default()];
+        let seen = FxHashMap::default();
         Self { calls, returns, goal, classes, values, limits, visits, used, seen }
     }
 
@@ -187,7 +190,8 @@ impl<'a> Search<'a> {
         if let Some(read) = waiting.iter().find(|ix| effect(ix) == Effect::Read(*value)) {
             return vec![(*read, None)];
         }
-        let (used, invoked) = (&self.used[*used], self.invoked_before(*passed));
+        let used = &self.used[*used];
+        let invoked = self.invoked_before(*passed);
         let begun = (0..).zip(self.classes.values()).take_while(|(_, calls)| calls[0] < invoked);
         let next = |(class, calls): (u32, &Vec<u32>)| {
             Some((*calls.get(count_of(used, class) as usize).filter(|ix| **ix < invoked)?, Some(class)))
@@ -209,7 +213,8 @@ impl<'a> Search<'a> {
 
     /// Lets a call take effect. Returns whether that leads to a new visit.
     fn take(&mut self, visit_ix: usize, call_ix: u32, class: Option<u32>) -> ControlFlow<Verdict, bool> {
-        let (mut next, mut used) = (self.visits[visit_ix].configuration.clone(), self.visits[visit_ix].used);
+        let mut next = self.visits[visit_ix].configuration.clone();
+        let mut used = self.visits[visit_ix].used;
         let bytes = self.values.bytes();
         let value = self.values.apply(self.calls[call_ix as usize].effect, next.value);
         self.limits.bytes += self.values.bytes() - bytes;

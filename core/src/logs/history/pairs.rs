@@ -54,7 +54,9 @@ struct Pairing {
 /// have written calls, nothing else counts.
 pub(super) fn read(object: Object, input: &mut dyn BufRead) -> Result<(Vec<Pair>, Skipped), LogError> {
     let mut records = Records::new(input, &NOTATION);
-    let (mut logged, mut all, mut is_log) = (Pairing::default(), Ok(Pairing::default()), false);
+    let mut logged = Pairing::default();
+    let mut all = Ok(Pairing::default());
+    let mut is_log = false;
     for number in 0.. {
         let Some((line, text)) = records.next()? else { break };
         let text = unwrapped(&text);

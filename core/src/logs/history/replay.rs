@@ -30,7 +30,8 @@ pub struct Replay {
 impl Replay {
     /// `start` is the value before the calls.
     pub(super) fn new<'c>(calls: impl Iterator<Item = &'c Call>, start: Value, values: &Values) -> Self {
-        let (mut events, text) = (Vec::new(), |value| values.text(value).map(str::to_owned));
+        let mut events = Vec::new();
+        let text = |value| values.text(value).map(str::to_owned);
         for call in calls {
             let label = format!("{} (line {})", call.operation, call.invoked);
             let effect = match call.effect {
@@ -45,7 +46,8 @@ impl Replay {
             }
         }
         events.sort_unstable_by_key(|(time, ..)| *time);
-        let (mut scripts, mut turns) = (IndexMap::<_, Vec<_>>::new(), Vec::new());
+        let mut scripts = IndexMap::<_, Vec<_>>::new();
+        let mut turns = Vec::new();
         for (_, process, event) in events {
             let script = scripts.entry(process);
             turns.push(script.index());
@@ -63,7 +65,8 @@ impl Replay {
     /// # Errors
     /// If the calls have more processes than a cluster can have.
     pub fn code(&self) -> Result<String, String> {
-        let (protocol, environment) = (Clients::CARD.name.to_owned(), Environment::default());
+        let protocol = Clients::CARD.name.to_owned();
+        let environment = Environment::default();
         let instance = Instance { protocol, params: IndexMap::new(), deviations: Vec::new(), environment };
         let system = self.build(&instance)?;
         let mut path = Path { steps: Vec::new(), states: system.initial(), ending: Ending::Found };
@@ -72,7 +75,8 @@ impl Replay {
             // Each client that has events left has one step.
             let step_ix = left[..client].iter().filter(|count| **count > 0).count();
             left[client] -= 1;
-            let (mut state, mut successors) = (path.states[path.steps.len()].clone(), Successors::default());
+            let mut state = path.states[path.steps.len()].clone();
+            let mut successors = Successors::default();
             system.successors(&state, &mut successors);
             successors.iter().nth(step_ix).expect("the client has a timer").apply(&mut state);
             path.steps.push(step_ix);

@@ -143,7 +143,8 @@ proptest! {
         [open, close] in prop::sample::select(&[["", ""], ["[", "]"], ["; a\n(", "\n)"], ["#a/b [ ; c\n", "]"]][..]),
     ) {
         let summary = |text: &str| {
-            let (history, outcome) = (History::read(Object::KeyValue, &mut text.as_bytes()).unwrap(), judged(text));
+            let history = History::read(Object::KeyValue, &mut text.as_bytes()).unwrap();
+            let outcome = judged(text);
             let call = outcome.unexplained.map(|one| (one.call.process, one.call.operation, one.call.answer));
             (history.call_count(), history.skipped(), outcome.states, call)
         };

@@ -29,7 +29,8 @@ pub(in crate::logs) type Captures<'p, 't> = Vec<(&'p str, &'t str)>;
 impl Sentence {
     /// `None` if the text has no wildcard and no capture. A single `*` is only itself.
     pub fn parse(text: &str) -> Option<Self> {
-        let (mut parts, mut rest) = (Vec::new(), text);
+        let mut parts = Vec::new();
+        let mut rest = text;
         while let Some(first) = rest.chars().next() {
             let inner = rest.strip_prefix('{').and_then(|rest| rest.split_once('}')).map(|(inner, _)| inner);
             let name = inner.map(|inner| inner.strip_suffix('*').unwrap_or(inner));

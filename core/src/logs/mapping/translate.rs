@@ -188,7 +188,8 @@ impl<'m> Translator<'m> {
     }
 
     fn assign(&mut self, draft: &mut Draft, key: Key, path: &FieldPath, value: &Parsed<'_>) -> Result<(), String> {
-        let (line, extent) = (&mut draft.line, self.extent);
+        let line = &mut draft.line;
+        let extent = self.extent;
         match key {
             Key::Node | Key::From | Key::To | Key::Time | Key::Event if matches!(value, Parsed::Null) => return Ok(()),
             Key::Node => line.node = Some(self.node(value)?),
@@ -229,7 +230,8 @@ impl<'m> Translator<'m> {
     }
 
     fn node(&mut self, name: &Parsed<'_>) -> Result<usize, String> {
-        let (name, names) = (self.values.intern(name), self.names);
+        let name = self.values.intern(name);
+        let names = self.names;
         if let Some(node) = names.node(name) {
             return Ok(node);
         }

@@ -43,7 +43,8 @@ impl Search<'_> {
 
     /// Expands the points before the line `end`. Their number has its own limit, and does not count against the user's.
     fn drain(&mut self, end: usize) -> ControlFlow<Verdict> {
-        let (states, states_max) = (self.limits.states, self.limits.states_max);
+        let states = self.limits.states;
+        let states_max = self.limits.states_max;
         (self.draining_before, self.limits.states_max) = (Some(end), usize::MAX);
         while self.limits.states - states < DRAINED_STATES_MAX * self.attempt.period_lines {
             let first = self.postponed.range(..end).next().map(|(line_ix, _)| *line_ix);

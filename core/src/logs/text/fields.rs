@@ -82,7 +82,9 @@ impl<'t> Fields<'t> {
             }
         }
         prefix.find_time(message);
-        let (mut members, mut form, mut rest) = (Vec::new(), Form::Pairs, message);
+        let mut members = Vec::new();
+        let mut form = Form::Pairs;
+        let mut rest = message;
         while !rest.is_empty() {
             let word = rest.split(char::is_whitespace).next().unwrap_or(rest);
             match word.split_once('=').filter(|(key, _)| is_key(key)) {
@@ -209,7 +211,8 @@ mod tests {
 
         #[test]
         fn json_and_logfmt_keep_their_fields_behind_any_prefix(value in r#"[a é{}="\\|:]{0,8}"#, prefix in 0..PREFIXES.len()) {
-            let ((prefix, source), expected) = (PREFIXES[prefix], json!({ "a.b": "1", "msg": value }));
+            let (prefix, source) = PREFIXES[prefix];
+            let expected = json!({ "a.b": "1", "msg": value });
             for (message, form) in [(expected.to_string(), Form::Json), (format!("a.b=1 msg={}", json!(value)), Form::Pairs)] {
                 let text = format!("{prefix}{message}");
                 let text = unwrapped(&text);

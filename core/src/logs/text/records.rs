@@ -70,7 +70,8 @@ impl Kind {
 
 impl<'r> Records<'r> {
     pub(in crate::logs) fn new(input: &'r mut dyn BufRead, notation: &'static Notation) -> Self {
-        let (window, shared) = (Window::new(input), Shared::default());
+        let window = Window::new(input);
+        let shared = Shared::default();
         Self { window, notation, lists: 0, map_end: None, single_lines_until: 0, unbroken_until: Cell::new(0), shared }
     }
 
@@ -209,7 +210,8 @@ impl<'r> Records<'r> {
             return None;
         }
         let mut braces = line.match_indices('{').map(|(at, _)| at).take_while(|at| *at <= PREFIX_BYTES_MAX);
-        let (mut start, mut maps) = (braces.find(|at| self.begins_map(&line[*at..]))?, Vec::new());
+        let mut start = braces.find(|at| self.begins_map(&line[*at..]))?;
+        let mut maps = Vec::new();
         while start < line.len() {
             let rest = Some(&line[start..]).filter(|rest| self.begins_map(rest))?;
             let Reach::Whole(length) = (self.notation.map)(rest) else { return None };
@@ -226,7 +228,10 @@ fn line_length(text: &str) -> usize {
 
 /// The length of a damaged map that begins in `column`: up to its closing brace, or to a line that cannot belong to it.
 fn damaged_length(text: &str, column: usize, is_in_list: bool) -> usize {
-    let (mut depth, mut is_quoted, mut is_escaped, mut is_first_line) = (0_usize, false, false, true);
+    let mut depth = 0_usize;
+    let mut is_quoted = false;
+    let mut is_escaped = false;
+    let mut is_first_line = true;
     let mut blank_until = 0;
     for (at, byte) in text.bytes().enumerate() {
         match byte {

@@ -12,7 +12,8 @@ use super::records::Records;
 
 fn records(bytes: impl AsRef<[u8]>) -> Vec<(usize, String)> {
     let mut input = BufReader::with_capacity(7, bytes.as_ref());
-    let (mut records, mut all) = (Records::new(&mut input, &JSON), Vec::new());
+    let mut records = Records::new(&mut input, &JSON);
+    let mut all = Vec::new();
     while let Some((line, text)) = records.next().unwrap() {
         all.push((line, text.into_owned()));
     }
@@ -80,7 +81,8 @@ proptest! {
         // The first chunk ends somewhere in the maps.
         blanks in prop_oneof![Just(0), 65_400..65_536_usize],
     ) {
-        let (mut text, mut expected) = (" ".repeat(blanks) + open, Vec::new());
+        let mut text = " ".repeat(blanks) + open;
+        let mut expected = Vec::new();
         for (part, is_indented, gap) in parts {
             let map = json!({ "text": part, "inner": [{ part.as_str(): -1.5 }, true] });
             let written = if is_indented { format!("{map:#}") } else { map.to_string() };

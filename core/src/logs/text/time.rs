@@ -35,7 +35,8 @@ impl Omission {
 /// # Errors
 /// What is wrong with the text.
 pub(in crate::logs) fn nanoseconds(text: &str, unit_ns: u32) -> Result<i128, String> {
-    let (text, mut scanner) = (text.trim(), Scanner(text.trim()));
+    let text = text.trim();
+    let mut scanner = Scanner(text);
     if let Some(time) = of_number(text, unit_ns).or_else(|| scanner.stamp().filter(|_| scanner.0.is_empty())) {
         return Ok(time);
     }
@@ -54,7 +55,8 @@ pub(in crate::logs) fn length(text: &str) -> Option<usize> {
 
 /// Decimals are exact: a float has too few digits for nanoseconds since 1970.
 fn of_number(text: &str, unit_ns: u32) -> Option<i128> {
-    let (mut scanner, unit) = (Scanner(text), i128::from(unit_ns));
+    let mut scanner = Scanner(text);
+    let unit = i128::from(unit_ns);
     let exact = scanner.digits(1, 25).map(|whole| whole * unit + scanner.fraction() * unit / SECOND);
     let float =
         || text.parse::<f64>().ok().filter(|number| number.is_finite()).map(|number| (number * unit as f64) as i128);
@@ -72,7 +74,8 @@ impl Scanner<'_> {
         forms.into_iter().find_map(|date| {
             self.attempt(|text| {
                 let [year, month, day] = date(text)?;
-                let (clock, offset) = (text.clock()?, text.attempt(Self::offset).unwrap_or(0));
+                let clock = text.clock()?;
+                let offset = text.attempt(Self::offset).unwrap_or(0);
                 // As in `Tue Mar  5 10:00:01 2024`.
                 let last = (year == NO_YEAR).then(|| text.attempt(Self::last_year)).flatten();
                 let days = day_number(last.unwrap_or(year), month, day) - day_number(1970, 1, 1);
@@ -117,7 +120,8 @@ impl Scanner<'_> {
 
     /// The nanoseconds since midnight.
     fn clock(&mut self) -> Option<i128> {
-        let (hour, minute) = (self.part(1, 2, ":")?, self.digits(2, 2)?);
+        let hour = self.part(1, 2, ":")?;
+        let minute = self.digits(2, 2)?;
         let second = self.attempt(|text| text.mark(":").and_then(|_| text.digits(2, 2))).unwrap_or(0);
         let fraction = self.fraction();
         let hour = self.attempt(|text| text.word(&[" AM", " PM"])).map_or(hour, |half| hour % 12 + (half - 1) * 12);
@@ -199,7 +203,8 @@ impl Scanner<'_> {
 
 /// Counts in years that begin in March, so that a leap day is the last day of its year.
 fn day_number(year: i128, month: i128, day: i128) -> i128 {
-    let (year, month) = (year - i128::from(month < 3), (month + 9) % 12);
+    let year = year - i128::from(month < 3);
+    let month = (month + 9) % 12;
     year * 365 + year / 4 - year / 100 + year / 400 + (153 * month + 2) / 5 + day
 }
 

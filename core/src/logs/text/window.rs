@@ -65,7 +65,8 @@ impl<'r> Window<'r> {
 
     /// Consumes and returns the start of the text.
     pub(super) fn take(&mut self, length: usize) -> &str {
-        let (taken, at) = (&self.text[self.start..][..length], &mut self.position);
+        let taken = &self.text[self.start..][..length];
+        let at = &mut self.position;
         let mut line_start = None;
         for (ix, byte) in taken.bytes().enumerate() {
             if matches!(byte, b'\n' | b'\r') {

@@ -93,8 +93,11 @@ fn differing_logs(logs: &[Vec<Entry>]) -> Option<Evidence> {
     pairs.into_iter().find_map(|(one, other)| {
         let last = one.iter().zip(other).rposition(|(one, other)| one.term == other.term)?;
         let at = one[..=last].iter().zip(other).position(|(one, other)| one != other)?;
-        let (term, last) = (one[last].term, last + 1);
-        let (one, other, at) = (&one[at], &other[at], at + 1);
+        let term = one[last].term;
+        let last = last + 1;
+        let one = &one[at];
+        let other = &other[at];
+        let at = at + 1;
         Some(Evidence::new(format!(
             "two logs have an entry of term {term} at index {last}, and {one} and {other} at index {at}"
         )))

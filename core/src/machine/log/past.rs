@@ -100,7 +100,8 @@ impl Past {
 
     /// Leaders in two terms.
     pub(super) fn next_leader(&self) -> Option<Evidence> {
-        let ((first, _), (last, _)) = (self.leaders.keys().next()?, self.leaders.keys().next_back()?);
+        let (first, _) = self.leaders.keys().next()?;
+        let (last, _) = self.leaders.keys().next_back()?;
         (first != last).then(|| Evidence::new(format!("terms {first} and {last} have leaders")))
     }
 }

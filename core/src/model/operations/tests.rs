@@ -149,7 +149,8 @@ fn facts(moves: &[Move]) -> Vec<CallFact<Ask, u8>> {
 
 fn timed(facts: &[CallFact<Ask, u8>]) -> Vec<Timed> {
     let mut calls: Vec<Timed> = Vec::new();
-    let (mut last, mut counts) = ([None; 3], [0; 3]);
+    let mut last = [None; 3];
+    let mut counts = [0; 3];
     for (time, fact) in facts.iter().enumerate() {
         match fact {
             Invoked(client, operation) => {
@@ -224,7 +225,8 @@ fn stateright_finds_an_order(facts: &[CallFact<Ask, u8>]) -> bool {
 fn verdicts_match_the_definition_and_stateright() {
     let config = Config { rng_seed: RngSeed::Fixed(first_seed() + 17), ..seeded(6_000) };
     let moves = prop::collection::vec((0_usize..3, 0_u8..16, 0_u8..4), 1..13);
-    let (good, bad) = (Cell::new(0), Cell::new(0));
+    let good = Cell::new(0);
+    let bad = Cell::new(0);
     let outcome = TestRunner::new(config).run(&moves, |moves| {
         let facts = facts(&moves);
         let judged = calls(&facts).linearization(Cell4::default());

@@ -401,7 +401,8 @@ mod tests {
             Old(State),
         }
         let state = |term, votes| State { term, voted: None, votes: BTreeMap::from(votes) };
-        let (old, new) = (state(1, [(1, vec![1]), (2, vec![])]), state(2, [(1, vec![1, 3]), (3, vec![])]));
+        let old = state(1, [(1, vec![1]), (2, vec![])]);
+        let new = state(2, [(1, vec![1, 3]), (3, vec![])]);
         let expected = ["term 1 > 2", "votes[1][1] - > 3", "votes[2] [] > -", "votes[3] - > []"];
         assert_eq!(shown(&old, &new), expected);
         assert_eq!(shown(&Role::Old(old), &Role::Old(new)), expected);

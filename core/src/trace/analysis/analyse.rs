@@ -87,7 +87,8 @@ fn no_return_in_any_run(
     // A model that is not made of actors may refuse the setting, and has no ignored messages.
     let Ok(consuming) = entry.build(&instance) else { return search(system, path) };
     let is_same = |steps: usize, state: &[Word]| {
-        let (here, there) = (system.snapshot(&path.states[steps]), consuming.snapshot(state));
+        let here = system.snapshot(&path.states[steps]);
+        let there = consuming.snapshot(state);
         (here.nodes, here.history) == (there.nodes, there.history)
     };
     search(&*consuming, &Path { ending: path.ending, ..follow(&*consuming, trace, Likeness::Exact, bounds, &is_same)? })

@@ -33,7 +33,8 @@ pub(in crate::trace) struct TransitionCache<'a> {
 
 impl<'a> TransitionCache<'a> {
     pub(in crate::trace) fn new(system: &'a dyn Explain, property_ix: usize) -> Self {
-        let (transitions, shows) = (HashMap::default(), HashMap::default());
+        let transitions = HashMap::default();
+        let shows = HashMap::default();
         Self { system, property_ix, actions: IndexSet::new(), transitions, shows, transition_count: 0 }
     }
 

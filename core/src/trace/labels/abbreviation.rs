@@ -123,7 +123,8 @@ fn leaves(json: &Json, found: &mut Vec<String>) {
 
 /// Two values without the variants that wrap both. A number keeps its wrapper, which names it.
 pub(super) fn unwrapped(one: &Value, other: &Value) -> [Value; 2] {
-    let (one, other) = (one.to_json(), other.to_json());
+    let one = one.to_json();
+    let other = other.to_json();
     let mut pair = [&one, &other];
     while let [Some((outer, one)), Some((name, other))] = pair.map(variant)
         && outer == name

@@ -132,7 +132,8 @@ impl Ranking {
 
     /// The changes of one field: all of them removals, or none.
     fn of_field(&self, changes: &[&Change], label: &dyn Fn(Labelled, &Value) -> String) -> Effect {
-        let (first, field) = (changes[0], field(changes[0]));
+        let first = changes[0];
+        let field = field(changes[0]);
         let is_data = matches!(first.part, Part::State | Part::Storage | Part::History);
         let removes = is_data && changes.iter().all(|one| one.after.is_none() && one.path.ends_with(']'));
         let words = |change: &Change, chars_max| match change.after.as_ref().and_then(|state| self.panics.get(state)) {

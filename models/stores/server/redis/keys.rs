@@ -344,7 +344,10 @@ impl Keys {
     }
 
     fn set(&mut self, key: &Word, value: &Word, options: &[Word]) -> Executed {
-        let (mut must_exist, mut gets, mut keeps_ttl, mut ttl) = (None, false, false, None);
+        let mut must_exist = None;
+        let mut gets = false;
+        let mut keeps_ttl = false;
+        let mut ttl = None;
         // A value, and whether the old one must be equal to it.
         let mut compared = None;
         let mut options = options.iter();
@@ -387,7 +390,8 @@ impl Keys {
             end @ ("LEFT" | "RIGHT") => Ok(end == "LEFT"),
             _ => error("ERR syntax error"),
         };
-        let (takes_left, puts_left) = (is_left(&ends[0])?, is_left(&ends[1])?);
+        let takes_left = is_left(&ends[0])?;
+        let puts_left = is_left(&ends[1])?;
         let end = |items: &VecDeque<Word>| if takes_left { items.front() } else { items.back() }.cloned();
         let Reply::Text(item) = self.list(from, |items| Ok((text_or_nil(end(items)), false)))? else {
             return Ok(Reply::Nil);

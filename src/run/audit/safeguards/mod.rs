@@ -55,7 +55,9 @@ impl SafeguardAudit<'_> {
     /// # Errors
     /// If a spec or an option is invalid, or the model cannot be checked in any setting.
     pub(crate) fn run(&self, workspace: Workspace<'_>, runner: Runner<'_>) -> Result<Option<Safeguards>, Error> {
-        let (started, time, name) = (Instant::now(), self.time.unwrap_or(TIME), self.entry.card().name);
+        let started = Instant::now();
+        let time = self.time.unwrap_or(TIME);
+        let name = self.entry.card().name;
         let invalid = |reason: &str| Error::Usage(format!("{name} cannot be audited: {}", visible(reason)));
         let checks = self.checks(workspace)?;
         let _ceiling = Ceiling::new(self.memory_bytes);
@@ -141,7 +143,8 @@ impl SafeguardAudit<'_> {
     /// Searches the model as it is. Returns a row for each check, and those in which it has verdicts.
     fn settings(&self, checks: &[CheckRequest], time: Duration, runner: Runner<'_>) -> (Vec<SettingRow>, Vec<Setting>) {
         let slice = share(time, checks.len(), checks.len());
-        let (mut rows, mut settings) = (Vec::new(), Vec::new());
+        let mut rows = Vec::new();
+        let mut settings = Vec::new();
         let searched = parallel::map(checks.iter().enumerate(), |(ix, check)| self.setting(check, ix, slice, runner));
         for (check, setting) in checks.iter().zip(searched) {
             match setting {

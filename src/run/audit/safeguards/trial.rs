@@ -182,7 +182,8 @@ impl Trial {
             let is_error = labels.as_ref().is_some_and(|labels| labels.breakdown().is_some());
             // A node whose handler has failed does nothing more.
             let is_consequence = fails && card.name != HANDLERS_BEHAVE && labels.is_none_or(|it| it.has_failed_node());
-            let (property, check) = (card.name.clone(), checked.check.name.clone());
+            let property = card.name.clone();
+            let check = checked.check.name.clone();
             let catch = Catch { property, check, steps: outcome.steps(ix), is_error, clear_steps: None };
             match Breakage::of(plain, outcome, ix) {
                 Breakage::Broken { clear_steps } if !is_consequence => {

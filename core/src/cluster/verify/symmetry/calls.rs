@@ -308,7 +308,8 @@ fn image_of_event(graphs: &NodeGraphs, call: &NodeCall, there: &NodeCall, images
             (0..graphs.lists().option_count(&there.before)).find(is_it).map(NodeEvent::Choose)
         }
         NodeEvent::Damage(place) => {
-            let (here, there) = (graphs.damages(call.node, &call.before), graphs.damages(there.node, &there.before));
+            let here = graphs.damages(call.node, &call.before);
+            let there = graphs.damages(there.node, &there.before);
             let damage = renamed_damage(graphs, *here.get(place as usize)?, images);
             let at = there.iter().position(|other| *other == damage);
             at.filter(|_| here.len() == there.len()).map(|at| NodeEvent::Damage(at as u32))

@@ -61,7 +61,9 @@ fn composed(group: &Group, first: &[u8], then: usize) -> Box<[u8]> {
 /// By permutation: exchanges that make it up, in turn.
 fn decompositions(group: &Group) -> Vec<Vec<usize>> {
     let numbers: FxHashMap<&[u8], usize> = (0..group.order()).map(|ix| (group.images(ix), ix)).collect();
-    let (mut words, mut reached, mut at) = (vec![Vec::new(); group.order()], vec![IDENTITY], 0);
+    let mut words = vec![Vec::new(); group.order()];
+    let mut reached = vec![IDENTITY];
+    let mut at = 0;
     while let Some(&shorter) = reached.get(at) {
         for &exchange in group.exchanges() {
             let longer = numbers[&*composed(group, group.images(shorter), exchange)];

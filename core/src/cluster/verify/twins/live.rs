@@ -111,7 +111,8 @@ pub(super) fn relied_steps(graphs: &NodeGraphs) -> Taken {
 
 /// The step of a call; `None` if no handler runs to its end.
 pub(super) fn step_of(graphs: &NodeGraphs, call: &NodeCall) -> Option<LiveStep> {
-    let (node, disk) = (call.node, call.before.storage);
+    let node = call.node;
+    let disk = call.before.storage;
     match graphs.reason(call)? {
         Reason::Start => Some(LiveStep::Boot { node, disk, is_restart: false }),
         Reason::Restart(_) => Some(LiveStep::Boot { node, disk, is_restart: true }),

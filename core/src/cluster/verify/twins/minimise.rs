@@ -28,7 +28,8 @@ pub(super) struct Minimiser {
 impl Minimiser {
     pub(super) fn new(mut steps: Taken, node: usize) -> Self {
         steps.retain(|step, _| step.node() == node);
-        let (mut shortest, mut earliest) = (Tree::default(), Tree::default());
+        let mut shortest = Tree::default();
+        let mut earliest = Tree::default();
         let mut outgoing = HashMap::<Option<u32>, Vec<LiveStep>, FxBuildHasher>::default();
         for (step, target) in &steps {
             outgoing.entry(step.source()).or_default().push(*step);
@@ -60,7 +61,8 @@ impl Minimiser {
         let mut candidates = suffixes.flat_map(|suffix| [&self.shortest, &self.earliest].map(|tree| (tree, suffix)));
         let mut best = candidates.find_map(|(tree, suffix)| shown(from_boot(tree, suffix)?))?;
         // Removes runs of inputs, the long ones first. The boot and the last input stay.
-        let (mut width, mut tried) = (best.len() / 2, 0);
+        let mut width = best.len() / 2;
+        let mut tried = 0;
         while width > 0 {
             let mut start = 1;
             while start + width < best.len() && tried < TRIED_STEPS_MAX {

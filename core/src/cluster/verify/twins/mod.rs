@@ -79,7 +79,8 @@ impl Twins {
         }
         let steps = taken_steps(graphs);
         let (graph, edges) = graph_of(&steps);
-        let (are_covered, sample) = (self.are_covered(&steps), are_dumped(graphs).then_some(EARLY_SAMPLE_STEPS));
+        let are_covered = self.are_covered(&steps);
+        let sample = are_dumped(graphs).then_some(EARLY_SAMPLE_STEPS);
         self.compare_on(
             graphs,
             &steps,
@@ -106,7 +107,8 @@ impl Twins {
             return Ok(None);
         }
         let steps = relied_steps(graphs);
-        let ((graph, edges), are_covered) = (graph_of(&steps), self.are_covered(&steps));
+        let (graph, edges) = graph_of(&steps);
+        let are_covered = self.are_covered(&steps);
         let is_timer = |edge: usize| matches!(edges[edge].step, LiveStep::Handle { input: Input::Timer(_), .. });
         let is_draw = |edge: usize| matches!(edges[edge].step, LiveStep::Handle { input: Input::Option { .. }, .. });
         let sample = are_dumped(graphs).then_some(SAMPLE_STEPS);
@@ -211,7 +213,8 @@ fn fingerprint_after(graphs: &NodeGraphs, edges: &[Edge], path: &[usize]) -> Res
 
 /// Runs a path of one node on a live node. Returns it up to the first step that differs from the representative's.
 fn compare_twins(graphs: &NodeGraphs, edges: &[Edge], path: &[usize]) -> Option<Vec<LiveStep>> {
-    let (mut compared, mut state) = (Vec::with_capacity(path.len()), edges[*path.first()?].step.source());
+    let mut compared = Vec::with_capacity(path.len());
+    let mut state = edges[*path.first()?].step.source();
     for edge in path.iter().map(|edge| &edges[*edge]) {
         // A message that is wrongly declared stale leads elsewhere. The check of reductions reports that.
         if edge.step.source() != state {

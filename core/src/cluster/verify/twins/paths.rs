@@ -81,7 +81,8 @@ impl Graph {
         // Indexed by edge: how many of the edges after it are left, and these.
         let mut uncovered: Vec<_> =
             (0..self.targets.len()).map(|edge| (new_after(edge).count(), new_after(edge))).collect();
-        let (mut starts, mut closed) = (self.post_order(), Closed::default());
+        let mut starts = self.post_order();
+        let mut closed = Closed::default();
         std::iter::from_fn(move || {
             while uncovered[*starts.last()?].0 == 0 {
                 starts.pop();
@@ -108,7 +109,8 @@ impl Graph {
     /// All edges, each after those that it leads to, except in cycles. Paths start from the end of this list, because
     /// they then cover later edges on their way.
     fn post_order(&self) -> Vec<usize> {
-        let (mut order, mut is_seen) = (Vec::new(), vec![false; self.targets.len()]);
+        let mut order = Vec::new();
+        let mut is_seen = vec![false; self.targets.len()];
         let all: Vec<usize> = (0..self.targets.len()).collect();
         let mut stack = vec![(None, all.iter())];
         while let Some((edge, rest)) = stack.last_mut() {
@@ -155,7 +157,8 @@ impl Graph {
         is_draw: impl Fn(usize) -> bool,
     ) -> impl Iterator<Item = Vec<usize>> {
         (0..self.edge_count()).filter_map(|edge| self.short_cycle(edge)).flat_map(move |cycle| {
-            let (first, last) = (cycle[0], cycle[cycle.len() - 1]);
+            let first = cycle[0];
+            let last = cycle[cycle.len() - 1];
             let next = self.after(last).iter().filter(|next| **next != first && (is_timer(first) || is_timer(**next)));
             let mut paths: Vec<_> = next.map(|next| [cycle.repeat(REPEAT_COUNT), vec![*next]].concat()).collect();
             if is_timer(first) || paths.is_empty() {
@@ -169,7 +172,8 @@ impl Graph {
 
     /// A shortest cycle that starts with `edge`, if it is short.
     fn short_cycle(&self, edge: usize) -> Option<Vec<usize>> {
-        let (start, mut seen) = (self.sources[edge]?, HashSet::with_hasher(FxBuildHasher));
+        let start = self.sources[edge]?;
+        let mut seen = HashSet::with_hasher(FxBuildHasher);
         let mut paths = VecDeque::from([vec![edge]]);
         while let Some(path) = paths.pop_front() {
             let last = path[path.len() - 1];
@@ -208,7 +212,8 @@ mod tests {
             let mut state = || (random.next_u32() % (2 + edge_count % 30)).checked_sub(1);
             let edges: Vec<_> = (0..edge_count).map(|_| (state(), state())).collect();
             // As in a search: first some of the edges, and then all.
-            let (mut covered, early) = (Vec::new(), edges.len() * (edges.len() % 3) / 3);
+            let mut covered = Vec::new();
+            let early = edges.len() * (edges.len() % 3) / 3;
             for (known, old) in [(early, 0), (edges.len(), early)] {
                 let are_covered: Vec<bool> = (0..known).map(|edge| edge < old).collect();
                 for path in Graph::new(edges[..known].iter().copied()).covering_paths(&are_covered) {

@@ -64,7 +64,9 @@ impl Cluster {
         };
         let mut pasts = IndexSet::<Past, FxBuildHasher>::from_iter([then(None, LiveStep::first_boot(node)).0]);
         let mut reached = IndexSet::<_, FxBuildHasher>::from_iter([(self.0.words().initial(), 0)]);
-        let (mut waiting, mut is_tried, mut work) = (BinaryHeap::from([Reverse((0, 0, 0))]), Vec::new(), 0);
+        let mut waiting = BinaryHeap::from([Reverse((0, 0, 0))]);
+        let mut is_tried = Vec::new();
+        let mut work = 0;
         while let Some(Reverse((_, ix, cost))) = waiting.pop().filter(|_| work < WORK_MAX) {
             let (state, number) = reached[ix].clone();
             let past = pasts[number];
@@ -94,7 +96,9 @@ impl Cluster {
     /// The next states, each with the handler that `node` runs for it. Handlers without any effect count too, because
     /// they can change hidden state.
     fn successors(&self, state: &[Word], node: usize) -> Vec<(Box<[Word]>, Option<LiveStep>)> {
-        let (Self(steps), mut out, mut all) = (self, Successors::default(), Vec::new());
+        let Self(steps) = self;
+        let mut out = Successors::default();
+        let mut all = Vec::new();
         steps.successors(state, &mut out);
         for (index, successor) in out.iter().enumerate() {
             let mut next = Box::from(state);
@@ -108,7 +112,8 @@ impl Cluster {
         };
         let moves = steps.selected_moves(node, state[node], &|_, _| true);
         for (_, event, moves) in moves.into_iter().filter(|(kind, ..)| is_free(*kind)) {
-            let (graphs, before) = (steps.graphs(), steps.words().state(node, state[node]));
+            let graphs = steps.graphs();
+            let before = steps.words().state(node, state[node]);
             let step = event.and_then(|event| step_of(graphs, &graphs.call(node, before, event)));
             // Its messages may all be in flight already.
             let keeps_state = read_moves(moves.row()).all(|step| step.word == state[node]);

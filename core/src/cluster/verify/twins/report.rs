@@ -40,7 +40,8 @@ pub(super) fn describe(graphs: &NodeGraphs, steps: Taken, path: &[LiveStep]) -> 
     let text = running::quietly(|| {
         let (paths, are_possible) = two_paths(graphs, steps, path);
         let last = *paths[0].last().expect("a path has a step");
-        let (name, runs) = (graphs.name(last.node()), paths.each_ref().map(|path| Run::of(graphs, path)));
+        let name = graphs.name(last.node());
+        let runs = paths.each_ref().map(|path| Run::of(graphs, path));
         let is_repeatable = paths.iter().zip(&runs).all(|(path, run)| Run::of(graphs, path).response == run.response);
         let differ = runs[0].response != runs[1].response && runs[0].inputs != runs[1].inputs;
         let Some(state) = last.source().filter(|_| is_repeatable && differ) else {
@@ -78,7 +79,8 @@ fn two_paths(graphs: &NodeGraphs, mut steps: Taken, path: &[LiveStep]) -> ([Vec<
             steps.entry(*step).or_insert_with(|| expected(graphs, *step).ok().map(|reaction| reaction.state));
         }
     };
-    let (node, cluster) = (path[0].node(), Cluster::new(graphs));
+    let node = path[0].node();
+    let cluster = Cluster::new(graphs);
     let differs = |path: &[LiveStep]| first_difference(graphs, path).map(|at| at + 1);
     add(&mut steps, path);
     let short = Minimiser::new(steps.clone(), node).minimise(path, &differs);

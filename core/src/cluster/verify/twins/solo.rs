@@ -36,8 +36,10 @@ pub(super) fn explore<E: Send>(
     run: Run<'_, E>,
 ) -> Result<Observation, E> {
     let mut waiting: VecDeque<Link> = graph.boots().iter().map(|edge| (*edge, None)).collect();
-    let (mut kept, mut seen) = (Vec::<Link>::new(), HashSet::with_hasher(FxBuildHasher));
-    let (mut is_taken, mut step_count) = (vec![false; graph.edge_count()], 0);
+    let mut kept = Vec::<Link>::new();
+    let mut seen = HashSet::with_hasher(FxBuildHasher);
+    let mut is_taken = vec![false; graph.edge_count()];
+    let mut step_count = 0;
     while !waiting.is_empty() {
         if step_count >= steps_max || !should_continue() {
             return Ok(Observation::PartlyExplored);
