@@ -156,7 +156,6 @@ pub(crate) enum Declaration<'a> {
     CountsRestarts(usize),
     #[cfg(feature = "dynamic")]
     CountsAllRestarts,
-    #[cfg(feature = "dynamic")]
     ExpiresOnAccess(usize),
     #[cfg(feature = "dynamic")]
     ExactTick(Option<u32>),
@@ -233,7 +232,6 @@ impl Outline {
                 Declaration::FinerTicks(ticks_ms) => outline.finer_ticks_ms = ticks_ms.to_vec(),
                 #[cfg(feature = "dynamic")]
                 Declaration::ExactTick(tick_ms) => outline.exact_tick_ms = tick_ms,
-                #[cfg(feature = "dynamic")]
                 Declaration::ExpiresOnAccess(node) => outline.expiring_on_access.push(node),
                 #[cfg(feature = "dynamic")]
                 Declaration::Clock { tick_ms, last_tick } => {

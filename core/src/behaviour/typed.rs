@@ -393,6 +393,9 @@ impl<P: Protocol> Behaviour for Typed<P> {
         }
         for node in 0..self.1.roster.len() {
             add(Declaration::Countdown(node, self.0.countdown(Id::from(node))));
+            if self.0.expires_on_access(Id::from(node)) {
+                add(Declaration::ExpiresOnAccess(node));
+            }
         }
         for other in 0..self.1.roster.len() {
             for one in 0..other {

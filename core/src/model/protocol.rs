@@ -179,6 +179,12 @@ pub trait Protocol: Sized + Send + Sync + 'static {
     /// it is down. The observer does not see it.
     fn tick_clock(&self, id: Id, state: &mut <Self::Actor as Actor>::State) {}
 
+    /// Whether the node `id` tests a deadline at each request. Its times are then also counted down if it can pause.
+    #[doc(hidden)]
+    fn expires_on_access(&self, id: Id) -> bool {
+        false
+    }
+
     /// When the next two methods are called for the node `id`, in timed mode.
     fn countdown(&self, id: Id) -> Countdown {
         Countdown::Never

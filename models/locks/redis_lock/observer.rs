@@ -17,10 +17,12 @@ pub(super) fn held(state: &State) -> bool {
 ///
 /// `only_timely` says whether keys are assumed to expire only after their owner has finished or crashed.
 pub(super) fn of_store(step: &Step<'_, Member>, only_timely: bool, facts: &mut Facts<Fact>) {
-    let was_held = step.before.is_some_and(held);
+    let was_overdue = matches!(step.before, Some(State::Store(store)) if store.is_overdue(LOCK));
+    let was_held = step.before.is_some_and(held) && !was_overdue;
     let is_held = step.after.is_some_and(held);
     match step.cause {
         Cause::Deliver { src, msg: Msg::Request(request) } => {
+            facts.extend(was_overdue.then_some(Fact::Expired { only_timely }));
             let by = Grant { client: src, round: request.call.round };
             facts.extend(KeyChange::of(was_held, is_held, Some(by)).map(Fact::Key));
             let answers_one = |msg: &Msg| matches!(msg, Msg::Answer(answer) if answer.reply == Reply::Number(1));

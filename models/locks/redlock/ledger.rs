@@ -108,7 +108,9 @@ impl History for Ledger {
 pub(super) fn observe(step: &Step<'_, Member>, facts: &mut Facts<Fact>) {
     of_client(step, facts);
     let before = step.before.and_then(held);
+    let was_overdue = matches!(step.before, Some(State::Master(store)) if store.is_overdue(LOCK));
     match &step.cause {
+        Cause::Deliver { .. } if was_overdue => facts.push(Fact::Expired(before)),
         Cause::Timeout(Timer::Expire(_)) => facts.push(Fact::Expired(before)),
         Cause::Crash => facts.extend(before.map(|had| Fact::Crashed { master: step.node, had })),
         Cause::Restart => {

@@ -153,6 +153,10 @@ quorate::protocol! {
         }
 
         /// The time of a saved key also passes while its server is down.
+        fn expires_on_access(&self, id: Id) -> bool {
+            self.master.contains(&id)
+        }
+
         fn countdown(&self, id: Id) -> Countdown {
             let saves_deadlines = self.master.contains(&id) && self.params.durable;
             if saves_deadlines { Countdown::ForRestarts } else { Countdown::Never }

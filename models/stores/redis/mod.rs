@@ -19,7 +19,7 @@ use std::ops::Range;
 use std::time::Duration;
 
 use quorate::Rename;
-use quorate::model::{CountDown, Countdown, WriteAhead};
+use quorate::model::{CountDown, Countdown, WriteAhead, is_node_paused};
 use serde::Serialize;
 use stateright::actor::{Actor, Id, Out, model_timeout};
 
@@ -244,6 +244,10 @@ impl CountDown for RedisStore {
     const COUNTDOWN: Countdown = Countdown::ForRestarts;
 
     fn count_down(&mut self, ms: u32) {
+        // Only a pause keeps the timer of a key from firing at its deadline.
+        if ms > 0 && is_node_paused() {
+            self.deadlines.mark_overdue();
+        }
         self.deadlines.count_down(ms);
     }
 }
@@ -256,6 +260,12 @@ impl RedisStore {
     /// The key, if it exists.
     pub fn entry(&self, key: Key) -> Option<&Entry> {
         self.entries.get(key)
+    }
+
+    /// Whether the deadline of a key has passed in a pause. The next request expires it first.
+    #[doc(hidden)]
+    pub fn is_overdue(&self, key: Key) -> bool {
+        self.deadlines.is_overdue(&key)
     }
 
     /// The server's clock ticks.
@@ -524,6 +534,12 @@ impl RedisServer {
     where
         A: Actor<Msg: From<Answer>, Timer: From<Expire>, Storage: From<RedisStore>>,
     {
+        // Redis tests a deadline at each access, so a request never overtakes an expiry that a pause has delayed.
+        if let Some(key) = store.entries.keys().find(|key| store.is_overdue(key)) {
+            let expired = self.on_expire(store, Expire(key), out)?;
+            return self.on_request(&expired, src, request, out).or(Some(expired));
+        }
+
         let mut after = store.clone();
         let connection = Connection::of(src, request.call);
         // Clients send `WATCH` before each transaction. If there was none since the start, the transaction belongs to a
@@ -610,7 +626,7 @@ where
 {
     let mut store = saved.clone();
     for key in saved.expiring() {
-        match saved.deadlines.left_ms(&key).map(|ms| Duration::from_millis(ms.unsigned_abs())) {
+        match saved.deadlines.left_ms(&key).map(|ms| Duration::from_millis(ms.max(0).unsigned_abs())) {
             Some(Duration::ZERO) => store.expire(key),
             Some(left) => out.set_timer(Expire(key).into(), left..left),
             None => out.set_timer(Expire(key).into(), if_unknown.clone()),
@@ -645,6 +661,38 @@ mod tests {
         let replies = [A, A, B].map(|value| store.apply(Id::from(0), &extend(value)));
         assert_eq!(replies, [1, 1, 0].map(Reply::Number));
         assert_eq!(store.entry("lock"), Some(&Entry { value: A, expires: true }));
+    }
+
+    struct Host;
+
+    impl Actor for Host {
+        type Msg = Answer;
+        type Timer = Expire;
+        type Storage = RedisStore;
+        type State = ();
+        type Random = ();
+
+        fn on_start(&self, _: Id, _: &Option<RedisStore>, _: &mut Out<Self>) {}
+    }
+
+    #[test]
+    fn a_key_is_there_at_its_deadline_and_gone_after_it() {
+        let server = RedisServer { durable: false, volatile: None, ttl: 2 };
+        let set = |store: &RedisStore, value| {
+            let call = Call { round: 1, attempt: 1, connection: 0, step: 0 };
+            let request = Request { call, command: Command::SetNxPx { key: "lock", value } };
+            server.on_request(store, Id::from(0), request, &mut Out::<Host>::new())
+        };
+        let mut store = RedisStore::default();
+        store.count_down(0);
+        store = set(&store, A).unwrap();
+
+        store.count_down(2);
+        assert_eq!(set(&store, B), None);
+
+        store.deadlines.mark_overdue();
+        store = set(&store, B).unwrap();
+        assert_eq!((store.entries["lock"].value, store.deadlines.left_ms(&"lock")), (B, Some(2)));
     }
 
     #[test]
