@@ -79,7 +79,7 @@ fn compile(
     let name = &recipe.crate_name;
     let out = cache.path.join("out");
     std::fs::create_dir_all(&out).map_err(BuildError::at(&out))?;
-    let _ = writeln!(tools.log, "{}", paint(FAINT, &format!("compiling {}", visible(&recipe.title))));
+    let _ = writeln!(tools.log, "{}", paint(FAINT, format!("compiling {}", visible(&recipe.title))));
 
     let mut calls = Vec::new();
     let mut for_main = call(recipe, &engine, folder, &out, tools);

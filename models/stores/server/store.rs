@@ -94,7 +94,7 @@ impl<R> Effects<R> {
             match (after_ms, &expiry) {
                 (Some(after_ms), _) if *after_ms.end() == 0 => cx.set_timer(timer(expiry)),
                 (Some(after_ms), &Expiry::Session(session)) => {
-                    cx.set_session_timer(timer(expiry), after_ms, session.client())
+                    cx.set_session_timer(timer(expiry), after_ms, session.client());
                 }
                 (Some(after_ms), _) => cx.set_timer_ms(timer(expiry), after_ms),
                 (None, _) => cx.cancel_timer(timer(expiry)),

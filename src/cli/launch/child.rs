@@ -118,7 +118,7 @@ pub(super) fn run_in_turn(
             return Ok(Exit::Interrupted);
         }
         if handovers.len() > 1 {
-            writeln!(streams.out, "\n{}", paint(STRONG, &format!("$ {}", handover.words.command())))?;
+            writeln!(streams.out, "\n{}", paint(STRONG, format!("$ {}", handover.words.command())))?;
         }
         streams.out.flush()?;
         exits.push(handover.run(session)?);
