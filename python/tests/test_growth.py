@@ -56,7 +56,9 @@ class Growth(Shop):
         self.quorate(f"check shop.py {AGAINST} --deny missed", 1, "fresh is now violated with 2 crashes")
 
     def test_a_new_value_is_not_blamed_for_a_fault_that_the_base_fails_too(self) -> None:
-        self.versions(("import Node", "import param, Node"), ("Shop.one()", 'Shop.one()\n    param("spare", 0)'), base=RESTARTS)
+        self.versions(
+            ("import Node", "import param, Node"), ("Shop.one()", 'Shop.one()\n    param("spare", 0)'), base=RESTARTS
+        )
         self.quorate(f"check shop.py {AGAINST} --deny missed", 0, "the base violates fresh there")
 
     def test_a_variant_is_told_how_much_more_it_survives(self) -> None:

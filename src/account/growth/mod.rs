@@ -101,6 +101,8 @@ impl GrowthAccount {
                 properties.push(PropertyExtent::of(growth, &extent, name));
             }
         }
+        let of_given = growth.roots(0).into_iter().flat_map(|root| &root.record.caveats);
+        caveats.extend(of_given.filter(|caveat| caveat.kind == Kind::Intended).cloned());
         caveats.extend(obstacles(growth));
 
         let mut distinct: Vec<ReportedCaveat> = Vec::new();

@@ -21,7 +21,7 @@ use crate::project::Workspace;
 use crate::run::board::Job;
 use crate::run::checked::{CheckOutcome, CheckResult};
 use crate::run::growth::neighbours::{Change, value};
-use crate::run::growth::{Candidate, Growth, Guide, Means, Origin, Reaction, Start, Step, WORK_DEFAULT, grow};
+use crate::run::growth::{Candidate, Growth, Guide, Means, Origin, Reaction, Start, Step, Track, WORK_DEFAULT, grow};
 use crate::run::runner::Runner;
 use crate::sort::Arrange;
 use crate::spec::CheckRequest;
@@ -69,6 +69,8 @@ pub(crate) struct Survey {
     pub(crate) cleared_count: usize,
     /// The neighbours in which a property is still undecided.
     pub(crate) open_count: usize,
+    /// Those of the undecided ones in which only deadlocks and liveness are left.
+    pub(crate) safe_count: usize,
     pub(crate) regression: Option<Regression>,
     /// All other violations that were found.
     pub(crate) uncounted: Vec<Uncounted>,
@@ -181,6 +183,7 @@ impl<'a> Surveyor<'a> {
             places: places.unwrap_or_default(),
             cleared_count: neighbours.iter().filter(|candidates| is_cleared(candidates)).count(),
             open_count: neighbours.iter().filter(|candidates| is_open(candidates)).count(),
+            safe_count: neighbours.iter().filter(|candidates| is_open(candidates) && is_safe(candidates)).count(),
             regression,
             uncounted,
             check_ixs,
@@ -220,6 +223,11 @@ fn is_open(candidates: &[&Candidate]) -> bool {
 /// Whether something is proved in the instance of these candidates, and nothing is undecided.
 fn is_cleared(candidates: &[&Candidate]) -> bool {
     !is_open(candidates) && candidates.iter().any(|it| it.claims.keys().any(|name| it.holds(name)))
+}
+
+/// Like [`is_cleared`], for the safety properties alone.
+fn is_safe(candidates: &[&Candidate]) -> bool {
+    is_cleared(&Vec::from_iter(candidates.iter().copied().filter(|candidate| candidate.track == Track::Safety)))
 }
 
 /// Steers a growth towards what an edit has changed, and judges its violations.
@@ -277,8 +285,12 @@ impl Guide for EditGuide<'_> {
             return change.is_growth().then(|| change.distance() + i32::from(last.axis() != change.axis()));
         }
 
-        let own =
-            if self.is_new(&checked.check.instance.protocol, change) { NEW_VALUE_DISTANCE } else { change.distance() };
+        let own = match change {
+            _ if self.is_new(&checked.check.instance.protocol, change) => NEW_VALUE_DISTANCE,
+            // A violation without a fault is the clearer one, so the first check raises its counts before its budgets.
+            Change::Parameter { .. } if origin_ix == 0 && change.is_growth() => change.distance() - 1,
+            _ => change.distance(),
+        };
         Some(own + self.remoteness[origin_ix])
     }
 

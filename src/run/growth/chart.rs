@@ -28,7 +28,7 @@ const AMPLE_WORK: u64 = 1 << 56;
 /// Less work than this adds nothing to a rank.
 const CHEAP_WORK: u64 = WORK_UNIT / 2;
 /// The distance at which deadlocks and liveness start, so that safety is ahead of them.
-const PROGRESS_DISTANCE: i32 = 3;
+const PROGRESS_DISTANCE: i32 = 2;
 /// The most that a fault adds to a rank because its searches have shown nothing.
 const SETBACKS_MAX: i32 = 3;
 /// A candidate may start beside a running one whose rank is less by this much. Otherwise it waits for the neighbours of

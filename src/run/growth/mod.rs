@@ -43,7 +43,7 @@ pub(super) mod partial;
 mod point;
 mod probe;
 
-pub(crate) use self::candidate::{Candidate, Knowledge, Origin, Start};
+pub(crate) use self::candidate::{Candidate, Knowledge, Origin, Start, Track};
 pub(crate) use self::chart::{Growth, Guide, Reaction, Step};
 pub(crate) use self::extent::Extent;
 pub(crate) use self::lanes::grow;

@@ -114,7 +114,7 @@ fn partial_results(check: &CheckRequest, entry: &dyn Entry, means: &Means<'_>) -
         ));
     }
 
-    left.retain(|name| name != HANDLERS_BEHAVE || target.properties.len() == 1);
+    left.retain(|name| name != HANDLERS_BEHAVE);
     let mut work = means.work / 3;
     while let Some(largest) = left.iter().find_map(|name| largest_holding(&growth, name)) {
         let names = Vec::from_iter(left.extract_if(.., |name| is_tested(&growth, largest, name)));

@@ -186,7 +186,7 @@ impl Trial {
             let catch = Catch { property, check, steps: outcome.steps(ix), is_error, clear_steps: None };
             match Breakage::of(plain, outcome, ix) {
                 Breakage::Broken { clear_steps } if !is_consequence => {
-                    trial.catches.push(Catch { clear_steps, ..catch })
+                    trial.catches.push(Catch { clear_steps, ..catch });
                 }
                 Breakage::Doubtful if !is_consequence => {
                     trial.open.push(card.name.clone());
