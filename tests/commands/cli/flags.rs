@@ -54,6 +54,6 @@ fn short_help_of_check_fits_a_screen_and_names_real_options() {
     assert!(long.lines().count() <= 140, "{long}");
     assert!(project.run(&["help", "check"]).out.contains("A neighbour of a check"));
     for flag in short.split([' ', ',', '`', '\n']).filter(|word| word.starts_with("--")) {
-        assert!(long.contains(&format!(" {flag} ")) || long.contains(&format!(" {flag}\n")), "{flag}");
+        assert!([' ', '\n', '['].iter().any(|end| long.contains(&format!(" {flag}{end}"))), "{flag}");
     }
 }
