@@ -25,7 +25,7 @@ RESTARTS = """
 COUNTERS = """
     from quorate import Node, action, always, deviation, param
 
-    COUNT = param("counters", 1)
+    COUNT = param("counters", 1, high=14)
     EAGER = deviation("eager", breaks="bounded")
 
     class Counter(Node):
