@@ -43,15 +43,16 @@ fn shipped(path: &str) -> &'static str {
     FILES.get_file(path).and_then(|file| file.contents_utf8()).unwrap_or_default()
 }
 
-pub(super) fn specs_of(name: &str) -> ForkSpecs {
-    ForkSpecs::new(name, shipped(&format!("specs/{name}.toml")), include_str!("python.toml"))
+/// The library's spec of a protocol. Empty if it has no file in Python.
+pub(super) fn spec_of(name: &str) -> &'static str {
+    shipped(&format!("specs/{name}.toml"))
 }
 
 /// Writes the files into `folder`, which is relative to `base`. Returns what to print: the next commands.
 pub(super) fn write(protocol: &str, folder: Option<&Path>, origin: Option<&str>, base: &Path) -> io::Result<String> {
     let name = find(protocol)?;
     let (model, spec) = (format!("{}.py", name.replace('-', "_")), format!("specs/{name}.toml"));
-    let ForkSpecs { required, original } = specs_of(name);
+    let ForkSpecs { required, original } = ForkSpecs::new(name, spec_of(name), include_str!("python.toml"));
     let files = [(model.as_str(), shipped(&model)), (&spec, &required), (specs::ORIGINAL, &original)];
     let next = format!(
         "  quorate check {model} --watch\n  quorate check\n\

@@ -1,4 +1,4 @@
-//! `fork --short`: a crate with one file of actors. It has the specs of the fork in Python, if there is one.
+//! `fork --short`: a crate with one file of actors. It has the checks of the fork in Python, and its own.
 
 use std::io;
 use std::path::Path;
@@ -12,6 +12,11 @@ use super::specs::{self, ForkSpecs};
 
 /// The binary has only their text. The test `short_forks` compiles them.
 static FILES: Dir<'_> = include_dir!("$CARGO_MANIFEST_DIR/short");
+
+/// The start of the spec that a variant must satisfy.
+const BUDGET: &str = "\
+# Time budget: 100 seconds on one core. `--skip-tag thorough` is quicker, and catches fewer mistakes.
+";
 
 struct Short {
     name: &'static str,
@@ -62,7 +67,7 @@ pub(super) fn write(protocol: &str, folder: Option<&Path>, origin: Option<&str>,
         .file("src/main.rs", include_str!("main.rs.in").replace("MODULE", &module).replace("PROTOCOL", protocol))
         .file(format!("src/{module}.rs"), source)
         .file(format!("original/src/{module}.rs"), source)
-        .file(format!("specs/{name}.toml"), for_actors(&required, name))
+        .file(format!("specs/{name}.toml"), BUDGET.to_owned() + &for_actors(&required, name))
         .file(specs::ORIGINAL, for_actors(&original, name))
         .file(".rustfmt.toml", "max_width = 120\nuse_small_heuristics = \"Max\"\n")
         .file("LICENSE", include_str!(concat!("../", env!("SHIPPED_FOLDER"), "/LICENSE")));
@@ -74,12 +79,17 @@ pub(super) fn write(protocol: &str, folder: Option<&Path>, origin: Option<&str>,
     ))
 }
 
-/// The specs of a protocol. Only one without a file in Python has a spec in `short/specs`.
+/// The specs of a protocol: the checks that it shares with its file in Python, and then those in `short/specs`.
 fn specs_of(name: &str) -> ForkSpecs {
-    match FILES.get_file(format!("specs/{name}.toml")).and_then(|file| file.contents_utf8()) {
-        Some(spec) => ForkSpecs::new(name, spec, include_str!("short.toml")),
-        None => python::specs_of(name),
-    }
+    let own = FILES.get_file(format!("specs/{name}.toml")).and_then(|file| file.contents_utf8());
+    let shared = python::spec_of(name);
+    let (head, _) = head_and_checks(own.unwrap_or(shared));
+    let spec = [head, head_and_checks(shared).1, head_and_checks(own.unwrap_or_default()).1].concat();
+    ForkSpecs::new(name, &spec, concat!(include_str!("python.toml"), include_str!("short.toml")))
+}
+
+fn head_and_checks(spec: &str) -> (&str, &str) {
+    spec.split_at(spec.find("\n[[check]]").unwrap_or(spec.len()))
 }
 
 /// The spec of a file in Python, for the actors of the same protocol.

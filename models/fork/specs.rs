@@ -19,7 +19,8 @@ const REQUIRED_HEAD: &str = "\
 # A check skips the properties that the original violates there, and the witnesses that it does not reach.
 # A tag with the name of a deviation says that the check catches that bug.
 ";
-const INNER_HEAD: &str = "\n# These describe how the original works. `quorate check original` checks them.\n";
+const INNER_HEAD: &str =
+    "\n# Only a check that names these has them. Most describe how the original works: see `quorate check original`.\n";
 const ORIGINAL_HEAD: &str = "\
 # The checks of the original, with its deviations, limits and inner invariants. A correct variant may fail them.
 # They run with `quorate check original`. `check --against` also tries the small ones that fail without a deviation.
@@ -39,7 +40,8 @@ impl ForkSpecs {
         let original = without_counts(library_spec);
         let additions: DocumentMut = additions.parse().expect("the shipped files are valid");
         let added = |key: &str| additions.get(protocol)?.get(key);
-        let inner = [words(added("inner")), words(added("incidental"))].concat();
+        let inner =
+            [words(added("inner")), words(added("incidental")), words(original.get("skip_properties"))].concat();
 
         let mut required = format!("{REQUIRED_HEAD}protocol ={}\n", original["protocol"]);
         if !inner.is_empty() {

@@ -6,8 +6,11 @@
 //! numbers its grants, each write carries that *fencing token*, and the resource refuses a token below the last. That
 //! needs no clock at all, but both must save their tokens.
 //!
-//! Not modelled: renewing or releasing a lease, the data itself, and repeating a lost write. Requests have no numbers:
-//! a client has one at a time, on a connection. A variant that asks again after a timeout must number them.
+//! Each holder reads a number from the resource, and writes the next. The read carries the token too. Otherwise a
+//! former holder could still write between the read and the write of the next.
+//!
+//! Not modelled: renewing or releasing a lease, and repeating a lost read or write. Requests have no numbers: a client
+//! has one at a time, on a connection. A variant that asks again after a timeout must number them.
 //!
 //! ```text
 //! quorate check lease-lock -p clients=4 --property mutual-exclusion --property no-stale-write
@@ -46,6 +49,8 @@ quorate::protocol! {
         Unchecked breaks no_late_write,
         /// The resource accepts every write.
         NoFencing breaks no_stale_write,
+        /// A read does not raise the resource's token.
+        UnfencedRead breaks no_lost_update,
         /// A server that restarts counts from 1 again.
         TokenNotSaved breaks distinct_tokens,
         /// A resource that restarts forgets the last token.
@@ -54,13 +59,15 @@ quorate::protocol! {
 
     /// The number of a grant, from 1.
     type Token = u8;
-    enum Msg { Acquire, Granted(Token), Refused, Write(Token), Closed }
+    enum Msg { Acquire, Granted(Token), Refused, Read(Token), Value(Token, u8), Write(Token, u8), Closed }
     enum Timer { LeaseEnds, Retry, WorkDone, Write }
     enum Phase { Asking, Refused, Granted }
 
     role client: [Client; params.clients] {
         phase: Phase = Phase::Asking,
         token: Option<Token>,
+        /// What it has read, until it writes or gives up.
+        value: u8,
         /// What is left of the lease, by this client's clock.
         seconds_left: usize,
     }
@@ -70,8 +77,12 @@ quorate::protocol! {
         is_taken: bool,
     }
     role resource: Resource {
-        /// The token of the last write.
+        /// The token of the last read or write.
         saved token: Token,
+        saved value: u8,
+        /// How many writes it has accepted, and the last of them, whose copies do not count. Both are for properties.
+        saved writes: u8,
+        saved last_write: Option<(Id, Token, u8)>,
     }
     connect client, server => Msg::Closed;
 
@@ -80,18 +91,21 @@ quorate::protocol! {
     /// No two clients get the same token, so the resource can tell their writes apart.
     always distinct_tokens(client) { pairs(client.iter().filter_map(|c| c.token)).all(|(a, b)| a != b) }
     /// The resource accepts no write after another client has got a newer grant.
-    always_step no_late_write(resource, client) {
-        resource.after.token == resource.before.token
-            || client.iter().all(|c| c.after.token.is_none_or(|token| token <= resource.after.token))
+    always_step no_late_write(resource, client) -> Option<Evidence> {
+        let (writer, token, _) = resource.after.last_write.filter(|_| resource.after.writes != resource.before.writes)?;
+        let newer = client.iter().filter_map(|c| c.after.token).find(|other| *other > token)?;
+        Some(Evidence::new(format!("{writer:?} writes with token {token}, and a client has token {newer}")))
     }
     /// The resource's token never falls, even in a crash. So it accepts no write after one with a newer grant.
     always_step no_stale_write(resource) { resource.after.token >= resource.before.token }
+    /// Each accepted write builds on the one before. This says nothing about tokens, so it also tests them.
+    always no_lost_update(resource) { resource.value == resource.writes }
     /// In the end, the lock is free.
     eventually_always lease_ends(server) { !server.is_taken }
     /// A client finds the lock taken.
     sometimes contention(client) { client.iter().any(|c| c.phase == Phase::Refused) }
     /// A second holder writes.
-    sometimes handover(resource) { resource.token >= 2 }
+    sometimes handover(resource) { resource.writes >= 2 }
 }
 
 impl LeaseLock {
@@ -160,6 +174,10 @@ impl Role for Client {
                 if cx.has(Deviation::FromReply) {
                     self.seconds_left = cx.validity();
                 }
+                cx.send(cx.resource, Msg::Read(token));
+            }
+            (Phase::Granted, Msg::Value(token, value)) if self.token == Some(token) => {
+                self.value = value;
                 cx.set_timer_ms(Timer::WorkDone, 0..=cx.lease_ms());
             }
             // Without an answer the lease may be granted or not. If it is, it ends unused.
@@ -180,7 +198,8 @@ impl Role for Client {
             (Timer::WorkDone, _) if self.has_lock() || cx.has(Deviation::Unchecked) => {
                 cx.set_timer_ms(Timer::Write, 0..=WRITE_MS);
             }
-            (Timer::Write, Some(token)) => cx.send(cx.resource, Msg::Write(token)),
+            (Timer::WorkDone, _) => self.value = 0,
+            (Timer::Write, Some(token)) => cx.send(cx.resource, Msg::Write(token, std::mem::take(&mut self.value) + 1)),
             _ => {}
         }
     }
@@ -208,9 +227,22 @@ impl Role for Resource {
 
     // The test and the write are one step.
     fn on_msg(&mut self, msg: Msg, cx: &mut Cx) {
-        let Msg::Write(token) = msg else { return };
-        if token >= self.token || cx.has(Deviation::NoFencing) {
-            self.token = token;
+        match msg {
+            Msg::Read(token) if token >= self.token => {
+                if !cx.has(Deviation::UnfencedRead) {
+                    self.token = token;
+                }
+                cx.reply(Msg::Value(token, self.value));
+            }
+            Msg::Write(token, value) if token >= self.token || cx.has(Deviation::NoFencing) => {
+                self.token = token;
+                self.value = value;
+                let write = (cx.sender(), token, value);
+                if self.last_write.replace(write) != Some(write) {
+                    self.writes += 1;
+                }
+            }
+            _ => {}
         }
     }
 }

@@ -10,15 +10,19 @@
 //! A server of the paper plays all roles. Here its proposer and learner are one node, the `leader`, and its acceptor is
 //! another.
 //!
-//! Not modelled: clients and the state machine (a new leader takes its requests at once), failure detection (a leader
-//! may begin a ballot at any moment), refusals, changes of membership, snapshots and reads. The network may deliver a
-//! message any number of times, which stands for resending. `ballots` and `slots` bound the runs.
+//! A new leader takes `requests` commands at once, which nothing waits for. With `clients`, calls to a counter also
+//! arrive at any moment. Reads go through the log, like writes.
+//!
+//! Not modelled: failure detection (a leader may begin a ballot at any moment), refusals, changes of membership and
+//! snapshots. The network may deliver a message any number of times, which stands for resending. `ballots` and `slots`
+//! bound the runs.
 //!
 //! ```text
 //! quorate check multi-paxos -p acceptors=5 --property agreement
 //! quorate check multi-paxos --deviation ignore-reports --property agreement  # violates agreement
 //! ```
 
+use quorate::model::{Environment, Hints};
 use quorate::short::pairs;
 
 quorate::protocol! {
@@ -36,15 +40,19 @@ quorate::protocol! {
         /// The number of ballots, which the leaders own in turn.
         ballots = 2 in 1..=9,
         /// The number of new requests that a leader takes in each ballot.
-        requests = 1 in 1..=4,
+        requests = 1 in 0..=4,
         /// The last slot of the log.
         slots = 2 in 1..=5,
+        /// The number of clients. Each makes two calls: the first client adds and reads, and the others read twice.
+        clients = 0 in 0..=3,
     }
     deviations {
         /// Quorums are one acceptor too small.
         Minority breaks agreement,
         /// A leader does not save its ballot, and uses it again.
         ForgetBallot breaks agreement,
+        /// The owner of the first ballot skips phase 1 for it, even after a restart.
+        ReuseFirstBallot breaks agreement,
         /// A leader counts the promises for its earlier ballots.
         CountOldPromises breaks agreement,
         /// A leader ignores the votes that acceptors report.
@@ -65,20 +73,30 @@ quorate::protocol! {
         ForgetPromise breaks agreement,
         /// An acceptor does not save its votes.
         ForgetVotes breaks agreement,
+        /// A leader answers a read from its own state.
+        LocalRead breaks linearizable,
     }
 
     type Ballot = usize; // from 1
     type Slot = usize; // from 1; the paper calls it an instance
 
-    /// A client's request is named after the ballot and the slot in which it was first proposed.
+    /// The state machine. Each operation returns its new value.
+    #[derive(Default)]
+    struct Counter(usize);
+    enum Op { Add, Read }
     #[derive(Copy)]
-    enum Command { NoOp, Request(Ballot, Slot) }
+    struct Call { client: Id, number: usize, op: Op }
+    /// A request is named after the leader that took it, and its number there. So no two are equal, in any ballot.
+    #[derive(Copy)]
+    enum Command { NoOp, Request(Id, usize), Call(Call) }
     #[derive(Copy)]
     struct Proposal { ballot: Ballot, command: Command }
     /// The latest vote in each slot.
     type Votes = BTreeMap<Slot, Proposal>;
 
     enum Msg {
+        Call(Call),
+        Answer { number: usize, value: usize },
         /// For all slots from `first` on.
         Prepare { ballot: Ballot, first: Slot },
         Promise { ballot: Ballot, votes: Votes },
@@ -98,6 +116,8 @@ quorate::protocol! {
     role leader: [Leader; params.leaders] {
         /// The last that it has used. A ballot must never have two commands for a slot, even across a crash.
         saved ballot: Ballot,
+        /// How many requests it has taken. It is saved only to tell them apart.
+        saved taken: usize,
         /// The commands that it knows to be chosen.
         saved log: BTreeMap<Slot, Command>,
         /// The commands that its state machine has executed, in order.
@@ -105,9 +125,11 @@ quorate::protocol! {
         phase: Phase = Phase::Idle,
     }
     role acceptor: [Acceptor; params.acceptors] { saved promised: Ballot, saved votes: Votes }
+    role client: [Client; params.clients] { saved answered: usize, saved open: Option<Call> }
 
     /// Each proposal for which a leader has counted a quorum of votes, with its slot.
     history BTreeSet<(Slot, Proposal)>;
+    calls Counter;
 
     /// No two different commands are learned as chosen for a slot.
     always agreement(history) -> Option<Evidence> {
@@ -115,28 +137,32 @@ quorate::protocol! {
         let [a, b] = [a, b].map(|it| format!("{:?} in ballot {}", it.command, it.ballot));
         Some(Evidence::new(format!("{a} is chosen for slot {slot}, and so is {b}")))
     }
+    /// The clients see one counter: each call takes effect once, between its start and its answer.
+    always linearizable(calls) { calls.is_linearizable(Counter::default()) }
     /// All state machines execute the same sequence of commands.
     always same_order(leader) {
         pairs(leader.iter().map(|l| &l.executed)).all(|(a, b)| a.starts_with(b) || b.starts_with(a))
     }
     /// A chosen command stays on the disks of a quorum. A mistake breaks this in a shorter run than `agreement`.
-    always chosen_on_quorum(acceptor, history, protocol) {
-        history.iter().all(|(slot, chosen)| {
+    always chosen_on_quorum(acceptor, history, protocol) -> Option<Evidence> {
+        history.iter().find_map(|(slot, Proposal { command, .. })| {
             let votes = acceptor.iter().filter_map(|a| Some((a.id(), a.votes.get(slot)?.command)));
-            protocol.is_quorum(votes.filter(|(_, command)| *command == chosen.command).map(|(id, _)| id).collect())
+            let holders: Ids = votes.filter(|(_, vote)| vote == command).map(|(id, _)| id).collect();
+            (!protocol.is_quorum(holders))
+                .then(|| Evidence::new(format!("{command:?} is chosen for slot {slot}, and only {holders:?} have it")))
         })
     }
-    /// In the end, every leader that is up has executed a request of the last ballot, or a full log. That needs a
-    /// quorum that is up, and a leader of the last ballot that has not crashed.
+    /// In the end, every leader that is up has executed the last request of the last ballot, or a full log. That needs
+    /// a quorum that is up, and a leader of the last ballot that has not crashed.
     no_deadlock progress(leader, acceptor, protocol) {
         let up: Vec<_> = acceptor.iter().filter(|a| a.is_up()).collect();
         let has_quorum = protocol.is_quorum(up.iter().map(|a| a.id()).collect());
         let last = leader.iter().max_by_key(|l| l.ballot).filter(|l| has_quorum && l.phase != Phase::Idle);
         last.is_none_or(|last| {
+            let request = Command::Request(last.id(), last.taken);
             leader.iter().filter(|l| l.is_up()).all(|l| {
-                let slot = l.executed.len();
-                slot == protocol.params.slots
-                    || slot == l.log.len() && l.executed.last() == Some(&Command::Request(last.ballot, slot))
+                let has_last = protocol.params.requests == 0 || l.executed.contains(&request);
+                l.executed.len() == protocol.params.slots || l.executed.len() == l.log.len() && has_last
             })
         })
     }
@@ -144,9 +170,21 @@ quorate::protocol! {
     sometimes executed(leader, params) {
         leader.iter().any(|l| l.executed.len() == params.slots && !l.executed.contains(&Command::NoOp))
     }
-    /// A request is chosen in a later ballot than its first.
-    sometimes carried_over(history) {
-        history.iter().any(|(_, it)| matches!(it.command, Command::Request(first, _) if first < it.ballot))
+    /// The request of one leader is chosen in the ballot of another.
+    sometimes carried_over(history, protocol) {
+        history.iter().any(|(_, it)| {
+            matches!(it.command, Command::Request(taker, _) if taker != protocol.leader[protocol.owner(it.ballot)])
+        })
+    }
+    /// A client gets the answers to both of its calls.
+    sometimes answered(client) { client.iter().any(|c| c.answered == 2) }
+
+    // The default leaves out the fields that are equal in a whole run. A mistake can be in just those.
+    labels { message { msg => "{msg:?}" } }
+    impl {
+        fn hints(params: &Params, _: &Environment) -> Hints {
+            Hints::default().off_unless(params.clients > 0, &["linearizable", "answered"], "-p clients=1 -p requests=0")
+        }
     }
 }
 
@@ -163,6 +201,10 @@ impl MultiPaxos {
 
 impl Role for Leader {
     fn on_start(&mut self, cx: &mut Cx) {
+        if cx.has(Deviation::ReuseFirstBallot) && cx.index() == 0 && self.ballot <= 1 {
+            self.ballot = 1;
+            self.lead(self.executed.len() + 1, &Votes::new(), cx);
+        }
         if cx.has(Deviation::ForgetBallot) {
             self.ballot = 0;
         }
@@ -182,6 +224,7 @@ impl Role for Leader {
             Msg::Accepted { slot, ballot } if ballot == self.ballot || cx.has(Deviation::CountOldVotes) => {
                 self.on_accepted(slot, cx);
             }
+            Msg::Call(call) => self.on_call(call, cx),
             Msg::Chosen { slot, command } => self.learn(slot, command, cx),
             _ => {}
         }
@@ -234,10 +277,28 @@ impl Leader {
         for slot in first..=cx.params.slots.min(last_reported + cx.params.requests) {
             match reported.get(&slot) {
                 Some(vote) => self.propose(slot, vote.command, cx),
-                None if slot > last_reported => self.propose(slot, Command::Request(self.ballot, slot), cx),
+                None if slot > last_reported => {
+                    self.taken += 1;
+                    self.propose(slot, Command::Request(cx.id(), self.taken), cx);
+                }
                 None if cx.has(Deviation::LeaveHoles) => {}
                 None => self.propose(slot, Command::NoOp, cx),
             }
+        }
+    }
+
+    /// Proposes a client's call in the next free slot, unless it has one already.
+    fn on_call(&mut self, call: Call, cx: &mut Cx) {
+        let Phase::Leading { open } = &self.phase else { return };
+        if call.op == Op::Read && cx.has(Deviation::LocalRead) {
+            return self.answer(call, cx);
+        }
+
+        let mut used = self.log.clone();
+        used.extend(open.iter().map(|(slot, (command, _))| (*slot, *command)));
+        let free = (1..=cx.params.slots).find(|slot| !used.contains_key(slot));
+        if let Some(slot) = free.filter(|_| !used.values().any(|command| *command == Command::Call(call))) {
+            self.propose(slot, Command::Call(call), cx);
         }
     }
 
@@ -266,14 +327,24 @@ impl Leader {
     }
 
     /// Adds a chosen command to the log, and executes the log up to its first gap.
-    fn learn(&mut self, slot: Slot, command: Command, cx: &Cx) {
+    fn learn(&mut self, slot: Slot, command: Command, cx: &mut Cx) {
         let is_new = self.log.insert(slot, command).is_none();
         if is_new && cx.has(Deviation::ExecuteOutOfOrder) {
             return self.executed.push(command);
         }
-        while let Some(next) = self.log.get(&(self.executed.len() + 1)) {
-            self.executed.push(*next);
+        while let Some(&next) = self.log.get(&(self.executed.len() + 1)) {
+            self.executed.push(next);
+            if let Command::Call(call) = next {
+                self.answer(call, cx);
+            }
         }
+    }
+
+    /// Sends the counter's value. Two leaders may give one call two slots, and only the first of them counts.
+    fn answer(&self, call: Call, cx: &mut Cx) {
+        let earlier = self.executed.iter().take_while(|command| **command != Command::Call(call));
+        let adds: BTreeSet<_> = earlier.filter(|it| matches!(it, Command::Call(Call { op: Op::Add, .. }))).collect();
+        cx.send(call.client, Msg::Answer { number: call.number, value: Counter(adds.len()).apply(&call.op) });
     }
 }
 
@@ -307,5 +378,36 @@ impl Role for Acceptor {
             }
             _ => {}
         }
+    }
+}
+
+impl Role for Client {
+    fn on_start(&mut self, cx: &mut Cx) {
+        if self.open.is_none() && self.answered < 2 {
+            let op = if cx.index() == 0 && self.answered == 0 { Op::Add } else { Op::Read };
+            let call = Call { client: cx.id(), number: self.answered + 1, op };
+            self.open = Some(call);
+            cx.invoke(op);
+            cx.broadcast(cx.leader, Msg::Call(call));
+        }
+    }
+
+    fn on_msg(&mut self, msg: Msg, cx: &mut Cx) {
+        let Msg::Answer { number, value } = msg else { return };
+        if self.open.take_if(|call| call.number == number).is_some() {
+            self.answered += 1;
+            cx.complete(value);
+            self.on_start(cx);
+        }
+    }
+}
+
+impl Sequential for Counter {
+    type Operation = Op;
+    type Answer = usize;
+
+    fn apply(&mut self, op: &Op) -> usize {
+        self.0 += usize::from(*op == Op::Add);
+        self.0
     }
 }

@@ -36,10 +36,12 @@ quorate::protocol! {
         AcceptNoCheck breaks agreement,
         /// An acceptor does not save its promise.
         ForgetPromise breaks agreement,
+        /// The owner of the first ballot skips phase 1 for it, even after a restart.
+        ReuseFirstBallot breaks agreement,
     }
 
     type Ballot = usize; // from 1
-    type Value = usize; // each proposer wants its own index
+    type Value = usize; // each proposer first wants its own index
 
     #[derive(Copy)]
     struct Proposal { ballot: Ballot, value: Value }
@@ -49,6 +51,8 @@ quorate::protocol! {
     role proposer: [Proposer; params.proposers] {
         /// The last that it has used. A ballot must never have two values, even across a crash.
         saved ballot: Ballot,
+        /// It wants another value after each restart. Otherwise a ballot that it uses twice would do no harm.
+        saved wanted: Value = index + params.proposers - 1,
         /// During phase 1: the acceptors that have promised, each with its latest vote.
         promises: Option<BTreeMap<Id, Option<Proposal>>>,
     }
@@ -100,8 +104,16 @@ impl Paxos {
 }
 
 impl Role for Proposer {
-    // Phase 1a: take a new ballot, and ask for promises.
     fn on_start(&mut self, cx: &mut Cx) {
+        self.wanted = (self.wanted + 1) % cx.params.proposers;
+        if cx.has(Deviation::ReuseFirstBallot) && cx.index() == 0 {
+            return cx.broadcast(cx.acceptor, Msg::Accept(Proposal { ballot: 1, value: self.wanted }));
+        }
+        self.on_timer(Timer::NextBallot, cx);
+    }
+
+    // Phase 1a: take a new ballot, and ask for promises.
+    fn on_timer(&mut self, Timer::NextBallot: Timer, cx: &mut Cx) {
         let mut unused = (self.ballot + 1..=cx.params.ballots).filter(|ballot| cx.owner(*ballot) == cx.index());
         let Some(ballot) = unused.next() else { return };
         if unused.next().is_some() {
@@ -110,10 +122,6 @@ impl Role for Proposer {
         self.ballot = ballot;
         self.promises = Some(BTreeMap::new());
         cx.broadcast(cx.acceptor, Msg::Prepare(ballot));
-    }
-
-    fn on_timer(&mut self, Timer::NextBallot: Timer, cx: &mut Cx) {
-        self.on_start(cx);
     }
 
     // Phase 2a: with the promises of a quorum, propose the value of their latest vote.
@@ -126,7 +134,7 @@ impl Role for Proposer {
         if cx.is_quorum(promises.keys().copied().collect()) {
             let value = match promises.values().flatten().max_by_key(|vote| vote.ballot) {
                 Some(latest) if !cx.has(Deviation::IgnoreAccepted) => latest.value,
-                _ => cx.index(),
+                _ => self.wanted,
             };
             self.promises = None;
             cx.broadcast(cx.acceptor, Msg::Accept(Proposal { ballot, value }));

@@ -5,17 +5,20 @@
 //! all before it. An entry of the leader's term is committed when a majority has it, and a server votes only for a log
 //! that is as up to date as its own. The two majorities share a server, so every later leader has that entry.
 //!
-//! Not modelled: clients and the state machine (an entry is just its term, and a new leader takes its entries at once),
-//! heartbeats, answers to messages of old terms, how followers learn what is committed, changes of membership,
-//! snapshots and reads. The network may deliver a message any number of times, which stands for resending. `terms`
-//! bounds the runs. Figure 2 also resets the election timer on an append and on a granted vote. That would change
-//! nothing here, because a timer may fire at any moment.
+//! A new leader takes `requests` entries at once, which nothing waits for. With `clients`, calls to a counter also
+//! arrive at any moment. Reads go through the log, like writes.
+//!
+//! Not modelled: a timer for heartbeats (they follow each commit), answers to heartbeats and to messages of old
+//! terms, changes of membership and snapshots. The network may deliver a message any number of times, which stands for
+//! resending. `terms` bounds the runs. Figure 2 also resets the election timer on an append and on a granted vote. That
+//! would change nothing here, because a timer may fire at any moment.
 //!
 //! ```text
 //! quorate check raft --crashes 1
 //! quorate check raft --deviation no-log-check  # violates leader-completeness
 //! ```
 
+use quorate::model::{Environment, Hints};
 use quorate::short::pairs;
 
 quorate::protocol! {
@@ -33,7 +36,11 @@ quorate::protocol! {
         /// The last term.
         terms = 2 in 1..=9,
         /// The number of entries that each leader takes.
-        requests = 1 in 1..=4,
+        requests = 1 in 0..=4,
+        /// The number of clients. Each makes two calls: the first client adds and reads, and the others read twice.
+        clients = 0 in 0..=3,
+        /// Whether a leader announces each commit. Otherwise followers learn of it with the next entry.
+        heartbeats = false,
         /// The situation in which the servers begin.
         start = Start::Empty,
     }
@@ -50,16 +57,34 @@ quorate::protocol! {
         NoLogCheck breaks leader_completeness,
         /// A leader commits an entry of an earlier term by counting its copies.
         CommitPreviousTerm breaks leader_completeness,
+        /// A follower commits entries that it has not compared with the leader's.
+        CommitUnmatched breaks state_machine_safety,
+        /// A leader answers a read from its own state.
+        LocalRead breaks linearizable,
     }
 
     type Term = usize;
     type Index = usize; // from 1, as in the paper; 0 is the place before the first entry
-    type Log = Vec<Term>;
+
+    /// The state machine. Each operation returns its new value.
+    #[derive(Default)]
+    struct Counter(usize);
+    enum Op { Add, Read }
+    #[derive(Copy)]
+    struct Call { client: Id, number: usize, op: Op }
+    /// A request is named after the server that took it, and its number there. So no two are equal, in any term.
+    #[derive(Copy)]
+    enum Command { Request(Id, usize), Call(Call) }
+    #[derive(Copy)]
+    struct Entry { term: Term, command: Command }
+    type Log = Vec<Entry>;
 
     enum Msg {
+        Call(Call),
+        Answer { number: usize, value: usize },
         RequestVote { term: Term, last_term: Term, last_index: Index },
         Vote { term: Term },
-        AppendEntries { term: Term, prev_index: Index, prev_term: Term, entries: Log },
+        AppendEntries { term: Term, prev_index: Index, prev_term: Term, entries: Log, leader_commit: Index },
         Appended { term: Term, match_index: Index },
         Rejected { term: Term, prev_index: Index },
     }
@@ -69,44 +94,62 @@ quorate::protocol! {
     role server: [Server; params.servers] {
         saved term: Term = if params.start == Start::Figure8 { 2 } else { 0 },
         saved voted_for: Option<Id>,
-        saved log: Log = if params.start == Start::Figure8 && index < 2 { vec![index + 1] } else { vec![] },
+        saved log: Log = match params.start {
+            Start::Figure8 if index < 2 => vec![Entry { term: index + 1, command: Command::Request(id, 0) }],
+            _ => vec![],
+        },
+        /// How many requests it has taken. It is saved only to tell them apart.
+        saved taken: usize,
+        /// The last entry that it knows to be committed. It has applied the log up to there.
+        commit_index: Index,
         state: State = State::Follower,
         /// Of a candidate: the servers that have voted for it.
         votes: Ids,
         /// Of a leader: the last entry that each follower is known to share with it.
         match_index: BTreeMap<Id, Index>,
     }
+    role client: [Client; params.clients] { saved answered: usize, saved open: Option<Call> }
 
     enum Fact {
         Elected { term: Term, leader: Id, log: Log },
-        /// `log` is the part of the log that is committed.
+        /// A server in `term` has committed this part of its log.
         Committed { term: Term, log: Log },
     }
     history BTreeSet<Fact>;
+    calls Counter;
 
     // The guarantees of figure 3.
 
     /// No term has two leaders.
-    always election_safety(history) { pairs(elections(history)).all(|((one, _), (other, _))| one != other) }
+    always election_safety(history) -> Option<Evidence> {
+        let ((term, a, _), (_, b, _)) = pairs(elections(history)).find(|(a, b)| a.0 == b.0)?;
+        Some(Evidence::new(format!("{a:?} is elected in term {term}, and so is {b:?}")))
+    }
     /// Two logs that have an entry of the same index and term are the same up to that entry.
     always log_matching(server) {
         pairs(server.iter().map(|s| &s.log))
-            .all(|(a, b)| a.iter().zip(b).skip_while(|(x, y)| x == y).all(|(x, y)| x != y))
+            .all(|(a, b)| a.iter().zip(b).skip_while(|(x, y)| x == y).all(|(x, y)| x.term != y.term))
     }
     /// Every later leader has in its log what was committed in a term.
-    always leader_completeness(history) {
-        commits(history)
-            .all(|(term, entries)| elections(history).all(|(later, log)| later <= term || log.starts_with(entries)))
+    always leader_completeness(history) -> Option<Evidence> {
+        commits(history).find_map(|(term, log)| {
+            let (later, id, own) = elections(history).find(|(later, _, own)| *later > term && !own.starts_with(log))?;
+            Some(Evidence::new(format!("term {term} commits {log:?}, and {id:?} wins term {later} with {own:?}")))
+        })
     }
     /// No two entries are committed at the same index.
-    always state_machine_safety(history) {
-        pairs(commits(history)).all(|((_, a), (_, b))| a.starts_with(b) || b.starts_with(a))
+    always state_machine_safety(history) -> Option<Evidence> {
+        let mut entries = pairs(commits(history)).flat_map(|((_, a), (_, b))| a.iter().zip(b).zip(1..));
+        let ((a, b), index) = entries.find(|((a, b), _)| a != b)?;
+        Some(Evidence::new(format!("{a:?} is committed at index {index}, and so is {b:?}")))
     }
+    /// The clients see one counter: each call takes effect once, between its start and its answer.
+    always linearizable(calls) { calls.is_linearizable(Counter::default()) }
 
     // The steps of the argument. A mistake breaks these in a shorter run, or with fewer servers.
 
     /// The terms in a log never decrease. Elections rely on that, because they compare only the last entries.
-    always terms_ascend(server) { server.iter().all(|s| s.log.is_sorted()) }
+    always terms_ascend(server) { server.iter().all(|s| s.log.is_sorted_by_key(|entry| entry.term)) }
     /// A server keeps its term and its vote in it, even across a crash.
     always_step votes_once(server) {
         server.iter().all(|s| {
@@ -132,13 +175,15 @@ quorate::protocol! {
         })
     }
     /// A committed entry is on the disks of a majority.
-    always committed_on_majority(server, history) {
-        commits(history).all(|(_, log)| 2 * server.iter().filter(|s| s.log.starts_with(log)).count() > server.len())
+    always committed_on_majority(server, history) -> Option<Evidence> {
+        let (_, log) = commits(history)
+            .find(|(_, log)| 2 * server.iter().filter(|s| s.log.starts_with(log)).count() <= server.len())?;
+        Some(Evidence::new(format!("{log:?} is committed, and no majority has it")))
     }
 
-    /// In the end, with a quorum up, a leader has committed its log, and every server that is up has that log. There
-    /// may be no leader only in the last term, or if no candidate that is up has the latest log.
-    no_deadlock progress(server, history, protocol) {
+    /// In the end, with a quorum up, a leader with an entry of its term has committed its log, and all that are up have
+    /// it. There may be no leader only in the last term, or if no candidate that is up has the latest log.
+    no_deadlock progress(server, protocol) {
         let up: Vec<_> = server.iter().filter(|s| s.is_up()).collect();
         let mut candidates = server.iter().take(protocol.params.candidates).filter(|s| s.is_up());
         let can_elect = up.iter().all(|s| s.term < protocol.params.terms)
@@ -146,13 +191,27 @@ quorate::protocol! {
         let leaders: Vec<_> = up.iter().filter(|s| s.state == State::Leader).collect();
         !protocol.is_quorum(up.iter().map(|s| s.id()).collect())
             || !(can_elect && leaders.is_empty()) && leaders.iter().all(|leader| {
-                commits(history).any(|(_, log)| *log == leader.log) && up.iter().all(|s| s.log == leader.log)
+                let mut informed = up.iter().filter(|s| protocol.params.heartbeats || s.id() == leader.id());
+                leader.last_entry().0 < leader.term
+                    || up.iter().all(|s| s.log == leader.log) && informed.all(|s| s.commit_index == s.log.len())
             })
     }
     /// An entry is committed.
     sometimes committed(history) { commits(history).any(|(_, log)| !log.is_empty()) }
-    /// Entries are committed in two terms.
-    sometimes next_leader_commits(history) { pairs(commits(history)).any(|((one, _), (other, _))| one != other) }
+    /// The leaders of two terms commit entries of their own.
+    sometimes next_leader_commits(history) {
+        pairs(commits(history).filter_map(|(_, log)| log.last())).any(|(a, b)| a.term != b.term)
+    }
+    /// A client gets the answers to both of its calls.
+    sometimes answered(client) { client.iter().any(|c| c.answered == 2) }
+
+    // The default leaves out the fields that are equal in a whole run. A mistake can be in just those.
+    labels { message { msg => "{msg:?}" } }
+    impl {
+        fn hints(params: &Params, _: &Environment) -> Hints {
+            Hints::default().off_unless(params.clients > 0, &["linearizable", "answered"], "-p clients=1 -p requests=0")
+        }
+    }
 }
 
 impl Raft {
@@ -174,23 +233,28 @@ impl Role for Server {
     }
 
     fn on_msg(&mut self, msg: Msg, cx: &mut Cx) {
+        let term = match msg {
+            Msg::Call(_) | Msg::Answer { .. } => self.term,
+            Msg::RequestVote { term, .. }
+            | Msg::Vote { term }
+            | Msg::AppendEntries { term, .. }
+            | Msg::Appended { term, .. }
+            | Msg::Rejected { term, .. } => term,
+        };
         // Section 5.1: a later term ends what the server was doing, and a message of an earlier term is stale.
-        let (Msg::RequestVote { term, .. }
-        | Msg::Vote { term }
-        | Msg::AppendEntries { term, .. }
-        | Msg::Appended { term, .. }
-        | Msg::Rejected { term, .. }) = msg;
         if term > self.term {
             self.become_follower(term, cx);
         } else if term < self.term {
             return;
         }
+
         match (self.state, msg) {
+            (State::Leader, Msg::Call(call)) => self.on_call(call, cx),
             (_, Msg::RequestVote { last_term, last_index, .. }) => self.on_request_vote(last_term, last_index, cx),
             (State::Candidate, Msg::Vote { .. }) => self.on_vote(cx),
-            (_, Msg::AppendEntries { prev_index, prev_term, entries, .. }) => {
+            (_, Msg::AppendEntries { prev_index, prev_term, entries, leader_commit, .. }) => {
                 self.become_follower(term, cx);
-                self.on_append_entries(prev_index, prev_term, &entries, cx);
+                self.on_append_entries(prev_index, prev_term, &entries, leader_commit, cx);
             }
             (State::Leader, Msg::Appended { match_index, .. }) => self.on_appended(match_index, cx),
             // Go back by one entry, until the logs match.
@@ -251,66 +315,163 @@ impl Server {
         self.votes = Ids::EMPTY;
         cx.cancel_timer(Timer::Election);
         cx.record(Fact::Elected { term: self.term, leader: cx.id(), log: self.log.clone() });
-        let next_index = self.log.len() + 1;
-        self.log.extend(vec![self.term; cx.params.requests]);
-        for follower in cx.peers() {
-            self.send_append(follower, next_index, cx);
-        }
+
+        let first = self.taken + 1;
+        self.taken += cx.params.requests;
+        self.propose((first..=self.taken).map(|number| Command::Request(cx.id(), number)).collect(), cx);
     }
 }
 
 // Section 5.3: log replication.
 impl Server {
-    /// Sends one entry at a time, so that a follower can have any part of the leader's log.
-    fn send_append(&self, follower: Id, next_index: Index, cx: &mut Cx) {
-        let prev_index = next_index - 1;
-        if let (Some(prev_term), Some(entry)) = (self.term_at(prev_index), self.term_at(next_index)) {
-            cx.send(follower, Msg::AppendEntries { term: self.term, prev_index, prev_term, entries: vec![entry] });
+    fn propose(&mut self, commands: Vec<Command>, cx: &mut Cx) {
+        let next_index = self.log.len() + 1;
+        self.log.extend(commands.into_iter().map(|command| Entry { term: self.term, command }));
+        for follower in cx.peers() {
+            self.send_append(follower, next_index, cx);
         }
     }
 
-    fn on_append_entries(&mut self, prev_index: Index, prev_term: Term, entries: &[Term], cx: &mut Cx) {
+    /// Sends one entry at a time, so that a follower can have any part of the leader's log.
+    fn send_append(&self, follower: Id, next_index: Index, cx: &mut Cx) {
+        if let Some(entry) = self.log.get(next_index - 1) {
+            self.send_entries(follower, next_index - 1, vec![*entry], cx);
+        }
+    }
+
+    fn send_heartbeat(&self, follower: Id, cx: &mut Cx) {
+        if cx.params.heartbeats {
+            self.send_entries(follower, self.match_index.get(&follower).copied().unwrap_or(0), vec![], cx);
+        }
+    }
+
+    fn send_entries(&self, follower: Id, prev_index: Index, entries: Log, cx: &mut Cx) {
+        let Some(prev_term) = self.term_at(prev_index) else { return };
+        let leader_commit = self.commit_index;
+        cx.send(follower, Msg::AppendEntries { term: self.term, prev_index, prev_term, entries, leader_commit });
+    }
+
+    fn on_append_entries(&mut self, prev_index: Index, prev_term: Term, entries: &[Entry], commit: Index, cx: &mut Cx) {
         if self.term_at(prev_index) != Some(prev_term) {
             return cx.reply(Msg::Rejected { term: self.term, prev_index });
         }
         for (index, &entry) in (prev_index + 1..).zip(entries) {
             // Only a conflict removes entries: a late copy of a message must not shorten the log.
-            if self.term_at(index) != Some(entry) {
+            if self.term_at(index) != Some(entry.term) {
                 self.log.truncate(index - 1);
                 self.log.push(entry);
             }
         }
-        cx.reply(Msg::Appended { term: self.term, match_index: prev_index + entries.len() });
+
+        // Behind the entries of this message, the log may still differ from the leader's.
+        let match_index = prev_index + entries.len();
+        self.commit_to(commit.min(if cx.has(Deviation::CommitUnmatched) { self.log.len() } else { match_index }), cx);
+        if !entries.is_empty() {
+            cx.reply(Msg::Appended { term: self.term, match_index });
+        }
     }
 
     fn on_appended(&mut self, index: Index, cx: &mut Cx) {
         if self.match_index.get(&cx.sender()).is_none_or(|known| index > *known) {
             self.match_index.insert(cx.sender(), index);
+            if index > self.commit_index {
+                self.maybe_commit(index, cx)
+            } else {
+                self.send_heartbeat(cx.sender(), cx)
+            }
             self.send_append(cx.sender(), index + 1, cx);
-            self.maybe_commit(index, cx);
         }
     }
 
-    fn maybe_commit(&self, index: Index, cx: &mut Cx) {
+    fn maybe_commit(&mut self, index: Index, cx: &mut Cx) {
         let followers: Ids = self.match_index.iter().filter(|(_, last)| **last >= index).map(|(id, _)| *id).collect();
         // Section 5.4.2, figure 8: an entry of an earlier term may still be replaced, although a majority has it.
         let is_own = self.term_at(index) == Some(self.term) || cx.has(Deviation::CommitPreviousTerm);
         if is_own && cx.is_quorum(followers.with(cx.id())) {
+            self.commit_to(index, cx);
+            for follower in cx.peers() {
+                self.send_heartbeat(follower, cx);
+            }
+        }
+    }
+
+    /// Commits and applies the entries up to `index`. A leader answers the calls among them.
+    fn commit_to(&mut self, index: Index, cx: &mut Cx) {
+        if index > self.commit_index {
             cx.record(Fact::Committed { term: self.term, log: self.log[..index].to_vec() });
+        }
+        while self.commit_index < index {
+            self.commit_index += 1;
+            if let (State::Leader, Command::Call(call)) = (self.state, self.log[self.commit_index - 1].command) {
+                self.answer(call, cx);
+            }
         }
     }
 
     fn term_at(&self, index: Index) -> Option<Term> {
-        if index == 0 { Some(0) } else { self.log.get(index - 1).copied() }
+        if index == 0 { Some(0) } else { self.log.get(index - 1).map(|entry| entry.term) }
     }
 
     fn last_entry(&self) -> (Term, Index) {
-        (self.log.last().copied().unwrap_or(0), self.log.len())
+        (self.log.last().map_or(0, |entry| entry.term), self.log.len())
     }
 }
 
-fn elections(history: &BTreeSet<Fact>) -> impl Iterator<Item = (Term, &Log)> {
-    history.iter().filter_map(|fact| if let Fact::Elected { term, log, .. } = fact { Some((*term, log)) } else { None })
+// Section 8: clients.
+impl Server {
+    /// A call that arrives again must not get a second entry.
+    fn on_call(&mut self, call: Call, cx: &mut Cx) {
+        if call.op == Op::Read && cx.has(Deviation::LocalRead) {
+            self.answer(call, cx);
+        } else if self.log.iter().all(|entry| entry.command != Command::Call(call)) {
+            self.propose(vec![Command::Call(call)], cx);
+        }
+    }
+
+    /// Sends the counter's value after the entries that it has applied.
+    fn answer(&self, call: Call, cx: &mut Cx) {
+        let applied = self.log.iter().take(self.commit_index);
+        let value = applied.filter(|entry| matches!(entry.command, Command::Call(Call { op: Op::Add, .. }))).count();
+        cx.send(call.client, Msg::Answer { number: call.number, value });
+    }
+}
+
+impl Role for Client {
+    fn on_start(&mut self, cx: &mut Cx) {
+        if self.open.is_none() && self.answered < 2 {
+            let op = if cx.index() == 0 && self.answered == 0 { Op::Add } else { Op::Read };
+            let call = Call { client: cx.id(), number: self.answered + 1, op };
+            self.open = Some(call);
+            cx.invoke(op);
+            cx.broadcast(cx.server, Msg::Call(call));
+        }
+    }
+
+    fn on_msg(&mut self, msg: Msg, cx: &mut Cx) {
+        let Msg::Answer { number, value } = msg else { return };
+        if self.open.take_if(|call| call.number == number).is_some() {
+            self.answered += 1;
+            cx.complete(value);
+            self.on_start(cx);
+        }
+    }
+}
+
+impl Sequential for Counter {
+    type Operation = Op;
+    type Answer = usize;
+
+    fn apply(&mut self, op: &Op) -> usize {
+        self.0 += usize::from(*op == Op::Add);
+        self.0
+    }
+}
+
+fn elections(history: &BTreeSet<Fact>) -> impl Iterator<Item = (Term, Id, &Log)> {
+    history.iter().filter_map(|fact| {
+        let Fact::Elected { term, leader, log } = fact else { return None };
+        Some((*term, *leader, log))
+    })
 }
 
 fn commits(history: &BTreeSet<Fact>) -> impl Iterator<Item = (Term, &Log)> {

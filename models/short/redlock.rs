@@ -15,6 +15,7 @@
 //! quorate check redlock --crashes '{total=1,of=["master"]}'  # violates mutual-exclusion
 //! ```
 
+use quorate::model::{Environment, Hints};
 use quorate_stores::server::redis::{Redis, Reply, Request};
 use quorate_stores::server::{Expiry, Store, Word};
 use quorate_stores::words;
@@ -48,6 +49,8 @@ quorate::protocol! {
         ConstantToken breaks mutual_exclusion,
         /// The keys have no time to live.
         NoTtl breaks keys_freed,
+        /// A client gives up when one server fails.
+        NeedsAll breaks majority_suffices,
     }
 
     enum Msg { Request(Request), Reply(Reply), Closed }
@@ -71,6 +74,8 @@ quorate::protocol! {
     always mutual_exclusion(client) { client.iter().filter(|c| c.has_lock()).count() <= 1 }
     /// Every key can still be removed.
     always_possible keys_freed(master) { !master.iter().any(|m| m.has_key()) }
+    /// In the end, a client without a rival has had the lock. That needs a majority that answers in time.
+    no_deadlock majority_suffices(client) { client.len() > 1 || client.iter().all(|c| c.phase == Phase::Done) }
     /// A client finds the lock taken.
     sometimes contention(client) { client.iter().any(|c| c.phase == Phase::Refused) }
     /// The first client has the lock with no more keys than a majority needs.
@@ -81,6 +86,12 @@ quorate::protocol! {
     }
     /// A client has the lock after another.
     sometimes handover(client) { client.iter().any(|c| c.phase == Phase::Done) && client.iter().any(|c| c.has_lock()) }
+
+    impl {
+        fn hints(params: &Params, _: &Environment) -> Hints {
+            Hints::default().off_unless(params.clients == 1, &["majority-suffices"], "-p clients=1")
+        }
+    }
 }
 
 impl Redlock {
@@ -123,7 +134,9 @@ impl Role for Client {
 
         if self.granted.len() >= cx.quorum() {
             self.hold(cx);
-        } else if cx.params.masters - self.refused.len() < cx.quorum() {
+        } else if cx.params.masters - self.refused.len() < cx.quorum()
+            || msg == Msg::Closed && cx.has(Deviation::NeedsAll)
+        {
             self.release(Phase::Refused, cx);
         }
     }

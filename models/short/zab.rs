@@ -10,7 +10,7 @@
 //! Rules are named as in the paper: l.1.1 is the first step of the leader in phase 1, and f.1.1 that of a follower. A
 //! leader is also its own follower, and handles its messages to itself at once.
 //!
-//! Not modelled: clients and the state machine (a transaction is just its zxid, and a new leader proposes its
+//! Not modelled: clients and the state machine (a request has only a name, and a new leader proposes its
 //! transactions at once), the election (a candidate may announce itself at any moment, and a server follows the last
 //! one that it hears), heartbeats, sending only a part of a history, and joining an epoch again (l.3.3 and l.3.4). A
 //! leader sends to all servers, so a slow one catches up, but one that restarts waits for the next leader.
@@ -18,6 +18,7 @@
 //!
 //! ```text
 //! quorate check zab -p servers=5 --property agreement
+//! quorate check zab -p requests=2 --network duplicating --property always
 //! quorate check zab --deviation own-history --property agreement  # violates agreement
 //! ```
 
@@ -69,11 +70,14 @@ quorate::protocol! {
     }
 
     type Epoch = usize; // from 1
-    /// Names a transaction. The counter starts at 1 in each epoch.
+    /// Numbers a transaction. The counter starts at 1 in each epoch.
     #[derive(Copy)]
     struct Zxid { epoch: Epoch, counter: usize }
+    /// A request is named after the server that took it, and its number there. So no two are equal, under any zxid.
+    #[derive(Copy)]
+    struct Txn { zxid: Zxid, request: (Id, usize) }
     /// The paper calls it a history.
-    type Log = Vec<Zxid>;
+    type Log = Vec<Txn>;
 
     enum Msg {
         /// The oracle of the paper names the sender as the leader.
@@ -84,7 +88,7 @@ quorate::protocol! {
         NewLeader { epoch: Epoch, log: Log },
         AckLeader { epoch: Epoch },
         CommitLeader { epoch: Epoch },
-        Propose(Zxid),
+        Propose(Txn),
         Ack(Zxid),
         Commit(Zxid),
     }
@@ -108,6 +112,8 @@ quorate::protocol! {
         saved log: Log,
         /// How often it has tried to lead. It only bounds the runs.
         saved attempts: usize,
+        /// How many requests it has taken. It is saved only to tell them apart.
+        saved taken: usize,
         /// How many transactions of its log it has delivered.
         delivered: usize,
         following: Option<(Id, Stage)>,
@@ -127,25 +133,34 @@ quorate::protocol! {
     // The guarantees of section III.
 
     /// All servers deliver the same sequence of transactions. The paper calls this agreement and total order.
-    always agreement(history) { pairs(deliveries(history)).all(|(a, b)| a.starts_with(b) || b.starts_with(a)) }
+    always agreement(history) -> Option<Evidence> {
+        let mut places = pairs(deliveries(history)).flat_map(|(a, b)| a.iter().zip(b).zip(1..));
+        let ((a, b), place) = places.find(|((a, b), _)| a != b)?;
+        Some(Evidence::new(format!("{a} is delivered in place {place}, and so is {b}")))
+    }
     /// The transactions of an epoch are delivered in order, without gaps, and before those of later epochs.
-    always primary_order(history) {
-        deliveries(history).all(|log| {
-            log.is_sorted() && log.iter().enumerate().all(|(ix, zxid)| *zxid == next_zxid(&log[..ix], zxid.epoch))
-        })
+    always primary_order(history) -> Option<Evidence> {
+        let mut steps = deliveries(history).flat_map(|log| (0..log.len()).map(|ix| (&log[..ix], log[ix])));
+        let (before, txn) =
+            steps.find(|(before, txn)| before.last() > Some(txn) || txn.zxid != next_zxid(before, txn.zxid.epoch))?;
+        let place = before.last().map_or("first".to_owned(), |last| format!("directly after {last}"));
+        Some(Evidence::new(format!("{txn} is delivered {place}")))
     }
     /// Before a leader broadcasts, it has delivered each transaction of an earlier epoch that is ever delivered.
-    always primary_integrity(history) {
-        history.iter().all(|fact| {
-            let Fact::Established { epoch, log } = fact else { return true };
-            deliveries(history).flatten().all(|zxid| zxid.epoch >= *epoch || log.contains(zxid))
+    always primary_integrity(history) -> Option<Evidence> {
+        history.iter().find_map(|fact| {
+            let Fact::Established { epoch, log } = fact else { return None };
+            let txn = deliveries(history).flatten().find(|txn| txn.zxid.epoch < *epoch && !log.contains(txn))?;
+            Some(Evidence::new(format!("{txn} is delivered, and the leader of epoch {epoch} begins without it")))
         })
     }
     /// No epoch has two leaders. So a zxid names one transaction.
-    always leadership(history) {
-        pairs(history).all(|facts| match facts {
-            (Fact::Selected { epoch: one, .. }, Fact::Selected { epoch: other, .. }) => one != other,
-            _ => true,
+    always leadership(history) -> Option<Evidence> {
+        pairs(history).find_map(|facts| match facts {
+            (Fact::Selected { epoch, leader: a }, Fact::Selected { epoch: other, leader: b }) if epoch == other => {
+                Some(Evidence::new(format!("{a:?} leads epoch {epoch}, and so does {b:?}")))
+            }
+            _ => None,
         })
     }
     /// In the end, a leader that a quorum follows has proposed its transactions, and its followers have delivered all.
@@ -154,13 +169,18 @@ quorate::protocol! {
             let followers = Vec::from_iter(server.iter().filter(|s| s.following.is_some_and(|f| f.0 == leader.id())));
             let last = Zxid { epoch: leader.accepted_epoch, counter: protocol.params.requests };
             !protocol.is_quorum(followers.iter().map(|s| s.id()).collect())
-                || followers.iter().all(|s| s.log.last() == Some(&last) && s.delivered == s.log.len())
+                || followers.iter().all(|s| last_zxid(&s.log) == Some(last) && s.delivered == s.log.len())
         })
     }
     /// Every server delivers a transaction.
     sometimes delivered(server) { server.iter().all(|s| s.delivered > 0) }
     /// Transactions of two epochs are delivered.
-    sometimes next_epoch_delivers(history) { pairs(deliveries(history).flatten()).any(|(a, b)| a.epoch != b.epoch) }
+    sometimes next_epoch_delivers(history) {
+        pairs(deliveries(history).flatten()).any(|(a, b)| a.zxid.epoch != b.zxid.epoch)
+    }
+
+    // The default leaves out the fields that are equal in a whole run. A mistake can be in just those.
+    labels { message { msg => "{msg:?}" } }
 }
 
 impl Zab {
@@ -231,16 +251,16 @@ impl Server {
                 self.deliver(self.log.len(), cx);
             }
             // f.3.2: accept proposals in order. The paper relies on its connections for that, and needs no test.
-            (Some(Stage::Broadcast), Msg::Propose(zxid))
-                if zxid == next_zxid(&self.log, self.accepted_epoch) || cx.has(Deviation::AcceptGap) =>
+            (Some(Stage::Broadcast), Msg::Propose(txn))
+                if txn.zxid == next_zxid(&self.log, self.accepted_epoch) || cx.has(Deviation::AcceptGap) =>
             {
-                self.log.push(zxid);
-                self.answer(leader, Stage::Broadcast, Msg::Ack(zxid), cx);
+                self.log.push(txn);
+                self.answer(leader, Stage::Broadcast, Msg::Ack(txn.zxid), cx);
             }
-            (None, Msg::Propose(zxid)) if cx.has(Deviation::AcceptOldEpoch) => cx.reply(Msg::Ack(zxid)),
+            (None, Msg::Propose(txn)) if cx.has(Deviation::AcceptOldEpoch) => cx.reply(Msg::Ack(txn.zxid)),
             // f.3.3: deliver a committed transaction, after all before it.
             (Some(Stage::Broadcast), Msg::Commit(zxid)) => {
-                if let Some(ix) = self.log.iter().position(|accepted| *accepted == zxid) {
+                if let Some(ix) = self.log.iter().position(|accepted| accepted.zxid == zxid) {
                     self.deliver(ix + 1, cx);
                 }
             }
@@ -324,7 +344,8 @@ impl Server {
         let Some(Awaited::Acks(open)) = &mut self.leading else { return };
         let zxid = next_zxid(&self.log, self.accepted_epoch);
         open.insert(zxid, Ids::EMPTY);
-        self.send_to_all(Msg::Propose(zxid), cx);
+        self.taken += 1;
+        self.send_to_all(Msg::Propose(Txn { zxid, request: (cx.id(), self.taken) }), cx);
     }
 
     fn send_to_all(&mut self, msg: Msg, cx: &mut Cx) {
@@ -341,16 +362,27 @@ impl Server {
 }
 
 /// Orders histories: the later current epoch wins, and then the later last transaction.
-fn recency(current_epoch: Epoch, log: &[Zxid], cx: &Cx) -> (Epoch, Option<Zxid>) {
+fn recency(current_epoch: Epoch, log: &[Txn], cx: &Cx) -> (Epoch, Option<Zxid>) {
     let epoch = if cx.has(Deviation::PickByZxidOnly) { 0 } else { current_epoch };
-    (epoch, log.last().copied().filter(|_| !cx.has(Deviation::PickByEpochOnly)))
+    (epoch, last_zxid(log).filter(|_| !cx.has(Deviation::PickByEpochOnly)))
+}
+
+fn last_zxid(log: &[Txn]) -> Option<Zxid> {
+    log.last().map(|txn| txn.zxid)
 }
 
 /// The zxid of the next transaction of an epoch, behind those in a log.
-fn next_zxid(log: &[Zxid], epoch: Epoch) -> Zxid {
-    Zxid { epoch, counter: log.iter().filter(|zxid| zxid.epoch == epoch).count() + 1 }
+fn next_zxid(log: &[Txn], epoch: Epoch) -> Zxid {
+    Zxid { epoch, counter: log.iter().filter(|txn| txn.zxid.epoch == epoch).count() + 1 }
 }
 
 fn deliveries(history: &BTreeSet<Fact>) -> impl Iterator<Item = &Log> {
     history.iter().filter_map(|fact| if let Fact::Delivered(log) = fact { Some(log) } else { None })
+}
+
+impl std::fmt::Display for Txn {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        let Self { zxid: Zxid { epoch, counter }, request: (server, number) } = self;
+        write!(f, "request {number} of {server:?} with zxid {epoch}.{counter}")
+    }
 }

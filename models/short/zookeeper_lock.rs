@@ -7,9 +7,12 @@
 //! Then two clients believe that they have the lock. The resource still keeps their writes in order, by a *fencing
 //! token*: the number of the transaction that created the node.
 //!
-//! Not modelled: the replication of the ensemble (it is one node that saves every change), lost connections and
-//! reconnecting, the length of the session timeout, and the queue of sequential nodes, which makes the lock fair. The
-//! ensemble is quorate's model of ZooKeeper, so a variant can also use sequential nodes, children and versions.
+//! A session outlives its connection. A client that connects again repeats its last read, which sets its watch again.
+//! It cannot know whether an unanswered `create` or `delete` has happened, so it first looks for a node of its own.
+//!
+//! Not modelled: the replication of the ensemble (it is one node that saves every change), the length of the session
+//! timeout, and the queue of sequential nodes, which makes the lock fair. The ensemble is quorate's model of ZooKeeper,
+//! so a variant can also use sequential nodes, children and versions.
 //!
 //! ```text
 //! quorate check zookeeper-lock -p sessions_end=true --assume timely-sessions --crashes 1
@@ -17,7 +20,7 @@
 //! ```
 
 use quorate::model::{Environment, Hints};
-use quorate_stores::server::zookeeper::{Change, CreateMode, Error, Reply, Request, ZooKeeper};
+use quorate_stores::server::zookeeper::{Change, CreateMode, Error, Reply, Request, Stat, ZooKeeper};
 use quorate_stores::server::{Expiry, Session, Store, Word};
 
 /// The properties look for a client's node among all children of the root, so a variant can add a sequence number.
@@ -30,7 +33,6 @@ quorate::protocol! {
     pub protocol ZookeeperLock;
     source "Hunt, Konar, Junqueira and Reed, ZooKeeper: Wait-free coordination for Internet-scale systems (2010), 2.4; \
             ZooKeeper Programmer's Guide, https://zookeeper.apache.org/doc/current/zookeeperProgrammers.html";
-    network Fifo;
 
     params {
         /// The number of clients.
@@ -45,6 +47,10 @@ quorate::protocol! {
         MissDelete breaks all_served,
         /// A client whose session has ended deletes in a new one.
         PlainDelete breaks no_wrong_delete,
+        /// A client repeats an unanswered `create`, and then waits for its own node.
+        RepeatCreate breaks all_served,
+        /// A client repeats an unanswered `delete`.
+        RepeatDelete breaks no_wrong_delete,
         /// The resource accepts every write.
         NoFencing breaks no_stale_write,
         /// A resource that restarts forgets the last token.
@@ -52,23 +58,36 @@ quorate::protocol! {
     }
 
     type Token = u32;
-    /// Each message begins with the number of the client's session.
-    enum Msg { Request(u8, Request), Reply(u8, Reply), Write(u8, Token), Written(u8) }
+    /// Each request and answer begins with the number of the client's session.
+    enum Msg { Request(u8, Request), Reply(u8, Reply), Write(u8, Token), Written(u8), Closed }
     enum Timer { Store(Expiry) }
     enum Phase { Asking, Waiting, Holding, Done, Expired }
 
     role client: [Client; params.clients] {
+        /// What a lost connection would interrupt: its last request, if that lacks its answer or sets a watch.
+        pending: Option<Request>,
+        /// How many requests on this connection lack their answers, which come in order.
+        unanswered: u8,
+        /// While it looks for its own node: the paths that remain. It is reading the last of them.
+        candidates: Option<Vec<String>>,
         /// The number of its latest session. It is saved only to stand for the new id that ZooKeeper would assign.
         saved session: u8,
         phase: Phase = Phase::Asking,
+        token: Token,
     }
-    role ensemble: Ensemble { saved zookeeper: ZooKeeper = ZooKeeper::new(TIMEOUT_MS) }
+    role ensemble: Ensemble {
+        saved zookeeper: ZooKeeper = ZooKeeper::new(TIMEOUT_MS),
+        /// The number of the session on each client's connection.
+        connected: BTreeMap<Id, u8>,
+    }
     role resource: Resource {
         /// The token of the last write.
         saved token: Token,
         /// The client of the last write. Only a property reads it.
         saved writer: Option<Id>,
     }
+    connect client, ensemble => Msg::Closed;
+    connect client, resource => Msg::Closed;
 
     /// At most one client believes that it has the lock.
     always mutual_exclusion(client) { client.iter().filter(|c| c.phase == Phase::Holding).count() <= 1 }
@@ -142,7 +161,9 @@ impl Role for Client {
 
     fn on_msg(&mut self, msg: Msg, cx: &mut Cx) {
         match msg {
-            Msg::Reply(session, reply) if session == self.session => self.on_reply(reply, cx),
+            Msg::Reply(session, reply) if session == self.session => self.receive(reply, cx),
+            Msg::Closed if cx.sender() == cx.ensemble => self.reconnect(cx),
+            Msg::Closed if self.phase == Phase::Holding => cx.reply(Msg::Write(self.session, self.token)),
             Msg::Written(session) if session == self.session => self.release(cx),
             _ => {} // an answer to an earlier session
         }
@@ -160,7 +181,8 @@ impl Client {
         match (self.phase, reply) {
             (Phase::Asking, Reply::Created(_, stat)) => {
                 self.phase = Phase::Holding;
-                cx.send(cx.resource, Msg::Write(self.session, stat.czxid));
+                self.token = stat.czxid;
+                cx.send(cx.resource, Msg::Write(self.session, self.token));
             }
             // Another client has the lock, so read its node with a watch.
             (Phase::Asking, Reply::Error(Error::NodeExists)) => {
@@ -188,6 +210,69 @@ impl Client {
 
     fn send(&mut self, next: Phase, request: Request, cx: &mut Cx) {
         self.phase = next;
+        self.pending = Some(request.clone());
+        self.candidates = None;
+        self.transmit(request, cx);
+    }
+}
+
+// Lost connections. The recipe above sees none of this, and its node may have any name.
+impl Client {
+    fn reconnect(&mut self, cx: &mut Cx) {
+        self.unanswered = 0;
+        let is_in_doubt = match self.pending {
+            Some(Request::Create(..)) => !cx.has(Deviation::RepeatCreate),
+            Some(Request::Delete(..)) => !cx.has(Deviation::RepeatDelete),
+            _ => false,
+        };
+        if is_in_doubt {
+            self.candidates = Some(Vec::new());
+            self.transmit(Request::Children("/".into(), false), cx);
+        } else if let Some(request) = self.pending.clone() {
+            self.transmit(request, cx);
+        }
+    }
+
+    fn receive(&mut self, reply: Reply, cx: &mut Cx) {
+        if !matches!(reply, Reply::Watched(..) | Reply::Expired) {
+            self.unanswered -= 1;
+        }
+
+        let Some(mut paths) = self.candidates.take() else { return self.deliver(reply, cx) };
+        match (paths.pop(), reply) {
+            (_, Reply::Children(names, _)) => paths = names.iter().map(|name| format!("/{name}")).collect(),
+            (Some(path), Reply::Data(data, stat)) if data == Word::token(cx.id(), self.session) => {
+                return self.resume(Some((path, stat)), cx);
+            }
+            (_, Reply::Data(..) | Reply::Error(Error::NoNode)) => {}
+            (_, expired) => return self.deliver(expired, cx),
+        }
+
+        let Some(next) = paths.last() else { return self.resume(None, cx) };
+        self.transmit(Request::Get(next.clone(), false), cx);
+        self.candidates = Some(paths);
+    }
+
+    /// Gives the recipe the lost answer if the change has happened, and otherwise repeats the request.
+    fn resume(&mut self, own_node: Option<(String, Stat)>, cx: &mut Cx) {
+        match (self.pending.clone(), own_node) {
+            (Some(Request::Create(..)), Some((path, stat))) => self.deliver(Reply::Created(path, stat), cx),
+            (Some(Request::Delete(..)), None) => self.deliver(Reply::Done, cx),
+            (Some(request), _) => self.transmit(request, cx),
+            (None, _) => {}
+        }
+    }
+
+    fn deliver(&mut self, reply: Reply, cx: &mut Cx) {
+        use Request::{Children, Exists, Get};
+        if self.unanswered == 0 {
+            self.pending.take_if(|last| !matches!(last, Get(_, true) | Exists(_, true) | Children(_, true)));
+        }
+        self.on_reply(reply, cx);
+    }
+
+    fn transmit(&mut self, request: Request, cx: &mut Cx) {
+        self.unanswered += 1;
         cx.send(cx.ensemble, Msg::Request(self.session, request));
     }
 }
@@ -201,7 +286,15 @@ impl Role for Ensemble {
     }
 
     fn on_msg(&mut self, msg: Msg, cx: &mut Cx) {
-        let Msg::Request(number, request) = msg else { return };
+        let Msg::Request(number, request) = msg else {
+            // The session loses its watches. Only `allow_expiry` ends it, so the store's timer is not set.
+            if let Some(number) = self.connected.remove(&cx.sender()) {
+                send_replies(self.zookeeper.disconnect(Session::new(cx.sender(), number)).replies, cx);
+            }
+            return;
+        };
+
+        self.connected.insert(cx.sender(), number);
         let session = Session::new(cx.sender(), number);
         if !self.zookeeper.has_session(session) {
             allow_expiry(Expiry::Session(session), cx);

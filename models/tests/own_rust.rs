@@ -153,6 +153,24 @@ fn a_long_fork_has_the_counts_of_its_original() {
 }
 
 #[test]
+fn a_fork_that_adds_time_is_told_which_checks_fit() {
+    let home = Home::new();
+    home.run("quorate fork --short paxos", 0, "");
+    home.edit("paxos/src/paxos.rs", "    params {", "    timed { tick_ms = 1_000, delay = 1 }\n    params {");
+    home.run("cd paxos && quorate check --max-states 100", 3, "`--tag fits-timed`");
+    assert!(!home.run("cd paxos && quorate check --tag fits-timed", 0, "2 as expected").contains("too large"));
+}
+
+#[test]
+fn the_messages_of_a_compiled_base_have_labels() {
+    let home = Home::new();
+    home.run("quorate fork --short redis-lock mine", 0, "");
+    home.edit("mine/src/redis_lock.rs", r#""DELEX", KEY, "IFEQ", self.token(cx)"#, r#""DEL", KEY"#);
+    let report = home.run("cd mine && quorate check --against library --name 'two clients pause'", 1, "cause:");
+    assert!(Vec::from_iter(report.split_whitespace()).join(" ").contains("`DELEX lock IFEQ client"), "{report}");
+}
+
+#[test]
 fn a_service_is_neither_built_nor_run() {
     let home = Home::new();
     home.write("Cargo.toml", "[package]\nname = 'service'\n[dev-dependencies]\nquorate = '*'\n");

@@ -116,10 +116,23 @@ impl Forks {
     }
 }
 
-/// One member of each item of a list, by the item's name. Python cannot observe a renewal in Redis.
-fn by_name<'a>(list: &'a Value, member: &str) -> BTreeMap<&'a str, &'a Value> {
-    let shared = list.as_array().unwrap().iter().filter(|item| item["name"] != "no-wrong-extend");
-    shared.map(|item| (item["name"].as_str().unwrap(), item.get(member).unwrap())).collect()
+/// The roles, parameters, deviations and properties that a file has beyond the one in Python.
+fn only_in_rust(protocol: &str) -> &'static [&'static str] {
+    match protocol {
+        "lease-lock" => &["unfenced-read", "no-lost-update"],
+        "paxos" => &["reuse-first-ballot"],
+        "raft" => &["client", "clients", "heartbeats", "commit-unmatched", "local-read", "linearizable", "answered"],
+        "redis-lock" => &["no-wrong-extend"],
+        "redlock" => &["needs-all", "majority-suffices"],
+        "zookeeper-lock" => &["repeat-create", "repeat-delete"],
+        _ => &[],
+    }
+}
+
+/// One member of each item of a list that both forks have, by the item's name.
+fn by_name<'a>(forks: &Forks, list: &'a Value, member: &str) -> BTreeMap<&'a str, &'a Value> {
+    let all = list.as_array().unwrap().iter().map(|item| (item["name"].as_str().unwrap(), item.get(member).unwrap()));
+    all.filter(|(name, _)| !only_in_rust(forks.name).contains(name)).collect()
 }
 
 #[test]
@@ -128,7 +141,7 @@ fn each_file_has_the_names_and_defaults_of_the_one_in_python() {
         let [short, python] = forks.both("show MODEL");
         let parts = [("roles", "count"), ("parameters", "default"), ("deviations", "breaks"), ("properties", "kind")];
         for (list, member) in parts {
-            assert_eq!(by_name(&short[list], member), by_name(&python[list], member), "{}", forks.name);
+            assert_eq!(by_name(&forks, &short[list], member), by_name(&forks, &python[list], member), "{}", forks.name);
         }
     }
 }
@@ -142,7 +155,7 @@ fn each_file_has_the_verdicts_of_the_one_in_python() {
             continue;
         }
         let [short, python] = forks.both("check MODEL").map(|report| report["checks"][0]["properties"].clone());
-        assert_eq!(by_name(&short, "verdict"), by_name(&python, "verdict"), "{}", forks.name);
+        assert_eq!(by_name(&forks, &short, "verdict"), by_name(&forks, &python, "verdict"), "{}", forks.name);
     }
 }
 
@@ -182,10 +195,11 @@ fn each_file_is_short_and_its_commands_do_what_it_says() {
     for (forks, entry) in Forks::all().zip(CATALOGUE) {
         let source = forks.read(&format!("src/{}.rs", forks.module()));
         let (lines_max, deviations_max) = match forks.name {
-            "multi-paxos" => (320, 12),
-            "zab" => (360, 12),
-            "raft" => (320, 3),
-            "lease-lock" | "redlock" | "zookeeper-lock" => (260, 6),
+            "multi-paxos" | "zab" => (420, 14),
+            "raft" => (480, 5),
+            "zookeeper-lock" => (350, 7),
+            "lease-lock" | "redlock" => (260, 7),
+            "paxos" => (210, 4),
             _ => (210, 3),
         };
         assert!(source.lines().count() <= lines_max, "{}", forks.name);
@@ -229,4 +243,60 @@ fn the_clients_of_redis_are_symmetric_without_a_declaration() {
     let forks = Forks::all().find(|forks| forks.name == "redis-lock").unwrap();
     let options = "-p clients=5 --property mutual-exclusion --search decoupled --max-states 500";
     forks.short(&format!("check redis-lock {options}"), Exit::Expected);
+}
+
+/// What a command prints, on one line.
+#[track_caller]
+fn unwrapped(command: &str, expected: Exit) -> String {
+    let forks = Forks { name: "no fork", folder: TempDir::new().unwrap() };
+    std::fs::create_dir(forks.folder.path().join("short")).unwrap();
+    Vec::from_iter(forks.short(command, expected).split_whitespace()).join(" ")
+}
+
+#[test]
+fn two_requests_differ_even_in_one_ballot_term_or_zxid() {
+    for (options, evidence) in [
+        (
+            "multi-paxos -p acceptors=1 --crashes 1 --deviation reuse-first-ballot --property agreement",
+            "Request(leader0, 1) in ballot 1 is chosen for slot 1, and so is Request(leader0, 2) in ballot 1",
+        ),
+        (
+            "paxos -p acceptors=1 -p ballots=1 --crashes 1 --deviation reuse-first-ballot --property agreement",
+            "value 0 in ballot 1 is chosen, and so is value 1 in ballot 1",
+        ),
+        (
+            "raft -p terms=1 --crashes 1 --deviation vote-not-persisted --property state-machine-safety",
+            "Request(server0, 1) } is committed at index 1, and so is Entry { term: 1, command: Request(server1, 1) }",
+        ),
+        (
+            "zab --deviation minority --property agreement",
+            "request 1 of server0 with zxid 1.1 is delivered in place 1, and so is request 1 of server1 with zxid 1.1",
+        ),
+    ] {
+        let report = unwrapped(&format!("check {options}"), Exit::Differs);
+        assert!(report.contains(evidence), "{report}");
+    }
+}
+
+#[test]
+fn a_run_shows_a_field_that_is_empty_in_all_its_messages() {
+    let report = unwrapped("check raft --deviation no-log-check --property leader-completeness", Exit::Differs);
+    assert!(report.contains(": RequestVote { term: 2, last_term: 0, last_index: 0 }"), "{report}");
+}
+
+#[test]
+fn no_spec_names_a_search_that_refuses_timed_mode() {
+    for forks in Forks::all() {
+        let spec: DocumentMut = forks.read(&format!("specs/{}.toml", forks.name)).parse().unwrap();
+        for check in spec["check"].as_array_of_tables().unwrap() {
+            assert!(matches!(check.get("search").and_then(Item::as_str), None | Some("full" | "walks")), "{check}");
+        }
+    }
+}
+
+#[test]
+fn time_on_a_duplicating_network_gets_advice() {
+    let command = "check three-phase-commit --max-states 10 --network";
+    assert!(unwrapped(&format!("{command} duplicating"), Exit::Undecided).contains("use `--network unordered`"));
+    assert!(!unwrapped(&format!("{command} unordered"), Exit::Undecided).contains("use `--network unordered`"));
 }

@@ -8,7 +8,7 @@
 //! ```
 
 use crate::engine::{Attempt, Method, StopReason, Verdict};
-use crate::model::NetworkKind;
+use crate::model::{Environment, NetworkKind};
 use crate::run::CheckOutcome;
 use crate::spec::Expected;
 use crate::system::caveats::{Caveat, Kind};
@@ -30,7 +30,7 @@ pub(crate) fn clear(outcome: &CheckOutcome, property_ix: usize) -> String {
 
 /// A note for each attempt, and then the advice that follows from them. Empty if the check has every verdict that it has
 /// asked for.
-pub(super) fn notes(outcome: &CheckOutcome, network: NetworkKind) -> Vec<Caveat> {
+pub(super) fn notes(outcome: &CheckOutcome, environment: &Environment) -> Vec<Caveat> {
     if !(0..outcome.properties.len()).any(|ix| lacks_wanted_verdict(outcome, ix)) {
         return Vec::new();
     }
@@ -38,8 +38,15 @@ pub(super) fn notes(outcome: &CheckOutcome, network: NetworkKind) -> Vec<Caveat>
     let attempts = outcome.decisions.attempts();
     let first_method = outcome.decisions.first().method;
     let notes = attempts.iter().map(|attempt| Caveat::new(kind_of(attempt, first_method), sentence(attempt)));
-    let advice = attempts.iter().filter_map(|attempt| advice_on_duplicates(attempt, network));
-    notes.chain(advice).collect()
+    let advice = attempts.iter().filter_map(|attempt| advice_on_duplicates(attempt, environment.network));
+    notes.chain(advice).chain(advice_on_timed_copies(environment)).collect()
+}
+
+/// The advice to leave a duplicating network in timed mode.
+fn advice_on_timed_copies(environment: &Environment) -> Option<Caveat> {
+    let sentence = "in timed mode the copies on a duplicating network multiply the states: use `--network unordered`";
+    (environment.timing().is_some() && environment.network == NetworkKind::Duplicating)
+        .then(|| Caveat::new(Kind::Remedy, sentence))
 }
 
 /// Whether the check expects something of a property that stays undecided. A search that has stopped at a finding of

@@ -33,7 +33,7 @@ pub(crate) fn caveats(checked: &CheckResult) -> Vec<ReportedCaveat> {
     let mut derived = Vec::new();
     derived.extend(allowed_undecided(checked, outcome));
     derived.extend(undecidable(checked, outcome));
-    derived.extend(attempts::notes(outcome, checked.check.instance.environment.network));
+    derived.extend(attempts::notes(outcome, &checked.check.instance.environment));
     derived.extend(missing_faults(checked));
     derived.extend(outcome.observation().map(Caveat::from));
     derived.extend(setting_notes(checked, outcome));

@@ -14,10 +14,23 @@ use crate::system::{FairClass, Level, Oversight, PropertyCard, ShowsIn};
 /// What tests a property that holds in an instance that quorate has chosen for another property.
 const OWN_INSTANCE: &str = "a check with parameters of your choice";
 
+/// The tag of the checks in a fork that stay small in timed mode.
+const FITS_TIMED: &str = "fits-timed";
+
 /// What to say before a check without options that takes long.
 pub(crate) fn note_on_size(check: &CheckRequest, entry: &dyn Entry) -> Option<String> {
     let Caution::Large { remedy } = caution(check, entry)? else { return None };
     Some(format!("the default instance is very large; this check is quick: {}", command(entry, remedy)))
+}
+
+/// What to say before the checks of a fork that has become timed, as Raft does with leases. Without a limit, they may
+/// never reach their report.
+pub(crate) fn note_on_time(checks: &[CheckRequest]) -> Option<String> {
+    let timed = checks.iter().filter(|check| check.instance.environment.timing().is_some());
+    let (fitting, others): (Vec<_>, Vec<_>) = timed.partition(|check| check.tags.iter().any(|tag| tag == FITS_TIMED));
+    (!fitting.is_empty() && !others.is_empty()).then(|| {
+        format!("some of these checks may be too large for timed mode: run the others with `--tag {FITS_TIMED}`")
+    })
 }
 
 fn caution(check: &CheckRequest, entry: &dyn Entry) -> Option<Caution> {

@@ -46,8 +46,9 @@ impl Found {
         }
     }
 
+    /// It is never cut, because the facts that conflict are often the last.
     pub fn history(&mut self, history: &impl Serialize) {
-        self.0.push(format!("history = {}", cut(&Value::of(history))));
+        self.0.push(format!("history = {}", Value::of(history)));
     }
 
     pub fn calls<O: Datum, A: Datum>(&mut self, calls: &Operations<O, A>) {

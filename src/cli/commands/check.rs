@@ -21,7 +21,8 @@ use crate::report::Table;
 use crate::report::numbers::counted;
 use crate::run::share::Assignment;
 use crate::run::{
-    EventListener, Followup, Job, RunEvent, Runner, against, causes, checkpoints, note_on_size, restrictions_of,
+    EventListener, Followup, Job, RunEvent, Runner, against, causes, checkpoints, note_on_size, note_on_time,
+    restrictions_of,
 };
 
 /// The default of `--neighbour-time`.
@@ -48,6 +49,7 @@ pub(super) fn check(session: &Session<'_>, args: &CheckArgs, streams: &mut Strea
     if !args.report.stats.is_empty() {
         runner = runner.census_of_all();
     }
+    note_on_time(&selected.checks).iter().for_each(|sentence| streams.note(sentence));
     for check in selected.checks.iter().filter(|_| is_ad_hoc) {
         note_on_size(check, selected.entry(check)).iter().for_each(|sentence| streams.note(sentence));
         restrictions_of(check, selected.entry(check)).iter().for_each(|sentence| streams.note(sentence));

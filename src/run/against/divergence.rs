@@ -6,7 +6,7 @@
 use serde_json::Value as Json;
 
 use super::walker::{START, Walker, essence, matching, targets};
-use crate::system::{Action, InFlight, PropertyKind, Snapshot};
+use crate::system::{Action, InFlight, PropertyKind, Snapshot, Value};
 use crate::trace::{Change, Labels, Part, Phrase, Step, Trace};
 
 /// Steps count from 1. Actions and effects are in the words of their version.
@@ -73,8 +73,10 @@ pub(super) fn divergence(
             if extra.is_none() && missing.is_none() {
                 return Ok(Divergence::Effects { step: ix + 1, here: record(&here), there: record(&there) });
             }
-            let worded =
-                other.labels(state, index).and_then(|labels| labels.differing_phrases(&here, &there)[1].clone());
+            let [_, worded] = match other.labels(state, index) {
+                Some(labels) => labels.differing_phrases(&here, &there),
+                None => labels.differing_phrases(&here, &with_sent_labels(there, other, state, index)),
+            };
             return Ok(Divergence::Effects {
                 step: ix + 1,
                 here: extra,
@@ -193,4 +195,14 @@ fn surplus<T: Clone>(these: &[T], those: &[T], key: impl Fn(&T) -> String) -> Ve
         rest.iter().position(|other| *other == key).map(|ix| rest.swap_remove(ix)).is_none()
     };
     these.iter().filter(is_extra).cloned().collect()
+}
+
+/// The step of a transition, with the version's labels in the place of the messages that it sends.
+fn with_sent_labels(mut step: Step, version: &mut dyn Walker, state: usize, index: usize) -> Step {
+    for sent in &mut step.sent {
+        if let Some(label) = version.sent_label(state, index, &sent.to) {
+            sent.message = Value::Name(label);
+        }
+    }
+    step
 }

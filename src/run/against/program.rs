@@ -158,6 +158,8 @@ struct Run {
     /// Nodes, messages and histories, to which the states refer by index.
     pool: Vec<Json>,
     states: Vec<Json>,
+    #[serde(default)]
+    diagram: Json,
 }
 
 impl Run {
@@ -243,6 +245,16 @@ impl Walker for Remote {
 
     fn labels(&mut self, _: usize, _: usize) -> Option<Labels> {
         None
+    }
+
+    fn sent_label(&mut self, state: usize, index: usize, receiver: &str) -> Option<String> {
+        let run = self.after(state, index).ok()?;
+        let lane = run.diagram["lanes"].as_array()?.iter().position(|name| name == receiver)?;
+
+        let arrows = run.diagram["arrows"].as_array()?.iter();
+        let sent = Vec::from_iter(arrows.filter(|arrow| arrow["sent"] == run.steps.len() && arrow["to"] == lane));
+        let [only] = sent[..] else { return None };
+        only["label"].as_str().map(str::to_owned)
     }
 
     fn is_exact(&self) -> bool {

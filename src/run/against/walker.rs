@@ -28,6 +28,11 @@ pub(super) trait Walker {
     /// The version's words for the values up to a transition, if they are available.
     fn labels(&mut self, state: usize, index: usize) -> Option<Labels>;
 
+    /// For a version without [`labels`](Self::labels): its words for the only message that a transition sends to a node.
+    fn sent_label(&mut self, _state: usize, _index: usize, _receiver: &str) -> Option<String> {
+        None
+    }
+
     /// Whether equal numbers mean equal states. Another process shows only what its nodes serialise.
     fn is_exact(&self) -> bool;
 }
