@@ -257,8 +257,8 @@ fn unwrapped(command: &str, expected: Exit) -> String {
 fn two_requests_differ_even_in_one_ballot_term_or_zxid() {
     for (options, evidence) in [
         (
-            "multi-paxos -p acceptors=1 -p ballots=1 --crashes 1 --deviation reuse-first-ballot --property agreement",
-            "Request(leader0, 1) in ballot 1 is chosen for slot 1, and so is Request(leader0, 2) in ballot 1",
+            "multi-paxos -p acceptors=1 --crashes 1 --deviation reuse-first-ballot --property agreement",
+            "Request(leader0, 2) in ballot 1 is chosen for slot 1, and so is Request(leader0, 1) in ballot 2",
         ),
         (
             "paxos -p acceptors=1 -p ballots=1 --crashes 1 --deviation reuse-first-ballot --property agreement",
