@@ -201,6 +201,12 @@ fn the_file_of_the_guide_is_a_model() {
     home.run("quorate init counter.rs && cd specs && quorate check counter.toml", 0, "as expected");
     home.run(open.replace("explore", "replay").split_once("--load").unwrap().0, 0, "confirmed");
 
+    home.edit("counter.rs", "Msg::Write(number) =>", "Msg::Write(number) if number == self.number + 1 =>");
+    home.run("quorate check counter.rs", 0, "2 properties hold");
+    let grow = "quorate check counter.rs --grow=1 --output text --output spec=specs/grown.toml";
+    home.run(grow, 1, "quorate check counter.rs --loss 1");
+    home.run("quorate check specs/grown.toml", 0, "as expected");
+
     home.edit("counter.rs", "number + 1", "number - 1");
     home.run("quorate check counter.rs", 1, "subtract with overflow");
 }

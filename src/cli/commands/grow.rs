@@ -10,6 +10,7 @@ use crate::cli::{Session, Streams};
 use crate::cluster::Entry;
 use crate::exit::Exit;
 use crate::memory::Ceiling;
+use crate::program;
 use crate::project::{CheckPlan, Error, models};
 use crate::report::growth::{as_json, as_spec, as_text};
 use crate::report::{Detail, cut, visible};
@@ -104,7 +105,7 @@ fn given_check(args: &CheckArgs, plan: &CheckPlan<'_>, streams: &mut Streams<'_>
 
 /// How a spec at this destination names the protocol.
 fn protocol_key(session: &Session<'_>, entry: &dyn Entry, destination: &Destination) -> String {
-    match entry.file() {
+    match program::model_file(entry) {
         Some(file) => {
             models::seen_from(session.workspace(), destination.file().unwrap_or(Path::new("spec.toml")), file)
         }
