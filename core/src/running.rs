@@ -269,7 +269,7 @@ mod tests {
     fn a_caught_panic_has_its_place() {
         print_caught_panics_once();
         let message = caught(|| panic!("a message of this test")).unwrap_err();
-        let line = line!();
+        let line = line!() - 1;
         let places = places_of_panic(&message);
         assert!(places.len() == 1 && places[0].contains(&format!("running.rs:{line}:")), "{places:?}");
         assert!(places_of_panic("another message").is_empty());
