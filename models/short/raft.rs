@@ -375,9 +375,9 @@ impl Server {
         if self.match_index.get(&cx.sender()).is_none_or(|known| index > *known) {
             self.match_index.insert(cx.sender(), index);
             if index > self.commit_index {
-                self.maybe_commit(index, cx)
+                self.maybe_commit(index, cx);
             } else {
-                self.send_heartbeat(cx.sender(), cx)
+                self.send_heartbeat(cx.sender(), cx);
             }
             self.send_append(cx.sender(), index + 1, cx);
         }
