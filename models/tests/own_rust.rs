@@ -111,6 +111,7 @@ fn a_fork_that_does_not_compile_passes_no_command() {
         home.run(line, 2, "--> src/two_phase_commit.rs:");
     }
     assert!(home.read("annotations").contains("file=mine/src/two_phase_commit.rs,line="));
+    assert!(home.read("annotations").contains("title=mine"));
 
     home.run("cd mine && echo 'broken(' > src/main.rs && quorate check", 2, "--> src/main.rs:1");
     home.run("cd mine && echo 'fn main() {}' > src/main.rs && quorate check", 2, "cargo run --release --");

@@ -70,7 +70,10 @@ impl<'a> Builder<'a> {
         }
 
         let model = match code {
-            Code::Crate(package) => shown(self.session, &package.folder.join("Cargo.toml")),
+            Code::Crate(package) => {
+                place.get_or_insert_with(|| (shown(self.session, &package.folder.join("Cargo.toml")), 1));
+                package.folder.file_name().unwrap_or_default().to_string_lossy().into_owned()
+            }
             Code::File(file) => shown(self.session, file),
         };
         Error::NotLoaded { model, reason: error.to_string().trim_end().to_owned(), place, is_cut: false }
