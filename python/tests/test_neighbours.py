@@ -250,7 +250,7 @@ class WeakSpecs(Case):
 
     @long
     def test_a_release_without_a_comparison(self):
-        old = 'compare_and_delete("lock", self.me)'
+        old = 'compare_and_delete("lock", token)'
         self.assert_found("redlock", old, 'delete("lock")', "mutual-exclusion")
 
 
