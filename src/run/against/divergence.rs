@@ -5,7 +5,7 @@
 
 use serde_json::Value as Json;
 
-use super::walker::{START, Walker, essence, matching, targets};
+use super::walker::{Local, START, Walker, essence, matching, targets};
 use crate::system::{Action, InFlight, PropertyKind, Snapshot, Value};
 use crate::trace::{Change, Labels, Part, Phrase, Step, Trace};
 
@@ -48,11 +48,15 @@ impl Divergence {
 pub(super) fn divergence(
     trace: &Trace,
     labels: &Labels,
-    own: &mut dyn Walker,
+    own: &mut Local,
     other: &mut dyn Walker,
 ) -> Result<Divergence, String> {
     let ignored = unshared_fields(labels.start(), other.start());
-    if let Some(divergence) = at_start(labels.start(), other.start(), &ignored, labels) {
+
+    // A ballot may be `1.0` in the explorer, and two fields in a trace. That is no difference between versions.
+    if let Some(divergence) = at_start(labels.start(), other.start(), &ignored, labels)
+        && (other.is_exact() || at_start(&own.displayed_start(), other.start(), &ignored, labels).is_some())
+    {
         return Ok(divergence);
     }
     let mut states = vec![START];

@@ -6,6 +6,7 @@ use serde_json::Value as Json;
 
 use crate::cluster::{Entry, Instance};
 use crate::engine::{Ending, Path};
+use crate::system::words::for_display;
 use crate::system::{Action, Explain, Snapshot, Successors, Word};
 use crate::trace::{Labels, Step, Written, shown_snapshot, steps};
 
@@ -97,6 +98,11 @@ impl Local {
         let instance = instance.clone();
         let states = IndexSet::from_iter([initial]);
         Ok(Self { system, instance, start, states, successors: Successors::default(), expanded: None })
+    }
+
+    /// The initial state in the form that the explorer shows. Another process offers no other form of its own.
+    pub(super) fn displayed_start(&self) -> Snapshot {
+        for_display(|| shown_snapshot(&*self.system, &self.states[START])).written()
     }
 
     fn expand(&mut self, state: usize) {
