@@ -95,7 +95,7 @@ impl<'a> Origin<'a> {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Track {
     /// Safety on a duplicating network, by the reduced search alone. Where that succeeds, one proof covers every network,
-    /// loss, duplicate, pause and partition. Nobody has asked for these instances, so they get only one search.
+    /// loss, duplicate, pause and partition. No guide asks for these instances, so they get only one search.
     Relaxed,
     Safety,
     /// Deadlocks and liveness.

@@ -18,7 +18,7 @@ pub(crate) const STEPS_DEFAULT: u8 = 3;
 /// Smaller instances get at least the work of the growth divided by this.
 const SMALLER_DIVISOR: u64 = 4;
 
-/// Is told which candidate is being searched.
+/// Receives the candidate that is being searched.
 type Observer<'o> = &'o mut dyn FnMut(&Growth<'_>, &Candidate);
 
 /// Grows an origin by at most `steps_max` steps. It is the first origin of the result.
