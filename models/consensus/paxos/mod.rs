@@ -21,7 +21,8 @@
 //!   missing.
 //! - The hint that a ballot is overtaken (2.5). It only saves work: here a proposer retries whenever its timer fires.
 //! - More promises than a quorum. Another quorum, which contains the latest vote, shows the proposer the same.
-//! - Clients. Each proposer has a value of its own, so that a disagreement shows.
+//! - Clients. Each proposer has a value of its own, so that a disagreement shows. It keeps that value across a restart.
+//!   In the short fork it gets a new one, which a variant that skips phase 1 needs.
 //! - Two proposers that outbid each other forever, and the distinguished proposer that prevents it (2.4). A parameter
 //!   bounds the ballots, so `terminates` only says that the last ballot, which no proposer outbids, chooses a value. The
 //!   protocol `paxos-duel` has the livelock and its cure.

@@ -10,8 +10,8 @@ use super::config::Config;
 /// The number of a term; the first election is for term 1.
 pub type Term = usize;
 
-/// An entry of the log. Its leader and term identify it, so commands are left out: a leader appends one entry at each
-/// index of its term (Leader Append-Only).
+/// An entry of the log. Its leader, term and index stand for its command. `log-matching` does not rely on that: it is
+/// violated as soon as a leader can give a second request the same three.
 ///
 /// Invariant: one index and one term mean one entry (Log Matching).
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Rename)]

@@ -23,7 +23,7 @@ pub(super) fn all() -> Vec<Property<Raft>> {
             "log-matching",
             "Two logs that have an entry of the same index and term are the same up to that entry",
         )
-        .by_nodes(log, mismatch),
+        .by_nodes(replica, unmatched),
         Property::always("terms-in-order", "No entry of a log is of an earlier term than the one before")
             .by_nodes(falls, first_found),
         Property::always("leader-completeness", "Every later leader has in its log what was committed in a term")
@@ -172,15 +172,42 @@ fn not_linearizable(_: &Raft, ghost: &Ghost) -> Option<Evidence> {
     (!holds).then(|| Evidence::new(format!("no order explains these answers: {}", ghost.calls)))
 }
 
-fn log(_: &Raft, node: &Node<'_, Server>) -> Option<Log> {
-    Some(node.state?.durable.log.clone())
+/// What Log Matching reads of a server that is up.
+#[derive(Clone, PartialEq, Eq, Hash)]
+struct Replica {
+    id: Id,
+    log: Log,
+    /// The term in which it would append a request now.
+    appends_in: Option<Term>,
 }
 
-fn mismatch(_: &Raft, logs: &[Option<Log>]) -> Option<Evidence> {
-    let logs = || logs.iter().enumerate().filter_map(|(ix, log)| Some((Id::from(ix), log.as_ref()?)));
-    let pairs = logs().flat_map(|one| logs().map(move |other| (one, other)));
-    let mut found = pairs.filter_map(|((one, log), (other, its))| Some((one, other, log.mismatch(its)?)));
-    let (one, other, index) = found.next()?;
+fn replica(raft: &Raft, node: &Node<'_, Server>) -> Option<Replica> {
+    let me = node.state?;
+    let appends_in = me.leads().filter(|_| raft.server(node.id).may_propose(me));
+    Some(Replica { id: node.id, log: me.durable.log.clone(), appends_in })
+}
+
+fn unmatched(_: &Raft, replicas: &[Option<Replica>]) -> Option<Evidence> {
+    let up = replicas.iter().flatten();
+    let mut pairs = up.clone().flat_map(|one| up.clone().map(move |other| (one, other)));
+    pairs.find_map(|(one, other)| mismatch(one, other).or_else(|| reused_position(one, other)))
+}
+
+/// Two requests that one leader appends at the same index and term would be equal entries here, and different ones in
+/// reality. So they are told apart just before the second is appended.
+fn reused_position(leader: &Replica, other: &Replica) -> Option<Evidence> {
+    let index = leader.log.len() + 1;
+    let earlier = other.log.get(index)?;
+    (earlier.leader == leader.id && Some(earlier.term) == leader.appends_in).then(|| {
+        Evidence::new(format!(
+            "{:?} has {earlier} at index {index}, but {:?} has lost it, and gives its next request that index and term",
+            other.id, leader.id
+        ))
+    })
+}
+
+fn mismatch(Replica { id: one, log, .. }: &Replica, Replica { id: other, log: its, .. }: &Replica) -> Option<Evidence> {
+    let index = log.mismatch(its)?;
     Some(Evidence::new(format!(
         "the logs of {one:?} and {other:?} have an entry of the same term at index {index}, and are not the same up to \
          there"
