@@ -66,6 +66,7 @@ quorate::protocol! {
     role client: [Client; params.clients] {
         phase: Phase = Phase::Asking,
         token: Option<Token>,
+        has_read: bool,
         /// What it has read, until it writes or gives up.
         value: u8,
         /// What is left of the lease, by this client's clock.
@@ -174,9 +175,11 @@ impl Role for Client {
                 if cx.has(Deviation::FromReply) {
                     self.seconds_left = cx.validity();
                 }
+                self.has_read = false;
                 cx.send(cx.resource, Msg::Read(token));
             }
-            (Phase::Granted, Msg::Value(token, value)) if self.token == Some(token) => {
+            (Phase::Granted, Msg::Value(token, value)) if self.token == Some(token) && !self.has_read => {
+                self.has_read = true;
                 self.value = value;
                 cx.set_timer_ms(Timer::WorkDone, 0..=cx.lease_ms());
             }

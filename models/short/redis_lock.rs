@@ -139,6 +139,9 @@ impl Client {
 
 impl Role for Server {
     fn on_msg(&mut self, msg: Msg, cx: &mut Cx) {
+        // After a pause, the key can have expired before its timer has fired.
+        self.owner.take_if(|_| !self.redis.exists(KEY));
+
         let client = cx.sender();
         let had_ttl = self.redis.expiring().any(|key| key.text() == Some(KEY));
         let effects = match msg {

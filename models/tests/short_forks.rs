@@ -276,6 +276,12 @@ fn two_requests_differ_even_in_one_ballot_term_or_zxid() {
 }
 
 #[test]
+fn no_client_is_blamed_for_a_late_expiry_or_a_repeated_answer() {
+    unwrapped("check redis-lock --pauses 1 --property no-wrong-delete --property no-wrong-extend", Exit::Expected);
+    unwrapped("check lease-lock --duplicates 1 --property no-lost-update", Exit::Expected);
+}
+
+#[test]
 fn a_run_shows_a_field_that_is_empty_in_all_its_messages() {
     let report = unwrapped("check raft --deviation no-log-check --property leader-completeness", Exit::Differs);
     assert!(report.contains(": RequestVote { term: 2, last_term: 0, last_index: 0 }"), "{report}");
