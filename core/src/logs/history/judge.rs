@@ -13,13 +13,13 @@
 
 use std::ops::ControlFlow::{self, Break, Continue};
 
-use indexmap::IndexMap;
-use rustc_hash::{FxBuildHasher, FxHashMap};
+use rustc_hash::{FxHashMap, FxHashSet};
 use serde::Serialize;
 use smallvec::SmallVec;
 
 use super::calls::{Call, History};
 use super::object::{Effect, Value, Values};
+use super::pending::{Class, Pending, Situation, Used};
 use super::replay::Replay;
 use crate::logs::search::{Limits, Verdict};
 use crate::trace::Bounds;
@@ -113,8 +113,14 @@ struct Configuration {
     waiting: Calls,
 }
 
-/// By class: how many calls that never return have taken effect. Classes ascend, and no count is 0.
-type Used = Box<[(u32, u32)]>;
+/// A visit on the path of the search.
+struct Frame {
+    visit_ix: usize,
+    /// The calls that are left to try, the most promising last. Each has its class if it never returns.
+    moves: Vec<(u32, Option<Class>)>,
+    /// Whether the calls that never return are still to be listed. Most visits succeed without them.
+    lacks_pending: bool,
+}
 
 struct Visit {
     configuration: Configuration,
@@ -130,8 +136,7 @@ struct Search<'a> {
     returns: Vec<u32>,
     /// How many of them must be passed.
     goal: usize,
-    /// The calls that never return, in classes of equal effect.
-    classes: IndexMap<Effect, Vec<u32>, FxBuildHasher>,
+    pending: Pending,
     values: &'a mut Values,
     limits: Limits<'a>,
     visits: Vec<Visit>,
@@ -142,77 +147,79 @@ struct Search<'a> {
 impl<'a> Search<'a> {
     /// Only the returns before the event with the number `end` must be explained.
     fn new(calls: &'a [Call], end: Option<usize>, values: &'a mut Values, limits: Limits<'a>) -> Self {
-        let mut returns = Vec::new();
-        let mut classes = IndexMap::<_, Vec<_>, _>::default();
-        for (ix, call) in (0..).zip(calls) {
-            if call.span.1.is_some() { &mut returns } else { classes.entry(call.effect).or_default() }.push(ix);
-        }
+        let mut returns: Vec<u32> = (0..).zip(calls).filter_map(|(ix, call)| call.span.1.map(|_| ix)).collect();
         returns.sort_unstable_by_key(|ix| calls[*ix as usize].span.1);
         let goal = returns.partition_point(|ix| end.is_none() || calls[*ix as usize].span.1 < end);
         let visits = Vec::new();
         let used = vec![Used::default()];
         let seen = FxHashMap::default();
-        Self { calls, returns, goal, classes, values, limits, visits, used, seen }
+        Self { calls, returns, goal, pending: Pending::new(calls), values, limits, visits, used, seen }
     }
 
     /// Continues if no order is left.
     fn run(&mut self, initial: Value) -> ControlFlow<Verdict> {
         let waiting = self.returning(0..self.invoked_before(0)).collect();
         self.visit(Configuration { passed: 0, value: initial, waiting }, 0, None)?;
-        // Each visit on the path, with the moves that are left, the most promising last.
-        let mut path = vec![(0, self.moves(0))];
-        while let Some((visit_ix, moves)) = path.last_mut() {
-            let (visit_ix, Some((call_ix, class))) = (*visit_ix, moves.pop()) else {
+
+        let mut path = vec![self.frame(0)];
+        while let Some(frame) = path.last_mut() {
+            if let Some((call_ix, class)) = frame.moves.pop() {
+                if self.take(frame.visit_ix, call_ix, class)? {
+                    path.push(self.frame(self.visits.len() - 1));
+                }
+            } else if frame.lacks_pending {
+                frame.lacks_pending = false;
+                frame.moves = self.pending_moves(frame.visit_ix);
+            } else {
                 path.pop();
-                continue;
-            };
-            if self.take(visit_ix, call_ix, class)? {
-                path.push((self.visits.len() - 1, self.moves(self.visits.len() - 1)));
             }
         }
         Continue(())
     }
 
+    /// The number of the event of the return with this index. After the last return it is beyond all events.
+    fn time_of(&self, passed: usize) -> usize {
+        self.returns.get(passed).and_then(|ix| self.calls[*ix as usize].span.1).unwrap_or(usize::MAX)
+    }
+
     /// The number of calls that are invoked before the return with this index.
     fn invoked_before(&self, passed: usize) -> u32 {
-        let time = self.returns.get(passed).and_then(|ix| self.calls[*ix as usize].span.1);
-        self.calls.partition_point(|call| time.is_none_or(|time| call.span.0 < time)) as u32
+        let time = self.time_of(passed);
+        self.calls.partition_point(|call| call.span.0 < time) as u32
     }
 
     fn returning(&self, ixs: std::ops::Range<u32>) -> impl Iterator<Item = u32> {
         ixs.filter(|ix| self.calls[*ix as usize].span.1.is_some())
     }
 
-    /// The calls that may take effect next, each with its class if it never returns.
-    fn moves(&self, visit_ix: usize) -> Vec<(u32, Option<u32>)> {
-        let Visit { configuration: Configuration { passed, value, waiting }, used, .. } = &self.visits[visit_ix];
-        let effect = |ix: &u32| self.calls[*ix as usize].effect;
-        if let Some(read) = waiting.iter().find(|ix| effect(ix) == Effect::Read(*value)) {
-            return vec![(*read, None)];
+    fn effect(&self, call_ix: u32) -> Effect {
+        self.calls[call_ix as usize].effect
+    }
+
+    /// A visit with the calls that return later and may take effect next. The one that returns first is tried first.
+    fn frame(&self, visit_ix: usize) -> Frame {
+        let Configuration { value, waiting, .. } = &self.visits[visit_ix].configuration;
+        if let Some(read) = waiting.iter().find(|ix| self.effect(**ix) == Effect::Read(*value)) {
+            return Frame { visit_ix, moves: vec![(*read, None)], lacks_pending: false };
         }
-        let used = &self.used[*used];
-        let invoked = self.invoked_before(*passed);
-        let begun = (0..).zip(self.classes.values()).take_while(|(_, calls)| calls[0] < invoked);
-        let next = |(class, calls): (u32, &Vec<u32>)| {
-            Some((*calls.get(count_of(used, class) as usize).filter(|ix| **ix < invoked)?, Some(class)))
-        };
-        let mut moves: Vec<_> = begun.filter_map(next).chain(waiting.iter().map(|ix| (*ix, None))).collect();
-        let needed = |ix: &u32| effect(ix).needed();
-        // A call that never returns can wait until some call needs its value, unless appends build on values.
-        let is_useful = |ix: &u32| {
-            let (Effect::Write(new) | Effect::Swap(_, new)) = effect(ix) else { return true };
-            moves.iter().any(|(other, _)| needed(other) == Some(new) || matches!(effect(other), Effect::Append(_)))
-        };
-        let is_possible = |(ix, class): &(u32, Option<u32>)| {
-            needed(ix).is_none_or(|old| old == *value) && (class.is_none() || is_useful(ix))
-        };
-        moves = moves.iter().copied().filter(is_possible).collect();
-        moves.sort_by_key(|(ix, _)| std::cmp::Reverse(self.calls[*ix as usize].span.1.unwrap_or(usize::MAX)));
-        moves
+
+        let possible = waiting.iter().filter(|ix| self.effect(**ix).needed().is_none_or(|old| old == *value));
+        let mut moves: Vec<_> = possible.map(|ix| (*ix, None)).collect();
+        moves.sort_by_key(|(ix, _)| std::cmp::Reverse(self.calls[*ix as usize].span.1));
+        Frame { visit_ix, moves, lacks_pending: true }
+    }
+
+    /// The calls that never return and may take effect next.
+    fn pending_moves(&self, visit_ix: usize) -> Vec<(u32, Option<Class>)> {
+        let Visit { configuration, used, .. } = &self.visits[visit_ix];
+        let waiting: Vec<Effect> = configuration.waiting.iter().map(|ix| self.effect(*ix)).collect();
+        let invoked = self.invoked_before(configuration.passed);
+        let now = Situation { value: configuration.value, invoked, waiting: &waiting, used: &self.used[*used] };
+        self.pending.moves(&now).into_iter().map(|(ix, class)| (ix, Some(class))).collect()
     }
 
     /// Lets a call take effect. Returns whether that leads to a new visit.
-    fn take(&mut self, visit_ix: usize, call_ix: u32, class: Option<u32>) -> ControlFlow<Verdict, bool> {
+    fn take(&mut self, visit_ix: usize, call_ix: u32, class: Option<Class>) -> ControlFlow<Verdict, bool> {
         let mut next = self.visits[visit_ix].configuration.clone();
         let mut used = self.visits[visit_ix].used;
         let bytes = self.values.bytes();
@@ -222,14 +229,10 @@ impl<'a> Search<'a> {
         next.value = value;
         next.waiting.retain(|ix| *ix != call_ix);
         if let Some(class) = class {
-            let mut counts = self.used[used].to_vec();
-            match counts.binary_search_by_key(&class, |(class, _)| *class) {
-                Ok(at) => counts[at].1 += 1,
-                Err(at) => counts.insert(at, (class, 1)),
-            }
-            self.limits.bytes += size_of_val(&*counts);
+            let counts = self.pending.using(&self.used[used], class, self.time_of(next.passed));
+            self.limits.bytes += counts.bytes();
             used = self.used.len();
-            self.used.push(counts.into());
+            self.used.push(counts);
         }
         self.visit(next, used, Some((visit_ix, call_ix)))
     }
@@ -250,10 +253,8 @@ impl<'a> Search<'a> {
             waiting.extend(self.returning(self.invoked_before(*passed)..self.invoked_before(*passed + 1)));
             *passed += 1;
         }
-        let covers =
-            |other: &usize| self.used[*other].iter().all(|(class, count)| *count <= count_of(&self.used[used], *class));
         let others = self.seen.entry(configuration.clone()).or_default();
-        if others.iter().any(covers) {
+        if others.iter().any(|other| self.used[*other].is_within(&self.used[used])) {
             return Continue(false);
         }
         others.push(used);
@@ -271,6 +272,7 @@ impl<'a> Search<'a> {
         let earlier = std::iter::successors(Some(end), |visit| visit.origin.map(|(ix, _)| &self.visits[ix]));
         let mut taken: Vec<(u32, &Visit)> =
             earlier.clone().filter_map(|visit| Some((visit.origin?.1, visit))).take(CONTEXT_CALLS).collect();
+        let effective: FxHashSet<u32> = earlier.clone().filter_map(|visit| Some(visit.origin?.1)).collect();
         let start = earlier.take(taken.len() + 1).last().unwrap_or(end).configuration.value;
         taken.reverse();
         let call_ix = self.returns[passed];
@@ -283,10 +285,8 @@ impl<'a> Search<'a> {
             }
             other
         };
-        let unused = (0..)
-            .zip(self.classes.values())
-            .flat_map(|(class, calls)| &calls[count_of(&self.used[end.used], class) as usize..]);
-        let mut open: Vec<u32> = unused.chain(&end.configuration.waiting).copied().collect();
+        let unused = (0..).zip(self.calls).filter(|(ix, call)| call.span.1.is_none() && !effective.contains(ix));
+        let mut open: Vec<u32> = unused.map(|(ix, _)| ix).chain(end.configuration.waiting.iter().copied()).collect();
         open.retain(|ix| *ix != call_ix && *ix < self.invoked_before(passed));
         open.sort_unstable();
         let open: Vec<Call> =
@@ -299,8 +299,4 @@ impl<'a> Search<'a> {
         let values = values.into_iter().take(VALUES_MAX).map(describe).collect();
         Unexplained { call: call.clone(), key, values, order, open, replay }
     }
-}
-
-fn count_of(used: &Used, class: u32) -> u32 {
-    used.binary_search_by_key(&class, |(class, _)| *class).map_or(0, |at| used[at].1)
 }

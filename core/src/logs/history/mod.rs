@@ -27,6 +27,7 @@ mod events;
 mod judge;
 mod object;
 mod pairs;
+mod pending;
 mod replay;
 #[cfg(test)]
 mod tests;

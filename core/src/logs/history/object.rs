@@ -71,6 +71,14 @@ impl Effect {
             Self::Write(_) | Self::Append(_) => None,
         }
     }
+
+    /// The value with which it replaces the old one.
+    pub(super) fn written(self) -> Option<Value> {
+        match self {
+            Self::Write(new) | Self::Swap(_, new) => Some(new),
+            Self::Read(_) | Self::Append(_) => None,
+        }
+    }
 }
 
 /// Numbers for values. A value is its text, so `1`, `1.0` and `"1"` are equal.

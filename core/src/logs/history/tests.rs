@@ -123,6 +123,20 @@ fn judged(text: &str) -> Outcome {
     check(&History::read(Object::KeyValue, &mut text.as_bytes()).unwrap(), 100_000, &Bounds::NONE)
 }
 
+/// A configuration that kept each of these writes would need 100 MB in all.
+#[test]
+fn writes_that_time_out_take_linear_room() {
+    let round = |n: usize| {
+        let records = [(n, "invoke", "put"), (n, "info", "put"), (0, "invoke", "get"), (0, "ok", "get")];
+        records.map(|(process, phase, f)| format!("{{:process {process}, :type :{phase}, :f :{f}, :value {n}}}\n"))
+    };
+    let text: String = (1..=5_000).flat_map(round).collect();
+    let history = History::read(Object::Register, &mut text.as_bytes()).unwrap();
+
+    let outcome = check(&history, 100_000, &Bounds::new(&|| true, Some(10 << 20)));
+    assert_eq!((outcome.verdict, outcome.states), (Verdict::Accepted, 10_000));
+}
+
 proptest! {
     #![proptest_config(ProptestConfig { cases: 4 * config().cases, ..config() })]
 
