@@ -19,10 +19,10 @@ use timely_communication::allocator::zero_copy::initialize::initialize_networkin
 use timely_communication::allocator::zero_copy::stream::Stream;
 use timely_communication::{Allocator, Bytesable, Hooks};
 
-use crate::engine::{Channel, Link};
+use crate::engine::{Channel, Link, LinkEnd, LinkEndCause};
 use crate::running;
 
-/// The tag of a process's last message: why it fails, or nothing if the run is over. Channels have the lower tags.
+/// The tag of a process's last message: a [`LinkEnd`] in JSON. Channels have the lower tags.
 const FAREWELL: u8 = Channel::COUNT as u8;
 /// The tag of a piece of a message, except the last.
 const CONTINUED: u8 = FAREWELL + 1;
@@ -65,10 +65,17 @@ struct State {
     incoming: Vec<[VecDeque<Vec<u8>>; Channel::COUNT]>,
     /// The processes whose connections have closed.
     closed: Vec<usize>,
-    /// The first failure anywhere, or an empty text if the run is over.
-    ended: Option<String>,
+    /// The first failure anywhere, or the end of the run.
+    ended: Option<LinkEnd>,
     is_claimed: bool,
     is_courier_gone: bool,
+}
+
+impl State {
+    /// Ends the run, unless it has ended. Returns its first end.
+    fn end(&mut self, cause: LinkEndCause, sentence: String) -> &LinkEnd {
+        self.ended.get_or_insert(LinkEnd { cause, sentence })
+    }
 }
 
 struct Packet {
@@ -138,10 +145,10 @@ impl Mesh {
         &self.link
     }
 
-    /// Fails the run because of this process, unless it has ended. Returns the failure that ended it, if any.
-    pub(crate) fn fail(&self, reason: &str) -> Option<String> {
-        let failure = format!("{} failed: {reason}", self.link.name(self.link.process_ix()));
-        Some(self.shared.lock().ended.get_or_insert(failure).clone()).filter(|failure| !failure.is_empty())
+    /// Fails the run because of this process, unless it has ended. Returns its first end.
+    pub(crate) fn fail(&self, own: &LinkEnd) -> LinkEnd {
+        let failure = format!("{} failed: {}", self.link.name(self.link.process_ix()), own.sentence);
+        self.shared.lock().end(own.cause, failure).clone()
     }
 
     /// Fails the run because this process has panicked, and returns the failure.
@@ -151,17 +158,14 @@ impl Mesh {
 
     /// Whether a panic in some process has ended the run.
     pub(crate) fn has_panicked(&self) -> bool {
-        self.shared.lock().ended.as_ref().is_some_and(|failure| failure.contains(PANICKED))
+        self.shared.lock().ended.as_ref().is_some_and(|end| end.cause == LinkEndCause::Panicked)
     }
 }
 
-/// Stands between the name of a process and the message of its panic.
-const PANICKED: &str = " panicked: ";
-
 impl Shared {
     fn fail_by_panic(&self, message: &str) -> String {
-        let failure = format!("{}{PANICKED}{message}", name(&self.workers, self.process_ix));
-        self.lock().ended.get_or_insert(failure).clone()
+        let failure = format!("{} panicked: {message}", name(&self.workers, self.process_ix));
+        self.lock().end(LinkEndCause::Panicked, failure).sentence.clone()
     }
 
     fn lock(&self) -> MutexGuard<'_, State> {
@@ -197,15 +201,18 @@ impl Shared {
                 let mut state = self.lock();
                 has_left[usize::from(from)] |= tag == FAREWELL;
                 match tag {
-                    FAREWELL => _ = state.ended.get_or_insert_with(|| String::from_utf8_lossy(&data).into_owned()),
+                    FAREWELL => {
+                        let end = serde_json::from_slice(&data).expect("the peer runs the same executable");
+                        state.ended.get_or_insert(end);
+                    }
                     channel => state.incoming[usize::from(from)][usize::from(channel)].push_back(data),
                 }
             }
             let mut state = self.lock();
             if let Some(peer) = closed {
-                state.ended.get_or_insert_with(|| format!("lost the connection to {}", name(&self.workers, peer)));
+                state.end(LinkEndCause::Lost, format!("lost the connection to {}", name(&self.workers, peer)));
             } else if leave.load(Ordering::Relaxed) {
-                state.ended.get_or_insert_with(|| format!("{} was stopped", name(&self.workers, self.process_ix)));
+                state.end(LinkEndCause::Lost, format!("{} was stopped", name(&self.workers, self.process_ix)));
             }
             let outgoing = std::mem::take(&mut state.outgoing);
             let ended = state.ended.clone();
@@ -214,9 +221,10 @@ impl Shared {
             for (to, packet) in outgoing {
                 senders[to].send(packet);
             }
-            if let (Some(reason), None) = (&ended, left_at) {
+            if let (Some(end), None) = (&ended, left_at) {
+                let farewell = serde_json::to_vec(end).expect("it is plain data");
                 for sender in &mut senders {
-                    self.packets(FAREWELL, reason.as_bytes()).into_iter().for_each(|packet| sender.send(packet));
+                    self.packets(FAREWELL, &farewell).into_iter().for_each(|packet| sender.send(packet));
                 }
                 left_at = Some(Instant::now());
             }
@@ -276,7 +284,7 @@ impl Link for Endpoint {
         self.shared.lock().is_claimed = false;
     }
 
-    fn receive(&self, from: usize, channel: Channel, is_over: &dyn Fn() -> bool) -> Result<Vec<u8>, String> {
+    fn receive(&self, from: usize, channel: Channel, is_over: &dyn Fn() -> bool) -> Result<Vec<u8>, LinkEnd> {
         let mut state = self.shared.lock();
         let since = Instant::now();
         loop {
@@ -285,7 +293,7 @@ impl Link for Endpoint {
             } else if let Some(message) = state.incoming[from][channel as usize].pop_front() {
                 return Ok(message);
             } else if since.elapsed() > SILENCE && is_over() {
-                state.ended = Some(format!("{} does not answer", self.name(from)));
+                state.end(LinkEndCause::Lost, format!("{} does not answer", self.name(from)));
             }
             self.shared.changed.wait_for(&mut state, POLL);
         }
@@ -295,7 +303,7 @@ impl Link for Endpoint {
 impl Drop for Mesh {
     fn drop(&mut self) {
         let mut state = self.shared.lock();
-        state.ended.get_or_insert_default();
+        state.end(LinkEndCause::Over, "the run is over".to_owned());
         self.courier.unpark();
         let is_open = |state: &mut State| !state.is_courier_gone || state.closed.len() < self.shared.workers.len();
         self.shared.changed.wait_while_for(&mut state, is_open, LINGER);

@@ -128,7 +128,7 @@ fn a_dead_worker_ends_the_run_with_a_checkpoint() {
     assert!(!stderr.contains("panic"), "{stderr}");
     assert_eq!(cut[0]["properties"][0]["verdict"], "undecided");
     assert!(cut[0]["counts"][0].as_u64().unwrap() > 60_000, "{}", cut[0]["counts"]);
-    assert_eq!(other.child.wait().unwrap().code(), Some(2));
+    assert_eq!(other.child.wait().unwrap().code(), Some(130));
     folder.assert_same(LARGE, &["--resume saved", "--resume saved --workers 4"]);
 }
 
@@ -145,11 +145,13 @@ fn a_worker_without_memory_leaves_the_search_undecided() {
 #[test]
 fn the_leader_reports_why_a_worker_failed() {
     let folder = Folder::new();
-    let worker = folder.worker("--disk states");
+    let mut worker = folder.worker("--disk states");
     std::fs::remove_dir(folder.0.path().join("states")).unwrap();
     folder.write("states", "");
     folder.write("hosts.txt", &worker.address);
-    let (_, stderr) = folder.check(&format!("{LARGE} --hosts hosts.txt"));
+    let Output { status, stderr, .. } = folder.command(&format!("check {LARGE} --hosts hosts.txt")).output().unwrap();
+    let stderr = String::from_utf8_lossy(&stderr);
+    assert_eq!([status.code(), worker.child.wait().unwrap().code()], [Some(3); 2], "{stderr}");
     assert!(stderr.contains(&format!("worker {} failed: cannot write states", worker.address)), "{stderr}");
 }
 

@@ -122,7 +122,7 @@ impl<'a> Member<'a> {
         while self.rounds_in_flight > in_flight {
             self.rounds_in_flight -= 1;
             for process_ix in self.others() {
-                take(&self.link.receive(process_ix, Channel::Keys, &|| (self.poll)().is_err()).map_err(Halt::of_peer)?);
+                take(&self.link.receive(process_ix, Channel::Keys, &|| (self.poll)().is_err())?);
             }
         }
         Ok(())

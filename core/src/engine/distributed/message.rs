@@ -7,6 +7,7 @@ use serde::{Deserialize, Serialize};
 
 use super::super::block::{Block, Outline};
 use super::super::expand::{Counts, Open};
+use super::super::exploration::StopReason;
 use super::super::halt::{Halt, Poll};
 use super::super::key::SHARD_COUNT;
 use super::super::packing::Packing;
@@ -30,6 +31,44 @@ pub enum Channel {
 
 impl Channel {
     pub const COUNT: usize = 3;
+}
+
+/// The end of the connections between all processes.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+#[doc(hidden)]
+pub struct LinkEnd {
+    pub cause: LinkEndCause,
+    /// What has happened, for the user.
+    pub sentence: String,
+}
+
+/// Why the connections have ended. That decides the exit code of each process.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[doc(hidden)]
+pub enum LinkEndCause {
+    /// The leader has no further search.
+    Over,
+    /// A process was stopped, or cannot be reached.
+    Lost,
+    /// A process has no room for its states.
+    Full,
+    /// A process cannot take part in the search.
+    Failed,
+    Panicked,
+}
+
+impl From<LinkEnd> for Halt {
+    fn from(end: LinkEnd) -> Self {
+        let reason = if end.cause == LinkEndCause::Full { StopReason::Memory } else { StopReason::Interrupted };
+        Self { reason, note: Some(end.sentence) }
+    }
+}
+
+impl From<Halt> for LinkEnd {
+    fn from(halt: Halt) -> Self {
+        let cause = if halt.reason == StopReason::Memory { LinkEndCause::Full } else { LinkEndCause::Failed };
+        Self { cause, sentence: halt.note.unwrap_or_else(|| halt.reason.to_string()) }
+    }
 }
 
 /// The connections of one process to all others.
@@ -57,7 +96,7 @@ pub trait Link: Send + Sync {
     ///
     /// # Errors
     /// If any process has failed, or if this one stays silent for long although the search `is_over`.
-    fn receive(&self, from: usize, channel: Channel, is_over: &dyn Fn() -> bool) -> Result<Vec<u8>, String>;
+    fn receive(&self, from: usize, channel: Channel, is_over: &dyn Fn() -> bool) -> Result<Vec<u8>, LinkEnd>;
 }
 
 /// What a worker needs to know of a search.
@@ -131,7 +170,7 @@ pub(super) fn receive_on<T: DeserializeOwned>(
     channel: Channel,
     poll: Poll<'_>,
 ) -> Result<(T, Vec<u8>), Halt> {
-    let mut message = link.receive(from, channel, &|| poll().is_err()).map_err(Halt::of_peer)?;
+    let mut message = link.receive(from, channel, &|| poll().is_err())?;
     let data = message.split_off(message.iter().position(|byte| *byte == b'\n').map_or(0, |at| at + 1));
     let head = serde_json::from_str(&String::from_utf8_lossy(&message)).and_then(serde_json::from_value);
     Ok((head.map_err(|error| Halt::of_peer(format!("{} sent a bad message: {error}", link.name(from))))?, data))

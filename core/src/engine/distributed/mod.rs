@@ -36,6 +36,6 @@ mod tests;
 mod worker;
 
 pub(super) use leader::{Leader, LevelPlace};
-pub use message::{Channel, Link, PROCESSES_MAX};
+pub use message::{Channel, Link, LinkEnd, LinkEndCause, PROCESSES_MAX};
 pub(super) use shelf::fetching;
 pub use worker::{Allowance, serve};

@@ -10,7 +10,7 @@ use super::super::tests::{Numbers, sample, settings, without_time};
 use super::super::{
     Ended, Exploration, Paths, Resources, Settings, Silent, StopReason, Workers, explore, explore_with,
 };
-use super::{Allowance, Channel, Link, serve};
+use super::{Allowance, Channel, Link, LinkEnd, LinkEndCause, serve};
 use crate::system::{
     Action, Evidence, Explain, PropertyCard, PropertySet, Snapshot, Successors, TransitionSystem, Word,
 };
@@ -57,7 +57,7 @@ impl Link for End {
         self.1.queues[self.0][to][channel as usize].0.send(message).unwrap();
     }
 
-    fn receive(&self, from: usize, channel: Channel, _: &dyn Fn() -> bool) -> Result<Vec<u8>, String> {
+    fn receive(&self, from: usize, channel: Channel, _: &dyn Fn() -> bool) -> Result<Vec<u8>, LinkEnd> {
         let queue = self.1.queues[from][self.0][channel as usize].1.lock().unwrap();
         while self.1.messages_left.load(Ordering::Relaxed) > 0 {
             if let Ok(message) = queue.recv_timeout(Duration::from_millis(10)) {
@@ -65,7 +65,7 @@ impl Link for End {
                 return Ok(message);
             }
         }
-        Err("lost a worker".to_owned())
+        Err(LinkEnd { cause: LinkEndCause::Lost, sentence: "lost a worker".to_owned() })
     }
 }
 

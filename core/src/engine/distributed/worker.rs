@@ -12,7 +12,7 @@ use super::super::level::Level;
 use super::super::progress::Frontier;
 use super::super::space::{Space, SpaceResources};
 use super::member::{BATCH, Member, disagreement};
-use super::message::{self, Assignment, Definition, LEADER, Link, Order, Reply};
+use super::message::{self, Assignment, Definition, LEADER, Link, LinkEnd, Order, Reply};
 use super::shelf::Shelf;
 use crate::memory::Meter;
 use crate::parallel;
@@ -37,9 +37,9 @@ type Build<'a> = &'a (dyn Fn(&str) -> Result<Box<dyn Explain>, String> + Sync);
 /// # Errors
 /// If the link has ended, or this process cannot continue.
 #[doc(hidden)]
-pub fn serve(link: &Arc<dyn Link>, allowance: Allowance<'_>, build: Build<'_>) -> Result<(), String> {
-    let ended = reading(|| parallel::with_threads(allowance.threads, || serve_with_shelf(link, allowance, build)))?;
-    ended.map_err(|halt| halt.note.unwrap_or_else(|| halt.reason.to_string()))
+pub fn serve(link: &Arc<dyn Link>, allowance: Allowance<'_>, build: Build<'_>) -> Result<(), LinkEnd> {
+    let ended = reading(|| parallel::with_threads(allowance.threads, || serve_with_shelf(link, allowance, build)));
+    ended.map_err(Halt::of_peer)?.map_err(LinkEnd::from)
 }
 
 /// Takes part in a search, and keeps its levels for as long as the leader needs them.

@@ -6,7 +6,7 @@ use crate::cli::args::extras::WorkerArgs;
 use crate::cli::hardware::disk_folder;
 use crate::cli::workers::LISTENING;
 use crate::cli::{Error, Session, Streams};
-use crate::engine::{Allowance, serve};
+use crate::engine::{Allowance, LinkEnd, LinkEndCause, serve};
 use crate::exit::Exit;
 use crate::memory::Ceiling;
 use crate::network::{Dialer, Secret, hosts};
@@ -17,13 +17,13 @@ pub(super) fn worker(session: &Session<'_>, args: &WorkerArgs, streams: &mut Str
     let disk = args.disk.as_deref().map(|folder| disk_folder(session, folder)).transpose()?;
     let listener = listen(&args.listen, streams);
     let listener = listener.map_err(|error| Error::Usage(format!("--listen {}: {error}", args.listen)))?;
-    let ended = |failure| if session.is_interrupted() { Ok(Exit::Interrupted) } else { Err(Error::Usage(failure)) };
     let note = &mut |note: &str| drop(writeln!(streams.err, "note: {note}"));
     let mut dialer =
         Dialer { secret: &secret, wait: args.wait, deadline: None, interrupted: &session.interrupted, note };
     let mesh = match dialer.join(&listener) {
         Ok(mesh) => mesh,
-        Err(failure) => return ended(failure),
+        Err(_) if session.is_interrupted() => return Ok(Exit::Interrupted),
+        Err(failure) => return Err(Error::Usage(failure)),
     };
     drop(listener);
     let allowance =
@@ -34,10 +34,22 @@ pub(super) fn worker(session: &Session<'_>, args: &WorkerArgs, streams: &mut Str
             running::caught(|| serve(mesh.link(), allowance, &|job| crate::run::worker::build(session.catalogue, job)));
         match served {
             Ok(Ok(())) => {}
-            Ok(Err(reason)) if mesh.has_panicked() => return Err(Error::Internal(reason)),
-            Ok(Err(reason)) => return mesh.fail(&reason).map_or(Ok(Exit::Expected), ended),
+            Ok(Err(own)) => return exit_after(mesh.fail(&own), streams),
             Err(panic) => return Err(Error::Internal(mesh.fail_by_panic(&panic))),
         }
+    }
+}
+
+fn exit_after(LinkEnd { cause, sentence }: LinkEnd, streams: &mut Streams<'_>) -> Result<Exit, Error> {
+    match cause {
+        LinkEndCause::Over => Ok(Exit::Expected),
+        LinkEndCause::Lost => {
+            streams.note(&sentence);
+            Ok(Exit::Interrupted)
+        }
+        LinkEndCause::Full => Err(Error::Undecided(sentence)),
+        LinkEndCause::Failed => Err(Error::Usage(sentence)),
+        LinkEndCause::Panicked => Err(Error::Internal(sentence)),
     }
 }
 
