@@ -154,6 +154,12 @@ impl Saved {
         self
     }
 
+    /// The code, if it names no property: it is the run of a log, or was stepped by hand.
+    pub(crate) fn bare_run(&self) -> Option<Code> {
+        let Self::Code(text) = self else { return None };
+        Code::parse(text).ok().filter(|code| code.property.is_empty())
+    }
+
     pub(crate) fn into_trace(self, session: &Session<'_>) -> Result<Found, Error> {
         match self {
             Self::Trace(found) => Ok(*found),
@@ -166,10 +172,11 @@ fn build(session: &Session<'_>, instance: &Instance) -> Result<Box<dyn Explain>,
     session.workspace().protocol(&instance.protocol).map_err(|error| error.to_string())?.build(instance)
 }
 
-/// Checks that all steps of a code are possible.
-pub(crate) fn check_steps(session: &Session<'_>, code: &Code) -> Result<(), Error> {
+/// Checks that all steps of a code are possible, and returns its system and its path.
+pub(crate) fn check_steps(session: &Session<'_>, code: &Code) -> Result<(Box<dyn Explain>, Path), Error> {
     let system = build(session, &code.instance).map_err(|message| Error::Usage(format!("the code: {message}")))?;
-    code.follow(&*system).map(drop).map_err(|astray| impossible_step(&*system, code, &astray))
+    let path = code.follow(&*system).map_err(|astray| impossible_step(&*system, code, &astray))?;
+    Ok((system, path))
 }
 
 /// The system that a trace was taken from, and the index of its property.
@@ -192,9 +199,13 @@ pub(crate) fn system(
 
 /// Replays a trace, and fails if it no longer applies.
 pub(crate) fn replay_saved(session: &Session<'_>, source: &str) -> Result<Replayed, Error> {
-    let Found { trace, place } = read_one(session, source)?;
-    let (system, property_ix) = system(session, &trace.instance, &trace.property, &place)?;
-    match retake(&*system, &trace, property_ix) {
+    replay_found(session, &read_one(session, source)?)
+}
+
+/// Replays a trace that has been read, and fails if it no longer applies.
+pub(crate) fn replay_found(session: &Session<'_>, Found { trace, place }: &Found) -> Result<Replayed, Error> {
+    let (system, property_ix) = system(session, &trace.instance, &trace.property, place)?;
+    match retake(&*system, trace, property_ix) {
         (_, Some(path)) => {
             let trace = Trace::of(&*system, &path, &trace.instance, property_ix);
             Ok(Replayed { system, property_ix, trace, path })
@@ -208,6 +219,10 @@ pub(crate) fn replay_saved(session: &Session<'_>, source: &str) -> Result<Replay
 /// Replays a code.
 fn follow(session: &Session<'_>, text: &str) -> Result<Trace, Error> {
     let code = Code::parse(text).map_err(|error| Error::Usage(error.to_string()))?;
+    if code.property.is_empty() {
+        let problem = "the code: this command needs a counterexample or a witness, and this run names no property";
+        return Err(Error::Usage(format!("{problem}; `trace show`, `replay` and `explore` take it")));
+    }
     let (system, property_ix) = system(session, &code.instance, &code.property, "the code")?;
     let path = code.follow(&*system).map_err(|astray| impossible_step(&*system, &code, &astray))?;
     let last = path.states.last().expect("a path has at least one state");

@@ -70,7 +70,7 @@ pub use {
     edition::{instance_of_code, instance_of_trace},
     labels::{Join, Moment, Phrase, calls as shown_calls, invalidating_step, shown_snapshot},
     text::brief::step_lines,
-    text::story::{event_of, standstill},
+    text::story::{event_of, standstill, story_of_steps},
 };
 
 pub use crate::compat::trace::*;

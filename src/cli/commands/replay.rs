@@ -1,13 +1,13 @@
 //! `quorate replay`: replays traces, and reports whether they still apply.
 
 use crate::cli::args::ReplayArgs;
-use crate::cli::saved::{Found, Saved, check_steps, load, system};
+use crate::cli::saved::{Found, check_steps, load, system};
 use crate::cli::{Error, Session, Streams};
 use crate::exit::Exit;
 use crate::report::style::{BAD, FAINT, GOOD, STRONG, paint};
 use crate::system::{Action, Explain};
 use crate::text::visible::visible;
-use crate::trace::{self, Code, Labels, Replay, Trace, Written, lenient};
+use crate::trace::{self, Labels, Replay, Trace, Written, lenient};
 
 pub(super) fn replay(session: &Session<'_>, args: &ReplayArgs, streams: &mut Streams<'_>) -> Result<Exit, Error> {
     let mut exit = Exit::Expected;
@@ -16,11 +16,7 @@ pub(super) fn replay(session: &Session<'_>, args: &ReplayArgs, streams: &mut Str
         traces.extend(load(session, file)?);
     }
     for saved in traces {
-        // A run that was stepped by hand names no property.
-        if let Saved::Code(text) = &saved
-            && let Ok(code) = Code::parse(text)
-            && code.property.is_empty()
-        {
+        if let Some(code) = saved.bare_run() {
             check_steps(session, &code)?;
             let result = format!("confirmed: all {} steps are possible", code.step_count());
             writeln!(streams.out, "{}\n  {}", paint(STRONG, &code.instance.protocol), paint(GOOD, result))?;

@@ -6,7 +6,7 @@ use super::logs;
 use crate::cli::args::TraceCommand;
 use crate::cli::args::logs::LimitArgs;
 use crate::cli::bounded::Bounded;
-use crate::cli::saved::{Replayed, read_one, replay_saved};
+use crate::cli::saved::{Replayed, check_steps, load_one, read_one, replay_found, replay_saved};
 use crate::cli::{Error, Session, Streams};
 use crate::cluster::{Entry, find_entry};
 use crate::exit::Exit;
@@ -21,7 +21,8 @@ use crate::report::traces::{
 use crate::report::viewer::Page;
 use crate::spec::CheckRequest;
 use crate::trace::{
-    Code, Labels, NO_RETURN_STATES_MAX, Trace, analysed_within, minimise_within, story, story_labelled, test_source,
+    Code, Labels, NO_RETURN_STATES_MAX, Trace, analysed_within, minimise_within, story, story_labelled, story_of_steps,
+    test_source,
 };
 
 pub(super) fn trace(session: &Session<'_>, command: &TraceCommand, streams: &mut Streams<'_>) -> Result<Exit, Error> {
@@ -48,7 +49,13 @@ pub(super) fn trace(session: &Session<'_>, command: &TraceCommand, streams: &mut
 
 /// A trace that no longer applies is printed as it was recorded, with the reason.
 fn show(session: &Session<'_>, source: &str, states_max: usize, streams: &mut Streams<'_>) -> Result<Exit, Error> {
-    match replay_saved(session, source) {
+    let saved = load_one(session, source)?;
+    if let Some(code) = saved.bare_run() {
+        return put(session, None, &story_of_bare_run(session, &code)?, streams);
+    }
+
+    let recorded = saved.into_trace(session)?;
+    match replay_found(session, &recorded) {
         Ok(replayed) => {
             let trace = in_full(session, &replayed, states_max);
             write!(streams.out, "{}", story_labelled(&trace, &Labels::in_system(&trace, &*replayed.system)))?;
@@ -57,13 +64,17 @@ fn show(session: &Session<'_>, source: &str, states_max: usize, streams: &mut St
             Ok(Exit::Expected)
         }
         Err(Error::Gone(why)) => {
-            let recorded = read_one(session, source)?;
             write!(streams.out, "{}", story(&recorded.trace))?;
             writeln!(streams.err, "{why}")?;
             Ok(Exit::Differs)
         }
         Err(other) => Err(other),
     }
+}
+
+fn story_of_bare_run(session: &Session<'_>, code: &Code) -> Result<String, Error> {
+    let (system, path) = check_steps(session, code)?;
+    Ok(story_of_steps(&code.instance, &Labels::of_path(&*system, &path, &code.instance)))
 }
 
 /// The trace with its point of no return, and its contrast to the correct protocol.

@@ -5,6 +5,7 @@ use std::fmt;
 use indexmap::IndexMap;
 
 use super::lines::Lines;
+use crate::cluster::Instance;
 use crate::system::{Action, InFlight, NodeSnapshot, PropertyKind, Snapshot, StepKind, Value};
 use crate::trace::{Change, Contrast, Ending, How, Kept, Labels, NoReturn, Part, Step, Trace};
 
@@ -47,6 +48,21 @@ pub fn story_labelled(trace: &Trace, labels: &Labels) -> String {
     lines.paragraph(0, "", &format!("{verdict}: {evidence}"));
     standstill(trace, labels).iter().for_each(|(word, text)| lines.paragraph(INDENT, &format!("  {word}"), text));
     write_analysis(trace, labels, &mut lines);
+    lines.finish()
+}
+
+/// The start and the numbered steps of a run that belongs to no property, such as that of a log.
+#[doc(hidden)]
+pub fn story_of_steps(instance: &Instance, labels: &Labels) -> String {
+    let mut lines = Lines::default();
+    lines.paragraph(0, "", &format!("a run of {}", labels.setting(instance)));
+    lines.gap();
+
+    let (first, steps) = labels.run_in_full();
+    start(&first, &mut lines);
+    for (ix, step) in steps.iter().enumerate() {
+        write_step(ix, step, labels, outcome(step), &mut lines);
+    }
     lines.finish()
 }
 

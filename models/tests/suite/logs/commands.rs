@@ -98,6 +98,13 @@ fn code_replays_the_explaining_run() {
 }
 
 #[test]
+fn code_without_a_property_is_shown_but_not_minimised() {
+    let code = check("raft --output code", example("election.ndjson"), "").1;
+    assert_ends(run(&format!("trace show {code}"), "", ""), Exit::Expected, "vote granted, term 1");
+    assert_ends(run(&format!("trace minimise {code}"), "", ""), Exit::Usage, "this run names no property");
+}
+
+#[test]
 fn code_has_the_duplicates_of_the_run() {
     let log = "node=server1 event=receive message=RequestVote\n".repeat(2);
     let options = format!("{ONE_ELECTION} -p servers=2 --network unordered --duplicates 1 --output code");

@@ -482,13 +482,20 @@ impl Labels {
     /// The trace with labels for the messages and timers that belong to a library. `None` if the model has none.
     pub(in crate::trace) fn without_internals(&self, trace: &Trace) -> Option<Trace> {
         let mut trace = self.has_internals.then(|| trace.clone())?;
-        trace.start = self.captions.snapshot(&self.start);
-        trace.steps = self.steps.iter().map(|step| self.captions.effects(step)).collect();
+        (trace.start, trace.steps) = self.run_in_full();
         trace.contrast = trace.contrast.and(self.contrast_in_full());
         if let Some(Ending::Stop { possible, .. }) = &mut trace.ending {
             possible.iter_mut().for_each(|action| *action = self.action(action));
         }
         Some(trace)
+    }
+
+    /// The start and the steps, for printing.
+    pub(in crate::trace) fn run_in_full(&self) -> (Snapshot, Vec<Step>) {
+        if !self.has_internals {
+            return (self.start.clone(), self.steps.clone());
+        }
+        (self.captions.snapshot(&self.start), self.steps.iter().map(|step| self.captions.effects(step)).collect())
     }
 
     /// The [sequel](Self::sequel), for printing.
