@@ -20,7 +20,14 @@ pub(crate) fn escaped(text: &str) -> String {
 
 /// How often a letter occurs in a row, at most. The fence around a text must be longer than its runs of backticks.
 pub(crate) fn longest_run(text: &str, letter: char) -> usize {
-    text.split(|other| other != letter).map(|run| run.chars().count()).max().unwrap_or(0)
+    let mut longest = 0;
+    let mut rest = text;
+    while let Some(start) = rest.find(letter) {
+        let after = rest[start..].trim_start_matches(letter);
+        longest = longest.max((rest.len() - start - after.len()) / letter.len_utf8());
+        rest = after;
+    }
+    longest
 }
 
 #[cfg(test)]

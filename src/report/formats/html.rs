@@ -18,6 +18,8 @@ use crate::trace::{Bounds, Code, NO_RETURN_STATES_MAX, Outcome, Trace, analysed_
 const FAILURES_MAX: usize = 200;
 /// Expected violations are added while the page has fewer traces than this.
 const EXPECTED_MAX: usize = 40;
+/// A longer run also gets only its command. Each step adds kilobytes to a page, and a signal must wait for all pages.
+const STEPS_MAX: usize = 2_000;
 
 pub(in crate::report) fn report(account: &Account<'_>) -> String {
     page(account, EXPECTED_MAX)
@@ -105,7 +107,7 @@ fn change<'a>(change: &'a ChangeAccount<'_>, leads: bool, runs: &mut Runs<'a>) -
     }
 }
 
-/// The offline page of one trace of a check; `None` if the trace does not replay.
+/// The offline page of one trace of a check; `None` if the trace is too long, or does not replay.
 #[cfg(feature = "commands")]
 pub(crate) fn trace_page(
     run: &RunResult<'_>,
@@ -121,6 +123,10 @@ pub(crate) fn trace_page(
 }
 
 fn replayed(run: &RunResult<'_>, checked: &CheckResult, trace: &Trace) -> Option<PageRun> {
+    if trace.steps.len() > STEPS_MAX {
+        return None;
+    }
+
     let entry = run.catalogue.iter().find(|entry| entry.card().name == trace.instance.protocol).copied()?;
     let system = entry.build(&trace.instance).ok()?;
     let property_ix = system.properties().iter().position(|card| card.name == trace.property)?;

@@ -11,7 +11,7 @@ use crate::engine::{Statistics, StopReason, Verdict};
 use crate::exit::Exit;
 use crate::memory::Usage;
 use crate::run::board::{Board, Job};
-use crate::run::checked::{CheckOutcome, CheckResult};
+use crate::run::checked::{CheckConclusion, CheckOutcome, CheckResult};
 use crate::run::interrupt::Hurry;
 use crate::run::search::abandoned;
 
@@ -42,9 +42,17 @@ impl Pool<'_> {
         let mut asked_to_end = None;
         std::thread::scope(|scope| {
             loop {
-                while let Some(turn) =
-                    schedule.next(self.deadline.map(|it| it.saturating_duration_since(Instant::now())))
-                {
+                while let Some(turn) = schedule.next(self.time_left()) {
+                    // A thread for each of thousands of checks would outlast the limit by seconds.
+                    if !turn.is_repeated && self.time_left() == Some(Duration::ZERO) {
+                        let check = self.jobs[turn.job_ix].check.clone();
+                        let checked = CheckResult { check, conclusion: CheckConclusion::OutOfTime };
+                        schedule.close();
+                        results.announce(&checked);
+                        results.add(turn.job_ix, checked);
+                        continue;
+                    }
+
                     let sender = sender.clone();
                     running.insert(turn.job_ix, turn);
                     scope.spawn(move || {
@@ -88,6 +96,10 @@ impl Pool<'_> {
             provisional.into_iter().for_each(|(ix, checked)| results.add(ix, checked));
             results.finish(has_abandoned)
         })
+    }
+
+    fn time_left(self) -> Option<Duration> {
+        self.deadline.map(|deadline| deadline.saturating_duration_since(Instant::now()))
     }
 
     /// The result of a turn, its time, and whether more memory might change the result.

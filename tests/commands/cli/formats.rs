@@ -252,3 +252,40 @@ fn statistics_name_a_power_failure() {
     let text = statistics("text");
     assert!(text.contains(&format!("power-failure {count}")) && !text.contains("tear-save "), "{text}");
 }
+
+mod long_run {
+    use super::Project;
+
+    quorate::protocol! {
+        /// One run of 2,001 steps.
+        protocol Count;
+        enum Msg { Next }
+        role counter: Counter { count: usize }
+        /// The counter stays small.
+        always small(counter) { counter.count <= 2_000 }
+    }
+
+    impl Role for Counter {
+        fn on_start(&mut self, cx: &mut Cx) {
+            cx.send(cx.id(), Msg::Next);
+        }
+
+        fn on_msg(&mut self, _: Msg, cx: &mut Cx) {
+            self.count += 1;
+            self.on_start(cx);
+        }
+    }
+
+    #[test]
+    fn has_a_trace_and_a_command_instead_of_a_page() {
+        let project = Project::new("format-long-run");
+        let catalogue = [quorate::cluster::entry::<Count>()];
+        let session =
+            quorate::cli::Session { folder: project.folder.clone(), ..quorate::cli::Session::new(&catalogue) };
+        session.run("check count --max-depth 2001 --artifacts out".split(' '), &mut Vec::new(), &mut Vec::new());
+
+        let files = project.files("out");
+        assert!(files.len() == 3 && files[0].ends_with(".small.json"), "{files:?}");
+        assert!(project.read("out/index.html").contains("explore q1:"));
+    }
+}
