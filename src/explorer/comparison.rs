@@ -7,7 +7,7 @@ use super::runs::{Run, Runs};
 use crate::cluster::Instance;
 use crate::engine::{Ending, Path};
 use crate::report::viewer::ContrastView;
-use crate::system::{Explain, Successors};
+use crate::system::{Action, Explain, Successors};
 use crate::trace::{Code, Contrast, Labels, Written};
 
 #[derive(Debug, Serialize)]
@@ -36,18 +36,25 @@ pub(super) fn compare(runs: &Runs<'_>, run: &Run, with: &str) -> Result<Comparis
 pub(super) fn same_steps(system: &dyn Explain, path: &Path, other: &dyn Explain) -> Path {
     let mut same =
         Path { states: other.initial().into_iter().take(1).collect(), steps: Vec::new(), ending: Ending::Found };
-    let mut successors = Successors::default();
     for (here, index) in path.states.iter().zip(&path.steps) {
-        let Some(there) = same.states.last().cloned() else { break };
-        let wanted = system.action(here, *index).written();
-        other.successors(&there, &mut successors);
-        let Some(found) = (0..successors.len()).find(|index| other.action(&there, *index).written() == wanted) else {
+        if !take(other, &mut same, &system.action(here, *index).written()) {
             break;
-        };
-        let mut next = there;
-        successors.iter().nth(found).expect("the index is below the count").apply(&mut next);
-        same.states.push(next);
-        same.steps.push(found);
+        }
     }
     same
+}
+
+/// Appends the step with this written action to a path. Returns whether it is enabled there.
+pub(super) fn take(system: &dyn Explain, path: &mut Path, wanted: &Action) -> bool {
+    let Some(last) = path.states.last() else { return false };
+    let mut successors = Successors::default();
+    system.successors(last, &mut successors);
+
+    let found = successors.iter().enumerate().find(|(index, _)| system.action(last, *index).written() == *wanted);
+    let Some((index, successor)) = found else { return false };
+    let mut next = last.clone();
+    successor.apply(&mut next);
+    path.states.push(next);
+    path.steps.push(index);
+    true
 }

@@ -3,10 +3,10 @@
 use super::response::{HttpError, Response};
 use super::runs::{Run, Runs};
 use crate::report::traces::{ReplayedTrace, TRACE_FORMATS, all_options, page_run, test_export};
-use crate::report::viewer::{Explanation, Export, OfflineRun, Page, PageRun, Sources, svg};
+use crate::report::viewer::{Explanation, Export, OfflineRun, Page, PageRun, Sources, annotated_svg};
 use crate::spec::suggestion;
 use crate::system::Snapshot;
-use crate::trace::{Labels, Trace};
+use crate::trace::Trace;
 
 /// The run in the format with this name.
 pub(super) fn export(runs: &Runs<'_>, run: &Run, name: &str) -> Result<Response, HttpError> {
@@ -23,9 +23,13 @@ fn export_trace(runs: &Runs<'_>, run: &Run, trace: &Trace, name: &str) -> Result
     let states: Vec<Snapshot> = run.traced.states.iter().map(|state| run.system.snapshot(state)).collect();
     let code = run.code();
     let replayed = ReplayedTrace { trace, states: &states, code: &code, system: &*run.system, path: &run.traced };
+    let entry = runs.entry(&run.instance.protocol).ok();
     match (name, TRACE_FORMATS.iter().find(|format| format.name == name)) {
-        ("test", _) => Ok(("rs", test_export(replayed, &Labels::in_system(trace, replayed.system)))),
-        ("html", _) => Ok(("html", Page::of(page_run(replayed, runs.entry(&run.instance.protocol).ok())).html())),
+        ("test", _) => {
+            let test = test_export(replayed, runs.labels(run), entry);
+            Ok((test.extension, test.text))
+        }
+        ("html", _) => Ok(("html", Page::of(page_run(replayed, entry)).html())),
         (_, Some(format)) => Ok((format.extension, (format.write)(replayed))),
         (_, None) => {
             let near = suggestion(name, TRACE_FORMATS.iter().map(|format| format.name));
@@ -39,13 +43,12 @@ fn export_steps(runs: &Runs<'_>, run: &Run, name: &str) -> Result<(&'static str,
     let view = run.view(runs.labels(run));
     let title = runs.labels(run).setting(&run.instance);
     let exports = vec![
-        Export { name: "svg", extension: "svg", text: svg(&view.diagram, &title) },
+        Export { name: "svg", extension: "svg", text: annotated_svg(&view, runs.labels(run)) },
         Export { name: "code", extension: "q1", text: format!("{}\n", view.code) },
     ];
     if name == "html" {
         let options = all_options(&*run.system, &run.path, &run.instance.environment, runs.labels(run));
-        let explanation =
-            Explanation::of(&run.instance, None, runs.labels(run), runs.entry(&run.instance.protocol).ok());
+        let explanation = Explanation::of(&view, None, runs.labels(run), runs.entry(&run.instance.protocol).ok());
         let sources = Sources::of(&*run.system, &run.path, &run.instance);
         let run = OfflineRun::new(title, view, options, exports);
         return Ok(("html", Page::of(PageRun { run, explanation, sources }).html()));

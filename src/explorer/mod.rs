@@ -15,6 +15,7 @@
 //! | `contents`, `library` | the checks and protocols on the home page |
 //! | `runs` | replaying a code, and forking a run |
 //! | `comparison`, `settings` | the same schedule in another variant, or under other settings |
+//! | `faults` | the same schedule with one more crash or lost message |
 //! | `export` | a run in other formats |
 //! | `searches` | background searches, from the start or from a step |
 //! | `answers` | the question that a search answers, its run with a fault, and links to other checks |
@@ -24,6 +25,7 @@ mod answers;
 mod comparison;
 mod contents;
 mod export;
+mod faults;
 mod guard;
 mod http;
 mod library;

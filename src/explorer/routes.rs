@@ -12,6 +12,7 @@
 //! | `GET /api/compare?code=&with=` | the same schedule with other deviations |
 //! | `GET /api/settings?code=` | the parameters and faults that can be changed |
 //! | `GET /api/reconfigure?code=&instance=` | the same schedule under other settings |
+//! | `GET /api/crash?code=&at=&node=`, `GET /api/lose?code=&at=&arrow=` | the run with that fault after a step |
 //! | `GET /api/export?code=&form=` | the run in another format |
 //! | `POST /api/checks?token=` | starts a search; with `from`, after that step; with `grow`, of larger instances |
 //! | `GET /api/checks/{number}` | its progress, as server-sent events |
@@ -29,6 +30,7 @@ use super::answers::{Asked, Checks};
 use super::comparison::compare;
 use super::contents::Offered;
 use super::export::export;
+use super::faults::{with_crash, with_loss};
 use super::guard::Guard;
 use super::http::{Connection, POLL, Request};
 use super::library::{Library, incidents_of};
@@ -149,6 +151,8 @@ impl<'c> Router<'c> {
             ("run", None, None) => view(&*run()?),
             ("run", Some(at), Some(take)) => view(&*runs.fork(&*run()?, at, take)?),
             ("run", ..) => Err(HttpError::bad("`at` and `take` must be given together")),
+            ("crash", Some(at), _) => view(&*with_crash(runs, &*run()?, at, number(text("node"))?)?),
+            ("lose", Some(at), _) => view(&*with_loss(runs, &*run()?, at, number(text("arrow"))?)?),
             ("options", at, _) => {
                 let run = run()?;
                 let state = run.state(at.unwrap_or(0))?;

@@ -86,7 +86,8 @@ pub(super) fn reconfigure(runs: &Runs<'_>, run: &Run, instance: &str) -> Result<
     Ok(Reconfigured { code: Code::of(&*system, &path, &instance, &run.wanted).text(), step_count, blocked })
 }
 
-fn why_disabled(system: &dyn Explain, state: &[Word], instance: &Instance, action: &Action) -> String {
+/// The rule that forbids an action in a state.
+pub(super) fn why_disabled(system: &dyn Explain, state: &[Word], instance: &Instance, action: &Action) -> String {
     let nodes = system.snapshot(state).nodes;
     if let Some(name) = action.nodes().into_iter().find(|name| nodes.iter().all(|node| node.name != *name)) {
         return format!("There is no node {name}");

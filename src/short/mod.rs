@@ -105,6 +105,34 @@
 //! `in_flight`, or `history` together with a role, is evaluated
 //! in every state, and the reduced search cannot decide it.
 //!
+//! # The same without the macro
+//!
+//! `protocol!` generates an `impl Actor` and an `impl Protocol`. This table translates between the two forms.
+//!
+//! | need | in `protocol!` | in `impl Protocol` |
+//! |---|---|---|
+//! | parameters | `params { ... }`, `require`, `let` | `type Params` from `params!`, and `new` |
+//! | deviations | `deviations { ... }` | `type Deviation` from `deviations!` |
+//! | nodes | `role`, and `impl Role` | `type Actor`, and `roster` |
+//! | two roles with the same code | `role backup: Server;` after the role that defines `Server` | the same actor in `roster` |
+//! | a save | a `saved` field | `out.save` in the actor. `on_start` gets the saved value |
+//! | a history | `history`, and `cx.record` | `type History`, and `observe`, which derives facts from each step |
+//! | calls of clients | `calls`, `cx.invoke` and `cx.complete` | `Operations` in the history, and `linearization` |
+//! | properties | `always name(...) { ... }` | `properties`, with `by_nodes`, `by_history` or `by_world` |
+//! | assumptions | `assume name(...) { ... }` | `assumptions` |
+//! | symmetry | nothing; `symmetric` for `--reduce symmetry` | `symmetry` and `REDUCTIONS` |
+//! | the network | `network Fifo;` | `network` |
+//! | timed mode by default | `timed { tick_ms = 1000, delay = 1 }` | `TIME` |
+//! | a node's clock | `on_tick` | `tick_clock` |
+//! | connections | `connect client, store => Msg::Closed;` | `closed` |
+//! | words for reports | `labels { ... }` | `labels!` |
+//! | a budget of early timeouts | in `impl { ... }` | `AWAITED` |
+//! | a timer that never has to fire | in `impl { ... }` | `is_fair` |
+//! | resending without a timer | in `impl { ... }` | `RETRANSMISSION` |
+//! | an assumption that enables a step, or bounds retries | in `impl { ... }` | `GUARDS`, `RETRY_BOUND` |
+//! | a smaller history in proofs | in `impl { ... }` | `reads_fact` |
+//! | faults of disks with `try_save` or `sync` | only with your own actors | the trait `Disk`, and `storage_parts` |
+//!
 //! # Actors that exist already
 //!
 //! `role server: [MyActor; 3] = MyActor::new(index);` makes a role of any stateright actor. The expression can use

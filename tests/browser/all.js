@@ -9,6 +9,7 @@ import histories from "./histories.js";
 import lanes from "./lanes.js";
 import layout from "./layout.js";
 import nodes from "./nodes.js";
+import pictures from "./pictures.js";
 import programs from "./programs.js";
 import runs from "./runs.js";
 import source from "./source.js";
@@ -18,7 +19,7 @@ import whatIf from "./what-if.js";
 const browser = await launch();
 after(() => browser.close());
 
-for (const [name, body] of [editing, source, nodes, whatIf, start, histories, account, runs, layout, programs, answers, lanes].flatMap(Object.entries)) {
+for (const [name, body] of [editing, source, nodes, whatIf, start, histories, account, runs, layout, programs, answers, lanes, pictures].flatMap(Object.entries)) {
   test(name, async () => {
     const session = await Session.start(browser);
     try {

@@ -14,6 +14,8 @@ export default {
     await s.expect(".step[aria-selected=true]", "write with token 1");
     assert.ok(await s.page.$eval(".space", (all) => all.scrollHeight <= all.clientHeight));
     assert.doesNotMatch((await s.texts(".rows"))[0], /records/);
+    await s.expect(".fold", "sends its write after its pause");
+    await s.expect(".lane-phase", "holder client1");
     const diagram = await box(s, ".diagram");
     assert.ok(diagram.width * diagram.height > 0.5 * 1366 * 768);
 

@@ -6,10 +6,8 @@ import { ROOT, Session, launch } from "./support.js";
 const browser = await launch();
 const session = await Session.start(browser);
 try {
-  await session.page.setViewport({ width: 1440, height: 760 });
+  await session.page.setViewport({ width: 1440, height: 700 });
   await session.serve("explore raft --deviation commit-previous-term");
-  await session.select("commits up to 1");
-  await session.expect(".code figure:first-of-type .deviation");
   await session.expect(".next li");
   await session.page.screenshot({ path: path.join(ROOT, "docs/explorer.png") });
 

@@ -223,6 +223,17 @@ impl Labeller for Lookup<'_> {
         self.behaviour.has_only_default_session(server_state, client)
     }
 
+    fn forgers(&self, action: &Action, state: &[Word]) -> Vec<String> {
+        if let Some(node) = action.place().and_then(|name| self.node(name))
+            && let Some(before) = (self.view_of)(state, node).and_then(|view| view.state)
+            && let Some(&[Reason::Input(input), ..]) = self.reasons(action).as_deref()
+            && let Ok(forgers) = quietly(|| caught(|| self.behaviour.forgers(node, before, input)))
+        {
+            return forgers.into_iter().filter_map(|id| self.name(id)).collect();
+        }
+        Vec::new()
+    }
+
     fn is_ignored(&self, delivery: &Action, state: &[Word]) -> bool {
         if let Some(node) = delivery.place().and_then(|name| self.node(name))
             && let Some(before) = (self.view_of)(state, node).and_then(|view| view.state)

@@ -21,6 +21,11 @@ pub(crate) trait Presentation {
         self.declaring()?.shown(node, Kind::State, state)?.label
     }
 
+    /// The nodes that send a forged input to a node in this state.
+    fn forgers(&self, _node: usize, _state: u32, _input: Input) -> Vec<usize> {
+        Vec::new()
+    }
+
     /// The code that runs for a reason other than a crash. `state` is any state of the node, if it has one.
     fn handler(&self, node: usize, reason: Reason, before: NodeView, state: Option<u32>) -> Option<Handler>;
 

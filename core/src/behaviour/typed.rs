@@ -759,6 +759,12 @@ impl<P: Protocol> Presentation for Typed<P> {
         P::fields_read(property)
     }
 
+    fn forgers(&self, node: usize, state: u32, input: Input) -> Vec<usize> {
+        let Input::Option { options, place } = input else { return Vec::new() };
+        let ids = self.0.forgers(node.into(), self.state(state), &self.options(options)[place as usize]);
+        ids.into_iter().map(usize::from).collect()
+    }
+
     fn lane_label(&self, _: usize, state: u32) -> Option<String> {
         self.0.lane_label(self.state(state))
     }

@@ -335,6 +335,17 @@ pub trait Protocol: Sized + Send + Sync + 'static {
         false
     }
 
+    /// The Byzantine nodes that send a [forged](Self::is_forged) option to `receiver`, which is in `state`. Reports
+    /// show the step as a message from them.
+    fn forgers(
+        &self,
+        receiver: Id,
+        state: &<Self::Actor as Actor>::State,
+        choice: &<Self::Actor as Actor>::Random,
+    ) -> Vec<Id> {
+        Vec::new()
+    }
+
     /// Like [`message_label`](Self::message_label), for a chosen option. It replaces the key of the choice too.
     fn choice_label(&self, choice: &<Self::Actor as Actor>::Random) -> Option<String> {
         None

@@ -56,6 +56,9 @@ pub trait Labeller {
     /// Whether the node `server` keeps a store with lasting sessions, in which `client` has only ever had its default one.
     fn has_only_default_session(&self, server: &str, client: &str, state: &[Word]) -> bool;
 
+    /// The names of the nodes that send the forged option of `action` in `state`. Empty if the model does not say.
+    fn forgers(&self, action: &Action, state: &[Word]) -> Vec<String>;
+
     /// Whether the receiver of a delivery is up in `state`, and its handler does nothing.
     fn is_ignored(&self, delivery: &Action, state: &[Word]) -> bool;
 }

@@ -68,7 +68,7 @@ pub use {
     analysis::sequel::with_sequel,
     analysis::stuck::without_needless_faults,
     edition::{instance_of_code, instance_of_trace},
-    labels::{Join, Moment, Phrase, calls as shown_calls, invalidating_step, shown_snapshot},
+    labels::{Join, Moment, Phrase, StepTraits, calls as shown_calls, invalidating_step, shown_snapshot},
     text::brief::step_lines,
     text::story::{event_of, standstill},
 };

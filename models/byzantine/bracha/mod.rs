@@ -41,6 +41,7 @@ mod properties;
 
 use std::collections::BTreeSet;
 
+use quorate::Id;
 use quorate::model::{Environment, Gather, Hints};
 use serde::Serialize;
 
@@ -111,11 +112,16 @@ quorate::protocol! {
         }
         forged { _ }
         choice {
-            Lie { said: Msg { kind, value }, voices } => "receives {kind:?} {value} from {voices} faulty",
+            Lie { said: Msg { kind, value }, voices } => "{kind:?} {value} from {voices} faulty",
         }
     }
 
     impl {
+        /// The last liar is the sender, if that lies.
+        fn forgers(&self, _: Id, _: &State, lie: &Lie) -> Vec<Id> {
+            self.liar.iter().copied().skip(self.params.liars.saturating_sub(lie.voices)).collect()
+        }
+
         fn hints(params: &Self::Params, _: &Environment) -> Hints {
             Hints::default().off_unless(
                 !params.sender_lies || params.liars == 0,

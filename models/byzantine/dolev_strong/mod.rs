@@ -130,6 +130,10 @@ quorate::protocol! {
     }
 
     impl {
+        fn forgers(&self, _: Id, _: &<Member as Actor>::State, _: &<Member as Actor>::Random) -> Vec<Id> {
+            (0..self.params.processes).map(Id::from).filter(|id| self.is_liar(*id)).collect()
+        }
+
         fn hints(params: &Self::Params, _: &Environment) -> Hints {
             Hints::default().off_unless(!params.sender_lies || params.liars == 0, &["validity"], "-p sender_lies=false")
         }

@@ -112,10 +112,14 @@ impl General {
         self.generals.iter().filter(passes_on).map(through).collect()
     }
 
+    /// The sender of the next message to handle.
+    pub(super) fn next_speaker(&self, me: &GeneralState) -> Option<Id> {
+        self.next_path(me)?.pop()
+    }
+
     /// Offers the choice of a lie if the next message comes from a traitor.
     fn listen(&self, me: &GeneralState, out: &mut Out<Commands>) {
-        let speaker = self.next_path(me).and_then(|path| path.last().copied());
-        if !speaker.is_some_and(|speaker| self.traitors.contains(&speaker)) {
+        if !self.next_speaker(me).is_some_and(|speaker| self.traitors.contains(&speaker)) {
             return out.choose_random("is told", Vec::new());
         }
         let both = Orders::from([Order::Attack, Order::Retreat]);

@@ -45,7 +45,7 @@ use std::collections::BTreeSet;
 use std::fmt;
 
 use quorate::Id;
-use quorate::model::{Environment, Gather, Hints};
+use quorate::model::{Environment, Gather, Hints, Step};
 use serde::Serialize;
 
 pub use general::{General, GeneralState};
@@ -144,9 +144,23 @@ quorate::protocol! {
             orders if orders.is_empty() => "a traitor says nothing",
             orders => "a traitor says {orders:?}",
         }
+        lane {
+            State::Loyal(GeneralState { decided: Some(order), .. }) => "will {order}",
+        }
     }
 
     impl {
+        fn forgers(&self, receiver: Id, state: &State, _: &Orders) -> Vec<Id> {
+            Vec::from_iter(state.loyal().and_then(|me| self.general(receiver).next_speaker(me)))
+        }
+
+        fn step_note(&self, step: &Step<'_, Member>) -> Option<String> {
+            let me = step.after?.loyal()?;
+            let order = me.decided.filter(|_| step.before.and_then(State::loyal).is_some_and(|me| me.decided.is_none()))?;
+            let reason = if me.was_lied_to { "what it has heard conflicts, and it " } else { "" };
+            Some(format!("{reason}decides to {order}"))
+        }
+
         fn hints(params: &Self::Params, _: &Environment) -> Hints {
             Hints::default().off_unless(
                 !params.commander_lies || params.traitors == 0,
@@ -206,9 +220,13 @@ const COMMANDER: usize = 0;
 
 impl OralMessages {
     fn loyal(&self, id: Id) -> Member {
+        Member::Loyal(self.general(id))
+    }
+
+    fn general(&self, id: Id) -> General {
         let commander = self.params.commander_lies.then_some(self.commander);
         let traitors = self.traitor.iter().copied().chain(commander).gather();
         let generals = Id::vec_from(0..self.params.generals);
-        Member::Loyal(General { id, generals, traitors, sizes: self.params.clone(), deviations: self.deviations })
+        General { id, generals, traitors, sizes: self.params.clone(), deviations: self.deviations }
     }
 }

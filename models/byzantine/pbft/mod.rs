@@ -223,6 +223,14 @@ quorate::protocol! {
     }
 
     impl {
+        fn forgers(&self, _: Id, state: &State, lie: &Lie) -> Vec<Id> {
+            match (state, lie) {
+                (State::Correct(me), Lie::PrePrepare(..)) => vec![Id::from(me.view % self.params.replicas)],
+                (State::Correct(me), Lie::NewView(..)) => vec![Id::from(me.goal() % self.params.replicas)],
+                _ => Vec::from_iter(self.liars()),
+            }
+        }
+
         fn is_stale(&self, node: &Node<'_, Member>, message: &Envelope<Msg>) -> bool {
             self.is_over(node, message)
         }

@@ -157,6 +157,13 @@ quorate::protocol! {
     }
 
     impl {
+        fn forgers(&self, _: Id, _: &State, lie: &Msg) -> Vec<Id> {
+            match lie {
+                Msg::Proposal { round, .. } => vec![self.params.proposer(*round)],
+                _ => (0..self.params.validators).map(Id::from).filter(|id| self.params.is_liar(*id)).collect(),
+            }
+        }
+
         fn is_stale(&self, node: &Node<'_, Member>, message: &Envelope<Msg>) -> bool {
             node.storage.is_some_and(|me| me.is_past(message.msg, &self.params))
         }

@@ -209,5 +209,5 @@ fn a_property_that_is_off_is_a_warning_only_if_a_spec_or_an_option_names_it() {
 
 #[test]
 fn a_forged_message_is_a_fault() {
-    assert_check("bracha --deviation echo-small", 1, &["1  FORGED    process0: receives Initial a", "forge 4 steps"]);
+    assert_check("bracha --deviation echo-small", 1, &["1  FORGED    liar -> process0: Initial a", "forge 4 steps"]);
 }

@@ -216,6 +216,13 @@ function RunPage({ navigation, searches, growths, alert, fail, edition, dialog, 
     await visitFork(source.fork(run.code, row, option.index), row, `${option.kind} ${option.text}`, row + 1);
     return setBusy(false);
   };
+  const addFault = async (fault) => {
+    if (busy) return;
+    setBusy(true);
+    await visitFork(source.inject(run.code, fault), fault.query.at, fault.title, fault.query.at + 1);
+    setBusy(false);
+  };
+  const inject = source.isLive && !isHistory(run) && !run.explanation?.has_own_faults ? addFault : undefined;
   const openFuture = (code, from) =>
     (code === run.code ? select(Infinity) : visitFork(source.run(code), from, `search from step ${from}`));
   const searchFromHere = async () => {
@@ -268,7 +275,7 @@ function RunPage({ navigation, searches, growths, alert, fail, edition, dialog, 
     State: html`<${StatePanel} ...${{ ...step, pins, togglePin }} changedOnly=${view.changedOnly}
       setChangedOnly=${(changedOnly) => setView({ ...view, changedOnly })} />`,
     Properties: html`<${Properties} ...${{ ...step, search, chosen }} choose=${(name) => setChoice({ run, name })} />`,
-    Next: html`<${Next} ...${{ ...step, options, take, busy, searchFromHere }} />`,
+    Next: html`<${Next} ...${{ ...step, options, take, busy, searchFromHere, inject }} openSettings=${shows("check")} />`,
   };
   const viewButton = (name, text, pressed = view[name]) => html`
     <button type="button" class="quiet" aria-pressed=${pressed} onClick=${toggle(name)}>${text}</button>`;
@@ -292,7 +299,7 @@ function RunPage({ navigation, searches, growths, alert, fail, edition, dialog, 
                 ${viewButton("local", "Collapse local steps")}${viewButton("causes", "Highlight causes")}
               </div>
             </header>
-            <${Diagram} ...${{ ...step, cause, view, hidden, toggleLane, matches }} />
+            <${Diagram} ...${{ ...step, cause, view, hidden, toggleLane, matches, inject }} />
             <${Forks} run=${run} forks=${forks} open=${open} />
             <${Legend} run=${run} />
           </section>
@@ -310,7 +317,7 @@ function RunPage({ navigation, searches, growths, alert, fail, edition, dialog, 
       ${isWide && code && !isHistory(run) && html`<${Splitter} name="the panels" isVertical />${code}`}
     </main>
     ${dialog && html`<${DIALOGS[dialog]} ...${{ ...step, ...searches, search, growths, open, close }} lane=${machineLane}
-      checkOther=${navigation.checkOther} />`}`;
+      diagram=${{ cause, view, hidden }} checkOther=${navigation.checkOther} />`}`;
 }
 
 function Page() {

@@ -29,6 +29,7 @@ const server = {
   machine: (code, node) => json("machine", { code, node }),
   run: (code) => json("run", { code }),
   fork: (code, at, take) => json("run", { code, at, take }),
+  inject: (code, { route, query }) => json(route, { code, ...query }),
   options: (code, at) => json("options", { code, at }),
   insight: (code) => json("insight", { code }),
   compare: (code, variant) => json("compare", { code, with: variant }),
@@ -69,7 +70,7 @@ const embeddedExport = (code, format) => embeddedRun(code).exports.find(({ name 
 const file = {
   isLive: false,
   canCheck: false,
-  canExport: (code, format) => Boolean(embeddedExport(code, format === "png" ? "svg" : format)),
+  canExport: (code, format) => ["svg", "png"].includes(format) || Boolean(embeddedExport(code, format)),
   async run(code) {
     const { telling, explanation, sources } = embeddedRun(code);
     const hasRun = ({ runs }) => runs?.some((index) => offline.runs[index].telling === telling);

@@ -25,7 +25,18 @@ interface Incident {
   bug_check: number; fix_check: number; violates: string[];
 }
 
+interface Arrow { from: number; to: number; sent: number; ends: number | null; kind: string; label: string }
+interface MessageStyle { name: string; sort: number; is_reply: boolean; is_ignored: boolean; held_until: number | null }
+/** `index` is its place among the arrows of the diagram. A lie has none. */
+type StyledArrow = Arrow & Partial<MessageStyle> & { index?: number };
+interface ShownLog { row: number; lane: number; name: string; omitted: number; entries: [text: string, number: number][] }
+interface Annotations {
+  key_rows: number[]; messages: MessageStyle[]; forgers: Record<number, number[]>; logs: ShownLog[];
+  remarks: Record<number, string[]>; fields_read: string[];
+}
+
 interface Run {
+  setting: string;
   code: string;
   instance: Instance;
   nodes: string[];
@@ -38,11 +49,11 @@ interface Run {
   orders: { from: number; to: number; order: [number, number][]; whole: boolean }[];
   diagram: {
     events: { kind: string; lane: number | null; label: string }[];
-    arrows: { sent: number; ends: number | null }[];
+    arrows: Arrow[];
     flags: { row: number; property: string; witness: boolean }[];
   };
   sources?: { excerpts: Excerpt[]; rows: number[][]; is_traced: boolean; deviations: Excerpt[] };
-  explanation?: { has_internals: boolean; clock?: Moment[] };
+  explanation?: { has_internals: boolean; clock?: Moment[]; refusal?: string; annotations: Annotations };
   incidents?: Incident[];
   declared?: Fields | null;
   astray?: unknown;
@@ -61,7 +72,11 @@ interface Question { chapter: string; protocol: string; question: string; answer
 interface Check { protocol: string; name: string; address: string }
 
 /** The pixel positions in the diagram. */
-interface Grid { lanes: number[]; laneWidth: number; x(lane: number): number; y(row: number | null): number; isFolded(row: number): boolean }
+interface Grid {
+  lanes: number[]; laneWidth: number; width: number;
+  x(lane: number): number; y(row: number | null): number; markX(row: number): number | null; isFolded(row: number): boolean;
+}
+interface Box { x: number; y: number; width: number; height: number }
 
 declare module "quorate/words" {
   export function html(strings: TemplateStringsArray, ...values: unknown[]): View;

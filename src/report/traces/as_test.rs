@@ -7,6 +7,7 @@ use crate::text::visible::visible;
 use crate::trace::{Labels, Trace};
 
 /// A trace of random walks may be of an instance that no search completes.
+#[cfg(feature = "commands")]
 const TIME_LIMIT: [&str; 2] = ["--max-time", "5m"];
 
 /// A file for `unittest` or pytest that replays the run. `model` is the path of the model from some folder above that file.
@@ -18,6 +19,7 @@ pub(crate) fn python_test(trace: &Trace, labels: &Labels, code: &str, model: &st
 }
 
 /// A file for `unittest` or pytest that checks the model with these options.
+#[cfg(feature = "commands")]
 pub(crate) fn python_regression_test(trace: &Trace, labels: &Labels, options: &[String], model: &str) -> String {
     let about = "Fails while the model violates the property, as it did in the run below.";
     let name = function_name(&format!("{} holds", trace.property));
@@ -28,6 +30,7 @@ pub(crate) fn python_regression_test(trace: &Trace, labels: &Labels, options: &[
 }
 
 /// A test that checks the protocol with these options. `catalogue` is the path of the catalogue in its crate.
+#[cfg(feature = "commands")]
 pub(crate) fn rust_regression_test(trace: &Trace, labels: &Labels, options: &[String], catalogue: &str) -> String {
     let protocol = trace.instance.protocol.as_str();
     let name = function_name(&format!("{protocol} {} holds", trace.property));
@@ -46,6 +49,7 @@ fn {name}() {{
     )
 }
 
+#[cfg(feature = "commands")]
 fn with_limit(options: &[String]) -> impl Iterator<Item = &str> {
     options.iter().map(String::as_str).chain(TIME_LIMIT)
 }

@@ -1,15 +1,16 @@
 //! A trace as an offline page and as SVG.
 
+use super::as_test::python_test;
 use super::{ReplayedTrace, TraceFormat, texts};
 use crate::cluster::Entry;
 use crate::engine::Path;
 use crate::model::Environment;
 use crate::program::catalogue_path;
 use crate::report::viewer::{
-    Diagram, Explanation, Export, OfflineRun, Options, Page, PageRun, RunView, Sources, labelled_options, svg,
+    Explanation, Export, OfflineRun, Options, Page, PageRun, RunView, Sources, annotated_svg, labelled_options,
 };
 use crate::system::{Explain, Word};
-use crate::trace::{Labels, Trace, setting, test_source, with_sequel};
+use crate::trace::{Labels, Trace, test_source, with_sequel};
 
 /// The most enabled and disabled actions on one page. Later steps list none.
 const OPTIONS_MAX: usize = 20_000;
@@ -25,26 +26,28 @@ pub(super) fn page(replayed: ReplayedTrace<'_>) -> String {
 pub(crate) fn page_run(replayed: ReplayedTrace<'_>, entry: Option<&dyn Entry>) -> PageRun {
     let trace = replayed.trace;
     let labels = entry.map_or_else(|| replayed.labels(), |entry| Labels::of(trace, &[entry]));
+    let run = labelled_run(replayed, title(trace), &labels, entry);
     PageRun {
-        run: labelled_run(replayed, title(trace), &labels),
-        explanation: Explanation::of(&trace.instance, Some(trace), &labels, entry),
+        explanation: Explanation::of(&run.telling, Some(trace), &labels, entry),
+        run,
         sources: Sources::of(replayed.system, &shown_path(replayed), &trace.instance),
     }
 }
 
 /// The trace as SVG.
 pub(super) fn picture(replayed: ReplayedTrace<'_>) -> String {
-    picture_of(&view(replayed, &replayed.labels()).diagram, replayed.trace)
+    let labels = replayed.labels();
+    annotated_svg(&view(replayed, &labels), &labels)
 }
 
 /// The data of a trace on an offline page.
 pub fn run(replayed: ReplayedTrace<'_>, title: String) -> OfflineRun {
-    labelled_run(replayed, title, &replayed.labels())
+    labelled_run(replayed, title, &replayed.labels(), None)
 }
 
-fn labelled_run(replayed: ReplayedTrace<'_>, title: String, labels: &Labels) -> OfflineRun {
+fn labelled_run(replayed: ReplayedTrace<'_>, title: String, labels: &Labels, entry: Option<&dyn Entry>) -> OfflineRun {
     let view = view(replayed, labels);
-    let exports = exports(replayed, &view.diagram, labels);
+    let exports = exports(replayed, &view, labels, entry);
     let options = all_options(replayed.system, &shown_path(replayed), &replayed.trace.instance.environment, labels);
     OfflineRun::new(title, view, options, exports)
 }
@@ -68,10 +71,6 @@ fn view(replayed: ReplayedTrace<'_>, labels: &Labels) -> RunView {
     .shown(replayed.trace)
 }
 
-fn picture_of(diagram: &Diagram, trace: &Trace) -> String {
-    svg(diagram, &format!("{}: {}. {}", title(trace), trace.evidence, setting(&trace.instance)))
-}
-
 /// The actions after each step, up to [`OPTIONS_MAX`].
 pub(crate) fn all_options(
     system: &dyn Explain,
@@ -88,20 +87,28 @@ pub(crate) fn all_options(
     path.states.iter().map_while(|state| fits(state)).collect()
 }
 
-/// The trace as a test in Rust. Its comment has the steps as readers see them.
-pub(crate) fn test_export(replayed: ReplayedTrace<'_>, labels: &Labels) -> String {
+/// The trace as a test: in Python for a model in a file, and otherwise in Rust. Its comment has the steps as readers see
+/// them.
+pub(crate) fn test_export(replayed: ReplayedTrace<'_>, labels: &Labels, entry: Option<&dyn Entry>) -> Export {
+    if let Some(file) = entry.and_then(Entry::file) {
+        return Export {
+            name: "test",
+            extension: "py",
+            text: python_test(replayed.trace, labels, replayed.code, file),
+        };
+    }
+
     let mut trace = replayed.trace.clone();
     trace.steps.iter_mut().for_each(|step| step.action = labels.in_full(&step.action));
-    test_source(&trace, replayed.code, catalogue_path())
+    Export { name: "test", extension: "rs", text: test_source(&trace, replayed.code, catalogue_path()) }
 }
 
 /// The trace in all formats except HTML.
-fn exports(replayed: ReplayedTrace<'_>, diagram: &Diagram, labels: &Labels) -> Vec<Export> {
+fn exports(replayed: ReplayedTrace<'_>, view: &RunView, labels: &Labels, entry: Option<&dyn Entry>) -> Vec<Export> {
     let is_short = replayed.trace.steps.len() <= WHOLE_STATES_STEPS;
     let forms = texts::ALL.into_iter().filter(|form| is_short || form.name != "itf");
     let text = |form: TraceFormat| Export { name: form.name, extension: form.extension, text: (form.write)(replayed) };
-    let picture = Export { name: "svg", extension: "svg", text: picture_of(diagram, replayed.trace) };
+    let picture = Export { name: "svg", extension: "svg", text: annotated_svg(view, labels) };
 
-    let test = Export { name: "test", extension: "rs", text: test_export(replayed, labels) };
-    forms.map(text).chain([picture, test]).collect()
+    forms.map(text).chain([picture, test_export(replayed, labels, entry)]).collect()
 }

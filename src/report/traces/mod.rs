@@ -2,7 +2,6 @@
 //!
 //! [`TRACE_FORMATS`] lists them. Some need every state in full, so all of them take a replayed trace.
 
-#[cfg(feature = "commands")]
 mod as_test;
 mod format;
 mod html;

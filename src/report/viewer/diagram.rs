@@ -84,6 +84,14 @@ pub struct Arrow {
     pub label: String,
 }
 
+#[cfg(feature = "explorer")]
+impl Arrow {
+    /// Whether it shows a message with this whole label.
+    pub(crate) fn has_label(&self, label: &str) -> bool {
+        self.label == cut(label, LABEL_CHARS)
+    }
+}
+
 /// An interval in which a node is down or paused.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct Span {

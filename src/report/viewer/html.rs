@@ -6,11 +6,12 @@
 use base64::prelude::{BASE64_STANDARD, Engine};
 use serde::Serialize;
 
+use super::annotations::Annotations;
 use super::assets::{ASSETS, framed, import_map, sha256_base64};
 use super::{Options, RunView, Sources};
 use crate::account::{Cause, ReportedCaveat, Tone, deviations};
 use crate::caveats::Level;
-use crate::cluster::{Entry, Instance};
+use crate::cluster::Entry;
 use crate::trace::{Ending, Join, Labels, Moment, Trace, standstill};
 
 /// The start of the element that holds the data of a page.
@@ -92,14 +93,17 @@ pub(crate) struct Explanation {
     clock: Vec<Moment>,
     /// Whether messages and timers belong to a library, so that readers get only their labels.
     has_internals: bool,
+    /// Whether the model has faults of its own, so that the page can add none.
+    has_own_faults: bool,
     /// The notes on the start.
     start: Vec<String>,
     /// The title of the protocol, and what its model contains.
     protocol: Option<(&'static str, &'static str)>,
+    annotations: Annotations,
 }
 
 impl Explanation {
-    pub(crate) fn of(instance: &Instance, trace: Option<&Trace>, labels: &Labels, entry: Option<&dyn Entry>) -> Self {
+    pub(crate) fn of(run: &RunView, trace: Option<&Trace>, labels: &Labels, entry: Option<&dyn Entry>) -> Self {
         Self {
             cause: trace.and_then(|trace| Cause::of(trace, labels, entry.as_slice())),
             refusal: labels.refusal().map(ToString::to_string),
@@ -110,8 +114,10 @@ impl Explanation {
             joins: labels.joins().to_vec(),
             clock: labels.clock().to_vec(),
             has_internals: labels.has_internals(),
+            has_own_faults: labels.has_own_faults(),
             start: labels.start_notes(),
-            deviations: deviations(instance, entry),
+            deviations: deviations(&run.instance, entry),
+            annotations: Annotations::of(run, labels),
             protocol: entry.map(|entry| (entry.card().title, entry.card().modelled)),
         }
     }

@@ -8,6 +8,7 @@
 //! | `nodes` | the lanes of a state, with their tasks and tables |
 //! | `findings` | violations, witnesses and linearizations |
 //! | `diagram`, `svg` | the space-time diagram, on a grid and as a file |
+//! | `annotations` | what a picture adds to the diagram: key steps, logs, and the names of arrows |
 //! | `options` | enabled and disabled actions |
 //! | `calls` | the calls of clients |
 //! | `sources` | the code of each step |
@@ -17,6 +18,7 @@
 //! | `assets` | embeds the explorer's scripts and styles |
 //! | `html` | the offline page |
 
+mod annotations;
 mod assets;
 mod calls;
 mod crates;
@@ -48,6 +50,7 @@ pub(crate) use options::labelled_options;
 pub use options::{Impossible, Options, Possible, options};
 pub use run_view::{ChangeView, ContrastView, Goal, RunView, StateView, StepView, TELLING_VERSION};
 pub(crate) use sources::Sources;
+pub(crate) use svg::annotated_svg;
 pub use svg::svg;
 
 pub use crate::compat::former::viewer::*;

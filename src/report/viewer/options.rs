@@ -54,10 +54,32 @@ pub struct Impossible {
 
 /// The enabled and disabled actions of `state`.
 pub fn options(system: &dyn Explain, state: &[Word], environment: &Environment) -> Options {
-    labelled_options(system, state, environment, &Labels::default())
+    let mut options = labelled_options(system, state, environment, &Labels::default());
+    if !has_own_faults(system) {
+        options.impossible.extend(faults_that_are_off(environment));
+    }
+    options
 }
 
-/// Like [`options`], with the labels of the run that has this state.
+/// Whether the model has faults of its own, and so no use for those of the environment.
+fn has_own_faults(system: &dyn Explain) -> bool {
+    system.report_internals().declarations.is_some_and(|it| it.setting().is_some())
+}
+
+fn faults_that_are_off(environment: &Environment) -> impl Iterator<Item = Impossible> {
+    let faults = [
+        (ActionKind::Drop, environment.loss.total, "Message loss is off"),
+        (ActionKind::Duplicate, environment.duplicates.total, "Duplicates are off"),
+        (ActionKind::Crash, environment.crashes.total, "Crashes are off"),
+        (ActionKind::Pause, environment.pauses.total, "Pauses are off"),
+        (ActionKind::Partition, environment.partitions.total, "Partitions are off"),
+    ];
+    let off = faults.into_iter().filter(|(_, budget, _)| !budget.allows_any());
+    off.map(|(kind, _, why)| Impossible { kind: kind.word(), text: "anywhere".to_owned(), why: why.to_owned() })
+}
+
+/// Like [`options`], with the labels of the run that has this state. It leaves out the faults that are off, because the
+/// page offers to add them.
 pub(crate) fn labelled_options(
     system: &dyn Explain,
     state: &[Word],
@@ -85,8 +107,7 @@ pub(crate) fn labelled_options(
         }
     }
     impossible.dedup();
-    // A model with faults of its own has no use for those of the environment.
-    if system.report_internals().declarations.is_some_and(|it| it.setting().is_some()) {
+    if has_own_faults(system) {
         impossible.clear();
     }
     Options { possible, impossible }
@@ -239,7 +260,7 @@ impl Rules<'_> {
     fn cannot_fail(&self, node: &str) -> String {
         let failed = self.environment.fault_options().failed_saves;
         if !failed.total.allows_any() {
-            return "Failed saves are off (`--failed-saves`)".to_owned();
+            return "Failed saves are off".to_owned();
         }
         let why = self.spent(failed.total, "failed saves").or_else(|| wrong_role(&failed.of_roles, node));
         why.unwrap_or_else(|| self.otherwise("It would have no effect"))
@@ -247,18 +268,6 @@ impl Rules<'_> {
 
     fn of_world(&self, candidates: &mut Vec<Candidate>) {
         let environment = self.environment;
-        let never: [(ActionKind, Budget, &str); 5] = [
-            (ActionKind::Drop, environment.loss.total, "Message loss is off (`--loss`)"),
-            (ActionKind::Duplicate, environment.duplicates.total, "Duplicates are off (`--duplicates`)"),
-            (ActionKind::Crash, environment.crashes.total, "Crashes are off (`--crashes`)"),
-            (ActionKind::Pause, environment.pauses.total, "Pauses are off (`--pauses`)"),
-            (ActionKind::Partition, environment.partitions.total, "Partitions are off (`--partitions`)"),
-        ];
-        for (kind, budget, why) in never {
-            if !budget.allows_any() {
-                candidates.push((kind, "anywhere".to_owned(), why.to_owned()));
-            }
-        }
         let partitions = &environment.partitions;
         if !self.snapshot.sides.is_empty() {
             let why = if partitions.heal { "It would have no effect" } else { "Partitions are permanent" };

@@ -194,6 +194,11 @@ impl RunView {
         }
     }
 
+    /// The [`NodeView`] of a lane after a row.
+    pub(super) fn node(&self, row: usize, lane: usize) -> &Json {
+        &self.pool[self.states[row].nodes[lane]]
+    }
+
     /// Adds the verdict and the analysis of its trace.
     #[must_use]
     pub fn shown(mut self, trace: &Trace) -> Self {

@@ -1,13 +1,25 @@
 //! The diagram as a standalone SVG file, with light and dark colours.
+//!
+//! From the top, it has the title with the evidence, the lanes with a row for each step, and a legend.
 
+use super::annotations::{Annotations, MessageStyle, ShownLog};
 use super::diagram::{Arrow, Diagram, Event, Flag, Span};
+use super::run_view::RunView;
 use super::words::cut;
 use crate::text::xml::escaped;
+use crate::trace::Labels;
+use crate::wrap::wrap;
 
-/// Pixels from row to row.
-const ROW: usize = 34;
+/// Pixels from row to row, at least.
+const ROW: usize = 36;
+/// Pixels from one line of text to the next.
+const LINE: usize = 15;
+/// The most characters in a line beside a step.
+const LINE_CHARS: usize = 76;
+/// The number of colours for kinds of message and for entries of logs.
+const TONES: usize = 4;
 /// Pixels from lane to lane.
-const LANE: usize = 110;
+const LANE: usize = 124;
 /// Pixels left of the lanes, for step numbers and flags.
 const LEFT: usize = 56;
 /// Pixels above the first row.
@@ -20,39 +32,112 @@ const CLEARANCE: f64 = 12.0;
 /// Each mark has its own shape, so none depends on colour.
 const STYLE: &str = "\
 .paper{fill:#fff}.ink{fill:#1f2430}.faint{fill:#6b7280}.lane{stroke:#c9ced8}.head{fill:#eef1f6;stroke:#c9ced8}\
-.msg{stroke:#2f6fde;fill:none}.tip{fill:#2f6fde}.dot{fill:#2f6fde}.bad{stroke:#c62f3b;fill:none}.badtip{fill:#c62f3b}\
+.dot{fill:#2f6fde}.bad{stroke:#c62f3b;fill:none}.badtip{fill:#c62f3b}\
 .warn{stroke:#a15c00;fill:none}.warntip{fill:#a15c00}.down{fill:#c62f3b;opacity:.16}.paused{fill:#a15c00;opacity:.18}\
 .band{fill:#7a4fd0;opacity:.09}.split{stroke:#7a4fd0}.node{stroke:#1f2430;fill:#fff}\
 text{font:12px ui-sans-serif,system-ui,sans-serif;paint-order:stroke;stroke:#fff;stroke-width:4px;stroke-linejoin:round}\
 .mono{font-family:ui-monospace,SFMono-Regular,Menlo,monospace;font-size:11.5px}.title{font-weight:650;font-size:13px}\
+.heading{font-weight:650;font-size:16px}.small{font-size:10px}.strong{font-weight:700}.key{fill:#f5c400;opacity:.17}\
+.t0{color:#2257c9}.t1{color:#0f766e}.t2{color:#7c3aca}.t3{color:#4d7010}.toned{fill:currentColor}.mono,.flat{stroke:none}\
+.msg{stroke:currentColor;fill:none}.entry{fill:#fff;stroke:currentColor}\
 @media(prefers-color-scheme:dark){.paper{fill:#14171d}.ink{fill:#e7eaf0}.faint{fill:#9aa3b2}.lane{stroke:#3a4150}\
-.head{fill:#1f242d;stroke:#3a4150}.msg{stroke:#7aa9ff}.tip,.dot{fill:#7aa9ff}.bad{stroke:#ff7b83}.badtip{fill:#ff7b83}\
+.head{fill:#1f242d;stroke:#3a4150}\
+.t0{color:#85aeff}.t1{color:#5fd4c4}.t2{color:#c4a3ff}.t3{color:#b4d86a}.entry{fill:#14171d}\
+.dot{fill:#7aa9ff}.bad{stroke:#ff7b83}.badtip{fill:#ff7b83}\
 .warn{stroke:#f0b35a}.warntip{fill:#f0b35a}.node{stroke:#e7eaf0;fill:#14171d}.split{stroke:#b79cff}text{stroke:#14171d}}";
 
-/// Renders a diagram. `title` is its text alternative.
+/// A line of text after its CSS classes.
+type TextLine = (&'static str, String);
+
+/// Renders a diagram under a title.
 pub fn svg(diagram: &Diagram, title: &str) -> String {
-    let rows = diagram.events.len();
-    let label_chars =
-        diagram.events.iter().flat_map(|event| [&event.label, &event.note]).map(|text| text.chars().count());
-    let flag_chars = diagram.flags.iter().map(|flag| flag.property.chars().count());
-    let width = labels_x(diagram) + (label_chars.max().unwrap_or(0) + flag_chars.max().unwrap_or(0)) * LETTER + 30;
-    let height = TOP + (rows + 1) * ROW + 12;
-    let mut out = format!(
-        "<svg xmlns=\"http://www.w3.org/2000/svg\" viewBox=\"0 0 {width} {height}\" width=\"{width}\" height=\"{height}\" \
-         role=\"img\">\n<title>{}</title>\n<style>{STYLE}</style>\n<rect class=\"paper\" width=\"{width}\" \
-         height=\"{height}\"/>\n",
-        escaped(title)
-    );
-    let mut pen = Pen { out: &mut out, diagram };
+    draw(diagram, &Annotations::default(), &[("ink heading", title.to_owned())])
+}
+
+/// Renders a run with its verdict, its evidence and its annotations.
+pub(crate) fn annotated_svg(run: &RunView, labels: &Labels) -> String {
+    let protocol = &run.instance.protocol;
+    let mut heading = match (&run.goal, labels.refusal()) {
+        (_, Some(refusal)) => {
+            vec![("ink heading", format!("{protocol} cannot be checked")), ("ink", refusal.to_string())]
+        }
+        (Some(goal), None) => vec![
+            ("ink heading", format!("{protocol}: {} is {}", goal.property, goal.outcome.word())),
+            ("ink title", goal.evidence.clone()),
+        ],
+        (None, None) => vec![("ink heading", protocol.clone())],
+    };
+    heading.push(("faint", run.setting.clone()));
+    heading.extend(labels.start_notes().iter().map(|note| ("faint", format!("At the start, {note}"))));
+
+    draw(&run.diagram, &Annotations::of(run, labels), &heading)
+}
+
+fn draw(diagram: &Diagram, annotations: &Annotations, heading: &[TextLine]) -> String {
+    let texts = row_texts(diagram, annotations);
+    let flag_chars = diagram.flags.iter().map(|flag| flag.property.chars().count()).max().unwrap_or(0);
+    let width = labels_x(diagram) + (LINE_CHARS + flag_chars) * LETTER + 30;
+    let mut pen = Pen { out: String::new(), diagram, annotations, ys: row_positions(&texts, &annotations.logs) };
+
+    let top = pen.heading(heading, width);
+    pen.put(&format!("<g transform=\"translate(0 {top})\">"));
+    pen.key_rows(width);
     pen.bands(width);
     pen.lanes();
     diagram.spans.iter().for_each(|span| pen.span(span));
-    diagram.arrows.iter().for_each(|arrow| pen.arrow(arrow));
+    for (ix, arrow) in diagram.arrows.iter().enumerate() {
+        pen.arrow(arrow, &annotations.messages.get(ix).cloned().unwrap_or_default());
+    }
+    pen.lies();
+    annotations.logs.iter().for_each(|log| pen.log(log));
     diagram.events.iter().enumerate().for_each(|(ix, event)| pen.event(ix + 1, event));
+    texts.iter().enumerate().for_each(|(row, lines)| pen.row_text(row, lines));
     diagram.flags.iter().for_each(|flag| pen.flag(flag, width));
     pen.back();
-    out.push_str("</svg>\n");
-    out
+    let height = top + pen.legend(width);
+
+    let title = escaped(&Vec::from_iter(heading.iter().map(|(_, text)| text.as_str())).join(". "));
+    format!(
+        "<svg xmlns=\"http://www.w3.org/2000/svg\" viewBox=\"0 0 {width} {height}\" width=\"{width}\" height=\"{height}\" \
+         role=\"img\">\n<title>{title}</title>\n<style>{STYLE}</style>\n<rect class=\"paper\" width=\"{width}\" \
+         height=\"{height}\"/>\n{}</g>\n</svg>\n",
+        pen.out
+    )
+}
+
+fn wrapped(class: &'static str, text: &str, chars_max: usize) -> Vec<TextLine> {
+    let lines = wrap(text.split_whitespace(), [chars_max; 2]).into_iter().filter(|line| !line.is_empty());
+    lines.map(|line| (class, line)).collect()
+}
+
+/// By row: the lines beside it.
+fn row_texts(diagram: &Diagram, annotations: &Annotations) -> Vec<Vec<TextLine>> {
+    let mut texts = vec![wrapped("faint mono", "start", LINE_CHARS)];
+    for (row, event) in (1..).zip(&diagram.events) {
+        let class = if annotations.key_rows.contains(&row) { "ink mono strong" } else { "ink mono" };
+        texts.push([wrapped(class, &event.label, LINE_CHARS), wrapped("faint mono", &event.note, LINE_CHARS)].concat());
+    }
+
+    for (row, lines) in texts.iter_mut().enumerate() {
+        let remarks = annotations.remarks.get(&row).into_iter().flatten();
+        lines.extend(remarks.flat_map(|remark| wrapped("warntip mono", remark, LINE_CHARS)));
+    }
+    texts
+}
+
+/// The vertical position of the mark in each row, and of one more row after the last.
+fn row_positions(texts: &[Vec<TextLine>], logs: &[ShownLog]) -> Vec<usize> {
+    let mut line_counts = Vec::from_iter(texts.iter().map(Vec::len));
+    for log in logs {
+        // A log begins below the mark, with its name.
+        line_counts[log.row] = line_counts[log.row].max(log.entries.len() + 2);
+    }
+
+    let mut ys = vec![TOP];
+    for (row, count) in line_counts.into_iter().enumerate() {
+        ys.push(ys[row] + ROW.max(count * LINE + 6));
+    }
+    ys
 }
 
 fn x(lane: usize) -> usize {
@@ -71,13 +156,12 @@ fn labels_x(diagram: &Diagram) -> usize {
     LEFT + diagram.lanes.len() * LANE
 }
 
-fn y(row: usize) -> usize {
-    TOP + row * ROW
-}
-
 struct Pen<'a> {
-    out: &'a mut String,
+    out: String,
     diagram: &'a Diagram,
+    annotations: &'a Annotations,
+    /// The [`row_positions`].
+    ys: Vec<usize>,
 }
 
 impl Pen<'_> {
@@ -95,8 +179,35 @@ impl Pen<'_> {
         self.put(&format!("<text class=\"{class}\" x=\"{x}\" y=\"{y}\" text-anchor=\"{anchor}\">{text}</text>"));
     }
 
+    /// The vertical position of a row. A diagram that a caller has made may name rows after its last.
+    fn y(&self, row: usize) -> usize {
+        self.ys[row.min(self.rows() + 1)]
+    }
+
+    /// The lower edge of the last row.
+    fn bottom(&self) -> usize {
+        self.y(self.rows() + 1) - 10
+    }
+
+    /// Writes the lines above the lanes, and returns their height.
+    fn heading(&mut self, heading: &[TextLine], width: usize) -> usize {
+        let mut y = 8;
+        for (class, line) in heading.iter().flat_map(|(class, text)| wrapped(class, text, width / (LETTER + 2))) {
+            y += LINE + 4;
+            self.text(class, (16, y), "start", &line);
+        }
+        y
+    }
+
+    fn key_rows(&mut self, width: usize) {
+        for row in self.annotations.key_rows.range(..=self.rows()) {
+            let [top, bottom] = [self.y(*row) - 11, self.y(row + 1) - 12];
+            self.put(&format!("<path class=\"key\" d=\"M0 {top}h{width}V{bottom}H0z\"/>"));
+        }
+    }
+
     fn lanes(&mut self) {
-        let bottom = y(self.rows()) + 14;
+        let bottom = self.bottom();
         for (lane, name) in self.diagram.lanes.iter().enumerate() {
             let x = x(lane);
             self.put(&format!("<line class=\"lane\" x1=\"{x}\" x2=\"{x}\" y1=\"{}\" y2=\"{bottom}\"/>", TOP - 20));
@@ -108,8 +219,8 @@ impl Pen<'_> {
 
     fn bands(&mut self, width: usize) {
         for band in &self.diagram.bands {
-            let top = y(band.from);
-            let bottom = band.to.map_or(y(self.rows()) + 14, y);
+            let top = self.y(band.from);
+            let bottom = band.to.map_or(self.bottom(), |row| self.y(row));
             let height = bottom - top;
             self.put(&format!("<rect class=\"band\" x=\"0\" y=\"{top}\" width=\"{width}\" height=\"{height}\"/>"));
             self.cut_links(band.from);
@@ -130,7 +241,7 @@ impl Pen<'_> {
             let side = if link.to > link.from { 1 } else { -1 };
             let from = x(link.from);
             let to = x(link.to).saturating_add_signed(-6 * side);
-            let y = y(row) - 16 + 32 * (ix + 1) / (links.len() + 1);
+            let y = self.y(row) - 16 + 32 * (ix + 1) / (links.len() + 1);
             let back = -7 * side;
             self.put(&format!(
                 "<g class=\"split\" fill=\"none\" stroke-width=\"2\"><path stroke-dasharray=\"4 3\" d=\"M{from} {y}H{to}\"/>\
@@ -140,32 +251,34 @@ impl Pen<'_> {
     }
 
     fn span(&mut self, span: &Span) {
-        let top = y(span.from);
-        let bottom = span.to.map_or(y(self.rows()) + 14, y);
+        let top = self.y(span.from);
+        let bottom = span.to.map_or(self.bottom(), |row| self.y(row));
         let x = x(span.lane) - 9;
         let height = bottom - top;
         let class = span.what;
         self.put(&format!("<rect class=\"{class}\" x=\"{x}\" y=\"{top}\" width=\"18\" height=\"{height}\" rx=\"4\"/>"));
     }
 
-    fn arrow(&mut self, arrow: &Arrow) {
+    fn arrow(&mut self, arrow: &Arrow, style: &MessageStyle) {
         let (class, tip) = match arrow.kind {
-            "drop" | "lost" => ("bad", "badtip"),
+            "drop" | "lost" | "forged" => ("bad", "badtip"),
             "cut" => return,
             "corrupt" => ("warn", "warntip"),
-            _ => ("msg", "tip"),
+            _ => ("msg", "toned"),
         };
+        let [class, tip] = [class, tip].map(|class| format!("{class} t{}", style.sort % TONES));
+
         let from = x(arrow.from) as f64;
         let to = x(arrow.to) as f64;
         let side = if to >= from { 1.0 } else { -1.0 };
         let Some(ends) = arrow.ends else {
             let x = from + side * 8.0;
-            let y = y(arrow.sent) as f64;
-            self.put(&format!("<path class=\"{class}\" d=\"M{x} {y} l{} 9\" stroke-dasharray=\"3 3\"/>", side * 26.0));
+            let y = self.y(arrow.sent) as f64;
+            self.put(&format!("<path class=\"{class}\" d=\"M{x} {y} l{} 9\" stroke-dasharray=\"1 3\"/>", side * 26.0));
             return;
         };
-        let top = y(arrow.sent) as f64;
-        let bottom = y(ends) as f64;
+        let top = self.y(arrow.sent) as f64;
+        let bottom = self.y(ends) as f64;
         let mut start = (from + side * 6.0, top);
         let end = match arrow.kind {
             _ if arrow.from == arrow.to => (to + 9.0, bottom),
@@ -173,12 +286,19 @@ impl Pen<'_> {
             _ => (to - side * 9.0, bottom),
         };
         let mut path = format!("M{} {}", start.0, start.1);
-        if arrow.from == arrow.to || (arrow.sent + 1..ends).any(|row| self.touches(start, end, row)) {
+        if arrow.from == arrow.to
+            || style.held_until.is_some()
+            || (arrow.sent + 1..ends).any(|row| self.touches(start, end, row))
+        {
             // Runs down beside the sender's lane, and crosses in the last row.
             start = (from + side * 24.0, bottom - 14.0);
             path += &format!(" L{} {} V{}", start.0, top + 14.0, start.1);
         }
-        let line = format!("<path class=\"{class}\" d=\"{path} L{} {}\" stroke-width=\"1.6\"", end.0, end.1);
+
+        let weight = if self.annotations.key_rows.contains(&ends) { 2.6 } else { 1.3 };
+        let dashes = if style.is_reply { " stroke-dasharray=\"6 3\"" } else { "" };
+        let line =
+            format!("<path class=\"{class}\" d=\"{path} L{} {}\" stroke-width=\"{weight}\"{dashes}", end.0, end.1);
         self.put(&format!("{line}/>"));
         if arrow.kind == "duplicate" {
             self.put(&format!("{line} transform=\"translate(0 -4)\"/>"));
@@ -196,6 +316,17 @@ impl Pen<'_> {
                 end.0, end.1
             ));
         }
+
+        if !style.name.is_empty() {
+            // Each row ends one arrow, so there is room just before the end.
+            let back = (LANE as f64 / 2.3 / (end.0 - start.0).hypot(end.1 - start.1)).min(0.5);
+            let x = end.0 + (start.0 - end.0) * back;
+            let y = end.1 + (start.1 - end.1) * back - 3.0;
+            let name = escaped(&style.name);
+            self.put(&format!(
+                "<text class=\"small {tip}\" x=\"{x:.0}\" y=\"{y:.0}\" text-anchor=\"middle\">{name}</text>"
+            ));
+        }
     }
 
     /// Whether the line from `start` to `end` comes too close to the mark in `row`.
@@ -203,29 +334,91 @@ impl Pen<'_> {
         let Some(lane) = self.diagram.events.get(row - 1).and_then(|event| event.lane) else { return false };
         let dx = end.0 - start.0;
         let dy = end.1 - start.1;
-        (dx * (y(row) as f64 - start.1) - dy * (x(lane) as f64 - start.0)).abs() < CLEARANCE * dx.hypot(dy)
+        (dx * (self.y(row) as f64 - start.1) - dy * (x(lane) as f64 - start.0)).abs() < CLEARANCE * dx.hypot(dy)
+    }
+
+    /// An arrow from each sender of a forged message.
+    fn lies(&mut self) {
+        for (row, event) in (1..).zip(&self.diagram.events) {
+            let Some((senders, to)) = self.annotations.forgers.get(&row).zip(event.lane) else { continue };
+            for &from in senders {
+                let arrow = Arrow { from, to, sent: row, ends: Some(row), kind: "forged", label: String::new() };
+                self.arrow(&arrow, &MessageStyle { name: "forged".to_owned(), ..MessageStyle::default() });
+                self.put(&mark("forged", x(from), self.y(row)));
+            }
+        }
+    }
+
+    /// The name of a log, and a box for each entry below it.
+    fn log(&mut self, log: &ShownLog) {
+        let x = x(log.lane);
+        let mut y = self.y(log.row) + LINE + 3;
+        let name = match (log.entries.len(), log.omitted) {
+            (0, _) => format!("{} empty", log.name),
+            (_, 0) => log.name.clone(),
+            (_, omitted) => format!("{}: {omitted} more", log.name),
+        };
+        self.text("faint small", (x, y), "middle", &name);
+
+        for (text, number) in &log.entries {
+            let tone = number % TONES;
+            self.put(&format!("<path class=\"entry t{tone}\" d=\"M{} {}h88v14h-88z\"/>", x - 44, y + 4));
+            y += LINE;
+            self.text(&format!("small flat toned t{tone}"), (x, y), "middle", text);
+        }
     }
 
     fn event(&mut self, row: usize, event: &Event) {
-        let left = labels_x(self.diagram);
-        let y = y(row);
-        self.text("faint mono", (34, y + 4), "end", &row.to_string());
-        if let Some(x) = event.lane.map(x) {
-            self.put(&mark(event.kind, x, y));
-            if event.saves {
-                self.put(&format!("<path class=\"node\" d=\"M{} {}h8v7h-8zm2 0v3h4v-3\"/>", x - 4, y - 17));
-            }
-        }
-        if event.note.is_empty() {
-            self.text("ink mono", (left, y + 4), "start", &event.label);
-        } else {
-            self.text("ink mono", (left, y - 2), "start", &event.label);
-            self.text("faint mono", (left, y + 11), "start", &event.note);
+        let Some(x) = event.lane.map(x) else { return };
+        let y = self.y(row);
+
+        // The receiver of a lie has done nothing wrong.
+        let kind = if self.annotations.forgers.contains_key(&row) { "deliver" } else { event.kind };
+        self.put(&mark(kind, x, y));
+        if event.saves {
+            self.put(&mark("save", x, y - 14));
         }
     }
 
+    fn row_text(&mut self, row: usize, lines: &[TextLine]) {
+        let y = self.y(row) + 4;
+        self.text("faint mono", (34, y), "end", &row.to_string());
+        for (ix, (class, line)) in lines.iter().enumerate() {
+            self.text(class, (labels_x(self.diagram), y + ix * LINE), "start", line);
+        }
+    }
+
+    /// Explains the marks that occur, and that no row names. Returns the lower edge of the picture.
+    fn legend(&mut self, width: usize) -> usize {
+        let Diagram { events, arrows, .. } = self.diagram;
+        let entries = [
+            ("key", "key step", !self.annotations.key_rows.is_empty()),
+            ("deliver", "delivery", !arrows.is_empty()),
+            ("reply", "reply", self.annotations.messages.iter().any(|style| style.is_reply)),
+            ("fly", "still in flight", arrows.iter().any(|arrow| arrow.ends.is_none())),
+            ("forged", "Byzantine sender", !self.annotations.forgers.is_empty()),
+            ("local", "local step", events.iter().any(|event| event.kind == "local")),
+            ("choose", "choice", events.iter().any(|event| event.kind == "choose")),
+            ("save", "save", events.iter().any(|event| event.saves)),
+        ];
+
+        let mut x = 24;
+        let mut y = self.bottom() + 28;
+        for (kind, words, _) in entries.into_iter().filter(|(.., occurs)| *occurs) {
+            let room = words.len() * LETTER + 40;
+            if x + room > width {
+                x = 24;
+                y += 22;
+            }
+            self.put(&mark(kind, x, y));
+            self.text("faint", (x + 14, y + 4), "start", words);
+            x += room;
+        }
+        y + 18
+    }
+
     fn flag(&mut self, flag: &Flag, width: usize) {
-        let y = y(flag.row);
+        let y = self.y(flag.row);
         let (class, shape) = match flag.witness {
             true => ("warntip", "M0 -5.5l1.7 3.6 3.9.5-2.9 2.7.7 3.9L0 3.3l-3.4 1.9.7-3.9-2.9-2.7 3.9-.5z"),
             false => ("badtip", "M0 -7L7.5 6.5H-7.5z"),
@@ -234,13 +427,13 @@ impl Pen<'_> {
         // Stacks the flags of one row.
         let before =
             self.diagram.flags.iter().take_while(|other| *other != flag).filter(|other| other.row == flag.row).count();
-        self.text(class, (width - 8, y - 9 + before * 12), "end", &flag.property);
+        self.text(class, (width - 8, y + 4 + before * 12), "end", &flag.property);
     }
 
     fn back(&mut self) {
         let Some(to) = self.diagram.loop_to else { return };
-        let top = y(to);
-        let bottom = y(self.rows());
+        let top = self.y(to);
+        let bottom = self.y(self.rows());
         self.put(&format!(
             "<path class=\"warn\" stroke-width=\"2\" d=\"M16 {bottom} h-2 q-8 0 -8 -8 V{} q0 -8 8 -8 h2\"/>\
              <path class=\"warntip\" d=\"M21 {top}l-8 -4.5v9z\"/>",
@@ -262,6 +455,11 @@ fn mark(kind: &str, x: usize, y: usize) -> String {
                 "<g {at}><rect class=\"badtip\" x=\"-8\" y=\"-8\" width=\"16\" height=\"16\" rx=\"3\"/><path class=\"node\" d=\"M-4 -4l8 8m0 -8l-8 8\"/></g>"
             )
         }
+        "forged" => format!("<path {at} class=\"badtip\" d=\"M0 -8L8 0L0 8L-8 0z\"/>"),
+        "save" => format!("<path {at} class=\"node\" d=\"M-4 -3h8v7h-8zm2 0v3h4v-3\"/>"),
+        "key" => format!("<path {at} class=\"key\" d=\"M-9 -7h18v14h-18z\"/>"),
+        "reply" => format!("<path {at} class=\"msg t0\" stroke-dasharray=\"6 3\" d=\"M-8 0h16\"/>"),
+        "fly" => format!("<path {at} class=\"msg t0\" stroke-dasharray=\"1 3\" d=\"M-8 -3l16 6\"/>"),
         "failed-save" => format!("<path {at} class=\"badtip\" d=\"M-8 -6H8L0 8z\"/>"),
         "restart" | "resume" => format!("<path {at} class=\"dot\" d=\"M-5 -7L8 0L-5 7z\"/>"),
         "pause" => format!("<path {at} class=\"warntip\" d=\"M-6 -7h4v14h-4zM2 -7h4v14h-4z\"/>"),

@@ -99,6 +99,42 @@ impl<const LABELS: u8> Protocol for Till<LABELS> {
 const PLAIN: &[&dyn Entry] = &[entry::<Till<0>>()];
 const LABELLED: &[&dyn Entry] = &[entry::<Till<1>>()];
 
+mod ledger {
+    use std::collections::BTreeMap;
+
+    quorate::protocol! {
+        pub protocol Ledger;
+        enum Msg { Move }
+        role clerk: Clerk {
+            votes: BTreeMap<u8, u8> = BTreeMap::from([(0, 5)]),
+            shelves: Vec<BTreeMap<u8, u8>> = vec![BTreeMap::new()],
+            queue: Vec<u8>,
+        }
+        always untouched(clerk) { clerk.votes.len() + clerk.shelves[0].len() + clerk.queue.len() == 1 }
+    }
+
+    impl Role for Clerk {
+        fn on_start(&mut self, cx: &mut Cx) {
+            cx.send(cx.id(), Msg::Move);
+        }
+
+        fn on_msg(&mut self, _: Msg, _: &mut Cx) {
+            self.votes = BTreeMap::from([(9, 5)]);
+            self.shelves[0].insert(0, 6);
+            self.queue.push(7);
+        }
+    }
+}
+
+#[test]
+fn a_step_names_the_numeric_keys_of_maps_and_no_position_in_a_list() {
+    let text = Project::new("labels-keys").run_of(&[entry::<ledger::Ledger>()], &["check", "ledger"]).out;
+    let text = Vec::from_iter(text.split_whitespace()).join(" ");
+    for effect in ["removes votes[0] = 5", "sets votes[9] = 5", "sets shelves[0][0] = 6", "adds 7 to queue"] {
+        assert!(text.contains(effect), "{effect}: {text}");
+    }
+}
+
 #[test]
 fn every_format_has_the_labels() {
     let project = Project::new("labels-formats");

@@ -98,6 +98,21 @@ fn a_run_is_opened_forked_and_exported() {
 }
 
 #[test]
+fn an_added_fault_raises_its_budget_only_if_that_is_used_up() {
+    let (server, mut code) = start();
+    for (node, total) in [(0, 2), (1, 2), (2, 3)] {
+        let run = server.json(&format!("/api/crash?code={code}&at=0&node={node}"));
+        assert_eq!(run["instance"]["environment"]["crashes"]["total"], total);
+        assert_eq!(run["steps"].as_array().unwrap().len(), node + 1, "the later crashes stay");
+        code = run["code"].as_str().unwrap().to_owned();
+    }
+
+    for wrong in ["crash?at=3&node=0", "crash?at=0&node=9", "crash?at=9&node=0", "lose?at=0&arrow=9", "lose?at=0"] {
+        assert_eq!(server.get(&format!("/api/{wrong}&code={code}")).status, 400, "{wrong}");
+    }
+}
+
+#[test]
 fn a_violation_exports_in_every_format() {
     let (server, code) = start();
     let mut view = server.json(&format!("/api/run?code={code}"));

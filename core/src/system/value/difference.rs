@@ -93,6 +93,34 @@ pub(crate) fn difference(before: &Value, after: &Value) -> Vec<Difference> {
     comparison.found
 }
 
+impl Value {
+    /// The paths of the maps in this value. The text `votes[7]` alone does not say whether 7 is a key or a position.
+    pub(crate) fn map_paths(&self) -> Vec<Path> {
+        match same_shape(self, self) {
+            Some(Members::Lists(members, _) | Members::Positions(members, _)) => {
+                members.iter().enumerate().flat_map(|(ix, it)| maps_below(it, || Segment::Index(ix))).collect()
+            }
+            Some(Members::Entries(entries, _)) => {
+                let inner = entries.iter().flat_map(|(key, it)| maps_below(it, || Segment::Key(key.clone())));
+                inner.chain([Path::default()]).collect()
+            }
+            Some(Members::Fields(fields, _)) => {
+                fields.iter().flat_map(|(name, it)| maps_below(it, || Segment::Field(name.clone()))).collect()
+            }
+            None => Vec::new(),
+        }
+    }
+}
+
+/// The paths of the maps in a member, from its parent on.
+fn maps_below(member: &Value, segment: impl Fn() -> Segment) -> Vec<Path> {
+    let mut paths = member.map_paths();
+    for path in &mut paths {
+        path.0.insert(0, segment());
+    }
+    paths
+}
+
 /// A walk through two values at once.
 #[derive(Default)]
 struct Comparison {

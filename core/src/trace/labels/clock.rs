@@ -45,6 +45,7 @@ pub(super) fn moments(tick_ms: u32, states: &[Snapshot], steps: &[Step], caption
                 let due = match (earliest, latest) {
                     (0, None) => continue,
                     (_, None) => format!("in {} or later", time(earliest)),
+                    (_, Some(0)) if node.paused => "after its pause".to_owned(),
                     (_, Some(0)) => "now".to_owned(),
                     (0, Some(latest)) => format!("within {}", time(latest)),
                     (_, Some(latest)) if latest == earliest => format!("in {}", time(latest)),
@@ -84,7 +85,13 @@ impl Moment {
 
     /// The timers that a step has set or moved. A renewed lease may change nothing else.
     pub(super) fn set_since(&self, before: &Self) -> String {
-        Vec::from_iter(self.timers.iter().filter(|it| !before.timers.contains(it)).map(Countdown::text)).join(", ")
+        Vec::from_iter(self.timers.iter().filter(|it| !before.has(it)).map(Countdown::text)).join(", ")
+    }
+
+    /// Whether this timer is set, with the same time left. A pause changes only the words for one that is due.
+    fn has(&self, timer: &Countdown) -> bool {
+        let mut alike = self.timers.iter().filter(|it| it.node == timer.node && it.label == timer.label);
+        alike.any(|it| it == timer || it.ticks == 0 && timer.ticks == 0)
     }
 }
 

@@ -11,7 +11,7 @@ use super::abbreviation::{unwrapped, whole, within};
 use super::phrase::Phrase;
 use super::reads::{FieldReads, Relevance, field, place};
 use crate::sort::Arrange;
-use crate::system::{Labelled, Value};
+use crate::system::{Labelled, Snapshot, Value};
 use crate::trace::record::part_changes;
 use crate::trace::{Change, Part, Step};
 
@@ -48,6 +48,8 @@ pub(super) struct Effect {
     pub(super) field: String,
     /// Whether it removes an element of a collection.
     pub(super) removes: bool,
+    /// Whether it switches a boolean field of the state.
+    pub(super) is_switch: bool,
     pub(super) relevance: Relevance,
     weight: usize,
 }
@@ -68,9 +70,29 @@ pub(super) struct Ranking {
     pub(super) deviating: FxHashSet<String>,
     /// Whether changes of the history are effects.
     pub(super) has_history: bool,
+    /// The node and the path of each map. The history has no node.
+    maps: FxHashSet<(Option<String>, String)>,
 }
 
 impl Ranking {
+    /// Learns where a state has maps. It must be a computed one, because JSON turns some maps into lists.
+    pub(super) fn find_maps(&mut self, state: &Snapshot) {
+        for node in &state.nodes {
+            let paths = node.state.iter().chain(&node.storage).flat_map(Value::map_paths);
+            self.maps.extend(paths.map(|path| (Some(node.name.clone()), path.to_string())));
+        }
+        self.maps.extend(state.history.map_paths().iter().map(|path| (None, path.to_string())));
+    }
+
+    /// If a change is that of a whole element of a list: the [place] of that list.
+    fn list_of<'c>(&self, change: &'c Change) -> Option<&'c str> {
+        let (parent, index) = change.path.strip_suffix(']')?.rsplit_once('[')?;
+        if index.parse::<usize>().is_err() || self.maps.contains(&(change.node.clone(), parent.to_owned())) {
+            return None;
+        }
+        Some(place(change).rsplit_once('[')?.0)
+    }
+
     /// `is_read` has, for each step, whether it changes what the property reads.
     pub(super) fn count(&mut self, steps: &[Step], is_read: &[bool]) {
         for (step, is_read) in steps.iter().zip(is_read) {
@@ -119,6 +141,7 @@ impl Ranking {
                     part: None,
                     field: String::new(),
                     removes: false,
+                    is_switch: false,
                     relevance: Relevance::Unknown,
                     weight: 1,
                 });
@@ -138,7 +161,7 @@ impl Ranking {
         let removes = is_data && changes.iter().all(|one| one.after.is_none() && one.path.ends_with(']'));
         let words = |change: &Change, chars_max| match change.after.as_ref().and_then(|state| self.panics.get(state)) {
             Some(message) => (Verb::Panics, Phrase::new("panics with", message, "")),
-            None => words(change, chars_max, label),
+            None => words(change, self.list_of(change), chars_max, label),
         };
         let each = |chars_max| changes.iter().map(|change| words(change, chars_max)).collect::<Vec<_>>();
         let (verb, text) = match (each(VALUE_CHARS_MAX).as_slice(), place(first).rsplit_once('[')) {
@@ -174,6 +197,8 @@ impl Ranking {
             part: Some(first.part),
             field,
             removes,
+            is_switch: first.part == Part::State
+                && matches!((&first.before, &first.after), (Some(Value::Bool(_)), Some(Value::Bool(_)))),
             relevance: self.reads.relevance(first),
             weight,
         }
@@ -206,7 +231,13 @@ fn saving(change: &Change) -> &'static str {
     if change.part == Part::Storage { " on disk" } else { "" }
 }
 
-fn words(change: &Change, chars_max: usize, label: &dyn Fn(Labelled, &Value) -> String) -> (Verb, Phrase) {
+/// A change in words. `list` is the list whose element it changes, if there is one.
+fn words(
+    change: &Change,
+    list: Option<&str>,
+    chars_max: usize,
+    label: &dyn Fn(Labelled, &Value) -> String,
+) -> (Verb, Phrase) {
     let plain = |verb, object: String| (Verb::Other, Phrase::new(verb, object, ""));
     let located = |verb, object: &str| (Verb::Other, Phrase::new(verb, object, saving(change)));
     let place = place(change);
@@ -238,11 +269,9 @@ fn words(change: &Change, chars_max: usize, label: &dyn Fn(Labelled, &Value) -> 
         (None, None, _) => return located("updates", place),
     };
     // The position of an element means less than its value; the key of a map means more.
-    let list = place.strip_suffix(']').and_then(|rest| rest.rsplit_once('['));
-    let list = list.filter(|(_, index)| index.parse::<usize>().is_ok());
     let object = match (short(value), list) {
-        (Some(value), Some((list, _))) if list.is_empty() || list.starts_with('[') => value,
-        (value, Some((list, _))) if !list.is_empty() => {
+        (Some(value), Some(list)) if list.is_empty() || list.starts_with('[') => value,
+        (value, Some(list)) if !list.is_empty() => {
             format!("{} {preposition} {list}", value.as_deref().unwrap_or("an entry"))
         }
         (Some(value), _) if change.after.is_some() => return located("sets", &format!("{place} = {value}")),

@@ -3,8 +3,8 @@
 use rustc_hash::FxHashSet;
 use serde::Serialize;
 
-use crate::system::{Action, Snapshot, Value};
-use crate::trace::{Part, Step, causes_of};
+use crate::system::{Action, Value};
+use crate::trace::{Part, Step};
 
 /// Why a delivery can share the row of the step before it, which has sent its message.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
@@ -16,36 +16,39 @@ pub enum Join {
     Sent,
 }
 
-/// The join of each step. `keeps` is whether delivered messages stay in flight.
+/// For each step, whether its message answers a request. `causes` has the [causes](crate::trace::causes) of each.
 ///
 /// A reply often causes the next request, and those two are no pair. So between two roles, the node that sends first
 /// makes all requests. Between peers, each message is a request unless it answers one.
-pub(super) fn joins(
-    start: &Snapshot,
-    steps: &[Step],
-    keeps: bool,
-    are_peers: &dyn Fn(&str, &str) -> bool,
-) -> Vec<Option<Join>> {
-    let mut joins = vec![None; steps.len()];
+pub(super) fn replies(steps: &[Step], causes: &[Vec<usize>], are_peers: &dyn Fn(&str, &str) -> bool) -> Vec<bool> {
+    let mut replies = vec![false; steps.len()];
     // By step: the sender and the receiver of its request.
     let mut requests = vec![None; steps.len()];
     let mut callers = FxHashSet::default();
-    for (ix, causes) in causes_of(start, steps, keeps).iter().enumerate() {
+
+    for (ix, causes) in causes.iter().enumerate() {
         let Some((from, to, _)) = steps[ix].action.message().filter(|(from, to, _)| from != to) else { continue };
-        let answers = causes.first().is_some_and(|sent| requests[*sent] == Some((to, from)));
-        if !answers && (are_peers(from, to) || !callers.contains(&(to, from))) {
+        replies[ix] = causes.first().is_some_and(|sent| requests[*sent] == Some((to, from)));
+        if !replies[ix] && (are_peers(from, to) || !callers.contains(&(to, from))) {
             requests[ix] = Some((from, to));
             callers.insert((from, to));
         }
-        let is_delivery = |step: &Step| matches!(step.action, Action::Deliver { .. });
-        joins[ix] = match causes[..] {
-            [sent] if sent + 1 != ix || !is_delivery(&steps[ix]) => None,
-            [sent] if answers && is_delivery(&steps[sent]) => Some(Join::Reply),
-            [sent] if only_sends(&steps[sent]) => Some(Join::Sent),
-            _ => None,
-        };
     }
-    joins
+    replies
+}
+
+/// The join of each step, given the causes and the [`replies`].
+pub(super) fn joins(steps: &[Step], causes: &[Vec<usize>], replies: &[bool]) -> Vec<Option<Join>> {
+    Vec::from_iter(causes.iter().enumerate().map(|(ix, causes)| match causes[..] {
+        [sent] if sent + 1 != ix || !is_delivery_to_other(&steps[ix]) => None,
+        [sent] if replies[ix] && is_delivery_to_other(&steps[sent]) => Some(Join::Reply),
+        [sent] if only_sends(&steps[sent]) => Some(Join::Sent),
+        _ => None,
+    }))
+}
+
+fn is_delivery_to_other(step: &Step) -> bool {
+    matches!(&step.action, Action::Deliver { from, to, .. } if from != to)
 }
 
 /// Whether a node picks the next receiver of a multicast: it takes that node off a list, and sends it one message.
@@ -59,6 +62,8 @@ pub(super) fn only_sends(step: &Step) -> bool {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::system::Snapshot;
+    use crate::trace::causes_of;
     use crate::trace::script::{acquire, deliver, in_flight};
 
     #[test]
@@ -70,8 +75,9 @@ mod tests {
             lost: Vec::new(),
         };
         let steps = [("a", "db"), ("b", "db"), ("db", "a"), ("a", "db"), ("db", "a")].map(answered);
+        let causes = causes_of(&Snapshot::default(), &steps, false);
         for are_peers in [false, true] {
-            let found = joins(&Snapshot::default(), &steps, false, &|_, _| are_peers);
+            let found = joins(&steps, &causes, &replies(&steps, &causes, &|_, _| are_peers));
             assert_eq!(found, [None, None, None, None, Some(Join::Reply)]);
         }
     }

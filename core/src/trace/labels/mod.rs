@@ -38,6 +38,6 @@ pub use clock::Moment;
 pub use joins::Join;
 pub use phrase::Phrase;
 pub use records::calls;
-pub use run::Labels;
+pub use run::{Labels, StepTraits};
 pub use shown::shown_snapshot;
 pub use tester::invalidating_step;

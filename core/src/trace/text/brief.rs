@@ -134,6 +134,7 @@ fn rows(steps: &[Step], mut first: usize, labels: &Labels, loop_from: Option<usi
         let common = shared(first + 1);
         let end = (first + 1..).find(|next| common.is_none() || shared(*next) != common).unwrap_or(steps.len());
         let number = if end - first == 1 { format!("{end}") } else { format!("{}-{end}", first + 1) };
+        let forgers = labels.traits().get(first).and_then(|step| step.forgers.as_deref()).unwrap_or_default();
         let subject = match (common, &labels.action(&steps[first].action)) {
             (Some(Shared::Sender), Action::Deliver { from, message, .. }) => {
                 format!("{from} -> {}: {message}", names(&steps[first..end], Action::place))
@@ -143,6 +144,7 @@ fn rows(steps: &[Step], mut first: usize, labels: &Labels, loop_from: Option<usi
                 format!("{senders} -> {to}: {message}")
             }
             (_, Action::Tick) => labels.ticks(end - 1, end - first),
+            (_, action) if !forgers.is_empty() => format!("{} -> {}", forgers.join(", "), happening(action)),
             // The note says that a copy stays.
             (_, action @ Action::Duplicate { .. }) => action.subject(),
             (_, Action::TearSave { node, .. }) => format!("{node}, and saved data is lost"),

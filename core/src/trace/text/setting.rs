@@ -6,15 +6,28 @@ use crate::model::{
     InFlightAcrossSides, InFlightAtCrash, NetworkKind, NoOpDelivery, Partitions, Pauses, Timing, WithinSteps,
 };
 
+const NO_FAULTS: &str = "no faults";
+
 /// Protocol, parameters, deviations, network and faults, in words.
 pub fn setting(instance: &Instance) -> String {
+    parts_of_setting(instance).join("; ")
+}
+
+/// The [`setting`] of a run with forged messages. They are faults of the model, so the environment does not list them.
+pub(in crate::trace) fn setting_with_forgery(instance: &Instance) -> String {
+    let mut parts = parts_of_setting(instance);
+    parts.retain(|part| part != NO_FAULTS);
+    parts.join("; ") + "; Byzantine nodes"
+}
+
+fn parts_of_setting(instance: &Instance) -> Vec<String> {
     let mut parts = vec![instance.protocol.clone()];
     let params: Vec<_> = instance.params.iter().map(|(name, value)| format!("{name} = {value}")).collect();
     if !params.is_empty() {
         parts[0] += &format!(" with {}", params.join(", "));
     }
     parts.extend(circumstances(instance));
-    parts.join("; ")
+    parts
 }
 
 /// The parts of the [`setting`] after the protocol and its parameters.
@@ -84,7 +97,7 @@ fn faults(environment: &Environment) -> Vec<String> {
     let text = |fault: &Fault| Some(budget(fault.total(environment), fault.nouns)? + &fault.read(environment, details));
     let mut faults: Vec<String> = FAULTS.iter().filter_map(text).collect();
     if faults.is_empty() {
-        faults.push("no faults".to_owned());
+        faults.push(NO_FAULTS.to_owned());
     }
     faults
 }

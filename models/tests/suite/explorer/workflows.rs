@@ -161,7 +161,7 @@ mod nightly {
     fn a_run_continues_under_new_settings_or_says_why_not() {
         let (server, browser, code) = raft();
         browser.open(&server.page(&code));
-        browser.expect(".impossible", "Pauses are off");
+        browser.expect(".add-faults", "Other faults");
         browser.press(&["o"]);
         browser.fill("[name=pauses]", "1");
         browser.click(".parameters summary");

@@ -1,11 +1,14 @@
 // The arrows of messages. An arrow is straight unless it would touch the mark of another step.
 
 import { html } from "quorate/words";
+import { toneOf } from "quorate/diagram/annotations";
 
 /** The least distance between an arrow and the centre of another mark, in pixels. */
 const CLEARANCE = 13;
 /** The distance between a mark and the tip of its own arrow. */
 const GAP = 8;
+
+const endsInLoss = ({ kind }) => kind === "drop" || kind === "lost";
 
 function touchesMark([x1, y1], [x2, y2], arrow, grid) {
   const [dx, dy] = [x2 - x1, y2 - y1];
@@ -17,29 +20,32 @@ function touchesMark([x1, y1], [x2, y2], arrow, grid) {
 }
 
 /** The corners of an arrow. A detour runs between two lanes and crosses in its last row, which has no other mark. */
-function route(arrow, grid, isLost) {
+export function route(arrow, grid) {
+  const isLost = endsInLoss(arrow);
   const [from, to] = [grid.x(arrow.from), grid.x(arrow.to)];
   const side = to >= from ? 1 : -1;
   const start = [from, grid.y(arrow.sent)];
+  if (arrow.ends === null) return [[from + side * 6, start[1]], [from + side * 18, start[1] + 6]];
   const end = [isLost ? to - (from === to ? -1 : side) * grid.laneWidth / 2 : to, grid.y(arrow.ends)];
   // A crash that loses a message has its own mark in the last row.
   const crossesOwnRow = isLost && ![null, to].includes(grid.markX(arrow.ends));
-  if (from !== to && !crossesOwnRow && !touchesMark(start, end, arrow, grid)) return [start, end];
+  // A message that a partition holds up waits beside its sender.
+  if (from !== to && !crossesOwnRow && !arrow.held_until && !touchesMark(start, end, arrow, grid)) return [start, end];
   const tracks = Math.max(1, Math.min(4, Math.floor((grid.laneWidth / 2 - CLEARANCE) / 4)));
   const x = from + side * (CLEARANCE + 1 + 4 * (arrow.ends % tracks));
   const detour = [start, [x, start[1] + 10], [x, end[1] - 11]];
   return crossesOwnRow ? [...detour, [end[0], end[1] - 11], end] : [...detour, end];
 }
 
-export function Arrow({ arrow, grid, isSelected, isDim }) {
-  const classes = `arrow ${arrow.kind}${isSelected ? " chosen" : ""}${isDim ? " dim" : ""}`;
-  if (arrow.ends === null) {
-    const side = arrow.to >= arrow.from ? 1 : -1;
-    return html`
-      <path class=${classes} d=${`M${grid.x(arrow.from) + side * 6} ${grid.y(arrow.sent)} l${side * 12} 6`} />`;
-  }
-  const isLost = arrow.kind === "drop" || arrow.kind === "lost";
-  const points = route(arrow, grid, isLost);
+/** `arrow` has the `points` of its route. A click passes `loss` to `inject`, if there is one. */
+export function Arrow({ arrow, weight, isSelected, isDim, loss, inject }) {
+  const { points } = arrow;
+  const classes = ["arrow", arrow.kind, toneOf(arrow.sort ?? 0), weight, arrow.is_reply && "reply", isSelected && "chosen", isDim && "dim"]
+    .filter(Boolean).join(" ");
+  const target = loss && html`
+    <path class="loss-target" d=${`M${points.join(" L")}`} onClick=${() => inject(loss)}><title>${loss.title}</title></path>`;
+  if (arrow.ends === null) return html`<path class=${classes} d=${`M${points.join(" L")}`} />${target}`;
+  const isLost = endsInLoss(arrow);
   const [[x0, y0], [x, y]] = points.slice(-2);
   const angle = Math.atan2(y - y0, x - x0);
   const tip = isLost ? [x, y] : [x - GAP * Math.cos(angle), y - GAP * Math.sin(angle)];
@@ -50,5 +56,5 @@ export function Arrow({ arrow, grid, isSelected, isDim }) {
     ${isLost
       ? html`<path class="cross" d=${`M${x - 5} ${y - 5}l10 10m0 -10l-10 10`} />`
       : html`<path class="tip" d="M2 0l-8 -4v8z" transform=${`translate(${tip}) rotate(${angle * 180 / Math.PI})`} />`}
-  </g>`;
+  </g>${target}`;
 }

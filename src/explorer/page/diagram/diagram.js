@@ -6,14 +6,18 @@
 import { useLayoutEffect, useMemo, useRef, useState } from "preact/hooks";
 import { html, equal } from "quorate/words";
 import { useListener } from "quorate/hooks";
-import { Arrow } from "quorate/diagram/arrows";
+import { annotationsOf, arrowsOf, markOf, showsSaves, weightOf } from "quorate/diagram/annotations";
+import { Arrow, route } from "quorate/diagram/arrows";
+import { CrashTargets, lossAt } from "quorate/diagram/faults";
 import { nodeAt } from "quorate/fields";
 import { LABEL_CHARACTER, laneLabels, namesOn, wrapped } from "quorate/diagram/lanes";
 import { LABEL_LINE, Phases } from "quorate/diagram/phases";
 import { causalPast, foldsOf } from "quorate/diagram/folding";
 import { headline, tagsOf } from "quorate/diagram/labels";
 import { Leases, leasesOf } from "quorate/diagram/leases";
+import { Logs } from "quorate/diagram/logs";
 import { Mark } from "quorate/diagram/marks";
+import { Names } from "quorate/diagram/names";
 import { CHARACTER, NARROW_LABELS, linesOf } from "quorate/diagram/rows";
 
 // In pixels.
@@ -25,7 +29,9 @@ const LEFT = 46;
 const LANE_MIN = 16;
 /** An arrow can pass between the marks of two such lanes. Only a phone gets narrower ones. */
 const LANE_CLEAR = 28;
-const LANE_USUAL = 96;
+/** A word of nine letters fits such a lane. */
+const LANE_WORD = 56;
+const LANE_USUAL = 120;
 const LANE_MAX = 128;
 /** What the texts of the steps keep when lanes grow for whole labels, and for whole words. */
 const LABELS_USUAL = 390;
@@ -35,8 +41,8 @@ const PAPER_WIDTH = 700;
 /** How much is rendered above and below the visible lines. */
 const OVERSCAN = 180;
 
-/** The range of pixels to render in a scrolling element, and its width. */
-function useViewport(ref) {
+/** The range of pixels to render in a scrolling element, and its width. With `paperWidth`, that is everything. */
+function useViewport(ref, paperWidth) {
   const [viewport, setViewport] = useState({ first: 0, last: 1000, width: 800 });
   const [printing, setPrinting] = useState(false);
   useListener("beforeprint", () => setPrinting(true));
@@ -56,6 +62,7 @@ function useViewport(ref) {
     element.addEventListener("scroll", measure, { passive: true });
     return () => observer.disconnect();
   }, []);
+  if (paperWidth) return { first: 0, last: Infinity, width: paperWidth };
   return printing ? { first: 0, last: Infinity, width: PAPER_WIDTH, printing } : viewport;
 }
 
@@ -75,7 +82,8 @@ function columnsOf(run, hidden, width) {
   const laneWidth = Math.floor(Math.max(
     LANE_MIN,
     widthFor([LANE_CLEAR], lanes.length, width, LABELS_MIN + 10),
-    Math.min(LANE_USUAL, (width * 0.34) / lanes.length),
+    Math.min(LANE_WORD, widthFor(words, lanes.length, width, LABELS_MIN + 10)),
+    Math.min(LANE_USUAL, (width * 0.4) / lanes.length),
     widthFor(whole, lanes.length, width, LABELS_USUAL),
     widthFor(words, lanes.length, width, LABELS_TIGHT),
   ));
@@ -96,16 +104,18 @@ function gridOf(run, columns, { lines, lineOf, height }) {
   return { ...columns, line, y, isFolded, markX, height };
 }
 
-export function Diagram({ run, cause, row, select, view, hidden, toggleLane, matches }) {
+/** `inject` adds a fault, if the page can. With `paperWidth`, the diagram is for a file, and no step is selected. */
+export function Diagram({ run, cause, row, select, view, hidden, toggleLane, matches, inject, paperWidth }) {
   const ref = useRef(null);
-  const { first, last, width, height, printing } = useViewport(ref);
+  const { first, last, width, height, printing } = useViewport(ref, paperWidth);
   const [opened, setOpened] = useState([]);
   const folds = useMemo(() => foldsOf(run, cause, view), [run, cause, view.auto, view.local]);
   const isClosed = (fold) => !printing && !opened.includes(fold.from) && (row < fold.from || row > fold.to);
   const joins = (at) => {
     const join = view.auto && run.diagram.loop_to !== at - 1 && run.explanation?.joins?.[at - 1];
     if (join !== "sent") return join;
-    const needsLine = row === at - 1 || headline(run, at - 1).note || tagsOf(run, at - 1, cause).length > 0;
+    const needsLine = row === at - 1 || headline(run, at - 1).note || tagsOf(run, at - 1, cause).length > 0
+      || weightOf(run, at - 1) === "key";
     return !needsLine && join;
   };
   const columns = useMemo(() => columnsOf(run, hidden, width), [run, hidden, width]);
@@ -116,7 +126,7 @@ export function Diagram({ run, cause, row, select, view, hidden, toggleLane, mat
   const layout = useMemo(() => linesOf(run, cause, folds.filter(isClosed), joins, { width: labelWidth, room, columns }),
     [folds, opened, unfolded, columns, room, printing]);
   const grid = gridOf(run, columns, layout);
-  const past = view.causes && causalPast(run.diagram, [row]);
+  const past = view.causes && !paperWidth && causalPast(run.diagram, [row]);
   const isDim = (at) => past && !past.has(at);
   useLayoutEffect(() => setOpened([]), [run, view.auto]);
   useLayoutEffect(() => {
@@ -133,10 +143,10 @@ export function Diagram({ run, cause, row, select, view, hidden, toggleLane, mat
     const isMatch = matches.some((match) => match >= line.from && match <= line.to);
     const classes =
       [line.label ? "fold" : "step", isMatch && "match", isDim(at) && "dim", run.steps[at - 1]?.fault && "fault",
-        at > (run.diagram.loop_to ?? Infinity) && "looped", line.part];
+        at > (run.diagram.loop_to ?? Infinity) && "looped", line.part, weightOf(run, at)];
     return html`
       <div key=${at} id=${`step-${at}`} role="option" class=${classes.filter(Boolean).join(" ")}
-        aria-selected=${at === row} aria-posinset=${at + 1} aria-setsize=${run.steps.length + 1}
+        aria-selected=${at === row && !paperWidth} aria-posinset=${at + 1} aria-setsize=${run.steps.length + 1}
         style=${{ top: `${line.top}px`, height: `${line.height}px`, paddingLeft: `${grid.width}px` }}
         onClick=${() => (line.label ? setOpened([...opened, at]) : select(at))}>
         <span class="at">${line.label ? "⋮" : line.from < at ? `${line.from}–${at}` : at}</span>
@@ -145,6 +155,7 @@ export function Diagram({ run, cause, row, select, view, hidden, toggleLane, mat
             <div>▸ ${at}–${line.to}: ${line.label}</div>${line.note && html`<div class="note">${line.note}</div>`}
           </div>`
           : html`<${Label} run=${run} row=${at} cause=${cause} isReply=${line.part === "reply"} />`}
+        ${inject && !line.label && html`<${CrashTargets} ...${{ run, grid, inject }} row=${at} />`}
       </div>`;
   };
   return html`
@@ -153,7 +164,7 @@ export function Diagram({ run, cause, row, select, view, hidden, toggleLane, mat
       <div class=${labelWidth < NARROW_LABELS ? "rows narrow" : "rows"} role="listbox" tabindex="0" aria-label="Steps" aria-activedescendant=${`step-${row}`}
         style=${{ height: `${grid.height}px`, minWidth }}>
         ${shown.map(renderLine)}
-        <${Drawing} ...${{ run, grid, shown, row, isDim, isVisible }} />
+        <${Drawing} ...${{ run, grid, shown, row, select, isDim, isVisible, inject }} />
       </div>
     </div>`;
 }
@@ -190,17 +201,21 @@ function Label({ run, row, cause, isReply }) {
     <div class="label" title=${[run.steps[row - 1]?.sentence, note].filter(Boolean).join("\n")}>
       <div>${who && html`<span class="who">${who} </span>`}<span class="what">${what}</span></div>
       ${note && html`<div class="note">${before}${behind !== undefined && html`<b class="recorded">${record}</b>`}${behind}</div>`}
+      ${annotationsOf(run).remarks[row]?.map((remark) => html`<div class="remark">${remark}</div>`)}
     </div>
     <div class="tags">${tags.map(([tone, word]) => html`<span class=${`tag ${tone}`}>${word}</span>`)}</div>`;
 }
 
-function Drawing({ run, grid, shown, row, isDim, isVisible }) {
+function Drawing({ run, grid, shown, row, select, isDim, isVisible, inject }) {
   const { diagram } = run;
   const { x, y } = grid;
   const hasArrow = (arrow) => isVisible(arrow.sent, arrow.ends) && x(arrow.from) !== null && x(arrow.to) !== null
     && !grid.isFolded(arrow.ends ?? arrow.sent) && arrow.kind !== "cut";
   const freeSide = (at) => (diagram.arrows.some(({ ends, from, to }) => ends === at && from > to) ? -1 : 1);
   const marked = shown.map((line) => line.to).filter((at) => grid.markX(at) !== null);
+  const rows = shown.filter((line) => !line.label).map((line) => line.to);
+  const arrows = useMemo(() => arrowsOf(run), [run]).filter(hasArrow).map((arrow) => ({ ...arrow, points: route(arrow, grid) }));
+  const hasSaves = showsSaves(run);
   return html`<svg class="drawing" width=${grid.width} height=${grid.height} aria-hidden="true">
     ${diagram.bands.map((band) => html`<${Partition} band=${band} arrows=${diagram.arrows} grid=${grid} />`)}
     ${grid.lanes.map((lane) => html`<line class="lane" x1=${x(lane)} x2=${x(lane)} y2=${grid.height} />`)}
@@ -209,14 +224,18 @@ function Drawing({ run, grid, shown, row, isDim, isVisible }) {
     ${diagram.spans.filter((span) => x(span.lane) !== null).map(({ what, lane, from, to }) => html`
       <g class=${`span ${what}`}><rect x=${x(lane) - 9} y=${y(from)}
         width="18" height=${y(to) - y(from)} rx="5" /></g>`)}
-    ${diagram.arrows.filter(hasArrow).map((arrow) => html`
-      <${Arrow} arrow=${arrow} grid=${grid} isSelected=${arrow.ends === row} isDim=${isDim(arrow.ends)} />`)}
+    ${arrows.map((arrow) => html`
+      <${Arrow} arrow=${arrow} weight=${weightOf(run, arrow.ends)} isSelected=${arrow.ends === row} isDim=${isDim(arrow.ends)}
+        loss=${inject && lossAt(run, arrow)} inject=${inject} />`)}
+    ${arrows.filter(({ kind }) => kind === "forged").map(({ from, sent }) => html`<${Mark} kind="forged" x=${x(from)} y=${y(sent)} />`)}
     ${diagram.loop_to !== null && html`<${Loop} top=${grid.line(diagram.loop_to + 1).top} bottom=${grid.height - 4} />`}
     <${Phases} ...${{ run, grid, isVisible }} areNames />
-    ${marked.map((at) => html`<g key=${at} data-row=${at} class=${isDim(at) ? "dim" : ""}>
-      <${Mark} kind=${diagram.events[at - 1].kind} x=${grid.markX(at)} y=${y(at)} />
+    <${Logs} ...${{ run, grid, rows }} />
+    <${Names} ...${{ run, grid, rows }} arrows=${arrows.filter(({ ends }) => !isDim(ends))} />
+    ${marked.map((at) => html`<g key=${at} data-row=${at} class=${isDim(at) ? "dim" : weightOf(run, at)} onClick=${() => select(at)}>
+      <${Mark} kind=${markOf(run, at)} x=${grid.markX(at)} y=${y(at)} />
       ${run.explanation?.records?.[at - 1] && html`<${Mark} kind="record" x=${grid.markX(at)} y=${y(at)} />`}
-      ${diagram.events[at - 1].saves && html`<${Mark} kind="save" x=${grid.markX(at) + 11 * freeSide(at)} y=${y(at) - 7} />`}
+      ${hasSaves && diagram.events[at - 1].saves && html`<${Mark} kind="save" x=${grid.markX(at) + 11 * freeSide(at)} y=${y(at) - 7} />`}
     </g>`)}
   </svg>`;
 }

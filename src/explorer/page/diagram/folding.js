@@ -1,6 +1,7 @@
 // Which steps of a run the diagram folds. A fold is { from, to, label }, and includes both ends.
 
 import { nameOf, plural, wordsOf } from "quorate/words";
+import { annotationsOf } from "quorate/diagram/annotations";
 
 /** Up to this length, only ticks are folded. */
 const SHORT_RUN = 15;
@@ -15,11 +16,11 @@ export function causalPast(diagram, rows) {
   return past;
 }
 
-/** Rows that are never folded: faults, restarts, the cause, violations, and the ends of the run and of its loop. */
+/** Rows that are never folded: key steps, faults, restarts, the cause, violations, and the ends of the run and of its loop. */
 function keyRows(run, cause) {
   const faults = run.steps.flatMap((step, at) => (step.fault || step.kind === "restart" ? [at + 1] : []));
   const violations = run.diagram.flags.filter((flag) => !flag.witness).map((flag) => flag.row);
-  return new Set([...faults, ...violations, cause?.diverges, cause?.unavoidable,
+  return new Set([...annotationsOf(run).key_rows, ...faults, ...violations, cause?.diverges, cause?.unavoidable,
     run.explanation?.trapped_at, run.diagram.loop_to, run.steps.length]);
 }
 

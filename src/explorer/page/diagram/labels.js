@@ -1,5 +1,7 @@
 // The text beside a step in the diagram.
 
+import { annotationsOf } from "quorate/diagram/annotations";
+
 const MESSAGE_FAULTS = { deliver: "", drop: "LOST ", duplicate: "DUPLICATED " };
 
 /** A step as { who, what, note }. `isReply` is for a reply that stands below its request. */
@@ -7,6 +9,8 @@ export function headline(run, row, isReply = false) {
   if (row === 0) return { who: "", what: "start", note: "" };
   const { kind, action, subject } = run.steps[row - 1];
   const { lane, label, note } = run.diagram.events[row - 1];
+  const forgers = annotationsOf(run).forgers[row]?.map((at) => run.nodes[at]);
+  if (forgers) return { who: `${forgers.join(", ") || "a Byzantine node"} → ${run.nodes[lane]}`, what: label, note };
   const request = kind === "request" && run.diagram.arrows.find(({ ends }) => ends === row);
   if (request) {
     const [from, to] = [request.from, request.to].map((at) => run.nodes[at]);
@@ -27,6 +31,7 @@ export function tagsOf(run, row, cause) {
     cause?.unavoidable === row && ["warn", "unavoidable"],
     run.diagram.loop_to === row - 1 && ["warn", "loop starts"],
     row === run.steps.length && run.diagram.loop_to !== null && ["warn", `↻ back to step ${run.diagram.loop_to + 1}`],
+    row === run.steps.length && ["loop", "stop"].includes(run.ending?.kind) && ["bad", `✗ ${run.goal.property}`],
     row === run.steps.length && run.ending?.kind === "stop" && ["bad", "may stay so forever"],
     row === run.explanation?.trapped_at && ["bad", `✗ ${run.goal.property}`],
     row === run.steps.length && run.explanation?.after_sequel && ["warn", "standstill"],

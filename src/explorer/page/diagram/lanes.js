@@ -2,13 +2,17 @@
 //
 // The model's own labels come first. A role without any shows its phase, such as `Decided Commit`. A role without a phase
 // shows the field that it has changed last, such as `promised 2` and then `accepted [2, A]`.
+//
+// Colour compares the nodes of a role: those with the same label have the same colour. Their usual start is grey, and so is a
+// node that is alone in its role.
 // @ts-check
 
-import { equal, nameOf, notation, variantOf } from "quorate/words";
+import { bareKey, cut, equal, nameOf, notation, variantOf } from "quorate/words";
 import { groupsOf, isRecord, nodeAt } from "quorate/fields";
+import { annotationsOf, isForger } from "quorate/diagram/annotations";
 
 /** @typedef {import("quorate/fields").Group} Group */
-/** @typedef {{ name: string, tone: number }} LaneLabel An empty name has the tone 0, which is grey. */
+/** @typedef {{ name: string, tone: number | "bad" }} LaneLabel The tone 0 is grey. */
 /** @typedef {{ name: string, old: Value | undefined, value: Value | undefined }} Change */
 
 const TONES = 6;
@@ -17,7 +21,7 @@ const VALUE_CHARS_MAX = 20;
 /** The width of a character of a label, in pixels. */
 export const LABEL_CHARACTER = 6.2;
 /** A narrower lane has only its colours. */
-const LABELLED_LANE_MIN = 36;
+export const LABELLED_LANE_MIN = 36;
 
 /** @type {WeakMap<Run, LaneLabel[][]>} */
 const cache = new WeakMap();
@@ -36,7 +40,10 @@ export function phaseWithWords(run, group, state) {
   const payload = variant ? /** @type {Fields} */ (variant)[phase] : null;
   const parts = isRecord(payload) ? Object.values(payload) : [payload];
   const words = parts.filter((part) => typeof part === "string" && part.length <= VALUE_CHARS_MAX);
-  return [phase, ...words.slice(0, 1).map(nameOf)].join(" ");
+  const word = nameOf(words[0]);
+  // `holder client1` says more than `Client client1`.
+  const isRoleOfWord = run.nodes.includes(word) && word.startsWith(phase.toLowerCase());
+  return [isRoleOfWord ? group.phaseField : phase, word].filter(Boolean).join(" ");
 }
 
 /** A value without the names of its fields. @type {(value: Value | undefined) => string} */
@@ -53,7 +60,8 @@ const isTally = (run, value) => Array.isArray(value) && value.length > 0 && valu
 const isEntry = (name) => name.endsWith("]");
 
 /**
- * A field with its new value. A row or a key shows its first column that has changed, and the entry for a node goes by that node.
+ * A field with its new value. A map shows its first entry that has changed, a row or a key its first such column,
+ * and the entry for a node goes by that node.
  * @type {(run: Run, change: Change) => string}
  */
 function fieldText(run, { name, old, value }) {
@@ -62,19 +70,29 @@ function fieldText(run, { name, old, value }) {
     if (column) return `${name} ${column} ${compact(value[column])}`;
   }
 
+  if (isRecord(value)) {
+    const key = Object.keys(value).find((one) => !/^[a-z_]+$/.test(one) && !(isRecord(old) && equal(old[one], value[one])));
+    if (key) return `${name}[${bareKey(key)}] =\u00a0${compact(value[key])}`;
+  }
+
   const node = run.nodes.find((one) => name.endsWith(`[${one}]`));
   return node ? `${node}: ${[value].flat().map(compact).join(" ")}` : `${name} ${compact(value)}`;
 }
 
 /**
- * The fields that a lane may show, the most telling first: those that change least often, and of these the last.
+ * The fields that a lane may show, the most telling first: those that the property reads, those that change least often,
+ * and of these the last. A log has its own boxes.
  * @type {(run: Run, group: Group, changes: Change[]) => string[]}
  */
 function tellingFields(run, group, changes) {
   const byName = Map.groupBy(changes, ({ name }) => name);
+  const { logs, fields_read: read } = annotationsOf(run);
+  const log = logs.find(({ lane }) => group.lanes.includes(lane));
   const short = group.names.toReversed()
+    .filter((name) => name.split("[")[0] !== log?.name)
     .filter((name) => byName.get(name)?.every(({ value }) => !isTally(run, value) && compact(value).length <= VALUE_CHARS_MAX))
-    .sort((a, b) => (byName.get(a)?.length ?? 0) - (byName.get(b)?.length ?? 0));
+    .sort((a, b) => (byName.get(a)?.length ?? 0) - (byName.get(b)?.length ?? 0))
+    .sort((a, b) => Number(read.includes(b)) - Number(read.includes(a)));
 
   // Beside several plain fields, a map is usually bookkeeping.
   const plain = short.filter((name) => !isEntry(name));
@@ -82,7 +100,7 @@ function tellingFields(run, group, changes) {
 }
 
 /**
- * By row: the telling field that a node has changed last.
+ * By row: the telling field that a node has changed last. One that the property reads gives way only to another such field.
  * @type {(run: Run, group: Group, lane: number) => string[]}
  */
 function lastChanges(run, group, lane) {
@@ -97,10 +115,15 @@ function lastChanges(run, group, lane) {
   });
 
   const ranked = tellingFields(run, group, changes.flat());
+  const read = annotationsOf(run).fields_read;
   let label = "";
+  let showsRead = false;
   return changes.map((changed, row) => {
     const [first] = ranked.flatMap((name) => changed.filter((change) => change.name === name));
-    if (first) label = fieldText(run, first);
+    if (first && (!showsRead || read.includes(first.name))) {
+      label = fieldText(run, first);
+      showsRead = read.includes(first.name);
+    }
     return nodeAt(run, row, lane).state === undefined ? "" : label;
   });
 }
@@ -113,7 +136,13 @@ function textsOf(run, group) {
   if (!isNamed && !group.phases.some(Boolean)) return group.lanes.map((lane) => lastChanges(run, group, lane));
 
   const texts = new Map(distinct.map((node) => [node, isNamed ? node.lane_label : phaseWithWords(run, group, node.state)]));
-  return nodes.map((states) => states.map((node) => texts.get(node) ?? ""));
+  return nodes.map((states) => states.map((node) => texts.get(node) || (isNamed ? "" : flagsSwitchedOff(group, states[0], node))));
+}
+
+/** `not alive`, for a node whose flag `alive` was set at the start. @type {(group: Group, start: NodeState, node: NodeState) => string} */
+function flagsSwitchedOff(group, start, node) {
+  const [was, is] = [start, node].map(({ state }) => group.read(state));
+  return group.names.filter((name) => was.get(name) === true && is.get(name) === false).map((name) => `not ${name}`).join(", ");
 }
 
 /**
@@ -142,9 +171,11 @@ export function laneLabels(run) {
   const labels = [];
   for (const group of groupsOf(run)) {
     const texts = textsOf(run, group);
-    const tones = tonesOf(texts.flat());
+    const tones = tonesOf(texts.length > 1 ? texts.flat().filter((text) => text !== texts.at(-1)?.[0]) : []);
     group.lanes.forEach((lane, at) => {
-      labels[lane] = texts[at].map((name) => ({ name, tone: tones.get(name) ?? 0 }));
+      labels[lane] = isForger(run, lane)
+        ? texts[at].map((name) => ({ name: name || "Byzantine", tone: "bad" }))
+        : texts[at].map((name) => ({ name, tone: tones.get(name) ?? 0 }));
     });
   }
   cache.set(run, labels);
@@ -156,16 +187,17 @@ export const namesOn = (run, lanes) =>
   [...new Set(lanes.flatMap((lane) => laneLabels(run)[lane].map(({ name }) => name)))].filter(Boolean);
 
 /**
- * A label as lines that fit a lane. It breaks at spaces, outside brackets if it can, and inside a word only if that is wider than the lane.
+ * A label as lines that fit a lane. It breaks at spaces, outside brackets if it can, and after punctuation.
+ * A word that is still wider than the lane is cut.
  * @type {(name: string, laneWidth: number) => string[]}
  */
 export function wrapped(name, laneWidth) {
   if (laneWidth < LABELLED_LANE_MIN) return [];
   const limit = Math.floor(laneWidth / LABEL_CHARACTER);
-  const words = `\\S.{0,${limit - 1}}(?=\\s|$)`;
+  const words = `\\S.{0,${limit - 1}}(?= |$)`;
   const outsideBrackets = `${words}(?![^[]*\\])`;
-  const partOfWord = `\\S{1,${limit - 1}}[_.-]|\\S{1,${limit}}`;
-  return name.match(new RegExp([outsideBrackets, words, partOfWord].join("|"), "gu")) ?? [];
+  const partOfWord = `\\S{1,${limit - 1}}[_.-]|\\S{1,${limit}}(?=\\[)|\\S+`;
+  return name.match(new RegExp([outsideBrackets, words, partOfWord].join("|"), "gu"))?.map((line) => cut(line, limit)) ?? [];
 }
 
 /** The most lines of a label that begins in a row. @type {(run: Run, row: number, lanes: number[], laneWidth: number) => number} */

@@ -1,10 +1,14 @@
 // The marks of steps, and their legend. Each has its own shape, so none depends on colour.
 
 import { cut, html } from "quorate/words";
+import { annotationsOf, showsSaves } from "quorate/diagram/annotations";
 import { leaseTones } from "quorate/diagram/leases";
 
 /** The bars that the legend names. */
 const LEASES_MAX = 6;
+
+/** The legend leaves these out, because the row of such a step says what it is. */
+const SELF_EVIDENT = ["deliver", "request", "timeout", "crash", "restart", "pause", "resume", "fault", "partition"];
 
 const crash = () => html`<rect x="-8" y="-8" width="16" height="16" rx="4" /><path d="M-4 -4l8 8m0 -8l-8 8" />`;
 const bar = () => html`<rect x="-5" y="-9" width="10" height="18" rx="3" />`;
@@ -17,6 +21,8 @@ const MARKS = {
   local: ["choice", "local step", () => html`<circle r="5.2" />`],
   request: ["dot", "request", () => html`<circle r="5.2" />`],
   fault: ["crash", "fault", crash],
+  forged: ["forged", "Byzantine sender", () => html`<path d="M0 -8L8 0L0 8L-8 0z" />`],
+  ignored: ["ignored", "ignored", () => html`<circle r="6.5" /><path d="M-4.5 4.5l9 -9" />`],
   invoke: ["choice", "call", () => html`<circle r="5.2" />`],
   return: ["dot", "return", () => html`<circle r="5.2" />`],
   choose: ["choice", "choice", () => html`<path d="M0 -7.5L7.5 0L0 7.5L-7.5 0z" />`],
@@ -34,6 +40,8 @@ const MARKS = {
 };
 
 const LINES = {
+  key: ["key-step", "key step", () => html`<rect x="-9" y="-7" width="18" height="14" /><path d="M-8 -7v14" />`],
+  reply: ["arrow reply tone-0", "reply", () => html`<path class="shaft" d="M-10 0h20" />`],
   drop: ["arrow drop", "lost", () => html`<path class="cross" d="M-5 -5l10 10m0 -10l-10 10" />`],
   duplicate: ["arrow", "duplicated", () => html`<path d="M-9 2h18M-9 -2h18" />`],
   fly: ["", "still in flight", () => html`<path class="fly" d="M-9 -4l18 8" />`],
@@ -56,11 +64,16 @@ export const Icon = ({ kind }) => icon(MARKS[kind] ?? LINES[kind] ?? MARKS.fault
 export function Legend({ run }) {
   const { diagram } = run;
   const kinds = new Set([...diagram.events, ...diagram.arrows].map(({ kind }) => (kind === "lost" ? "drop" : kind)));
-  if (diagram.events.some((event) => event.saves)) kinds.add("save");
+  const { key_rows: keys, messages, forgers } = annotationsOf(run);
+  if (keys.length > 0) kinds.add("key");
+  if (messages.some((style) => style.is_reply)) kinds.add("reply");
+  if (messages.some((style) => style.is_ignored)) kinds.add("ignored");
+  if (Object.values(forgers).flat().length > 0) kinds.add("forged");
+  if (showsSaves(run) && diagram.events.some((event) => event.saves)) kinds.add("save");
   if (run.explanation?.records?.some(Boolean)) kinds.add("record");
-  const entries = Object.entries({ ...MARKS, ...LINES }).filter(([kind]) => kinds.has(kind));
+  const entries = Object.entries({ ...LINES, ...MARKS }).filter(([kind]) => kinds.has(kind) && !SELF_EVIDENT.includes(kind));
   for (const [name, tone] of [...leaseTones(run)].slice(0, LEASES_MAX)) {
-    entries.push([`lease ${name}`, [`lease ${tone}`, cut(name, 30), bar]]);
+    entries.push([`lease ${name}`, [`lease ${tone}`, `countdown: ${cut(name, 30)}`, bar]]);
   }
   return html`<ul class="legend" aria-label="Legend">${entries.map(([kind, entry]) => html`
     <li key=${kind}>${icon(entry)}${entry[1]}</li>`)}</ul>`;

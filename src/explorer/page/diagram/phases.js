@@ -4,7 +4,7 @@
 import { html } from "quorate/words";
 import { laneLabels, wrapped } from "quorate/diagram/lanes";
 
-/** @typedef {{ from: number, to: number | null, name: string, tone: number }} Stretch */
+/** @typedef {{ from: number, to: number | null, name: string, tone: number | "bad" }} Stretch */
 
 /** The height of a line of a label, in pixels. */
 export const LABEL_LINE = 11;

@@ -1,7 +1,9 @@
 // The lines of the diagram: which steps share one, and how high each is.
 
+import { annotationsOf } from "quorate/diagram/annotations";
 import { headline, tagsOf } from "quorate/diagram/labels";
 import { labelLinesAt } from "quorate/diagram/lanes";
+import { BELOW_MARK, logHeightAt } from "quorate/diagram/logs";
 import { LABEL_LINE } from "quorate/diagram/phases";
 
 // In pixels.
@@ -34,7 +36,8 @@ function textLines(run, row, cause, width, isReply) {
   const name = (who.length + 1 + what.length) * CHARACTER;
   const effect = note.length * NOTE_CHARACTER;
   const wrapped = (length) => Math.min(TEXT_LINES_MAX, Math.ceil(length / (length > room ? room * FILL : room)));
-  const text = name + 12 + effect <= room ? 1 : wrapped(name) + wrapped(effect);
+  const remarks = (annotationsOf(run).remarks[row] ?? []).reduce((sum, { length }) => sum + wrapped(length * NOTE_CHARACTER), 0);
+  const text = remarks + (name + 12 + effect <= room ? 1 : wrapped(name) + wrapped(effect));
   return isNarrow ? text + tags.length : Math.max(text, tags.length);
 }
 
@@ -57,7 +60,8 @@ export function linesOf(run, cause, folds, joins, { width, room, columns }) {
     const laneLines = line.label ? 0 : labelLinesAt(run, line.to, columns.lanes, columns.laneWidth);
     const [own, following] = [line.to - 1, line.to].map((at) => run.diagram.events[at]);
     const isCrowded = following?.saves && following.lane === own?.lane;
-    const below = laneLines > (isCrowded ? 0 : 1) ? laneLines * LABEL_LINE + PAIR_PADDING : 0;
+    const logs = line.label ? 0 : logHeightAt(run, line.to, columns.lanes, columns.laneWidth);
+    const below = logs || laneLines > (isCrowded ? 0 : 1) ? laneLines * LABEL_LINE + (logs ? BELOW_MARK + logs : PAIR_PADDING) : 0;
     const height = Math.max(count * TEXT_LINE + (line.part || count > 1 ? PAIR_PADDING : PADDING), PADDING + below);
     while (lineOf.length <= line.to) lineOf.push(lines.length);
     lines.push({ ...line, height, below });

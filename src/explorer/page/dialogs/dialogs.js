@@ -3,6 +3,7 @@
 import { useLayoutEffect, useRef, useState } from "preact/hooks";
 import { html, prose } from "quorate/words";
 import { source } from "quorate/source";
+import { pictureOf } from "quorate/diagram/picture";
 
 /** A modal dialog. Escape and a click on the backdrop close it. */
 export function Dialog({ title, close, children, wide }) {
@@ -47,11 +48,13 @@ async function png(svg) {
   return canvas.convertToBlob();
 }
 
-/** Downloads the run in a format. Resolves to a message for the user. */
-async function download(run, format) {
+/** Downloads the run in a format. `draw` returns its picture. Resolves to a message for the user. */
+async function download(run, format, draw) {
   try {
     const isPng = format === "png";
-    const { name, text } = await source.exported(run.code, isPng ? "svg" : format);
+    const { name, text } = isPng || format === "svg"
+      ? { name: `${run.instance.protocol}.svg`, text: draw() }
+      : await source.exported(run.code, format);
     const link = document.createElement("a");
     link.href = URL.createObjectURL(isPng ? await png(text) : new Blob([text]));
     link.download = isPng ? name.replace(/svg$/, "png") : name;
@@ -94,16 +97,18 @@ const TRACE_FORMATS = {
   mermaid: "A sequence diagram",
   itf: "Informal Trace Format, for Apalache and Quint",
   shiviz: "A log for ShiViz",
-  test: "A Rust test that replays the run",
+  test: "A test that replays the run",
 };
 
-export function Export({ run, close }) {
+export function Export({ run, search, diagram, close }) {
+  const question = search?.status?.question;
+  const draw = () => pictureOf(run, diagram, question ? `${question.text} ${question.answer}` : undefined);
   const [message, setMessage] = useState("");
   const formats = Object.entries({ ...FORMATS, ...(run.goal && TRACE_FORMATS) });
   return html`<${Dialog} title="Export" close=${close}>
     <ul class="forms">${formats.filter(([name]) => source.canExport(run.code, name)).map(([name, about]) => html`
       <li key=${name}>
-        <button type="button" onClick=${() => download(run, name).then(setMessage)}>${name}</button>
+        <button type="button" onClick=${() => download(run, name, draw).then(setMessage)}>${name}</button>
         <span>${prose(about)}</span>
       </li>`)}</ul>
     ${!run.goal && html`<p>More formats are available for a counterexample or a witness.</p>`}
@@ -139,5 +144,6 @@ export function Help({ close }) {
       <div key=${key}><dt><kbd>${key}</kbd></dt><dd>${action}</dd></div>`)}</dl>
     <p>Each lane is a node, and time runs down. An arrow is a message, from where it is sent to where it arrives.</p>
     <p>Click a step to see its state, a node to hide its lane, and an action under Next to fork the run.</p>
+    <p>Click an arrow to lose its message. Point at a step, and click the cross on a lane to crash that node there.</p>
   <//>`;
 }

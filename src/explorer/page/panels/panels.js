@@ -2,6 +2,7 @@
 
 import { html, after, cut, equal, prose } from "quorate/words";
 import { source } from "quorate/source";
+import { AddFaults } from "quorate/diagram/faults";
 import { HANDLERS_BEHAVE, hasDoubts, isProved, verdictOf } from "quorate/outcome";
 
 /** The status of a property after a step, as [sign, tone, text]. */
@@ -65,7 +66,7 @@ function Disabled({ actions }) {
       </li>`)}</ul>`;
 }
 
-export function Next({ run, row, options, take, busy, searchFromHere }) {
+export function Next({ run, row, options, take, busy, searchFromHere, inject, openSettings }) {
   const item = (option, at) => {
     const isTaken = equal(option.action, run.steps[row]?.action);
     return html`<li key=${option.index}>
@@ -86,6 +87,7 @@ export function Next({ run, row, options, take, busy, searchFromHere }) {
     <div class="scroll">
       ${options?.possible.length === 0 && html`<p class="hint">No step is enabled.</p>`}
       <ol>${options?.possible.map(item)}</ol>
+      ${inject && html`<${AddFaults} ...${{ run, row, inject, openSettings }} />`}
       ${options?.impossible.length > 0 && html`<${Disabled} actions=${options.impossible} />`}
     </div>
   </section>`;

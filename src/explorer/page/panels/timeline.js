@@ -58,12 +58,12 @@ export function Timeline({ run, row, select, chosen, pins, togglePin }) {
   };
   const bar = ({ from, to }, title, text) => html`
     <button type="button" tabindex="-1" title=${`From step ${from}: ${title}`} onClick=${() => select(from)}
-      style=${{ left: percent(run, from), width: `max(9px, ${percent(run, to - from)} - 2px)` }}>${text}</button>`;
+      style=${{ left: percent(run, from), width: `max(9px, ${percent(run, to - from)} - ${text ? 2 : 0}px)` }}>${text}</button>`;
   const unpin = (path) => html`
     <button type="button" class="pin" aria-pressed="true" title=${`Remove ${path}`} onClick=${() =>
       togglePin(path)}>★</button>
     ${path.replace(".state.", ".")}`;
-  // A finding in the last step needs no track.
+  // A finding lasts until the step after its last row. One in the last step needs no track.
   const property = run.properties.find(({ name, found }) => name === chosen && found[0]?.from < last);
   const tone = property?.witness ? "seen" : property?.by_graph ? "open" : "bad";
   return html`<section class="panel timeline" aria-label="Timeline">
@@ -79,7 +79,7 @@ export function Timeline({ run, row, select, chosen, pins, togglePin }) {
     </div>
     <div class="tracks">
       ${property && html`<${Track} run=${run} row=${row} tone=${tone} name=${chosen}>
-        ${property.found.map((finding) => bar(finding, finding.evidence))}
+        ${property.found.map((finding) => bar({ ...finding, to: Math.min(last, finding.to + 1) }, finding.evidence))}
       <//>`}
       ${run.diagram.loop_to !== null && html`<${Track} run=${run} row=${row} tone="pinned looped" name="loop">
         ${bar({ from: run.diagram.loop_to, to: last }, "the loop", "↻ repeats forever")}

@@ -17,6 +17,9 @@ const KINDS = {
 const FAIRNESS_HINT = "Under the property's own fairness the run must continue. A check with a weaker `--fairness` "
   + "can report it as a violation.";
 
+/** Longer evidence is too much for a headline, and stands below one. */
+const HEADLINE_CHARS_MAX = 130;
+
 function Ending({ run: { ending, steps, explanation } }) {
   if (ending.kind === "stop") return "No further step is forced.";
   if (explanation?.after_sequel) {
@@ -54,8 +57,9 @@ export function Why({ run, cause, search, account, incident, row, chosen, select
   const isEndless = isGoal && (run.ending || run.goal.kind === "no-deadlock") && !run.explanation?.refusal;
   const fact = (name, content) => html`<dt>${name}</dt><dd>${content}</dd>`;
   const kind = KINDS[property.kind] ?? property.kind;
+  const isLong = tone === "bad" && !run.explanation?.refusal && finding.evidence.length > HEADLINE_CHARS_MAX;
   return html`<section class=${`panel why ${tone}`} aria-label="Why">
-    <p class="evidence">${finding?.evidence ?? nothing}${isEndless && html` <span class="tag warn">
+    <p class=${isLong ? "evidence long" : "evidence"}>${isLong && html`<b>${chosen} is violated </b>`}${finding?.evidence ?? nothing}${isEndless && html` <span class="tag warn">
       ${run.goal.kind === "eventually-always" && run.ending?.kind === "loop" ? "again and again forever" : "forever"}
     </span>`}</p>
     <dl>

@@ -42,7 +42,7 @@ clients = Client.many(param("clients", 2, about="The number of clients."), symme
 def no_lost_update():
     """The number counts every acknowledged write."""
     added = sum(client.added for client in clients)
-    assert server.number >= added, f"{added} writes are acknowledged, and the number is {server.number}"
+    assert server.number >= added, f"the number is {server.number}, and the clients have added {added}"
 
 
 @sometimes

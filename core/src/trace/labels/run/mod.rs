@@ -22,6 +22,7 @@ use crate::system::{
 use crate::trace::analysis::contrast::{Likeness, contrast_of, follow, path_of};
 use crate::trace::analysis::sequel::Sequel;
 use crate::trace::record::{part_changes, step_between};
+use crate::trace::text::setting::setting_with_forgery;
 use crate::trace::{Bounds, Change, Contrast, Ending, Part, Step, Trace, Written, contrast_within, setting, steps};
 
 /// Short texts for the messages, timers, choices and steps of one run: the protocol's own, or else abbreviations.
@@ -46,6 +47,8 @@ pub struct Labels {
     notes: Vec<Note>,
     /// By step.
     joins: Vec<Option<Join>>,
+    /// By step.
+    traits: Vec<StepTraits>,
     /// By step, if the run was replayed.
     kinds: Vec<StepKind>,
     /// The protocol's notes on the start, each with its nodes.
@@ -66,6 +69,20 @@ struct Note {
     is_minor: bool,
     /// The part of the text that says what the step records in the history.
     record: Option<String>,
+}
+
+/// What a picture shows of one step, beside its words.
+#[derive(Clone, Debug)]
+#[non_exhaustive]
+pub struct StepTraits {
+    /// Whether it changes something that the property reads, in its node or in the history.
+    pub is_read: bool,
+    /// Whether its message answers a request.
+    pub is_reply: bool,
+    /// Whether its message arrives, and the receiver does nothing.
+    pub is_ignored: bool,
+    /// If it is a forged message: its senders, as far as the model names them.
+    pub forgers: Option<Vec<String>>,
 }
 
 /// A run in its system.
@@ -231,6 +248,12 @@ impl Labels {
         self.has_internals
     }
 
+    /// Whether the model has faults and bounds of its own, in the place of those of the environment.
+    #[doc(hidden)]
+    pub fn has_own_faults(&self) -> bool {
+        self.setting.is_some()
+    }
+
     /// The participants, from left to right.
     #[doc(hidden)]
     pub fn lanes(&self) -> &[Lane] {
@@ -278,7 +301,11 @@ impl Labels {
     /// The instance in words.
     #[doc(hidden)]
     pub fn setting(&self, instance: &Instance) -> String {
-        self.setting.as_ref().map_or_else(|| setting(instance), |own| format!("{}; {own}", instance.protocol))
+        match &self.setting {
+            Some(own) => format!("{}; {own}", instance.protocol),
+            None if self.traits.iter().any(|step| step.forgers.is_some()) => setting_with_forgery(instance),
+            None => setting(instance),
+        }
     }
 
     /// The faults and bounds of a model that has clients, which the name of its check does not show.
@@ -334,9 +361,11 @@ impl Labels {
         self.with_steps(&start, &steps, instance.environment.keeps_delivered(), trace, Some(replayed))
     }
 
-    /// The start and the steps of a path, as readers see them. Notes its panics.
+    /// The start and the steps of a path, as readers see them. Notes its maps and its panics.
     fn record(&mut self, system: &dyn Explain, path: &Path, instance: &Instance) -> (Snapshot, Vec<Step>) {
         let states: Vec<Snapshot> = path.states.iter().map(|state| shown_snapshot(system, state)).collect();
+        states.iter().for_each(|state| self.ranking.find_maps(state));
+
         let last = path.steps.len();
         for (ix, node) in states[last].nodes.iter().enumerate() {
             let message = system.report_internals().declarations.and_then(|it| it.panic(&path.states[last], ix));
@@ -394,6 +423,18 @@ impl Labels {
     #[doc(hidden)]
     pub fn joins(&self) -> &[Option<Join>] {
         &self.joins
+    }
+
+    /// By step: what a picture shows of it.
+    #[doc(hidden)]
+    pub fn traits(&self) -> &[StepTraits] {
+        &self.traits
+    }
+
+    /// The fields that the property is known to read.
+    #[doc(hidden)]
+    pub fn fields_read(&self) -> &[String] {
+        &self.ranking.reads.named
     }
 
     /// What can still happen in the deadlock at the end of the run.

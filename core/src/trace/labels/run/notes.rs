@@ -11,7 +11,7 @@
 use rustc_hash::FxHashSet;
 
 use super::sessions::kept_session;
-use super::{Labels, Note, Replayed};
+use super::{Labels, Note, Replayed, StepTraits};
 use crate::system::words::for_display;
 use crate::system::{
     Action, ActionKind, Difference, Labeller, Lane, Meaning, ShowsIn, Snapshot, Successors, difference,
@@ -20,12 +20,12 @@ use crate::trace::labels::abbreviation::Use;
 use crate::trace::labels::arrivals::arrivals;
 use crate::trace::labels::clock::moments;
 use crate::trace::labels::effects::{Effect, Verb};
-use crate::trace::labels::joins::{joins, only_sends};
+use crate::trace::labels::joins::{joins, only_sends, replies};
 use crate::trace::labels::reads::Relevance;
 use crate::trace::labels::records::{Record, Scope};
 use crate::trace::labels::shown::shown_snapshot;
 use crate::trace::record::part_changes;
-use crate::trace::{Change, Contrast, Part, Step, Trace};
+use crate::trace::{Change, Contrast, Part, Step, Trace, causes_of};
 
 /// The most effects in a note, unless the model names more of them as read.
 const EFFECTS_MAX: usize = 3;
@@ -40,6 +40,8 @@ struct StepFacts {
     is_record_read: Option<bool>,
     /// Whether it delivers a message that the receiver ignores.
     is_ignored: bool,
+    /// The senders of its option, if that is forged.
+    forgers: Vec<String>,
 }
 
 impl StepFacts {
@@ -69,6 +71,7 @@ impl Replayed<'_> {
             is_noticed: old_reading.zip(new_reading).map(|(old, new)| old != new),
             is_record_read: property.and_then(|property| labeller.is_record_read(property, &action, before, after)),
             is_ignored: action.kind() == ActionKind::Deliver && labeller.is_ignored(&action, before),
+            forgers: labeller.forgers(&action, before),
         }
     }
 
@@ -131,6 +134,15 @@ impl Labels {
         }
         self.rank_fields(steps, &facts, trace);
 
+        let role = |name: &str| {
+            let ix = start.nodes.iter().position(|node| node.name == name)?;
+            Some(replayed?.system.report_internals().declarations?.role(ix))
+        };
+        let causes = causes_of(start, steps, keeps);
+        let replies = replies(steps, &causes, &|one, other| role(one) == role(other));
+        self.joins = joins(steps, &causes, &replies);
+        self.traits = (0..steps.len()).map(|ix| self.traits_of(&steps[ix], &facts[ix], replies[ix])).collect();
+
         let shown = steps.iter().filter_map(|step| step.action.message()).collect();
         let recorded = Vec::from_iter(steps.iter().enumerate().map(|(ix, step)| {
             replayed.filter(|_| changes_history(step)).map(|it| it.recorded(ix)).unwrap_or_default()
@@ -145,12 +157,23 @@ impl Labels {
             self.notes.push(self.note_of(steps, ix, facts, arrival, record, &shown));
         }
 
-        let role = |name: &str| {
-            let ix = start.nodes.iter().position(|node| node.name == name)?;
-            Some(replayed?.system.report_internals().declarations?.role(ix))
-        };
-        self.joins = joins(start, steps, keeps, &|one, other| role(one) == role(other));
         Self { start: start.clone(), steps: steps.to_vec(), ..self }
+    }
+
+    fn traits_of(&self, step: &Step, facts: &StepFacts, is_reply: bool) -> StepTraits {
+        let is_named = step.changes.iter().any(|change| self.ranking.reads.is_named(change));
+        let is_read = if self.finding().is_some_and(|grounds| !grounds.fields.is_empty()) {
+            is_named
+        } else {
+            facts.is_noticed.unwrap_or(is_named) || changes_history(step) && facts.is_record_read == Some(true)
+        };
+
+        StepTraits {
+            is_read,
+            is_reply,
+            is_ignored: facts.is_ignored && !changes_history(step),
+            forgers: (self.meaning(&step.action) == Some(Meaning::Forged)).then(|| facts.forgers.clone()),
+        }
     }
 
     /// Learns which fields the property reads, which change rarely, and which a deviation changes.
@@ -267,7 +290,9 @@ impl Labels {
         let mut read = Vec::from_iter(effects.iter().filter(|effect| effect.relevance == Relevance::Named));
         if read.is_empty() {
             let suspects = others.iter().filter(|effect| effect.relevance == Relevance::Suspect);
-            return [best].into_iter().chain(suspects).take(EFFECTS_MAX).collect();
+            // A node that switches a flag, such as `alive`, usually drops data because of that.
+            let reason = others.iter().find(|it| best.removes && it.is_switch && it.relevance == Relevance::Unknown);
+            return reason.into_iter().chain([best]).chain(suspects).take(EFFECTS_MAX).collect();
         }
 
         if best.relevance != Relevance::Named && self.ranking.deviating.contains(&best.field) {

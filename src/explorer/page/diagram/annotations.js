@@ -1,0 +1,50 @@
+// What the server adds to a diagram: key steps, logs, the styles of arrows, the senders of lies, and remarks.
+// @ts-check
+
+/** @type {Annotations} */
+const NONE = { key_rows: [], messages: [], forgers: {}, logs: [], remarks: {}, fields_read: [] };
+/** The tones of arrows and of entries. None is red or amber, which mean a fault. */
+const TONES = [6, 2, 3, 5, 4];
+
+/** A page that a program has made from a bare run has none. @type {(run: Run) => Annotations} */
+export const annotationsOf = (run) => run.explanation?.annotations ?? NONE;
+
+/** The CSS class for a kind of message, or for an entry of a log. @type {(number: number) => string} */
+export const toneOf = (number) => `tone-${TONES[number % TONES.length]}`;
+
+/**
+ * `key` for a key step, and `minor` for the other steps of a run that has some.
+ * @type {(run: Run, row: number | null) => "key" | "minor" | ""}
+ */
+export function weightOf(run, row) {
+  const keys = annotationsOf(run).key_rows;
+  if (keys.length === 0) return "";
+  return row !== null && keys.includes(row) ? "key" : "minor";
+}
+
+/** Whether the node of a lane sends a forged message in the run. @type {(run: Run, lane: number) => boolean} */
+export const isForger = (run, lane) => Object.values(annotationsOf(run).forgers).some((lanes) => lanes.includes(lane));
+
+/** The arrows of the messages with their styles, and one from each sender of a lie. @type {(run: Run) => StyledArrow[]} */
+export function arrowsOf(run) {
+  const { messages, forgers } = annotationsOf(run);
+  const sent = run.diagram.arrows.map((arrow, index) => ({ ...arrow, ...messages[index], index }));
+  const lies = Object.entries(forgers).flatMap(([key, senders]) => {
+    const row = Number(key);
+    const to = run.diagram.events[row - 1].lane ?? 0;
+    return senders.map((from, at) => ({ from, to, sent: row, ends: row, kind: "forged", label: "", name: at ? "" : "forged" }));
+  });
+  return [...sent, ...lies];
+}
+
+/** The kind of mark on the lane that takes a step. @type {(run: Run, row: number) => string} */
+export function markOf(run, row) {
+  const { messages, forgers } = annotationsOf(run);
+  // The receiver of a lie has done nothing wrong.
+  if (row in forgers) return "deliver";
+  const isIgnored = messages.some((style, at) => style.is_ignored && run.diagram.arrows[at].ends === row);
+  return isIgnored ? "ignored" : run.diagram.events[row - 1].kind;
+}
+
+/** Saves matter to a reader only if a node restarts from them. @type {(run: Run) => boolean} */
+export const showsSaves = (run) => run.steps.some(({ kind }) => kind === "restart");

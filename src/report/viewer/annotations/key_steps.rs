@@ -1,0 +1,127 @@
+//! Which steps of a counterexample should a reader look at first?
+//!
+//! A shortest counterexample needs all its steps, so causality selects nothing. These rules do, in this order:
+//!
+//! | key steps | in a lost update under a lease |
+//! |---|---|
+//! | faults, the first effect of a deviation, and the step that violates the property | the second "ok" arrives |
+//! | each node's last change of what the property reads | the first write, and the first "ok" |
+//! | in a run that is stuck: an ignored message, and the change of its receiver before it | |
+//! | where two clients meet at a server in key steps: the last requests of each | both reads, and both writes |
+//! | each node's last timeout | the lease expires |
+//!
+//! If nearly all steps stand out, none does. So a rule is left out if more than two thirds would then be key steps.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use crate::report::viewer::diagram::Arrow;
+use crate::report::viewer::run_view::{ContrastView, RunView};
+use crate::system::PropertyKind;
+use crate::trace::{Ending, Labels, Outcome, Part, StepTraits};
+
+/// A race usually takes a read and a write of each client.
+const REQUESTS_MAX: usize = 2;
+/// So many key steps are easy to follow in a run of any length.
+const FEW: usize = 6;
+
+/// The rows of the key steps. Empty unless the run is a counterexample.
+pub(super) fn key_rows(run: &RunView, labels: &Labels) -> BTreeSet<usize> {
+    let Some(goal) = run.goal.as_ref().filter(|goal| goal.outcome == Outcome::Violated) else { return BTreeSet::new() };
+    let is_stuck = run.ending.is_some() || goal.kind == PropertyKind::NoDeadlock;
+    let steps = Vec::from_iter((1..=run.steps.len()).zip(labels.traits()));
+
+    let mut keys = BTreeSet::from_iter((1..).zip(&run.steps).filter(|(_, step)| step.fault).map(|(row, _)| row));
+    keys.extend(labels.contrast().and_then(|contrast| ContrastView::of(contrast).row));
+    if !is_stuck || run.ending == Some(Ending::Trap) {
+        keys.insert(labels.steps().len());
+    }
+
+    let read = Vec::from_iter(steps.iter().filter(|(_, step)| step.is_read).map(|(row, _)| *row));
+    add_if_few(&mut keys, run, last_of_each_lane(run, &read, 1));
+    if is_stuck {
+        add_if_few(&mut keys, run, ignored_after_change(run, &steps));
+    }
+
+    // A value may be wrong only beside the one before it, as a second charge is.
+    add_if_few(&mut keys, run, last_of_each_lane(run, &read, 2));
+    let racing = racing_requests(run, labels.traits(), &keys);
+    add_if_few(&mut keys, run, racing);
+
+    let timeouts = Vec::from_iter((1..=run.steps.len()).filter(|row| run.steps[row - 1].kind == "timeout"));
+    add_if_few(&mut keys, run, last_of_each_lane(run, &timeouts, 1));
+    keys
+}
+
+/// Adds the rows of one rule, unless too many would then stand out.
+fn add_if_few(keys: &mut BTreeSet<usize>, run: &RunView, rows: Vec<usize>) {
+    let all = BTreeSet::from_iter(keys.iter().copied().chain(rows));
+    if all.len() <= FEW.max(run.steps.len() * 2 / 3) {
+        *keys = all;
+    }
+}
+
+/// Of some ascending rows, the last `count` in each lane.
+fn last_of_each_lane(run: &RunView, rows: &[usize], count: usize) -> Vec<usize> {
+    let mut by_lane: BTreeMap<_, Vec<usize>> = BTreeMap::new();
+    for row in rows.iter().rev() {
+        by_lane.entry(run.diagram.events[row - 1].lane).or_default().push(*row);
+    }
+    by_lane.into_values().flat_map(|rows| rows.into_iter().take(count)).collect()
+}
+
+/// The last message that each node ignores, and its last change before that. A node that has never changed would have
+/// ignored the message in any order, so it does not count.
+fn ignored_after_change(run: &RunView, steps: &[(usize, &StepTraits)]) -> Vec<usize> {
+    let ignored = Vec::from_iter(steps.iter().filter(|(_, step)| step.is_ignored).map(|(row, _)| *row));
+
+    let mut rows = Vec::new();
+    for row in last_of_each_lane(run, &ignored, 1) {
+        let receiver = run.steps[row - 1].action.place();
+        let change_ix = run.steps[..row].iter().rposition(|step| {
+            step.changes.iter().any(|it| it.change.part == Part::State && it.change.node.as_deref() == receiver)
+        });
+        if let Some(change_ix) = change_ix {
+            rows.extend([change_ix + 1, row]);
+        }
+    }
+    rows
+}
+
+/// A request or a reply that arrives, between nodes of two roles.
+struct Contact {
+    row: usize,
+    client: usize,
+    server: usize,
+    is_reply: bool,
+}
+
+impl Contact {
+    fn of(arrow: &Arrow, run: &RunView, traits: &[StepTraits]) -> Option<Self> {
+        let row = arrow.ends.filter(|_| matches!(arrow.kind, "deliver" | "duplicate" | "request"))?;
+        let is_reply = traits.get(row - 1)?.is_reply;
+        let [client, server] = if is_reply { [arrow.to, arrow.from] } else { [arrow.from, arrow.to] };
+
+        let are_peers = run.node(0, client)["role"] == run.node(0, server)["role"];
+        (!are_peers).then_some(Self { row, client, server, is_reply })
+    }
+}
+
+/// For each server that has key contacts with several clients: the last requests of each up to that contact.
+fn racing_requests(run: &RunView, traits: &[StepTraits], keys: &BTreeSet<usize>) -> Vec<usize> {
+    let contacts = Vec::from_iter(run.diagram.arrows.iter().filter_map(|arrow| Contact::of(arrow, run, traits)));
+
+    // By server, and then by client.
+    let mut last_rows: BTreeMap<usize, BTreeMap<usize, usize>> = BTreeMap::new();
+    for contact in contacts.iter().filter(|contact| keys.contains(&contact.row)) {
+        last_rows.entry(contact.server).or_default().insert(contact.client, contact.row);
+    }
+
+    let mut rows = Vec::new();
+    for (server, clients) in last_rows.into_iter().filter(|(_, clients)| clients.len() > 1) {
+        for (client, last_row) in clients {
+            let requests = contacts.iter().filter(|it| it.server == server && it.client == client && !it.is_reply);
+            rows.extend(requests.map(|it| it.row).filter(|row| *row <= last_row).rev().take(REQUESTS_MAX));
+        }
+    }
+    rows
+}

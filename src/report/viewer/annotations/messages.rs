@@ -1,0 +1,98 @@
+//! How does a reader tell the arrows apart?
+//!
+//! The arrow of `AppendEntries term 3, entry 1` has the name `AppendEntries`, and the colour of all arrows whose name
+//! begins with that word. Its reply has the same colour, and is dashed.
+
+use std::collections::BTreeMap;
+
+use serde::Serialize;
+
+use crate::report::viewer::diagram::{Arrow, Band, Diagram};
+use crate::report::viewer::run_view::RunView;
+use crate::report::viewer::words::cut;
+use crate::trace::Labels;
+
+/// A longer name does not fit between two lanes.
+const NAME_CHARS_MAX: usize = 17;
+
+/// How one arrow is drawn.
+#[derive(Clone, Debug, Default, Serialize)]
+pub(crate) struct MessageStyle {
+    pub(crate) name: String,
+    /// Numbers the kinds of request in the run, from 0. A reply has the number of its request.
+    pub(crate) sort: usize,
+    pub(crate) is_reply: bool,
+    pub(crate) is_ignored: bool,
+    /// The row in which a partition heals that has held the message up.
+    pub(crate) held_until: Option<usize>,
+}
+
+/// The style of each arrow.
+pub(super) fn styles(run: &RunView, labels: &Labels) -> Vec<MessageStyle> {
+    let mut sorts_by_word = BTreeMap::new();
+    let mut sorts_by_row = BTreeMap::new();
+    let mut styles = Vec::new();
+
+    for arrow in &run.diagram.arrows {
+        // A message that a crash loses ends in the row of another event.
+        let own_row = arrow.ends.filter(|_| !matches!(arrow.kind, "lost" | "cut"));
+        let traits = own_row.and_then(|row| labels.traits().get(row - 1));
+        let is_reply = traits.is_some_and(|step| step.is_reply);
+        let label = if arrow.kind == "request" { &run.diagram.events[arrow.sent - 1].label } else { &arrow.label };
+
+        let next_sort = sorts_by_word.len();
+        let sort = match sorts_by_row.get(&arrow.sent) {
+            Some(of_request) if is_reply => *of_request,
+            _ => *sorts_by_word.entry(first_word(label)).or_insert(next_sort),
+        };
+        sorts_by_row.extend(own_row.map(|row| (row, sort)));
+
+        styles.push(MessageStyle {
+            name: name(label),
+            sort,
+            is_reply,
+            is_ignored: traits.is_some_and(|step| step.is_ignored),
+            held_until: own_row.and_then(|row| held_until(&run.diagram, arrow, row)),
+        });
+    }
+    styles
+}
+
+/// The start of a label: all before its details if that is short, and otherwise its first word.
+fn name(label: &str) -> String {
+    let head = label.split(['(', '{', '[', ',', ':', ';']).next().unwrap_or_default().trim();
+    let is_short = (1..=NAME_CHARS_MAX).contains(&head.chars().count());
+    cut(if is_short { head } else { first_word(label) }, NAME_CHARS_MAX)
+}
+
+fn first_word(label: &str) -> &str {
+    let mut words = label.split(|letter: char| !letter.is_alphanumeric() && !matches!(letter, '_' | '-'));
+    words.find(|word| !matches!(*word, "" | "a" | "an" | "the")).unwrap_or(label)
+}
+
+/// The last row before the end of an arrow in which a partition heals that has blocked its way.
+fn held_until(diagram: &Diagram, arrow: &Arrow, ends: usize) -> Option<usize> {
+    let blocking = diagram.bands.iter().filter(|band| blocks(diagram, band, arrow));
+    blocking.filter_map(|band| band.to).rfind(|heals| (arrow.sent + 1..ends).contains(heals))
+}
+
+fn blocks(diagram: &Diagram, band: &Band, arrow: &Arrow) -> bool {
+    if band.sides.is_empty() {
+        let mut links = diagram.arrows.iter().filter(|link| link.kind == "cut" && link.sent == band.from);
+        return links.any(|link| link.from == arrow.from && link.to == arrow.to);
+    }
+    let [from, to] = [arrow.from, arrow.to].map(|lane| band.sides.iter().position(|side| side.contains(&lane)));
+    from != to
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_name_is_the_start_of_its_label() {
+        let labels =
+            ["charge(order=0)", "vote granted, term 3", "AppendEntries term 3, entry 1", "{Attack} by way of", "()"];
+        assert_eq!(labels.map(name), ["charge", "vote granted", "AppendEntries", "Attack", "()"]);
+    }
+}
