@@ -38,6 +38,8 @@ const LABELS_USUAL = 390;
 const LABELS_TIGHT = 320;
 const LABELS_MIN = 130;
 const PAPER_WIDTH = 700;
+/** The lines of a short run grow to fill this in a file. */
+const PAPER_HEIGHT = 640;
 /** How much is rendered above and below the visible lines. */
 const OVERSCAN = 180;
 
@@ -62,7 +64,7 @@ function useViewport(ref, paperWidth) {
     element.addEventListener("scroll", measure, { passive: true });
     return () => observer.disconnect();
   }, []);
-  if (paperWidth) return { first: 0, last: Infinity, width: paperWidth };
+  if (paperWidth) return { first: 0, last: Infinity, width: paperWidth, height: PAPER_HEIGHT };
   return printing ? { first: 0, last: Infinity, width: PAPER_WIDTH, printing } : viewport;
 }
 

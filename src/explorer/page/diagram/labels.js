@@ -31,7 +31,8 @@ export function tagsOf(run, row, cause) {
     cause?.unavoidable === row && ["warn", "unavoidable"],
     run.diagram.loop_to === row - 1 && ["warn", "loop starts"],
     row === run.steps.length && run.diagram.loop_to !== null && ["warn", `↻ back to step ${run.diagram.loop_to + 1}`],
-    row === run.steps.length && ["loop", "stop"].includes(run.ending?.kind) && ["bad", `✗ ${run.goal.property}`],
+    row === run.steps.length && ["loop", "stop"].includes(run.ending?.kind) && flag?.property !== run.goal.property
+      && ["bad", `✗ ${run.goal.property}`],
     row === run.steps.length && run.ending?.kind === "stop" && ["bad", "may stay so forever"],
     row === run.explanation?.trapped_at && ["bad", `✗ ${run.goal.property}`],
     row === run.steps.length && run.explanation?.after_sequel && ["warn", "standstill"],

@@ -35,8 +35,9 @@ function textLines(run, row, cause, width, isReply) {
   const room = Math.max(60, width - 8 - (isReply ? REPLY_INDENT : 0) - (isNarrow ? 0 : Math.max(0, ...tags)));
   const name = (who.length + 1 + what.length) * CHARACTER;
   const effect = note.length * NOTE_CHARACTER;
-  const wrapped = (length) => Math.min(TEXT_LINES_MAX, Math.ceil(length / (length > room ? room * FILL : room)));
-  const remarks = (annotationsOf(run).remarks[row] ?? []).reduce((sum, { length }) => sum + wrapped(length * NOTE_CHARACTER), 0);
+  const uncut = (length) => Math.ceil(length / (length > room ? room * FILL : room));
+  const wrapped = (length) => Math.min(TEXT_LINES_MAX, uncut(length));
+  const remarks = (annotationsOf(run).remarks[row] ?? []).reduce((sum, { length }) => sum + uncut(length * NOTE_CHARACTER), 0);
   const text = remarks + (name + 12 + effect <= room ? 1 : wrapped(name) + wrapped(effect));
   return isNarrow ? text + tags.length : Math.max(text, tags.length);
 }

@@ -8,7 +8,7 @@
 //! | each node's last change of what the property reads | the first write, and the first "ok" |
 //! | in a run that is stuck: an ignored message, and the change of its receiver before it | |
 //! | where two clients meet at a server in key steps: the last requests of each | both reads, and both writes |
-//! | each node's last timeout | the lease expires |
+//! | each node's last timeout that leads to a key step | the lease expires |
 //!
 //! If nearly all steps stand out, none does. So a rule is left out if more than two thirds would then be key steps.
 
@@ -47,9 +47,24 @@ pub(super) fn key_rows(run: &RunView, labels: &Labels) -> BTreeSet<usize> {
     let racing = racing_requests(run, labels.traits(), &keys);
     add_if_few(&mut keys, run, racing);
 
-    let timeouts = Vec::from_iter((1..=run.steps.len()).filter(|row| run.steps[row - 1].kind == "timeout"));
+    let mut timeouts = Vec::from_iter((1..=run.steps.len()).filter(|row| run.steps[row - 1].kind == "timeout"));
+    if !is_stuck {
+        let past = causal_past(run, &keys);
+        timeouts.retain(|row| past.contains(row));
+    }
     add_if_few(&mut keys, run, last_of_each_lane(run, &timeouts, 1));
     keys
+}
+
+/// Some rows, and all that happen before them.
+fn causal_past(run: &RunView, rows: &BTreeSet<usize>) -> BTreeSet<usize> {
+    let mut past = rows.clone();
+    for (ix, event) in run.diagram.events.iter().enumerate().rev() {
+        if past.contains(&(ix + 1)) {
+            past.extend(event.after.iter().copied());
+        }
+    }
+    past
 }
 
 /// Adds the rows of one rule, unless too many would then stand out.

@@ -4,7 +4,7 @@
 //!
 //! ```text
 //! client0 → store  read(token=1)
-//! without read-not-fenced: changes fence 0 -> 1
+//! read-not-fenced acts here; otherwise it changes fence 0 -> 1
 //! ```
 
 use std::collections::BTreeMap;
@@ -47,19 +47,19 @@ fn deviation(run: &RunView, labels: &Labels) -> Option<(usize, String)> {
         Contrast::Otherwise { step, there } => {
             let here = labels.steps().iter().chain(labels.sequel()).nth(step.checked_sub(1)?)?;
             let text = match labels.difference(here, there) {
-                [_, Some(missing)] => format!("without {name}: {missing}"),
+                [_, Some(missing)] => format!("{name} acts here; otherwise it {missing}"),
                 [extra, None] => {
                     // The picture has the messages, so a change of the state adds more.
                     let correct = labels.effects(there);
                     let best = labels.effects(here).into_iter().find(|effect| !correct.contains(effect));
-                    format!("only with {name}: {}", best.or(extra)?)
+                    format!("only because of {name}, it {}", best.or(extra)?)
                 }
             };
             Some((*step, text))
         }
-        Contrast::NotPossible { step, .. } => Some((*step, format!("without {name}, this step is not possible"))),
+        Contrast::NotPossible { step, .. } => Some((*step, format!("only {name} allows this step"))),
         Contrast::StillPossible { action } => {
-            Some((run.steps.len(), format!("without {name}, the run continues: {}", labels.action(action).subject())))
+            Some((run.steps.len(), format!("missing because of {name}: {}", labels.action(action).subject())))
         }
         Contrast::AtStart => Some((0, format!("{name} changes the initial state"))),
         Contrast::Never => None,
