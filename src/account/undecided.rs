@@ -60,7 +60,7 @@ impl<'a> UndecidedGroup<'a> {
 /// Why a property is undecided: the `reason` for which its search stopped, made specific where the outcome allows it.
 pub(crate) fn undecided(outcome: &CheckOutcome, reason: StopReason) -> String {
     match (reason, outcome.decisions.first().method) {
-        (StopReason::Reduced, method @ (Method::Reduced | Method::Commuting | Method::Decoupled)) => {
+        (StopReason::Reduced, method @ (Method::Reduced | Method::Commuting | Method::Decoupled | Method::Resend)) => {
             format!("the {} search cannot decide it", method.word())
         }
         // Walks always end at a limit, and no higher one would give a proof.

@@ -288,7 +288,9 @@ impl Selection {
         for check in &mut checks {
             check.lock.take_if(|_| self.purpose == Purpose::Locks);
             match self.method {
-                Some(method @ (Method::Reduced | Method::Commuting | Method::Decoupled | Method::Walks)) => {
+                Some(
+                    method @ (Method::Reduced | Method::Commuting | Method::Decoupled | Method::Resend | Method::Walks),
+                ) => {
                     check.loosen();
                     check.method = Some(method);
                 }

@@ -13,10 +13,12 @@ pub(super) fn origin(outcome: &CheckOutcome, property_ix: usize) -> &'static str
         (Verdict::Holds | Verdict::Unreachable, Method::Reduced) => ", by the reduced search",
         (Verdict::Holds | Verdict::Unreachable, Method::Commuting) => ", by the commuting search",
         (Verdict::Holds | Verdict::Unreachable, Method::Decoupled) => ", by the decoupled search",
+        (Verdict::Holds | Verdict::Unreachable, Method::Resend) => ", by the resend search",
         (Verdict::Holds | Verdict::Unreachable, _) => "",
         (_, Method::Reduced) => ", found by the reduced search; a shorter run may exist",
         (_, Method::Commuting) => ", found by the commuting search; a shorter run may exist",
         (_, Method::Decoupled) => ", found by the decoupled search; a shorter run may exist",
+        (_, Method::Resend) => ", found by the resend search; a shorter run may exist",
         (_, Method::Walks) => ", found by a walk; a shorter run may exist",
         _ => doubt_about_length(outcome, property_ix),
     }
@@ -37,10 +39,10 @@ pub(super) fn extent(outcome: &CheckOutcome) -> String {
     let open = || (0..outcome.properties.len()).filter(|ix| matches!(outcome.verdict(*ix), Verdict::Undecided(_)));
     let is_further_search_cut = open().any(|ix| matches!(outcome.decisions.deciding(ix).ended, Ended::Cut(_)));
     match (outcome.decisions.first().ended, outcome.decisions.first().method) {
-        (Ended::Complete, Method::Reduced | Method::Commuting | Method::Decoupled) => {
+        (Ended::Complete, Method::Reduced | Method::Commuting | Method::Decoupled | Method::Resend) => {
             "the search is complete".to_owned()
         }
-        (Ended::Cut(StopReason::Reduced), Method::Reduced | Method::Commuting | Method::Decoupled) => {
+        (Ended::Cut(StopReason::Reduced), Method::Reduced | Method::Commuting | Method::Decoupled | Method::Resend) => {
             "the search gave up".to_owned()
         }
         (Ended::Complete, _) if is_further_search_cut => "a further search was incomplete".to_owned(),
@@ -100,7 +102,7 @@ fn counts(search: &SearchRun) -> Option<String> {
         Method::Reduced => {
             Some(format!("reduced search: {}, {} generated", counted(distinct, "maximal state"), count(generated)))
         }
-        method @ (Method::Commuting | Method::Decoupled) => {
+        method @ (Method::Commuting | Method::Decoupled | Method::Resend) => {
             Some(format!("{} search: {}, {}", method.word(), counted(distinct, "state"), counted(generated, "step")))
         }
         Method::Walks => Some(format!("walks: {}", counted(generated, "step"))),

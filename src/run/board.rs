@@ -110,6 +110,8 @@ pub(crate) struct Live {
     pub(crate) claims: Claims,
     /// What is known of a smaller instance.
     pub(crate) partial: Option<String>,
+    /// Whether the copies of a message pile up in the full search.
+    pub(crate) has_pile: bool,
     pub(crate) statistics: Statistics,
     /// The last progress of each other search, and when it came.
     others: Vec<(Activity, Instant)>,
@@ -250,6 +252,7 @@ impl<'s> Board<'s> {
             phase: Phase::default(),
             claims: Claims::default(),
             partial: None,
+            has_pile: false,
             statistics: Statistics::default(),
             others: Vec::new(),
             ticked: None,
@@ -350,6 +353,10 @@ impl Progress for Watcher<'_> {
 
     fn proved(&self, names: &[String]) {
         self.with_live(|live| live.claims.prove(names));
+    }
+
+    fn found_pile(&self) {
+        self.with_live(|live| live.has_pile = true);
     }
 
     fn frontier(&self, frontier: Frontier) {

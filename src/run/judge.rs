@@ -248,7 +248,8 @@ pub(super) fn is_proof_despite_reductions(check: &CheckRequest, failure: &Failur
     let is_limited = check.limits.states.is_some() || check.limits.depth.is_some();
     let is_proof = matches!(failure, Failure::Decided { verdict: Verdict::Holds, .. });
     let is_harmless = matches!(failure, Failure::Decided { verdict, .. } if *verdict != Verdict::Violated);
-    let names_reduction = matches!(check.method, Some(Method::Reduced | Method::Commuting | Method::Decoupled));
+    let names_reduction =
+        matches!(check.method, Some(Method::Reduced | Method::Commuting | Method::Decoupled | Method::Resend));
     (is_proof && check.reductions.stale_messages || is_harmless && names_reduction) && !is_limited
 }
 

@@ -18,7 +18,7 @@ const STATES_MAX: usize = 300;
 pub(crate) fn restrictions_of(check: &CheckRequest, entry: &dyn Entry) -> Vec<String> {
     let mut found = Vec::new();
     if !check.reductions.is_none()
-        && !matches!(check.method, Some(Method::Commuting | Method::Decoupled))
+        && !matches!(check.method, Some(Method::Commuting | Method::Decoupled | Method::Resend))
         && let Ok(system) = entry.build_reduced(&check.instance, check.reductions)
     {
         let cards = system.properties().iter().enumerate();
@@ -54,7 +54,8 @@ pub(crate) fn restrictions_of(check: &CheckRequest, entry: &dyn Entry) -> Vec<St
 pub(super) fn undecidable(check: &CheckRequest, entry: &dyn Entry, named: &[String]) -> Option<CheckResult> {
     let method = check.method.unwrap_or(Method::Full);
     if named.is_empty()
-        || check.reductions.is_none() && !matches!(method, Method::Reduced | Method::Commuting | Method::Decoupled)
+        || check.reductions.is_none()
+            && !matches!(method, Method::Reduced | Method::Commuting | Method::Decoupled | Method::Resend)
     {
         return None;
     }

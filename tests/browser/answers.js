@@ -2,8 +2,8 @@
 
 import assert from "node:assert/strict";
 
-/** Messages pile up without limit, so only the invariant is ever proved. */
-const PINGS = `from quorate import Node, action, always, eventually
+/** Messages pile up without limit and the goal reads them, so only the invariant is ever proved. */
+const PINGS = `from quorate import Node, action, always, eventually, in_flight
 
 class Peer(Node):
     heard = False
@@ -24,7 +24,7 @@ def typed():
 
 @eventually
 def hears():
-    assert any(peer.heard for peer in peers)
+    assert any(peer.heard for peer in peers) and len(in_flight()) >= 0
 `;
 
 /** Opens a question of the start page. */

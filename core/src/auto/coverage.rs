@@ -34,6 +34,10 @@ impl Coverage {
         if proof.has_skipped_facts {
             caveats.push(Caveat::about(Kind::NamedFacts, Subject::Check));
         }
+        if proof.has_tested_network {
+            let premise = "the proofs assume that their conditions ignore the network; that was tested, and not proved";
+            caveats.push(Caveat::new(Kind::UnreadNetwork, premise));
+        }
 
         let fingerprint = needs_fingerprint.then(|| fingerprint_of_calls(system));
 

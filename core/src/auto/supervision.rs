@@ -237,7 +237,8 @@ impl SubsystemSupervisor<'_, '_> {
     /// Gives up each `proved` property of an `ActorModel` whose proof rests on a wrong declaration of what a condition
     /// reads. Returns the other properties.
     fn give_up_undeclared(&mut self, proved: PropertySet) -> PropertySet {
-        let unproved = actors_of(self.subsystem.system()).map(|actors| actors.unproved(proved)).unwrap_or_default();
+        let declared = actors_of(self.subsystem.system()).filter(|actors| actors.is_declared());
+        let unproved = declared.map(|actors| actors.unproved(proved)).unwrap_or_default();
 
         if !unproved.is_empty() {
             let proof = &mut self.run.standing.proof;

@@ -94,6 +94,9 @@ pub(super) fn of(steps: &Steps) -> Vec<Feature> {
         Feature::TimedNodeAssumptions => {
             clocks.is_some() && assumed.iter().any(|condition| condition.reads.has_nodes())
         }
+        Feature::UndeclaredReads => outline.has_stateright_conditions,
+        // The only assumption of such a model is its boundary.
+        Feature::WorldAssumptions if outline.has_stateright_conditions => false,
         Feature::WorldAssumptions => {
             // The assumption about resends depends on which step loses a message.
             let restricts_losses =

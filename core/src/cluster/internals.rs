@@ -9,17 +9,19 @@
 
 use super::any::AnyCluster;
 use super::declarations::former_action;
+use super::rules::most_copies;
 use super::star::Star;
-use super::steps::Shortcut;
+use super::steps::{BareSteps, Shortcut};
 use super::unlinked::Unlinked;
 use super::verify::{Verifier, confirm_reductions};
 use crate::behaviour::NodeView;
 use crate::model::Countdown;
 use crate::refusal::{Breakdown, Refusal};
 use crate::system::{
-    Action, Batch, BatchExpansion, Caveat, CodeFailures, ConditionVerifier, Feature, FormerTraces, Labeller,
-    ModelNotes, NodeSystem, Oversight, PartialConfirmation, Preserved, ReductionViews, SearchLog, Shortcuts, Snapshot,
-    StarSystem, StepCache, SymmetryVerifier, TimerClaims, TimerFairness, TransitionSystem, Verifiers, Word, WorkMeter,
+    Action, BareSystem, Batch, BatchExpansion, Caveat, CodeFailures, ConditionVerifier, Feature, FormerTraces,
+    Labeller, ModelNotes, NodeSystem, Oversight, PartialConfirmation, Preserved, ReductionViews, SearchLog, Shortcuts,
+    Snapshot, StarSystem, StepCache, SymmetryVerifier, TimerClaims, TimerFairness, TransitionSystem, Verifiers, Word,
+    WorkMeter,
 };
 
 /// The work of a step, in plain steps, if timers wait for answers. Each such timer looks ahead, in every state.
@@ -80,6 +82,16 @@ impl ReductionViews for AnyCluster {
     fn star(&self, hubs: &[usize]) -> Option<Box<dyn StarSystem + '_>> {
         Some(Box::new(Star::new(&self.steps, hubs)?))
     }
+
+    fn bare(&self) -> Option<Box<dyn BareSystem + '_>> {
+        let is_covered = ReductionViews::features(self).into_iter().all(Feature::has_bare_steps);
+        is_covered.then(|| Box::new(BareSteps::new(&self.steps)) as _)
+    }
+
+    fn most_copies(&self, state: &[Word]) -> usize {
+        let inboxes = (0..self.steps.rules().node_count()).map(|node| self.steps.words().inbox(node, state[node]));
+        inboxes.map(most_copies).max().unwrap_or(0)
+    }
 }
 
 impl Verifiers for AnyCluster {
@@ -124,6 +136,10 @@ fn exact_tick_ms(cluster: &AnyCluster) -> Option<u32> {
 }
 
 impl SearchLog for AnyCluster {
+    fn has_pile(&self) -> bool {
+        self.steps.words().has_pile()
+    }
+
     fn shortcuts(&self) -> Shortcuts {
         let outline = self.steps.graphs().behaviour().outline();
         Shortcuts {

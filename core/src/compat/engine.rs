@@ -15,6 +15,7 @@ use crate::system::{Explain, PropertyKind, PropertySet};
 /// Marks the statistics of a commuting search, which has no levels and measures no time for its graph.
 const COMMUTING_GRAPH_US: u64 = 1;
 const DECOUPLED_GRAPH_US: u64 = 2;
+const RESEND_GRAPH_US: u64 = 3;
 
 impl Method {
     /// The first four methods with their keywords. The length is part of the type, so later methods are missing.
@@ -113,6 +114,7 @@ impl Exploration {
             _ if self.statistics.widths.is_empty() && self.statistics.graph_us == DECOUPLED_GRAPH_US => {
                 Method::Decoupled
             }
+            _ if self.statistics.widths.is_empty() && self.statistics.graph_us == RESEND_GRAPH_US => Method::Resend,
             // Only the full search has levels, and walks store no states.
             Statistics { distinct: 1.., depth: 0, .. } if self.statistics.widths.is_empty() => Method::Reduced,
             Statistics { generated: 1.., depth: 0, .. } if self.statistics.widths.is_empty() => Method::Walks,
@@ -183,6 +185,8 @@ impl From<&Decisions> for Exploration {
                 statistics.graph_us = COMMUTING_GRAPH_US;
             } else if search.method == Method::Decoupled {
                 statistics.graph_us = DECOUPLED_GRAPH_US;
+            } else if search.method == Method::Resend {
+                statistics.graph_us = RESEND_GRAPH_US;
             }
             // `method` needs a count.
             statistics.distinct = statistics.distinct.max((search.method == Method::Reduced).into());

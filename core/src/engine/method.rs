@@ -21,6 +21,8 @@ pub enum Method {
     Commuting,
     /// For clients around servers: a set of states for each client. It also decides deadlocks and weakly fair liveness.
     Decoupled,
+    /// For timers that resend without a bound: the copies of a message are not counted.
+    Resend,
 }
 
 impl Method {
@@ -33,6 +35,7 @@ impl Method {
         ("walks", Self::Walks),
         ("commuting", Self::Commuting),
         ("decoupled", Self::Decoupled),
+        ("resend", Self::Resend),
     ];
 
     /// The keyword used in specs and reports.

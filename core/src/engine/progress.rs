@@ -55,6 +55,8 @@ pub enum Phase {
     Commuting,
     /// The [decoupled search](super::Method::Decoupled).
     Decoupled,
+    /// The [resend search](super::Method::Resend).
+    Resend,
 }
 
 impl Phase {
@@ -66,6 +68,7 @@ impl Phase {
             Self::Walks => "walking",
             Self::Commuting => "commuting search",
             Self::Decoupled => "decoupled search",
+            Self::Resend => "resend search",
             Self::Confirming => "confirming reductions",
             Self::Twins => "comparing twins",
             Self::Deadlocks => "checking deadlocks",
@@ -124,6 +127,7 @@ pub trait Progress: Sync {
             Method::Reduced => Phase::Reduced,
             Method::Commuting => Phase::Commuting,
             Method::Decoupled => Phase::Decoupled,
+            Method::Resend => Phase::Resend,
             Method::Walks => Phase::Walks,
         });
         self.tick(&activity.statistics, activity.queued);
@@ -146,6 +150,10 @@ pub trait Progress: Sync {
     fn proved(&self, names: &[String]) {
         let _ = names;
     }
+
+    /// Called while the copies of a message pile up in the full search.
+    #[doc(hidden)]
+    fn found_pile(&self) {}
 
     /// Reports a message for the user.
     fn note(&self, sentence: String) {

@@ -23,6 +23,8 @@ mod obstacle;
 pub mod reduced;
 mod reduction;
 mod replay;
+pub mod resend;
+mod vacuity;
 
 pub use self::ledger::{Ledger, Proof, Supervisor, WorkLimit};
 pub use self::obstacle::Obstacle;
@@ -31,7 +33,8 @@ use crate::engine::Method;
 pub use crate::engine::Stage;
 
 /// Every reduction. Where several decide a property, the report names the first. A long check of safety favours it too.
-pub const REDUCTIONS: [&dyn Reduction; 3] = [&reduced::Reduced, &commuting::Commuting, &decoupled::Decoupled];
+pub const REDUCTIONS: [&dyn Reduction; 4] =
+    [&reduced::Reduced, &commuting::Commuting, &decoupled::Decoupled, &resend::Resend];
 
 impl dyn Reduction {
     /// The reduction with this name. `None` for a search that is no reduction.

@@ -4,7 +4,7 @@
 //! all nodes of a protocol send to each other, the decoupled search returns [`Obstacle::NoClients`]. The report then
 //! gives the reason "it needs two clients that send each other no messages".
 
-use crate::system::Feature;
+use crate::system::{Feature, Uncovered};
 
 /// What keeps a reduction from a verdict. In the messages, "it" is the reduction.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
@@ -33,6 +33,12 @@ pub enum Obstacle {
     /// The test after the proof for an `ActorModel` has failed.
     #[error("a condition or a recorder depends on something that the proof has left out")]
     Undeclared,
+    /// A condition of an `ActorModel` has failed the test that it ignores the network.
+    #[error("a condition reads the messages in flight")]
+    ReadsNetwork,
+    /// The reduction has met a step that its argument does not cover.
+    #[error("{0}")]
+    Uncovered(Uncovered),
     /// Something that a handler does, in the model's own names.
     #[error("{0}")]
     Handler(String),

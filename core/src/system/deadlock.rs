@@ -19,13 +19,16 @@
 //!
 //! # Limits
 //!
-//! Idle steps can lead to infinitely many states, for example if they multiply messages. At a limit the answer is "no
-//! deadlock", so a deadlock that is reported is always real.
+//! If the client's timer may fire at any moment, its copies pile up, and idle steps lead to infinitely many states. The
+//! test then lets each message that was sent arrive at any time, and any number of times. That only adds steps, so if
+//! all of these are idle, so are the real ones. Otherwise the answer at a limit is "no deadlock". So a deadlock that is
+//! reported is always real.
 
 use rustc_hash::FxHashSet;
 
-use super::{PropertySet, Successors, TransitionSystem, Word};
+use super::{PropertyKind, PropertySet, Successors, TransitionSystem, Word};
 use crate::cancel;
+use crate::store::Numbered;
 
 /// The state limit of [`is_deadlock`].
 const STATES_MAX: usize = 100_000;
@@ -66,6 +69,7 @@ pub(crate) fn deadlocked(
     let mut unvisited: Vec<Box<[Word]>> = vec![state.into()];
     let mut next = state.to_vec();
     let mut growth = TableGrowth::default();
+    let mut has_multiplied = false;
 
     while let Some(here) = unvisited.pop() {
         if !seen.is_empty() {
@@ -81,6 +85,13 @@ pub(crate) fn deadlocked(
         violated = system.findings(&here, violated);
         if violated.is_empty() || seen.len() > states_max {
             return PropertySet::EMPTY;
+        }
+
+        if !has_multiplied && !seen.is_empty() && has_more_copies(system, &here, state) {
+            has_multiplied = true;
+            if violated.iter().all(|ix| is_stuck_with_any_copies(system, state, ix)) {
+                return violated;
+            }
         }
 
         system.successors(&here, successors);
@@ -106,6 +117,55 @@ pub(crate) fn deadlocked(
         }
     }
     violated
+}
+
+/// Whether a message has several copies in `later`, and more than any has in `earlier`.
+pub(crate) fn has_more_copies(system: &dyn TransitionSystem, later: &[Word], earlier: &[Word]) -> bool {
+    let views = system.internals().views;
+    let copies = views.most_copies(later);
+    copies > 1 && copies > views.most_copies(earlier)
+}
+
+/// Whether `state` is a deadlock, or for `always-possible` a trap, even if no message ever leaves the network. In doubt
+/// the result is `false`.
+pub(crate) fn is_stuck_with_any_copies(system: &dyn TransitionSystem, state: &[Word], property_ix: usize) -> bool {
+    let Some(mut view) = system.internals().views.bare().filter(|view| !view.reads_world(property_ix)) else {
+        return false;
+    };
+    // A trap allows progress, and optional timers may lead out of it.
+    let is_trap = system.properties()[property_ix].kind == PropertyKind::AlwaysPossible;
+
+    let (first, in_flight) = view.divide(state);
+    let mut states = Numbered::from_iter([first]);
+    // `None` stands for the steps that need no message.
+    let mut messages = Numbered::from_iter(in_flight.into_iter().map(Some).chain([None]));
+
+    // Each pass tries the pairs of a state and a message that the last one has not.
+    let mut tried = (0, 0);
+    while tried != (states.len(), messages.len()) {
+        let (old_states, old_messages) = std::mem::replace(&mut tried, (states.len(), messages.len()));
+        for state_ix in 0..tried.0 {
+            let here = states[state_ix].clone();
+            if system.findings(&here, PropertySet::EMPTY.with(property_ix)).is_empty() {
+                return false;
+            }
+
+            for message_ix in (if state_ix < old_states { old_messages } else { 0 })..tried.1 {
+                let mut has_way_out = false;
+                let visited = view.steps(&here, messages[message_ix], &mut |step, after| {
+                    if !step.instance.kind.is_fault() && (is_trap || !step.is_voluntary) {
+                        has_way_out |= !is_trap && !system.is_idle(&here, after);
+                        states.insert(after.into());
+                        messages.extend(step.sends.iter().copied().map(Some));
+                    }
+                });
+                if visited.is_err() || has_way_out || states.len().max(messages.len()) > IDLE_STATES_MAX {
+                    return false;
+                }
+            }
+        }
+    }
+    true
 }
 
 /// Watches the size of a system's tables during one test.

@@ -10,7 +10,8 @@ use crate::refusal::Breakdown;
 use crate::sort::Arrange;
 use crate::system::{
     Action, ActionKind, BlockedStep, Evidence, Explain, FairClass, Fairness, Level, Obligation, Obligations,
-    PropertyKind, PropertySet, ShowsIn, Successors, Value, Word, is_deadlock, may_stop,
+    PropertyKind, PropertySet, ShowsIn, Successors, Value, Word, has_more_copies, is_deadlock,
+    is_stuck_with_any_copies, may_stop,
 };
 use crate::traversal::{Ended, Order, Traversal};
 
@@ -136,21 +137,31 @@ pub(super) fn confirm_trap(
         return Err("the property does not apply to the last state".to_owned());
     }
     let mut successors = Successors::default();
-    let ended = Traversal::new([start], Order::DepthFirst).search(
+    let mut has_multiplied = false;
+    let ended = Traversal::new([start.clone()], Order::DepthFirst).search(
         |count| count <= states_max,
         |state, graph| {
             if system.evidence(state, property_ix).is_none() {
-                return Some("the goal is still reachable");
+                return Some(Err("the goal is still reachable"));
             }
+
+            // Where copies pile up, the traversal has no end.
+            if !has_multiplied && has_more_copies(system, state, &start) {
+                has_multiplied = true;
+                if is_stuck_with_any_copies(system, &start, property_ix) {
+                    return Some(Ok(()));
+                }
+            }
+
             system.successors(state, &mut successors);
             for (index, step) in successors.ways_on() {
                 graph.add(index, step.after(state));
             }
-            successors.may_escape().then_some("the goal may be reachable outside the explored states")
+            successors.may_escape().then_some(Err("the goal may be reachable outside the explored states"))
         },
     );
     match ended {
-        Ended::Found(objection) => Err(objection.to_owned()),
+        Ended::Found(result) => result.map_err(str::to_owned),
         Ended::Limit => Err(format!("more than {states_max} states are reachable from there; run the check again")),
         Ended::Exhausted => Ok(()),
     }

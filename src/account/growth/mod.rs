@@ -175,11 +175,10 @@ impl GrownInstance {
     fn of(growth: &Growth<'_>, candidate: &Candidate, property: &str) -> Self {
         let origin = &growth.origins[candidate.origin_ix];
         let search = match candidate.knowledge(property) {
-            Knowledge::Holds { method: method @ (Method::Reduced | Method::Commuting | Method::Decoupled), source }
-                if growth.candidates[source].instance == candidate.instance =>
-            {
-                Some(method)
-            }
+            Knowledge::Holds {
+                method: method @ (Method::Reduced | Method::Commuting | Method::Decoupled | Method::Resend),
+                source,
+            } if growth.candidates[source].instance == candidate.instance => Some(method),
             _ => None,
         };
 

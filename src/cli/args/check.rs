@@ -168,6 +168,8 @@ pub(crate) enum MethodArg {
     Commuting,
     /// A set of states for each client: far fewer states for many clients around a store
     Decoupled,
+    /// Does not count the copies of a message: for timers that resend without a bound
+    Resend,
     /// Random walks, which find deep bugs and prove nothing
     Walks,
 }
@@ -180,6 +182,7 @@ impl From<MethodArg> for Method {
             MethodArg::Reduced => Self::Reduced,
             MethodArg::Commuting => Self::Commuting,
             MethodArg::Decoupled => Self::Decoupled,
+            MethodArg::Resend => Self::Resend,
             MethodArg::Walks => Self::Walks,
         }
     }

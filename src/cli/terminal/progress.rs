@@ -95,6 +95,7 @@ fn line(board: &Board<'_>, width: usize, seconds: u64, turn: u64) -> Option<Stri
             // These phases have no count that grows, so the time shows that the check is alive.
             (None, _) => format!("{distinct} distinct, {phase}, {memory}{disk}, {seconds} s"),
         };
+        let numbers = if first.has_pile { format!("copies pile up; {numbers}") } else { numbers };
         let numbers = if live.len() == 1 { with_claims(&first.claims, numbers, width) } else { numbers };
         let numbers = match &first.partial {
             Some(partial) => with_partial(partial, numbers, width, turn),
@@ -232,6 +233,17 @@ mod tests {
 
     fn reported(board: &Board<'_>, width: usize) -> String {
         line(board, width, 7, 0).unwrap_or_default()
+    }
+
+    #[test]
+    fn progress_line_says_that_copies_pile_up() {
+        let jobs = [job("lock", "a")];
+        let board = Board::new(&jobs, Default::default());
+        let check = board.watch(0, None);
+        assert!(!reported(&board, 80).contains("copies"));
+
+        check.found_pile();
+        assert!(reported(&board, 80).contains("copies pile up; full search"));
     }
 
     #[test]

@@ -47,7 +47,14 @@ impl Progress for Metered<'_> {
         let of_code = code_work.saturating_sub(self.code_work.swap(code_work, Ordering::Relaxed));
 
         self.progress.worked(steps * step_work(self.system) + of_code + REPORT_WORK);
+        if self.system.internals().log.has_pile() {
+            self.found_pile();
+        }
         self.progress.tick(statistics, queued);
+    }
+
+    fn found_pile(&self) {
+        self.progress.found_pile();
     }
 
     fn frontier(&self, frontier: Frontier) {

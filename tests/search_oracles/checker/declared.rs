@@ -15,7 +15,7 @@ use super::random::{self, Dice, RandomModel, RandomState};
 
 const SEEDS: u64 = 60;
 
-fn printed(entry: &dyn Entry, options: &str) -> String {
+pub fn printed(entry: &dyn Entry, options: &str) -> String {
     let mut out = Vec::new();
     let mut err = Vec::new();
     quorate::cli::run(&[entry], format!("check model --threads 1 {options}").split_whitespace(), &mut out, &mut err);
@@ -29,7 +29,7 @@ fn report(entry: &dyn Entry, options: &str) -> Json {
 }
 
 /// Whether the property has a discovery. `None` if it is undecided.
-fn is_found(entry: &dyn Entry, property: &str, options: &str) -> Option<bool> {
+pub fn is_found(entry: &dyn Entry, property: &str, options: &str) -> Option<bool> {
     match report(entry, &format!("--property {property} {options}"))["properties"][0]["verdict"].as_str()? {
         "violated" | "reachable" => Some(true),
         "holds" | "unreachable" => Some(false),
@@ -38,7 +38,7 @@ fn is_found(entry: &dyn Entry, property: &str, options: &str) -> Option<bool> {
 }
 
 #[track_caller]
-fn assert_has(printed: &str, text: &str) {
+pub fn assert_has(printed: &str, text: &str) {
     assert!(printed.contains(text), "no `{text}` in {printed}");
 }
 

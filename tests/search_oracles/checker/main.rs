@@ -14,6 +14,7 @@ mod oracle;
 mod ordinary;
 mod random;
 mod released;
+mod resends;
 mod usage;
 
 /// The message with which `code` panics.

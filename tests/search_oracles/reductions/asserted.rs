@@ -9,6 +9,7 @@ mod ends;
 mod generators;
 mod inspected;
 mod reduced;
+mod resend;
 mod verdicts;
 
 /// This build takes one in so many of the random cases.

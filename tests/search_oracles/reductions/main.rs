@@ -8,6 +8,7 @@
 //! | `inspected` | the closer comparison of one reduction, which must fail without any one of its guards |
 //! | `reduced`, `commuting`, `decoupled` | what that comparison is for each |
 //! | `ends` | the same for the deadlocks and liveness of the reduced search |
+//! | `resend` | the resend search against the full search with bounds on copies |
 //! | `lopsided` | an election whose symmetry has one small flaw |
 //! | `short` | random protocols in `protocol!`, whose symmetry and readings the macro derives |
 //! | `manual` | the table of features against searches |
@@ -24,6 +25,7 @@ mod inspected;
 mod lopsided;
 mod manual;
 mod reduced;
+mod resend;
 mod short;
 mod verdicts;
 

@@ -61,6 +61,18 @@ pub(crate) fn with_message(message: u32, left: u8) -> u32 {
     message << LEFT_BITS | u32::from(left)
 }
 
+/// The copies of one message in an inbox.
+pub(crate) fn copy_count(inbox: &[u32], message: u32) -> usize {
+    inbox.iter().filter(|flight| message_of(**flight) == message).count()
+}
+
+/// The largest number of copies that one message has in an inbox.
+pub(crate) fn most_copies(inbox: &[u32]) -> usize {
+    let mut messages: Flights = inbox.iter().copied().map(message_of).collect();
+    messages.sort_unstable();
+    messages.chunk_by(u32::eq).map(<[u32]>::len).max().unwrap_or(0)
+}
+
 /// The sender of a message, and its order among the sender's other messages to the same node.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct Channel {

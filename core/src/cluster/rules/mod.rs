@@ -27,7 +27,9 @@ use rustc_hash::FxBuildHasher;
 pub(crate) use self::clock::{Passing, Span, at_gain, at_loss, at_tick, shown};
 pub(crate) use self::faults::{Cost, Layout, Within};
 pub(crate) use self::group::{Group, IDENTITY, NODES_MAX, WORDS_MAX};
-pub(crate) use self::inbox::{Channel, Flights, Inbox, InboxRules, Order, left_of, message_of, with_message};
+pub(crate) use self::inbox::{
+    Channel, Flights, Inbox, InboxRules, Order, copy_count, left_of, message_of, most_copies, with_message,
+};
 use self::split::Splits;
 pub(crate) use self::split::WHOLE;
 use self::targets::Targets;

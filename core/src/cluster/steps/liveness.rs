@@ -126,7 +126,7 @@ impl Steps {
     }
 
     /// The timers of a node that an event sets again which needs no budget and leaves the whole state as it is.
-    fn postponed(&self, node: usize, state: &[Word]) -> Vec<u32> {
+    pub(super) fn postponed(&self, node: usize, state: &[Word]) -> Vec<u32> {
         if !self.graphs().renews_timers(node) {
             return Vec::new();
         }

@@ -24,9 +24,11 @@
 //! | `timeouts`, `answers`, `wait_outcomes`, `known_waits` | whether a timer that waits for an answer fires for free |
 //! | `losses` | the losses that the assumption about resends excludes |
 //! | `liveness`, `labels` | what fairness, and what random walks, need to know of a step |
+//! | `bare` | the steps for one message at a time |
 //! | `shortcuts` | which rules have left out runs |
 
 mod answers;
+mod bare;
 mod batch;
 mod connections;
 mod global;
@@ -42,6 +44,7 @@ mod timeouts;
 mod transitions;
 mod wait_outcomes;
 
+pub(crate) use self::bare::BareSteps;
 pub(crate) use self::global::GlobalStep;
 use self::known_waits::KnownWaits;
 pub(crate) use self::moves::{Delivery, Move, corrupted, read_moves};

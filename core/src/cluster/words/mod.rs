@@ -22,6 +22,8 @@ mod cache;
 mod network;
 mod sessions;
 
+use std::sync::atomic::AtomicBool;
+
 pub(crate) use self::cache::Row;
 use self::cache::WordCache;
 pub(crate) use self::sessions::{is_silent_session, with_sessions_in_time};
@@ -41,6 +43,7 @@ pub(crate) struct Words {
     graphs: NodeGraphs,
     /// By node.
     nodes: Vec<NodeWords>,
+    has_pile: AtomicBool,
 }
 
 /// The words of one node. They are added on first use, and read by all threads.
@@ -108,7 +111,11 @@ pub(crate) enum InboxAfter {
 
 impl Words {
     pub(crate) fn new(graphs: NodeGraphs) -> Self {
-        Self { nodes: (0..graphs.rules().node_count()).map(|_| NodeWords::default()).collect(), graphs }
+        Self {
+            nodes: (0..graphs.rules().node_count()).map(|_| NodeWords::default()).collect(),
+            graphs,
+            has_pile: AtomicBool::new(false),
+        }
     }
 
     pub(crate) fn graphs(&self) -> &NodeGraphs {

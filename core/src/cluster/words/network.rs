@@ -10,13 +10,18 @@
 //!
 //! Each result depends only on the arguments, so it is cached by them. A *split* is the number of a partition.
 
+use std::sync::atomic::Ordering;
+
 use super::cache::WordCache;
 use super::{InboxAfter, Overdue, Words};
 use crate::behaviour::Mark;
 use crate::cluster::nodes::{NodeEvent, Pace};
-use crate::cluster::rules::{Flights, Inbox, InboxRules, Passing, message_of};
+use crate::cluster::rules::{Flights, Inbox, InboxRules, Passing, copy_count, message_of};
 use crate::model::{Choosing, InFlightAtCrash};
 use crate::system::Word;
+
+/// So many copies of one message are a *pile*. A model that bounds its retries rarely has one.
+const PILE_COPIES: usize = 6;
 
 /// The key of adding a bundle, in the cache of changed inboxes. It is odd.
 #[inline]
@@ -61,10 +66,18 @@ impl Words {
                     continue;
                 }
                 self.rules().inbox().add(&mut flights, *message, |message| self.graphs.channel(node, message));
+                if !self.has_pile() && copy_count(&flights, *message) >= PILE_COPIES {
+                    self.has_pile.store(true, Ordering::Relaxed);
+                }
             }
             inboxes.intern_like(&flights[..])
         });
         self.word(node, state, inbox)
+    }
+
+    /// Whether a send has made a pile so far.
+    pub(crate) fn has_pile(&self) -> bool {
+        self.has_pile.load(Ordering::Relaxed)
     }
 
     /// The number of an inbox after a step of its own node. Only a removal is frequent enough to be cached, and only

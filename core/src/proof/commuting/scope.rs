@@ -43,7 +43,7 @@ impl Reduction for Commuting {
             Pauses | EndlessPauses | Partitions | EndlessPartitions => true,
             // These make a step depend on other nodes, so steps of different nodes need not commute.
             Timed | ImperfectClocks | ClosingConnections | AwaitedTimeouts | CrashesAtOnce | LossAtCrash
-            | NoticedPartitions | TimedNodeAssumptions | WorldAssumptions => false,
+            | NoticedPartitions | TimedNodeAssumptions | WorldAssumptions | UndeclaredReads => false,
             // The graphs and the network of this search have no such events.
             MixedOrder | Corruptions | CrashesWithinSteps | DiskFaults | LongestPause => false,
             // The argument for liveness needs a last crash, after which ignored messages can be consumed.

@@ -38,7 +38,7 @@ impl Reduction for Decoupled {
             // These only delay steps, so the search leaves them out.
             Partitions | EndlessPartitions => true,
             // These relate leaves to each other, and not only to the centre.
-            NoticedPartitions | WorldAssumptions => false,
+            NoticedPartitions | WorldAssumptions | UndeclaredReads => false,
             // A tick must need and change the centre and each part separately.
             ImperfectClocks | LongestPause | TimedNodeAssumptions => false,
             // The argument covers only clusters of modelled actors.

@@ -37,7 +37,7 @@ impl Reduction for Reduced {
             | RealNodes | EndlessPauses | EndlessPartitions | NoticedPartitions => true,
             // A message in flight can forbid a step: a tick, a notice, a free timeout, or what an assumption rules out.
             Timed | ImperfectClocks | LongestPause | ClosingConnections | AwaitedTimeouts | WorldAssumptions
-            | TimedNodeAssumptions => false,
+            | UndeclaredReads | TimedNodeAssumptions => false,
             // A replay takes all channels as ordered, or none.
             MixedOrder => false,
             // The search needs nodes, and keeps a set of them in the bits of one integer.

@@ -205,6 +205,10 @@ kinds! {
         "A proof gave the conditions of an `ActorModel` only what they are declared to read",
         "confirm a small instance with `--search full`",
         only_tested: "the declaration of what conditions read";
+    UnreadNetwork, "unread-network", Note, Any, "",
+        "A proof gave the conditions of an `ActorModel` an empty network",
+        "make sure that they do not read `network`",
+        only_tested: "that conditions ignore the network";
     Code, "code", Note, First, "",
         "The verdicts assume something about real code",
         "make sure that it is true of the code";

@@ -7,8 +7,8 @@
 //! A state is a vector of [`Word`]s. The last part of the file defines [`SearchInternals::NONE`].
 
 use crate::system::{
-    Batch, ConditionVerifier, Feature, NodeSystem, Oversight, Preserved, Shortcuts, StarSystem, SymmetryVerifier,
-    TimerClaims, Word,
+    BareSystem, Batch, ConditionVerifier, Feature, NodeSystem, Oversight, Preserved, Shortcuts, StarSystem,
+    SymmetryVerifier, TimerClaims, Word,
 };
 
 /// A system's implementation of each job that searches need.
@@ -70,6 +70,12 @@ pub trait ReductionViews: Sync {
 
     /// The system as a star: `hubs` are its centre, and the other nodes are its leaves. `None` unless two leaves remain.
     fn star(&self, hubs: &[usize]) -> Option<Box<dyn StarSystem + '_>>;
+
+    /// The system with one message at a time. `None` if its steps can depend on the others.
+    fn bare(&self) -> Option<Box<dyn BareSystem + '_>>;
+
+    /// The largest number of copies that one message has in flight.
+    fn most_copies(&self, state: &[Word]) -> usize;
 }
 
 /// Creates the verifiers that a reduction needs before it may treat nodes as interchangeable.
@@ -111,6 +117,9 @@ pub trait SearchLog: Sync {
 
     /// After a search that has computed every step: the code that has not run, and the durations that were ignored.
     fn unused(&self) -> Vec<Oversight>;
+
+    /// Whether a message has had so many copies in flight that they probably have no bound.
+    fn has_pile(&self) -> bool;
 }
 
 impl SearchInternals<'_> {
@@ -173,6 +182,14 @@ impl ReductionViews for NoInternals {
     fn star(&self, _: &[usize]) -> Option<Box<dyn StarSystem + '_>> {
         None
     }
+
+    fn bare(&self) -> Option<Box<dyn BareSystem + '_>> {
+        None
+    }
+
+    fn most_copies(&self, _: &[Word]) -> usize {
+        0
+    }
 }
 
 impl Verifiers for NoInternals {
@@ -204,6 +221,10 @@ impl Restoration for NoInternals {
 }
 
 impl SearchLog for NoInternals {
+    fn has_pile(&self) -> bool {
+        false
+    }
+
     fn shortcuts(&self) -> Shortcuts {
         Shortcuts::default()
     }

@@ -58,6 +58,7 @@ features! {
     Assumptions: "assumptions",
     TimedNodeAssumptions: "assumptions about nodes in timed mode",
     WorldAssumptions: "assumptions that can read the messages in flight",
+    UndeclaredReads: "an `ActorModel` without `reads_actors`",
     RealNodes: "nodes that run production code",
     ManyNodes: "more than 64 nodes",
     NoActors: "models without actors",

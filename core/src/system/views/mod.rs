@@ -7,6 +7,7 @@
 //! |---|---|---|
 //! | `nodes` | three nodes without inboxes. The search keeps the request itself | the reduced and the commuting search |
 //! | `star` | the server as the centre, the first client with its request, and the second client | the decoupled search |
+//! | `bare` | the whole state without the request, which is given to one step at a time | the resend search |
 //!
 //! | file | answers |
 //! |---|---|
@@ -15,6 +16,7 @@
 //! | `diagram` | what a condition gives for all combinations of the clients |
 //! | `symmetry`, `conditions` | whether the model's handlers, and its conditions, treat two nodes alike |
 
+mod bare;
 mod budgets;
 mod conditions;
 mod diagram;
@@ -23,6 +25,7 @@ mod nodes;
 mod star;
 mod symmetry;
 
+pub use bare::{BareStep, BareSystem, Uncovered, Wipe};
 pub use budgets::Budgets;
 pub use conditions::{ConditionVerifier, Verification};
 pub use diagram::{Diagram, Vertex};

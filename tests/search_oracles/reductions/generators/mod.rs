@@ -9,6 +9,7 @@ mod history;
 mod overtakers;
 mod peers;
 mod quorums;
+mod resenders;
 mod savers;
 mod stallers;
 #[allow(dead_code, reason = "the other oracles use the rest")]
@@ -28,6 +29,7 @@ pub use self::history::found;
 use self::overtakers::Overtakers;
 use self::peers::Peers;
 pub use self::peers::renews_timers;
+use self::resenders::Resenders;
 use self::savers::Savers;
 use self::stallers::Stallers;
 pub use self::table::NoParams;
@@ -63,6 +65,8 @@ pub enum Family {
     Overtakers,
     /// Nodes that get stuck in many ways, with deadlock and liveness properties only.
     Stallers,
+    /// Timers that resend without a bound, under every untimed fault. Most have no end.
+    Resenders,
     /// The protocol of [`written`] with this name. It ignores the seed.
     Written(&'static str),
 }
@@ -107,6 +111,7 @@ impl Family {
             Self::Savers | Self::TwistedSavers => subject(&draw, Savers::surroundings),
             Self::Overtakers => subject::<Overtakers>(&draw, |_| Environment::default()),
             Self::Stallers => subject(&draw, Stallers::surroundings),
+            Self::Resenders => subject(&draw, Resenders::surroundings),
             Self::Written(name) => {
                 let seed = WRITTEN.iter().position(|written| written.name == name).expect("a written protocol");
                 subject(&Draw { seed, written: true, ..draw }, Peers::surroundings)

@@ -52,7 +52,7 @@
 //!
 //! An end without the goal may belong to no run, because different pairs may have reached it by different paths. So it
 //! is no counterexample, and leaves its property to the other searches. So does a proof that may be vacuous in the real
-//! system, and not in the round (`vacuity`).
+//! system, and not in the round (`proof::vacuity`).
 
 mod blocks;
 mod candidates;
@@ -71,7 +71,6 @@ mod sent;
 mod side;
 mod slot_messages;
 mod third_nodes;
-mod vacuity;
 
 use self::context::{EndContext, Goals, Halt, WorkMeter};
 use self::graph::NodeGraphs;
@@ -83,6 +82,7 @@ use super::guards::Guard;
 use super::round::RelaxedRound;
 use super::symmetry::GuessedSymmetry;
 use crate::engine::StopReason;
+use crate::proof::vacuity::tested_only_in_proof;
 use crate::proof::{Ledger, Stage};
 use crate::system::{PropertySet, ShowsIn};
 
@@ -126,7 +126,7 @@ pub(super) fn prove<'a>(
     let sound = proved.without(asymmetric);
 
     let events = round.tables().system().events(PropertySet::EMPTY);
-    let doubtful = vacuity::tested_only_in_round(ledger, &*events, sound)?;
+    let doubtful = tested_only_in_proof(ledger, &*events, sound)?;
     ledger.clear(sound.without(doubtful))?;
 
     ledger.enter(Stage::Searching);

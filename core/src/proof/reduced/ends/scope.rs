@@ -41,7 +41,7 @@ fn is_covered(feature: Feature) -> bool {
         // These remove messages without a counted loss.
         Connections | ClosingConnections | Corruptions | LossAtCrash | CrashesWithinSteps | NoticedPartitions => false,
         // These can disable a step because of another node.
-        Assumptions | TimedNodeAssumptions | WorldAssumptions | AwaitedTimeouts => false,
+        Assumptions | TimedNodeAssumptions | WorldAssumptions | UndeclaredReads | AwaitedTimeouts => false,
         Timed | ImperfectClocks | LongestPause => false,
         // A pair counts plain crashes, up to one budget.
         UnlimitedCrashes | CrashesAtOnce | DiskFaults | CrashNotices => false,

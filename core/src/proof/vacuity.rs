@@ -1,14 +1,14 @@
 //! Does a real run put a proved property to the test?
 //!
 //! The report says "not tested" if a goal was never false, or a trigger never true. The system concludes that from the
-//! states in which it was asked, and a round also has tuples of no real run.
+//! states in which it was asked, and a reduction also has states of no real run.
 //!
 //! # Example
 //!
 //! A client sends `Hello` and then `Data` on a FIFO network. The property says that an error leads to a retry, and only
-//! `Data` before `Hello` causes an error. The round has that order, so the property would look tested.
+//! `Data` before `Hello` causes an error. The reduced search has that order, so the property would look tested.
 //!
-//! So a proof counts only if the property is vacuous even in the round, or a random walk of the real system tests it.
+//! So a proof counts only if the property is vacuous even in the reduction, or a random walk of the real system tests it.
 
 use rustc_hash::FxHashSet;
 
@@ -24,11 +24,11 @@ const FRUITLESS_WALKS_MAX: u32 = 32;
 /// The work of listing one successor, in steps of the full search. Few of them are cached.
 const SUCCESSOR_WORK: u64 = 8;
 
-/// Returns those of the proved properties that the round has tested, and no walk does.
+/// Returns those of the proved properties that the reduction has tested, and no walk does.
 ///
 /// # Errors
 /// At a limit.
-pub(super) fn tested_only_in_round(
+pub(super) fn tested_only_in_proof(
     ledger: &mut Ledger<'_>,
     events: &dyn EventSystem,
     proved: PropertySet,

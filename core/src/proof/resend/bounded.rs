@@ -1,0 +1,206 @@
+//! Does a real run with few copies in flight have a finding?
+//!
+//! Say that a server answers only the first `Put`, and that its answer is lost. The client resends forever. That loop
+//! needs one copy at a time, but a full search spends nearly all its states on larger piles. [`FewCopies`] ends each
+//! run in the first state with too many. The steps of that state count as cut, so it is neither a deadlock nor a fair
+//! end. All other states have their real steps and fairness, so each finding is one of the real system.
+
+use super::tables::Tables;
+use crate::engine::{Ending, Limits, Path, Paths, Settings, Silent, StopReason, StopWhen, decide};
+use crate::system::{
+    self, ActionKind, Explain, FairInstances, Label, PropertyKind, PropertySet, ReportInternals, SearchInternals,
+    SecondSearch, Successors, TimerClaims, TimerFairness, TransitionSystem, Word, forward, forward_group,
+    is_stuck_with_any_copies,
+};
+use crate::traversal::{Order, Traversal};
+
+/// The largest bound that is tried.
+const COPIES_MAX: usize = 4;
+/// One search cannot pause for the others, so it has at most so many states.
+const STATES_MAX: u64 = 1 << 19;
+/// The work for one state, with its share of the test for loops, in steps of the full search.
+const STATE_WORK: u64 = 16;
+
+/// The searches with one copy of each message, then with two, and so on.
+pub(super) struct BoundedSearches {
+    copies_max: usize,
+    /// The properties that the searches with fewer copies have looked for.
+    sought: PropertySet,
+}
+
+impl BoundedSearches {
+    pub(super) fn new() -> Self {
+        Self { copies_max: 1, sought: PropertySet::EMPTY }
+    }
+
+    /// Whether a further search may find one of the `doubted` properties.
+    pub(super) fn may_find(&self, doubted: PropertySet) -> bool {
+        !doubted.is_empty() && (self.copies_max <= COPIES_MAX || !doubted.without(self.sought).is_empty())
+    }
+
+    /// Searches from the start for about this much work, and offers the findings of the `doubted` properties.
+    ///
+    /// # Errors
+    /// At a limit.
+    #[allow(clippy::disallowed_methods, reason = "only its findings count")]
+    pub(super) fn search(
+        &mut self,
+        tables: &mut Tables<'_, '_>,
+        doubted: PropertySet,
+        work: u64,
+    ) -> Result<(), StopReason> {
+        if !doubted.without(self.sought).is_empty() {
+            *self = Self { copies_max: 1, sought: doubted };
+        }
+
+        let states_max = STATES_MAX.min(work / STATE_WORK);
+        let settings = Settings {
+            threads: 1,
+            limits: Limits { states: Some(states_max), ..Limits::default() },
+            stop_when: StopWhen::AllFound(doubted),
+            paths: Paths::All,
+            fairness: tables.ledger.fairness(),
+            remember_all: true,
+        };
+        let bounded = FewCopies::new(tables.system, self.copies_max, doubted);
+        let decisions = decide(&bounded, &settings, &Silent);
+
+        for ix in doubted.iter() {
+            tables.ledger.offer(ix, decisions.findings()[ix].as_ref().and_then(|finding| finding.path.clone()));
+        }
+        for ix in tables.open_where(|kind| kind == PropertyKind::AlwaysPossible).intersection(doubted).iter() {
+            let path = path_to_trap(tables, &bounded, ix, states_max)?;
+            tables.ledger.offer(ix, path);
+        }
+
+        let state_count = decisions.statistics().distinct;
+        tables.ledger.statistics().distinct = state_count;
+        tables.ledger.statistics().generated = decisions.statistics().generated;
+        if decisions.has_seen_all() || states_max == STATES_MAX {
+            self.copies_max += 1;
+        }
+        tables.spend((state_count * STATE_WORK) as usize, 0)
+    }
+}
+
+/// Looks for a trap in which a timer keeps resending. The full search misses it, because a cut step may lead anywhere.
+/// The test is expensive, so it is made only in the states in which no step changes a node at once.
+fn path_to_trap(
+    tables: &mut Tables<'_, '_>,
+    bounded: &FewCopies<'_>,
+    property_ix: usize,
+    states_max: u64,
+) -> Result<Option<Path>, StopReason> {
+    let mut successors = Successors::default();
+    let mut traversal = Traversal::new(bounded.initial(), Order::BreadthFirst);
+    let ended = traversal.search(
+        |count| count as u64 <= states_max,
+        |state, traversal| {
+            let is_candidate = bounded.may_idle(state) && !bounded.is_exempt(state, property_ix);
+            if is_candidate && is_stuck_with_any_copies(bounded, state, property_ix) {
+                return Some(Ok(traversal.current()));
+            }
+
+            bounded.successors(state, &mut successors);
+            for (index, successor) in successors.iter().enumerate() {
+                traversal.add(index, successor.after(state));
+            }
+            tables.spend(STATE_WORK as usize, 0).err().map(Err)
+        },
+    );
+
+    let Some(trap) = ended.found().transpose()? else { return Ok(None) };
+    let (states, steps) = traversal.path_to(trap);
+    Ok(Some(Path { states, steps, ending: Ending::Trap }))
+}
+
+/// A system whose runs are cut once a message has more than a given number of copies in flight.
+pub struct FewCopies<'a> {
+    system: &'a dyn Explain,
+    copies_max: usize,
+    /// The other properties have no findings in states.
+    sought: PropertySet,
+}
+
+impl<'a> FewCopies<'a> {
+    /// Bounds a system that consumes ignored messages.
+    pub fn new(system: &'a dyn Explain, copies_max: usize, sought: PropertySet) -> Self {
+        Self { system, copies_max, sought }
+    }
+
+    fn is_cut(&self, state: &[Word]) -> bool {
+        self.system.internals().views.most_copies(state) > self.copies_max
+    }
+}
+
+impl TimerFairness for FewCopies<'_> {
+    fn timer_claims(&self, state: &[Word]) -> TimerClaims {
+        if self.is_cut(state) { TimerClaims::default() } else { self.system.internals().timers.timer_claims(state) }
+    }
+}
+
+#[deny(clippy::missing_trait_methods)]
+impl TransitionSystem for FewCopies<'_> {
+    forward_group!(system: tables);
+    forward! { |this| this.system;
+        fn initial(&self) -> Vec<Box<[Word]>>;
+        fn asks(&self, state: &[Word], open: PropertySet) -> PropertySet;
+        fn confirm_path(&self, states: &[Box<[Word]>], steps: &[usize]) -> Result<(), String>;
+        fn can_stall(&self) -> bool;
+        fn is_urgent(&self, state: &[Word]) -> bool;
+    }
+
+    fn findings(&self, state: &[Word], open: PropertySet) -> PropertySet {
+        self.system.findings(state, open.intersection(self.sought))
+    }
+
+    fn successors(&self, state: &[Word], out: &mut Successors) {
+        if !self.is_cut(state) {
+            return self.system.successors(state, out);
+        }
+
+        // A step of each kind may be enabled, so any fairness forbids a stop here.
+        out.clear();
+        for kind in ActionKind::ALL {
+            out.rule_out(kind);
+        }
+    }
+
+    fn labelled(&self, state: &[Word], out: &mut Successors, labels: &mut Vec<Label>) {
+        if self.is_cut(state) {
+            labels.clear();
+            self.successors(state, out);
+        } else {
+            self.system.labelled(state, out, labels);
+        }
+    }
+
+    fn fair_instances(&self, state: &[Word], out: &mut FairInstances) {
+        if self.is_cut(state) {
+            *out = FairInstances::default();
+        } else {
+            self.system.fair_instances(state, out);
+        }
+    }
+
+    fn may_idle(&self, state: &[Word]) -> bool {
+        !self.is_cut(state) && self.system.may_idle(state)
+    }
+
+    fn internals(&self) -> SearchInternals<'_> {
+        SearchInternals { timers: self, batches: SearchInternals::NONE.batches, ..self.system.internals() }
+    }
+}
+
+#[deny(clippy::missing_trait_methods)]
+impl Explain for FewCopies<'_> {
+    forward_group!(system: explanations);
+
+    fn second_search(&self) -> Option<Box<dyn SecondSearch + '_>> {
+        None
+    }
+
+    fn report_internals(&self) -> ReportInternals<'_> {
+        ReportInternals { cluster: None, ..self.system.report_internals() }
+    }
+}

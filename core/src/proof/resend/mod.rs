@@ -1,0 +1,64 @@
+//! The resend search: how can a property be decided if a timer sends a message any number of times?
+//!
+//! Each further copy in flight makes a new state, so the full search has no end. This search does not count the copies
+//! of a *repeated* message. That gives a finite graph which has a path for every real run. It then shows that no path
+//! which violates a property can be a real, fair run.
+//!
+//! # Example
+//!
+//! A client sends `Put` until it gets `Ack`, and the server answers each copy. The goal is that the client is done.
+//!
+//! ```text
+//!      client    server    may be in flight    steps that stay              step that leaves
+//! 1    waits     empty     Put                 the timer                    Put arrives
+//! 2    waits     stored    Put, Ack            the timer; Put arrives       Ack arrives
+//! 3    done      stored    Put, Ack            Put arrives; Ack arrives
+//! ```
+//!
+//! Can a fair run stay in 2? `Ack` never arrives there, so such a run does not keep sending it. Then `Put` does not keep
+//! arriving, so it is not sent either, and the timer never fires. That is unfair. The same holds for 1, so the goal is
+//! reached. If the server ignored further copies and `Ack` could be lost, the loop in 2 would remain.
+//!
+//! # Why "holds" is sound
+//!
+//! 1. A step depends only on the *bare* state, which is all but the network, and on the one message that it takes.
+//!    Conditions read only the bare state. `scope` declines what breaks that. For an `ActorModel` without a declaration
+//!    it can only be tested, and the report says so (`unread`).
+//! 2. A *vertex* is a bare state with a description of the network. Each message that can really arrive next is
+//!    *offered* by it, and each that it calls *certain* is really in flight. Every step preserves that (`queues`,
+//!    `graph`). So each real run is a path with the same bare states, which settles safety.
+//! 3. A real run ends in one strongly connected part of the graph. There it keeps the rules of fairness, and takes no
+//!    more copies than it sends. If no part that misses the goal allows that, the property holds (`loops`).
+//!
+//! None of this depends on which messages count as repeated. That choice, and the `Precision`, decide only whether
+//! the graph is finite, and how many paths it has that no run has. Each [`Guard`] names one precondition of the rules.
+//!
+//! # Why a finding is real
+//!
+//! A path of the graph is no counterexample. Findings come from a full search of the real system, which leaves out the
+//! states with many copies, and so proves nothing (`bounded`).
+//!
+//! | module | contains |
+//! |---|---|
+//! | `scope`, `guards` | where the search applies; the preconditions that tests switch off |
+//! | `prover` | the turns of the precisions and of the bounded search |
+//! | `bounded`, `unread` | the search for real findings; the test that conditions ignore the network |
+//! | `loops` | deadlocks and liveness in a complete graph |
+//! | `graph` | the vertices and edges of one precision, and which messages are repeated |
+//! | `queues` | messages in order, with their copies merged |
+//! | `tables` | the bare states and their steps, which all graphs share |
+
+mod bounded;
+mod graph;
+mod guards;
+mod loops;
+mod prover;
+mod queues;
+mod scope;
+mod tables;
+mod unread;
+
+pub use bounded::FewCopies;
+pub use guards::Guard;
+pub(crate) use scope::Resend;
+pub use scope::inspect;

@@ -1,0 +1,47 @@
+//! To which systems and properties does the resend search apply?
+//!
+//! It forgets how many copies are in flight, so nothing may depend on that. A crash that empties an inbox is supported.
+//! Timed mode is not, because a copy that is overdue forbids a tick. Neither is "at most three messages are in flight".
+
+use super::guards::Guard;
+use super::prover::{prove, prove_with_each_precision};
+use crate::engine::{Method, StopReason};
+use crate::proof::{Ledger, Obstacle, Reduction, ReductionCard, decidable};
+use crate::system::{Explain, FairnessOverride, Feature, PropertySet};
+
+/// The resend search, as one of the reductions.
+pub(crate) struct Resend;
+
+impl Reduction for Resend {
+    fn card(&self) -> ReductionCard {
+        ReductionCard {
+            method: Method::Resend,
+            consumes_no_ops: true,
+            scope: "properties that cannot read the messages in flight",
+        }
+    }
+
+    fn supports(&self, feature: Feature) -> bool {
+        feature.has_bare_steps()
+    }
+
+    fn accepts(&self, system: &dyn Explain, _: FairnessOverride) -> Result<PropertySet, Obstacle> {
+        let views = system.internals().views;
+        let bare = views.bare().ok_or(Obstacle::Unsupported(Feature::NoActors))?;
+        let is_tested = views.features().contains(&Feature::UndeclaredReads);
+        Ok(PropertySet::of(system.properties().len(), |ix| is_tested || !bare.reads_world(ix)))
+    }
+
+    fn prove(&self, ledger: &mut Ledger<'_>) -> Result<(), StopReason> {
+        prove(ledger)
+    }
+}
+
+/// For tests: what each precision proves on its own, without a guard and within `work_max`. `None` if the search does
+/// not apply.
+pub fn inspect(system: &dyn Explain, without: Option<Guard>, work_max: u64) -> Option<Vec<PropertySet>> {
+    let accepted = decidable(&Resend, system, FairnessOverride::default()).ok()?;
+    let open =
+        PropertySet::of(system.properties().len(), |ix| accepted.contains(ix) || without == Some(Guard::UnreadNetwork));
+    Some(prove_with_each_precision(system, open, without, work_max))
+}
