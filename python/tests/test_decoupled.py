@@ -1,5 +1,8 @@
 """The decoupled search, on models in Python."""
 
+from random import Random
+
+from effort import by_effort, seeds
 from support import Case, long
 
 CRASH = """--crashes '{total=1,of=["client"]}'"""
@@ -49,6 +52,67 @@ QUORUM = """
     def done():
         return all(it.phase == 9 or not it.up for it in clients)
 """
+SHARDS = """
+    class Shard(Node):
+        value = 0
+        def get(self): return self.value
+        def put(self, value): self.value = value
+        def claim(self, value):
+            self.value = self.value or value
+            return self.value
+    async def twice(make):
+        for _ in range(2):
+            try:
+                return await wait_for(make(), 1)
+            except TimeoutError:
+                pass
+    class Client(Node):
+        number, seen, done = 0, None, False
+        async def run(self):
+            if self.number == 1:
+                {}
+                self.seen = await twice(lambda: {})
+            else:
+                {}
+            self.done = True
+    shards = Shard.many({shard_count})
+    clients = [Client.one(name=name, number=number) for number, name in enumerate({roles}, 1)]
+    @always
+    def sees_no_other(): return clients[0].seen != 2
+    @always
+    def in_order(): return shards[0].value <= shards[-1].value
+    @always
+    def in_range(): return all(it.value <= len(clients) for it in shards)
+    @always
+    def unfinished(): return not all(it.done for it in clients)
+    @eventually
+    def first_ends(): return clients[0].done
+"""
+
+
+def random_shards(random: Random) -> str:
+    """Each client is a role of its own. The first sends or calls before any timer waits for a shard."""
+    methods = ["get()", "put(self.number)", "claim(self.number)"]
+    first, second, other = (f"shards[{random.choice([0, -1])}].{random.choice(methods)}" for _ in range(3))
+    return SHARDS.format(
+        random.choice([f"send({first})", f"await {first}", "await quorum([it.get() for it in shards], 1)"]),
+        second,
+        random.choice([f"send({other})", f"await {other}", f"await twice(lambda: {other})"]),
+        shard_count=random.choice([2, 3]),
+        roles=["writer", "cleaner", "reader"][: random.choice([2, 3])],
+    )
+
+
+class Centre(Case):
+    def test_awaited_servers_are_the_centre_although_each_role_of_clients_is_smaller(self) -> None:
+        for seed in seeds(by_effort(4, 20, 300)):
+            random = Random(seed)
+            self.model(random_shards(random))
+            faults = random.choice(["", "--loss 1", "--crashes 1", "--crashes 1 --loss 1", "--network fifo"])
+
+            with self.subTest(faults, seed=seed):
+                check = f"check model.py {faults} --threads 1 --search"
+                self.assertEqual(self.verdicts(f"{check} decoupled", 1), self.verdicts(f"{check} full", 1))
 
 
 class Decoupled(Case):

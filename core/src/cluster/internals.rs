@@ -17,7 +17,7 @@ use crate::behaviour::NodeView;
 use crate::model::Countdown;
 use crate::refusal::{Breakdown, Refusal};
 use crate::system::{
-    Action, Batch, BatchExpansion, Caveat, CodeFailures, ConditionVerifier, Feature, FormerTraces, Labeller,
+    Action, Batch, BatchExpansion, Caveat, CodeFailures, ConditionVerifier, Conflict, Feature, FormerTraces, Labeller,
     ModelNotes, NodeSystem, Oversight, PartialConfirmation, Preserved, ReductionViews, SearchLog, Shortcuts, Snapshot,
     StarSystem, StepCache, SymmetryVerifier, TimerClaims, TimerFairness, TransitionSystem, Verifiers, Word, WorkMeter,
 };
@@ -77,8 +77,8 @@ impl ReductionViews for AnyCluster {
         Some(Box::new(Unlinked::new(&self.steps)))
     }
 
-    fn star(&self, hubs: &[usize]) -> Option<Box<dyn StarSystem + '_>> {
-        Some(Box::new(Star::new(&self.steps, hubs)?))
+    fn star(&self, conflicts: &[Conflict]) -> Option<Box<dyn StarSystem + '_>> {
+        Some(Box::new(Star::new(&self.steps, conflicts)?))
     }
 }
 

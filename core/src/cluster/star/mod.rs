@@ -4,6 +4,7 @@
 //! what it does to another leaf depends only on that leaf's part. So the ordinary steps, applied to a state in which
 //! the other leaves are blank, give the same results as in any whole state.
 
+mod centre;
 mod orphans;
 mod parts;
 mod pruning;
@@ -11,12 +12,12 @@ mod rows;
 mod value;
 
 use self::parts::Parts;
-use self::rows::Rows;
+use self::rows::{Rows, conflict_of};
 use super::rules::message_of;
 use super::steps::Steps;
 use crate::system::{
-    ActionKind, Budgets, Centre, Diagram, Echo, Exchange, FairInstance, Forgetting, ForgettingRule, FreeTimeouts, Part,
-    StarRow, StarSystem, Word,
+    ActionKind, Budgets, Centre, Conflict, Dependence, Diagram, Echo, Exchange, FairInstance, Forgetting,
+    ForgettingRule, FreeTimeouts, Part, StarRow, StarSystem, Word,
 };
 
 /// A dynamic protocol keeps its results, and the full search needs most of them too. So little of that work is lost.
@@ -29,16 +30,12 @@ pub(super) struct Star<'a> {
 }
 
 impl<'a> Star<'a> {
-    /// `None` if fewer than two leaves remain.
-    pub(super) fn new(steps: &'a Steps, hubs: &[usize]) -> Option<Self> {
-        let has_leaves = steps.rules().node_count() >= hubs.len() + 2;
-        has_leaves.then(|| Self { steps, parts: Parts::new(steps.judge(), hubs), rows: Rows::new(steps) })
-    }
+    /// A star without these conflicts. `None` if fewer than two leaves remain.
+    pub(super) fn new(steps: &'a Steps, conflicts: &[Conflict]) -> Option<Self> {
+        let roles: Vec<&str> = steps.graphs().behaviour().outline().members.iter().map(|member| member.role).collect();
+        let hubs = centre::hubs(&roles, conflicts)?;
 
-    /// The nodes with the role of this one.
-    fn role_of(&self, node: usize) -> Vec<usize> {
-        let members = &self.steps.graphs().behaviour().outline().members;
-        (0..members.len()).filter(|other| members[*other].role == members[node].role).collect()
+        Some(Self { steps, parts: Parts::new(steps.judge(), &hubs), rows: Rows::new(steps) })
     }
 
     fn reading_of_node(&self, property_ix: usize, node: usize, word: Word) -> [u32; 3] {
@@ -53,21 +50,20 @@ impl StarSystem for Star<'_> {
         self.parts.leaves()
     }
 
-    fn resolve(&self, [one, other]: [usize; 2]) -> Vec<usize> {
-        let [its, others] = [one, other].map(|node| self.role_of(node));
-        if self.parts.leaf_of(one).is_some() && its.len() < others.len() { its } else { others }
-    }
-
-    fn first_conflict(&self) -> Option<[usize; 2]> {
+    fn first_conflict(&self) -> Option<Conflict> {
         let words = self.steps.words();
         let outline = self.steps.graphs().behaviour().outline();
         let initial = words.initial();
+
+        let served = outline.servers.iter().map(|&(to, from)| Conflict { from, to, dependence: Dependence::Call });
+        let connected =
+            outline.connections.iter().map(|&(to, from)| Conflict { from, to, dependence: Dependence::Message });
         let sent = self.leaves().iter().flat_map(|&node| {
-            words.inbox(node, initial[node]).iter().map(move |it| [words.graphs().sender(node, message_of(*it)), node])
+            words.inbox(node, initial[node]).iter().map(move |it| conflict_of(self.steps, node, message_of(*it)))
         });
-        let served = outline.servers.iter().map(|&(server, client)| [client, server]);
-        let mut pairs = served.chain(outline.connections.iter().map(|&(one, other)| [other, one])).chain(sent);
-        pairs.find(|pair| pair[0] != pair[1] && pair.iter().all(|node| self.parts.leaf_of(*node).is_some()))
+
+        let mut all = served.chain(connected).chain(sent);
+        all.find(|it| it.from != it.to && [it.from, it.to].iter().all(|node| self.parts.leaf_of(*node).is_some()))
     }
 
     fn is_timed(&self) -> bool {

@@ -9,7 +9,8 @@ use crate::cluster::nodes::NodeEvent;
 use crate::cluster::rules::Cost;
 use crate::cluster::steps::{Delivery, Move, Steps, read_moves};
 use crate::system::{
-    Centre, Echo, FairInstance, FreeTimeouts, Owed, Part, StarMove, StarRow, StepKind, Successors, Word,
+    Centre, Conflict, Dependence, Echo, FairInstance, FreeTimeouts, Owed, Part, StarMove, StarRow, StepKind,
+    Successors, Word,
 };
 
 /// All that decides what a step of a hub does to another leaf.
@@ -150,7 +151,9 @@ impl<'a> Rows<'a> {
         let echoes = match parts.leaf_of(node) {
             Some(_) => {
                 let other = step.sends().find(|(to, _)| *to != node && parts.leaf_of(*to).is_some());
-                row.conflict = row.conflict.or(other.map(|(to, _)| [node, to]));
+                if let Some((to, bundle)) = other {
+                    row.conflict.get_or_insert_with(|| conflict_of(steps, to, steps.graphs().bundle(to, bundle)[0]));
+                }
                 Box::default()
             }
             None => self.echoes(parts, here, node, step),
@@ -257,9 +260,20 @@ fn seen_after(steps: &Steps, node: usize, step: &Move<'_>, state: &[Word]) -> St
     after
 }
 
+/// The conflict that a message to the node `to` is, if both its ends are leaves.
+pub(super) fn conflict_of(steps: &Steps, to: usize, message: u32) -> Conflict {
+    let graphs = steps.graphs();
+    let call = graphs.behaviour().tagged_calls().and_then(|calls| calls.call_of(graphs.message(to, message).message));
+    let dependence = if call.is_some_and(|call| !call.is_answer) { Dependence::Call } else { Dependence::Message };
+
+    Conflict { from: graphs.sender(to, message), to, dependence }
+}
+
 /// The conflict, if a node waits for the answer of another one that is a leaf.
-fn awaited_leaf(steps: &Steps, parts: &Parts<'_>, node: usize, word: Word) -> Option<[usize; 2]> {
+fn awaited_leaf(steps: &Steps, parts: &Parts<'_>, node: usize, word: Word) -> Option<Conflict> {
     let lists = steps.graphs().lists();
     let mut awaited = lists.timers(steps.words().state(node, word)).iter().flat_map(|set| lists.awaited(set));
-    awaited.find(|peer| **peer != node && parts.leaf_of(**peer).is_some()).map(|peer| [node, *peer])
+    let leaf = awaited.find(|peer| **peer != node && parts.leaf_of(**peer).is_some())?;
+
+    Some(Conflict { from: node, to: *leaf, dependence: Dependence::Timeout })
 }

@@ -53,7 +53,7 @@
 //!
 //! 1. Whether the step is enabled, and what it does, depends only on the centre and on one part. Its echo depends only
 //!    on the part that it reaches. A tick needs and changes the centre and each part separately. A step that
-//!    contradicts this division is a *conflict*: a role moves into the centre, and a new round begins.
+//!    contradicts this division is a *conflict*: `cluster::star::centre` chooses again, and a new round begins.
 //! 2. A local step leads to a combination of the same state, because each set is closed under local steps. If B is
 //!    refused in state 1, the run stays in state 1.
 //! 3. Any other step belongs to a branch. The successor has all parts that the branch leads to, and the echoes of all

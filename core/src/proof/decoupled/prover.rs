@@ -14,8 +14,8 @@
 //! 3      clients 1 and 2 are interchangeable         no refutation: the properties without a finding are proved
 //! ```
 //!
-//! [`Guesses`] lists what a round can refute. A repeated round has more hubs, fewer exchanges, fewer diagrams or freer
-//! timeouts than before, or it changes whether calls are forgotten.
+//! [`Guesses`] lists what a round can refute. A repeated round knows more conflicts, or has fewer exchanges, fewer
+//! diagrams or freer timeouts than before, or it changes whether calls are forgotten.
 
 use super::ends::{decide_deadlocks_and_liveness, has_endless_wait};
 use super::guards::Guard;
@@ -24,15 +24,15 @@ use super::space::StarSpace;
 use super::tables::{RoundStop, StarTables};
 use crate::engine::StopReason;
 use crate::proof::{Ledger, Obstacle, Stage};
-use crate::system::{Explain, FreeTimeouts, PropertySet, StarSystem};
+use crate::system::{Conflict, Explain, FreeTimeouts, PropertySet, StarSystem};
 
 /// Lets a test look at a round that has expanded all its states and verified its symmetry.
 type Inspector<'i> = dyn FnMut(&mut StarRound<'_, '_>, FreeTimeouts) + 'i;
 
 /// What the next round assumes. Each field records what earlier rounds have refuted.
 struct Guesses {
-    /// The nodes of the centre. All other nodes are guessed to be leaves.
-    hubs: Vec<usize>,
+    /// They determine the centre. All other nodes are guessed to be leaves.
+    conflicts: Vec<Conflict>,
     /// `Never` guesses that each awaited answer can come, so that a timeout before it needs the budget.
     free_timeouts: FreeTimeouts,
     /// The pairs of nodes that are not exchanged. All other pairs that the system offers are guessed to be symmetric.
@@ -53,20 +53,20 @@ struct RoundResult {
     doubted: PropertySet,
 }
 
-/// Divides a system into a centre and leaves, and adds `hubs` until the initial state shows no two leaves that talk to
-/// each other. A later step may still show such a conflict.
+/// Divides a system into a centre and leaves, and adds `conflicts` until the initial state shows no two leaves that talk
+/// to each other. A later step may still show such a conflict.
 ///
 /// # Errors
 /// If fewer than two leaves remain.
 pub(super) fn star_without_initial_conflict<'s>(
     system: &'s dyn Explain,
-    hubs: &mut Vec<usize>,
+    conflicts: &mut Vec<Conflict>,
 ) -> Result<Box<dyn StarSystem + 's>, Obstacle> {
     loop {
-        let star = system.internals().views.star(hubs).ok_or(Obstacle::NoClients)?;
+        let star = system.internals().views.star(conflicts).ok_or(Obstacle::NoClients)?;
         let Some(conflict) = star.first_conflict() else { return Ok(star) };
 
-        hubs.extend(star.resolve(conflict));
+        conflicts.push(conflict);
     }
 }
 
@@ -81,7 +81,7 @@ pub(super) fn prove(
     inspect: &mut Inspector<'_>,
 ) -> Result<(), StopReason> {
     let mut guesses = Guesses {
-        hubs: Vec::new(),
+        conflicts: Vec::new(),
         free_timeouts: FreeTimeouts::Never,
         apart: Vec::new(),
         is_pruned: true,
@@ -114,7 +114,7 @@ pub(super) fn prove(
 
             // A guess was wrong.
             Err(RoundStop::Conflict(conflict)) => {
-                guesses.hubs.extend(star.resolve(conflict));
+                guesses.conflicts.push(conflict);
                 // Whether an answer needs another leaf, and which calls are pruned, depends on which nodes are leaves.
                 guesses.is_pruned = true;
                 guesses.free_timeouts = FreeTimeouts::Never;
@@ -137,7 +137,7 @@ fn next_star<'s>(
     guesses: &mut Guesses,
     disabled_guard: Option<Guard>,
 ) -> Result<Box<dyn StarSystem + 's>, Obstacle> {
-    let mut star = star_without_initial_conflict(system, &mut guesses.hubs)?;
+    let mut star = star_without_initial_conflict(system, &mut guesses.conflicts)?;
 
     if guesses.doubted.is_empty() {
         if guesses.is_pruned {

@@ -24,8 +24,8 @@ use super::guards::Guard;
 use crate::engine::{Path, StopReason};
 use crate::proof::{Ledger, Stage};
 use crate::system::{
-    Budgets, Centre, ConditionVerifier, Echo, Exchange, Explain, FairInstance, FreeTimeouts, Part, PropertySet,
-    StarMove, StarRow, StarSystem,
+    Budgets, Centre, ConditionVerifier, Conflict, Echo, Exchange, Explain, FairInstance, FreeTimeouts, Part,
+    PropertySet, StarMove, StarRow, StarSystem,
 };
 
 /// The work between two reports, in steps of the full search.
@@ -46,8 +46,8 @@ const ENTRY_BYTES: usize = 32;
 pub(super) enum RoundStop {
     /// The supervisor has ended the search.
     Limit(StopReason),
-    /// The first node sends to the second or waits for it, although that is a leaf. See [`StarRow::conflict`].
-    Conflict([usize; 2]),
+    /// A leaf sends to another one, or a node waits for a leaf.
+    Conflict(Conflict),
     /// These two nodes are not interchangeable.
     Asymmetry([usize; 2]),
     /// The open properties need a round without exchanges, since fairness is not followed through them.

@@ -7,8 +7,8 @@
 //! A state is a vector of [`Word`]s. The last part of the file defines [`SearchInternals::NONE`].
 
 use crate::system::{
-    Batch, ConditionVerifier, Feature, NodeSystem, Oversight, Preserved, Shortcuts, StarSystem, SymmetryVerifier,
-    TimerClaims, Word,
+    Batch, ConditionVerifier, Conflict, Feature, NodeSystem, Oversight, Preserved, Shortcuts, StarSystem,
+    SymmetryVerifier, TimerClaims, Word,
 };
 
 /// A system's implementation of each job that searches need.
@@ -68,8 +68,8 @@ pub trait ReductionViews: Sync {
     /// The system without its network. `None` if it is not made of nodes.
     fn nodes(&self) -> Option<Box<dyn NodeSystem + '_>>;
 
-    /// The system as a star: `hubs` are its centre, and the other nodes are its leaves. `None` unless two leaves remain.
-    fn star(&self, hubs: &[usize]) -> Option<Box<dyn StarSystem + '_>>;
+    /// The system as a star, with a centre that resolves these conflicts. `None` unless two leaves remain.
+    fn star(&self, conflicts: &[Conflict]) -> Option<Box<dyn StarSystem + '_>>;
 }
 
 /// Creates the verifiers that a reduction needs before it may treat nodes as interchangeable.
@@ -170,7 +170,7 @@ impl ReductionViews for NoInternals {
         None
     }
 
-    fn star(&self, _: &[usize]) -> Option<Box<dyn StarSystem + '_>> {
+    fn star(&self, _: &[Conflict]) -> Option<Box<dyn StarSystem + '_>> {
         None
     }
 }

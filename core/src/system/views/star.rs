@@ -23,7 +23,7 @@
 //! applies it to whichever part client 1 has.
 //!
 //! If one client sent a message to the other, the system would be no star with this centre. That is a *conflict*, and
-//! more nodes must join the centre.
+//! the search needs another centre.
 
 use crate::system::{Budgets, Diagram, FairInstance, Word};
 
@@ -72,8 +72,26 @@ pub struct StarRow {
     pub(crate) is_waiting: bool,
     /// The number of messages in flight in the part and the centre. Each move may copy them.
     pub(crate) flight_count: u32,
-    /// Two nodes that show that this is no star: the first sends to the second, or waits for it.
-    pub(crate) conflict: Option<[usize; 2]>,
+    pub(crate) conflict: Option<Conflict>,
+}
+
+/// Two nodes that show that a system is no star with its centre. `to` is a leaf.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Conflict {
+    pub(crate) from: usize,
+    pub(crate) to: usize,
+    pub(crate) dependence: Dependence,
+}
+
+/// What the first node of a [`Conflict`] does with the second.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Dependence {
+    /// It sends to it, or is connected to it. One of the two must be in the centre.
+    Message,
+    /// It sends a request, and awaits the answer. One of the two must be in the centre.
+    Call,
+    /// It has a timer that waits for an answer. The second must be in the centre.
+    Timeout,
 }
 
 /// When a timer that waits for a node which is up fires without a budget.
@@ -157,12 +175,9 @@ pub trait StarSystem {
     /// The node of each leaf, indexed by leaf.
     fn leaves(&self) -> &[usize];
 
-    /// The nodes that must join the centre to remove a conflict between two nodes.
-    fn resolve(&self, conflict: [usize; 2]) -> Vec<usize>;
-
     /// A conflict that shows before any step: two leaves of which one serves the other, is connected to it, or sends to
     /// it at the start.
-    fn first_conflict(&self) -> Option<[usize; 2]>;
+    fn first_conflict(&self) -> Option<Conflict>;
 
     /// Whether time passes in ticks.
     fn is_timed(&self) -> bool;
