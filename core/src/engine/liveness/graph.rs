@@ -16,6 +16,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 
 use super::super::level::Level;
 use super::super::packing::Packing;
+use super::index::{StateIndex, hash};
 use super::watch::Watch;
 use crate::engine::StopReason;
 use crate::system::{ActionKind, Explain, Fairness, Obligations, Successor, Successors, TimerFairness, Word};
@@ -34,15 +35,14 @@ pub(in super::super) struct Graph<'a> {
     keys: Vec<u64>,
     /// By distance from the start.
     pub(super) levels: Vec<Range<StateIx>>,
-    /// An open addressing table of states by key; [`EMPTY`] where there is none.
-    cells: Vec<StateIx>,
+    index: StateIndex,
     /// The states before this one have all their successors in the graph.
     expanded: StateIx,
     has_starved_run: AtomicBool,
 }
 
-/// Marks a cell without a state.
-const EMPTY: StateIx = StateIx::MAX;
+/// The number of a state that the graph lacks.
+const NO_STATE: StateIx = StateIx::MAX;
 
 /// Bytes for each state: its property marks, and whether it remains in the region.
 const MARK_BYTES: usize = 2;
@@ -57,23 +57,9 @@ pub(super) struct Scratch {
     /// By index of the successor: which state it is.
     pub(super) targets: Vec<StateIx>,
     pub(super) obligations: Obligations,
-    /// The keys of the successors, one after the other, and where each is looked for first.
+    /// The keys of the successors, one after the other, and the hash of each.
     keys: Vec<u64>,
-    first_cells: Vec<usize>,
-}
-
-/// Mixes all limbs into the high bits, which choose the cell.
-fn hash(key: &[u64]) -> u64 {
-    let mixed = key.iter().fold(0_u64, |mixed, limb| {
-        let mixed = (mixed ^ limb).wrapping_mul(0x9E37_79B9_7F4A_7C15);
-        mixed ^ mixed >> 32
-    });
-    mixed.wrapping_mul(0xD6E8_FEB8_6659_FD93)
-}
-
-/// The size of a table that is three quarters full. At least one cell stays empty, so each look-up ends.
-fn cell_count(state_count: usize) -> usize {
-    state_count + state_count / 3 + 1
+    hashes: Vec<u64>,
 }
 
 impl<'a> Graph<'a> {
@@ -87,14 +73,14 @@ impl<'a> Graph<'a> {
 
         // Levels become keys one by one, so only one of them exists in both forms at a time.
         let state_bytes = key_bytes.max(level_bytes) + largest_level_bytes;
-        state_bytes + cell_count(state_count) * size_of::<StateIx>() + state_count * MARK_BYTES
+        state_bytes + StateIndex::bytes_for(state_count) + state_count * MARK_BYTES
     }
 
     /// The same states with the steps of another system that has them.
     pub(in super::super) fn with_system<'b>(self, system: &'b dyn Explain) -> Graph<'b> {
-        let Self { system: _, timers: _, packing, word_count, keys, levels, cells, expanded, has_starved_run } = self;
+        let Self { system: _, timers: _, packing, word_count, keys, levels, index, expanded, has_starved_run } = self;
         let timers = system.internals().timers;
-        Graph { system, timers, packing, word_count, keys, levels, cells, expanded, has_starved_run }
+        Graph { system, timers, packing, word_count, keys, levels, index, expanded, has_starved_run }
     }
 
     /// The graph of an unfinished search. Any step out of its last level may lead anywhere, so each of its violations
@@ -134,9 +120,7 @@ impl<'a> Graph<'a> {
         watch: &Watch<'_>,
     ) -> Result<Self, StopReason> {
         let state_count: usize = levels.iter().map(|level| level.state_count()).sum();
-        if state_count >= EMPTY as usize / 2 {
-            return Err(StopReason::Memory);
-        }
+        let index = StateIndex::new(state_count).ok_or(StopReason::Memory)?;
 
         let mut graph = Self {
             system,
@@ -145,7 +129,7 @@ impl<'a> Graph<'a> {
             word_count: system.word_count(),
             keys: Vec::with_capacity(state_count * packing.limb_count),
             levels: Vec::with_capacity(levels.len()),
-            cells: vec![EMPTY; cell_count(state_count)],
+            index,
             expanded: StateIx::MAX,
             has_starved_run: AtomicBool::new(false),
         };
@@ -154,44 +138,30 @@ impl<'a> Graph<'a> {
             let start = graph.state_count();
             for chunk in level.chunks() {
                 watch.check_time()?;
-                chunk.for_each(false, &mut |words| graph.push(words));
+                let first = graph.state_count();
+                let mut hashes = Vec::new();
+                chunk.for_each(false, &mut |words| hashes.push(graph.push(words)));
+                graph.index.extend(first, &hashes);
             }
             graph.levels.push(start..graph.state_count());
         }
         Ok(graph)
     }
 
-    /// Gives a new state the next number, which is the position of its key, and enters that in the table.
-    fn push(&mut self, words: &[Word]) {
-        let state = self.state_count();
-        let width = self.packing.limb_count;
+    /// Gives a new state the next number, which is the position of its key. Returns the hash of that.
+    fn push(&mut self, words: &[Word]) -> u64 {
         let start = self.keys.len();
-        self.keys.resize(start + width, 0);
+        self.keys.resize(start + self.packing.limb_count, 0);
         let fits = self.packing.pack(words, &mut self.keys[start..]);
         debug_assert!(fits, "the packing has room for every state of the search");
 
-        let at = self.cell(&self.keys[start..]);
-        debug_assert_eq!(self.cells[at], EMPTY, "a state is found once");
-        self.cells[at] = state;
+        hash(&self.keys[start..])
     }
 
-    /// The cell of a key, or the empty cell where it belongs.
-    fn cell(&self, key: &[u64]) -> usize {
-        self.cell_from(self.first_cell(key), key)
-    }
-
-    /// Where the look-up of a key begins. The high half of the product scales the hash to the table without a division.
-    fn first_cell(&self, key: &[u64]) -> usize {
-        ((u128::from(hash(key)) * self.cells.len() as u128) >> u64::BITS) as usize
-    }
-
-    /// The first cell from `at` on that has the key or is empty. No state is ever removed, so the key cannot be behind
-    /// an empty cell.
-    fn cell_from(&self, mut at: usize, key: &[u64]) -> usize {
-        while self.cells[at] != EMPTY && !self.has_key(self.cells[at], key) {
-            at = if at + 1 == self.cells.len() { 0 } else { at + 1 };
-        }
-        at
+    /// The state with this key, and this hash of it.
+    #[inline]
+    fn find(&self, key: &[u64], hash: u64) -> StateIx {
+        self.index.find(hash, |state| self.has_key(state, key)).unwrap_or(NO_STATE)
     }
 
     /// Compares limb by limb, because keys are too short for a call of `memcmp`.
@@ -226,7 +196,7 @@ impl<'a> Graph<'a> {
         self.system.represent(words);
         let mut key = vec![0; self.packing.limb_count];
         self.packing.pack(words, &mut key);
-        self.cells[self.cell(&key)]
+        self.find(&key, hash(&key))
     }
 
     /// Puts the words of a state into `scratch`.
@@ -236,31 +206,26 @@ impl<'a> Graph<'a> {
     }
 
     /// Puts the words, the successors and their numbers into `scratch`.
-    ///
-    /// Nearly every table or key access misses the cache. To overlap the misses, one loop reads the first cell of every
-    /// successor, and a second compares the keys.
     pub(super) fn expand(&self, state: StateIx, scratch: &mut Scratch) {
         self.load(state, scratch);
-        let Scratch { words, after, successors, targets, keys, first_cells, .. } = scratch;
+        let Scratch { words, after, successors, targets, keys, hashes, .. } = scratch;
         self.successors(state, words, successors);
 
         targets.clear();
         keys.clear();
-        first_cells.clear();
+        hashes.clear();
         let is_quotient = self.system.is_quotient();
         for successor in successors.iter() {
             let start = keys.len();
             self.push_key((state, words), successor, is_quotient.then_some(&mut *after), keys);
-            let first = self.first_cell(&keys[start..]);
-            first_cells.push(first);
-            targets.push(self.cells[first]);
+            hashes.push(hash(&keys[start..]));
         }
 
-        let keys = keys.chunks_exact(self.packing.limb_count);
-        for ((target, key), first) in targets.iter_mut().zip(keys).zip(first_cells) {
-            *target = self.cells[self.cell_from(*first, key)];
-            debug_assert_ne!(*target, EMPTY, "every successor of a finished exploration was found");
+        self.index.prefetch(hashes);
+        for (key, hash) in keys.chunks_exact(self.packing.limb_count).zip(hashes.iter()) {
+            targets.push(self.find(key, *hash));
         }
+        debug_assert!(!targets.contains(&NO_STATE), "every successor of a finished exploration was found");
     }
 
     /// Whether a [way on](Successors::ways_on), a step that a run can count on, leads from a state to one that
@@ -273,7 +238,7 @@ impl<'a> Graph<'a> {
         successors.ways_on().any(|(_, successor)| {
             keys.clear();
             self.push_key((state, words), successor, self.system.is_quotient().then_some(&mut *after), keys);
-            is_goal(self.cells[self.cell(keys)])
+            is_goal(self.find(keys, hash(keys)))
         })
     }
 

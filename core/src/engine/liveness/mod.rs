@@ -50,6 +50,7 @@
 //! |---|---|
 //! | `watch` | time and memory limits |
 //! | `graph` | states by number, and their edges |
+//! | `index` | the number of a state, by its key |
 //! | `region` | the trimmed region that misses the goal |
 //! | `components` | strongly connected components |
 //! | `fair` | the components that contain a fair run |
@@ -61,6 +62,7 @@
 mod components;
 mod fair;
 mod graph;
+mod index;
 mod lasso;
 mod region;
 mod stem;
