@@ -11,14 +11,24 @@
 //!   happened.
 //! - Of equal calls without an answer of one client, the earliest is taken first: whatever must precede it must
 //!   precede the later ones too, so any order stays valid when the two change places.
+//!
+//! A check judges up to millions of histories. So the search sees only the numbers of calls and objects: generic code
+//! would be compiled with the protocol, which is optimised less than the engine.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 
+use indexmap::IndexMap;
+use indexmap::map::Entry;
+use rustc_hash::FxBuildHasher;
+use smallvec::{SmallVec, smallvec};
 use stateright::actor::Id;
 
-use super::{Call, Operations, Sequential, count_answers, returned};
+use super::{Call, Operations, Sequential, count_answers};
 use crate::model::Datum;
 use crate::system::Linearization;
+
+/// Room for so many configurations is enough for most histories.
+const USUAL_CONFIGURATIONS: usize = 28;
 
 impl<O: Datum, A: Datum> Operations<O, A> {
     /// Whether some sequential order of the calls respects real time and makes `object` return the recorded answers. A
@@ -31,117 +41,175 @@ impl<O: Datum, A: Datum> Operations<O, A> {
     /// of them as possible. A call without an answer is in it only if it changes the object. The same history always
     /// gives the same order.
     pub fn linearization<S: Sequential<Operation = O, Answer = A>>(&self, object: S) -> Linearization {
-        count_answers(self.0.values().map(|calls| returned(calls)).sum());
-        search(self, object)
+        let mut calls = Vec::new();
+        let mut outlines = Vec::new();
+        for (client, own) in &self.0 {
+            for (call_ix, call) in own.iter().enumerate() {
+                calls.push(call);
+                outlines.push(CallOutline {
+                    client: *client,
+                    call_ix,
+                    after: &call.after,
+                    is_answered: call.answer.is_some(),
+                });
+            }
+        }
+
+        let mut objects = Objects { all: Vec::new(), numbers: BTreeMap::new() };
+        let first = objects.number(object);
+        let lines = Lines::new(&outlines, &|one, other| calls[one].operation == calls[other].operation);
+        count_answers(lines.answered_count);
+
+        lines.search(first, &mut |call, object| objects.after(calls[call], object))
     }
+}
+
+/// The states of the sequential object so far. Equal ones have one number.
+struct Objects<S> {
+    all: Vec<S>,
+    numbers: BTreeMap<S, usize>,
+}
+
+impl<S: Sequential> Objects<S> {
+    fn number(&mut self, object: S) -> usize {
+        *self.numbers.entry(object).or_insert_with_key(|object| {
+            self.all.push(object.clone());
+            self.all.len() - 1
+        })
+    }
+
+    /// The object after a call. `None` if it gives another answer, or if the call has no answer and changes nothing.
+    fn after(&mut self, call: &Call<S::Operation, S::Answer>, object: usize) -> Option<usize> {
+        let mut next = self.all[object].clone();
+        let answer = next.apply(&call.operation);
+
+        match &call.answer {
+            Some(given) if *given != answer => None,
+            given if next == self.all[object] => given.is_some().then_some(object),
+            _ => Some(self.number(next)),
+        }
+    }
+}
+
+/// A call without its operation and its answer.
+struct CallOutline<'a> {
+    client: Id,
+    /// Which of the calls of its client it is, from 0.
+    call_ix: usize,
+    after: &'a BTreeMap<Id, usize>,
+    is_answered: bool,
 }
 
 /// A call with its ordering constraints.
-struct Candidate<'a, O, A> {
-    call: &'a Call<O, A>,
-    /// By line: how many of its calls must have been taken before this one.
-    after: Vec<usize>,
-    /// The client, and which of its calls it is, from 0.
-    place: (usize, usize),
+struct Candidate {
+    /// Its index among the outlines.
+    call: usize,
+    /// Lines, each with how many of its calls must have been taken before this one.
+    after: SmallVec<[(usize, usize); 4]>,
 }
 
 /// The state after a partial order of calls.
-#[derive(Clone, PartialEq, Eq, PartialOrd, Ord)]
-struct Configuration<S> {
+#[derive(PartialEq, Eq, Hash)]
+struct Configuration {
     /// By line: how many of its calls were taken.
-    taken: Vec<usize>,
-    object: S,
+    taken: SmallVec<[usize; 12]>,
+    object: usize,
 }
 
-/// A configuration to explore. `last` is the head of a linked list of the calls that led to it.
-struct Open<S> {
-    configuration: Configuration<S>,
-    last: Option<usize>,
+/// All calls of a history.
+struct Lines<'a> {
+    outlines: &'a [CallOutline<'a>],
+    /// One for the answered calls of each client, then one for each call without an answer.
+    all: Vec<Vec<Candidate>>,
+    client_count: usize,
+    answered_count: usize,
 }
 
-/// Looks for an order with every answered call in it; if there is none, gives one with as many of them as possible.
-fn search<S: Sequential>(Operations(calls): &Operations<S::Operation, S::Answer>, object: S) -> Linearization {
-    let lines = lines(calls);
-    // The answered calls of clients are the first lines.
-    let answered: usize = lines.iter().take(calls.len()).map(Vec::len).sum();
-    let start = Configuration { taken: vec![0; lines.len()], object };
-    let mut seen = BTreeSet::new();
-    seen.insert(start.clone());
-    let mut open = vec![Open { configuration: start, last: None }];
-    let mut steps: Vec<((usize, usize), Option<usize>)> = Vec::new();
-    let mut best = (0, None);
-    while let Some(Open { configuration, last }) = open.pop() {
-        let count = configuration.taken.iter().take(calls.len()).sum();
-        if count > best.0 {
-            best = (count, last);
-        }
-        if count == answered {
-            break;
-        }
-        // This is a stack, so push in reverse: answered calls are tried first, in client order.
-        for line in (0..lines.len()).rev() {
-            let next = next(&lines[line], line, &configuration).filter(|next| seen.insert(next.clone()));
-            open.extend(next.map(|next| {
-                steps.push((lines[line][configuration.taken[line]].place, last));
-                Open { configuration: next, last: Some(steps.len() - 1) }
-            }));
-        }
-    }
-    let (count, mut last) = best;
-    let mut order = Vec::new();
-    while let Some((place, before)) = last.map(|last| steps[last]) {
-        order.push(place);
-        last = before;
-    }
-    order.reverse();
-    Linearization { order, is_whole: count == answered }
-}
+impl<'a> Lines<'a> {
+    /// The `outlines` are ordered by client. `are_equal` compares the operations of two calls.
+    fn new(outlines: &'a [CallOutline<'a>], are_equal: &dyn Fn(usize, usize) -> bool) -> Self {
+        let clients: Vec<Id> = outlines.iter().filter(|it| it.call_ix == 0).map(|it| it.client).collect();
+        let mut all: Vec<Vec<Candidate>> = Vec::with_capacity(clients.len() + outlines.len());
+        all.resize_with(clients.len(), Vec::new);
 
-/// The lines of all calls: one for the answered calls of each client, then one for each call without an answer.
-fn lines<O: PartialEq, A>(calls: &BTreeMap<Id, Vec<Call<O, A>>>) -> Vec<Vec<Candidate<'_, O, A>>> {
-    let mut lines: Vec<Vec<Candidate<'_, O, A>>> = calls.iter().map(|_| Vec::new()).collect();
-    let line_count = lines.len() + calls.values().map(|calls| calls.len() - returned(calls)).sum::<usize>();
-    for (client_ix, (client, own)) in calls.iter().enumerate() {
-        let first_open = lines.len();
-        for (call_ix, call) in own.iter().enumerate() {
-            let mut after = vec![0; line_count];
-            for (before, other) in after.iter_mut().zip(calls.keys()) {
-                *before = call.after.get(other).copied().unwrap_or(0);
-            }
-            after[client_ix] = lines[client_ix].len();
-            let candidate = |after| Candidate { call, after, place: (usize::from(*client), call_ix) };
-            if call.answer.is_some() {
-                lines[client_ix].push(candidate(after));
+        for (call, outline) in outlines.iter().enumerate() {
+            let own = clients.partition_point(|client| *client < outline.client);
+            let of_others = outline.after.iter();
+            let after = of_others.filter_map(|(other, count)| Some((clients.binary_search(other).ok()?, *count)));
+            let mut candidate = Candidate { call, after: after.collect() };
+            if outline.is_answered {
+                all[own].push(candidate);
                 continue;
             }
-            let twin = (first_open..lines.len()).rfind(|line| lines[*line][0].call.operation == call.operation);
-            twin.into_iter().for_each(|twin| after[twin] = 1);
-            lines.push(vec![candidate(after)]);
-        }
-    }
-    lines
-}
 
-/// The configuration after the next call of a line, if it is ready and gives the recorded answer.
-fn next<S: Sequential>(
-    calls: &[Candidate<'_, S::Operation, S::Answer>],
-    line: usize,
-    configuration: &Configuration<S>,
-) -> Option<Configuration<S>> {
-    let Configuration { taken, object } = configuration;
-    let Candidate { call, after, .. } = calls.get(taken[line])?;
-    if taken.iter().zip(after).any(|(taken, before)| taken < before) {
-        return None;
+            let twin = (clients.len()..all.len()).rfind(|line| {
+                let earlier = all[*line][0].call;
+                outlines[earlier].client == outline.client && are_equal(earlier, call)
+            });
+            candidate.after.push((own, all[own].len()));
+            candidate.after.extend(twin.map(|twin| (twin, 1)));
+            all.push(vec![candidate]);
+        }
+
+        let answered_count = outlines.iter().filter(|it| it.is_answered).count();
+        Self { outlines, all, client_count: clients.len(), answered_count }
     }
-    let mut next = object.clone();
-    let answer = next.apply(&call.operation);
-    let is_possible = match &call.answer {
-        Some(given) => *given == answer,
-        None => next != *object,
-    };
-    is_possible.then(|| {
-        let mut taken = taken.clone();
-        taken[line] += 1;
-        Configuration { taken, object: next }
-    })
+
+    /// Looks for an order with every answered call in it; if there is none, gives one with as many of them as possible.
+    /// `apply` takes a call and an object, as [`Objects::after`] does.
+    fn search(&self, object: usize, apply: &mut dyn FnMut(usize, usize) -> Option<usize>) -> Linearization {
+        // Each configuration has the index of the one before it, and the call between them.
+        let mut seen: IndexMap<Configuration, Option<(usize, usize)>, _> =
+            IndexMap::with_capacity_and_hasher(USUAL_CONFIGURATIONS, FxBuildHasher);
+        seen.insert(Configuration { taken: smallvec![0; self.all.len()], object }, None);
+        let mut open: Vec<usize> = vec![0];
+        let mut best = 0;
+        let mut best_count = 0;
+
+        while let Some(current) = open.pop() {
+            let count: usize = seen.keys()[current].taken[..self.client_count].iter().sum();
+            if count > best_count {
+                best = current;
+                best_count = count;
+            }
+            if count == self.answered_count {
+                break;
+            }
+
+            // This is a stack, so push in reverse: answered calls are tried first, in client order.
+            for line in (0..self.all.len()).rev() {
+                if let Some((call, next)) = self.next(line, &seen.keys()[current], apply)
+                    && let Entry::Vacant(new) = seen.entry(next)
+                {
+                    open.push(new.index());
+                    new.insert(Some((current, call)));
+                }
+            }
+        }
+
+        let mut order = Vec::with_capacity(self.outlines.len());
+        while let Some((before, call)) = seen[best] {
+            order.push((usize::from(self.outlines[call].client), self.outlines[call].call_ix));
+            best = before;
+        }
+        order.reverse();
+        Linearization { order, is_whole: best_count == self.answered_count }
+    }
+
+    /// The next call of a line and the configuration after it, if it is ready and gives the recorded answer.
+    fn next(
+        &self,
+        line: usize,
+        Configuration { taken, object }: &Configuration,
+        apply: &mut dyn FnMut(usize, usize) -> Option<usize>,
+    ) -> Option<(usize, Configuration)> {
+        let Candidate { call, after } = self.all[line].get(taken[line])?;
+        if after.iter().any(|(other, count)| taken[*other] < *count) {
+            return None;
+        }
+
+        let mut next = Configuration { object: apply(*call, *object)?, taken: SmallVec::from_slice(taken) };
+        next.taken[line] += 1;
+        Some((*call, next))
+    }
 }
