@@ -190,6 +190,15 @@ pub(crate) fn system(
     Ok((system, property_ix))
 }
 
+/// The reason why a run has not replayed, if that is a node which refuses to start, as for a missing server. The run
+/// may well apply on another machine.
+pub(crate) fn refused_start(system: &dyn Explain, place: &str) -> Option<Error> {
+    let failures = system.report_internals().failures;
+    let refusal = failures.has_failed_node(system.initial().first()?).then(|| failures.refusal())??;
+
+    Some(Error::Usage(format!("{place}: cannot be replayed: {refusal}")))
+}
+
 /// Replays a trace, and fails if it no longer applies.
 pub(crate) fn replay_saved(session: &Session<'_>, source: &str) -> Result<Replayed, Error> {
     let Found { trace, place } = read_one(session, source)?;
@@ -199,9 +208,9 @@ pub(crate) fn replay_saved(session: &Session<'_>, source: &str) -> Result<Replay
             let trace = Trace::of(&*system, &path, &trace.instance, property_ix);
             Ok(Replayed { system, property_ix, trace, path })
         }
-        (replayed, None) => Err(Error::Gone(format!(
-            "{place}: {replayed}\n`quorate replay --lenient` takes the most similar step instead"
-        ))),
+        (replayed, None) => Err(refused_start(&*system, &place).unwrap_or_else(|| {
+            Error::Gone(format!("{place}: {replayed}\n`quorate replay --lenient` takes the most similar step instead"))
+        })),
     }
 }
 
@@ -226,6 +235,10 @@ fn follow(session: &Session<'_>, text: &str) -> Result<Trace, Error> {
 }
 
 fn impossible_step(system: &dyn Explain, code: &Code, astray: &Astray) -> Error {
+    if let Some(refused) = refused_start(system, "the code") {
+        return refused;
+    }
+
     let labels = Labels::of_values(system);
     let possible: Vec<String> = astray.enabled.iter().map(|action| format!("\n  {}", labels.text(action))).collect();
     Error::Gone(format!(

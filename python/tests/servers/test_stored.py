@@ -31,3 +31,14 @@ class StoredFormats(Case):
         shutil.copytree(PYTHON / "tests/released/0.4", self.folder, dirs_exist_ok=True)
         self.quorate("replay autocommit-trace.json --load autocommit.toml", 0, "confirmed")
         self.quorate("trace show autocommit-trace.json --load autocommit.toml", 0, "client0 -> postgres")
+
+    def test_a_replay_without_the_server_names_the_missing_program(self) -> None:
+        shutil.copytree(PYTHON / "tests/released/0.3", self.folder, dirs_exist_ok=True)
+        programs = self.folder / "bin"
+        programs.mkdir()
+        for name in ("sh", "cc", "as", "ld"):
+            (programs / name).symlink_to(shutil.which(name) or name)
+        self.env["PATH"] = str(programs)
+
+        for run in ("programs-trace.json --load programs.toml", "token.q1 --load token.toml"):
+            self.quorate(f"replay {run}", 2, "cannot be replayed: cannot find `redis-server`")

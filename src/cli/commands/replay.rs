@@ -1,7 +1,7 @@
 //! `quorate replay`: replays traces, and reports whether they still apply.
 
 use crate::cli::args::ReplayArgs;
-use crate::cli::saved::{Found, Saved, check_steps, load, system};
+use crate::cli::saved::{Found, Saved, check_steps, load, refused_start, system};
 use crate::cli::{Error, Session, Streams};
 use crate::exit::Exit;
 use crate::report::style::{BAD, FAINT, GOOD, STRONG, paint};
@@ -49,6 +49,10 @@ fn replay_one(session: &Session<'_>, trace: &Trace, place: &str, leniently: bool
     let (system, property_ix) = system(session, &trace.instance, &trace.property, place)?;
     let mut replayed = trace::replay(&*system, trace, property_ix);
     let confirmed = matches!(replayed, Replay::Confirmed { .. });
+    if !confirmed && let Some(refused) = refused_start(&*system, place) {
+        return Err(refused);
+    }
+
     if leniently
         && !confirmed
         && let Some(mut lenient) = lenient(&*system, trace, property_ix)
