@@ -30,9 +30,7 @@ _ADDED = {
 }
 """The functions that 0.4 lacks. They and their inner functions get negative numbers."""
 _ADDED_LATER = {
-    "<quorate.stores._redis>": {
-        f"<module>.{it}" for it in ("_comparison", "Redis.delex", "Redis._act", "Redis._only_action")
-    },
+    "<quorate.stores._redis>": {f"<module>.{it}" for it in ("_comparison", "Redis.delex", "Redis._act")},
 }
 """The functions that 0.5 lacks too. Their numbers are far below those."""
 _ADDED_SINCE_0_6 = {
@@ -43,10 +41,25 @@ _ADDED_SINCE_0_6 = {
     },
 }
 """The functions that 0.6 lacks too, with a range of their own."""
-_ADDED_SINCE_0_7 = {"<quorate.stores._zookeeper>": {"<module>.ZooKeeper._countdown"}}
+_ADDED_SINCE_0_7 = {
+    "<quorate.stores._etcd>": {"<module>.Etcd._value_of_entry"},
+    "<quorate.stores._node>": {
+        "<module>.observed_by",
+        *(
+            f"<module>.Store.{it}"
+            for it in ("_ask_about_contents", "_report_changes", "_stored_part", "_value_of_entry")
+        ),
+    },
+    "<quorate.stores._zookeeper>": {
+        f"<module>.ZooKeeper.{it}" for it in ("_countdown", "_may_miss_pings", "_value_of_entry")
+    },
+}
 """The functions that 0.7 lacks too."""
-_RESERVED = {"<quorate.stores._released>": 19 if sys.version_info >= (3, 12) else 27}
-"""How many more functions a module of 0.4 has at its end. From Python 3.12 on, a comprehension is none."""
+_RESERVED = {
+    "<quorate.stores._node>": 2 if sys.version_info >= (3, 12) else 4,
+    "<quorate.stores._released>": 19 if sys.version_info >= (3, 12) else 27,
+}
+"""How many more functions a module has in 0.4. From Python 3.12 on, a comprehension is none."""
 _numbers = count()
 _added_numbers = count(-1, -1)
 _later_numbers = count(-10_000, -1)

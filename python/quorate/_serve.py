@@ -22,6 +22,7 @@ from ._context import (
     source_line,
 )
 from ._declare import chosen
+from ._dialogue import keep_shared_questions
 from ._environment import settings
 from ._history import call_at_once, comparable, kinds
 from ._labels import declarations
@@ -281,6 +282,7 @@ class _Server:
                     refuse(f"{cause}: {_difference(request, first, other)}; use `sorted`, a list or a choice")
                 difference = _difference(request, first, other)
                 refuse(f"it gave two results for one call: {difference}; use only the state and the arguments")
+            keep_shared_questions(first, other)
         return first
 
     def run(self, request: Json, pick: Callable[[int], int]) -> Json:

@@ -178,7 +178,7 @@ def _sessions(store: Any) -> list[Json]:
         return []
     from .stores._node import _ask
 
-    answer = _ask("sql", "activity", {"stored": encode(store.stored), "live": store.live.json})
+    answer = _ask("sql", {"action": "activity", "stored": encode(store.stored), "live": store.live.json})
     rows = [
         [
             _session(*session),

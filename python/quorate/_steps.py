@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from ._context import context, emit, refuse
+from ._dialogue import QUESTIONS, dialogue
 from ._environment import NOTICE, check_duration, settings
 from ._frames import Resumable, loose, refuse_at
 from ._labels import arguments_of, label
@@ -40,13 +41,15 @@ def step(request: Json) -> Json:
     calls_functions = me._role._is_store and me._role._calls_functions and not settings.has_former_rules()
     has_clock = settings.last_tick() and (me._role._has_own_code() or calls_functions)
     if op == "tick" and me._role.on_tick is Node.on_tick and not has_clock:
-        return {"state": state, "effects": [], **({"store_action": {}} if me._role._is_store else {})}
+        return {"state": state, "effects": [], **({QUESTIONS: []} if me._role._is_store else {})}
     running.node = node = restore(me._role, state)
     object.__setattr__(node, "me", me)
     object.__setattr__(node, "sender", context.nodes[request["from"]] if op == "message" else None)
     context.effects, running.task, running.reply = [], None, None
     for of_last_step in (loose, tentative, kept):
         of_last_step.clear()
+    if me._role._is_store:
+        dialogue.begin(node)
     running.loop = loop = Reader(node, state[TASKS]).read() if TASKS in state else Loop()
     agenda = Agenda(node, loop, is_start=op == "start")
     cancelled = [task for offer in agenda.offers.values() for task, _ in offer if task.cancels]
@@ -73,15 +76,21 @@ def step(request: Json) -> Json:
             "`on_tick` may only change fields that no `until` and no guard reads, and those cannot wait for `now()`; "
             "use `sleep` or a timer"
         )
+    if me._role._is_store:
+        return _outcome_of_store(request, node, loop)
     outcome = verified(request, {"state": _state(node, loop), "effects": _effects()})
-    if not me._role._is_store:
-        # A client library that this step has made wakes all tasks.
-        if "partial" in request and loop.touched is not None and not (loop.clients or is_bounded(request)):
-            outcome["touched"] = [encode(key) for key in loop.touched]
-        return bounded(request, outcome, (TASKS,))
-    # Guards, tasks, callbacks and the bound on abandoned calls may read the contents of the store.
-    if "value" in request and not (node._actions or loop.tasks or loop.clients or is_bounded(request)):
-        outcome["store_action"] = node._only_action(*request["value"])
+    # A client library that this step has made wakes all tasks.
+    if "partial" in request and loop.touched is not None and not (loop.clients or is_bounded(request)):
+        outcome["touched"] = [encode(key) for key in loop.touched]
+    return bounded(request, outcome, (TASKS,))
+
+
+def _outcome_of_store(request: Json, node: Any, loop: Loop) -> Json:
+    state = dialogue.pass_on(node, lambda: _state(node, loop))
+    outcome = verified(request, {"state": state, "effects": _effects()})
+    # The bound on abandoned calls reads which calls wait in the store.
+    if request["op"] != "start" and not is_bounded(request):
+        outcome[QUESTIONS] = dialogue.questions()
     return bounded(request, outcome, (TASKS, "live"))
 
 

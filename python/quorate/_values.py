@@ -47,7 +47,19 @@ class Opaque:
     """JSON that is kept as it is, and that reports do not show."""
 
     def __init__(self, json: Any) -> None:
-        self.json = json
+        self.unnoticed = json
+        """The JSON, for code that only passes it on."""
+        self.is_read = False
+
+    @property
+    def json(self) -> Any:
+        """A step of a store that reads its contents needs a call in each state: see `_dialogue`."""
+        self.is_read = True
+        return self.unnoticed
+
+    def __reduce__(self) -> Any:
+        """Copying is a read too."""
+        return type(self), (self.json,)
 
     def __eq__(self, other: object) -> bool:
         return isinstance(other, Opaque) and _same(self.json, other.json)

@@ -1,70 +1,104 @@
-"""Steps of stores that quorate takes without a call, compared with the same steps in Python, on random clients."""
+"""Steps of stores that quorate takes without a call, compared with the same steps in Python.
+
+`_dialogue.py` has the guards. A model switches one off, or the whole shortcut, by replacing a function of the library.
+"""
 
 import json
 import subprocess
+import textwrap
 from random import Random
+from typing import Any
 
 from effort import by_effort, seeds
 from support import StoreCase, long
 
-MODELS = by_effort(1, 1, 40)
+MODELS = by_effort(1, 2, 40)
 
-STORES = {
-    "Cache.one(durability='{durability}')": [
+CALLS = {
+    "Redis": [
         "store.set('k', self.me, nx=True, ex=2)",
         "store.incr('k')",
         "store.get('k')",
         "store.multi(await store.watch('k'), ('set', 'k', 1))",
         "store.rpush('list', self.me)",
         "store.blpop('list', 1)",
-        "store.swap(self.me)",
     ],
-    "stores.Sql.one(rows={{('t', 1): {{'n': 0}}}})": [
+    "Sql": [
         "store.insert('t', 2, n=self.me.index)",
         "store.update('t', 1, n=lambda row: row['n'] + 1)",
         "store.delete('t', 1)",
         "store.select('t')",
         "transfer(self.me.index)",
     ],
-    "stores.Etcd.one()": [
+    "Etcd": [
         "store.put_if_not_exists('k', self.me, await store.grant(2))",
+        "store.keep_alive(await store.grant(2))",
+        "anext(await store.watch_prefix('k'))",
         "store.put('k', 1)",
         "store.get('k')",
         "store.delete('k')",
     ],
-    "stores.Queue.one(messages=['job'])": ["store.receive(2)", "store.put(self.me)", "store.ack(1)", "store.nack(1)"],
-    "stores.Bucket.one()": [
+    "ZooKeeper": [
+        "store.create('/k', self.me, ephemeral=True)",
+        "store.create('/s', ephemeral=True, sequence=True)",
+        "store.exists('/k', watch=self.notice)",
+        "store.get_children('/')",
+        "store.set('/k', 1)",
+        "store.delete('/k')",
+        "store.stop()",
+    ],
+    "Queue": ["store.receive(2)", "store.put(self.me)", "store.ack(1)", "store.nack(1)"],
+    "Bucket": [
         "store.put('k', self.me, if_none_match=True)",
         "store.put(str(self.me), 1)",
         "store.put('other', self.me)",
         "store.delete('k')",
     ],
 }
+OBSERVERS = ["on_change=None", "on_change=changes.add"]
+OPTIONS = {
+    "Redis": [[f"durability='{it}'" for it in ("always", "everysec", "none")], OBSERVERS],
+    "Sql": [["rows={('t', 1): {'n': 0}}"]],
+    "Etcd": [["expiries=None", "expiries=0", "expiries=1"], OBSERVERS],
+    "ZooKeeper": [["timeout=3"], ["expiries=0", "expiries=1"], OBSERVERS],
+    "Queue": [["messages=['job']"]],
+    "Bucket": [],
+}
+"""A store gets one option of each list."""
+OWN_CODE = {
+    "Redis": ("self.data", "self.get('k'), self.set('k', 2)"),
+    "Sql": ("self.rows", "self.delete('t', 1), self.insert('t', 2, n=2)"),
+    "Etcd": ("self.keys", "self.get('k'), self.put('k', 2)"),
+    "ZooKeeper": ("self.nodes", "self.exists('/k') or self.create('/k', 2)"),
+    "Queue": ("self.messages", "self.ack(1), self.put(2)"),
+    "Bucket": ("self.objects", "self.get('k'), self.put('k', 2)"),
+}
+"""For a subclass: all its contents, and some commands."""
 ENVIRONMENTS = [
     "--crashes '{total=1,of=[\"store\"]}'",
     "--crashes '{total=1,of=[\"client\"]}'",
-    "--timing '{mode=\"timed\",delay=0}'",
+    "--timing '{mode=\"timed\",delay=0}' --crashes 1",
     "--duplicates 1",
+    "--crashes 1 --loss 1",
 ]
 
 MODEL = """
-from quorate import stores
-declare = stores.Sql._only_action
-def only_action(self, tag):
-    print("(a step in Python)")
-    return declare(self, tag) if {is_fast} else None
-stores._node.Store._only_action = only_action
-
-class Cache(stores.Redis):
-    def swap(self, value):
-        old = self.data.get("k")
-        self.set("k", value)
-        return old
+class Changes(History):
+    last = None
+    def add(self, client, key, old, new):
+        self.last = repr((client, key, old, new))
+class Own(stores.{kind}):
+    is_seen = False
+    def size(self): return len({contents})
+    def script(self): return {commands}
+    @action(when=lambda self: {guard}, times=1)
+    def see(self): self.is_seen = True
 async def transfer(n):
     async with store.transaction("repeatable read") as tx:
         return await tx.update("t", 1, n=n)
 class Client(Node):
     turns, result = 0, None
+    def notice(self, event): self.result = event.type
     async def run(self):
         while self.turns < (3, 1)[self.me.index]:
             number = await choose(0, 1, 2) if self.me.index == 0 else 0
@@ -73,47 +107,150 @@ class Client(Node):
                     self.result = repr(await self.call(number))
             except Exception as error:
                 self.result = type(error).__name__
+                if {resends}: continue
             self.turns += 1
     async def call(self, number):
         if number == 0: return await {calls[0]}
         if number == 1: return await {calls[1]}
         return await {calls[2]}
-store = {store}
+changes = Changes()
+store = Own.one(name="store", {options})
 first, second = Client.many(2)
 @always
 def unfinished(): return first.turns < 2 or second.turns < 1
+@always
+def unreachable(): return changes.last != "never"
 """
 
+HEAD = """
+from quorate import stores, _dialogue, _serve, _steps
+def counted(*arguments, step=_steps._outcome_of_store):
+    print("(a step in Python)")
+    return step(*arguments)
+_steps._outcome_of_store = counted
+"""
+PLAIN = "_dialogue.Dialogue.questions = lambda self: None"
 
-class StoreSteps(StoreCase):
-    def check(self, options):
+
+def random_model(kind: str, random: Random) -> str:
+    contents, commands = OWN_CODE[kind]
+    return MODEL.format(
+        kind=kind,
+        contents=contents,
+        commands=commands,
+        guard=random.choice(["False", "False", "not self.is_seen", f"not self.is_seen and len({contents}) == 1"]),
+        resends=random.choice([False, True]),
+        calls=random.sample([*CALLS[kind], "store.size()", "store.script()"], 3),
+        options=", ".join(map(random.choice, OPTIONS[kind])),
+    )
+
+
+class Compared(StoreCase):
+    def check(self, model: str, options: str = "", patch: str = "") -> tuple[Any, int]:
         """All that a report says about the model, and the number of the store's steps that ran in Python."""
-        command = f"check model.py --search full --keep-going --threads 1 --max-states 4000 --output json {options}"
+        self.model(f"{HEAD}{patch}\n{textwrap.dedent(model)}")
+        limit = by_effort(600, 4000, 4000)
+        command = f"check model.py --search full --keep-going --threads 1 --max-states {limit} --output json {options}"
         out, err = self.start(command, stdout=subprocess.PIPE, stderr=subprocess.PIPE).communicate()
         self.assertTrue(out, err)
+
         (report,) = json.loads(out)["checks"]
-        self.assertIn("statistics", report, err)
         for measured in ("elapsed_us", "graph_us", "peak_bytes"):
-            report["statistics"].pop(measured, None)
+            report.get("statistics", {}).pop(measured, None)
         return report, err.count("(a step in Python)")
 
+
+class Guards(Compared):
+    def assert_needed(self, without_guard: str, model: str, options: str = "") -> None:
+        plain, _ = self.check(model, options, PLAIN)
+        self.assertEqual(self.check(model, options)[0], plain)
+        self.assertNotEqual(self.check(model, options, without_guard)[0], plain)
+
+    def assert_needed_for_method(self, without_guard: str, body: str) -> None:
+        """The client calls a method three times with equal messages, and adds a key after each."""
+        model = f"""
+            class Own(stores.Redis):
+                backup = None
+                def method(self): {body}
+            class Client(Node):
+                results = ()
+                async def run(self):
+                    for key in "abc":
+                        self.results += (await store.method(), await store.exists("a", "b"))
+                        await store.set(key, 1)
+            store, client = Own.one(data={{"a": 1}}), Client.one()
+            @always
+            def unfinished(): assert len(client.results) < 6, client.results
+            """
+        self.assert_needed(without_guard, model)
+
+    def test_a_step_that_reads_the_contents_keeps_its_call(self) -> None:
+        without_guard = "_dialogue.Dialogue._has_other_read = lambda self: False"
+        self.assert_needed_for_method(without_guard, "self.backup = self.stored")
+
+    def test_a_step_that_replaces_the_contents_keeps_its_call(self) -> None:
+        without_guard = "_dialogue.Dialogue._note_replacement = lambda self, store: None"
+        self.assert_needed_for_method(without_guard, "self.stored = {'data': {'a': 1}, 'ttl': {}}")
+
+    def test_a_step_whose_questions_depend_on_an_order_keeps_its_call(self) -> None:
+        without_guard = "_serve.keep_shared_questions = lambda first, other: None"
+        self.assert_needed_for_method(without_guard, "return next(key for key in {'a', 'b'} if self.get(key))")
+
+    def test_the_bound_on_abandoned_calls_cuts_the_same_runs(self) -> None:
+        model = """
+            timing(late=1)
+            class Client(Node):
+                async def run(self):
+                    while True:
+                        try:
+                            return await wait_for(store.blpop("jobs"), 1)
+                        except TimeoutError:
+                            pass
+            store, client = stores.Redis.one(), Client.one()
+            @always
+            def empty(): return not store.data
+            """
+        plain, _ = self.check(model, "--timeouts unlimited", PLAIN)
+        self.assertEqual(self.check(model, "--timeouts unlimited")[0], plain)
+
+    def test_a_read_of_one_part_is_a_question(self) -> None:
+        model = """
+            class Client(Node):
+                async def run(self):
+                    await store.put("k", 1, await store.grant(2))
+            store, client = stores.Etcd.one(expiries=0), Client.one()
+            faults(crashes={"total": 1, "of": [client]})
+            @always
+            def few(): return len(store.keys) < 2
+            """
+        unasked = "lambda self, name: stores._node.decode(self.stored.unnoticed)[name]"
+        self.assert_needed(f"stores._node.Store._stored_part = {unasked}", model)
+
+
+class StoreSteps(Compared):
+    def assert_same_with_fewer_calls(self, kind: str) -> None:
+        saved_calls = 0
+        for seed in seeds(MODELS):
+            random = Random(f"{seed} {kind}")
+            model = random_model(kind, random)
+            options = random.choice(ENVIRONMENTS)
+
+            with self.subTest(kind=kind, seed=seed, options=options):
+                plain, plain_calls = self.check(model, options, PLAIN)
+                fast, fast_calls = self.check(model, options)
+                self.assertIn("statistics", plain, model)
+                self.assertEqual(fast, plain, model)
+                saved_calls += plain_calls - fast_calls
+        self.assertGreater(saved_calls, 0, kind)
+
+    def test_zookeeper_and_etcd_have_the_same_reports_with_fewer_calls(self) -> None:
+        for kind in ("ZooKeeper", "Etcd"):
+            self.assert_same_with_fewer_calls(kind)
+
     @long
-    def test_reports_are_the_same_with_fewer_calls(self):
-        for number, (template, calls) in enumerate(STORES.items()):
-            saved_calls = 0
-            for seed in seeds(MODELS):
-                random = Random(f"{seed} {number}")
-                store = template.format(durability=random.choice(["always", "everysec", "none"]))
-                drawn = {"store": store.replace(".one(", ".one(name='store', "), "calls": random.sample(calls, 3)}
-                options = ENVIRONMENTS[(seed + number) % len(ENVIRONMENTS)]
-                with self.subTest(options=options, **drawn):
-                    self.model(MODEL.format(is_fast=False, **drawn))
-                    plain, plain_calls = self.check(options)
-                    self.model(MODEL.format(is_fast=True, **drawn))
-                    fast, fast_calls = self.check(options)
-                    self.assertEqual(fast, plain)
-                    saved_calls += plain_calls - fast_calls
-            self.assertGreater(saved_calls, 0, template)
+    def test_the_other_stores_have_the_same_reports_with_fewer_calls(self) -> None:
+        for kind in ("Redis", "Sql", "Queue", "Bucket"):
+            self.assert_same_with_fewer_calls(kind)
 
     def test_a_guard_or_a_task_of_a_store_sees_each_write(self):
         # The write of `k` has the same command and answer for each `n`, and meets the condition only for the last.

@@ -30,6 +30,7 @@ pub(crate) const LIBRARY: &[(&str, &str)] = &modules![
     "_diagrams/forest",
     "_diagrams/runs",
     "_diagrams/twins",
+    "_dialogue",
     "_environment",
     "_excerpts",
     "_falsify/__init__",

@@ -392,7 +392,7 @@ impl Handlers for Instance {
         }
         let call = || {
             let (outcome, answer) = self.step(node, self.request(node, state, event))?;
-            Ok((outcome, record(&answer["store_action"])))
+            Ok((outcome, answer.get("store_questions").cloned()))
         };
         match &self.store_steps {
             Some(steps) => steps.handle(node, state, event, &call),

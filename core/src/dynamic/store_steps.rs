@@ -1,53 +1,82 @@
-//! The steps of stores that need no call of the model.
+//! Which steps of a store in Python need no call of the model?
 //!
-//! Most steps of a store in Python turn an event into one *action* of a store in Rust, and the answer into effects.
-//! Neither translation looks at the contents of the store, which are the fields `stored` and `live`. The model declares
-//! the action of such a step. So there is one call for each distinct event and answer, and not for each state.
+//! The *contents* of a store are its fields `stored` and `live`. Its code in Python learns about them by *questions* to
+//! the store in Rust: it executes a command, or reads one part. A call returns its questions, and all calls for one
+//! event form a tree. Here a client of etcd has lost its connection:
 //!
-//! A copy of the translations in Rust would need no call at all, but would have to follow each change of the library.
+//! ```text
+//! close the sessions of client0
+//! `- nothing has changed: which leases exist?
+//!    |- none:           no effect
+//!    `- one of client0: set the timer of that lease
+//! ```
+//!
+//! In a state with other keys, quorate asks these questions itself, and follows the answers. If they lead to an outcome,
+//! that is the result, with the new contents. Otherwise it calls the model, and the tree gets a branch.
+//!
+//! # Why the outcome is that of a call
+//!
+//! A handler is deterministic. Its inputs are the event, the state without the contents, and the answers. So with equal
+//! answers so far it asks the same next question, or ends in the same way. That needs a step which has used the contents
+//! in no other way. `python/quorate/_dialogue.py` has the guards for that, and a step that fails one returns no
+//! questions.
+//!
+//! A copy of the handlers in Rust would need no call at all, but would have to follow each change of the library, and
+//! would not cover the methods of a subclass.
 
 use parking_lot::RwLock;
 use rustc_hash::FxHashMap;
 
 use super::{Effect, Event, Outcome, Term};
 
-/// Random walks find new values without end, so the tables start again at this size.
-const ENTRIES_MAX: usize = 1 << 17;
+/// Random walks find new values without end, so the trees start again at this size.
+const TURNS_MAX: usize = 1 << 18;
+/// A longer script keeps its call. This bounds the depth of a tree, which is freed recursively.
+const QUESTIONS_MAX: usize = 64;
 const STORED: &str = "stored";
 const LIVE: &str = "live";
 /// In a state, `live` is wrapped in a record with this field, which reports do not show.
 const OPAQUE: &str = "~opaque";
 
-/// The outcome of a call, and its action if it has declared one. An action without fields does not use the store.
+/// The outcome of a call, and the list of its questions if it depends on the contents only through those.
 pub type DeclaredStep = (Outcome, Option<Term>);
+
+/// A node, an event, and the state without its contents.
+type Input = (usize, Event, Term);
 
 /// What the calls of one instance have declared.
 pub struct StoreSteps {
-    /// Carries out an action on the contents that it has.
+    /// Answers a question about the contents that it has.
     store: fn(&Term) -> Term,
-    known: RwLock<Known>,
+    trees: RwLock<Trees>,
 }
 
 #[derive(Default)]
-struct Known {
-    /// By node, and then by event and state without contents.
-    steps: FxHashMap<usize, FxHashMap<(Event, Term), Step>>,
-    entry_count: usize,
+struct Trees {
+    roots: FxHashMap<Input, Turn>,
+    /// At least the number of turns in all trees.
+    turn_count: usize,
 }
 
-struct Step {
-    action: Term,
-    /// By the answer without contents: the outcome in some state.
-    outcomes: FxHashMap<Term, Outcome>,
+/// What a step does after some answers.
+#[derive(Default)]
+enum Turn {
+    /// No call has shown that yet.
+    #[default]
+    Unknown,
+    /// `next` is indexed by the answer without contents.
+    Asks { question: Term, next: FxHashMap<Term, Self> },
+    /// The outcome has the contents of the call that has shown it.
+    Ends(Outcome),
 }
 
 impl StoreSteps {
-    /// `store` answers an action.
+    /// `store` answers a question.
     pub fn new(store: fn(&Term) -> Term) -> Self {
-        Self { store, known: RwLock::default() }
+        Self { store, trees: RwLock::default() }
     }
 
-    /// The outcome of a step. It makes the `call` unless an earlier one had the same event and answer.
+    /// The outcome of a step. It makes the `call` unless an earlier one had the same event and answers.
     ///
     /// # Errors
     /// Those of `call`.
@@ -58,66 +87,94 @@ impl StoreSteps {
         event: &Event,
         call: &dyn Fn() -> Result<DeclaredStep, String>,
     ) -> Result<Outcome, String> {
-        let input = (event.clone(), without_contents(state));
-        let known = || self.known.read();
-        let action = known().step(node, &input).map(|step| step.action.clone());
-        let Some(action) = action else {
-            let (outcome, action) = call()?;
-            if let Some(action) = action {
-                let step = Step { action, outcomes: FxHashMap::default() };
-                self.add(|known| {
-                    known.steps.entry(node).or_default().entry(input).or_insert(step);
-                });
-            }
+        let input = (node, event.clone(), without_contents(state));
+        if let Some(outcome) = self.follow(&input, Contents::of(state)) {
             return Ok(outcome);
-        };
-        let answer = self.act(&action, state);
-        let contents = Contents::after(state, &answer);
-        let answer = without_contents(&answer);
-        if let Some(outcome) = known().step(node, &input).and_then(|step| step.outcomes.get(&answer)) {
-            return Ok(contents.put_into(outcome));
         }
-        let (outcome, declared) = call()?;
-        // An answer may be a refusal, or ask for a function of the model. Then the call declares nothing.
-        if declared == Some(action) && contents.put_into(&outcome) == outcome {
-            self.add(|known| {
-                if let Some(step) = known.steps.get_mut(&node).and_then(|steps| steps.get_mut(&input)) {
-                    step.outcomes.insert(answer, outcome.clone());
-                }
-            });
+
+        let (outcome, questions) = call()?;
+        if let Some(Term::List(questions)) = questions
+            && questions.len() <= QUESTIONS_MAX
+        {
+            self.add_branch(input, Contents::of(state), &questions, &outcome);
         }
         Ok(outcome)
     }
 
     /// The state or the disk of a store of this kind, `ms` later. `None` if it stays as it is.
     pub fn count_down(&self, kind: &str, record: &Term, ms: u32) -> Option<Term> {
-        let action =
+        let question =
             Term::record([("store", kind.into()), ("action", "count_down".into()), ("ms", Term::Int(ms.into()))]);
-        let answer = self.act(&action, record);
-        answer.get(STORED).or(answer.get(LIVE)).is_some().then(|| Contents::after(record, &answer).replace(record))
+        let mut contents = Contents::of(record);
+        let answer = self.ask(&question, &mut contents);
+
+        answer.get(STORED).or(answer.get(LIVE)).is_some().then(|| contents.replace(record))
     }
 
-    fn act(&self, action: &Term, state: &Term) -> Term {
-        if action.fields().is_empty() {
-            return action.clone();
+    /// Takes a step along its tree. `None` if an answer is new.
+    fn follow(&self, input: &Input, mut contents: Contents) -> Option<Outcome> {
+        let trees = self.trees.read();
+        let mut turn = trees.roots.get(input)?;
+
+        loop {
+            match turn {
+                Turn::Unknown => return None,
+                Turn::Asks { question, next } => turn = next.get(&self.ask(question, &mut contents))?,
+                Turn::Ends(outcome) => return Some(contents.put_into(outcome)),
+            }
         }
-        let contents = [(STORED, state[STORED].clone()), (LIVE, state[LIVE][OPAQUE].clone())];
-        (self.store)(&Term::record(contents.into_iter().chain(action.fields().iter().cloned())))
     }
 
-    fn add(&self, insert: impl FnOnce(&mut Known)) {
-        let mut known = self.known.write();
-        if known.entry_count >= ENTRIES_MAX {
-            *known = Known::default();
+    /// Asks the questions of a call again, and keeps its outcome under their answers.
+    fn add_branch(&self, input: Input, mut contents: Contents, questions: &[Term], outcome: &Outcome) {
+        let answers: Vec<Term> = questions.iter().map(|question| self.ask(question, &mut contents)).collect();
+        // A branch must at least reproduce its own call.
+        if contents.put_into(outcome) != *outcome {
+            return;
         }
-        known.entry_count += 1;
-        insert(&mut known);
+
+        let mut trees = self.trees.write();
+        if trees.turn_count >= TURNS_MAX {
+            *trees = Trees::default();
+        }
+        trees.turn_count += questions.len() + 1;
+
+        let root = trees.roots.entry(input).or_default();
+        let last =
+            questions.iter().zip(answers).try_fold(root, |turn, (question, answer)| turn.after(question, answer));
+        if let Some(last @ Turn::Unknown) = last {
+            *last = Turn::Ends(outcome.clone());
+        }
+    }
+
+    /// Lets the store answer, and change the contents. Returns the answer without them.
+    fn ask(&self, question: &Term, contents: &mut Contents) -> Term {
+        let given = [(STORED, contents.stored.clone()), (LIVE, contents.live[OPAQUE].clone())];
+        let answer = (self.store)(&Term::record(given.into_iter().chain(question.fields().iter().cloned())));
+
+        // An answer has only the contents that have changed.
+        if let Some(stored) = answer.get(STORED) {
+            contents.stored = stored.clone();
+        }
+        if let Some(live) = answer.get(LIVE) {
+            contents.live = Term::record([(OPAQUE, live.clone())]);
+        }
+        without_contents(&answer)
     }
 }
 
-impl Known {
-    fn step(&self, node: usize, input: &(Event, Term)) -> Option<&Step> {
-        self.steps.get(&node)?.get(input)
+impl Turn {
+    /// The turn after this question and answer, which is added if it is new. `None` if an earlier call has done
+    /// something else here.
+    fn after(&mut self, asked: &Term, answer: Term) -> Option<&mut Self> {
+        if matches!(self, Self::Unknown) {
+            *self = Self::Asks { question: asked.clone(), next: FxHashMap::default() };
+        }
+
+        match self {
+            Self::Asks { question, next } if question == asked => Some(next.entry(answer).or_default()),
+            _ => None,
+        }
     }
 }
 
@@ -128,12 +185,8 @@ struct Contents {
 }
 
 impl Contents {
-    /// An answer has only the contents that have changed.
-    fn after(state: &Term, answer: &Term) -> Self {
-        Self {
-            stored: answer.get(STORED).unwrap_or(&state[STORED]).clone(),
-            live: answer.get(LIVE).map_or_else(|| state[LIVE].clone(), |live| Term::record([(OPAQUE, live.clone())])),
-        }
+    fn of(state: &Term) -> Self {
+        Self { stored: state[STORED].clone(), live: state[LIVE].clone() }
     }
 
     /// The same outcome with these contents, in its state and in what it saves.

@@ -1,10 +1,12 @@
 //! Carries out one action on a store, and matches its replies with their callers.
 
+use std::collections::BTreeMap;
+
 use quorate::Id;
 use quorate::dynamic::Term;
 use quorate::model::{CountDown, Refusal};
 
-use super::hosted::{Caveat, Hosted, Outcome, or_default};
+use super::hosted::{Caveat, Hosted, Outcome, item, or_default};
 use crate::plain::{Plain, items, tuple};
 use crate::server::{Calls, Effects, Expiry, Session};
 
@@ -27,6 +29,9 @@ pub(super) fn act<T: Hosted>(request: &Term) -> Option<Term> {
         let step = timer.or_else(|| T::label(&request["option"]));
         let label = step.or_else(|| Some(T::request(&request["command"])?.to_string()))?;
         return Some(Term::record([("label", label.term())]));
+    }
+    if action == "part" {
+        return Some(Term::record([("part", item(&request["stored"], &String::read(&request["name"])?).clone())]));
     }
     let mut before = T::load(&request["stored"], &request["live"][0], request)?;
     if action == "read" {
@@ -69,6 +74,20 @@ pub(super) fn count_down<T: Hosted + CountDown>(request: &Term) -> Option<Term> 
     let (stored, live) = store.save();
     let parts = [("stored", stored), ("live", tuple([live, request["live"][1].clone()]))];
     Some(Term::record(parts.into_iter().filter(|(key, part)| request[*key] != Term::Null && request[*key] != *part)))
+}
+
+/// The keys whose entries differ in two maps. Each comes with its old and its new entry, or `null` for a missing one.
+fn differences(old_and_new: [&Term; 2]) -> Term {
+    let mut by_key = BTreeMap::new();
+    for (side, map) in old_and_new.into_iter().enumerate() {
+        let Term::Map { entries, .. } = map else { continue };
+        for (key, entry) in entries.iter() {
+            by_key.entry(key).or_insert([&Term::Null; 2])[side] = entry;
+        }
+    }
+
+    let changed = by_key.into_iter().filter(|(_, [old, new])| old != new);
+    list(changed.map(|(key, [old, new])| list([key, old, new].map(Term::clone))))
 }
 
 /// A store during one action.
@@ -195,8 +214,11 @@ impl<T: Hosted> Host<T> {
 
     fn into_answer(self, request: &Term, before: &T) -> Term {
         let (stored, live) = self.store.save();
+        let observed = String::read(&request["observed"])
+            .map(|part| ("observed", differences([item(&request["stored"], &part), item(&stored, &part)])));
+
         let state = [("stored", stored), ("live", tuple([live, self.calls.term()]))];
-        Term::record(state.into_iter().filter(|(key, part)| request[*key] != *part).chain([
+        Term::record(state.into_iter().filter(|(key, part)| request[*key] != *part).chain(observed).chain([
             ("events", list(self.store.events())),
             ("replies", list(self.replies)),
             ("choices", list(self.store.choices().into_iter().map(list))),

@@ -115,7 +115,10 @@ pub(super) fn dict(entries: impl IntoIterator<Item = (&'static str, Term)>) -> T
 /// An item of a [`dict`], or `null`.
 pub(super) fn item<'a>(dict: &'a Term, key: &str) -> &'a Term {
     let entries = if let Term::Map { entries, .. } = dict { &entries[..] } else { &[] };
-    entries.iter().find(|(other, _)| *other == key.into()).map_or(&Term::Null, |(_, value)| value)
+    entries
+        .iter()
+        .find(|(other, _)| matches!(other, Term::Text(text) if **text == *key))
+        .map_or(&Term::Null, |(_, value)| value)
 }
 
 /// The item of `stored` with the [`Deadlines`]. A store without a clock lacks it.

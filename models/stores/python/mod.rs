@@ -19,9 +19,11 @@
 //! | `restart` | `client`, `commands` | sets the timers again, and executes the commands that make the first contents |
 //! | `count_down` | `ms` | lets time pass in Redis, ZooKeeper or a queue. The cluster asks for it, without a call of the model |
 //! | `activity` | | returns the `activity` of a database: its open transactions and their locks |
+//! | `part` | `name` | returns that `part` of `stored` |
 //! | `label` | `command`, `timer` or `option` | returns its `label` |
 //!
-//! With `is_former`, an action follows the rules of version 0.4.
+//! With `is_former`, an action follows the rules of version 0.4. With `observed`, the name of a part of `stored`, the
+//! answer has `observed` too: each key of that part whose entry has changed, with the old entry and the new one.
 //!
 //! The answer has `stored` and `live` if they have changed, and `events`, `replies`, `choices`, `timers`, `changes` and
 //! `caveats`; or else a `refusal`. A statement of SQL may have functions of rows. Then the answer may be what it `needs`,

@@ -10,7 +10,7 @@ from .._environment import milliseconds, settings
 from .._mentions import mentions
 from .._nodes import action, durable, label, local
 from .._values import decode, encode, known
-from ._node import Store, as_is, caveat, command, form, incomplete, only_remote
+from ._node import Store, as_is, caveat, command, form, incomplete, observed_by, only_remote
 from ._released import check_uses_as_pairs
 from ._session import Stream, open_stream
 
@@ -161,6 +161,8 @@ class Etcd(Store):
 
     Without timed mode a lease may expire at any moment. With `expiries`, that happens only so often in a run. Otherwise
     a lease then lasts until its client loses the connection.
+
+    `on_change` is as for Redis. It gets values without their revisions, also when the end of a lease deletes a key.
     """
 
     _kind = "etcd"
@@ -168,8 +170,9 @@ class Etcd(Store):
     _has_budget = False
 
     @classmethod
-    def _configure(cls, keys: Any = None, expiries: int | None = None) -> dict[str, Any]:
-        given = {"_first_commands": [_txn([], [("put", key, value)]) for key, value in dict.items(keys or {})]}
+    def _configure(cls, keys: Any = None, expiries: int | None = None, on_change: Any = None) -> dict[str, Any]:
+        first = [_txn([], [("put", key, value)]) for key, value in dict.items(keys or {})]
+        given = {"_first_commands": first, **observed_by(on_change)}
         if expiries is None:
             return given
         # A subclass may have a field of this name.
@@ -187,12 +190,15 @@ class Etcd(Store):
         return ["leases that expire while their client is connected, beyond `Etcd.one(expiries=)`"] * cls._has_budget
 
     def _expiring(self) -> list[Any]:
-        return [lease for lease, ttl in dict.items(self._contents["leases"]) if ttl is not None]
+        return [lease for lease, ttl in dict.items(self._stored_part("leases")) if ttl is not None]
 
     def _act(self, action: str, fields: dict[str, Any]) -> list[Any]:
         """With a budget, the timer of a lease runs only from a lost connection to the next renewal."""
         replies = super()._act(action, fields)
         if not self._has_budget or settings.is_timed() or action == "restart":
+            return replies
+        # Most commands set no timer, and then their steps need not depend on the leases.
+        if action != "close" and not any(effect[:1] == ["set_timer"] for effect in context.effects):
             return replies
         for lease in self._expiring():
             if action != "close":
@@ -211,6 +217,10 @@ class Etcd(Store):
         has_lease = value[0] in ("Lease", "KeepAlive", "Revoke") or value[0] == "Put" and len(value) == 4
         named = value[:-1] if has_lease else value
         return encode((*[decode(cls._named(part)) for part in named], *value[len(named) :]))
+
+    @classmethod
+    def _value_of_entry(cls, entry: Any) -> Any:
+        return _event(entry).value
 
     @property
     def _first_stored(self) -> Any:

@@ -8,8 +8,10 @@ from __future__ import annotations
 
 import json
 import re
+from functools import partial
 
 from .._context import HANDLER, PROPERTY, Lacking, context, emit, refuse, suggestion
+from .._dialogue import dialogue
 from .._environment import settings
 from .._nodes import Node, Ref, durable, replace_choices
 from .._tasks import answer, defer
@@ -65,8 +67,8 @@ def number(reply: Any) -> int:
     return int(reply)
 
 
-def _ask(kind: str, action: str, fields: Json) -> Json:
-    request = _to_json({"store": kind, "action": action, **fields})
+def _ask(kind: str, question: Json) -> Json:
+    request = _to_json({"store": kind, **question})
     # The other stores would take `b"1"` for an opaque value, which is no number and has no prefix.
     if kind != "zookeeper" and f'"{BYTES_KEY}":' in request:
         refuse("only `ZooKeeper` takes bytes; use a string")
@@ -87,9 +89,10 @@ def _with_names(value: Any) -> Any:
     return list(map(_with_names, value)) if type(value) is list else value
 
 
-def _run(kind: str, action: str, fields: Json, results: list[Any]) -> Json:
-    """Computes the functions of rows that the action needs, and adds them to `results`."""
-    while "needs" in (done := _ask(kind, action, {**fields, "results": results})):
+def _run(ask: Callable[[Json], Json], question: Json) -> Json:
+    """Asks again until the store has the results of all functions of rows that it needs."""
+    results: list[Any] = []
+    while "needs" in (done := ask({**question, "results": results.copy()})):
         for place, need in enumerate(done["needs"]):
             (use, function, _), row = decode(need)
             try:
@@ -136,18 +139,6 @@ class _Script:
 _script = _Script()
 
 
-class _Latest:
-    """The latest action without the contents of its store, or None if it has called a function of the model."""
-
-    node: Any = None
-    action: Json | None = None
-
-
-_latest = _Latest()
-_OF_ONE_ACTION = ("execute", "execute_blocking", "end_session", "disconnected", "expiry", "continue_command")
-"""The handlers that carry out one action, and do not read the contents of the store themselves."""
-
-
 class Queued:
     """Stands for the store while a command is built for a transaction."""
 
@@ -162,7 +153,8 @@ def command(
         result = request, caller[1]
     elif context.phase is PROPERTY:
         fields = {"client": {"#node": 0}, "caller": encode(caller), "command": encode(request)}
-        result = on._result(*next(_replies(_run(on._kind, "read", {**fields, "stored": encode(on.stored)}, []))))
+        done = _run(partial(_ask, on._kind), {"action": "read", **fields, "stored": encode(on.stored)})
+        result = on._result(*next(_replies(done)))
     elif type(on) is Ref:
         result = (on.execute_blocking if blocks else on.execute)(request, caller[1:])
     else:
@@ -176,6 +168,13 @@ def only_remote(on: Any, method: str) -> Ref:
             f"`{method}` needs a connection, so only another node can call it; a method of a store is atomic already"
         )
     return on
+
+
+def observed_by(on_change: Any) -> Json:
+    """The class attribute for the option `on_change`."""
+    if on_change is not None and not callable(on_change):
+        refuse("`on_change` is a method of the history, which takes `client, key, old, new`")
+    return {"_change_observer": on_change and staticmethod(on_change)}
 
 
 class Store(Node):
@@ -198,6 +197,7 @@ class Store(Node):
     _method_caveat: ClassVar[str | None] = "a method runs several commands in one step, and the server has no scripts"
     _first_commands: ClassVar[Any] = ()
     _durability: ClassVar[str] = "always"
+    _change_observer: ClassVar[Callable[[Any, Any, Any, Any], object] | None] = None
     _expires_on_access: ClassVar[bool] = False
     """Whether each command tests deadlines, so that the store needs a clock if it can pause."""
 
@@ -280,7 +280,7 @@ class Store(Node):
     @classmethod
     def _text(cls, what: str, value: Any) -> str:
         has_session = what == "option" or what == "timer" and value[0] in ("Pop", "Session")
-        label = _ask(cls._kind, "label", {what: encode(value) if has_session else cls._named(value)})["label"]
+        label = _ask(cls._kind, {"action": "label", what: encode(value) if has_session else cls._named(value)})["label"]
         return re.sub(
             r"Id\((\d+)\)" if what == "option" else r"(?:(?<=lease )|(?<=pop of )|(?<=session of ))Id\((\d+)\)",
             lambda found: repr(context.nodes[int(found[1])]),
@@ -387,14 +387,12 @@ class Store(Node):
             if _script.length > 1 and self._method_caveat:
                 caveat("kinder-store", self._method_caveat)
 
-    def _only_action(self, tag: str) -> Json | None:
-        """The action of the step that has handled this message or timer, if its effects follow from the answer alone.
+    def _ask_about_contents(self, question: Json) -> Json:
+        return dialogue.ask(self, {"store": self._kind, **question}, partial(_ask, self._kind))
 
-        For other contents quorate carries it out itself, and reuses these effects if it gets the same answer.
-        """
-        plain = [vars(Store)[name] for name in _OF_ONE_ACTION]
-        is_plain = self._handlers.get(tag) in plain and [self._methods[name] for name in _OF_ONE_ACTION] == plain
-        return _latest.action if is_plain and _latest.node is self else None
+    def _stored_part(self, name: str) -> Any:
+        """In a handler: one item of `_contents`, or None. The step then depends on no other item."""
+        return decode(self._ask_about_contents({"action": "part", "name": name})["part"])
 
     def _withdraw(self, reply: Any) -> bool:
         """Forgets the waiting call for which `defer` has returned `reply`. Whether there was one."""
@@ -406,14 +404,10 @@ class Store(Node):
         """Carries out an action. Returns the reply to a command of the running method."""
         if settings.has_former_names():
             fields = {**fields, "is_former": True}
-        results: list[Any] = []
-        done = _run(self._kind, action, {**fields, "stored": encode(self.stored), "live": self.live.json}, results)
-        _latest.node = self
-        _latest.action = None if results else {"store": self._kind, "action": action, **fields}
-        if "live" in done:
-            self.live = Opaque(done["live"])
+        if self._change_observer and action != "restart":
+            fields = {**fields, "observed": self._shown_as["stored"]}
+        done = _run(self._ask_about_contents, {"action": action, **fields})
         if "stored" in done:
-            self.stored = Encoded(done["stored"])
             if self._durability == "always":
                 self._save()
             elif self._durability == "everysec":
@@ -439,7 +433,22 @@ class Store(Node):
         for caller, outcome in replies:
             if caller[0] != "here":
                 self._pass_on(caller, outcome)
+        if "observed" in done:
+            self._report_changes(None if action in ("expire", "catch_up") else self.sender, decode(done["observed"]))
         return [reply for reply in replies if reply[0][0] == "here"]
+
+    def _report_changes(self, client: Any, changes: list[Any]) -> None:
+        """Each change is a key, with its entries before and after an action. A missing one is None."""
+        observer: Any = type(self)._change_observer
+        for key, *entries in sorted(changes, key=lambda change: repr(change[0])):
+            old, new = (None if entry is None else self._value_of_entry(entry) for entry in entries)
+            if old != new or None in entries:
+                observer(client, key, old, new)
+
+    @classmethod
+    def _value_of_entry(cls, entry: Any) -> Any:
+        """The value of a key, without its metadata."""
+        return entry
 
     @classmethod
     def _result(cls, caller: Any, outcome: Any) -> Any:
@@ -461,4 +470,6 @@ class Store(Node):
 
     def _save(self) -> None:
         """A step has one save, before all its replies, so that a crash cannot split a script."""
-        context.effects[:] = [["save", self._disk()], *(it for it in context.effects if it[:1] != ["save"])]
+        # Only if each later write saves again does the disk have the last contents.
+        disk = dialogue.pass_on(self, self._disk) if self._durability == "always" else self._disk()
+        context.effects[:] = [["save", disk], *(it for it in context.effects if it[:1] != ["save"])]

@@ -10,15 +10,15 @@ from .._order import items_of
 from .._tasks.waits import running
 from .._values import known
 from ._comparisons import BYTES, FLAG, NOT_SET, expects_none, warn_of
-from ._node import Queued, Store, as_is, as_list, caveat, command, flag, form, forms, number, only_remote
+from ._node import Queued, Store, as_is, as_list, caveat, command, flag, form, forms, number, observed_by, only_remote
 from ._released import formerly, with_nx_third
 from ._session import Session, ignored, open_stream
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
-    from collections.abc import Awaitable, Callable
+    from collections.abc import Awaitable
     from datetime import timedelta
-    from typing import Any, ClassVar, Literal, overload
+    from typing import Any, Literal, overload
 
     from .._types import Reply
     from ._session import Stream
@@ -158,7 +158,6 @@ class Redis(Store):
     _shown_as = {"stored": "data"}
     _method_caveat = None
     _expires_on_access = True
-    _on_change: ClassVar[Callable[[Any, Any, Any, Any], object] | None] = None
 
     @classmethod
     def _unknown(cls, name: str) -> str:
@@ -170,8 +169,6 @@ class Redis(Store):
     def _configure(
         cls, data: Any = None, ttl: Any = None, durability: str = "none", on_change: Any = None
     ) -> dict[str, Any]:
-        if on_change is not None and not callable(on_change):
-            refuse("`on_change` is a method of the history, which takes `client, key, old, new`")
         if durability not in _DURABILITIES:
             refuse(f"`durability` is one of {', '.join(_DURABILITIES)}{suggestion(str(durability), _DURABILITIES)}")
         first = [_creation(key, value) for key, value in dict.items(data or {})]
@@ -180,8 +177,7 @@ class Redis(Store):
                 refuse("`ttl` gives keys of `data` their time to live, in whole milliseconds")
             note_duration(ms)
             first.append(("PEXPIRE", key, ms))
-        observer = on_change and staticmethod(on_change)
-        return {"_first_commands": first, "_durability": durability, "_on_change": observer}
+        return {"_first_commands": first, "_durability": durability, **observed_by(on_change)}
 
     @classmethod
     def _countdown(cls) -> str:
@@ -191,24 +187,10 @@ class Redis(Store):
         return "for-restarts" if saves_deadlines else "never"
 
     def _act(self, action: str, fields: dict[str, Any]) -> list[Any]:
-        on_change = type(self)._on_change
-        if on_change is None or action == "restart":
-            return super()._act(action, fields)
         # The keys that have expired in a pause are no change of this client.
-        if action in ("call", "script") and "left_ms" in self._contents:
-            self._act("catch_up", {})
-        client = None if action == "catch_up" else self.sender
-        old = self.data
-        replies = super()._act(action, fields)
-        new = self.data
-        for key in sorted({*dict.keys(old), *dict.keys(new)}, key=repr):
-            if old.get(key) != new.get(key):
-                on_change(client, key, old.get(key), new.get(key))
-        return replies
-
-    def _only_action(self, tag: str) -> dict[str, Any] | None:
-        # What an observer records depends on the contents, and not only on the answer.
-        return None if type(self)._on_change else super()._only_action(tag)
+        if self._change_observer and action in ("call", "script") and self._stored_part("left_ms"):
+            super()._act("catch_up", {})
+        return super()._act(action, fields)
 
     def _name_assumptions(self, has_crashed: bool) -> None:
         super()._name_assumptions(has_crashed)

@@ -17,7 +17,7 @@ from .._tasks import send, spawn
 from .._tasks.waits import RETURN, current_loop, running
 from .._values import decode, encode, known
 from ._comparisons import has_bytes
-from ._node import Store, caveat, command, form, incomplete, only_remote
+from ._node import Store, caveat, command, form, incomplete, observed_by, only_remote
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
@@ -281,6 +281,8 @@ class ZooKeeper(Store):
 
     A session expires `timeout` seconds after its last request or ping: two thirds of that or more after its client has
     lost the connection. `expiries` is how often one may also expire at any moment, as it does in a long pause.
+
+    `on_change` is as for Redis. It gets paths and data, also when the end of a session deletes a node.
     """
 
     expiries_left = durable(0)
@@ -290,7 +292,7 @@ class ZooKeeper(Store):
     _is_connected = _is_ordered = True
 
     @classmethod
-    def _configure(cls, nodes: Any = None, timeout: float = 10, expiries: int = 0) -> Json:
+    def _configure(cls, nodes: Any = None, timeout: float = 10, expiries: int = 0, on_change: Any = None) -> Json:
         if type(expiries) is not int or expiries < 0:
             refuse(f"`expiries` is a whole number from 0, not {expiries!r}")
         note_duration(milliseconds(timeout))
@@ -300,6 +302,7 @@ class ZooKeeper(Store):
             "_first_stored": {"timeout": milliseconds(timeout)},
             "_first_commands": [(None, ("Create", path, first[path], (False, False))) for path in sorted(first)],
             "expiries_left": durable(expiries),
+            **observed_by(on_change),
         }
 
     @classmethod
@@ -311,6 +314,10 @@ class ZooKeeper(Store):
     @classmethod
     def _countdown(cls) -> str:
         return "for-sessions"
+
+    @classmethod
+    def _value_of_entry(cls, entry: Any) -> Any:
+        return _data(entry[0])
 
     @property
     def nodes(self) -> dict[str, Any]:
@@ -451,14 +458,18 @@ class ZooKeeper(Store):
         self._notify((self.sender,), "RECONNECT")
 
     def _ways_to_expire(self) -> list[Any]:
-        live = [session for session, is_alive in dict.items(self._contents["sessions"]) if is_alive]
+        live = [session for session, is_alive in dict.items(self._stored_part("sessions")) if is_alive]
         if settings.has_former_rules():
             return [("Session", it) for it in live]
         # The server learns of a session by its first request, and that may be the write whose answer is lost.
         idle = [] if settings.has_former_names() else [("Nothing", None)]
         return [(how, it) for how in ("Session", "Connection") for it in live] or idle
 
-    @action(when=lambda self: self.expiries_left and self._ways_to_expire(), fair=False)
+    def _may_miss_pings(self) -> bool:
+        """Only in version 0.4 does that depend on the sessions."""
+        return bool(self.expiries_left and (not settings.has_former_names() or self._ways_to_expire()))
+
+    @action(when=lambda self: self._may_miss_pings(), fair=False)
     @label("misses the pings of a client")
     def miss_pings(self) -> None:
         self.expiries_left -= 1
@@ -472,7 +483,7 @@ class ZooKeeper(Store):
         """
         how, session = timer
         if how == "Connection":
-            self._notify(self._contents["ids"][session], "SUSPENDED")
+            self._notify(self._stored_part("ids")[session], "SUSPENDED")
         if how != "Nothing":
             super().expiry(("Session", session))
 
@@ -484,7 +495,7 @@ class ZooKeeper(Store):
         choices = current_loop().choices
         session_id, (name, *_) = request
         is_last = "expiry" in choices and name in ("Create", "Delete", "Set") and not settings.has_former_names()
-        if not is_last or not self._contents["sessions"].get(self._session_of(session_id), True):
+        if not is_last or not self._stored_part("sessions").get(self._session_of(session_id), True):
             return super().execute(request, form, session, opens)
         del choices["expiry"]
         emit("choose", "expiry", [])
@@ -495,7 +506,7 @@ class ZooKeeper(Store):
 
     def _session_of(self, session_id: Any) -> Any:
         """None before its first request."""
-        return next((session for session, it in dict.items(self._contents["ids"]) if it == session_id), None)
+        return next((session for session, it in dict.items(self._stored_part("ids")) if it == session_id), None)
 
     @classmethod
     def _text(cls, what: str, value: Any) -> str:
