@@ -7,7 +7,7 @@
 //! A state is a vector of [`Word`]s. The last part of the file defines [`SearchInternals::NONE`].
 
 use crate::system::{
-    BareSystem, Batch, ConditionVerifier, Feature, NodeSystem, Oversight, Preserved, Shortcuts, StarSystem,
+    BareSystem, Batch, ConditionVerifier, Conflict, Feature, NodeSystem, Oversight, Preserved, Shortcuts, StarSystem,
     SymmetryVerifier, TimerClaims, Word,
 };
 
@@ -68,8 +68,8 @@ pub trait ReductionViews: Sync {
     /// The system without its network. `None` if it is not made of nodes.
     fn nodes(&self) -> Option<Box<dyn NodeSystem + '_>>;
 
-    /// The system as a star: `hubs` are its centre, and the other nodes are its leaves. `None` unless two leaves remain.
-    fn star(&self, hubs: &[usize]) -> Option<Box<dyn StarSystem + '_>>;
+    /// The system as a star, with a centre that resolves these conflicts. `None` unless two leaves remain.
+    fn star(&self, conflicts: &[Conflict]) -> Option<Box<dyn StarSystem + '_>>;
 
     /// The system with one message at a time. `None` if its steps can depend on the others.
     fn bare(&self) -> Option<Box<dyn BareSystem + '_>>;
@@ -179,7 +179,7 @@ impl ReductionViews for NoInternals {
         None
     }
 
-    fn star(&self, _: &[usize]) -> Option<Box<dyn StarSystem + '_>> {
+    fn star(&self, _: &[Conflict]) -> Option<Box<dyn StarSystem + '_>> {
         None
     }
 
