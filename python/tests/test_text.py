@@ -211,7 +211,7 @@ class Runs(Case):
                 return True
         """)
         options = """--timing '{mode="timed",tick_ms=1,skew=9}' --search full --max-states 40000"""
-        self.quorate(f"check model.py {options}", 3, "may help a `tick_ms` above 1")
+        self.quorate(f"check model.py {options}", 3, "may help `--timing", "tick_ms = 10,")
 
     def test_a_liveness_violation_lasts_forever_and_names_the_reader(self):
         texts = "client0 waits for the lock, forever", "start client0: reads", "local client0: calls lock()"

@@ -10,7 +10,9 @@
 use crate::engine::{Attempt, Method, StopReason, Verdict};
 use crate::model::{Environment, NetworkKind};
 use crate::run::CheckOutcome;
+use crate::run::remedies::Change;
 use crate::spec::Expected;
+use crate::system::Census;
 use crate::system::caveats::{Caveat, Kind};
 use crate::text::numbers::{count, counted};
 use crate::text::shell::shell_word;
@@ -38,15 +40,49 @@ pub(super) fn notes(outcome: &CheckOutcome, environment: &Environment) -> Vec<Ca
     let attempts = outcome.decisions.attempts();
     let first_method = outcome.decisions.first().method;
     let notes = attempts.iter().map(|attempt| Caveat::new(kind_of(attempt, first_method), sentence(attempt)));
-    let advice = attempts.iter().filter_map(|attempt| advice_on_duplicates(attempt, environment.network));
-    notes.chain(advice).chain(advice_on_timed_copies(environment)).collect()
+    let advice = attempts.iter().filter_map(|attempt| advice_on_duplicates(attempt, outcome, environment.network));
+    notes.chain(advice).chain(advice_on_timed_copies(outcome)).collect()
 }
 
 /// The advice to leave a duplicating network in timed mode.
-fn advice_on_timed_copies(environment: &Environment) -> Option<Caveat> {
-    let sentence = "in timed mode the copies on a duplicating network multiply the states: use `--network unordered`";
-    (environment.timing().is_some() && environment.network == NetworkKind::Duplicating)
-        .then(|| Caveat::new(Kind::Remedy, sentence))
+fn advice_on_timed_copies(outcome: &CheckOutcome) -> Option<Caveat> {
+    let setting = outcome.remedy(Change::UnorderedNetwork)?;
+    let sentence = format!(
+        "in timed mode the copies on a duplicating network multiply the states: use `{setting}`. That leaves out the runs \
+         in which a message arrives twice"
+    );
+    Some(Caveat::new(Kind::Remedy, sentence))
+}
+
+/// The settings that would make a large check smaller, each with its reason and with the runs that it adds.
+pub(crate) fn advice_on_size(outcome: &CheckOutcome, census: &Census, network: NetworkKind) -> Vec<String> {
+    // No other setting ends such a pile.
+    if let Some(role) = &census.crashed_receiver {
+        return Vec::from_iter(outcome.remedy(Change::LossAtCrash).map(|setting| {
+            format!("`{setting}`: messages pile up while {role} is down. That adds runs in which a crash loses them")
+        }));
+    }
+
+    let by_option = outcome.remedy(Change::LongerTick).map(|setting| format!("`{setting}`"));
+    let in_model = outcome.remedy(Change::LongerTickInModel).map(|tick| format!("a tick of {tick} in the model"));
+    let of_tick = by_option.or(in_model).map(|setting| {
+        format!(
+            "{setting}: each tick that a timer or message has left is another state. That adds runs, because times are \
+             rounded to the longer tick"
+        )
+    });
+    let has_copies = census.copies.as_ref().is_some_and(|copies| copies.is_growing);
+    let of_copies = outcome
+        .remedy(Change::DuplicatingNetwork)
+        .filter(|_| has_copies)
+        .map(|setting| format!("`{setting}` counts equal messages once. {}", runs_added_to(network)));
+    of_tick.into_iter().chain(of_copies).collect()
+}
+
+/// What a duplicating network allows beyond another one.
+fn runs_added_to(network: NetworkKind) -> String {
+    let how = if network == NetworkKind::Fifo { "twice or out of order" } else { "twice" };
+    format!("That adds runs in which any message arrives {how}, so a violation there may be impossible on your network")
 }
 
 /// Whether the check expects something of a property that stays undecided. A search that has stopped at a finding of
@@ -68,18 +104,15 @@ fn kind_of(attempt: &Attempt, first_method: Method) -> Kind {
 
 /// The advice to try a duplicating network, if the reduced search has found a run that does not replay on this one. That
 /// search lets each message arrive again and in any order, so its findings are runs of a duplicating network.
-fn advice_on_duplicates(attempt: &Attempt, network: NetworkKind) -> Option<Caveat> {
+fn advice_on_duplicates(attempt: &Attempt, outcome: &CheckOutcome, network: NetworkKind) -> Option<Caveat> {
     let Attempt::Unconfirmed { search: Method::Reduced, properties } = attempt else { return None };
-    let how = match network {
-        NetworkKind::Unordered => "twice",
-        NetworkKind::Fifo => "twice or out of order",
-        NetworkKind::Duplicating => return None,
-    };
+    let setting = outcome.remedy(Change::DuplicatingNetwork)?;
 
     let sentence = format!(
-        "the reduced search found a run for {} that may need a message to arrive {how}; look for it with --network \
-         duplicating. Handlers that tolerate it make a proof much faster",
-        named_or_counted(properties)
+        "the reduced search found a run for {} that does not replay; look for it with `{setting}`. {}. Handlers that \
+         tolerate those runs make a proof much faster",
+        named_or_counted(properties),
+        runs_added_to(network)
     );
     Some(Caveat::new(Kind::Remedy, sentence))
 }
@@ -94,6 +127,7 @@ fn sentence(attempt: &Attempt) -> String {
             }
             format!("{all}; {} of them checked every kind of property", count(*general_walks))
         }
+        Attempt::Unmatched { place, hint } => format!("{place}: no run was found that fits up to this line; {hint}"),
         Attempt::KeptOut { setting } => format!("only the full search ran, because of {setting}"),
         Attempt::Saved { folder } => format!("to continue, repeat the command with --resume {}", shell_word(folder)),
         Attempt::Declined { search, reason } => format!("the {} search does not apply: {reason}", search.word()),

@@ -62,13 +62,20 @@ fn allowed_undecided(checked: &CheckResult, outcome: &CheckOutcome) -> Option<Ca
         Verdict::Undecided(reason) if reason != StopReason::Stopped => Some(reason),
         _ => None,
     })?;
+    // No higher limit would decide them.
+    if checked.check.scenario.is_some() {
+        return Some(Caveat::new(
+            Kind::Undecidable,
+            "every property without a finding, because a scenario proves nothing",
+        ));
+    }
     Some(Caveat::new(Kind::UndecidedAllowed, limit.to_string()))
 }
 
 /// The properties that the chosen search cannot decide, and of which the check expects nothing. No failure names them.
 fn undecidable(checked: &CheckResult, outcome: &CheckOutcome) -> Option<Caveat> {
     let names = Vec::from_iter(checked.undecidable().into_iter().map(|ix| outcome.properties[ix].name.as_str()));
-    if names.is_empty() || checked.check.undecided_allowed {
+    if names.is_empty() || checked.check.undecided_allowed || checked.check.scenario.is_some() {
         return None;
     }
 

@@ -42,7 +42,7 @@ mod unstarted;
 mod walks;
 mod whole;
 
-pub(crate) use attempts::clear;
+pub(crate) use attempts::{advice_on_size, clear};
 pub(crate) use cause::{Cause, deviations};
 pub(crate) use caveat::{ReportedCaveat, STALE_MESSAGES, SYMMETRY};
 pub(crate) use change::{ChangeAccount, Topic, diff};

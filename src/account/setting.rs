@@ -32,6 +32,9 @@ pub(crate) fn setting(checked: &CheckResult, entry: Option<&dyn Entry>) -> Strin
     if check.reductions.stale_messages {
         clauses.push(STALE_MESSAGES.to_owned());
     }
+    if check.scenario.is_some() {
+        clauses.push("along a scenario".to_owned());
+    }
 
     clauses.retain(|clause| !clause.is_empty());
     clauses.join("; ")

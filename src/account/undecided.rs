@@ -43,10 +43,10 @@ impl<'a> UndecidedGroup<'a> {
         undecided(self.outcome, self.reason) + &clear(self.outcome, &self.property_ixs)
     }
 
-    /// What the user can do about a limit. No higher limit lets walks prove anything.
+    /// What the user can do about a limit. No higher limit lets walks or a scenario prove anything.
     pub(super) fn remedy(&self) -> Option<String> {
         let option = match self.reason {
-            _ if self.outcome.decisions.first().method == Method::Walks => return None,
+            _ if matches!(self.outcome.decisions.first().method, Method::Walks | Method::Scenario) => return None,
             StopReason::States => "--max-states",
             StopReason::Depth => "--max-depth",
             StopReason::Time => "--max-time or --total-time",
@@ -66,6 +66,13 @@ pub(crate) fn undecided(outcome: &CheckOutcome, reason: StopReason) -> String {
         // Walks always end at a limit, and no higher one would give a proof.
         (StopReason::States | StopReason::Time, Method::Walks) => {
             "no walk found anything, which proves nothing".to_owned()
+        }
+        (StopReason::States | StopReason::Time | StopReason::Reduced, Method::Scenario) => {
+            let finding = match outcome.has_unmatched_line() {
+                true => "no run that fits the scenario was found",
+                false => "nothing was found along the scenario",
+            };
+            format!("{finding}, which proves nothing")
         }
         (StopReason::Refused, _) if is_any_left_open(outcome) => "a bound cuts runs that could decide it".to_owned(),
         _ => reason.to_string(),

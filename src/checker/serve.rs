@@ -34,8 +34,8 @@ pub(super) fn serve<M: Checkable>(checker: &QuorateChecker<M>, addresses: impl T
 fn print_discoveries<M: Checkable>(checker: &QuorateChecker<M>, page: &str) -> io::Result<()> {
     let replay = checker.route().replay(None);
     let results: Vec<_> = match checker.end() {
-        Ok(conclusion) => (conclusion.runs.iter().enumerate())
-            .map(|(ix, run)| (ix, conclusion.verdicts[ix].word(), run.as_ref().and_then(|run| replay.path(run))))
+        Ok(conclusion) => (conclusion.verdicts.iter().enumerate())
+            .map(|(ix, verdict)| (ix, verdict.word(), checker.run(ix).and_then(|run| replay.path(run))))
             .collect(),
         Err(CheckFailure::Panic(_, Some(run))) => vec![(replay.panic_ix(), "violated", replay.path_to_panic(run))],
         Err(failure) => return writeln!(io::stderr(), "{}", shown::failure(checker.route(), failure)),

@@ -31,6 +31,9 @@ struct Shared<M: Model> {
 /// Discoveries and assertions wait for the end of the search. They panic, as `join` and `report` do, if the model has
 /// panicked or cannot be checked. Dropping the checker ends the search.
 ///
+/// The path to an example of `sometimes` is built when it is first read. After the search, that repeats the search up to
+/// the last example. `join` and `assert_properties` read none.
+///
 /// Equal states, messages and histories of actors are stored once, so their `==` must read every field that matters.
 /// A sample of them is also compared by `Debug`. If two differ, the search starts again without sharing them.
 ///
@@ -52,6 +55,8 @@ pub struct QuorateChecker<M: Model> {
     thread: Option<JoinHandle<()>>,
     allows_incomplete: bool,
     warned: Once,
+    /// Indexed by property: the runs of the examples that were first read after the search.
+    witness_runs: OnceLock<Vec<Option<ModelRun<M::State>>>>,
 }
 
 /// The indices of the properties with this name. Only an `ActorModel` makes names unique.
@@ -93,7 +98,14 @@ impl<M: Checkable> QuorateChecker<M> {
         };
         let thread =
             std::thread::Builder::new().name("quorate".to_owned()).spawn(search).expect("a thread can be started");
-        Self { shared, properties, thread: Some(thread), allows_incomplete, warned: Once::new() }
+        Self {
+            shared,
+            properties,
+            thread: Some(thread),
+            allows_incomplete,
+            warned: Once::new(),
+            witness_runs: OnceLock::new(),
+        }
     }
 
     pub(super) fn route(&self) -> &Route<M> {
@@ -118,6 +130,22 @@ impl<M: Checkable> QuorateChecker<M> {
         }
     }
 
+    /// Waits for the search, and returns the counterexample or the example of a property.
+    #[track_caller]
+    pub(super) fn run(&self, ix: usize) -> Option<&ModelRun<M::State>> {
+        let monitor = &self.shared.monitor;
+        if self.properties[ix].expectation == Expectation::Sometimes {
+            monitor.ask_for_witnesses();
+        }
+
+        let conclusion = self.conclusion();
+        if !conclusion.unbuilt().contains(ix) {
+            return conclusion.runs[ix].as_ref();
+        }
+        let runs = self.witness_runs.get_or_init(|| self.route().witness_runs(conclusion, monitor));
+        Some(runs[ix].as_ref().expect("the model gives the same results as during the search"))
+    }
+
     fn path(&self, run: &ModelRun<M::State>) -> Path<M::State, M::Action> {
         run.path(self.model()).expect("the model gives the same results as during the search")
     }
@@ -133,7 +161,7 @@ impl<M: Checkable> QuorateChecker<M> {
     #[track_caller]
     fn assert_no_run(&self, ix: usize) {
         let Property { name, expectation, .. } = &self.properties[ix];
-        let Some(run) = &self.conclusion().runs[ix] else { return };
+        let Some(run) = self.run(ix) else { return };
         panic!(
             "Unexpected \"{name}\" {}\n\n{}\nLast state: {:?}\n{}",
             self.discovery_classification(name),
@@ -198,19 +226,20 @@ impl<M: Checkable> Checker<M> for QuorateChecker<M> {
     #[track_caller]
     #[allow(clippy::disallowed_types, reason = "the trait returns it")]
     fn discoveries(&self) -> std::collections::HashMap<&'static str, Path<M::State, M::Action>> {
+        self.shared.monitor.ask_for_witnesses();
         let Conclusion { verdicts, runs, .. } = self.conclusion();
         // After `finish_when`, the caller expects to get only some.
         let is_expected = |ix: &usize| verdicts[*ix] == Verdict::Undecided(StopReason::Stopped);
         (0..runs.len()).filter(|ix| !is_expected(ix)).for_each(|ix| self.warn_about(ix));
-        let named = self.properties.iter().zip(runs);
-        named.filter_map(|(property, run)| Some((property.name, self.path(run.as_ref()?)))).collect()
+        let named = self.properties.iter().enumerate();
+        named.filter_map(|(ix, property)| Some((property.name, self.path(self.run(ix)?)))).collect()
     }
 
     #[track_caller]
     fn discovery(&self, name: &'static str) -> Option<Path<M::State, M::Action>> {
         let runs = &self.conclusion().runs;
         let named = (0..runs.len()).filter(|ix| self.properties[*ix].name == name);
-        named.inspect(|ix| self.warn_about(*ix)).find_map(|ix| Some(self.path(runs[ix].as_ref()?)))
+        named.inspect(|ix| self.warn_about(*ix)).find_map(|ix| Some(self.path(self.run(ix)?)))
     }
 
     fn handles(&mut self) -> Vec<JoinHandle<()>> {
@@ -236,6 +265,7 @@ impl<M: Checkable> Checker<M> for QuorateChecker<M> {
     // The default would report "done" after a panic, and sleep past the end of the search.
     #[track_caller]
     fn report<R: Reporter<M>>(self, reporter: &mut R) -> Self {
+        self.shared.monitor.ask_for_witnesses();
         let started = Instant::now();
         let data = |done| ReportData {
             total_states: self.state_count(),
@@ -264,7 +294,7 @@ impl<M: Checkable> Checker<M> for QuorateChecker<M> {
         for ix in (0..runs.len()).filter(|ix| !is_example(*ix)) {
             self.assert_no_run(ix);
         }
-        for ix in (0..runs.len()).filter(|ix| runs[*ix].is_none()) {
+        for ix in (0..runs.len()).filter(|ix| !self.conclusion().has_discovery(*ix)) {
             assert!(!is_example(ix), "{}", self.not_found(ix));
             self.assert_decided(ix);
         }
@@ -273,9 +303,12 @@ impl<M: Checkable> Checker<M> for QuorateChecker<M> {
     #[track_caller]
     fn assert_any_discovery(&self, name: &'static str) -> Path<M::State, M::Action> {
         let ixs = named(&self.properties, name);
-        let runs = &self.conclusion().runs;
-        let Some(run) = ixs.iter().find_map(|ix| runs[*ix].as_ref()) else { panic!("{}", self.not_found(ixs[0])) };
-        self.path(run)
+        for ix in &ixs {
+            if let Some(run) = self.run(*ix) {
+                return self.path(run);
+            }
+        }
+        panic!("{}", self.not_found(ixs[0]))
     }
 
     // The default rejects every loop, even the one that was found.

@@ -34,6 +34,7 @@ pub(super) struct LoadLimits {
 pub(super) struct Named {
     models: Vec<Wanted>,
     specs: Vec<PathBuf>,
+    scenario: Option<PathBuf>,
     limits: LoadLimits,
 }
 
@@ -161,7 +162,8 @@ impl Named {
     pub(super) fn by(session: &Session<'_>, cli: &Cli) -> Self {
         let workspace = session.workspace();
         let targets = targets(cli.command.as_ref());
-        let mut named = Self { models: Vec::new(), specs: Vec::new(), limits: limits(cli.command.as_ref()) };
+        let scenario = if let Some(Command::Check(args)) = &cli.command { args.scenario.clone() } else { None };
+        let mut named = Self { models: Vec::new(), specs: Vec::new(), scenario, limits: limits(cli.command.as_ref()) };
         let (files, others): (Vec<&str>, _) = targets.words.iter().partition(|word| models::is_model(workspace, word));
         for file in files.into_iter().chain(cli.load.iter().map(String::as_str)) {
             named.add(workspace, file.to_owned(), file.as_ref(), Some(true));
@@ -221,9 +223,9 @@ impl Named {
         }
     }
 
-    /// The models, and the specs that may be read.
+    /// The models, the scenario, and the specs that may be read.
     pub(super) fn files(&self) -> impl Iterator<Item = &PathBuf> {
-        self.models.iter().map(|model| &model.path).chain(&self.specs)
+        self.models.iter().map(|model| &model.path).chain(&self.specs).chain(&self.scenario)
     }
 
     pub(super) fn models(&self) -> &[Wanted] {

@@ -16,6 +16,7 @@ pub(super) const ALIAS: &str = "alias:";
 pub(super) const SEARCH: &str = "search:";
 const NOT_TESTED: &str = "not-tested:";
 const SKIPPED: &str = "skipped:";
+const SCENARIO: &str = "scenario:";
 const LEVELS: &str = "levels:";
 pub(super) const WARNING: &str = "warning:";
 pub(super) const CENSUS: &str = "census:";
@@ -113,7 +114,9 @@ impl Check {
 }
 
 pub(super) fn is_plain(tag: &str) -> bool {
-    ![ALIAS, SEARCH, NOT_TESTED, SKIPPED, LEVELS, WARNING, CENSUS].iter().any(|prefix| tag.starts_with(prefix))
+    ![ALIAS, SEARCH, NOT_TESTED, SKIPPED, SCENARIO, LEVELS, WARNING, CENSUS]
+        .iter()
+        .any(|prefix| tag.starts_with(prefix))
 }
 
 pub(super) fn requests(checks: &[Check]) -> Vec<CheckRequest> {
@@ -166,6 +169,7 @@ impl From<&Check> for CheckRequest {
             method,
             not_tested,
             levels,
+            scenario: check.decoded(SCENARIO).pop(),
             skipped: check.decoded(SKIPPED),
             selected: Vec::new(),
             has_borrowed_instance: false,
@@ -198,6 +202,7 @@ impl From<CheckRequest> for Check {
             not_tested,
             levels,
             skipped,
+            scenario,
             selected: _,
             has_borrowed_instance: _,
             named_in_expect: _,
@@ -207,6 +212,7 @@ impl From<CheckRequest> for Check {
         tags.extend(method.map(|method| SEARCH.to_owned() + method.word()));
         tags.extend(aliases.iter().map(|alias| ALIAS.to_owned() + alias));
         tags.extend((!levels.is_empty()).then(|| format!("{LEVELS}{}", serde_json::json!(levels))));
+        tags.extend(scenario.map(|scenario| format!("{SCENARIO}{}", serde_json::json!(scenario))));
         tags.extend(skipped.iter().map(|name| format!("{SKIPPED}{}", serde_json::json!(name))));
         tags.extend(not_tested.iter().map(|pair| format!("{NOT_TESTED}{}", serde_json::json!(pair))));
         Self {

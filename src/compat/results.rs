@@ -178,6 +178,7 @@ impl From<&Outcome> for CheckOutcome {
             setting: None,
             sampled_steps: None,
             switched_off: Vec::new(),
+            remedies: Vec::new(),
             denials: Vec::new(),
         }
     }

@@ -123,6 +123,25 @@ impl ModelOptions {
         words
     }
 
+    /// How a user sets one key to the value that it has in `check`, to which these options belong. A check of a spec
+    /// takes no options, so it gets the key.
+    pub(crate) fn setting(&self, key: &str, check: &CheckRequest) -> Option<String> {
+        // These options leave out the model's own network and time.
+        let environment = &check.instance.environment;
+        let given = self.values.iter().find(|(other, _)| other == key).map(|(_, value)| value.clone());
+        let value = match key {
+            "network" => word(&environment.network),
+            "time" => given.or_else(|| Some(timing(environment.timing()?, true)))?,
+            _ => given?,
+        };
+
+        let alone = Self::default().set(key, Some(value));
+        match check.place {
+            Some(_) => Some(alone.keys().ok()?.trim_end().to_owned()),
+            None => Some(command_line(alone.arguments(&[]).iter().map(String::as_str))),
+        }
+    }
+
     pub(crate) fn deviations(&self) -> &[String] {
         &self.deviations
     }

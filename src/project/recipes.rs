@@ -81,7 +81,9 @@ impl<'s> Recipes<'s> {
     }
 
     fn violating(&self, card: &DeviationCard, property: Option<&str>) -> Vec<&CheckRequest> {
-        let alone = self.checks.iter().filter(|check| check.instance.deviations == [card.name]);
+        // Options cannot express the scenario of a spec, and its instance is too large without it.
+        let alone =
+            self.checks.iter().filter(|check| check.instance.deviations == [card.name] && check.scenario.is_none());
         let reveals = |check: &&CheckRequest| property.is_none_or(|property| check.expects_violation(property));
         let mut checks: Vec<&CheckRequest> = alone.filter(reveals).collect();
         checks.arrange_by_key(|check| check.size);
@@ -106,6 +108,7 @@ impl<'s> Recipes<'s> {
             check.instance.deviations.is_empty()
                 && is_calm(&check.instance.environment)
                 && check.size == Size::Small
+                && check.scenario.is_none()
                 && !violated
         };
         let mut checks: Vec<&CheckRequest> = self.checks.iter().filter(is_plain).collect();

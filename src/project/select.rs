@@ -13,6 +13,8 @@ use super::workspace::Workspace;
 use crate::caveats::Levels;
 use crate::cluster::Entry;
 use crate::engine::Method;
+use crate::logs::Scenario;
+use crate::model::Reductions;
 use crate::program;
 use crate::spec::{CheckRequest, ParsedSpec, Profile, Settings, Size, nearest};
 use crate::text::shell::shell_word;
@@ -31,6 +33,7 @@ pub struct Selection {
     variables: Variables,
     max_depth: Option<u32>,
     method: Option<Method>,
+    scenario: Option<PathBuf>,
     purpose: Purpose,
 }
 
@@ -137,6 +140,12 @@ impl Selection {
         Self { method, ..self }
     }
 
+    /// Lets the scenario in this file guide each check.
+    #[cfg(feature = "commands")]
+    pub(crate) fn scenario(self, scenario: Option<PathBuf>) -> Self {
+        Self { scenario, ..self }
+    }
+
     pub(crate) fn levels(self, levels: Levels) -> Self {
         Self { levels, ..self }
     }
@@ -236,7 +245,7 @@ impl Selection {
                 return Err(Error::Usage(sentence));
             }
             let complete = || recipes::complete(workspace, protocol, (&self.model, &self.properties), note);
-            let recipe = (self.purpose != Purpose::Walks).then(complete).flatten();
+            let recipe = (self.purpose != Purpose::Walks && self.scenario.is_none()).then(complete).flatten();
             let has_borrowed_instance = recipe.as_ref().is_some_and(|recipe| recipe.is_borrowed);
             let options;
             (options, properties) = recipe.map_or((self.model.clone(), properties), |it| (it.options, it.properties));
@@ -288,6 +297,7 @@ impl Selection {
         for check in &mut checks {
             check.lock.take_if(|_| self.purpose == Purpose::Locks);
             match self.method {
+                _ if check.scenario.is_some() => {}
                 Some(method @ (Method::Reduced | Method::Commuting | Method::Decoupled | Method::Walks)) => {
                     check.loosen();
                     check.method = Some(method);
@@ -298,6 +308,10 @@ impl Selection {
                 }
                 None => {}
             }
+        }
+        if let Some(file) = &self.scenario {
+            guide(&mut checks, &Scenario::new(&file.display().to_string(), 1, &workspace.read(file)?.text));
+            inputs.push(file.clone());
         }
         let protocols = Protocols::select(workspace, &properties, &mut checks)?;
         Ok(CheckPlan {
@@ -409,6 +423,16 @@ fn note_foreign<'t>(workspace: Workspace<'_>, targets: impl Iterator<Item = &'t 
             note(&foreign.sentence("ignored"));
             named.push(foreign);
         }
+    }
+}
+
+/// Gives each check a scenario, in the place of what is about its own search.
+fn guide(checks: &mut [CheckRequest], scenario: &Scenario) {
+    for check in checks {
+        check.loosen();
+        check.method = None;
+        check.reductions = Reductions::NONE;
+        check.scenario = Some(scenario.clone());
     }
 }
 

@@ -45,7 +45,7 @@ pub(super) struct Assurance<'a> {
 /// Describes the reductions in use.
 fn reductions(checked: &CheckResult) -> Vec<&'static str> {
     let Reductions { symmetry, stale_messages } = checked.check.reductions;
-    let waits = !checked.check.instance.environment.consumes_no_ops();
+    let waits = !checked.check.instance.environment.consumes_no_ops() && checked.check.scenario.is_none();
     let reductions = [(waits, "no-op deliveries are skipped"), (symmetry, SYMMETRY), (stale_messages, STALE_MESSAGES)];
     reductions.into_iter().filter(|(in_force, _)| *in_force).map(|(_, words)| words).collect()
 }

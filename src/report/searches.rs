@@ -18,6 +18,7 @@ pub(super) fn origin(outcome: &CheckOutcome, property_ix: usize) -> &'static str
         (_, Method::Commuting) => ", found by the commuting search; a shorter run may exist",
         (_, Method::Decoupled) => ", found by the decoupled search; a shorter run may exist",
         (_, Method::Walks) => ", found by a walk; a shorter run may exist",
+        (_, Method::Scenario) => ", found along the scenario; a shorter run may exist",
         _ => doubt_about_length(outcome, property_ix),
     }
 }
@@ -54,6 +55,8 @@ pub(super) fn extent(outcome: &CheckOutcome) -> String {
         (Ended::Stopped, _) if !is_any_violated(outcome) => "stopped when every property was decided".to_owned(),
         (Ended::Stopped, _) => StopReason::Stopped.to_string(),
         (Ended::Cut(StopReason::States), Method::Walks) => "the limit on steps was reached".to_owned(),
+        (Ended::Cut(StopReason::States), Method::Scenario) => "a higher --max-states tries more runs".to_owned(),
+        (Ended::Cut(StopReason::Reduced), Method::Scenario) => "every state along the scenario was seen".to_owned(),
         (Ended::Cut(cut), _) => cut.to_string(),
     }
 }
@@ -100,7 +103,7 @@ fn counts(search: &SearchRun) -> Option<String> {
         Method::Reduced => {
             Some(format!("reduced search: {}, {} generated", counted(distinct, "maximal state"), count(generated)))
         }
-        method @ (Method::Commuting | Method::Decoupled) => {
+        method @ (Method::Commuting | Method::Decoupled | Method::Scenario) => {
             Some(format!("{} search: {}, {}", method.word(), counted(distinct, "state"), counted(generated, "step")))
         }
         Method::Walks => Some(format!("walks: {}", counted(generated, "step"))),

@@ -44,6 +44,8 @@ impl CheckOutcome {
 fn has_stalled(decisions: &Decisions) -> bool {
     use StopReason::{Depth, Interrupted, Memory, States, Time};
     match decisions.first().ended {
+        // It is not meant to see all states.
+        _ if decisions.first().method == Method::Scenario => false,
         Ended::Cut(Interrupted) => decisions.statistics().generated >= STALLED_STEPS,
         ended => matches!(ended, Ended::Cut(States | Depth | Time | Memory)),
     }

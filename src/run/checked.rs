@@ -4,8 +4,9 @@ use std::collections::BTreeSet;
 
 use super::confirm::faults::TakenSteps;
 use super::judge::Failure;
+use super::remedies::{Change, Remedy};
 use super::unsupported::Unsupported;
-use crate::engine::{Decisions, Verdict};
+use crate::engine::{Attempt, Decisions, Verdict};
 use crate::exit::Exit;
 use crate::settle::Verdicts;
 use crate::spec::{CheckRequest, Expected};
@@ -79,6 +80,8 @@ pub(crate) struct CheckOutcome {
     pub(crate) caveats: Vec<Caveat>,
     /// The values that the search has produced, if they were counted.
     pub(crate) census: Option<Census>,
+    /// The settings that may decide what is undecided.
+    pub(crate) remedies: Vec<Remedy>,
     /// The model's own faults and bounds in words, if it has no use for those of the environment.
     pub(crate) setting: Option<String>,
     /// The steps of real runs, if faults are allowed and another search than the full one has proved something.
@@ -207,6 +210,7 @@ impl CheckOutcome {
             fingerprint: None,
             caveats: Vec::new(),
             census: None,
+            remedies: Vec::new(),
             setting: None,
             sampled_steps: None,
             switched_off: Vec::new(),
@@ -276,6 +280,16 @@ impl CheckOutcome {
     /// Whether a bound of the model has cut some runs.
     pub(crate) fn has_reached_bound(&self) -> bool {
         !self.decisions.cuts().is_empty() || self.caveats.iter().any(|caveat| caveat.kind == Kind::BoundReached)
+    }
+
+    /// The setting that makes this change, if that may help and the check accepts it.
+    pub(crate) fn remedy(&self, change: Change) -> Option<&str> {
+        self.remedies.iter().find(|remedy| remedy.change == change).map(|remedy| remedy.setting.as_str())
+    }
+
+    /// Whether the check has a scenario, and has found no run that fits it.
+    pub(crate) fn has_unmatched_line(&self) -> bool {
+        self.decisions.attempts().iter().any(|attempt| matches!(attempt, Attempt::Unmatched { .. }))
     }
 
     /// Whether every property has a verdict.

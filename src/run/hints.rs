@@ -34,7 +34,8 @@ pub(crate) fn note_on_time(checks: &[CheckRequest]) -> Option<String> {
 }
 
 fn caution(check: &CheckRequest, entry: &dyn Entry) -> Option<Caution> {
-    check.telling_name().is_empty().then(|| entry.internals().advice.hints(&check.instance).caution())?
+    let is_default = check.telling_name().is_empty() && check.scenario.is_none();
+    is_default.then(|| entry.internals().advice.hints(&check.instance).caution())?
 }
 
 fn command(entry: &dyn Entry, options: &str) -> String {

@@ -19,7 +19,7 @@
 //! | `judge`, `confirm`, `hints`, `untested`, `restrictions` | comparing results with expectations; what a check has not tested |
 //! | `rank` | which finding is the worst |
 //! | `faults` | a run or another check that shows a fault, if the counterexamples do not |
-//! | `census` | why a check is large, and what its model may have overlooked |
+//! | `census`, `remedies` | why a check is large, and what its model may have overlooked; the settings that may help |
 //! | `growth` | how far properties hold beyond an instance, for `--grow`, long checks, `audit` and `against` |
 //! | `variants`, `audit`, `breakage` | whether deviations break what they should; how much a green spec proves; the rule of both |
 //! | `against`, `causes`, `source` | what has changed since a base; further counterexamples; a model with edited source |
@@ -45,6 +45,7 @@ mod judge;
 pub(crate) mod locks;
 mod memory;
 mod rank;
+pub(crate) mod remedies;
 mod remote;
 mod restrictions;
 mod runner;

@@ -10,6 +10,7 @@ use crate::auto::Searches;
 use crate::caveats::Levels;
 use crate::cluster::Instance;
 use crate::engine::{Limits, Method, Settings, StopWhen};
+use crate::logs::Scenario;
 use crate::model::Reductions;
 use crate::settle::Question;
 use crate::system::{Explain, FairnessOverride, PropertyCard, PropertyKind, PropertySet, ShowsIn};
@@ -66,6 +67,8 @@ pub(crate) struct CheckRequest {
     pub(crate) aliases: Vec<String>,
     /// The kind of search that it asks for, if any.
     pub(crate) method: Option<Method>,
+    /// The lines that guide its search. With them, `method` has no effect.
+    pub(crate) scenario: Option<Scenario>,
     /// The instance to search.
     pub(crate) instance: Instance,
     /// The programs that it runs, if it is a check of unmodified programs.
@@ -118,6 +121,7 @@ impl CheckRequest {
             tags: Vec::new(),
             aliases: Vec::new(),
             method: None,
+            scenario: None,
             instance,
             programs: None,
             limits: Limits::default(),

@@ -12,7 +12,7 @@ use super::sweep::{self, Cell};
 use super::untested::{self, Rule};
 use super::{
     CheckRequest, Expected, Lock, Mistakes, ParsedSpec, Size, Source, environment, expect, fairness, instance, levels,
-    properties,
+    properties, scenario,
 };
 use crate::cluster::{Entry, Instance, accepted_names, find_entry};
 use crate::engine::{Limits, Method};
@@ -36,6 +36,7 @@ const CHECK_KEYS: &[&str] = &[
     "fairness",
     "reduce",
     "search",
+    "scenario",
     "limits",
     "undecided",
     "properties",
@@ -235,6 +236,7 @@ impl<'c> SpecContext<'_, 'c> {
         let reductions = section.get("reduce").map(|node| reductions(reader, node)).unwrap_or_default();
         let search =
             section.get("search").and_then(|node| Some((node, reader.word(node, "search", Method::KEYWORDS)?)));
+        let scenario = scenario::read(reader, &section, self.file);
         let mut expect = expect::read(reader, section.get("expect"), names, search.map(|(_, method)| method));
         let shapes = expect::shapes(reader, section.get("expect"), names);
         let named_in_expect =
@@ -253,6 +255,7 @@ impl<'c> SpecContext<'_, 'c> {
             cell,
             fairness,
             reductions,
+            scenario,
             expect,
             shapes,
             not_tested,

@@ -11,7 +11,7 @@
 //! | `programs` | checks of unmodified programs |
 //! | `incident` | the bug report that a spec reproduces |
 //! | `project` | `quorate.toml`: spec locations and profiles |
-//! | `instance`, `environment`, `fairness`, `properties`, `expect`, `untested`, `levels` | the parts of a check |
+//! | `instance`, `environment`, `fairness`, `properties`, `expect`, `untested`, `levels`, `scenario` | the parts of a check |
 //! | `mapping` | the parser of log mappings |
 //! | `names` | the names that a protocol declares |
 //! | `reader` | TOML values with positions |
@@ -39,6 +39,7 @@ mod project;
 mod properties;
 mod quantity;
 mod reader;
+mod scenario;
 mod sweep;
 #[cfg(test)]
 mod tests;

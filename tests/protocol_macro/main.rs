@@ -24,6 +24,7 @@ mod refinement;
 #[path = "../released/counter.rs"]
 mod released_counter;
 mod resends;
+mod scenarios;
 mod shared;
 mod shortcuts;
 mod stalled;

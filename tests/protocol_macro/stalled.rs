@@ -170,13 +170,13 @@ fn in_flight_is_advised_only_where_it_ends_the_pile() {
     }
 
     let stalled = check(&format!("{TIMED} --crashes 1"));
-    assert_has(&stalled, r#"may help `in_flight="lost"` in --crashes: messages pile up while follower is down"#);
+    assert_has(&stalled, r#"in_flight = "lost" }'`: messages pile up while follower is down"#);
     assert_eq!(stalled.matches("may help").count(), 1, "{stalled}");
     assert_has(&check(&format!(r#"{TIMED} --crashes {{total=1,in_flight="lost"}}"#)), "few always holds");
 
     // Without a bound on delays, they also pile up for a node that is up.
     let untimed = check("--crashes 1");
-    assert_has(&untimed, "may help --network duplicating");
+    assert_has(&untimed, "may help `--network duplicating`");
     assert!(!untimed.contains("in_flight"), "{untimed}");
 }
 
@@ -186,7 +186,7 @@ fn a_longer_tick_is_advised_only_for_waits_of_many_ticks() {
         let options = format!(r#"--max-states 15000 --timing {{mode="timed",tick_ms={tick_ms},delay=1}} --pauses 1"#);
         let printed = run(entry::<beats::Beats>(), &format!("check beats --network unordered {options}"));
         assert_has(&printed, "may help");
-        assert_eq!(printed.contains("a `tick_ms` above"), is_advised, "{printed}");
+        assert_eq!(printed.contains("may help `--timing"), is_advised, "{printed}");
     }
 }
 

@@ -26,6 +26,8 @@ use crate::system::{
 const WAITING_STEP_WORK: u64 = 24;
 /// The work of a step of an `ActorModel`, in plain steps. Its boundary is evaluated on the whole state after each step.
 const STATERIGHT_STEP_WORK: u64 = 32;
+/// The work of trying one event of a node, in plain steps: it is sorted among the others, and its effect is looked up.
+const EVENT_WORK: u64 = 2;
 
 impl WorkMeter for AnyCluster {
     fn code_work(&self) -> u64 {
@@ -35,6 +37,10 @@ impl WorkMeter for AnyCluster {
 
     fn condition_work(&self) -> u64 {
         self.steps.judge().condition_work()
+    }
+
+    fn event_work(&self) -> u64 {
+        if self.represents_by_content() { self.steps.words().event_count() * EVENT_WORK } else { 0 }
     }
 
     fn step_work(&self) -> u64 {

@@ -303,5 +303,5 @@ pub use judge::{HANDLERS_BEHAVE, handlers_behave};
 pub use lookup::find_entry;
 pub use lookup::{accepted_names, original_name};
 pub use of_protocol::Cluster;
-pub(crate) use stepping::{Surroundings, Transition, Trigger};
+pub(crate) use stepping::{StepName, Surroundings, Transition, Trigger};
 pub(crate) use verify::PassedOrbits;

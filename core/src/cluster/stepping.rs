@@ -5,7 +5,7 @@
 
 use super::nodes::{Life, NodeEvent, NodeGraphs};
 use super::rules::{Cost, Rules, WHOLE, message_of};
-use super::steps::{Steps, read_moves};
+use super::steps::{GlobalStep, Move, Step, Steps, read_moves};
 use super::words::Words;
 use crate::behaviour::Input;
 use crate::system::{ActionKind, StepKind, Successors, Word};
@@ -41,6 +41,18 @@ pub(crate) struct Transition {
     pub(crate) unpaid: Option<usize>,
 }
 
+/// What identifies a step in other states too. Its index and the place of its message do not.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) struct StepName {
+    pub(crate) kind: StepKind,
+    node: Option<usize>,
+    input: Option<Input>,
+    /// For a step without an input: the lost message, the damage to the storage, or the partition.
+    detail: u32,
+    /// For a crash within a step: the kind of that step, and which of its crashes this is.
+    within: Option<(StepKind, Option<u32>)>,
+}
+
 /// The steps of a cluster, one at a time.
 pub(crate) struct Stepper<'a> {
     steps: &'a Steps,
@@ -57,6 +69,12 @@ impl<'a> Stepper<'a> {
     /// The number of the state of a node's actor; `None` while the node is down.
     pub(crate) fn state_of_actor(&self, state: &[Word], node: usize) -> Option<u32> {
         self.words.state(node, state[node]).actor_state()
+    }
+
+    /// The word at a position of a state. For a node it is the number of all that the node has, without its inbox.
+    pub(crate) fn without_inbox(&self, state: &[Word], position: usize) -> u32 {
+        let word = state[position];
+        if position < self.rules.node_count() { self.words.state_number(position, word) } else { word }
     }
 
     pub(crate) fn surroundings(&self, state: &[Word], node: usize) -> Surroundings {
@@ -107,17 +125,10 @@ impl<'a> Stepper<'a> {
     /// The steps of `node` that `wanted` selects, including losses of messages to it. `wanted` must treat a duplicate
     /// like a delivery.
     pub(crate) fn node_steps(&self, state: &[Word], node: usize, wanted: &dyn Fn(Trigger) -> bool) -> Vec<Transition> {
-        let before = self.words.state(node, state[node]);
-        let trigger = |kind: StepKind, event: Option<NodeEvent>| Trigger {
-            // A log shows a failed save as the choice that ends it.
-            kind: if kind == StepKind::FailSave { ActionKind::Choose } else { kind.action_kind() },
-            node: event.map(|_| node),
-            input: event.and_then(|event| self.graphs.input(&self.graphs.call(node, before, event))),
-        };
         let split = self.rules.layout().split_of(state);
         let is_selected = |kind, event| match event {
             Some(NodeEvent::Deliver(message)) if split != WHOLE && !self.words.passes(node, message, split) => false,
-            _ => wanted(trigger(kind, event)),
+            _ => wanted(self.trigger(state, node, kind, event)),
         };
         let mut steps = Vec::new();
         let mut out = Successors::default();
@@ -146,7 +157,7 @@ impl<'a> Stepper<'a> {
                     continue;
                 }
             }
-            steps.push(Transition { trigger: trigger(kind, event), after, sent, unpaid });
+            steps.push(Transition { trigger: self.trigger(state, node, kind, event), after, sent, unpaid });
         }
         steps
     }
@@ -162,6 +173,56 @@ impl<'a> Stepper<'a> {
             Transition { trigger, after, sent: Vec::new(), unpaid: None }
         });
         steps.collect()
+    }
+
+    /// The successors of a state, in their order.
+    pub(crate) fn named_steps(&self, state: &[Word]) -> Vec<(StepName, Transition)> {
+        let mut successors = Successors::default();
+        self.steps.successors(state, &mut successors);
+
+        let mut named = Vec::with_capacity(successors.len());
+        for (index, (successor, step)) in successors.iter().zip(self.steps.enabled_steps(state)).enumerate() {
+            let mut name = StepName { kind: successors.kind(index), node: None, input: None, detail: 0, within: None };
+            let mut trigger = Trigger { kind: successor.kind, node: None, input: None };
+            let mut sent = Vec::new();
+
+            match step {
+                Step::OfNode(node, step) => {
+                    trigger = self.trigger(state, node, step.kind, self.steps.event(node, &step, state[node]));
+                    sent.extend(step.sends().flat_map(|(to, bundle)| self.unbundled(to, bundle)));
+                    name.node = Some(node);
+                    name.input = trigger.input;
+                    name.detail = self.detail(state, node, &step);
+                    name.within = step.within.map(|within| (within.kind, within.place));
+                }
+                Step::Global(GlobalStep::Partition(split)) => name.detail = split,
+                Step::Global(GlobalStep::Gain(node)) => name.node = Some(node),
+                Step::Global(GlobalStep::Lose(node)) => name = StepName { node: Some(node), detail: 1, ..name },
+                Step::Global(GlobalStep::Heal | GlobalStep::Tick) => {}
+            }
+            named.push((name, Transition { trigger, after: successor.after(state), sent, unpaid: None }));
+        }
+        named
+    }
+
+    /// The [`StepName::detail`] of a node's step.
+    fn detail(&self, state: &[Word], node: usize, step: &Move<'_>) -> u32 {
+        match step.kind {
+            StepKind::Drop => self.words.message_at(node, state[node], step.number as usize),
+            kind if kind.is_crash() => step.number,
+            _ => 0,
+        }
+    }
+
+    /// What starts a step of `node`. Without an event, the node does not notice it.
+    fn trigger(&self, state: &[Word], node: usize, kind: StepKind, event: Option<NodeEvent>) -> Trigger {
+        let before = self.words.state(node, state[node]);
+        Trigger {
+            // A log shows a failed save as the choice that ends it.
+            kind: if kind == StepKind::FailSave { ActionKind::Choose } else { kind.action_kind() },
+            node: event.map(|_| node),
+            input: event.and_then(|event| self.graphs.input(&self.graphs.call(node, before, event))),
+        }
     }
 
     fn unbundled(&self, to: usize, bundle: u32) -> impl Iterator<Item = u32> {

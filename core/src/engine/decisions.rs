@@ -127,6 +127,8 @@ pub enum Attempt {
     Saved { folder: String },
     /// Walks have found nothing. Only `general_walks` of them evaluate deadlocks, liveness and the messages in flight.
     Walked { walks: u64, general_walks: u64 },
+    /// No run was found that fits a scenario up to the line at this place.
+    Unmatched { place: String, hint: String },
 }
 
 /// The searches of a check, and what they have found. Each property is decided by the first search that answers for it.

@@ -21,10 +21,12 @@ pub enum Method {
     Commuting,
     /// For clients around servers: a set of states for each client. It also decides deadlocks and weakly fair liveness.
     Decoupled,
+    /// The runs that fit the scenario of a check. It finds violations, and proves nothing. Only a scenario selects it.
+    Scenario,
 }
 
 impl Method {
-    /// Every method with its keyword.
+    /// Every method that a check can name, with its keyword.
     #[doc(hidden)]
     pub const KEYWORDS: &[(&str, Self)] = &[
         ("auto", Self::Auto),
@@ -37,6 +39,9 @@ impl Method {
 
     /// The keyword used in specs and reports.
     pub const fn word(self) -> &'static str {
-        Self::KEYWORDS[self as usize].0
+        match self {
+            Self::Scenario => "scenario",
+            _ => Self::KEYWORDS[self as usize].0,
+        }
     }
 }

@@ -98,6 +98,7 @@ pub struct Activity {
     pub stage: Stage,
     /// The counts of its current round. Walks count only steps.
     pub statistics: Statistics,
+    /// The states that wait. For a scenario, the lines that no run has matched yet.
     pub queued: u64,
 }
 
@@ -120,7 +121,7 @@ pub trait Progress: Sync {
     #[doc(hidden)]
     fn activity(&self, activity: Activity) {
         self.phase(match activity.method {
-            Method::Auto | Method::Full => Phase::Search,
+            Method::Auto | Method::Full | Method::Scenario => Phase::Search,
             Method::Reduced => Phase::Reduced,
             Method::Commuting => Phase::Commuting,
             Method::Decoupled => Phase::Decoupled,
@@ -160,6 +161,12 @@ pub trait Progress: Sync {
 
     /// Whether the search should stop now.
     fn interrupted(&self) -> bool {
+        false
+    }
+
+    /// Whether the caller has asked for the paths of witnesses since the search began with [`Paths::Violations`](super::Paths).
+    #[doc(hidden)]
+    fn awaits_witnesses(&self) -> bool {
         false
     }
 

@@ -6,7 +6,7 @@ use stateright::actor::{Actor, ActorModel};
 use stateright::{CheckerVisitor, Model};
 
 use super::actors::{ActorSpace, Actors, ErasedActors, SharedActor, SharedHistory, environment};
-use super::check::{self, Ask, CheckFailure, Checkable, Conclusion, Help, Helper, Monitor, TypedSpace};
+use super::check::{self, Ask, CheckFailure, Checkable, Conclusion, Help, Helper, ModelRun, Monitor, TypedSpace};
 use super::plain::PlainSpace;
 use super::presenter::{OneNode, Presenter};
 use super::replay::Replay;
@@ -104,6 +104,21 @@ impl<M: Checkable> Route<M> {
         }
         let space = || PlainSpace::new(model, &*self.presenter, monitor, self.fairness);
         check::check(model, &|| Box::new(space()), self.fairness, monitor, visitor, None)
+    }
+
+    /// Builds the runs of the examples that a check has left [unbuilt](Conclusion::unbuilt), indexed by property. The
+    /// check has freed its states, so this searches again, up to the last of these examples.
+    pub fn witness_runs(
+        &self,
+        conclusion: &Conclusion<M::State>,
+        of_check: &Monitor,
+    ) -> Vec<Option<ModelRun<M::State>>> {
+        let monitor = of_check.for_witnesses();
+        let space = match self.actor_space.filter(|_| !of_check.has_hidden_fields()) {
+            Some(space) => space(&self.model, &monitor, self.fairness),
+            None => Box::new(PlainSpace::new(&*self.model, &*self.presenter, &monitor, self.fairness)),
+        };
+        check::witness_runs(&*space, conclusion.runs.len(), conclusion.unbuilt(), &monitor)
     }
 
     /// The system that shows the runs from this initial state, or else from all.

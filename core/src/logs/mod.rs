@@ -27,6 +27,7 @@
 //! | file | contains |
 //! |---|---|
 //! | `search` | the search for a run that explains a log |
+//! | `scenario` | the search for a violation among the runs that fit a few lines |
 //! | `breach` | logged states that violate a property by themselves |
 //! | `mismatch`, `misspelling`, `unseen`, `advice` | why a line is not explained; its unknown names and values; parameters that explain it |
 //! | `compare`, `coverage` | the search for a run of an implementation that a model cannot follow; what it leaves out |
@@ -57,6 +58,7 @@ mod model;
 mod pattern;
 mod place;
 mod reader;
+mod scenario;
 mod search;
 mod spelling;
 mod template;
@@ -78,6 +80,9 @@ pub use pattern::Difference;
 pub use pattern::FieldPath;
 pub use place::Place;
 pub use reader::Skipped;
+#[doc(hidden)]
+pub use scenario::Scenario;
+pub(crate) use scenario::search_along;
 pub use search::{Outcome, Verdict, check};
 #[doc(hidden)]
 pub use search::{Stall, check_watched};

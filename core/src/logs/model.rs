@@ -3,6 +3,7 @@
 use std::cell::RefCell;
 use std::ops::Range;
 use std::rc::Rc;
+use std::sync::Arc;
 
 use rustc_hash::FxHashMap;
 
@@ -24,7 +25,7 @@ const CACHED_VALUES_MAX: usize = 2048;
 /// An instance of a protocol, with the mapping of the logs that are checked against it.
 #[derive(Debug)]
 pub struct Model {
-    pub(super) cluster: AnyCluster,
+    pub(super) cluster: Arc<AnyCluster>,
     pub(super) instance: Instance,
     pub(super) names: Names,
     pub(super) mapping: Mapping,
@@ -80,13 +81,16 @@ impl Model {
             return Err(LogError::Model("crashes within steps are not supported here; remove `within_steps`".into()));
         }
         let instance = Instance { environment: observable(instance.environment.clone()), ..instance.clone() };
-        let cluster = entry.build_cluster(&instance).map_err(LogError::Model)?;
-        let nodes = cluster.behaviour().outline().members.iter().map(|member| member.name.clone()).collect();
-        let names = Names { nodes, sizes: sizes(entry, &instance), translations: mapping.names.clone() };
-        let (values, rests, failure) = Default::default();
-        let invariants = if keeps_promises(&instance) { entry.log_invariants() } else { &[] };
-        let builder = entry.internals().compiled.cluster_builder();
-        let model = Self { invariants, builder, cluster, instance, names, mapping, values, rests, failure };
+        let plain = Self::of_cluster(entry.build_cluster(&instance).map_err(LogError::Model)?);
+        let model = Self {
+            names: Names { sizes: sizes(entry, &instance), translations: mapping.names.clone(), ..plain.names },
+            invariants: if keeps_promises(&instance) { entry.log_invariants() } else { &[] },
+            builder: entry.internals().compiled.cluster_builder(),
+            instance,
+            mapping,
+            ..plain
+        };
+
         let start = model.start();
         match model.nodes(None).find_map(|node| model.failure_of(&start.words, node)) {
             Some(failure) => Err(LogError::Model(failure)),
@@ -94,11 +98,34 @@ impl Model {
         }
     }
 
+    /// The model of a cluster as it is, with its properties and all its faults, for lines in quorate's own format. Of
+    /// its instance, it knows only the environment.
+    pub(super) fn of_cluster(cluster: AnyCluster) -> Self {
+        let outline = cluster.behaviour().outline();
+        let nodes = outline.members.iter().map(|member| member.name.clone()).collect();
+        Self {
+            instance: Instance {
+                protocol: outline.protocol.to_owned(),
+                params: Default::default(),
+                deviations: Vec::new(),
+                environment: cluster.environment().clone(),
+            },
+            cluster: Arc::new(cluster),
+            names: Names { nodes, sizes: Vec::new(), translations: Default::default() },
+            mapping: Mapping::default(),
+            invariants: &[],
+            builder: None,
+            values: RefCell::default(),
+            rests: RefCell::default(),
+            failure: RefCell::default(),
+        }
+    }
+
     /// The same model with empty tables, if the protocol can be built again. It records no history, so it cannot give
     /// the code of a run.
     pub(super) fn renewed(&self) -> Option<Self> {
         Some(Self {
-            cluster: (self.builder?)(&self.instance).ok()?,
+            cluster: Arc::new((self.builder?)(&self.instance).ok()?),
             instance: self.instance.clone(),
             names: self.names.clone(),
             mapping: self.mapping.clone(),
@@ -250,16 +277,16 @@ impl Model {
     }
 
     /// Whether the node is as the line describes it after its step.
-    fn has_result(&self, words: &[Word], node: usize, line: &Line) -> bool {
+    pub(super) fn has_result(&self, words: &[Word], node: usize, line: &Line) -> bool {
         self.has_state(words, node, &line.state)
             && (line.rest.is_empty() || line.rest.matches(&self.rest(words, node), &self.names))
     }
 
-    fn has_state(&self, words: &[Word], node: usize, pattern: &Pattern) -> bool {
+    pub(super) fn has_state(&self, words: &[Word], node: usize, pattern: &Pattern) -> bool {
         pattern.is_empty() || self.node_state(words, node).is_some_and(|state| pattern.matches(&state, &self.names))
     }
 
-    fn has_input(&self, line: &Line, input: Option<Input>) -> bool {
+    pub(super) fn has_input(&self, line: &Line, input: Option<Input>) -> bool {
         let has_ends = match input {
             Some(Input::Message(message)) => {
                 let (from, to) = self.ends(message);
@@ -269,6 +296,19 @@ impl Model {
         };
         let matches = |input| line.input.matches(&self.input(input), &self.names);
         has_ends && (line.input.is_empty() || input.is_some_and(matches))
+    }
+
+    /// How far a node is from the state in a line. Other nodes than the line's own count too, because a node often gets its
+    /// numbers from them.
+    ///
+    /// Unless the line `is_next`, only numbers count. The lines before it may change a role, but a number only a little.
+    pub(super) fn distance(&self, words: &[Word], node: usize, line: &Line, is_next: bool) -> u32 {
+        let Some(state) = self.node_state(words, node) else { return 2 };
+        let pattern = if line.before.is_empty() { &line.state } else { &line.before };
+
+        let [numbers, others] = pattern.distance(&state, &self.names);
+        let others = if is_next { others } else { 0 };
+        if line.node.is_none_or(|own| own == node) { 2 * (numbers + others) } else { numbers }
     }
 
     /// The sender and the receiver of a message.
@@ -358,7 +398,7 @@ impl Model {
         };
         let steps = states.windows(2).map(step).collect::<Option<_>>()?;
         let path = Path { steps, states: states.to_vec(), ending: Ending::Found };
-        Some(Code::of(&self.cluster, &path, &self.instance, "").text())
+        Some(Code::of(&*self.cluster, &path, &self.instance, "").text())
     }
 }
 

@@ -14,6 +14,7 @@ use super::question::Question;
 use super::quota::{Quota, WithinQuota, limits_with};
 use crate::cluster::{AnyCluster, Instance};
 use crate::engine::{Decisions, Ended, Limits, Path, Phase, Progress, Settings, StopReason, decide};
+use crate::logs::search_along;
 use crate::memory::{Meter, Resident};
 use crate::model::Environment;
 use crate::system::{Caveat, Explain, is_cut_before_goal};
@@ -112,7 +113,9 @@ impl<'a> Searcher<'a> {
         let system = self.build(&environment)?;
         let settings = Settings { limits: limits_with(quota, settings.limits), ..settings.clone() };
 
-        let decisions = self.search_in(&*system, &settings, quota)?;
+        let mut decisions = self.search_in(&*system, &settings, quota)?;
+        // The search along a scenario builds a system of its own.
+        let system = decisions.first_mut().system.take().unwrap_or(system);
         Some(Further { environment, system, decisions })
     }
 
@@ -129,6 +132,11 @@ impl<'a> Searcher<'a> {
         let settings = Settings { limits: Limits { time, ..settings.limits }, ..settings.clone() };
 
         self.progress.phase(Phase::Search);
+        // A search with a quota is meant to prove something, so it needs all runs. Any other must keep to the scenario.
+        if let Some(scenario) = self.question.scenario.filter(|_| quota.is_none()) {
+            return search_along(scenario, system, &settings, self.progress).ok();
+        }
+
         let progress = WithinQuota { progress: self.progress, system, quota };
         let Some(start) = self.question.start else { return Some(decide(system, &settings, &progress)) };
 

@@ -17,6 +17,7 @@ use super::start::Start;
 use crate::auto::{Decided, Searches};
 use crate::cluster::Instance;
 use crate::engine::{Checkpoints, Progress, Resources, Settings, decide_with};
+use crate::logs::{Scenario, search_along};
 use crate::system::{Explain, PropertySet};
 
 /// Asks for the verdicts of all properties of a system.
@@ -27,6 +28,8 @@ pub struct Question<'a> {
     pub(super) settings: &'a Settings,
     /// The steps with which all runs begin. It is never an empty list.
     pub(super) start: Option<&'a Start>,
+    /// The lines that all runs fit. With them, no search proves anything.
+    pub(super) scenario: Option<&'a Scenario>,
     /// The properties for which the assumptions are part of the model.
     pub(super) guarded: PropertySet,
     /// Whether a property holds although a bound cuts a run before its goal.
@@ -57,6 +60,7 @@ impl<'a> Question<'a> {
             system,
             settings,
             start: None,
+            scenario: None,
             guarded: PropertySet::ALL,
             accepts_cuts: false,
             accepts_boundary: true,
@@ -69,6 +73,11 @@ impl<'a> Question<'a> {
     /// Asks only about the runs that begin with these steps. The system must have no reductions.
     pub fn after(self, start: &'a Start) -> Self {
         Self { start: (!start.is_empty()).then_some(start), ..self }
+    }
+
+    /// Asks only for findings on the runs that fit a scenario, if there is one. It takes the place of a start.
+    pub fn along(self, scenario: Option<&'a Scenario>) -> Self {
+        Self { scenario, ..self }
     }
 
     /// Makes the assumptions part of the model for the `guarded` properties, so that a run which is stuck behind an
@@ -94,6 +103,10 @@ impl<'a> Question<'a> {
 
     /// Runs the first search, from the start if there is one. Its paths begin in an initial state in either case.
     pub(super) fn search(&self, progress: &dyn Progress) -> Result<Decided, String> {
+        if let Some(scenario) = self.scenario {
+            let decisions = search_along(scenario, self.system, self.settings, progress);
+            return decisions.map(Decided::from).map_err(|error| error.to_string());
+        }
         let Some(start) = self.start else { return self.search_by(self.searches, self.system, progress) };
 
         // The start was taken in this very model, so only code that is not deterministic can lack a step.

@@ -16,7 +16,7 @@ use crate::system::{
 const LOOP_STEPS_PER_STEP: usize = 16;
 
 /// The states of a walk, and since when it misses each goal.
-pub(super) struct Endless<'a> {
+pub(crate) struct Endless<'a> {
     system: &'a dyn Explain,
     /// The timers of `system`, so that no state needs a call of its accessor.
     timers: &'a dyn TimerFairness,
@@ -32,7 +32,7 @@ pub(super) struct Endless<'a> {
 }
 
 impl<'a> Endless<'a> {
-    pub(super) fn new(system: &'a dyn Explain, fairness: FairnessOverride) -> Self {
+    pub(crate) fn new(system: &'a dyn Explain, fairness: FairnessOverride) -> Self {
         let missed_at = vec![None; system.properties().len()];
         Self {
             system,
@@ -48,7 +48,7 @@ impl<'a> Endless<'a> {
 
     /// Adds the state after `steps`, which has these successors. Returns the `open` properties that it could evaluate,
     /// and the violations.
-    pub(super) fn visit(
+    pub(crate) fn visit(
         &mut self,
         state: &[Word],
         successors: &Successors,

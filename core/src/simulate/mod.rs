@@ -42,6 +42,7 @@ mod tests;
 
 pub(crate) use crate::rng::WalkRng;
 pub(crate) use burst::Burst;
+pub(crate) use endless::Endless;
 pub use estimate::{Estimate, Interval, Quantile};
 pub use priority::Bound;
 pub use settings::{Covered, Freshness, Hit, Precision, Progress, Quantity, Simulation, Stopped, Weights};

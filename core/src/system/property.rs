@@ -132,7 +132,7 @@ pub(crate) fn built_in_ix(cards: &[PropertyCard]) -> usize {
 }
 
 /// A set of properties, by their index in [`TransitionSystem::properties`](super::TransitionSystem::properties).
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct PropertySet(u64);
 
 impl PropertySet {

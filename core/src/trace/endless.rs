@@ -125,7 +125,7 @@ pub(super) fn trapped(system: &dyn Explain, path: &Path, property_ix: usize) -> 
 }
 
 /// Like [`trapped`], for one state and with a limit on the states after it.
-pub(super) fn confirm_trap(
+pub(crate) fn confirm_trap(
     system: &dyn Explain,
     start: &[Word],
     property_ix: usize,

@@ -50,6 +50,7 @@ pub use analysis::shrink::{minimise, minimise_within};
 pub use causes::{causes, causes_of};
 pub use code::{Astray, Code, CodeError, PREFIX as CODE_PREFIX};
 pub use confirm::{confirm, test_source};
+pub(crate) use endless::confirm_trap;
 pub use endless::{blocked_at_end, breakdown, settled};
 pub use format::{Change, Contrast, Ending, FORMAT, How, Kept, Outcome, Part, Step, Trace, VERSION, as_written};
 pub use labels::Labels;

@@ -52,6 +52,18 @@ pub(crate) struct CheckArgs {
         conflicts_with = "update_lock"
     )]
     pub(crate) properties: Vec<String>,
+    /// Look for a violation only on the runs that fit these lines of a log; proves nothing
+    ///
+    /// The file has a few events and states in their order, such as `{"node": "server0", "event": "crash"}`. Any steps may
+    /// come before, between and after them. See docs/logs.md#scenarios.
+    #[arg(
+        long, value_name = "FILE", help_heading = "Search",
+        conflicts_with_all = [
+            "method", "reduce", "max_depth", "grow", "counterexamples", "update_lock", "checkpoint", "resume", "disk",
+            "hosts", "workers", "audit",
+        ]
+    )]
+    pub(crate) scenario: Option<PathBuf>,
     /// List every check, property and note, and show counterexamples with every change of state
     #[arg(long, help_heading = "Report")]
     pub(crate) verbose: bool,
@@ -85,6 +97,7 @@ impl CheckArgs {
             .properties(self.properties.clone())
             .max_depth(max_depth)
             .method(method.map(Method::from))
+            .scenario(self.scenario.clone())
             .levels(self.levels.levels())
             .purpose(purpose)
     }

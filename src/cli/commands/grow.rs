@@ -100,6 +100,7 @@ fn given_check(args: &CheckArgs, plan: &CheckPlan<'_>, streams: &mut Streams<'_>
     check.limits.states = args.search.max_states;
     check.limits.depth = args.search.max_depth;
     check.limits.time = None;
+    check.scenario = None;
     Ok(check)
 }
 

@@ -24,6 +24,9 @@ pub(super) fn simulate(session: &Session<'_>, args: &SimulateArgs, streams: &mut
             check.name
         )));
     }
+    if selected.checks.iter().any(|check| check.scenario.is_some()) {
+        streams.note("random walks ignore the scenario of a check");
+    }
     let mut settings = args.settings(&selected.profile)?;
     let runner = Runner::for_plan(&selected);
     let reporting = ReportOptions { minimise: !args.walk.no_minimise, all: args.walk.all };

@@ -131,6 +131,7 @@ fn described(Activity { method, stage, statistics, queued }: &Activity) -> Strin
     let states = counted(statistics.distinct, "state");
     match stage {
         _ if *method == Method::Walks => format!("walking: {} steps", count(statistics.generated)),
+        _ if *method == Method::Scenario => format!("scenario: {states}, {} to match", counted(*queued, "line")),
         Stage::Learning => format!("{search} search: learning the steps of nodes"),
         Stage::Searching => format!("{search} search: {states}, {} queued", count(*queued)),
         Stage::Verifying => format!("{search} search: {states}, verifying symmetry"),

@@ -2,26 +2,22 @@
 
 use std::collections::BTreeMap;
 
+use crate::account::advice_on_size;
 use crate::engine::Verdict;
-use crate::model::{Environment, NetworkKind, Timing};
 use crate::report::numbers::{count, counted};
 use crate::report::style::{FAINT, paint};
+use crate::run::remedies::ADVISED_STATES;
 use crate::run::{CheckOutcome, CheckResult};
 use crate::system::{Census, Variety};
 use crate::text::visible::visible;
-
-/// With fewer states it is the limit that is small, and not the model that is large.
-const ADVISED_STATES: u64 = 10_000;
-
-/// Waits of fewer ticks leave no room for a longer tick: rounding would make them overlap.
-const ADVISED_TICKS: u32 = 10;
 
 /// The census of a check that has stalled, and the remedies.
 pub(super) fn after_limit(checked: &CheckResult) -> String {
     let Some((outcome, census)) = checked.outcome().filter(|it| it.has_stalled()).zip(checked.census()) else {
         return String::new();
     };
-    let remedies = edits(census, outcome).chain(advice(census, &checked.check.instance.environment));
+    let remedies =
+        edits(census, outcome).chain(advice_on_size(outcome, census, checked.check.instance.environment.network));
     let remedies = remedies.filter(|_| census.states >= ADVISED_STATES);
     lines(census) + &remedies.map(|remedy| row("may help", &visible(&remedy))).collect::<String>()
 }
@@ -45,34 +41,6 @@ fn edits(census: &Census, outcome: &CheckOutcome) -> impl Iterator<Item = String
             None => format!("{subject} the whole state, which no reduction supports: read nodes or the history"),
         }
     })
-}
-
-/// The settings that would make a large check smaller.
-fn advice(census: &Census, environment: &Environment) -> Vec<String> {
-    // No other setting ends such a pile.
-    if let Some(role) = &census.crashed_receiver {
-        return vec![format!("`in_flight=\"lost\"` in --crashes: messages pile up while {role} is down")];
-    }
-
-    let has_copies = census.copies.as_ref().is_some_and(|copies| copies.is_growing);
-    let options = [
-        environment.timing().filter(|timing| has_long_waits(census, timing)).map(|timing| {
-            format!(
-                "a `tick_ms` above {} in --timing, or a longer tick in the model: each tick that a timer or message has left is another state",
-                timing.tick_ms
-            )
-        }),
-        (has_copies && environment.network != NetworkKind::Duplicating).then(|| {
-            "--network duplicating, if the protocol tolerates duplicates: it counts equal messages once".to_owned()
-        }),
-    ];
-    options.into_iter().flatten().collect()
-}
-
-/// Whether some timer or message takes so many ticks that a longer tick can still measure it.
-fn has_long_waits(census: &Census, timing: &Timing) -> bool {
-    let delay = timing.delay.at_most.unwrap_or(timing.delay.at_least);
-    census.timer_ticks_max.unwrap_or(0).max(delay.into()) >= ADVISED_TICKS
 }
 
 fn row(name: &str, text: &str) -> String {

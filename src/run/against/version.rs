@@ -124,7 +124,8 @@ impl Question<'_> {
     /// With expectations, the search stops where that of the new version would.
     fn spec(self, protocol: &str, with_expectations: bool) -> Result<String, String> {
         let check = &self.job.check;
-        let keys = ModelOptions::of(check, self.job.entry).keys().map_err(|error| error.to_string())?;
+        let mut keys = ModelOptions::of(check, self.job.entry).keys().map_err(|error| error.to_string())?;
+        keys.extend(check.scenario.iter().map(|scenario| format!("scenario = {}\n", Value::from(scenario.text()))));
         let is_written = |expected: &Expected| !matches!(expected, Expected::NotSeen | Expected::Anything);
         let written = check
             .expect

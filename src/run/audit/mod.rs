@@ -119,7 +119,11 @@ impl Audit {
         let sizes = if self.sizes.is_empty() { &[Size::Small][..] } else { &self.sizes };
         let is_selected = |check: &&CheckRequest| {
             let is_named = self.names.is_empty() || self.names.iter().any(|pattern| check.is_named(pattern));
-            check.instance.deviations.is_empty() && check.programs.is_none() && sizes.contains(&check.size) && is_named
+            check.instance.deviations.is_empty()
+                && check.programs.is_none()
+                && check.scenario.is_none()
+                && sizes.contains(&check.size)
+                && is_named
         };
         if !checks.iter().any(|check| is_selected(&check)) {
             return Err(Error::NothingSelected("no check of a protocol without deviations is selected\n  name a spec or a model in Python; with --beyond, any protocol will do".to_owned()));

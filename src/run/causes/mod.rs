@@ -45,6 +45,11 @@ pub(crate) struct Causes {
 pub(crate) fn search(jobs: &[Job<'_>], results: &[CheckResult], count: usize, runner: Runner<'_>) -> Vec<Causes> {
     let mut all = Vec::new();
     for (check_ix, (job, checked)) in jobs.iter().zip(results).enumerate().filter(|_| count > 1) {
+        // These searches would leave the scenario.
+        if job.check.scenario.is_some() {
+            continue;
+        }
+
         let traces = checked.outcome().into_iter().flat_map(|outcome| outcome.traces.iter().flatten());
         for first in traces.filter(|trace| trace.verdict == Outcome::Violated) {
             let labels = Labels::of(first, &[job.entry]);

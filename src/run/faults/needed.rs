@@ -59,12 +59,14 @@ pub(crate) fn check_needing_fault(
     let own = &checked.check;
     let trace = main_counterexample(checked, entry)?;
     let has_fault = trace.steps.iter().any(|step| StepKind::of(&step.action).is_fault());
-    if has_fault || allowed_faults(own).next().is_none() || own.programs.is_some() {
+    if has_fault || allowed_faults(own).next().is_none() || own.programs.is_some() || own.scenario.is_some() {
         return None;
     }
 
     let mut candidates = known();
-    candidates.retain(|check| is_about_same_faults(check, own) && !expected_violations(check).is_empty());
+    candidates.retain(|check| {
+        check.scenario.is_none() && is_about_same_faults(check, own) && !expected_violations(check).is_empty()
+    });
     candidates.arrange_by_key(|check| (!answers_question(check), !check.expects_violation(&trace.property)));
 
     let probe = Probe { entry, runner: runner.total_time(Some(TIME_MAX)), limits: own.limits };

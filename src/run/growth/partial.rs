@@ -80,10 +80,15 @@ pub(in crate::run) fn with_partial_results(
     })
 }
 
-/// A check with a lock has ended before, and one of a larger size is meant to be long. Programs have no smaller instances.
+/// A check with a lock has ended before, and one of a larger size is meant to be long. Programs and scenarios have no
+/// smaller instances.
 fn may_be_too_large(check: &CheckRequest) -> bool {
     let has_room = check.limits.memory_bytes.is_none_or(|bytes| bytes >= MEMORY_BYTES_MIN);
-    has_room && check.lock.is_none() && check.size == Size::Small && check.programs.is_none()
+    has_room
+        && check.lock.is_none()
+        && check.size == Size::Small
+        && check.programs.is_none()
+        && check.scenario.is_none()
 }
 
 fn has_ended_at_limit(outcome: &CheckOutcome) -> bool {

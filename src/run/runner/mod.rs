@@ -18,6 +18,7 @@ use super::growth::Means;
 use super::growth::partial::with_partial_results;
 use super::interrupt::{Hurry, Interrupt, Until};
 use super::memory::memory_share;
+use super::remedies::remedies;
 use super::restrictions::undecidable;
 use super::search::{Hardware, Policy, RunOptions, search_with};
 use super::untested::Repetition;
@@ -228,6 +229,7 @@ impl<'a> Runner<'a> {
                     checked.doubt_deviations();
                 }
                 if let CheckConclusion::Searched(outcome) = &mut checked.conclusion {
+                    outcome.remedies = remedies(&checked.check, entry, outcome);
                     outcome.decisions.add_time(started.elapsed());
                 }
                 checked.apply_hints(entry, job.named);

@@ -64,14 +64,15 @@ pub(super) fn continue_briefly<'a>(context: &Context<'a>, built: Built<'a>, firs
 }
 
 /// Whether a check may continue, and has something to gain: the protocol has a violation, and another of its properties
-/// is stopped. A check of programs never continues, since each state may start processes. Nor does one that names
-/// another search than the full one, which the continuation uses.
+/// is stopped. A check of programs never continues, since each state may start processes. Nor does one that has a scenario
+/// or names another search than the full one, which the continuation uses.
 fn should_continue(context: &Context<'_>, system: &dyn Explain, first: &Answer) -> bool {
     let Context { check, policy, .. } = context;
     let cards = system.properties();
 
     policy.continues
         && check.programs.is_none()
+        && check.scenario.is_none()
         && matches!(check.method, None | Some(Method::Auto | Method::Full))
         && !with_verdict(system, first, Verdict::Violated).is_empty()
         && stopped(system, first).iter().any(|ix| cards[ix].name != HANDLERS_BEHAVE)

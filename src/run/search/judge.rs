@@ -38,6 +38,11 @@ pub(super) fn judge(
     if check.undecided_allowed {
         failures.retain(|failure| failure.exit() != Exit::Undecided);
     }
+
+    // A scenario always leaves properties undecided, so its check must accept that. But without a run it has tested nothing.
+    if failures.is_empty() && outcome.has_unmatched_line() {
+        failures = failures_of(properties, &vec![Expected::Holds; properties.len()], None, decisions);
+    }
     failures
 }
 

@@ -86,6 +86,10 @@ impl Progress for Metered<'_> {
         self.progress.interrupted()
     }
 
+    fn awaits_witnesses(&self) -> bool {
+        self.progress.awaits_witnesses()
+    }
+
     fn reached_limit(&self) -> Option<StopReason> {
         self.progress.reached_limit()
     }

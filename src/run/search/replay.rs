@@ -61,7 +61,10 @@ pub(super) fn replay(
     }
 
     shorten(context, outcome, &mut runs);
-    remove_needless_faults(context, outcome, &mut runs);
+    // The search along a scenario has removed the faults that it can. Without the others, the run would not fit.
+    if check.scenario.is_none() {
+        remove_needless_faults(context, outcome, &mut runs);
+    }
     outcome.traces = runs.iter().enumerate().map(|(property_ix, run)| run.trace(property_ix)).collect();
     Ok(runs)
 }
@@ -193,11 +196,11 @@ impl ReplayedRun {
 /// search if there was one.
 ///
 /// Its deliveries consume ignored messages if those of the search did, or the trace would not replay. That is so for
-/// some reductions, and for each full search with a system of its own.
+/// some reductions, for a scenario, and for each full search with a system of its own.
 fn instance_of(method: Method, of_check: &Instance, further: Option<&Environment>) -> Instance {
     let environment = further.unwrap_or(&of_check.environment);
 
-    let consumes = method == Method::Full
+    let consumes = matches!(method, Method::Full | Method::Scenario)
         || <dyn Reduction>::named(method).is_some_and(|reduction| reduction.card().consumes_no_ops);
     let no_op = if consumes { NoOpDelivery::Consume } else { environment.no_op };
 

@@ -197,7 +197,7 @@ fn settings_against_other_searches(context: &Context<'_>) -> Vec<&'static str> {
     // A spec that accepts an undecided check has chosen its limits on purpose.
     let accepts_undecided =
         check.undecided_allowed || check.expect.values().any(|expected| *expected == Expected::Undecided);
-    let could_use_others = check.programs.is_none() && policy.method == Method::Auto;
+    let could_use_others = check.programs.is_none() && check.scenario.is_none() && policy.method == Method::Auto;
     let has_full_search = matches!(check.method, None | Some(Method::Auto | Method::Full));
     if accepts_undecided || !could_use_others || !has_full_search {
         return Vec::new();

@@ -71,7 +71,10 @@ impl Header {
         for check in checks {
             // Runners may differ in their folders, their speed and their memory.
             let limits = Limits { time: None, memory_bytes: None, ..check.limits };
-            hash.update(format!("{:?}", CheckRequest { place: None, limits, ..check.clone() }));
+            hash.update(format!("{:?}", CheckRequest { place: None, scenario: None, limits, ..check.clone() }));
+            if let Some(scenario) = &check.scenario {
+                hash.update(scenario.text());
+            }
         }
         Self { partition, check_count: checks.len(), digest: format!("{:x}", hash.finalize()) }
     }

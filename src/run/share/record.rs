@@ -12,10 +12,12 @@ use crate::cluster::{Entry, Instance};
 use crate::engine::{
     Attempt, Cuts, Decisions, Ended, Finding, Limits, Method, SearchRun, Statistics, StopReason, Subtotals,
 };
+use crate::logs::Scenario;
 use crate::model::{NoOpDelivery, Reductions};
 use crate::run::checked::{CheckConclusion, CheckOutcome, CheckResult};
 use crate::run::confirm::faults::TakenSteps;
 use crate::run::judge::Failure;
+use crate::run::remedies::Remedy;
 use crate::run::remote::StopReasonDef;
 use crate::run::unsupported::Unsupported;
 use crate::spec::{Cell, CheckRequest, Expected, Inherited, Lock, Programs, Size};
@@ -33,6 +35,8 @@ pub(crate) struct CheckDef {
     tags: Vec<String>,
     aliases: Vec<String>,
     method: Option<Method>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    scenario: Option<Scenario>,
     /// What its verdicts rest on is in the outcome.
     #[serde(skip)]
     programs: Option<Box<Programs>>,
@@ -105,6 +109,8 @@ struct OutcomeRecord {
     failures: Vec<Failure>,
     warnings: Vec<Caveat>,
     census: Option<Census>,
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    remedies: Vec<Remedy>,
     not_explored: Vec<String>,
     observation: Option<Observation>,
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -193,6 +199,7 @@ impl OutcomeRecord {
             failures: outcome.failures.clone(),
             warnings: outcome.warnings().cloned().collect(),
             census: outcome.census.clone(),
+            remedies: outcome.remedies.clone(),
             not_explored: outcome.not_explored().map(str::to_owned).collect(),
             observation: outcome.observation(),
             setting: outcome.setting.clone(),
@@ -209,6 +216,7 @@ impl OutcomeRecord {
             failures,
             warnings,
             census,
+            remedies,
             not_explored,
             observation,
             setting,
@@ -243,6 +251,7 @@ impl OutcomeRecord {
             fingerprint: None,
             caveats: CheckOutcome::joined_caveats(warnings, not_explored, observation),
             census,
+            remedies,
             setting,
             sampled_steps,
             switched_off: Vec::new(),
@@ -272,7 +281,7 @@ impl SearchRecord {
 
     fn restore(self, is_first: bool, entry: &dyn Entry, instance: &Instance) -> Result<SearchRun, String> {
         let mut instance = instance.clone();
-        if matches!(self.method, Method::Full | Method::Commuting | Method::Decoupled) {
+        if matches!(self.method, Method::Full | Method::Commuting | Method::Decoupled | Method::Scenario) {
             instance.environment.no_op = NoOpDelivery::Consume;
         }
         let system = (!is_first || self.method != Method::Full).then(|| entry.build(&instance)).transpose()?;

@@ -286,3 +286,28 @@ fn view_of(line: &str) -> Option<String> {
     let mut view = String::new();
     stream.read_to_string(&mut view).ok().map(|_| view)
 }
+
+#[test]
+fn the_path_of_a_witness_is_built_when_it_is_first_read() {
+    static STEP_COUNT: AtomicUsize = AtomicUsize::new(0);
+    fn count_step(_: &mut Point) {
+        STEP_COUNT.fetch_add(1, Ordering::Relaxed);
+    }
+    fn checked(witness: Property<Grid>) -> impl Checker<Grid> {
+        Grid { size: 20, then: count_step, ..endless(&[TRUE, witness]) }.quorate().spawn_bfs().join()
+    }
+
+    checked(Property::sometimes("far", |_, _| false));
+    let of_search = STEP_COUNT.swap(0, Ordering::Relaxed);
+
+    let checker = checked(Property::sometimes("far", |_, at: &Point| at.x == 2 && at.y == 1));
+    checker.assert_properties();
+    assert_eq!(STEP_COUNT.swap(0, Ordering::Relaxed), of_search);
+
+    assert_eq!(checker.discovery("far").unwrap().into_actions(), [Go::Right, Go::Right, Go::Up]);
+    let of_first_read = STEP_COUNT.swap(0, Ordering::Relaxed);
+    assert!(of_first_read < of_search / 4, "the second search ends at the witness");
+
+    assert_eq!(checker.discoveries().len(), 1);
+    assert!(STEP_COUNT.load(Ordering::Relaxed) < of_first_read);
+}

@@ -10,6 +10,7 @@
 //! | `ends` | the same for the deadlocks and liveness of the reduced search |
 //! | `lopsided` | an election whose symmetry has one small flaw |
 //! | `short` | random protocols in `protocol!`, whose symmetry and readings the macro derives |
+//! | `scenarios` | the search along a scenario against a plain one |
 //! | `manual` | the table of features against searches |
 //! | `asserted` | the same tests as a module of `quorate-core`, whose unit tests have debug assertions |
 
@@ -24,6 +25,7 @@ mod inspected;
 mod lopsided;
 mod manual;
 mod reduced;
+mod scenarios;
 mod short;
 mod verdicts;
 

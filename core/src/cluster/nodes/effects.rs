@@ -53,11 +53,11 @@ impl NodeGraphs {
     }
 
     /// The effect of `event` on `node` in the given state. The handler runs on first use, or on every use if the node's
-    /// steps are not cached.
+    /// states hardly recur.
     #[inline]
     pub(crate) fn effect(&self, node: usize, state: u32, event: NodeEvent) -> Cow<'_, Effect> {
         let graph = &self.nodes[node];
-        if !self.is_cached(node) {
+        if !self.is_cached(node) && !graph.keeps_effects.load(Ordering::Relaxed) {
             return Cow::Owned(self.effect_once(node, state, event));
         }
 

@@ -14,6 +14,8 @@ use crate::store::{Interner, PairInterner};
 pub(super) struct NodeGraph {
     /// Whether the node's steps are computed again at each use.
     pub(super) is_uncached: AtomicBool,
+    /// Whether the effects of its events are cached even then.
+    pub(super) keeps_effects: AtomicBool,
     /// Whether caching was ever off, even before a checkpoint. The journal then lacks some of the node's steps.
     pub(super) has_forgotten: AtomicBool,
     /// Whether a handler has set a running timer again.

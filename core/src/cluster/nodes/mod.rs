@@ -282,6 +282,11 @@ impl NodeGraphs {
         self.nodes[node].is_uncached.store(!is_cached, Ordering::Relaxed);
     }
 
+    /// Sets whether the effects of a node's events are cached even while its steps are not.
+    pub(crate) fn keep_effects(&self, node: usize, keeps_effects: bool) {
+        self.nodes[node].keeps_effects.store(keeps_effects, Ordering::Relaxed);
+    }
+
     /// Whether the journal has all steps of a node.
     pub(crate) fn is_logged(&self, node: usize) -> bool {
         !self.nodes[node].has_forgotten.load(Ordering::Relaxed)

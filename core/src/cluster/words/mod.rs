@@ -22,6 +22,8 @@ mod cache;
 mod network;
 mod sessions;
 
+use parking_lot::Mutex;
+
 pub(crate) use self::cache::Row;
 use self::cache::WordCache;
 pub(crate) use self::sessions::{is_silent_session, with_sessions_in_time};
@@ -35,6 +37,8 @@ use crate::system::Word;
 
 /// Below this number of states, all steps are cached.
 const ALWAYS_CACHE_STATES: u64 = 1 << 15;
+/// The results of a node's handlers are worth keeping if each of its states occurs in so many states of the cluster.
+const RECURRENCES_MIN: u64 = 4;
 
 /// The words of all nodes.
 pub(crate) struct Words {
@@ -62,6 +66,14 @@ struct NodeWords {
     /// By word: what must happen before time passes.
     overdue: Table<Overdue>,
     cache: WordCache,
+    counted: Mutex<CountedEvents>,
+}
+
+/// The events of the first words of a node.
+#[derive(Default)]
+struct CountedEvents {
+    word_count: usize,
+    event_count: u64,
 }
 
 impl NodeWords {
@@ -141,6 +153,22 @@ impl Words {
             }
         }
         state
+    }
+
+    /// The messages and the options that the nodes have in all their words together. It reads only the new words.
+    pub(crate) fn event_count(&self) -> u64 {
+        let mut total = 0;
+        for (node, tables) in self.nodes.iter().enumerate() {
+            let mut counted = tables.counted.lock();
+            while counted.word_count < tables.words.len() {
+                let word = counted.word_count as Word;
+                let option_count = self.graphs.lists().option_count(self.state(node, word));
+                counted.event_count += self.inbox(node, word).len() as u64 + u64::from(option_count);
+                counted.word_count += 1;
+            }
+            total += counted.event_count;
+        }
+        total
     }
 
     /// Number of words of a node.
@@ -269,6 +297,9 @@ impl Words {
         }
         for node in 0..self.nodes.len() {
             self.graphs.set_cached(node, distinct < ALWAYS_CACHE_STATES || self.count(node) as u64 * 2 < distinct);
+
+            // A node with few states has many words if its inbox varies, as on a duplicating network.
+            self.graphs.keep_effects(node, self.graphs.state_count(node) as u64 * RECURRENCES_MIN < distinct);
         }
     }
 

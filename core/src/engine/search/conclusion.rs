@@ -120,7 +120,8 @@ impl<'a> Search<'a> {
     /// that the analysis leaves out or leaves pending.
     fn finish_confirmed(mut self, ended: Ended, preserved: PropertySet) -> Decisions {
         self.progress.phase(Phase::Explaining);
-        let mut findings = self.findings(self.settings.paths);
+        let paths = if self.progress.awaits_witnesses() { Paths::All } else { self.settings.paths };
+        let mut findings = self.findings(paths);
 
         let mut analysis = Analysis::default();
         let mut graph_cut = None;

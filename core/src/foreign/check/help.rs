@@ -43,7 +43,7 @@ impl<S> Confirmed<S> {
         if let Some((message, run)) = self.panic {
             return Err(CheckFailure::Panic(message, Some(run)));
         }
-        let open = PropertySet::of(cards.len(), |ix| own.runs[ix].is_none() && own.doubts[ix].is_none());
+        let open = PropertySet::of(cards.len(), |ix| !own.has_discovery(ix) && own.doubts[ix].is_none());
         for ix in self.proved.intersection(open).iter() {
             own.verdicts[ix] = if cards[ix].kind.is_witness() { Verdict::Unreachable } else { Verdict::Holds };
         }

@@ -81,7 +81,7 @@ pub(super) fn check<'a, M: Checkable>(
             let is_decided = open.without(help.proved).without(help.found()).is_empty();
             is_decided || help.panic.is_some() || has_enough(found.union(help.found()))
         };
-        let decisions = search(space.untyped(), &cards, monitor, &is_finished);
+        let decisions = search(space.untyped(), &cards, PropertySet::ALL, monitor, &is_finished);
         if let Some(visitor) = visitor {
             // Stateright does not visit the states at its limit on depth.
             let level_count =
@@ -104,6 +104,20 @@ pub(super) fn check<'a, M: Checkable>(
     };
     let run_to_panic = || Some(ModelRun::of(&*space, &path_to(space.untyped(), &monitor.take_panicked()?)?));
     attempt(conclude).map_err(|breakdown| failure(&breakdown, run_to_panic))?
+}
+
+/// Searches a new space until it has the `wanted` witnesses again. Returns their runs, indexed by property.
+pub(super) fn witness_runs<S: Clone + PartialEq>(
+    space: &dyn TypedSpace<S>,
+    property_count: usize,
+    wanted: PropertySet,
+    monitor: &Monitor,
+) -> Vec<Option<ModelRun<S>>> {
+    let cards = vec![PropertyCard::new("witness", PropertyKind::Sometimes, ""); property_count];
+    let decisions = search(space.untyped(), &cards, wanted, monitor, &|found| wanted.without(found).is_empty());
+
+    let findings = decisions.findings()[..property_count].iter();
+    findings.map(|finding| Some(ModelRun::of(space, finding.as_ref()?.path.as_ref()?))).collect()
 }
 
 /// Indexed by property.
@@ -130,10 +144,11 @@ fn failure<S>(breakdown: &Breakdown, run: impl FnOnce() -> Option<ModelRun<S>>) 
     }
 }
 
-/// `is_finished` gets the properties that have a finding.
+/// Looks for findings of the `wanted` properties. `is_finished` gets those that have a finding.
 fn search(
     space: &dyn Space,
     cards: &[PropertyCard],
+    wanted: PropertySet,
     monitor: &Monitor,
     is_finished: &(dyn Fn(PropertySet) -> bool + Sync),
 ) -> Decisions {
@@ -142,7 +157,8 @@ fn search(
         limits: Limits { time: monitor.options().timeout, ..Limits::default() },
         // This is never true. But only a search that may stop looks for violations of `eventually` before its end.
         stop_when: StopWhen::AllFound(PropertySet::EMPTY.with(cards.len())),
-        paths: Paths::All,
+        // A path takes as long as the search up to its end, and most tests never read that of a witness.
+        paths: Paths::Violations,
         fairness: Default::default(),
         remember_all: false,
     };
@@ -159,8 +175,8 @@ fn search(
             0 => Refusal::new("it has no initial state within its boundary").raise(),
             count => monitor.begin_search(count),
         }
-        let decisions =
-            decide_beside(&Searched::new(space, monitor, cards.to_vec()), &settings, monitor, &before_level);
+        let system = Searched::new(space, monitor, cards.to_vec()).only(wanted);
+        let decisions = decide_beside(&system, &settings, monitor, &before_level);
         if !space.is_misled() {
             return decisions;
         }

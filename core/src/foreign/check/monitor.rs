@@ -49,6 +49,7 @@ pub struct Monitor {
     unique_state_count: AtomicUsize,
     max_depth: AtomicUsize,
     is_cancelled: AtomicBool,
+    awaits_witnesses: AtomicBool,
     has_left_boundary: AtomicBool,
     has_hidden_fields: AtomicBool,
     /// The most unequal values that had one hash.
@@ -97,6 +98,22 @@ impl Monitor {
     /// Ends the search soon.
     pub fn cancel(&self) {
         self.is_cancelled.store(true, Relaxed);
+    }
+
+    /// Lets a search that still runs build the paths of its witnesses, which spares a second one.
+    pub fn ask_for_witnesses(&self) {
+        self.awaits_witnesses.store(true, Relaxed);
+    }
+
+    /// The monitor of a search that repeats the levels of this finished one, for the paths of its witnesses.
+    pub(in crate::foreign) fn for_witnesses(&self) -> Self {
+        let max_depth = Some(self.max_depth() + 1);
+        let again = Self::new(CheckOptions { threads: self.options.threads, max_depth, ..CheckOptions::default() });
+        again.ask_for_witnesses();
+
+        // The user has had that warning.
+        again.collisions.store(self.collisions.load(Relaxed), Relaxed);
+        again
     }
 
     pub(super) fn begin_search(&self, initial_count: usize) {
@@ -167,6 +184,10 @@ impl Progress for Monitor {
 
     fn interrupted(&self) -> bool {
         self.is_cancelled.load(Relaxed)
+    }
+
+    fn awaits_witnesses(&self) -> bool {
+        self.awaits_witnesses.load(Relaxed)
     }
 
     fn reached_limit(&self) -> Option<StopReason> {

@@ -7,6 +7,7 @@ use stateright::Model;
 
 use super::space::TypedSpace;
 use crate::engine::{Ending, Path, Verdict};
+use crate::system::PropertySet;
 
 /// A model that `spawn_bfs` and `assert_properties` of stateright accept.
 pub trait Checkable:
@@ -132,8 +133,20 @@ pub struct Conclusion<S> {
     pub verdicts: Vec<Verdict>,
     /// Indexed by property: why a complete search has left it undecided.
     pub doubts: Vec<Option<Doubt>>,
-    /// Indexed by property: its counterexample or example.
+    /// Indexed by property: its counterexample, or its example if that was built.
     pub runs: Vec<Option<ModelRun<S>>>,
+}
+
+impl<S> Conclusion<S> {
+    /// Whether a property has a counterexample or an example.
+    pub fn has_discovery(&self, property_ix: usize) -> bool {
+        self.runs[property_ix].is_some() || self.verdicts[property_ix] == Verdict::Reachable
+    }
+
+    /// The properties with an example whose run was not built.
+    pub fn unbuilt(&self) -> PropertySet {
+        PropertySet::of(self.runs.len(), |ix| self.has_discovery(ix) && self.runs[ix].is_none())
+    }
 }
 
 /// Why an `eventually` without a counterexample need not hold.

@@ -62,12 +62,19 @@ pub(super) struct Searched<'a> {
     /// The last one finds only the target. Without a target it stays open, so that the space sees every state.
     cards: Vec<PropertyCard>,
     target: Option<&'a [Word]>,
+    /// The other properties have no findings.
+    wanted: PropertySet,
 }
 
 impl<'a> Searched<'a> {
     pub(super) fn new(space: &'a dyn Space, monitor: &'a Monitor, mut cards: Vec<PropertyCard>) -> Self {
         cards.push(PropertyCard::new("target", PropertyKind::Always, ""));
-        Self { space, monitor, cards, target: None }
+        Self { space, monitor, cards, target: None, wanted: PropertySet::ALL }
+    }
+
+    /// The same system with only the findings of these properties.
+    pub(super) fn only(self, wanted: PropertySet) -> Self {
+        Self { wanted, ..self }
     }
 
     /// The system whose only finding is a state that an earlier search has reached.
@@ -98,7 +105,7 @@ impl TransitionSystem for Searched<'_> {
         let last = PropertySet::EMPTY.with(self.cards.len() - 1);
         match self.target {
             Some(target) => last.filter(|_| target == state),
-            None => self.monitor.at(state, || self.space.findings(state, open.without(last))),
+            None => self.monitor.at(state, || self.space.findings(state, open.intersection(self.wanted).without(last))),
         }
     }
 

@@ -437,18 +437,11 @@ impl<'a> Search<'a> {
         self.points[point_ix].cost.saturating_add(self.distance(point_ix).saturating_mul(DISTANCE_WEIGHT))
     }
 
-    /// How far a point is from the target. Other nodes count too, because a node often gets its state from them.
+    /// How far a point is from the target.
     fn distance(&self, point_ix: usize) -> u32 {
         let (Some((ahead, line)), words) = (self.target(), &self.point(point_ix).state.words) else { return 0 };
-        let pattern = if line.before.is_empty() { &line.state } else { &line.before };
-        let distance = |node| {
-            let Some(state) = self.model.node_state(words, node) else { return 2 };
-            let [numbers, others] = pattern.distance(&state, &self.model.names);
-            // The lines between may change a role, but they change a number only a little.
-            let others = if ahead == 0 { others } else { 0 };
-            if line.node.is_none_or(|own| own == node) { 2 * (numbers + others) } else { numbers }
-        };
-        self.model.nodes(None).map(distance).fold(0, u32::saturating_add)
+        let of_nodes = self.model.nodes(None).map(|node| self.model.distance(words, node, &line, ahead == 0));
+        of_nodes.fold(0, u32::saturating_add)
     }
 
     fn note_novelty(&mut self, point_ix: usize, sent: &[u32]) {

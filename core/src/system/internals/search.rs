@@ -35,6 +35,10 @@ pub trait WorkMeter: Sync {
     /// evaluation, so no verdict may depend on this number.
     fn condition_work(&self) -> u64;
 
+    /// The work so far of trying the events of nodes, most of which may change nothing and so give no step. Like the work
+    /// in the code, it does not depend on threads. No other thread may expand states during the call.
+    fn event_work(&self) -> u64;
+
     /// The work of one step of this system, in steps of a plain one.
     fn step_work(&self) -> u64;
 }
@@ -137,6 +141,10 @@ impl WorkMeter for NoInternals {
     }
 
     fn condition_work(&self) -> u64 {
+        0
+    }
+
+    fn event_work(&self) -> u64 {
         0
     }
 

@@ -1,0 +1,211 @@
+//! Which point does a search expand next?
+//!
+//! The points that have matched the same number of lines form a *stage*. The furthest stage gets the most turns, the one
+//! before it half as many, the one before that a third, and so on. A way to a line may be a dead end, so no stage is ever
+//! given up.
+//!
+//! Within a stage, three orders take turns. Say that the next line needs an election among five servers. Most points
+//! on the way only combine what others have: server 1 has voted, and server 4 has also timed out. A point is *novel* if it
+//! is the first of its stage with some state of a node, some history or some sent message, or with some pair of these.
+//!
+//! | order | takes first | is good at |
+//! |---|---|---|
+//! | cheapest | the point with the fewest steps and faults | short gaps; it has all points, so it makes the search complete |
+//! | nearest | the novel point whose cost and distance from the line are least | gaps in which few nodes act |
+//! | latest | the newest of the novel points that are closest to the line | long gaps |
+
+use std::cmp::Reverse;
+use std::collections::BinaryHeap;
+
+use indexmap::IndexMap;
+use indexmap::map::Entry;
+use rustc_hash::{FxBuildHasher, FxHashSet};
+
+use super::guide::{Edge, Guide, Point};
+use crate::rng::WalkRng;
+use crate::system::PropertySet;
+
+/// The cost of a fault that no line names. Any other step costs 1.
+const FAULT_COST: u32 = 3;
+/// In a feature, the position that stands for a sent message.
+const SENT: u32 = u32::MAX;
+
+pub(super) fn tune(ix: usize, default: u64) -> u64 {
+    static ALL: std::sync::LazyLock<Vec<Option<u64>>> =
+        std::sync::LazyLock::new(|| (0..12).map(|ix| std::env::var(format!("T{ix}")).ok()?.parse().ok()).collect());
+    ALL[ix].unwrap_or(default)
+}
+
+/// A point, with the properties that the run to it has violated. The violation may be over, so the point does not show it.
+#[derive(Clone, PartialEq, Eq, Hash)]
+pub(super) struct Visit {
+    pub(super) point: Point,
+    pub(super) violated: PropertySet,
+}
+
+/// How a visit was first reached.
+#[derive(Clone, Copy)]
+struct Origin {
+    /// The index of the visit before it, and that of the edge from there.
+    parent: Option<(u32, u32)>,
+    cost: u32,
+    is_expanded: bool,
+}
+
+/// A position in a state with its word, where that of a node lacks the inbox; or [`SENT`] with a message.
+type Feature = (u32, u32);
+
+/// Indices of visits, each after its rank. The least comes first.
+type Queue = BinaryHeap<Reverse<([u32; 3], u32)>>;
+
+/// What is new in a point. The lesser comes first.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+enum Novelty {
+    Feature,
+    Pair,
+}
+
+#[derive(Default)]
+struct Stage {
+    cheapest: Queue,
+    nearest: Queue,
+    latest: Queue,
+    /// The pairs of features of its points. A single feature is paired with itself.
+    seen: FxHashSet<[Feature; 2]>,
+}
+
+impl Stage {
+    /// Notes the features of a point, and returns what is new. Its pairs without a `changed` feature are known.
+    fn note(&mut self, features: &[Feature], changed: impl Iterator<Item = Feature>) -> Option<Novelty> {
+        let mut has_feature = false;
+        let mut has_pair = false;
+        for one in changed {
+            has_feature |= self.seen.insert([one, one]);
+            for &other in features.iter().filter(|other| **other != one) {
+                has_pair |= self.seen.insert([one.min(other), one.max(other)]);
+            }
+        }
+        if has_feature { Some(Novelty::Feature) } else { has_pair.then_some(Novelty::Pair) }
+    }
+}
+
+/// The visits of one search from the start.
+pub(super) struct Frontier {
+    visits: IndexMap<Visit, Origin, FxBuildHasher>,
+    /// Indexed by the number of matched lines, up to the furthest stage.
+    stages: Vec<Stage>,
+    rng: WalkRng,
+}
+
+impl Frontier {
+    /// A frontier without visits. The seed chooses among equals.
+    pub(super) fn new(seed: u64) -> Self {
+        Self { visits: IndexMap::default(), stages: Vec::new(), rng: WalkRng::of(seed, 0) }
+    }
+
+    pub(super) fn len(&self) -> usize {
+        self.visits.len()
+    }
+
+    pub(super) fn visit(&self, visit_ix: usize) -> &Visit {
+        self.visits.get_index(visit_ix).expect("no visit is removed").0
+    }
+
+    /// An estimate of its size. Tables and queues double when they grow.
+    pub(super) fn bytes(&self) -> usize {
+        let words = self.visits.first().map_or(0, |(visit, _)| size_of_val(&*visit.point.words));
+        let pair_count: usize = self.stages.iter().map(|stage| stage.seen.capacity()).sum();
+        self.len() * (2 * size_of::<(Visit, Origin)>() + words) + pair_count * size_of::<[Feature; 2]>()
+    }
+
+    /// Adds a visit, and returns its index if it is new. It is reached `by` an edge, which comes after the index of its
+    /// source and its own index there.
+    pub(super) fn add(
+        &mut self,
+        guide: &mut Guide<'_>,
+        visit: Visit,
+        by: Option<(usize, usize, &Edge)>,
+    ) -> Option<usize> {
+        let parent = by.map(|(parent_ix, edge_ix, _)| (parent_ix as u32, edge_ix as u32));
+        let cost = by.map_or(0, |(parent_ix, _, edge)| {
+            let is_named = self.visit(parent_ix).point.next < visit.point.next;
+            let is_fault = matches!(edge, Edge::Step(_, name, _) if name.kind.is_fault());
+            self.visits[parent_ix].cost + if is_fault && !is_named { tune(0, FAULT_COST.into()) as u32 } else { 1 }
+        });
+
+        let visit_ix = self.len();
+        let Entry::Vacant(entry) = self.visits.entry(visit) else { return None };
+        entry.insert(Origin { parent, cost, is_expanded: false });
+
+        self.enqueue(guide, visit_ix, by.map_or(&[], |(.., edge)| edge.sent()));
+        Some(visit_ix)
+    }
+
+    /// Puts a new visit into the orders of its stage. The edge to it has `sent` these messages.
+    fn enqueue(&mut self, guide: &mut Guide<'_>, visit_ix: usize, sent: &[u32]) {
+        let Origin { parent, cost, .. } = self.visits[visit_ix];
+        let point = &self.visit(visit_ix).point;
+        let stage_ix = point.next;
+        let distance = guide.distance(point);
+
+        let features = features_of(guide, point);
+        let before = parent.map(|(ix, _)| &self.visit(ix as usize).point).filter(|before| before.next == stage_ix);
+        let known = before.map(|before| features_of(guide, before)).unwrap_or_default();
+        let changed = features.iter().copied().filter(|feature| known.get(feature.0 as usize) != Some(feature));
+
+        if self.stages.len() <= stage_ix {
+            self.stages.resize_with(stage_ix + 1, Stage::default);
+        }
+        let stage = &mut self.stages[stage_ix];
+        let novelty = stage.note(&features, changed.chain(sent.iter().map(|message| (SENT, *message))));
+
+        let lot = self.rng.word() as u32;
+        stage.cheapest.push(Reverse(([cost, distance, lot], visit_ix as u32)));
+        if let Some(novelty) = novelty {
+            let age = u32::MAX - parent.map_or(0, |(ix, _)| ix);
+            stage.nearest.push(Reverse((
+                [
+                    cost.saturating_add(distance * tune(1, 1) as u32) + novelty as u32 * tune(2, 0) as u32,
+                    novelty as u32,
+                    lot,
+                ],
+                visit_ix as u32,
+            )));
+            stage.latest.push(Reverse(([distance.saturating_mul(2) | novelty as u32, age, lot], visit_ix as u32)));
+        }
+    }
+
+    /// Takes the next visit to expand. Returns `None` if all are expanded.
+    pub(super) fn pop(&mut self) -> Option<usize> {
+        loop {
+            let mut open = self.stages.iter_mut().rev().filter(|stage| !stage.cheapest.is_empty()).collect::<Vec<_>>();
+            let weights = Vec::from_iter((1..=open.len()).map(|rank| 1.0 / (rank as f64).powi(tune(3, 1) as i32)));
+            let stage = open.swap_remove(self.rng.weighted(&weights)?);
+
+            let queue = match self.rng.weighted(&[tune(4, 1) as f64, tune(5, 1) as f64, tune(6, 1) as f64])? {
+                0 => &mut stage.cheapest,
+                1 => &mut stage.nearest,
+                _ => &mut stage.latest,
+            };
+            while let Some(Reverse((_, visit_ix))) = queue.pop() {
+                if !std::mem::replace(&mut self.visits[visit_ix as usize].is_expanded, true) {
+                    return Some(visit_ix as usize);
+                }
+            }
+        }
+    }
+
+    /// The indices of the edges from the start to a visit.
+    pub(super) fn edges_to(&self, visit_ix: usize) -> Vec<usize> {
+        let parents = std::iter::successors(self.visits[visit_ix].parent, |(ix, _)| self.visits[*ix as usize].parent);
+        let mut edge_ixs = Vec::from_iter(parents.map(|(_, edge_ix)| edge_ix as usize));
+        edge_ixs.reverse();
+        edge_ixs
+    }
+}
+
+/// The feature of each position in the state.
+fn features_of(guide: &Guide<'_>, point: &Point) -> Vec<Feature> {
+    let stepper = guide.cluster().stepper();
+    (0..point.words.len()).map(|position| (position as u32, stepper.without_inbox(&point.words, position))).collect()
+}

@@ -1,0 +1,93 @@
+"""Each setting that an undecided check advises is run, and a setting that would be refused is not advised."""
+
+import itertools
+import re
+import shlex
+import subprocess
+
+from support import Case
+
+BEATS = """
+    class Leader(Node):
+        async def run(self):
+            while True:
+                await sleep(2)
+                for follower in followers:
+                    follower.beat()
+
+    class Follower(Node):
+        is_odd = False
+
+        def beat(self):
+            self.is_odd = not self.is_odd
+
+    leader = Leader.one()
+    followers = Follower.many(3)
+
+    @always
+    def few():
+        assert sum(follower.is_odd for follower in followers) < 4
+"""
+LIMIT = "--max-states 15000"
+TIMED = '{mode="timed",tick_ms=%d,delay=1}'
+
+
+class Advice(Case):
+    def advised(self, command: str) -> list[str]:
+        """The settings in the report of a check that stalls. Each must say what it does to the runs."""
+        printed = self.quorate(f"check {command} {LIMIT}", 3, "are made of")
+        lines = [line for line in printed.splitlines() if re.search(r"(may help +|use |with )`", line)]
+        for line in lines:
+            self.assertRegex(line, "That (adds|leaves out the) runs")
+        return [line.split("`")[1] for line in lines]
+
+    def assert_runs(self, arguments: str) -> None:
+        process = self.start(f"check {arguments} {LIMIT}", stdout=subprocess.PIPE, stderr=subprocess.STDOUT)
+        printed, _ = process.communicate(timeout=300)
+        self.assertIn(process.returncode, [0, 3], printed)
+
+    def followed(self, options: dict[str, str]) -> list[str]:
+        """Runs the model with each advised option in the place of the given one, and returns their names."""
+        advised = dict(shlex.split(setting) for setting in self.advised(arguments_of(options)))
+        for name, value in advised.items():
+            self.assertNotEqual(options.get(name), value)
+            self.assert_runs(arguments_of({**options, name: value}))
+        return list(advised)
+
+    def test_each_advised_option_runs(self) -> None:
+        self.model(BEATS)
+        self.assertEqual(self.followed({}), ["--network"])
+        self.assertEqual(self.followed({"--timing": TIMED % 1000, "--crashes": "1"}), ["--crashes"])
+        self.assertIn("--timing", self.followed({"--timing": TIMED % 100, "--pauses": "1"}))
+
+        duplicating = {"--timing": TIMED % 100, "--pauses": "3", "--network": "duplicating"}
+        self.assertIn("--network", self.followed(duplicating))
+
+    def test_a_fifo_network_is_told_that_it_would_lose_its_order(self) -> None:
+        self.model(BEATS)
+        self.quorate(f"check model.py --network fifo {LIMIT}", 3, "twice or out of order", "impossible on your network")
+
+    def test_connections_get_no_duplicating_network(self) -> None:
+        self.model(BEATS + "    connect(leader, followers)\n")
+        self.quorate("check model.py --network duplicating", 2, "has connections")
+        self.assertEqual(self.followed({}), [])
+
+    def test_a_model_with_a_clock_gets_no_other_tick(self) -> None:
+        clock = "    timing(tick=0.1, delay=0.1, horizon=60)\n"
+        self.model(BEATS.replace("while True:", "while now() < 50:") + clock)
+        self.quorate(f"check model.py --timing '{TIMED % 200}'", 2, "its own tick")
+        self.assertNotIn("--timing", self.followed({"--pauses": "1"}))
+        self.quorate(f"check model.py --pauses 1 {LIMIT}", 3, "may help a tick of 200 ms in the model")
+
+    def test_a_spec_gets_a_key_because_it_takes_no_options(self) -> None:
+        self.model(BEATS)
+        spec = "protocol = 'model.py'\n[[check]]\nname = 'beats'\n"
+        self.write("spec.toml", spec)
+        [key] = self.advised("spec.toml")
+
+        self.write("spec.toml", spec + key)
+        self.quorate("check spec.toml", 0)
+
+
+def arguments_of(options: dict[str, str]) -> str:
+    return shlex.join(["model.py", *itertools.chain(*options.items())])
