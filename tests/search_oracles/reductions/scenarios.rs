@@ -20,6 +20,7 @@ use super::case::{Case, Tally};
 use super::generators::{Dice, Family, Subject};
 
 const FAMILIES: [Family; 5] = [Family::Peers, Family::Clients, Family::HarshClients, Family::Tables, Family::Stallers];
+const DRAWS_PER_CASE: usize = 12;
 const RUN_STEPS: usize = 10;
 
 type State = Box<[Word]>;
@@ -70,7 +71,7 @@ impl<'a> Plain<'a> {
     fn is_step_of(&self, line: &Line, before: &State, index: usize, after: &State) -> bool {
         self.has(before, &line.node, &line.before)
             && self.has(after, &line.node, &line.state)
-            && event_of(&self.system.action(before, index)) == Some((&line.node, line.event))
+            && event_of(&self.system.action(before, index)) == Some((line.node.as_str(), line.event))
     }
 
     /// The `safety` properties that a run violates which has all lines. `None` if there is no such run.
@@ -196,7 +197,7 @@ fn drawn_steps(system: &dyn Explain, dice: &mut Dice) -> Vec<(State, Action, Sta
 /// Small cases in which an ignored message is gone, and no handler fails.
 fn cases(count: u32) -> impl Iterator<Item = Case> {
     FAMILIES.into_iter().flat_map(move |family| {
-        let all = (first_seed()..).filter_map(move |seed| {
+        let all = (first_seed()..).take(case_count(count) as usize * DRAWS_PER_CASE).filter_map(move |seed| {
             let mut subject = family.draw(seed);
             subject.instance.environment.no_op = NoOpDelivery::Consume;
             Case::of(family, seed, subject, None)

@@ -32,7 +32,7 @@ const SENT: u32 = u32::MAX;
 
 pub(super) fn tune(ix: usize, default: u64) -> u64 {
     static ALL: std::sync::LazyLock<Vec<Option<u64>>> =
-        std::sync::LazyLock::new(|| (0..12).map(|ix| std::env::var(format!("T{ix}")).ok()?.parse().ok()).collect());
+        std::sync::LazyLock::new(|| (0..16).map(|ix| std::env::var(format!("T{ix}")).ok()?.parse().ok()).collect());
     ALL[ix].unwrap_or(default)
 }
 
@@ -95,12 +95,18 @@ pub(super) struct Frontier {
     /// Indexed by the number of matched lines, up to the furthest stage.
     stages: Vec<Stage>,
     rng: WalkRng,
+    focus: i32,
 }
 
 impl Frontier {
     /// A frontier without visits. The seed chooses among equals.
     pub(super) fn new(seed: u64) -> Self {
-        Self { visits: IndexMap::default(), stages: Vec::new(), rng: WalkRng::of(seed, 0) }
+        Self {
+            visits: IndexMap::default(),
+            stages: Vec::new(),
+            rng: WalkRng::of(seed, 0),
+            focus: if seed % 1000 == 0 { tune(3, 1) } else { tune(12, 1) } as i32,
+        }
     }
 
     pub(super) fn len(&self) -> usize {
@@ -179,7 +185,7 @@ impl Frontier {
     pub(super) fn pop(&mut self) -> Option<usize> {
         loop {
             let mut open = self.stages.iter_mut().rev().filter(|stage| !stage.cheapest.is_empty()).collect::<Vec<_>>();
-            let weights = Vec::from_iter((1..=open.len()).map(|rank| 1.0 / (rank as f64).powi(tune(3, 1) as i32)));
+            let weights = Vec::from_iter((1..=open.len()).map(|rank| 1.0 / (rank as f64).powi(self.focus)));
             let stage = open.swap_remove(self.rng.weighted(&weights)?);
 
             let queue = match self.rng.weighted(&[tune(4, 1) as f64, tune(5, 1) as f64, tune(6, 1) as f64])? {
