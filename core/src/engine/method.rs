@@ -23,10 +23,12 @@ pub enum Method {
     Decoupled,
     /// For timers that resend without a bound: the copies of a message are not counted.
     Resend,
+    /// The runs that fit the scenario of a check. It finds violations, and proves nothing. Only a scenario selects it.
+    Scenario,
 }
 
 impl Method {
-    /// Every method with its keyword.
+    /// Every method that a check can name, with its keyword.
     #[doc(hidden)]
     pub const KEYWORDS: &[(&str, Self)] = &[
         ("auto", Self::Auto),
@@ -40,6 +42,9 @@ impl Method {
 
     /// The keyword used in specs and reports.
     pub const fn word(self) -> &'static str {
-        Self::KEYWORDS[self as usize].0
+        match self {
+            Self::Scenario => "scenario",
+            _ => Self::KEYWORDS[self as usize].0,
+        }
     }
 }

@@ -11,6 +11,7 @@
 //! | `resend` | the resend search against the full search with bounds on copies |
 //! | `lopsided` | an election whose symmetry has one small flaw |
 //! | `short` | random protocols in `protocol!`, whose symmetry and readings the macro derives |
+//! | `scenarios` | the search along a scenario against a plain one |
 //! | `manual` | the table of features against searches |
 //! | `asserted` | the same tests as a module of `quorate-core`, whose unit tests have debug assertions |
 
@@ -26,6 +27,7 @@ mod lopsided;
 mod manual;
 mod reduced;
 mod resend;
+mod scenarios;
 mod short;
 mod verdicts;
 
