@@ -34,6 +34,11 @@ pub fn nearest<'k>(name: &str, known: impl IntoIterator<Item = &'k str>) -> Opti
     best.map(|(_, candidate)| candidate)
 }
 
+/// Whether two words differ by one slip of the keyboard. Short words that differ so little are usually unrelated.
+pub fn is_slip(word: &str, other: &str) -> bool {
+    word.len().max(other.len()) >= 4 && word.len().abs_diff(other.len()) <= 1 && strsim::osa_distance(word, other) <= 1
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

@@ -152,7 +152,7 @@ quorate::protocol! {
                     !environment.crashes.total.allows_any(),
                     &["all-done"],
                     "no worker crashes",
-                    r#"quorate check job-queue --assume timely --crashes '{total=1,of=["worker"],restart=false}'"#,
+                    "quorate check job-queue --assume timely --crashes worker,forever",
                 )
         }
     }

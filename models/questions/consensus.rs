@@ -75,6 +75,10 @@ pub(super) const TOPICS: &[Topic] = &[
                     "An entry is on a majority of the servers, so the leader commits it. \
                  The next leader does not have it.",
                 ),
+            Question::holds("election-safety", "elections only")
+                .answers("Can a split vote elect two leaders?", "No. A term has one leader or none."),
+            Question::holds("state-machine-safety", "one server of three is left")
+                .answers("Does Raft stay safe when a majority crashes?", "Yes, but it promises no progress then."),
             Question::violated("reads-current", "a deposed leader reads without asking")
                 .answers("May a leader of Raft read locally?", "No. A deposed leader returns stale data."),
             Question::violated("leader-completeness", "no joint configuration").answers(
@@ -87,11 +91,16 @@ pub(super) const TOPICS: &[Topic] = &[
         protocol: "raft-timers",
         names: &[],
         see_also: &[],
-        questions: &[Question::violated("majority-led", "without pre-votes a deaf server deposes every leader")
-            .answers(
+        questions: &[
+            Question::violated("majority-led", "without pre-votes a deaf server deposes every leader").answers(
                 "Why does Raft need pre-votes?",
                 "Without them, a server that receives nothing deposes every leader.",
-            )],
+            ),
+            Question::holds("one-active-leader", "the leader is cut off, and may return").answers(
+                "Is Raft safe in a partition?",
+                "Yes. A leader that is cut off stops before another one acts.",
+            ),
+        ],
     },
     Topic {
         protocol: "viewstamped-replication",
@@ -132,5 +141,39 @@ pub(super) const TOPICS: &[Topic] = &[
             Question::violated("agreement", "two of four lie")
                 .answers("Do four replicas of PBFT tolerate two that lie?", "No. The correct ones disagree."),
         ],
+    },
+    Topic {
+        protocol: "bracha",
+        names: &["reliable-broadcast"],
+        see_also: &[],
+        questions: &[Question::holds("agreement", "the sender lies").answers(
+            "Does reliable broadcast tolerate a sender that lies?",
+            "Yes, with four processes. No two deliver different values.",
+        )],
+    },
+    Topic {
+        protocol: "tendermint",
+        names: &[],
+        see_also: &[],
+        questions: &[Question::violated("agreement", "two of four lie").answers(
+            "Can Tendermint fork if more than a third of the validators lie?",
+            "Yes. Correct ones decide differently.",
+        )],
+    },
+    Topic {
+        protocol: "proof-of-work",
+        names: &["pow", "nakamoto", "bitcoin"],
+        see_also: &[],
+        questions: &[Question::violated("finality", "two slow miners undo two confirmations")
+            .answers("Is a confirmed block final?", "No. A longer fork replaces it, even without an attacker.")],
+    },
+    Topic {
+        protocol: "double-spend",
+        names: &[],
+        see_also: &[],
+        questions: &[Question::violated("irreversible", "six blocks do not withstand six").answers(
+            "Do six confirmations rule out a double spend?",
+            "No. An attacker that mines enough blocks reverses the payment.",
+        )],
     },
 ];

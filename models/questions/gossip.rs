@@ -48,4 +48,13 @@ pub(super) const TOPICS: &[Topic] = &[
         questions: &[Question::violated("accuracy", "a member pauses for too long")
             .answers("Can a failure detector declare a live member dead?", "Yes. A long pause looks like a crash.")],
     },
+    Topic {
+        protocol: "or-set",
+        names: &[],
+        see_also: &[],
+        questions: &[Question::holds("add-wins", "two replicas add and remove").answers(
+            "Does a concurrent add survive a remove in an OR-Set?",
+            "Yes. A remove affects only the adds that it has seen.",
+        )],
+    },
 ];

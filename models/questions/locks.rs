@@ -76,6 +76,10 @@ pub(super) const TOPICS: &[Topic] = &[
                 "Does a fencing token stop the write of an expired lease?",
                 "Yes, once the next holder has written.",
             ),
+            Question::violated("mutual-exclusion", "guard, drift of one tick in four: guard=1").answers(
+                "Is a lease safe when clocks drift?",
+                "No, unless the holder stops early enough to cover the drift.",
+            ),
             Question::violated("mutual-exclusion", "a clock that jumps")
                 .answers("Is a lease safe when a clock jumps?", "No. Two clients hold it."),
         ],

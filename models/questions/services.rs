@@ -41,4 +41,11 @@ pub(super) const TOPICS: &[Topic] = &[
             "No. A slow reader stores the old value afterwards.",
         )],
     },
+    Topic {
+        protocol: "client-request",
+        names: &[],
+        see_also: &[],
+        questions: &[Question::violated("at-most-once", "request ids are ignored")
+            .answers("Can a retry execute a request twice?", "Yes, unless the server remembers the ids of requests.")],
+    },
 ];

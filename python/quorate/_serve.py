@@ -17,6 +17,7 @@ from ._context import (
     ModelError,
     TickTooLong,
     context,
+    is_typo,
     own_places,
     refuse,
     source_line,
@@ -332,6 +333,9 @@ class _Server:
         text = str(error) if is_refusal else f"{type(error).__name__}: {error}".rstrip(": ")
         if isinstance(error, NameError) and error.name in ("stores", *sys.modules["quorate"].__all__):
             text += f"; add `from quorate import {error.name}`"
+        if context.phase is PROPERTY and not is_refusal and is_typo(error):
+            is_refusal = True
+            text = f"the model has a typo in a property: {text}"
         places = []
         if context.function is not None:
             code = parameters(context.function)[0].__code__

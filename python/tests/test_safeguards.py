@@ -137,7 +137,7 @@ class Audit(Case):
     def test_beyond_needs_no_spec(self):
         self.model(COUNTER.replace("self.save(\n            )", "pass"))
         beyond = "audit --beyond model.py --max-states 2000 --walks 10"
-        self.quorate(beyond, 1, """--crashes '{ total = 1, of = ["server"] }' --property counted""")
+        self.quorate(beyond, 1, "--crashes 1,server --property counted")
         self.quorate(f"{beyond} --crashes 1", 1, "itself violates counted")
         self.quorate(f"{beyond} --deviation blind", 2, "remove --deviation")
 

@@ -48,6 +48,13 @@ class Start(Case):
         self.assertEqual(program, "./built")
         self.assertIn("http://127.0.0.1", self.start(arguments, stdout=subprocess.PIPE).stdout.readline())
 
+    def test_a_pipe_gets_the_introduction_too_and_a_project_is_told_what_starts(self):
+        env = {name: value for name, value in self.env.items() if name != "CI" and not name.startswith("QUORATE_")}
+        ran = subprocess.run([QUORATE], cwd=self.folder, env=env, capture_output=True, text=True, timeout=60)
+        self.assertIn("A real bug", ran.stdout)
+        (self.folder / "specs").mkdir()
+        self.assertIn("which checks all specs", self.in_terminal()[1])
+
     def test_a_project_or_a_variable_asks_for_checks(self):
         self.assertIn("nothing selected", self.in_terminal(QUORATE_TAG="no-such-tag")[1])
         (self.folder / "specs").mkdir()

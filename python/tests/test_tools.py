@@ -75,6 +75,11 @@ class Testing(ProjectCase):
                 assert {claim}
             """)
 
+    def test_a_typo_in_a_property_is_an_error_of_the_model(self):
+        for claim in ["counter.n < LIMT", "counter.nn < 9"]:
+            self.counter(claim=claim)
+            self.quorate("check model.py", 2, "typo in a property", "model.py:")
+
     def test_a_typo_is_no_violation(self):
         for typo in [{"step": "self.n += onee"}, {"step": "[].apend(1)"}, {"claim": "counter.n < LIMT"}]:
             self.counter(**typo)

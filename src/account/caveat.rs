@@ -127,6 +127,11 @@ impl ReportedCaveat {
         self.level < Level::Warning
     }
 
+    /// Whether the sentence begins with "assumes" or "progress assumes".
+    pub(crate) fn is_assumption(&self) -> bool {
+        matches!(self.kind, Kind::Idealised | Kind::Progress | Kind::Assumes | Kind::NamedFacts)
+    }
+
     /// What follows the sentence of a warning: its name for `--deny` and `--allow`.
     pub(crate) fn tag(&self) -> String {
         if self.is_note() { String::new() } else { format!(" [{}]", self.kind.name()) }

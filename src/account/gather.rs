@@ -14,8 +14,8 @@ use super::caveat::{ReportedCaveat, STALE_MESSAGES, SYMMETRY};
 use crate::engine::{StopReason, Verdict};
 use crate::run::{CheckOutcome, CheckResult};
 use crate::spec::CheckRequest;
-use crate::system::caveats::{Caveat, Kind, Subject};
-use crate::system::{self, FairClass};
+use crate::system::caveats::{Caveat, Kind, Level, Subject};
+use crate::system::{self, FairClass, StepKind};
 use crate::text::numbers::counted;
 use crate::trace;
 
@@ -48,7 +48,28 @@ pub(crate) fn caveats(checked: &CheckResult) -> Vec<ReportedCaveat> {
         }
     }
 
-    distinct.into_iter().map(|caveat| caveat.under(&checked.check.levels)).collect()
+    distinct.into_iter().map(|caveat| caveat.under(&checked.check.levels)).chain(unused_subkinds(checked)).collect()
+}
+
+/// The warnings about early timeouts and power failures that never happened. They fail no spec: one may allow a power
+/// failure to show that every write is synced, and then there is nothing to lose.
+fn unused_subkinds(checked: &CheckResult) -> impl Iterator<Item = ReportedCaveat> {
+    let highest = if checked.check.place.is_some() { Level::Warning } else { Level::Error };
+
+    checked.unused_subkinds().into_iter().map(move |fault| {
+        let mut caveat = ReportedCaveat::of(&Caveat::new(Kind::UnusedFault, fault.word()));
+        caveat.help = match fault {
+            StepKind::EarlyTimeout => {
+                Some("no timer here waits for an answer, so the option changes nothing".to_owned())
+            }
+            StepKind::PowerFailure => Some("it takes a crash after a write that is not synced".to_owned()),
+            _ => None,
+        };
+
+        let mut caveat = caveat.under(&checked.check.levels);
+        caveat.level = caveat.level.min(highest);
+        caveat
+    })
 }
 
 /// The first limit that leaves a property undecided, in a check that allows this. Such a check passes, so no failure names

@@ -13,7 +13,7 @@
 //!
 //! Only a complete answer without a warning is green, even if the check allows undecided properties.
 
-use indexmap::IndexSet;
+use indexmap::{IndexMap, IndexSet};
 use serde::Serialize;
 
 use super::caveat::ReportedCaveat;
@@ -25,6 +25,9 @@ use crate::exit::Exit;
 use crate::run::{CheckOutcome, CheckResult, Walked, by_importance};
 use crate::system::caveats::Subject;
 use crate::text::numbers::counted;
+
+/// A longer sentence would take the result line beyond 120 columns.
+const SENTENCE_CHARS_MAX: usize = 120 - "result: ".len();
 
 /// Green, yellow or red.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize)]
@@ -52,12 +55,12 @@ impl Tone {
 pub(crate) struct Headline {
     pub(crate) tone: Tone,
     pub(crate) sentence: String,
-    /// The sentence for a line that has no room for it. It refers to what a terminal has printed above.
+    /// The sentence for a terminal. It refers to what is printed above it.
     #[serde(skip)]
     pub(crate) short: Option<String>,
 }
 
-/// Whether a sentence lists its violations and its premises of progress, or counts them.
+/// Whether a sentence lists its violations and its premises, or counts them.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Wording {
     Full,
@@ -134,7 +137,7 @@ impl VerdictSummary {
         let order = by_importance(&checked.check, entry, &outcome.properties);
 
         let violated = names_with(Verdict::Violated, checked, outcome, &order);
-        if wording == Wording::Short && violated.len() > 2 {
+        if wording == Wording::Short && violated.len() > 2 && violation(&violated, exit).len() > SENTENCE_CHARS_MAX {
             let others = format!("{} other properties", violated.len() - 1);
             return Self::complete(violation(&[violated[0], &others], exit));
         }
@@ -234,7 +237,11 @@ fn proof(holding_count: usize, outcome: &CheckOutcome, caveats: &[ReportedCaveat
     sentence += &reservations(caveats, wording);
 
     // Allowing or denying a caveat does not change what the proof rests on.
-    let only_tested = Vec::from_iter(caveats.iter().filter_map(|caveat| caveat.only_tested));
+    let only_tested = Vec::from_iter(caveats.iter().filter_map(|caveat| match (caveat.kind, wording) {
+        // Only the author of the model knows that declaration by its name.
+        (Kind::NamedFacts, Wording::Short) => Some("one assumption"),
+        _ => caveat.only_tested,
+    }));
     if !only_tested.is_empty() {
         sentence += &format!("; {} tested, not proved", subject(&only_tested));
     }
@@ -247,28 +254,35 @@ fn reservations(caveats: &[ReportedCaveat], wording: Wording) -> String {
     let mut premises = Vec::new();
     let mut progress_premises = Vec::new();
     let mut idle_properties = Vec::new();
+    let mut conditions: IndexMap<&str, Vec<&str>> = IndexMap::new();
     for warning in caveats.iter().filter(|caveat| caveat.level > Level::Detail).filter_map(ReportedCaveat::warning) {
         match (warning.kind, &warning.subject) {
             (Kind::Idealised, _) => premises.push(warning.text.as_str()),
             (Kind::Progress, _) => progress_premises.push(warning.text.as_str()),
+            (Kind::Conditional, Subject::Property(name)) => conditions.entry(&warning.text).or_default().push(name),
             (_, Subject::Assertion { property, is_whole: true, .. }) => idle_properties.push(property.as_str()),
             _ => {}
         }
     }
 
+    let is_short = wording == Wording::Short;
     let mut clauses = match premises[..] {
-        [] => String::new(),
+        [] if !is_short || progress_premises.is_empty() => String::new(),
+        _ if is_short && caveats.iter().filter(|caveat| caveat.is_assumption()).count() == 1 => {
+            ", under the assumption above".to_owned()
+        }
+        _ if is_short => ", under the assumptions above".to_owned(),
         [premise] => format!(", if {premise}"),
         _ => format!(", under the {} assumptions above", premises.len()),
     };
     if !idle_properties.is_empty() {
         clauses += &format!(", but {} may test nothing", listed(&idle_properties));
     }
-    if !progress_premises.is_empty() {
-        clauses += &match wording {
-            Wording::Full => format!("; progress assumes that {}", listed(&progress_premises)),
-            Wording::Short => "; progress assumes the above".to_owned(),
-        };
+    for (condition, names) in conditions {
+        clauses += &format!("; {} only if {condition}", listed(&names));
+    }
+    if !is_short && !progress_premises.is_empty() {
+        clauses += &format!("; progress assumes that {}", listed(&progress_premises));
     }
     clauses
 }

@@ -5,12 +5,12 @@
 //! ```
 //!
 //! The sizes come first, then the network and the faults, and last what the search ignores or merges. Defaults are
-//! included, because a verdict depends on them as much as on what the user has typed.
+//! included, because a verdict depends on them as much as on what the user has typed. Those that are off are left out.
 
 use super::caveat::{STALE_MESSAGES, SYMMETRY};
 use crate::caveats::Kind;
 use crate::cluster::{Entry, Instance};
-use crate::model::{ParamValue, Parameter};
+use crate::model::{Hints, ParamValue, Parameter};
 use crate::run::CheckResult;
 use crate::trace;
 
@@ -64,14 +64,18 @@ fn sizes(instance: &Instance, entry: Option<&dyn Entry>) -> Vec<String> {
         }
     }
 
-    sizes.extend(parameters.iter().filter_map(|parameter| assignment(parameter, instance)));
+    let hints = entry.internals().advice.hints(instance);
+    sizes.extend(parameters.iter().filter_map(|parameter| assignment(parameter, instance, &hints)));
     sizes
 }
 
-/// A parameter as `name=value`, if the check sets it or its default is a count above 0. Other defaults are no sizes.
-fn assignment(parameter: &Parameter, instance: &Instance) -> Option<String> {
-    let default = Some(parameter.domain.default_value()).filter(|value| matches!(value, ParamValue::Count(1..)));
-    let value = instance.params.get(parameter.name).cloned().or(default)?;
+/// A parameter as `name=value`, if the check sets it or its default is on: neither 0, nor false, nor part of a feature that
+/// is off.
+fn assignment(parameter: &Parameter, instance: &Instance, hints: &Hints) -> Option<String> {
+    let default = parameter.domain.default_value();
+    let is_off = matches!(default, ParamValue::Count(0) | ParamValue::Flag(false)) || hints.is_unused(parameter.name);
+
+    let value = instance.params.get(parameter.name).or((!is_off).then_some(&default))?;
     Some(format!("{}={value}", parameter.name))
 }
 

@@ -14,7 +14,6 @@ use crate::subcommand::{Invocation, Subcommand};
 
 /// The whole command line. An added subcommand replaces a built-in one of the same name, so that a new built-in command
 /// does not break a program.
-#[cfg_attr(not(feature = "cli"), allow(dead_code, reason = "only that feature has man pages and completions"))]
 pub(crate) fn command_line() -> clap::Command {
     command_line_for(&[])
 }

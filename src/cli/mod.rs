@@ -15,7 +15,7 @@
 //! | `models`, `loading`, `watch` | the models in files that a command names; running them; checking them again when they change |
 //! | `launch/` | commands about a user's Rust, which run in the program that it becomes |
 //! | `base/` | the earlier version for `--against`: a revision, a model, an executable or the library |
-//! | `start` | what new users see |
+//! | `start`, `hints/` | what new users see; the commands that a wrong one may have meant |
 //! | `trust` | projects of other users |
 //! | `bounded` | the limits of the commands that read them |
 //! | `hardware`, `workers`, `walkers` | the disk and the workers of a search; random walks in child processes |
@@ -33,6 +33,7 @@ mod bounded;
 mod client_files;
 mod commands;
 mod hardware;
+mod hints;
 #[cfg(feature = "cli")]
 mod launch;
 #[cfg(feature = "cli")]
@@ -57,7 +58,7 @@ mod workers;
 
 use std::cell::Cell;
 use std::ffi::OsString;
-use std::io::{IsTerminal, Write};
+use std::io::Write;
 use std::process::ExitCode;
 
 use anstream::AutoStream;
@@ -126,10 +127,12 @@ fn process(catalogue: &[&dyn Entry], args: impl IntoIterator<Item = OsString>) -
     if let Some(warning) = warning {
         let _ = writeln!(err, "{warning}");
     }
-    let is_for_person = args.is_empty() && std::io::stdout().is_terminal();
-    if let Some(greeting) = is_for_person.then(|| start::greeting(&session)).flatten() {
-        let _ = write!(out, "{greeting}");
-        return Exit::Expected;
+    if args.is_empty() {
+        if let Some(greeting) = start::greeting(&session) {
+            let _ = write!(out, "{greeting}");
+            return Exit::Expected;
+        }
+        let _ = writeln!(err, "{}", start::announcement());
     }
     session.run_styled(args, &mut out, &mut err)
 }
@@ -163,7 +166,7 @@ impl Session<'_> {
     ) -> Exit {
         let args = std::iter::once(OsString::from("quorate")).chain(args.into_iter().map(Into::into));
         let args: Vec<OsString> = args.collect();
-        let words: Vec<_> = args.iter().map(|word| word.to_string_lossy()).collect();
+        let words: Vec<_> = args.iter().map(|word| word.to_string_lossy().into_owned()).collect();
         let command = report::command_line(words.iter().map(AsRef::as_ref)) + &crate::program::load_of_program();
         let allows_commands = &Cell::new(!output::github::is_here(self));
         let out = &mut Guarded::new(out, allows_commands);
@@ -180,20 +183,24 @@ impl Session<'_> {
                         if let Some(exit) = launch::run_elsewhere(&session, &cli, &args, &mut streams) {
                             return Ok(exit);
                         }
-                        commands::run(&session, cli, command, &mut streams)
+                        commands::run(&session, cli, command, &words[1..], &mut streams)
                     }))
                 }
             }
         });
         let exit = match parsed {
-            Ok(ended) => ended.unwrap_or_else(|error| streams.error(&error)),
+            Ok(ended) => ended.unwrap_or_else(|error| {
+                let exit = streams.error(&error);
+                let _ = write!(streams.err, "{}", hints::after_error(self, &error, &words[1..]));
+                exit
+            }),
             Err(error) => {
                 let (stream, exit) = if error.use_stderr() {
                     (&mut streams.err, Exit::Usage)
                 } else {
                     (&mut streams.out, Exit::Expected)
                 };
-                let _ = write!(stream, "{}", error.render().ansi());
+                let _ = write!(stream, "{}", hints::parser_error(self, error, &words[1..]));
                 exit
             }
         };

@@ -1,10 +1,11 @@
-//! What new users see: without arguments in a terminal, and after a run of the whole library.
+//! What new users see: without arguments, and after a run of the whole library.
 
 use super::Session;
 use crate::exit::Exit;
 use crate::program;
 use crate::project::{find, profile};
 use crate::report::incidents::Summary;
+use crate::report::style::{DOUBTFUL, paint};
 use crate::report::{self, Detail};
 use crate::run::{CheckResult, Job};
 
@@ -16,7 +17,20 @@ pub(super) fn greeting(session: &Session<'_>) -> Option<String> {
         return None;
     }
     let invitation = invitation(session, &|_| true)?;
-    Some(report::families(session.catalogue, session.layout(Detail::Brief).width()) + &invitation)
+    let families = report::families(session.catalogue, session.layout(Detail::Brief).width());
+    let name = program::file_name();
+    Some(format!(
+        "{families}`{name} list WORDS` searches them. `{name} check` checks them all, in some minutes.\n{invitation}"
+    ))
+}
+
+/// What the program's name alone starts, where there is no [`greeting`].
+pub(super) fn announcement() -> String {
+    let name = program::file_name();
+    format!(
+        "{}: running `{name} check`, which checks all specs; `{name} --help` lists the commands",
+        paint(DOUBTFUL, "note")
+    )
 }
 
 /// What follows the report of all specs, or of the checks with a tag, if they pass and include the incident.

@@ -110,6 +110,9 @@ impl Asked<'_> {
     pub(super) fn answer(self, checked: &CheckResult, caveats: &[ReportedCaveat], runner: Runner<'_>) -> Answer {
         let question = self.question(checked);
         let needing = check_needing_fault(checked, self.entry, &|| self.checks.offered.checks.clone(), runner);
+        let mut premises = Vec::from_iter(caveats.iter().filter_map(|caveat| self.premise(caveat)));
+        // Several properties may have one condition.
+        premises.dedup_by(|one, other| one.text == other.text);
         Answer {
             question: question.map(|it| Answered {
                 text: it.text,
@@ -117,7 +120,7 @@ impl Asked<'_> {
                 famous: it.famous.map(|card| [card.title, card.story]),
             }),
             with_fault: self.run_with_fault(checked, question),
-            premises: caveats.iter().filter_map(|caveat| self.premise(caveat)).collect(),
+            premises,
             needs_fault: needing
                 .map(|it| Link { text: it.sentence(), address: self.checks.address(&it.check, Some(&it.property)) }),
         }
@@ -145,12 +148,13 @@ impl Asked<'_> {
     }
 
     fn premise(self, caveat: &ReportedCaveat) -> Option<Premise> {
-        let is_premise = matches!(caveat.kind, Kind::Idealised | Kind::Progress) && caveat.level > Level::Detail;
+        let is_premise =
+            matches!(caveat.kind, Kind::Idealised | Kind::Progress | Kind::Conditional) && caveat.level > Level::Detail;
         let warning = caveat.warning().filter(|_| is_premise)?;
         let command = warning.support.command.clone();
         Some(Premise {
             text: warning.text.clone(),
-            is_of_progress: caveat.kind == Kind::Progress,
+            is_of_progress: caveat.kind != Kind::Idealised,
             address: command.as_ref().and_then(|command| self.checks.address_of_command(command)),
             command,
         })

@@ -4,6 +4,7 @@
 //! |---|---|
 //! | `GET /`, `GET /assets/…` | the page and its files |
 //! | `GET /api/library` | checks and protocols |
+//! | `GET /api/find?words=` | what these words find among them, the best first |
 //! | `GET /api/revision` | an id that changes with the code of the models, and why they do not load |
 //! | `GET /api/run?code=` | a run; with `at=` and `take=`, its fork |
 //! | `GET /api/options?code=&at=` | the enabled and disabled actions after a step |
@@ -19,8 +20,8 @@
 
 use std::io;
 use std::panic::{AssertUnwindSafe, catch_unwind};
-use std::sync::Arc;
 use std::sync::atomic::AtomicBool;
+use std::sync::{Arc, OnceLock};
 use std::thread::Scope;
 
 use serde_json::json;
@@ -39,6 +40,7 @@ use super::searches::{Search, SearchRequest, Searches};
 use super::semaphore::Semaphore;
 use super::settings::{reconfigure, settings};
 use crate::account::Cause;
+use crate::project::index::Index;
 use crate::report::viewer::{ASSETS, labelled_options, outdated_source};
 
 /// Requests that run protocol code at the same time. With several, a slow one does not block the page.
@@ -76,6 +78,7 @@ pub(super) struct Router<'c> {
     checks: Checks<'c>,
     searches: Searches,
     replays: Semaphore,
+    index: OnceLock<Index>,
 }
 
 impl<'c> Router<'c> {
@@ -90,7 +93,18 @@ impl<'c> Router<'c> {
         let runs = Runs::new(contents.catalogue, memory_bytes);
         let replays = Semaphore::new(REPLAYS_MAX);
         let checks = Checks::new(contents);
-        Self { contents, guard, page, stopping, revision, runs, checks, searches: Searches::default(), replays }
+        Self {
+            contents,
+            guard,
+            page,
+            stopping,
+            revision,
+            runs,
+            checks,
+            searches: Searches::default(),
+            replays,
+            index: OnceLock::new(),
+        }
     }
 
     /// Answers the request on a connection. Searches run in `scope`.
@@ -146,6 +160,10 @@ impl<'c> Router<'c> {
         let view = |run: &Run| Response::json(&runs.view(run, incidents_of(self.contents, &run.instance)));
         match (name, index("at")?, index("take")?) {
             ("library", ..) => Response::json(&Library::of(self.contents)),
+            ("find", ..) => {
+                let all = self.index.get_or_init(|| Index::new(self.contents.catalogue, &self.contents.checks));
+                Response::json(&Vec::from_iter(all.find(text("words")).into_iter().map(|(item, _)| item)))
+            }
             ("run", None, None) => view(&*run()?),
             ("run", Some(at), Some(take)) => view(&*runs.fork(&*run()?, at, take)?),
             ("run", ..) => Err(HttpError::bad("`at` and `take` must be given together")),

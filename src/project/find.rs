@@ -175,6 +175,19 @@ pub(crate) fn shipped_checks(workspace: Workspace<'_>, protocol: &str) -> Vec<Ch
     checks_in(workspace, &files).unwrap_or_default()
 }
 
+/// The checks of some protocols that `--name` can select: those of the project, and the built-in ones. An invalid spec is
+/// left out, because a search must not hide the names that are needed to fix it.
+#[cfg(feature = "commands")]
+pub(crate) fn searchable_checks(workspace: Workspace<'_>, entries: &[&dyn crate::cluster::Entry]) -> Vec<CheckRequest> {
+    let names = BTreeSet::from_iter(entries.iter().map(|entry| entry.card().name));
+    let mut files = all_specs(workspace).ok().filter(|own| !are_shipped(own)).unwrap_or_default();
+    files.extend(shipped().into_iter().filter(|file| names.contains(stem(file).as_str())));
+
+    let mut seen = BTreeSet::new();
+    let all = files.chunks(1).filter_map(|file| checks_in(workspace, file).ok()).flatten();
+    all.filter(|check| seen.insert((check.instance.protocol.clone(), check.name.clone()))).collect()
+}
+
 /// Whether some of these specs are built in.
 pub(crate) fn are_shipped(files: &[PathBuf]) -> bool {
     files.iter().any(|file| file.starts_with(SHIPPED))

@@ -3,9 +3,11 @@
 //! A [`Workspace`] is a folder and the protocols of a program. [`Selection::load`] finds and reads specs in it, or builds a
 //! check from [`ModelOptions`], and applies the profile. [`crate::run`] runs the result.
 
+pub(crate) mod budget_words;
 mod error;
 pub(crate) mod files;
 pub(crate) mod find;
+pub(crate) mod index;
 mod left_out;
 pub(crate) mod models;
 mod options;

@@ -7,6 +7,7 @@ use std::collections::BTreeSet;
 
 use toml_edit::{Array, InlineTable, Key, Value};
 
+use super::budget_words;
 use super::error::Error;
 use super::workspace::Workspace;
 use crate::cluster::{Entry, Instance};
@@ -89,7 +90,10 @@ impl ModelOptions {
         for (key, names) in lists.into_iter().filter(|(_, names)| !names.is_empty()) {
             text += &format!("{key} = {}\n", names.iter().collect::<Value>());
         }
-        text.extend(self.values.iter().map(|(key, value)| format!("{key} = {}\n", literal(value))));
+        for (key, value) in &self.values {
+            let table = key.strip_prefix("faults.").and_then(|fault| budget_words::to_table(fault, value));
+            text += &format!("{key} = {}\n", table.unwrap_or_else(|| literal(value)));
+        }
         Ok(text)
     }
 
@@ -116,7 +120,8 @@ impl ModelOptions {
         }
         for (key, value) in &self.values {
             let flag = if key == "time" { "timing" } else { key.trim_start_matches("faults.") };
-            words.extend([format!("--{}", flag.replace('_', "-")), value.clone()]);
+            let short = key.strip_prefix("faults.").and_then(|fault| budget_words::from_table(fault, value));
+            words.extend([format!("--{}", flag.replace('_', "-")), short.unwrap_or_else(|| value.clone())]);
         }
         words.extend(properties.iter().flat_map(|name| ["--property".to_owned(), name.clone()]));
         words.extend(self.keep_going.then(|| "--keep-going".to_owned()));

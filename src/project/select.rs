@@ -351,6 +351,11 @@ impl Selection {
         };
         let named = self.targets.iter().map(String::as_str).find(is_protocol);
         let usage = |sentence: String| Err(Error::Usage(sentence));
+        let assignment = self.targets.iter().find(|word| word.contains('=') && !workspace.path(word).exists());
+        if let Some(word) = assignment.filter(|_| named.is_some()) {
+            return usage(format!("`{word}` is not a target; a parameter needs `-p`"));
+        }
+
         match named {
             Some(name) if self.targets.len() > 1 => {
                 usage(format!("`{name}` is a protocol and must be checked alone; use specs to check several"))
@@ -361,9 +366,14 @@ impl Selection {
             Some(name) if self.is_filtered() && self.model.is_any_given() => usage(format!(
                 "--name, --size and --tag select checks of `{name}`, which have their own parameters and faults\n  run the check alone: it prints its options, which you can then change"
             )),
-            None if self.model.is_any_given() => usage(
-                "parameters, deviations and faults need the name of a protocol: `quorate check PROTOCOL …`".to_owned(),
-            ),
+            None if self.model.is_any_given() => {
+                // A target that does not exist is the more likely mistake.
+                self.targets.iter().try_for_each(|target| find::locate(workspace, target).map(drop))?;
+                usage(
+                    "parameters, deviations and faults need the name of a protocol: `quorate check PROTOCOL …`"
+                        .to_owned(),
+                )
+            }
             named => Ok(named),
         }
     }

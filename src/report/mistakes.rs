@@ -42,10 +42,11 @@ fn one(source: &Source, lines: &Lines, mistake: &Mistake) -> String {
     let _ = writeln!(text, "{margin}{} {}", paint(FAINT, "-->"), paint(NAME, whereabouts));
     let _ = writeln!(text, "{margin} {bar}");
     let _ = writeln!(text, "{} {bar} {line}", paint(FAINT, number));
-    let beside = column + marks_width + 1 + mistake.expected.chars().count() <= LINE_WIDTH;
+    let beside =
+        column + marks_width + 1 + mistake.expected.chars().count() <= LINE_WIDTH && !mistake.expected.contains('\n');
     let (label, note) = if beside { (&mistake.expected[..], "") } else { ("", &mistake.expected[..]) };
     let _ = writeln!(text, "{}", format!("{margin} {bar} {gap}{marks} {label}").trim_end());
-    if !note.is_empty() {
+    for note in note.lines() {
         let _ = writeln!(text, "{margin} {} {note}", paint(FAINT, "="));
     }
     if let Some(nearest) = &mistake.nearest {

@@ -73,7 +73,7 @@ pub(crate) use {
     formats::format::REPORT_FORMATS,
     formats::html::{index_page, trace_page},
     formats::markdown::{Artifact, labelled_page, report_with_artifacts},
-    terminal::questions::{named_report, needing_fault, see_also},
+    terminal::questions::{named_report, needing_fault, next_checks, see_also},
     terminal::start::{families, invitation},
     terminal::summary::{larger_note, summary},
 };

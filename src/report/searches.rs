@@ -75,6 +75,18 @@ pub(super) fn numbers(outcome: &CheckOutcome, width: usize) -> String {
     hanging(width, 2, &figures) + &hanging(width, 6, &ended)
 }
 
+/// The [`numbers`] of a check in one line, without those that only help to size a search. `None` if a property is undecided,
+/// or the first search is not the full one.
+pub(super) fn brief_numbers(outcome: &CheckOutcome, width: usize) -> Option<String> {
+    let first = outcome.decisions.first();
+    let states = counted(first.statistics.distinct, "distinct state");
+    let ended = extent(outcome);
+
+    let fits = format!("  {states}, 00.00 s; {ended}").len() <= width;
+    (fits && outcome.is_decided() && counts(first).is_none())
+        .then(|| format!("  {states}, {}; {ended}\n", elapsed(first.statistics.elapsed_us)))
+}
+
 /// A paragraph for each further search that has decided something.
 pub(super) fn other_searches(outcome: &CheckOutcome, width: usize) -> String {
     let others = outcome.decisions.searches().iter().filter(|it| it.method != outcome.decisions.first().method);

@@ -181,10 +181,17 @@ impl CheckResult {
         taken.map(|taken| taken.missing_faults(&self.check.instance.environment)).unwrap_or_default()
     }
 
+    /// Like the [unused steps](Self::unused_steps), for the faults that share their kind of action with other steps.
+    pub(crate) fn unused_subkinds(&self) -> Vec<StepKind> {
+        let taken = self.outcome().and_then(CheckOutcome::taken_steps).filter(TakenSteps::is_complete);
+        taken.map(|taken| taken.missing_subkinds(&self.check)).unwrap_or_default()
+    }
+
     /// The faults that the check allows, and of which its proof does not show whether they occur.
     pub(crate) fn unseen_steps(&self) -> Vec<StepKind> {
         let taken = self.outcome().and_then(CheckOutcome::taken_steps).filter(|taken| !taken.is_complete());
-        taken.map(|taken| taken.missing_faults(&self.check.instance.environment)).unwrap_or_default()
+        let Some(taken) = taken else { return Vec::new() };
+        [taken.missing_faults(&self.check.instance.environment), taken.missing_subkinds(&self.check)].concat()
     }
 
     /// Whether these lines are known not to have run in this check.

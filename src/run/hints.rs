@@ -33,6 +33,20 @@ pub(crate) fn note_on_time(checks: &[CheckRequest]) -> Option<String> {
     })
 }
 
+/// Each selected property that is off, with a command that tests it.
+pub(crate) fn commands_for_untested<'c>(check: &'c CheckRequest, entry: &dyn Entry) -> Vec<(&'c str, String)> {
+    let deviations = String::from_iter(check.instance.deviations.iter().flat_map(|it| [" --deviation ", it]));
+
+    let mut commands = Vec::new();
+    for property in &check.selected {
+        if let Some(options) = entry.internals().advice.hints(&check.instance).options_for(property) {
+            commands
+                .push((property.as_str(), format!("{}{deviations} --property {property}", command(entry, options))));
+        }
+    }
+    commands
+}
+
 fn caution(check: &CheckRequest, entry: &dyn Entry) -> Option<Caution> {
     check.telling_name().is_empty().then(|| entry.internals().advice.hints(&check.instance).caution())?
 }
@@ -94,6 +108,10 @@ impl CheckResult {
                 premises.push(caveat);
             }
         }
+        for card in &live {
+            let caveat = Caveat::about(Kind::Conditional, Subject::Property(card.name.clone()));
+            premises.extend(hints.condition_of(&card.name).map(|condition| caveat.with_text(condition)));
+        }
         if let CheckConclusion::Searched(outcome) = &mut self.conclusion {
             outcome.caveats.extend(premises);
         }
@@ -142,6 +160,13 @@ impl CheckResult {
             let remedy = remedy.map(|options| command(entry, options));
             outcome.caveats.push(Caveat::about(Kind::Intended, Subject::Defaults { remedy }).with_text(reason));
         }
+    }
+
+    /// The condition of a property that holds, if the allowed faults can make it false.
+    pub(crate) fn condition_of(&self, property_ix: usize) -> Option<&str> {
+        let name = &self.outcome()?.properties[property_ix].name;
+        let mut conditions = self.caveats().iter().filter(|caveat| caveat.kind == Kind::Conditional);
+        conditions.find(|caveat| caveat.subject.property() == Some(name)).map(|caveat| caveat.text.as_str())
     }
 
     /// The options that test a property, if it is off.

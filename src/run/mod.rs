@@ -62,7 +62,7 @@ pub(crate) use board::Live;
 pub use board::{Board, Job};
 pub(crate) use checked::{CheckConclusion, CheckOutcome, CheckResult, Denial, is_proved};
 pub(crate) use claims::Claims;
-pub(crate) use hints::{note_on_size, note_on_time};
+pub(crate) use hints::{commands_for_untested, note_on_size, note_on_time};
 pub(crate) use interrupt::Hurry;
 pub use judge::Failure;
 pub(crate) use judge::{failures_of, lockable_counts};

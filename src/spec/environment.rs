@@ -69,6 +69,11 @@ impl Inherited {
         self.timeouts
     }
 
+    /// Whether a spec or a command line has set the early timeouts. A check that was made from a run has neither.
+    pub(crate) fn are_timeouts_chosen(self) -> bool {
+        !self.is_nothing() && !self.timeouts
+    }
+
     pub(crate) fn has_own_bounds(self) -> bool {
         self.own_bounds
     }

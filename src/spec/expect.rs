@@ -72,9 +72,10 @@ fn unnamed(card: &PropertyCard, violation: bool, method: Option<Method>) -> Expe
 
 fn property(reader: &mut Reader, entry: &Entry, properties: &[PropertyCard], named: &mut [Option<Expected>]) {
     let known = properties.iter().map(|card| card.name.as_str());
-    let name = meant(&entry.key, known.clone());
+    let name = meant(&entry.key, known);
     let Some(property_ix) = properties.iter().position(|card| Some(card.name.as_str()) == name) else {
-        reader.unknown(&entry.key_span, "property", &entry.key, known);
+        let known = Vec::from_iter(properties.iter().map(|card| (card.name.as_str(), card.about.as_str())));
+        reader.unknown_among(&entry.key_span, "property", &entry.key, &known);
         return;
     };
     let Some(expected) = verdict(reader, &entry.node) else { return };

@@ -16,9 +16,10 @@ pub(super) fn params(reader: &mut Reader, node: &Node, names: Option<&Names<'_>>
     let Some(names) = names else { return params };
     for entry in section.entries {
         let known = names.parameters.iter().map(|parameter| parameter.name);
-        let meant = named(&entry.key, known.clone());
+        let meant = named(&entry.key, known);
         let Some(parameter) = names.parameters.iter().find(|parameter| Some(parameter.name) == meant) else {
-            reader.unknown(&entry.key_span, "parameter", &entry.key, known);
+            let known = Vec::from_iter(names.parameters.iter().map(|it| (it.name, it.about.as_str())));
+            reader.unknown_among(&entry.key_span, "parameter", &entry.key, &known);
             continue;
         };
         if let Some(value) = value(reader, entry, parameter) {
@@ -62,7 +63,9 @@ fn value(reader: &mut Reader, Entry { node, .. }: &Entry, parameter: &Parameter)
 }
 
 pub(super) fn deviations(reader: &mut Reader, node: &Node, names: Option<&Names<'_>>) -> Vec<String> {
-    listed(reader, node, "deviation", names.map(|names| &names.deviations[..]))
+    let Some(names) = names else { return listed(reader, node, "deviation", None) };
+    let known = Vec::from_iter(names.entry.deviations().iter().map(|card| (card.name, card.about)));
+    reader.described_names(node, "deviation", &known)
 }
 
 pub(super) fn assume(reader: &mut Reader, node: &Node, names: Option<&Names<'_>>) -> Vec<String> {

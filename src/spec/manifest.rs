@@ -133,7 +133,8 @@ fn protocol<'c>(reader: &mut Reader, node: &Node, catalogue: &[&'c dyn Entry]) -
     let name = reader.text(node)?;
     let found = protocol_named(catalogue, name);
     if found.is_none() {
-        reader.unknown(&node.span, "protocol", name, catalogue.iter().map(|entry| entry.card().name));
+        let known = Vec::from_iter(catalogue.iter().map(|entry| (entry.card().name, entry.card().title)));
+        reader.unknown_among(&node.span, "protocol", name, &known);
     }
     found
 }

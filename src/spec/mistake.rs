@@ -110,7 +110,7 @@ impl fmt::Display for Mistakes {
             let Place { line, column } = lines.place(&self.source, mistake.span.start);
             write!(f, "{}:{line}:{column}: {}", self.source.name, mistake.wrong)?;
             if !mistake.expected.is_empty() {
-                write!(f, "; {}", mistake.expected)?;
+                write!(f, "; {}", mistake.expected.replace('\n', "; "))?;
             }
             if let Some(nearest) = &mistake.nearest {
                 write!(f, "; did you mean `{nearest}`?")?;

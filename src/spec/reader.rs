@@ -9,7 +9,13 @@ use std::time::Duration;
 use toml_edit::{Document, Item, Key, TableLike, Value};
 
 use super::{Lines, Mistake, Mistakes, Source, named, nearest, quantity};
+use crate::model::FAULTS;
 use crate::sort::Arrange;
+use crate::text::ranking::{Document as Described, Ranking, first_sentence};
+
+/// An error lists up to this many known names. Of more, it shows the best few with their descriptions.
+const LISTED_MAX: usize = 8;
+const CANDIDATES_MAX: usize = 3;
 
 /// A value with its span.
 #[derive(Clone, Debug)]
@@ -149,6 +155,30 @@ impl Reader {
         });
     }
 
+    /// Like [`unknown`](Self::unknown), for names that have descriptions.
+    pub(super) fn unknown_among(&mut self, span: &Range<usize>, noun: &str, name: &str, known: &[(&str, &str)]) {
+        let names = known.iter().map(|(name, _)| *name);
+        if known.len() <= LISTED_MAX || known.iter().all(|(_, about)| about.is_empty()) {
+            return self.unknown(span, noun, name, names);
+        }
+
+        let command = if noun == "protocol" { "list" } else { "show PROTOCOL" };
+        let mut lines = vec![format!("`quorate {command}` lists all")];
+        // The command line follows its errors with whole commands instead.
+        if !self.source.from_options {
+            let ranking = Ranking::new(known.iter().map(|(name, about)| Described { name, about, context: "" }));
+            let best = ranking.find(name).into_iter().take(CANDIDATES_MAX).map(|hit| known[hit.ix]);
+            lines.splice(..0, best.map(|(name, about)| format!("`{name}`: {}", first_sentence(about))));
+        }
+
+        self.mistakes.push(Mistake {
+            span: span.clone(),
+            wrong: format!("unknown {noun} `{name}`"),
+            expected: lines.join("\n"),
+            nearest: nearest(name, names).map(str::to_owned),
+        });
+    }
+
     pub(super) fn wrong_type(&mut self, node: &Node, expected: &str) {
         self.wrong(&node.span, format!("expected {expected}, found {}", node.form.noun()), "");
     }
@@ -226,11 +256,16 @@ impl Reader {
 
     /// Reads a list of distinct names from `known`.
     pub(super) fn names(&mut self, node: &Node, noun: &str, known: &[&str]) -> Vec<String> {
+        self.described_names(node, noun, &Vec::from_iter(known.iter().map(|name| (*name, ""))))
+    }
+
+    /// Like [`names`](Self::names), for names that have descriptions.
+    pub(super) fn described_names(&mut self, node: &Node, noun: &str, known: &[(&str, &str)]) -> Vec<String> {
         let mut names: Vec<String> = Vec::new();
         for member in self.list(node) {
             let Some(text) = self.text(member) else { continue };
-            let Some(name) = named(text, known.iter().copied()) else {
-                self.unknown(&member.span, noun, text, known.iter().copied());
+            let Some(name) = named(text, known.iter().map(|(name, _)| *name)) else {
+                self.unknown_among(&member.span, noun, text, known);
                 continue;
             };
             if names.iter().any(|other| other == name) {
@@ -245,9 +280,16 @@ impl Reader {
     /// Reads a table and records an error for each unknown key. `None` if the node is not a table.
     pub(super) fn section<'n>(&mut self, node: &'n Node, known: &'static [&'static str]) -> Option<Section<'n>> {
         let section = Section { known, ..self.open_section(node)? };
-        for entry in section.entries {
-            if !known.contains(&entry.key.as_str()) {
-                self.unknown(&entry.key_span, "key", &entry.key, known.iter().copied());
+        for entry in section.entries.iter().filter(|entry| !known.contains(&entry.key.as_str())) {
+            let meant = nearest(&entry.key, known.iter().copied().chain(FAULTS.map(|fault| fault.key)));
+            match meant.filter(|key| known.contains(&"faults") && !known.contains(key)) {
+                Some(fault) => self.mistakes.push(Mistake {
+                    span: entry.key_span.clone(),
+                    wrong: format!("unknown key `{}`", entry.key),
+                    expected: "a fault belongs in the table `faults`".to_owned(),
+                    nearest: Some(format!("faults.{fault}")),
+                }),
+                None => self.unknown(&entry.key_span, "key", &entry.key, known.iter().copied()),
             }
         }
         Some(section)

@@ -1,4 +1,4 @@
-//! Formatting and escaping.
+//! Formatting, escaping, and the search by words.
 
 pub(crate) mod document;
 pub(crate) mod file_kind;
@@ -6,6 +6,7 @@ pub(crate) mod file_kind;
 pub(crate) mod log_commands;
 pub(crate) mod markdown;
 pub mod numbers;
+pub(crate) mod ranking;
 pub(crate) mod shell;
 pub mod style;
 pub(crate) mod visible;

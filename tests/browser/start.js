@@ -32,8 +32,10 @@ export default {
     await s.expect(".family", "locks");
     const sections = await s.page.$$eval(".start > section", (all) => all.map((one) => one.ariaLabel));
     assert.deepEqual(sections, ["Famous bugs", "Questions", "Incidents", "Protocols"]);
+    await s.expect(".welcome svg");
+    assert.ok(await s.page.$eval(".start", (page) => page.scrollHeight < 2500));
     await s.page.type(".filter", "shedlock-74");
-    await s.expect(".checks", "shedlock-74: fix");
+    await s.expect(".matches", "shedlock-74: fix");
     const [story] = await s.texts(".incident p");
     await s.click(".incident h3 a", "shedlock-74");
     await s.expect(".top .verdict.bad");
@@ -51,7 +53,10 @@ export default {
       await s.expect(".start > section:first-of-type h3 small", name);
       assert.equal((await s.texts(".questions small"))[0], name);
     }
-    assert.deepEqual(await s.texts(".famous"), [], "`aba` is also a part of `database`");
+    for (const [text, first] of [["R + W > N", "R + W > N"], ["is raft safe in a partition", "Is Raft safe"], ["raft vote twice", "vote-many"]]) {
+      await search(text);
+      await s.expect(".matches li:first-child a", first);
+    }
     await search("xyzzy");
     await s.expect("[role=status]", "Nothing matches");
 

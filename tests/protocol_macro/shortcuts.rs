@@ -269,7 +269,7 @@ fn a_limit_on_equal_facts_that_are_declared_unread_is_still_violated() {
 #[test]
 fn a_proof_without_some_facts_says_that_it_rests_on_a_test() {
     let check = |options| run(entry::<votes::Votes>(), &format!("check votes --property rightly-declared {options}"));
-    assert_has(&check("--search reduced"), "holds in every run; `reads_fact` is tested, not proved");
+    assert_has(&check("--search reduced"), "holds in every run; one assumption is tested, not proved");
     assert_has(&check("--search reduced --output json"), r#""only_tested": "`reads_fact`""#);
     assert!(!check("--search full").contains("reads_fact"));
 }

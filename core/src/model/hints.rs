@@ -21,6 +21,9 @@ pub struct Hints {
     idealisations: Vec<Idealisation>,
     secondary: &'static [&'static str],
     progress_premises: Vec<ProgressPremise>,
+    /// Properties, with a condition of theirs that the faults of this instance can make false.
+    conditions: Vec<(&'static [&'static str], &'static str)>,
+    unused_parameters: Vec<&'static str>,
     has_no_recovery: bool,
     has_outside_receivers: bool,
 }
@@ -107,6 +110,39 @@ impl Hints {
             }));
         }
         self
+    }
+
+    /// Declares that some properties promise nothing unless a condition is true, and whether the faults of this instance
+    /// can make it false. `condition` follows "only if", as in "a majority is up".
+    #[doc(hidden)]
+    pub fn conditional(
+        mut self,
+        can_be_false: bool,
+        properties: &'static [&'static str],
+        condition: &'static str,
+    ) -> Self {
+        self.conditions.extend(can_be_false.then_some((properties, condition)));
+        self
+    }
+
+    /// Declares that some parameters belong to a feature, and whether that is on. Headings leave out the others.
+    #[doc(hidden)]
+    pub fn unused_unless(mut self, is_on: bool, parameters: &[&'static str]) -> Self {
+        if !is_on {
+            self.unused_parameters.extend(parameters);
+        }
+        self
+    }
+
+    /// The [condition](Self::conditional) of a property, if it can be false.
+    #[doc(hidden)]
+    pub fn condition_of(&self, property: &str) -> Option<&'static str> {
+        self.conditions.iter().find(|(properties, _)| properties.contains(&property)).map(|(_, condition)| *condition)
+    }
+
+    #[doc(hidden)]
+    pub fn is_unused(&self, parameter: &str) -> bool {
+        self.unused_parameters.contains(&parameter)
     }
 
     /// Declares that a crashed node never takes part again, so that progress does not rest on its restart.

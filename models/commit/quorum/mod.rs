@@ -51,7 +51,8 @@ mod site;
 use std::collections::BTreeSet;
 
 use quorate::model::{
-    Assumption, Deviations, Facts, Gather, Property, Protocol, ProtocolInfo, Reductions, Roster, Step, Symmetry,
+    Assumption, Deviations, Environment, Facts, Gather, Hints, Property, Protocol, ProtocolInfo, Reductions, Roster,
+    Step, Symmetry,
 };
 use quorate::{Id, Rename, deviations, params};
 use serde::Serialize;
@@ -204,6 +205,14 @@ impl Protocol for QuorumCommit {
 
     fn assumptions() -> Vec<Assumption<Self>> {
         vec![properties::enough_resends()]
+    }
+
+    fn hints(_: &Self::Params, environment: &Environment) -> Hints {
+        Hints::default().conditional(
+            environment.has_faults(),
+            &["progress"],
+            "a quorum of live sites joins a candidate",
+        )
     }
 
     fn properties() -> Vec<Property<Self>> {

@@ -215,6 +215,7 @@ quorate::protocol! {
             }
             hints
                 .without_recovery()
+                .unused_unless(params.detector == Detector::TimeOut, &["delay"])
                 .secondary(&["committable-valid", "concurrency-set"])
                 .assumes_if(params.detector == Detector::Perfect, "no live node is ever suspected", "-p detector=none")
                 .off_unless(

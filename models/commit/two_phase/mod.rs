@@ -268,7 +268,7 @@ quorate::protocol! {
                     !crashes.total.allows_any(),
                     &["termination", "outcome-spreads", "all-decide"],
                     "no node crashes",
-                    r#"quorate check two-phase-commit --crashes '{total=1,of=["coordinator"],restart=false}'"#,
+                    "quorate check two-phase-commit --crashes coordinator,forever",
                 )
         }
     }

@@ -123,6 +123,7 @@ impl Protocol for GuardedEtcdRaft {
         let has_heartbeats = sizes.heartbeats > 0 || !sizes.bounded;
         let has_more_entries = sizes.elections > 1 || sizes.requests > 0 || sizes.changes > 0;
         Hints::default()
+            .conditional(environment.has_faults(), &["catches-up"], "the latest term has a leader")
             .off_unless(has_rival || sizes.elections > 1, &["re-elected"], "-p candidates=2 -p elections=2")
             .off_unless(
                 sizes.changes > 0 || !sizes.bounded,

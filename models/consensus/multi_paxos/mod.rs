@@ -299,8 +299,10 @@ impl Protocol for MultiPaxos {
         properties::all()
     }
 
-    fn hints(params: &Self::Params, _: &Environment) -> Hints {
+    fn hints(params: &Self::Params, environment: &Environment) -> Hints {
         Hints::default()
+            .conditional(environment.has_faults(), &["progress"], "a leader has a quorum")
+            .unused_unless(params.start != Start::Empty, &["start"])
             .progress_assumes("progress", "no leader outbids the last ballot", "quorate check paxos-duel")
             .off_unless(
                 params.clients * params.operations > 1

@@ -302,7 +302,21 @@ impl Protocol for Raft {
     fn hints(params: &Self::Params, environment: &Environment) -> Hints {
         // A leader begins a change only after it has committed an entry of its own term.
         let can_commit = params.requests > 0 || matches!(params.start, Start::Committed | Start::Removed);
+        // Another configuration may be so small that it needs each of its members.
+        let has_all = params.membership == Membership::Fixed && params.members == 0;
+        let half = if has_all { params.servers.div_ceil(2) } else { 1 };
+
         Hints::default()
+            .conditional(
+                environment.may_lose_nodes(half),
+                &["progress", "elects", "reads-answered"],
+                "a majority is up",
+            )
+            .unused_unless(params.membership != Membership::Fixed, &["membership", "changes", "direction"])
+            .unused_unless(params.leases > 0, &["lease_ticks"])
+            .unused_unless(params.start != Start::Empty, &["start"])
+            // The heading has the bounds themselves.
+            .unused_unless(false, &["bounded"])
             .secondary(&[
                 "votes-once",
                 "leader-append-only",

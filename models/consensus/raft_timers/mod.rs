@@ -134,11 +134,13 @@ impl Protocol for RaftTimers {
         properties::all()
     }
 
-    fn hints(_: &Self::Params, _: &Environment) -> Hints {
-        Hints::default().violated_by_default(
-            "the check is untimed, so a follower's election timer can fire during its leader's lease",
-            Some("--timing '{mode=\"timed\",delay=0}' --crashes '{total=1,in_flight=\"lost\"}'"),
-        )
+    fn hints(_: &Self::Params, environment: &Environment) -> Hints {
+        Hints::default()
+            .conditional(environment.has_lasting_faults(), &["majority-led"], "a majority is up and connected")
+            .violated_by_default(
+                "the check is untimed, so a follower's election timer can fire during its leader's lease",
+                Some("--timing '{mode=\"timed\",delay=0}' --crashes '{total=1,in_flight=\"lost\"}'"),
+            )
     }
 
     quorate::labels! {

@@ -320,6 +320,8 @@ impl Protocol for Viewstamped {
         let is_disturbed = params.start != Start::Empty || environment.has_faults();
         let request_count = params.clients * params.operations + params.readers * params.operations.max(params.reads);
         Hints::default()
+            .conditional(environment.has_faults(), &["progress"], "the primary and a quorum are in the latest view")
+            .unused_unless(params.start != Start::Empty, &["start"])
             .off_unless(environment.crashes.total.allows_any(), &["recovered"], "--crashes 1")
             .off_unless(params.state_transfer, &["transferred"], "-p state_transfer=true")
             .off_unless(request_count > 1 || is_disturbed, &["agreement"], "-p operations=2")

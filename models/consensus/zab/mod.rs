@@ -326,6 +326,8 @@ impl Protocol for Zab {
         let has_late_epochs = params.attempts > 2 || params.candidate_attempts > 1 || params.start != Start::Empty;
         let with_reads = "-p readers=1 -p operations=2";
         Hints::default()
+            .conditional(environment.has_faults(), &["progress"], "a primary is connected to a quorum")
+            .unused_unless(params.start != Start::Empty, &["start"])
             .off_unless(
                 params.election == Method::Fast,
                 &["votes-not-behind", "elected-in-a-round", "joins-who-leads", "elected", "joined"],

@@ -193,6 +193,7 @@ quorate::protocol! {
             let may_leave_key =
                 params.impatient || !params.keys_end || params.extensions > 0 || environment.has_faults();
             Hints::default()
+                .unused_unless(environment.timing().is_some(), &["ttl"])
                 .violated_by_default(
                     "the check is untimed, so a key can expire while its owner holds the lock",
                     Some("--assume ttl-outlasts-owners"),

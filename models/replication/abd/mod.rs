@@ -33,7 +33,7 @@ mod properties;
 mod server;
 mod stored;
 
-use quorate::model::{CallFact, Facts, Node, Operations, Step};
+use quorate::model::{CallFact, Environment, Facts, Hints, Node, Operations, Step};
 use quorate::{Envelope, Id};
 
 use super::register::{Operation, Value};
@@ -120,6 +120,11 @@ quorate::protocol! {
     impl {
         fn observe(&self, step: &Step<'_, Member>, facts: &mut Facts<CallFact<Operation, Value>>) {
             properties::observe(&self.client(step.node), step, facts);
+        }
+
+        fn hints(params: &Self::Params, environment: &Environment) -> Hints {
+            let may_lose_majority = environment.may_lose_nodes(params.servers.div_ceil(2));
+            Hints::default().conditional(may_lose_majority, &["answered"], "a majority is up")
         }
 
         fn is_stale(&self, node: &Node<'_, Member>, message: &Envelope<Msg>) -> bool {

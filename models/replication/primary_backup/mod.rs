@@ -219,6 +219,7 @@ quorate::protocol! {
 
         fn hints(params: &Self::Params, _: &Environment) -> Hints {
             Hints::default()
+                .unused_unless(params.start != Start::Empty, &["start"])
                 .violated_by_default("a failover can begin while the old primary is still up", Some("-p failovers=0"))
                 .off_unless(params.failovers > 0, &["failover"], "-p failovers=1")
         }

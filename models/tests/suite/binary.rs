@@ -150,7 +150,7 @@ fn every_ignored_copy_of_a_message_is_in_the_trace() {
 
 #[test]
 fn verdicts_are_aligned_after_long_kinds() {
-    let (_, out, _) = Empty::new("aligned").run(&["check", "etcd-lock", "-p", "clients=1"]);
+    let (_, out, _) = Empty::new("aligned").run(&["check", "etcd-lock", "-p", "clients=1", "--keep-going"]);
     assert!(out.contains("always           holds") && out.contains("always-possible  holds"), "{out}");
 }
 

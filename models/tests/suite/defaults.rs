@@ -120,9 +120,13 @@ fn the_command_of_each_idealisation_drops_it_and_shows_a_violation() {
 
 #[test]
 fn a_proof_that_contradicts_the_textbook_says_what_it_assumes() {
-    let parts = ["participants=2", "run, if no live node is ever suspected", "three-phase-commit -p detector=none"];
+    let parts = ["participants=2", "assumes: no live node is ever suspected", "three-phase-commit -p detector=none"];
     assert_check("three-phase-commit --partitions 1", 0, &parts);
-    assert_check("redis-lock --pauses 1 --property mutual-exclusion", 0, &["if no key expires", "-p expiry=event"]);
+    assert_check(
+        "redis-lock --pauses 1 --property mutual-exclusion",
+        0,
+        &["assumes: no key expires", "-p expiry=event"],
+    );
 }
 
 fn reaches(entry: &dyn Entry, instance: &Instance, witness: &str) -> bool {

@@ -87,7 +87,11 @@ fn zab_is_linearizable_only_without_reads() {
     let reads = "-p readers=1 -p operations=2";
     assert_check("zab --property linearizable", 3, &[&format!("not tested: {reads} tests linearizable")]);
     assert_check("zab -p readers=1 --property linearizable", 3, &["not tested"]);
-    assert_check("zab -p operations=2 --property linearizable", 0, &["in every run, if no client reads", reads]);
+    assert_check(
+        "zab -p operations=2 --property linearizable",
+        0,
+        &["assumes: no client reads", "under the assumption", reads],
+    );
     assert_check(&format!("zab {reads} --property linearizable"), 1, &["linearizable is violated"]);
 }
 
@@ -110,7 +114,7 @@ fn an_instance_that_was_chosen_for_another_property_proves_nothing() {
 fn progress_that_rests_on_a_bound_names_it() {
     assert_check("raft -p terms=1 --property elects", 0, &["progress assumes: split votes end before the last"]);
     for protocol in ["optimistic", "version-column", "aba"] {
-        let premise = "progress assumes that each client makes finitely many updates";
+        let premise = "progress assumes: each client makes finitely many updates";
         assert_check(&format!("{protocol} --property finishes"), 0, &[premise]);
     }
 }
@@ -127,4 +131,60 @@ fn walks_leave_out_the_properties_that_are_off() {
         let (code, out, err) = folder.run(&["simulate", "raft", "--walks", "50", "--property", property]);
         assert!(code == Some(3) && out.contains("1 not tested: "), "{out}{err}");
     }
+}
+
+/// What a check that passes prints.
+fn passing(folder: &Empty, words: &str) -> String {
+    let (code, out, err) = folder.run(&Vec::from_iter(["check"].into_iter().chain(words.split(' '))));
+    assert_eq!(code, Some(0), "{out}{err}");
+    out
+}
+
+#[test]
+fn a_condition_stands_beside_the_verdict_only_where_the_faults_can_make_it_false() {
+    let check = "raft -p terms=1 -p start=leader --property progress";
+    let parts = ["holds only if a majority is up", "In a final state with a majority up", "; progress only if"];
+    assert_check(&format!("{check} --crashes 2,forever"), 0, &parts);
+    assert!(!passing(&Empty::new("condition"), &format!("{check} --crashes 1,forever")).contains("only if"));
+    assert_check("3pc --crashes 3,forever", 0, &["non-blocking no-deadlock holds In a final state, every live node"]);
+}
+
+#[test]
+fn the_heading_has_the_settings_that_are_on() {
+    assert_check("master-slave --property read-your-writes", 0, &["mode=semi-synchronous, reading=log"]);
+    let out = passing(&Empty::new("heading"), "raft -p terms=1 --property election-safety");
+    assert!(out.starts_with("raft  servers=3, terms=1, requests=1, batch=1;"), "{out}");
+}
+
+#[test]
+fn a_green_names_its_nearest_known_failure_and_that_one_fails() {
+    let folder = Empty::new("nearest");
+    for (check, option) in
+        [("pow --property finality", "-p blocks=3"), ("master-slave --property read-your-writes", "-p reading=")]
+    {
+        let out = passing(&folder, check);
+        let (_, rest) = out.split_once("nearest known failure: ").expect(&out);
+        let command = rest.lines().find_map(|line| line.strip_prefix("    quorate check ")).expect(&out);
+        assert!(command.contains(option), "{out}");
+        assert_check(command, 1, &["is violated after"]);
+    }
+}
+
+#[test]
+fn each_kind_of_fault_that_never_happens_gets_a_warning_and_a_spec_still_passes() {
+    assert_check("3pc --timeouts 1", 0, &["never happened: early-timeout", "with 1 warning"]);
+    assert_check("3pc --power-failures 1 --crashes 1", 0, &["never happened: power-failure"]);
+    assert_check("3pc --failed-saves 1", 0, &["never happened: fail"]);
+
+    let folder = Empty::new("unused-timeouts");
+    let spec =
+        "protocol = '3pc'\ndeny = ['warnings']\n[[check]]\nname = 'a'\nproperties = ['agreement']\nfaults.timeouts = 1";
+    std::fs::write(folder.0.join("a.toml"), spec).unwrap();
+    assert!(passing(&folder, "a.toml").contains("never happened"));
+}
+
+#[test]
+fn a_check_that_passes_is_short_and_says_each_premise_once() {
+    let out = passing(&Empty::new("short-green"), "2pc");
+    assert!(out.lines().count() <= 17 && out.matches("no node crashes").count() == 1, "{out}");
 }

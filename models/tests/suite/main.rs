@@ -47,6 +47,7 @@ mod defaults;
 mod explorer;
 mod gallery;
 mod greens;
+mod guesses;
 mod incident_runs;
 mod incidents;
 mod library;

@@ -31,7 +31,7 @@ fn the_result_fits_a_line_and_counts_the_rows_above() {
     for words in ["check raft -p terms=1", "check redis-lock"] {
         let (_, out, _) = folder.run(&Vec::from_iter(words.split(' ')));
         let result = out.lines().last().unwrap();
-        let count = out.lines().filter(|line| line.ends_with(" holds")).count();
+        let count = out.lines().find_map(|line| line.trim().split_once(" hold: ")).expect(&out).0;
 
         assert!(result.len() <= 120 && result.starts_with(&format!("result: {count} properties hold")), "{out}");
         assert!(!out.contains("in 0 steps"), "{out}");

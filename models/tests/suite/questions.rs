@@ -81,7 +81,7 @@ fn a_usual_name_means_one_protocol_unless_a_folder_has_it() {
 fn a_named_check_prints_its_answer_its_options_and_its_run() {
     let folder = Empty::new("named-check");
     let (code, out, _) = folder.run(&["check", "2pc", "--name", "the coordinator never comes back"]);
-    let parts = ["dies? Yes.", "restart = false", "termination is violated after", "as expected"];
+    let parts = ["dies? Yes.", "coordinator,forever", "termination is violated after", "as expected"];
     assert!(code == Some(0) && parts.iter().all(|part| out.contains(part)) && !out.contains("peers"), "{out}");
     assert_check("2pc --name nonsense", 4, &["show two-phase-commit --verbose"]);
     assert_check("2pc --name never --loss 1", 2, &["their own parameters"]);
@@ -156,12 +156,12 @@ fn a_lasting_crash_blocks_two_phases_and_not_three() {
 
 #[test]
 fn liveness_that_holds_says_what_it_rests_on() {
-    let restarts = ["progress assumes that every crashed node restarts", "restart = false", "Does 2PC block"];
+    let restarts = ["progress assumes: every crashed node restarts", "--crashes 1,forever", "Does 2PC block"];
     assert_check("2pc -p participants=1 --crashes 1", 0, &restarts);
     assert_check(
         "gossip --partitions 1 --pauses 1",
         0,
-        &["heals and every pause ends", "heal = false", "resume = false"],
+        &["every partition heals", "every pause ends", "--partitions 1,forever", "--pauses 1,forever"],
     );
     assert_check("paxos", 0, &["outbids the last ballot", "without that: quorate check paxos-duel"]);
     assert_check("2pc -p participants=1 --crashes 1 --property agreement", 0, &["holds in every run\n"]);

@@ -21,7 +21,7 @@ fn a_large_model_is_proved_by_the_reduced_search_without_options() {
         "; decided 1 of the properties",
         "stopped when every property was decided",
         "maximal states",
-        "note: the proof assumes that each property reads only",
+        "assumes: each property reads only",
     ];
     assert_check("raft --crashes 2 --property election-safety --verbose", 0, &parts);
 }

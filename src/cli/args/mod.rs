@@ -47,7 +47,7 @@ Exit codes:
 /// you allow.
 ///
 /// Without a command, it checks all specs of the project: the nearest `specs` folder, here or in a parent folder.
-/// Outside a project, a terminal gets a short introduction instead.
+/// Outside a project it prints a short introduction, or in CI checks all built-in specs.
 #[derive(Debug, Parser)]
 #[command(name = "quorate", version, after_help = EXIT_CODES, max_term_width = 100)]
 pub(crate) struct Cli {
@@ -97,7 +97,7 @@ pub(crate) enum Command {
     /// Merge the reports of several runners
     #[command(subcommand)]
     Report(ReportCommand),
-    /// List the protocols by family, or find some by words
+    /// List the protocols, or search them and their questions by words
     List(FindArgs),
     /// List the real bugs that specs reproduce, with links to their reports
     ///
@@ -195,7 +195,7 @@ pub(crate) struct ListArgs {
 
 #[derive(Args, Debug)]
 pub(crate) struct FindArgs {
-    /// List only the protocols with all these words in their names, title, deviations or questions
+    /// Search the protocols, questions, deviations, parameters, properties and checks for these words
     #[arg(value_name = "WORD")]
     pub(crate) words: Vec<String>,
     #[command(flatten)]

@@ -76,12 +76,23 @@ impl InstanceArgs {
 #[derive(Clone, Debug, Default)]
 pub(crate) struct FaultArgs([Option<String>; FAULTS.len()]);
 
+/// The help of a fault's flag. Unlike a spec, a command line also has a spelling without braces.
+fn help(fault: &Fault) -> &'static str {
+    match fault.key {
+        "crashes" => {
+            "Crash nodes at most this many times: `1`, or `{ total = 2, at_once = 1 }`. They restart; to crash one \
+             role for good: `coordinator,forever`"
+        }
+        _ => fault.about,
+    }
+}
+
 impl Args for FaultArgs {
     fn augment_args(command: clap::Command) -> clap::Command {
         static FLAGS: LazyLock<[String; FAULTS.len()]> =
             LazyLock::new(|| FAULTS.map(|fault| fault.key.replace('_', "-")));
         let arg = |(fault, flag): (&Fault, &'static String)| {
-            clap::Arg::new(fault.key).long(flag.as_str()).value_name("BUDGET").help(fault.about)
+            clap::Arg::new(fault.key).long(flag.as_str()).value_name("BUDGET").help(help(fault))
         };
         command.args(FAULTS.iter().zip(&*FLAGS).map(arg))
     }

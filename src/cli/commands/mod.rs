@@ -23,6 +23,7 @@ mod variants;
 #[cfg(feature = "cli")]
 pub(super) use self::check::fail;
 use crate::cli::args::{Cli, Command, ReportCommand};
+use crate::cli::hints::after_error;
 use crate::cli::loading::with_models;
 use crate::cli::models::Named;
 use crate::cli::stamps::Stamps;
@@ -30,14 +31,26 @@ use crate::cli::watch::{require_files, watch};
 use crate::cli::{Error, Session, Streams};
 use crate::exit::Exit;
 
-/// Runs a command. `command` is the whole command line, for reports.
-pub(super) fn run(session: &Session<'_>, cli: Cli, command: String, streams: &mut Streams<'_>) -> Result<Exit, Error> {
+/// Runs a command. `command` is the whole command line, for reports, and `words` are its arguments.
+pub(super) fn run(
+    session: &Session<'_>,
+    cli: Cli,
+    command: String,
+    words: &[String],
+    streams: &mut Streams<'_>,
+) -> Result<Exit, Error> {
     match &cli.command {
         Some(Command::Check(args)) => {
             let once = |session: &Session<'_>, named: &Named, stamps: Option<&Stamps>, streams: &mut Streams<'_>| {
-                let check = |session: &Session<'_>, streams: &mut Streams<'_>| check::check(session, args, streams);
-                let checked = with_models(session, named.models(), streams, stamps, check);
-                checked.unwrap_or_else(|error| check::fail(session, args, named, &error, streams))
+                // The hints need the names of the models, which are only known while these are loaded.
+                let mut hints = String::new();
+                let checked = with_models(session, named.models(), streams, stamps, |session, streams| {
+                    check::check(session, args, streams).inspect_err(|error| hints = after_error(session, error, words))
+                });
+
+                let exit = checked.unwrap_or_else(|error| check::fail(session, args, named, &error, streams));
+                let _ = write!(streams.err, "{hints}");
+                exit
             };
             let named = || Named::by(session, &cli);
             if !args.watch {

@@ -13,7 +13,7 @@ use crate::exit::Exit;
 use crate::project::{CheckPlan, find};
 use crate::report::incidents::{Summary, story};
 use crate::report::{self, Detail, ReportFormat, Runs, statistics};
-use crate::run::faults::check_needing_fault;
+use crate::run::faults::{KnownFailure, check_needing_fault};
 use crate::run::{CheckResult, Followup, locks};
 use crate::spec::CheckRequest;
 
@@ -162,8 +162,10 @@ impl Report<'_> {
         let statistics = if outputs.statistics_text { statistics::as_text(run.checks) } else { String::new() };
         // A check that fails gets the report of a spec, which says what was expected.
         if let Some(plan) = selected.filter(|plan| plan.is_shown_in_full() && run.exit == Exit::Expected) {
-            let reports =
-                account.checks.iter().map(|it| report::named_report(it, plan.entry(&it.result.check), layout));
+            let reports = account
+                .checks
+                .iter()
+                .map(|it| report::named_report(it, plan.entry(&it.result.check), &self.next_checks(it.result), layout));
             let text = Vec::from_iter(reports).join("\n") + &larger;
             return report::followup::terminal::around(&text, account, layout, true) + &statistics;
         }
@@ -172,6 +174,7 @@ impl Report<'_> {
                 let continues = selected.is_some_and(|plan| self.args.continues(plan));
                 let shipped = || find::shipped_checks(self.session.workspace(), &one.result.check.instance.protocol);
                 report::single_report(one, if continues { Runs::Main } else { Runs::Violations }, layout)
+                    + &self.next_checks(one.result)
                     + &self.check_with_fault(one.result, &shipped).unwrap_or_default()
                     + &report::see_also(one.result, &shipped, layout)
             }
@@ -196,6 +199,18 @@ impl Report<'_> {
         let text = report::followup::terminal::around(&text, account, layout, has_stories);
         let closing = single.and_then(|one| one.headline.as_ref()).map(report::closing_line).unwrap_or_default();
         format!("{story}{text}{statistics}{closing}")
+    }
+
+    /// The lines about the checks that could fail, if `checked` has no violation.
+    fn next_checks(&self, checked: &CheckResult) -> String {
+        let protocol = &checked.check.instance.protocol;
+        let is_clean = checked.outcome().is_some_and(|outcome| outcome.violated().next().is_none());
+        let Some(entry) = find_entry(self.session.catalogue, protocol).filter(|_| is_clean) else {
+            return String::new();
+        };
+
+        let failure = KnownFailure::nearest(checked, entry, find::shipped_checks(self.session.workspace(), protocol));
+        report::next_checks(checked, entry, failure.as_ref(), self.session.layout(Detail::Brief))
     }
 
     /// The lines about a check that needs a fault, if the counterexample of `checked` needs none.

@@ -25,6 +25,7 @@ const server = {
   canCheck: token !== "",
   canExport: () => true,
   library: () => json("library"),
+  find: (words) => json("find", { words }),
   revision: () => json("revision"),
   machine: (code, node) => json("machine", { code, node }),
   run: (code) => json("run", { code }),

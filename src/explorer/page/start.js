@@ -5,9 +5,12 @@ import { html, plural, prose, wordsOf } from "quorate/words";
 import { useFetched } from "quorate/hooks";
 import { source } from "quorate/source";
 import { Famous, Incidents, Questions } from "quorate/stories";
+import { Welcome } from "quorate/welcome";
 
 /** The checks that are listed until the user asks for all. */
 const CHECKS_SHOWN = 12;
+/** The pause in typing after which the server is asked, in milliseconds. */
+const TYPING_MS = 120;
 
 /** A filter field, a function that tests texts against it, and its words. Each must begin a word of the texts. */
 export function useFilter(label) {
@@ -53,50 +56,84 @@ function Protocol({ protocol, checks }) {
   </article>`;
 }
 
-export function Library({ fail }) {
-  const library = useFetched(source.library, "library", fail);
-  const [field, matches, wanted] = useFilter("Find a protocol, question, incident, check or deviation");
+/** What the server has found, the best first. */
+function Matches({ items, protocols, checks }) {
   const [limit, setLimit] = useState(CHECKS_SHOWN);
-  if (!library) return null;
-  const all = library.checks.map((check, index) => ({ ...check, address: `#${check.code}@check${index}` }));
-  const isFiltered = wanted.length > 0;
-  const aliases = new Map(library.protocols.map(({ name, names }) => [name, names]));
-  const namesOf = (protocol) => [protocol, ...aliases.get(protocol) ?? []];
-  const named = library.protocols.find(({ name }) => namesOf(name).some((one) => wordsOf(one).join() === wanted.join()));
-  /** The entries that match, with those of the named protocol first. */
-  const found = (entries, textsOf) => entries.filter((one) => matches(...namesOf(one.protocol), ...textsOf(one)))
-    .sort((a, b) => (b.protocol === named?.name) - (a.protocol === named?.name));
-  const checks = found(all, ({ name, setting, violates }) => [name, setting, ...violates]);
-  const questions = found(library.questions, ({ question, answer, chapter }) => [question, answer, chapter]);
-  const incidents = found(library.incidents, ({ name, bug }) => [name, bug]);
-  const famous = library.famous.filter(({ title, story, check }) => matches(title, story, ...namesOf(all[check].protocol)));
-  const protocols = library.protocols.filter((one) =>
-    one !== named && matches(...namesOf(one.name), one.title, ...one.variants.map(({ name }) => name)));
-  const isEmpty = !named && [checks, questions, incidents, famous, protocols].every((some) => some.length === 0);
-  const card = (one) => html`<${Protocol} key=${one.name} protocol=${one} checks=${all.filter((check) => check.protocol === one.name)} />`;
-  // Models from files come first. The library has too many checks to list them unasked.
+  const address = ({ kind, protocol, name, check, property }) => {
+    if (check !== null) return checks[check].address + (property ? `:${property}` : "");
+    const { variants } = protocols.find((one) => one.name === protocol);
+    return `#${(variants.find((one) => kind === "deviation" && one.name === name) ?? variants[0]).code}@check`;
+  };
+  const about = (item) => (item.kind === "protocol" ? protocols.find(({ name }) => name === item.name).title : item.about);
+  return items.length > 0 && html`<section aria-label="Best matches">
+    <h2>Best matches</h2>
+    <div class="card chapter"><ol class="questions matches">${items.slice(0, limit).map((item) => html`<li>
+      <span class="sort">${item.kind}</span>
+      <div><a href=${address(item)}>${prose(item.name)}</a> <small>${item.protocol}</small><p>${prose(about(item))}</p></div>
+    </li>`)}</ol></div>
+    ${items.length > limit && html`<button type="button" class="all" onClick=${() => setLimit(limit * 4)}>Show more</button>`}
+  </section>`;
+}
+
+function Checks({ checks }) {
+  const [limit, setLimit] = useState(CHECKS_SHOWN);
+  return checks.length > 0 && html`<section aria-label="Checks">
+    <h2>Checks <small>${checks.length}</small></h2>
+    <ul class="checks">${checks.slice(0, limit).map((check) => html`<li key=${check.address}>
+      <a class="cover" href=${check.address}>${check.protocol}: ${check.name}</a><small>${check.size}</small>
+      ${check.violates.map((property) => html`<${Expected} property=${property} />`)}
+      <p>${check.setting}</p>
+    </li>`)}</ul>
+    ${checks.length > limit && html`<button type="button" onClick=${() => setLimit(Infinity)}>Show all</button>`}
+  </section>`;
+}
+
+/** The user's own models, and a folded line for each family of the library. */
+function Families({ protocols, card }) {
   const families = [...Map.groupBy(protocols, ({ family, file }) => (file ? "" : family ?? ""))]
     .sort(([a], [b]) => a.localeCompare(b));
-  return html`<main class="start">
-    <header><h1>quorate <small>explore</small></h1><p>A click runs a check, and opens what it finds.</p>${field}</header>
-    ${isEmpty && isFiltered && html`<p class="hint" role="status">Nothing matches “${wanted.join(" ")}”. Try fewer or shorter words.</p>`}
+  return html`<section aria-label="Protocols">
+    <h2>Protocols <small>${protocols.length}</small></h2>
+    ${families.map(([family, members]) => {
+      const cards = html`<div class="cards">${members.map(card)}</div>`;
+      return family === "" || families.length === 1 ? cards : html`<details class="family">
+        <summary><b>${family}</b> <small>${members.map(({ name }) => name).join(", ")}</small></summary>${cards}
+      </details>`;
+    })}
+  </section>`;
+}
+
+export function Library({ fail }) {
+  const library = useFetched(source.library, "library", fail);
+  const [field, matches, wanted] = useFilter("Ask a question, or name a protocol or a bug");
+  const query = wanted.join(" ");
+  const found = useFetched(async () => (query ? source.find(query) : []), query, fail, TYPING_MS);
+  if (!library) return null;
+
+  const all = library.checks.map((check, index) => ({ ...check, address: `#${check.code}@check${index}` }));
+  const card = (one) => html`<${Protocol} key=${one.name} protocol=${one} checks=${all.filter((check) => check.protocol === one.name)} />`;
+  const named = library.protocols.find(({ name, names }) => [name, ...names].some((one) => wordsOf(one).join(" ") === query));
+  const incidents = library.incidents.filter(({ name, protocol, bug }) => matches(name, protocol, bug));
+  const isLibrary = library.famous.length > 0;
+
+  const results = found && html`
+    ${found.length + incidents.length === 0 && html`<p class="hint" role="status">Nothing matches “${query}”. Try other words.</p>`}
     ${named && html`<section aria-label="Protocol"><h2>Protocol</h2>${card(named)}</section>`}
-    <${Famous} bugs=${famous} checks=${all} />
-    <${Questions} questions=${questions} checks=${all} isFiltered=${isFiltered} />
+    <${Matches} items=${found.filter(({ kind, name }) => kind !== "protocol" || name !== named?.name)}
+      protocols=${library.protocols} checks=${all} />
+    <${Incidents} incidents=${incidents} checks=${all} />`;
+  // The library has too many checks to list them unasked.
+  const overview = html`
+    <${Famous} bugs=${library.famous} checks=${all} />
+    <${Questions} questions=${library.questions} checks=${all} />
     <${Incidents} incidents=${incidents} checks=${all} />
-    ${checks.length > 0 && (isFiltered || library.famous.length === 0) && html`<section aria-label="Checks">
-      <h2>Checks <small>${checks.length}</small></h2>
-      <ul class="checks">${checks.slice(0, limit).map((check) => html`<li key=${check.address}>
-        <a class="cover" href=${check.address}>${check.protocol}: ${check.name}</a><small>${check.size}</small>
-        ${check.violates.map((property) => html`<${Expected} property=${property} />`)}
-        <p>${check.setting}</p>
-      </li>`)}</ul>
-      ${checks.length > limit && html`<button type="button" onClick=${() => setLimit(Infinity)}>Show all</button>`}
-    </section>`}
-    <section aria-label="Protocols">
-      ${families.map(([family, members]) => html`
-        <h2 class="family">Protocols${family && `: ${family}`} <small>${members.length}</small></h2>
-        <div class="cards">${members.map(card)}</div>`)}
-    </section>
+    ${!isLibrary && html`<${Checks} checks=${all} />`}
+    <${Families} protocols=${library.protocols} card=${card} />`;
+  return html`<main class="start">
+    <header>
+      <div><h1>quorate <small>explore</small></h1><p>A click runs a check, and opens what it finds.</p>${field}</div>
+      ${isLibrary && !query && html`<${Welcome} />`}
+    </header>
+    ${query ? results : overview}
   </main>`;
 }

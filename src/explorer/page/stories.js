@@ -5,9 +5,9 @@ import { useState } from "preact/hooks";
 import { html, prose } from "quorate/words";
 
 /** The incidents that are listed until the user asks for all. */
-const INCIDENTS_SHOWN = 6;
+const INCIDENTS_SHOWN = 3;
 /** The same for the questions of each chapter. */
-const QUESTIONS_SHOWN = 3;
+const QUESTIONS_SHOWN = 2;
 
 /** A spec may have any text as its address. @param {{ url: string, label?: string }} props */
 function Link({ url, label }) {
@@ -36,8 +36,8 @@ function mixed(all) {
   return all.toSorted((a, b) => turn(a) - turn(b));
 }
 
-/** @param {{ questions: Question[], checks: Check[], isFiltered: boolean }} props */
-export function Questions({ questions, checks, isFiltered }) {
+/** @param {{ questions: Question[], checks: Check[] }} props */
+export function Questions({ questions, checks }) {
   const [showsAll, setShowsAll] = useState(false);
   /** @type {(some: Question[]) => View} */
   const list = (some) => html`<ul class="questions">${some.map(({ question, answer, protocol, check, property, command }) => html`<li>
@@ -48,8 +48,8 @@ export function Questions({ questions, checks, isFiltered }) {
     <article class="card chapter"><h3>${title}</h3>${list(showsAll ? own : mixed(own).slice(0, QUESTIONS_SHOWN))}</article>`);
   return questions.length > 0 && html`<section aria-label="Questions">
     <h2>Questions <small>${questions.length}</small></h2>
-    ${isFiltered ? html`<div class="card chapter">${list(questions)}</div>` : html`<div class="cards">${chapters}</div>`}
-    ${!isFiltered && !showsAll && html`
+    <div class="cards">${chapters}</div>
+    ${!showsAll && html`
       <button type="button" class="all" onClick=${() => setShowsAll(true)}>Show all ${questions.length}</button>`}
   </section>`;
 }

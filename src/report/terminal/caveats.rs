@@ -16,12 +16,11 @@ fn block(caveat: &ReportedCaveat, sentence: &str, indent: usize, layout: Layout<
     };
     let word = caveat.level.word();
     let text = format!("{sentence}{}", caveat.tag());
-    let mut block = match caveat.kind {
-        // These sentences begin with their kind.
-        Kind::Idealised | Kind::Progress | Kind::Assumes | Kind::NotExplored if caveat.is_note() => {
-            hanging(layout.width, indent, &text)
-        }
-        _ => hanging(layout.width, indent, &format!("{word}: {text}")).replacen(word, &paint(style, word), 1),
+    let begins_with_kind = caveat.is_assumption() || caveat.kind == Kind::NotExplored;
+    let mut block = if begins_with_kind && caveat.is_note() {
+        hanging(layout.width, indent, &text)
+    } else {
+        hanging(layout.width, indent, &format!("{word}: {text}")).replacen(word, &paint(style, word), 1)
     };
     let margin = " ".repeat(indent + 2);
     let exhibits = saved_run(caveat, layout).map_or_else(|| caveat.exhibits(), |line| vec![line]);

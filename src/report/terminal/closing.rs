@@ -11,8 +11,6 @@ use crate::text::wrap::hanging;
 
 /// With more sets of options than this, the line leaves the names of their properties to `--verbose`.
 const NAMED_GROUPS_MAX: usize = 3;
-/// A longer sentence would take the result line beyond 120 columns.
-const SENTENCE_CHARS_MAX: usize = 120 - "result: ".len();
 
 /// The line for those of these properties that are off.
 pub(super) fn off_line(checked: &CheckResult, outcome: &CheckOutcome, property_ixs: &[usize], width: usize) -> String {
@@ -46,8 +44,7 @@ pub(super) fn off_line(checked: &CheckResult, outcome: &CheckOutcome, property_i
 
 /// The last line of a report. Scripts read it, so it is never wrapped.
 pub(crate) fn closing_line(headline: &Headline) -> String {
-    let short = headline.short.as_ref().filter(|_| headline.sentence.chars().count() > SENTENCE_CHARS_MAX);
-    result_line(headline.tone, short.unwrap_or(&headline.sentence))
+    result_line(headline.tone, headline.short.as_ref().unwrap_or(&headline.sentence))
 }
 
 pub(in crate::report) fn result_line(tone: Tone, sentence: &str) -> String {

@@ -10,8 +10,8 @@ use crate::model::FAULTS;
 use crate::program::{self, Question, Topic};
 use crate::project::ModelOptions;
 use crate::report::style::{FAINT, STRONG, paint};
-use crate::run::faults::{FaultCheck, counterexample_with_fault, run_past_fault};
-use crate::run::{CheckOutcome, CheckResult};
+use crate::run::faults::{FaultCheck, KnownFailure, counterexample_with_fault, run_past_fault};
+use crate::run::{CheckOutcome, CheckResult, commands_for_untested};
 use crate::spec::CheckRequest;
 use crate::text::visible::visible;
 use crate::text::wrap::hanging;
@@ -53,7 +53,12 @@ fn story_with_fault(checked: &CheckResult, entry: &dyn Entry, property: &str, la
 }
 
 /// The report of a check that was selected by its name: what it answers, its options, its run and its verdicts.
-pub(crate) fn named_report(account: &CheckAccount<'_>, entry: &dyn Entry, layout: Layout<'_>) -> String {
+pub(crate) fn named_report(
+    account: &CheckAccount<'_>,
+    entry: &dyn Entry,
+    next_checks: &str,
+    layout: Layout<'_>,
+) -> String {
     let check = &account.result.check;
     let all = program::topic(&check.instance.protocol).into_iter().flat_map(|topic| topic.questions);
     let is_answered =
@@ -80,12 +85,34 @@ pub(crate) fn named_report(account: &CheckAccount<'_>, entry: &dyn Entry, layout
     let proofs: String = holding.map(|question| format!(", in which {} holds", question.property)).collect();
     let options = ModelOptions::of(check, entry).command(program::target(entry), &check.selected);
     format!(
-        "{answers}check `{}`{proofs}\n  {}\n\n{stories}{}{}",
+        "{answers}check `{}`{proofs}\n  {}\n\n{stories}{}{next_checks}{}",
         visible(&check.name),
         paint(FAINT, options),
         single_report(account, runs, layout),
         account.headline.as_ref().map(closing_line).unwrap_or_default()
     )
+}
+
+/// What to run after a check without a violation: a check for each selected property that is off, and the nearest `failure`.
+pub(crate) fn next_checks(
+    checked: &CheckResult,
+    entry: &dyn Entry,
+    failure: Option<&KnownFailure>,
+    layout: Layout<'_>,
+) -> String {
+    let mut text = String::new();
+    for (property, command) in commands_for_untested(&checked.check, entry) {
+        text += &format!("  to test {property}: {}\n", paint(FAINT, command));
+    }
+
+    if let Some(failure) = failure {
+        text += &hanging(layout.width, 2, &visible(&format!("nearest known failure: {}", failure.sentence)));
+        let mut printed = checked.caveats().iter().filter_map(|caveat| caveat.support.command.as_ref());
+        if !printed.any(|command| failure.is_shown_by(command)) {
+            text += &format!("    {}\n", paint(FAINT, &failure.command));
+        }
+    }
+    text
 }
 
 /// Names the check that needs a fault, after a counterexample that needs none.
@@ -113,7 +140,9 @@ pub(crate) fn see_also(checked: &CheckResult, shipped: &dyn Fn() -> Vec<CheckReq
             (own != question.verdict || is_bounded) && checks.iter().any(|it| it.name == question.check && is_close(it))
         }
     };
-    let related = topic.questions.iter().filter(is_related).take(RELATED_MAX);
+    // Without a violation, the nearest known failure takes one of the places.
+    let is_violated = checked.outcome().is_some_and(|outcome| outcome.violated().next().is_some());
+    let related = topic.questions.iter().filter(is_related).take(RELATED_MAX - usize::from(!is_violated));
     let text: String = related.map(|question| with_command(topic, question, layout.width)).collect();
     if text.is_empty() { text } else { format!("\nsee also\n{text}") }
 }

@@ -9,15 +9,20 @@ use crate::caveats::Kind;
 use crate::cluster::{HANDLERS_BEHAVE, find_entry};
 use crate::engine::{StopReason, Verdict};
 use crate::report::numbers::counted;
-use crate::report::searches::{doubt_about_length, numbers, origin, other_searches};
+use crate::report::searches::{brief_numbers, doubt_about_length, numbers, origin, other_searches};
 use crate::report::style::{BAD, DOUBTFUL, FAINT, GOOD, STRONG, paint};
 use crate::report::verdicts::kind_width;
 use crate::run::{CheckConclusion, CheckOutcome, CheckResult, Failure, by_importance};
 use crate::sort::Arrange;
-use crate::spec::Expected;
-use crate::system::{Fairness, PropertyCard};
+use crate::spec::{Expected, named};
+use crate::system::{FairClass, Fairness, Level, PropertyCard, ShowsIn};
 use crate::text::visible::visible;
-use crate::text::wrap::hanging;
+use crate::text::wrap::{hanging, wrapped_within};
+
+/// Up to this many properties get a row each. Of more, those without news share a line.
+const ROWS_MAX: usize = 6;
+/// Up to this many properties are printed with their sentences.
+const SENTENCES_MAX: usize = 4;
 
 /// The runs that a report prints, besides those of the properties that the command line names.
 #[derive(Clone, Copy)]
@@ -46,10 +51,12 @@ pub(crate) fn single_report(account: &CheckAccount<'_>, runs: Runs<'_>, layout: 
             let properties = properties(checked, outcome, runs, layout);
             let stories = stories(checked, outcome, runs, layout);
             let other_searches = if layout.is_full() { other_searches(outcome, layout.width) } else { String::new() };
+            let is_brief = !layout.is_full() && outcome.violated().next().is_none() && checked.check.method.is_none();
+            let brief = brief_numbers(outcome, layout.width).filter(|_| is_brief);
             let caveats = own_caveats(account.caveats.iter().filter(|caveat| !is_said_above(caveat)), layout);
             format!(
                 "{title}\n{stories}\n{properties}\n{}{}{caveats}{}",
-                numbers(outcome, layout.width) + &other_searches,
+                brief.unwrap_or_else(|| numbers(outcome, layout.width)) + &other_searches,
                 audit(outcome),
                 after_limit(checked)
             )
@@ -72,7 +79,7 @@ pub(in crate::report) fn title(protocol: &str, setting: &str, layout: Layout<'_>
 
 /// Whether it is a note that the heading or the row of its property has.
 fn is_said_above(caveat: &ReportedCaveat) -> bool {
-    caveat.is_note() && matches!(caveat.kind, Kind::Setting | Kind::NotTested | Kind::Fairness)
+    caveat.is_note() && matches!(caveat.kind, Kind::Setting | Kind::NotTested | Kind::Fairness | Kind::Conditional)
 }
 
 /// The properties that get a row, and the undecided ones that are counted instead.
@@ -108,7 +115,52 @@ fn is_idle_witness(checked: &CheckResult, outcome: &CheckOutcome, property_ix: u
             .is_some_and(|entry| entry.internals().advice.hints(instance).is_secondary(name))
 }
 
-/// One line for the properties that hold beside a violation.
+/// Whether a property about progress holds although some fault never ends. It must excuse some nodes or runs then, and
+/// only its sentence says which.
+fn may_be_excused(checked: &CheckResult, outcome: &CheckOutcome, property_ix: usize) -> bool {
+    let is_about_progress =
+        matches!(outcome.properties[property_ix].kind.shows_in(), ShowsIn::Deadlock | ShowsIn::Graph);
+    let may_last = checked.check.instance.environment.has_lasting_faults()
+        || checked.fairness(property_ix).is_some_and(|fairness| fairness.of(FairClass::Restarts) == Level::Nothing)
+            && checked.check.instance.environment.has_faults();
+
+    is_about_progress && may_last && outcome.verdict(property_ix) == Verdict::Holds
+}
+
+/// Whether "holds" is all that there is to say about a property.
+fn holds_plainly(checked: &CheckResult, outcome: &CheckOutcome, property_ix: usize) -> bool {
+    outcome.verdict(property_ix) == Verdict::Holds
+        && checked.not_tested(property_ix).is_none()
+        && checked.fairness(property_ix).is_none_or(|fairness| fairness == Fairness::default())
+        && checked.condition_of(property_ix).is_none()
+        && !may_be_excused(checked, outcome, property_ix)
+}
+
+/// The first paragraph of what a property says, to stand below its row. Empty if that only repeats its name.
+fn sentence(card: &PropertyCard, width: usize) -> String {
+    let first = Vec::from_iter(card.about.trim().lines().map(str::trim).take_while(|line| !line.is_empty())).join(" ");
+    if first.is_empty() || named(&first, [card.name.as_str()]).is_some() {
+        return String::new();
+    }
+    wrapped_within(width, "", 0, 4, &visible(&first)).lines().map(|line| paint(FAINT, line) + "\n").collect()
+}
+
+/// One line for the witnesses that are reached, with as many names as fit.
+fn reachable_line(outcome: &CheckOutcome, property_ixs: &[usize], width: usize) -> String {
+    if property_ixs.is_empty() {
+        return String::new();
+    }
+
+    let count = format!("{} reachable", property_ixs.len());
+    let mut names = Vec::from_iter(property_ixs.iter().map(|ix| outcome.properties[*ix].name.as_str()));
+    while names.len() > 2 && format!("  {count}: {}", names.join(", ")).chars().count() > width {
+        names.truncate(names.len() - 2);
+        names.push("…");
+    }
+    format!("  {}: {}\n", paint(GOOD, count), names.join(", "))
+}
+
+/// One line for the properties that [hold plainly](holds_plainly).
 fn holding_line(outcome: &CheckOutcome, property_ixs: &[usize], width: usize) -> String {
     let count = match property_ixs.len() {
         0 => return String::new(),
@@ -123,18 +175,26 @@ fn holding_line(outcome: &CheckOutcome, property_ixs: &[usize], width: usize) ->
 fn properties(checked: &CheckResult, outcome: &CheckOutcome, runs: Runs<'_>, layout: Layout<'_>) -> String {
     let (mut rows, counted_ixs) = listed(outcome, layout);
     rows.retain(|ix| layout.is_full() || !is_idle_witness(checked, outcome, *ix, layout));
+    let (mut off_ixs, mut rows): (Vec<_>, Vec<_>) =
+        rows.into_iter().partition(|ix| !layout.is_full() && checked.options_for(*ix).is_some());
+    let claim_count = rows.iter().filter(|ix| !outcome.properties[**ix].kind.is_witness()).count();
+
     let mut holding = Vec::new();
+    let mut reached = Vec::new();
+    let is_violated = outcome.violated().next().is_some();
     let is_all_wanted = layout.is_full() || matches!(runs, Runs::Violations) || !checked.check.selected.is_empty();
-    if !is_all_wanted && outcome.violated().next().is_some() {
-        // The violation is the news. Of the rest, only what limits a verdict keeps its row.
-        rows.retain(|ix| outcome.verdict(*ix) != Verdict::Reachable && checked.options_for(*ix).is_none());
-        (holding, rows) = rows.into_iter().partition(|ix| {
-            let has_usual_fairness = checked.fairness(*ix).is_none_or(|fairness| fairness == Fairness::default());
-            outcome.verdict(*ix) == Verdict::Holds && checked.not_tested(*ix).is_none() && has_usual_fairness
-        });
+    if !is_all_wanted && (is_violated || rows.len() > ROWS_MAX) {
+        (reached, rows) = rows.into_iter().partition(|ix| outcome.verdict(*ix) == Verdict::Reachable);
+        if is_violated || claim_count > SENTENCES_MAX {
+            (holding, rows) = rows.into_iter().partition(|ix| holds_plainly(checked, outcome, *ix));
+        }
+        if is_violated {
+            // The violation is the news. Of the rest, only what limits a verdict is printed.
+            reached.clear();
+            off_ixs.clear();
+        }
     }
-    let is_off = |ix: &usize| !layout.is_full() && checked.options_for(*ix).is_some();
-    let (off_ixs, rows): (Vec<_>, Vec<_>) = rows.into_iter().partition(is_off);
+
     let cards: Vec<_> = rows.iter().map(|ix| outcome.properties[*ix].clone()).collect();
     let width = cards.iter().map(|card| card.name.chars().count()).max().unwrap_or_default();
     let kind_width = kind_width(&cards);
@@ -169,17 +229,26 @@ fn properties(checked: &CheckResult, outcome: &CheckOutcome, runs: Runs<'_>, lay
             Verdict::Violated => doubt_about_length(outcome, ix),
             _ => "",
         };
-        let more = more + origin;
+        let condition = checked
+            .condition_of(ix)
+            .map(|condition| paint(DOUBTFUL, format!(" only if {condition}, and the faults can prevent that")));
+        let more = more + &condition.unwrap_or_default() + origin;
+        // A counterexample explains itself, and so does a witness that the user has not asked for.
+        let is_among_few = claim_count <= SENTENCES_MAX && verdict == Verdict::Holds && card.name != HANDLERS_BEHAVE;
+        let has_sentence =
+            is_among_few || checked.check.selected.contains(&card.name) || may_be_excused(checked, outcome, ix);
         format!(
-            "  {:width$}  {}  {}{more}{}\n",
+            "  {:width$}  {}  {}{more}{}\n{}",
             card.name,
             paint(FAINT, format!("{kind:kind_width$}")),
             paint(style, if is_untested { "not tested" } else { verdict.word() }),
             fairness.map(|fairness| paint(FAINT, format!("  ({fairness})"))).unwrap_or_default(),
+            if has_sentence { sentence(card, layout.width) } else { String::new() },
         )
     };
     rows.into_iter().zip(&cards).map(line).collect::<String>()
         + &holding_line(outcome, &holding, layout.width)
+        + &reachable_line(outcome, &reached, layout.width)
         + &super::undecided::lines(outcome, &counted_ixs)
         + &off_line(checked, outcome, &off_ixs, layout.width)
 }

@@ -87,6 +87,7 @@ pub static ASSETS: &[Asset] = &[
     module!("source"),
     module!("start"),
     module!("stories"),
+    module!("welcome"),
     module!("words"),
     Asset { name: "vendor/preact.js", specifier: "preact", mime: SCRIPT, text: page_file!("vendor/preact.js") },
     Asset { name: "vendor/hooks.js", specifier: "preact/hooks", mime: SCRIPT, text: page_file!("vendor/hooks.js") },

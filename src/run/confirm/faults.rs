@@ -8,7 +8,9 @@
 use serde::{Deserialize, Serialize};
 
 use crate::cluster::Entry;
-use crate::engine::{Decisions, Ended, Limits, Method, Paths, Progress, SearchRun, Settings, StopWhen, visit};
+use crate::engine::{
+    Decisions, Ended, Limits, Method, Paths, Progress, SearchRun, Settings, Statistics, StopWhen, Subtotals, visit,
+};
 use crate::model::{Clocks, Environment, FAULTS};
 use crate::spec::CheckRequest;
 use crate::system::{ActionKind, StepKind};
@@ -21,6 +23,9 @@ const STATES_MAX: u64 = 2_000;
 pub(crate) struct TakenSteps {
     /// The number of steps, indexed by [`ActionKind`].
     counts: [u64; ActionKind::ALL.len()],
+    /// `None` in the shares of releases that did not store them.
+    #[serde(default)]
+    subtotals: Option<Subtotals>,
     /// Whether the search has seen all states.
     is_complete: bool,
 }
@@ -28,7 +33,11 @@ pub(crate) struct TakenSteps {
 impl TakenSteps {
     /// The steps of a search, which must be a full one. No other counts them by kind.
     pub(in crate::run) fn of(search: &SearchRun) -> Self {
-        Self { counts: search.statistics.actions, is_complete: search.ended == Ended::Complete }
+        Self {
+            counts: search.statistics.actions,
+            subtotals: Some(search.subtotals),
+            is_complete: search.ended == Ended::Complete,
+        }
     }
 
     /// The steps of real runs, after a proof by a reduction: those of the check's unfinished full search, or else of a short
@@ -39,7 +48,7 @@ impl TakenSteps {
         decisions: &Decisions,
         progress: &dyn Progress,
     ) -> Option<Self> {
-        allowed_faults(&check.instance.environment).next()?;
+        allowed_faults(&check.instance.environment).chain(allowed_subkinds(check)).next()?;
 
         if decisions.first().method == Method::Full {
             return Some(Self::of(decisions.first()));
@@ -61,6 +70,27 @@ impl TakenSteps {
     pub(in crate::run) fn missing_faults(&self, environment: &Environment) -> Vec<StepKind> {
         allowed_faults(environment).filter(|kind| self.counts[kind.action_kind() as usize] == 0).collect()
     }
+
+    /// The further missing faults, whose steps share their kind of action with others. An early timeout is a timeout too.
+    pub(in crate::run) fn missing_subkinds(&self, check: &CheckRequest) -> Vec<StepKind> {
+        let Some(subtotals) = self.subtotals else { return Vec::new() };
+        let counts = subtotals.by_kind(&Statistics { actions: self.counts, ..Statistics::default() });
+
+        let environment = &check.instance.environment;
+        let listed = self.missing_faults(environment);
+        let allowed = allowed_faults(environment).chain(allowed_subkinds(check));
+        allowed.filter(|kind| counts.contains(&(*kind, 0)) && !listed.contains(kind)).collect()
+    }
+}
+
+/// Power failures and early timeouts, if a check asks for them. Most models allow an early timeout by default, whether or
+/// not they have a timer, so that one does not count.
+fn allowed_subkinds(check: &CheckRequest) -> impl Iterator<Item = StepKind> {
+    let options = check.instance.environment.fault_options();
+    let has_timeouts = check.inherited.are_timeouts_chosen() && options.timeouts.total.allows_any();
+
+    let power_failure = options.power_failures.total.allows_any().then_some(StepKind::PowerFailure);
+    power_failure.into_iter().chain(has_timeouts.then_some(StepKind::EarlyTimeout))
 }
 
 /// The kinds of faulty step that an environment allows: each fault with a budget, and drift unless the clocks are perfect.

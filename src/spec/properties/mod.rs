@@ -54,11 +54,15 @@ pub(super) fn skipped(
 
 /// Reports the words of a list that are neither a kind nor a property of one of the `protocols`.
 pub(super) fn reject_unknown(reader: &mut Reader, list: &Node, protocols: &[Names<'_>]) {
-    let mut known: Vec<&str> = protocols.iter().flat_map(declared).collect();
-    known.extend(PropertyKind::ALL.map(PropertyKind::word));
+    let cards = protocols
+        .iter()
+        .flat_map(|names| names.properties.iter().filter(|it| declared(names).any(|name| name == it.name)));
+    let mut known = Vec::from_iter(cards.map(|card| (card.name.as_str(), card.about.as_str())));
+    known.extend(PropertyKind::ALL.map(|kind| (kind.word(), "All properties of this kind")));
     for node in list.one_or_more() {
-        if let Some(word) = reader.text(node).filter(|word| named(word, known.iter().copied()).is_none()) {
-            reader.unknown(&node.span, "property", word, known.iter().copied());
+        if let Some(word) = reader.text(node).filter(|word| named(word, known.iter().map(|(name, _)| *name)).is_none())
+        {
+            reader.unknown_among(&node.span, "property", word, &known);
         }
     }
 }

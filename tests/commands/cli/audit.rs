@@ -66,11 +66,7 @@ fn a_violation_beyond_the_bounds_is_red_until_a_check_expects_it() {
     for states in ["1", "10000"] {
         let ran = Project::with_spec("beyond-red", TWO).run(&["audit", "--beyond", "--max-states", states]);
         assert_eq!(ran.exit, Exit::Differs, "{}", ran.out);
-        assert!(
-            ran.out.contains(r#"turnstile --crashes '{ total = 1, of = ["server"] }' --property one-at-a-time"#),
-            "{}",
-            ran.out
-        );
+        assert!(ran.out.contains("turnstile --crashes 1,server --property one-at-a-time"), "{}", ran.out);
         assert!(ran.out.contains("16 neighbours of `two`") && !ran.out.contains("lost_saves"), "{}", ran.out);
     }
     let documented = ["crashes", "duplicates"]

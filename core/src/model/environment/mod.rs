@@ -67,6 +67,21 @@ impl Environment {
         FAULTS.iter().any(|fault| fault.step.is_some() && fault.total(self).allows_any())
     }
 
+    /// Whether this many nodes may be down forever.
+    #[doc(hidden)]
+    pub fn may_lose_nodes(&self, count: usize) -> bool {
+        let budgets = [self.crashes.total, self.crashes.at_once];
+        !self.crashes.restart && budgets.iter().all(|budget| budget.bound().is_none_or(|most| most as usize >= count))
+    }
+
+    /// Whether a crash, a pause or a partition may last forever.
+    #[doc(hidden)]
+    pub fn has_lasting_faults(&self) -> bool {
+        self.may_lose_nodes(1)
+            || self.pauses.total.allows_any() && !self.pauses.resume
+            || self.partitions.total.allows_any() && !self.partitions.heal
+    }
+
     /// Whether every message arrives within a bound.
     pub fn bounds_delays(&self) -> bool {
         self.timing().is_some_and(|timing| timing.delay.at_most.is_some())

@@ -177,6 +177,9 @@ kinds! {
     Progress, "progress", Note, Any, "progress assumes: ",
         "Liveness holds where faults end, or within a bound such as a last ballot",
         "run the command that does without that";
+    Conditional, "conditional", Note, Any, "is promised only if ",
+        "The allowed faults can make the condition of a property false",
+        "expect nothing of that property in those runs";
     Assumes, "assumes", Note, Any, "assumes: ",
         "The verdicts rest on something that was not checked",
         "make sure that it is true of the real system";
@@ -197,7 +200,7 @@ kinds! {
         "let the observation cover all that affects a node",
         only_tested: "the observation of real nodes";
     NamedFacts, "named-facts", Note, Any,
-        "the proof assumes that each property reads only the events that the model lists in `reads_fact`; that was tested, and not proved",
+        "assumes: each property reads only the events that the model lists for it (tested, not proved)",
         "A proof recorded only the facts that `reads_fact` names",
         "confirm a small instance with `--search full`",
         only_tested: "`reads_fact`";

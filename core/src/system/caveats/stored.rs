@@ -249,7 +249,7 @@ mod tests {
         ),
         (
             r#""NamedFacts""#,
-            "the proof assumes that each property reads only the events that the model lists in `reads_fact`; that was tested, and not proved",
+            "assumes: each property reads only the events that the model lists for it (tested, not proved)",
         ),
         (
             r#"{"MayNotAct":{"deviations":["a"]}}"#,
