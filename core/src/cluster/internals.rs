@@ -18,10 +18,10 @@ use crate::behaviour::NodeView;
 use crate::model::Countdown;
 use crate::refusal::{Breakdown, Refusal};
 use crate::system::{
-    Action, BareSystem, Batch, BatchExpansion, Caveat, CodeFailures, ConditionVerifier, Conflict, Feature, FormerTraces,
-    Labeller, ModelNotes, NodeSystem, Oversight, PartialConfirmation, Preserved, ReductionViews, SearchLog, Shortcuts,
-    Snapshot, StarSystem, StepCache, SymmetryVerifier, TimerClaims, TimerFairness, TransitionSystem, Verifiers, Word,
-    WorkMeter,
+    Action, BareSystem, Batch, BatchExpansion, Caveat, CodeFailures, ConditionVerifier, Conflict, Feature,
+    FormerTraces, Labeller, ModelNotes, NodeSystem, Oversight, PartialConfirmation, Preserved, ReductionViews,
+    SearchLog, Shortcuts, Snapshot, StarSystem, StepCache, SymmetryVerifier, TimerClaims, TimerFairness,
+    TransitionSystem, Verifiers, Word, WorkMeter,
 };
 
 /// The work of a step, in plain steps, if timers wait for answers. Each such timer looks ahead, in every state.

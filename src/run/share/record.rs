@@ -281,7 +281,10 @@ impl SearchRecord {
 
     fn restore(self, is_first: bool, entry: &dyn Entry, instance: &Instance) -> Result<SearchRun, String> {
         let mut instance = instance.clone();
-        if matches!(self.method, Method::Full | Method::Commuting | Method::Decoupled | Method::Resend | Method::Scenario) {
+        if matches!(
+            self.method,
+            Method::Full | Method::Commuting | Method::Decoupled | Method::Resend | Method::Scenario
+        ) {
             instance.environment.no_op = NoOpDelivery::Consume;
         }
         let system = (!is_first || self.method != Method::Full).then(|| entry.build(&instance)).transpose()?;
