@@ -22,7 +22,7 @@ mod cache;
 mod network;
 mod sessions;
 
-use std::sync::atomic::AtomicBool;
+use std::sync::atomic::AtomicUsize;
 
 use parking_lot::Mutex;
 
@@ -47,7 +47,8 @@ pub(crate) struct Words {
     graphs: NodeGraphs,
     /// By node.
     nodes: Vec<NodeWords>,
-    has_pile: AtomicBool,
+    /// The copies in the largest pile so far, or 0.
+    pile: AtomicUsize,
 }
 
 /// The words of one node. They are added on first use, and read by all threads.
@@ -126,7 +127,7 @@ impl Words {
         Self {
             nodes: (0..graphs.rules().node_count()).map(|_| NodeWords::default()).collect(),
             graphs,
-            has_pile: AtomicBool::new(false),
+            pile: AtomicUsize::new(0),
         }
     }
 
