@@ -167,17 +167,16 @@ class Guards(Compared):
         self.assertNotEqual(self.check(model, options, without_guard)[0], plain)
 
     def assert_needed_for_method(self, without_guard: str, body: str) -> None:
-        """The client calls a method three times with equal messages, and adds a key after each."""
+        """The client calls a method three times with equal messages, and adds a key after the first."""
         model = f"""
             class Own(stores.Redis):
-                backup = None
                 def method(self): {body}
             class Client(Node):
                 results = ()
                 async def run(self):
-                    for key in "abc":
+                    while len(self.results) < 6:
                         self.results += (await store.method(), await store.exists("a", "b"))
-                        await store.set(key, 1)
+                        await store.set("b", 1)
             store, client = Own.one(data={{"a": 1}}), Client.one()
             @always
             def unfinished(): assert len(client.results) < 6, client.results
@@ -186,7 +185,7 @@ class Guards(Compared):
 
     def test_a_step_that_reads_the_contents_keeps_its_call(self) -> None:
         without_guard = "_dialogue.Dialogue._has_other_read = lambda self: False"
-        self.assert_needed_for_method(without_guard, "self.backup = self.stored")
+        self.assert_needed_for_method(without_guard, "return self.stored")
 
     def test_a_step_that_replaces_the_contents_keeps_its_call(self) -> None:
         without_guard = "_dialogue.Dialogue._note_replacement = lambda self, store: None"
@@ -217,11 +216,12 @@ class Guards(Compared):
         model = """
             class Client(Node):
                 async def run(self):
+                    await store.get("k")
                     await store.put("k", 1, await store.grant(2))
             store, client = stores.Etcd.one(expiries=0), Client.one()
-            faults(crashes={"total": 1, "of": [client]})
-            @always
-            def few(): return len(store.keys) < 2
+            faults(crashes={"total": 1, "of": [client], "restart": False})
+            @eventually_always
+            def freed(): return client.up or not store.keys
             """
         unasked = "lambda self, name: stores._node.decode(self.stored.unnoticed)[name]"
         self.assert_needed(f"stores._node.Store._stored_part = {unasked}", model)
