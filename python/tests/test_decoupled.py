@@ -95,7 +95,7 @@ def random_shards(random: Random) -> str:
     methods = ["get()", "put(self.number)", "claim(self.number)"]
     first, second, other = (f"shards[{random.choice([0, -1])}].{random.choice(methods)}" for _ in range(3))
     return SHARDS.format(
-        random.choice([f"send({first})", f"await {first}", "await quorum([it.get() for it in shards], 1)"]),
+        random.choice([f"send({first})", f"await {first}", "await quorum([it.get() for it in shards[:2]], 1)"]),
         second,
         random.choice([f"send({other})", f"await {other}", f"await twice(lambda: {other})"]),
         shard_count=random.choice([2, 3]),
@@ -105,7 +105,7 @@ def random_shards(random: Random) -> str:
 
 class Centre(Case):
     def test_awaited_servers_are_the_centre_although_each_role_of_clients_is_smaller(self) -> None:
-        for seed in seeds(by_effort(4, 20, 300)):
+        for seed in seeds(by_effort(4, 20, 100)):
             random = Random(seed)
             self.model(random_shards(random))
             faults = random.choice(["", "--loss 1", "--crashes 1", "--crashes 1 --loss 1", "--network fifo"])

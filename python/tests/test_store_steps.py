@@ -145,18 +145,20 @@ def random_model(kind: str, random: Random) -> str:
     )
 
 
+def without_measurements(members: dict[str, Any]) -> dict[str, Any]:
+    """How far the search for the point of no return gets also differs between two plain runs."""
+    return {key: it for key, it in members.items() if key not in ("elapsed_us", "graph_us", "peak_bytes", "unknown")}
+
+
 class Compared(StoreCase):
     def check(self, model: str, options: str = "", patch: str = "") -> tuple[Any, int]:
         """All that a report says about the model, and the number of the store's steps that ran in Python."""
         self.model(f"{HEAD}{patch}\n{textwrap.dedent(model)}")
-        limit = by_effort(600, 4000, 4000)
-        command = f"check model.py --search full --keep-going --threads 1 --max-states {limit} --output json {options}"
+        command = f"check model.py --search full --keep-going --threads 1 --max-states 4000 --output json {options}"
         out, err = self.start(command, stdout=subprocess.PIPE, stderr=subprocess.PIPE).communicate()
         self.assertTrue(out, err)
 
-        (report,) = json.loads(out)["checks"]
-        for measured in ("elapsed_us", "graph_us", "peak_bytes"):
-            report.get("statistics", {}).pop(measured, None)
+        (report,) = json.loads(out, object_hook=without_measurements)["checks"]
         return report, err.count("(a step in Python)")
 
 
@@ -228,29 +230,49 @@ class Guards(Compared):
 
 
 class StoreSteps(Compared):
-    def assert_same_with_fewer_calls(self, kind: str) -> None:
-        saved_calls = 0
+    def assert_same_reports(self, kind: str) -> None:
         for seed in seeds(MODELS):
             random = Random(f"{seed} {kind}")
             model = random_model(kind, random)
             options = random.choice(ENVIRONMENTS)
 
             with self.subTest(kind=kind, seed=seed, options=options):
-                plain, plain_calls = self.check(model, options, PLAIN)
-                fast, fast_calls = self.check(model, options)
+                plain, _ = self.check(model, options, PLAIN)
                 self.assertIn("statistics", plain, model)
-                self.assertEqual(fast, plain, model)
-                saved_calls += plain_calls - fast_calls
-        self.assertGreater(saved_calls, 0, kind)
+                self.assertEqual(self.check(model, options)[0], plain, model)
+
+    def assert_few_calls(self, store: str, write: str, read: str) -> None:
+        """One client writes, and the other sends requests whose answers stay the same."""
+        model = f"""
+            class Client(Node):
+                turn = 0
+                async def run(self):
+                    for n in range(8):
+                        await (store.{write} if self.me.index else store.{read})
+                        self.turn += 1
+            store, clients = stores.{store}, Client.many(2)
+            @always
+            def bounded(): return clients[0].turn <= 8
+            """
+        plain, plain_calls = self.check(model, patch=PLAIN)
+        fast, fast_calls = self.check(model)
+        self.assertEqual(fast, plain)
+        self.assertLess(2 * fast_calls, plain_calls, store)
 
     def test_zookeeper_and_etcd_have_the_same_reports_with_fewer_calls(self) -> None:
+        self.assert_few_calls("ZooKeeper.one()", "create(f'/{n}')", "exists('/k')")
+        self.assert_few_calls("Etcd.one(expiries=0)", "put('k', n)", "grant()")
         for kind in ("ZooKeeper", "Etcd"):
-            self.assert_same_with_fewer_calls(kind)
+            self.assert_same_reports(kind)
 
     @long
     def test_the_other_stores_have_the_same_reports_with_fewer_calls(self) -> None:
+        self.assert_few_calls("Redis.one()", "set(n, 1)", "get('k')")
+        self.assert_few_calls("Sql.one()", "insert('t', n)", "get('t', 9)")
+        self.assert_few_calls("Queue.one()", "put(n)", "ack(99)")
+        self.assert_few_calls("Bucket.one()", "put(str(n), 1)", "get('k')")
         for kind in ("Redis", "Sql", "Queue", "Bucket"):
-            self.assert_same_with_fewer_calls(kind)
+            self.assert_same_reports(kind)
 
     def test_a_guard_or_a_task_of_a_store_sees_each_write(self):
         # The write of `k` has the same command and answer for each `n`, and meets the condition only for the last.
