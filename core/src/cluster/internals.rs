@@ -136,8 +136,8 @@ fn exact_tick_ms(cluster: &AnyCluster) -> Option<u32> {
 }
 
 impl SearchLog for AnyCluster {
-    fn has_pile(&self) -> bool {
-        self.steps.words().has_pile()
+    fn largest_pile(&self) -> Option<usize> {
+        self.steps.words().largest_pile()
     }
 
     fn shortcuts(&self) -> Shortcuts {

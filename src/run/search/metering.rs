@@ -47,7 +47,7 @@ impl Progress for Metered<'_> {
         let of_code = code_work.saturating_sub(self.code_work.swap(code_work, Ordering::Relaxed));
 
         self.progress.worked(steps * step_work(self.system) + of_code + REPORT_WORK);
-        if self.system.internals().log.has_pile() {
+        if self.system.internals().log.largest_pile().is_some() {
             self.found_pile();
         }
         self.progress.tick(statistics, queued);

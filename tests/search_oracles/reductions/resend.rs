@@ -64,7 +64,7 @@ fn oracle(seed: u64) -> (PropertySet, bool) {
         let full = decide(&bounded, &settings(Paths::None), &Silent);
         found = found.union(PropertySet::of(system.properties().len(), |ix| full.findings()[ix].is_some()));
     }
-    (found, system.internals().log.has_pile())
+    (found, system.internals().log.largest_pile().is_some())
 }
 
 /// What any precision proves.

@@ -22,7 +22,7 @@ mod cache;
 mod network;
 mod sessions;
 
-use std::sync::atomic::AtomicBool;
+use std::sync::atomic::AtomicUsize;
 
 pub(crate) use self::cache::Row;
 use self::cache::WordCache;
@@ -43,7 +43,8 @@ pub(crate) struct Words {
     graphs: NodeGraphs,
     /// By node.
     nodes: Vec<NodeWords>,
-    has_pile: AtomicBool,
+    /// The copies in the largest pile so far, or 0.
+    pile: AtomicUsize,
 }
 
 /// The words of one node. They are added on first use, and read by all threads.
@@ -114,7 +115,7 @@ impl Words {
         Self {
             nodes: (0..graphs.rules().node_count()).map(|_| NodeWords::default()).collect(),
             graphs,
-            has_pile: AtomicBool::new(false),
+            pile: AtomicUsize::new(0),
         }
     }
 

@@ -66,8 +66,10 @@ impl Words {
                     continue;
                 }
                 self.rules().inbox().add(&mut flights, *message, |message| self.graphs.channel(node, message));
-                if !self.has_pile() && copy_count(&flights, *message) >= PILE_COPIES {
-                    self.has_pile.store(true, Ordering::Relaxed);
+
+                let copies = copy_count(&flights, *message);
+                if copies >= PILE_COPIES && Some(copies) > self.largest_pile() {
+                    self.pile.fetch_max(copies, Ordering::Relaxed);
                 }
             }
             inboxes.intern_like(&flights[..])
@@ -75,9 +77,9 @@ impl Words {
         self.word(node, state, inbox)
     }
 
-    /// Whether a send has made a pile so far.
-    pub(crate) fn has_pile(&self) -> bool {
-        self.has_pile.load(Ordering::Relaxed)
+    /// The copies in the largest pile that a send has made so far.
+    pub(crate) fn largest_pile(&self) -> Option<usize> {
+        Some(self.pile.load(Ordering::Relaxed)).filter(|copies| *copies > 0)
     }
 
     /// The number of an inbox after a step of its own node. Only a removal is frequent enough to be cached, and only

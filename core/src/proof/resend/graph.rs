@@ -175,9 +175,18 @@ impl Graph {
         };
 
         let known_count = self.queues_after.len();
+
+        // The edges that stay come first, or each answer would reach the later vertices in a wave of its own.
+        loop {
+            self.add_edges(tables, from)?;
+            let possible = self.vertices[from as usize].loose.possible.clone();
+            self.pass_on_loose(tables, from, |to| to == from);
+            if self.vertices[from as usize].loose.possible == possible {
+                break;
+            }
+        }
         self.vertices[from as usize].is_queued = false;
-        self.add_edges(tables, from)?;
-        self.pass_on_loose(tables, from);
+        self.pass_on_loose(tables, from, |to| to != from);
 
         let statistics = tables.ledger.statistics();
         statistics.distinct = self.vertices.len() as u64;
@@ -291,12 +300,15 @@ impl Graph {
         ix as VertexIx
     }
 
-    /// Carries the loose messages of a vertex along each of its edges.
-    fn pass_on_loose(&mut self, tables: &Tables<'_, '_>, from: VertexIx) {
+    /// Carries the loose messages of a vertex along the edges whose target is wanted.
+    fn pass_on_loose(&mut self, tables: &Tables<'_, '_>, from: VertexIx, is_wanted: impl Fn(VertexIx) -> bool) {
         for place in 0..self.edges(from).len() {
             let edge = self.edges(from)[place];
-            let label = tables.label(edge.label);
+            if !is_wanted(edge.to) {
+                continue;
+            }
 
+            let label = tables.label(edge.label);
             let mut loose = self.vertices[from as usize].loose.clone();
             if let Some(taken) = label.taken.filter(|_| tables.has(Guard::TakenCopies)) {
                 loose.certain.remove(taken);

@@ -118,8 +118,8 @@ pub trait SearchLog: Sync {
     /// After a search that has computed every step: the code that has not run, and the durations that were ignored.
     fn unused(&self) -> Vec<Oversight>;
 
-    /// Whether a message has had so many copies in flight that they probably have no bound.
-    fn has_pile(&self) -> bool;
+    /// The most copies that a message has had in flight, if those are so many that they probably have no bound.
+    fn largest_pile(&self) -> Option<usize>;
 }
 
 impl SearchInternals<'_> {
@@ -221,8 +221,8 @@ impl Restoration for NoInternals {
 }
 
 impl SearchLog for NoInternals {
-    fn has_pile(&self) -> bool {
-        false
+    fn largest_pile(&self) -> Option<usize> {
+        None
     }
 
     fn shortcuts(&self) -> Shortcuts {
