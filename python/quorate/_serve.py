@@ -17,11 +17,13 @@ from ._context import (
     ModelError,
     TickTooLong,
     context,
+    is_typo,
     own_places,
     refuse,
     source_line,
 )
 from ._declare import chosen
+from ._dialogue import keep_shared_questions
 from ._environment import settings
 from ._history import call_at_once, comparable, kinds
 from ._labels import declarations
@@ -281,6 +283,7 @@ class _Server:
                     refuse(f"{cause}: {_difference(request, first, other)}; use `sorted`, a list or a choice")
                 difference = _difference(request, first, other)
                 refuse(f"it gave two results for one call: {difference}; use only the state and the arguments")
+            keep_shared_questions(first, other)
         return first
 
     def run(self, request: Json, pick: Callable[[int], int]) -> Json:
@@ -332,6 +335,9 @@ class _Server:
         text = str(error) if is_refusal else f"{type(error).__name__}: {error}".rstrip(": ")
         if isinstance(error, NameError) and error.name in ("stores", *sys.modules["quorate"].__all__):
             text += f"; add `from quorate import {error.name}`"
+        if context.phase is PROPERTY and not is_refusal and is_typo(error):
+            is_refusal = True
+            text = f"the model has a typo in a property: {text}"
         places = []
         if context.function is not None:
             code = parameters(context.function)[0].__code__

@@ -48,6 +48,13 @@ class Start(Case):
         self.assertEqual(program, "./built")
         self.assertIn("http://127.0.0.1", self.start(arguments, stdout=subprocess.PIPE).stdout.readline())
 
+    def test_a_pipe_gets_the_introduction_too_and_a_project_is_told_what_starts(self):
+        env = {name: value for name, value in self.env.items() if name != "CI" and not name.startswith("QUORATE_")}
+        ran = subprocess.run([QUORATE], cwd=self.folder, env=env, capture_output=True, text=True, timeout=60)
+        self.assertIn("A real bug", ran.stdout)
+        (self.folder / "specs").mkdir()
+        self.assertIn("which checks all specs", self.in_terminal()[1])
+
     def test_a_project_or_a_variable_asks_for_checks(self):
         self.assertIn("nothing selected", self.in_terminal(QUORATE_TAG="no-such-tag")[1])
         (self.folder / "specs").mkdir()
@@ -211,7 +218,7 @@ class Runs(Case):
                 return True
         """)
         options = """--timing '{mode="timed",tick_ms=1,skew=9}' --search full --max-states 40000"""
-        self.quorate(f"check model.py {options}", 3, "may help a `tick_ms` above 1")
+        self.quorate(f"check model.py {options}", 3, "may help `--timing", "tick_ms = 10,")
 
     def test_a_liveness_violation_lasts_forever_and_names_the_reader(self):
         texts = "client0 waits for the lock, forever", "start client0: reads", "local client0: calls lock()"

@@ -4,6 +4,7 @@
 //! |---|---|
 //! | `GET /`, `GET /assets/…` | the page and its files |
 //! | `GET /api/library` | checks and protocols |
+//! | `GET /api/find?words=` | what these words find among them, the best first |
 //! | `GET /api/revision` | an id that changes with the code of the models, and why they do not load |
 //! | `GET /api/run?code=` | a run; with `at=` and `take=`, its fork |
 //! | `GET /api/options?code=&at=` | the enabled and disabled actions after a step |
@@ -12,6 +13,7 @@
 //! | `GET /api/compare?code=&with=` | the same schedule with other deviations |
 //! | `GET /api/settings?code=` | the parameters and faults that can be changed |
 //! | `GET /api/reconfigure?code=&instance=` | the same schedule under other settings |
+//! | `GET /api/crash?code=&at=&node=`, `GET /api/lose?code=&at=&arrow=` | the run with that fault after a step |
 //! | `GET /api/export?code=&form=` | the run in another format |
 //! | `POST /api/checks?token=` | starts a search; with `from`, after that step; with `grow`, of larger instances |
 //! | `GET /api/checks/{number}` | its progress, as server-sent events |
@@ -19,8 +21,8 @@
 
 use std::io;
 use std::panic::{AssertUnwindSafe, catch_unwind};
-use std::sync::Arc;
 use std::sync::atomic::AtomicBool;
+use std::sync::{Arc, OnceLock};
 use std::thread::Scope;
 
 use serde_json::json;
@@ -29,6 +31,7 @@ use super::answers::{Asked, Checks};
 use super::comparison::compare;
 use super::contents::Offered;
 use super::export::export;
+use super::faults::{with_crash, with_loss};
 use super::guard::Guard;
 use super::http::{Connection, POLL, Request};
 use super::library::{Library, incidents_of};
@@ -39,6 +42,7 @@ use super::searches::{Search, SearchRequest, Searches};
 use super::semaphore::Semaphore;
 use super::settings::{reconfigure, settings};
 use crate::account::Cause;
+use crate::project::index::Index;
 use crate::report::viewer::{ASSETS, labelled_options, outdated_source};
 
 /// Requests that run protocol code at the same time. With several, a slow one does not block the page.
@@ -76,6 +80,7 @@ pub(super) struct Router<'c> {
     checks: Checks<'c>,
     searches: Searches,
     replays: Semaphore,
+    index: OnceLock<Index>,
 }
 
 impl<'c> Router<'c> {
@@ -90,7 +95,18 @@ impl<'c> Router<'c> {
         let runs = Runs::new(contents.catalogue, memory_bytes);
         let replays = Semaphore::new(REPLAYS_MAX);
         let checks = Checks::new(contents);
-        Self { contents, guard, page, stopping, revision, runs, checks, searches: Searches::default(), replays }
+        Self {
+            contents,
+            guard,
+            page,
+            stopping,
+            revision,
+            runs,
+            checks,
+            searches: Searches::default(),
+            replays,
+            index: OnceLock::new(),
+        }
     }
 
     /// Answers the request on a connection. Searches run in `scope`.
@@ -146,9 +162,15 @@ impl<'c> Router<'c> {
         let view = |run: &Run| Response::json(&runs.view(run, incidents_of(self.contents, &run.instance)));
         match (name, index("at")?, index("take")?) {
             ("library", ..) => Response::json(&Library::of(self.contents)),
+            ("find", ..) => {
+                let all = self.index.get_or_init(|| Index::new(self.contents.catalogue, &self.contents.checks));
+                Response::json(&Vec::from_iter(all.find(text("words")).into_iter().map(|(item, _)| item)))
+            }
             ("run", None, None) => view(&*run()?),
             ("run", Some(at), Some(take)) => view(&*runs.fork(&*run()?, at, take)?),
             ("run", ..) => Err(HttpError::bad("`at` and `take` must be given together")),
+            ("crash", Some(at), _) => view(&*with_crash(runs, &*run()?, at, number(text("node"))?)?),
+            ("lose", Some(at), _) => view(&*with_loss(runs, &*run()?, at, number(text("arrow"))?)?),
             ("options", at, _) => {
                 let run = run()?;
                 let state = run.state(at.unwrap_or(0))?;

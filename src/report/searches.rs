@@ -20,6 +20,7 @@ pub(super) fn origin(outcome: &CheckOutcome, property_ix: usize) -> &'static str
         (_, Method::Decoupled) => ", found by the decoupled search; a shorter run may exist",
         (_, Method::Resend) => ", found by the resend search; a shorter run may exist",
         (_, Method::Walks) => ", found by a walk; a shorter run may exist",
+        (_, Method::Scenario) => ", found along the scenario; a shorter run may exist",
         _ => doubt_about_length(outcome, property_ix),
     }
 }
@@ -56,6 +57,8 @@ pub(super) fn extent(outcome: &CheckOutcome) -> String {
         (Ended::Stopped, _) if !is_any_violated(outcome) => "stopped when every property was decided".to_owned(),
         (Ended::Stopped, _) => StopReason::Stopped.to_string(),
         (Ended::Cut(StopReason::States), Method::Walks) => "the limit on steps was reached".to_owned(),
+        (Ended::Cut(StopReason::States), Method::Scenario) => "a higher --max-states tries more runs".to_owned(),
+        (Ended::Cut(StopReason::Reduced), Method::Scenario) => "every state along the scenario was seen".to_owned(),
         (Ended::Cut(cut), _) => cut.to_string(),
     }
 }
@@ -75,6 +78,18 @@ pub(super) fn numbers(outcome: &CheckOutcome, width: usize) -> String {
     }
     // Scripts look for the words of the ending, so they stay together.
     hanging(width, 2, &figures) + &hanging(width, 6, &ended)
+}
+
+/// The [`numbers`] of a check in one line, without those that only help to size a search. `None` if a property is undecided,
+/// or the first search is not the full one.
+pub(super) fn brief_numbers(outcome: &CheckOutcome, width: usize) -> Option<String> {
+    let first = outcome.decisions.first();
+    let states = counted(first.statistics.distinct, "distinct state");
+    let ended = extent(outcome);
+
+    let fits = format!("  {states}, 00.00 s; {ended}").len() <= width;
+    (fits && outcome.is_decided() && counts(first).is_none())
+        .then(|| format!("  {states}, {}; {ended}\n", elapsed(first.statistics.elapsed_us)))
 }
 
 /// A paragraph for each further search that has decided something.
@@ -102,7 +117,7 @@ fn counts(search: &SearchRun) -> Option<String> {
         Method::Reduced => {
             Some(format!("reduced search: {}, {} generated", counted(distinct, "maximal state"), count(generated)))
         }
-        method @ (Method::Commuting | Method::Decoupled | Method::Resend) => {
+        method @ (Method::Commuting | Method::Decoupled | Method::Resend | Method::Scenario) => {
             Some(format!("{} search: {}, {}", method.word(), counted(distinct, "state"), counted(generated, "step")))
         }
         Method::Walks => Some(format!("walks: {}", counted(generated, "step"))),

@@ -7,7 +7,7 @@
 //! A state is a vector of [`Word`]s. The last part of the file defines [`SearchInternals::NONE`].
 
 use crate::system::{
-    BareSystem, Batch, ConditionVerifier, Feature, NodeSystem, Oversight, Preserved, Shortcuts, StarSystem,
+    BareSystem, Batch, ConditionVerifier, Conflict, Feature, NodeSystem, Oversight, Preserved, Shortcuts, StarSystem,
     SymmetryVerifier, TimerClaims, Word,
 };
 
@@ -34,6 +34,10 @@ pub trait WorkMeter: Sync {
     /// The work so far of conditions that run in another process, in steps of the full search. Threads may repeat an
     /// evaluation, so no verdict may depend on this number.
     fn condition_work(&self) -> u64;
+
+    /// The work so far of trying the events of nodes, most of which may change nothing and so give no step. Like the work
+    /// in the code, it does not depend on threads. No other thread may expand states during the call.
+    fn event_work(&self) -> u64;
 
     /// The work of one step of this system, in steps of a plain one.
     fn step_work(&self) -> u64;
@@ -68,8 +72,8 @@ pub trait ReductionViews: Sync {
     /// The system without its network. `None` if it is not made of nodes.
     fn nodes(&self) -> Option<Box<dyn NodeSystem + '_>>;
 
-    /// The system as a star: `hubs` are its centre, and the other nodes are its leaves. `None` unless two leaves remain.
-    fn star(&self, hubs: &[usize]) -> Option<Box<dyn StarSystem + '_>>;
+    /// The system as a star, with a centre that resolves these conflicts. `None` unless two leaves remain.
+    fn star(&self, conflicts: &[Conflict]) -> Option<Box<dyn StarSystem + '_>>;
 
     /// The system with one message at a time. `None` if its steps can depend on the others.
     fn bare(&self) -> Option<Box<dyn BareSystem + '_>>;
@@ -149,6 +153,10 @@ impl WorkMeter for NoInternals {
         0
     }
 
+    fn event_work(&self) -> u64 {
+        0
+    }
+
     fn step_work(&self) -> u64 {
         1
     }
@@ -179,7 +187,7 @@ impl ReductionViews for NoInternals {
         None
     }
 
-    fn star(&self, _: &[usize]) -> Option<Box<dyn StarSystem + '_>> {
+    fn star(&self, _: &[Conflict]) -> Option<Box<dyn StarSystem + '_>> {
         None
     }
 
