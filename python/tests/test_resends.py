@@ -15,7 +15,8 @@ class Resends(Case):
         self.assertEqual(self.decided("stop_and_wait", f"-p numbers=2 --network fifo {FAULTS}", 0), {"holds"})
 
     def test_correct_protocols_hold(self) -> None:
-        for model, options in [("stop_and_wait", ""), ("commit", "-p members=2"), ("pair", ""), ("heartbeats", "")]:
+        sizes = {"stop_and_wait": "", "commit": "-p members=2", "pair": "-p clients=2", "heartbeats": ""}
+        for model, options in sizes.items():
             with self.subTest(model):
                 verdicts = self.decided(model, f"{options} {FAULTS} --search resend", 0)
                 self.assertEqual(verdicts - {"reachable"}, {"holds"})
@@ -31,6 +32,10 @@ class Resends(Case):
         verdicts = self.verdicts("check stop_and_wait.py --deviation one-ack --loss 1 --search resend", 1)
         violated = {name for name, verdict in verdicts.items() if verdict == "violated"}
         self.assertEqual(violated, {"finishes", "never-stuck", "can-finish"})
+
+    def test_a_deep_loop_is_found_along_the_path_of_the_graph(self) -> None:
+        options = f"--deviation one-ack --property ends {FAULTS} --search resend --max-states 400000"
+        self.assertIn("violated", self.decided("commit", options, 1))
 
     def test_unlimited_loss_needs_strong_fairness(self) -> None:
         options = "--property finishes --loss unlimited --search resend"

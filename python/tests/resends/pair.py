@@ -1,4 +1,4 @@
-"""One timer resends two messages, and another one sends heartbeats on the same channel. The server needs their order."""
+"""One timer resends two messages, and another sends heartbeats on the same channel. The server needs their order."""
 
 from quorate import Node, action, always, durable, eventually_always, network, param
 

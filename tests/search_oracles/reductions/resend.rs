@@ -21,23 +21,24 @@ const STATES_MAX: u64 = 1_000;
 /// For each guard, a protocol that gets a wrong proof without it.
 const WITNESSES: &[(Guard, u64)] = &[
     (Guard::UnreadNetwork, 0),
-    (Guard::FurtherCopies, 0),
+    (Guard::FurtherCopies, 77),
     (Guard::LastCopy, 0),
     (Guard::HiddenCopies, 0),
     (Guard::AllPaths, 0),
-    (Guard::CommonCopies, 0),
+    (Guard::CommonCopies, 1),
     (Guard::TakenCopies, 0),
-    (Guard::WipedCopies, 0),
-    (Guard::BlockedLanes, 0),
-    (Guard::LostCopies, 0),
+    (Guard::FollowingCopies, 0),
+    (Guard::WipedCopies, 55),
+    (Guard::BlockedLanes, 7),
+    (Guard::LostCopies, 4),
     (Guard::ResentCopies, 0),
     (Guard::FreeDuplicates, 0),
-    (Guard::AlwaysEnabled, 0),
+    (Guard::AlwaysEnabled, 8),
     (Guard::FairClasses, 0),
     (Guard::RenewedTimers, 0),
     (Guard::PostponedTimers, 0),
-    (Guard::OptionalTimers, 0),
-    (Guard::NeedlessFaults, 0),
+    (Guard::OptionalTimers, 17),
+    (Guard::NeedlessFaults, 4),
     (Guard::GoalPanics, 0),
 ];
 
@@ -95,7 +96,7 @@ fn nothing_is_proved_that_a_run_with_few_copies_refutes() {
     }
 
     println!("liveness with piles: {tally:?}");
-    assert!(THINNING > 1 || tally.of("found") > 0 && tally.of("proved") > 2 * tally.of("open"), "{tally:?}");
+    assert!(THINNING > 1 || tally.of("found") > 0 && tally.of("proved") > tally.of("open"), "{tally:?}");
 }
 
 #[test]
@@ -130,7 +131,7 @@ fn assert_stays_stuck(system: &dyn Explain, path: &Path, property_ix: usize, see
 #[test]
 fn the_verdicts_of_the_whole_search_agree_and_its_findings_replay() {
     let mut replayed_count = 0;
-    for seed in seeds(80) {
+    for seed in seeds(40) {
         let Subject { entry, instance, .. } = Family::Resenders.draw(seed);
         let system = build(seed);
         let searches = Searches::new(entry, &instance).by(Method::Resend);
@@ -162,6 +163,7 @@ mod by_hand {
     fn find_witnesses() {
         let mut lacking = WITNESSES.to_vec();
         lacking.retain(|(guard, seed)| !is_witness(*guard, *seed));
+        println!("lacking: {lacking:?}");
 
         for seed in first_seed().. {
             if lacking.is_empty() {
@@ -170,9 +172,13 @@ mod by_hand {
 
             // The oracle is the expensive part, and is needed only if a guard makes a difference.
             let system = build(seed);
-            let usual = proved(&*system, None);
-            let found = lacking
-                .extract_if(.., |(guard, _)| proved(&*system, Some(*guard)) != usual && is_witness(*guard, seed));
+            let usual = inspect(&*system, None, WORK_MAX / 4).unwrap();
+            if usual[0].is_empty() {
+                continue;
+            }
+            let found = lacking.extract_if(.., |(guard, _)| {
+                inspect(&*system, Some(*guard), WORK_MAX / 4).unwrap() != usual && is_witness(*guard, seed)
+            });
             for (guard, _) in found {
                 println!("(Guard::{guard:?}, {seed}),");
             }

@@ -5,52 +5,61 @@
 //! run in the first state with too many. The steps of that state count as cut, so it is neither a deadlock nor a fair
 //! end. All other states have their real steps and fairness, so each finding is one of the real system.
 
+use super::corridor::Corridor;
 use super::tables::Tables;
 use crate::engine::{Ending, Limits, Path, Paths, Settings, Silent, StopReason, StopWhen, decide};
 use crate::system::{
-    self, ActionKind, Explain, FairInstances, Label, PropertyKind, PropertySet, ReportInternals, SearchInternals,
-    SecondSearch, Successors, TimerClaims, TimerFairness, TransitionSystem, Word, forward, forward_group,
-    is_stuck_with_any_copies,
+    self, ActionKind, EventSystem, Explain, FairInstances, Label, PropertyKind, PropertySet, ReportInternals,
+    SearchInternals, SecondSearch, Successors, TimerClaims, TimerFairness, TransitionSystem, Word, forward,
+    forward_group, is_stuck_with_any_copies,
 };
 use crate::traversal::{Order, Traversal};
 
 /// The largest bound that is tried.
 const COPIES_MAX: usize = 4;
+/// A corridor is only a guess, so it is given up sooner.
+const CORRIDOR_COPIES_MAX: usize = 2;
 /// One search cannot pause for the others, so it has at most so many states.
 const STATES_MAX: u64 = 1 << 19;
 /// The work for one state, with its share of the test for loops, in steps of the full search.
 const STATE_WORK: u64 = 16;
 
-/// The searches with one copy of each message, then with two, and so on.
+/// The searches for some properties with one copy of each message, then with two, and so on.
 pub(super) struct BoundedSearches {
     copies_max: usize,
-    /// The properties that the searches with fewer copies have looked for.
     sought: PropertySet,
+    /// `None` if they look everywhere.
+    corridor: Option<Corridor>,
 }
 
 impl BoundedSearches {
-    pub(super) fn new() -> Self {
-        Self { copies_max: 1, sought: PropertySet::EMPTY }
+    pub(super) fn everywhere(sought: PropertySet) -> Self {
+        Self { copies_max: 1, sought, corridor: None }
     }
 
-    /// Whether a further search may find one of the `doubted` properties.
-    pub(super) fn may_find(&self, doubted: PropertySet) -> bool {
-        !doubted.is_empty() && (self.copies_max <= COPIES_MAX || !doubted.without(self.sought).is_empty())
+    pub(super) fn within(corridor: Corridor) -> Self {
+        Self { copies_max: 1, sought: corridor.properties, corridor: Some(corridor) }
     }
 
-    /// Searches from the start for about this much work, and offers the findings of the `doubted` properties.
+    /// Whether a further search may find one of the `open` properties.
+    pub(super) fn may_find(&self, open: PropertySet) -> bool {
+        let copies_max = if self.corridor.is_some() { CORRIDOR_COPIES_MAX } else { COPIES_MAX };
+        self.copies_max <= copies_max && !self.sought.intersection(open).is_empty()
+    }
+
+    /// Searches from the start for about this much work, and offers its findings.
     ///
     /// # Errors
     /// At a limit.
     #[allow(clippy::disallowed_methods, reason = "only its findings count")]
-    pub(super) fn search(
-        &mut self,
-        tables: &mut Tables<'_, '_>,
-        doubted: PropertySet,
-        work: u64,
-    ) -> Result<(), StopReason> {
-        if !doubted.without(self.sought).is_empty() {
-            *self = Self { copies_max: 1, sought: doubted };
+    pub(super) fn search(&mut self, tables: &mut Tables<'_, '_>, work: u64) -> Result<(), StopReason> {
+        let system = tables.system;
+        let doubted = self.sought.intersection(tables.ledger.open());
+        let nodes = system.internals().views.nodes().expect("the search applies");
+        let events = nodes.events(PropertySet::EMPTY);
+        let mut bounded = FewCopies::new(system, self.copies_max, doubted);
+        if let Some(corridor) = &self.corridor {
+            bounded.corridor = Some((corridor, &*events));
         }
 
         let states_max = STATES_MAX.min(work / STATE_WORK);
@@ -62,7 +71,6 @@ impl BoundedSearches {
             fairness: tables.ledger.fairness(),
             remember_all: true,
         };
-        let bounded = FewCopies::new(tables.system, self.copies_max, doubted);
         let decisions = decide(&bounded, &settings, &Silent);
 
         for ix in doubted.iter() {
@@ -120,16 +128,19 @@ pub struct FewCopies<'a> {
     copies_max: usize,
     /// The other properties have no findings in states.
     sought: PropertySet,
+    /// Runs are also cut where they leave this corridor.
+    corridor: Option<(&'a Corridor, &'a dyn EventSystem)>,
 }
 
 impl<'a> FewCopies<'a> {
     /// Bounds a system that consumes ignored messages.
     pub fn new(system: &'a dyn Explain, copies_max: usize, sought: PropertySet) -> Self {
-        Self { system, copies_max, sought }
+        Self { system, copies_max, sought, corridor: None }
     }
 
     fn is_cut(&self, state: &[Word]) -> bool {
         self.system.internals().views.most_copies(state) > self.copies_max
+            || self.corridor.is_some_and(|(corridor, nodes)| !corridor.contains(nodes, state))
     }
 }
 

@@ -1,16 +1,9 @@
 //! Which vertices and edges does a system have, if the copies of its repeated messages are not counted?
 //!
 //! A vertex is a bare state with [`Queues`]. In the cheapest [`Precision`], repeated messages are *loose*: they are in no
-//! queue, and make no further vertices. A vertex then has two sets of them, which cover all paths to it:
-//!
-//! | a path to the vertex | possible | certain |
-//! |---|---|---|
-//! | sends `Put` and `Get` | `Put`, `Get` | `Put`, `Get` |
-//! | sends `Put` and `Stop`, and one `Stop` arrives | `Put`, `Stop` | `Put` |
-//! | both | `Put`, `Get`, `Stop` | `Put` |
-//!
-//! A possible message may arrive at any time, and stays possible. If the sets of a vertex change, it is expanded again.
-//! That ends, because one only grows and the other only shrinks.
+//! queue, and make no further vertices. A client that repeats `Put` then has one vertex, with or without copies in
+//! flight. Its [`LooseMessages`] cover all paths to it, and each possible one may arrive at any time. If they change, the
+//! vertex is expanded again. That ends, because they only become wider.
 //!
 //! # Which messages are repeated
 //!
@@ -22,7 +15,7 @@ use std::collections::VecDeque;
 use rustc_hash::FxHashMap;
 use smallvec::SmallVec;
 
-use super::guards::Guard;
+use super::loose::LooseMessages;
 use super::queues::Queues;
 use super::tables::{BareIx, Edge, LabelIx, MessageIx, Tables};
 use crate::engine::StopReason;
@@ -43,17 +36,10 @@ const QUEUES_WORK: usize = 4;
 /// What a graph keeps of the repeated messages.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Precision {
-    /// Only whether they are possible or certain.
+    /// Only bounds for each vertex.
     Loose,
     /// Their places in the queues, with up to so many runs for each.
     Runs(usize),
-}
-
-/// The loose messages of a vertex.
-#[derive(Clone, Default)]
-struct LooseMessages {
-    possible: Bits,
-    certain: Bits,
 }
 
 #[derive(Default)]
@@ -154,7 +140,10 @@ impl Graph {
         let (bare, sent) = tables.start();
         let queues = graph.with_sent(tables, Queues::default(), &sent);
         let start = graph.number_vertex(tables, bare, queues);
-        let loose = graph.with_loose_sent(LooseMessages::default(), &sent);
+        let mut loose = LooseMessages::default();
+        if precision == Precision::Loose {
+            loose.send(tables, &sent);
+        }
         graph.arrive(tables, start, loose);
         graph
     }
@@ -179,9 +168,9 @@ impl Graph {
         // The edges that stay come first, or each answer would reach the later vertices in a wave of its own.
         loop {
             self.add_edges(tables, from)?;
-            let possible = self.vertices[from as usize].loose.possible.clone();
+            let before = self.vertices[from as usize].loose.clone();
             self.pass_on_loose(tables, from, |to| to == from);
-            if self.vertices[from as usize].loose.possible == possible {
+            if self.vertices[from as usize].loose == before {
                 break;
             }
         }
@@ -200,7 +189,7 @@ impl Graph {
         let (bare, queues) = self.keys[from as usize];
         let vertex = &mut self.vertices[from as usize];
         let mut offered = self.queues[queues as usize].offered(tables);
-        offered.unite(&vertex.loose.possible);
+        offered.unite(&vertex.loose.possible.intersection(&self.repeated));
 
         let expanded = vertex.expanded.replace(offered.clone());
         let mut steps = if expanded.is_none() { tables.row(bare, None)? } else { SmallVec::new() };
@@ -282,15 +271,6 @@ impl Graph {
         ix as QueuesIx
     }
 
-    /// Adds the sent messages that are loose.
-    fn with_loose_sent(&self, mut loose: LooseMessages, sent: &[MessageIx]) -> LooseMessages {
-        for &message in sent.iter().filter(|it| self.precision == Precision::Loose && self.repeated.contains(**it)) {
-            loose.possible.insert(message);
-            loose.certain.insert(message);
-        }
-        loose
-    }
-
     fn number_vertex(&mut self, tables: &Tables<'_, '_>, bare: BareIx, queues: QueuesIx) -> VertexIx {
         let (ix, is_new) = self.keys.insert_full((bare, queues));
         if is_new {
@@ -308,17 +288,11 @@ impl Graph {
                 continue;
             }
 
-            let label = tables.label(edge.label);
-            let mut loose = self.vertices[from as usize].loose.clone();
-            if let Some(taken) = label.taken.filter(|_| tables.has(Guard::TakenCopies)) {
-                loose.certain.remove(taken);
-            }
-            if label.has_wipe {
-                let wiped = tables.wiped(edge.label);
-                loose =
-                    LooseMessages { possible: loose.possible.without(&wiped), certain: loose.certain.without(&wiped) };
-            }
-            self.arrive(tables, edge.to, self.with_loose_sent(loose, &label.sends));
+            let loose = match self.precision {
+                Precision::Loose => self.vertices[from as usize].loose.after(tables, edge.label),
+                Precision::Runs(_) => LooseMessages::default(),
+            };
+            self.arrive(tables, edge.to, loose);
         }
     }
 
@@ -326,15 +300,9 @@ impl Graph {
     fn arrive(&mut self, tables: &Tables<'_, '_>, to: VertexIx, loose: LooseMessages) {
         let vertex = &mut self.vertices[to as usize];
         let is_first = vertex.expanded.is_none() && !vertex.is_queued;
-        let has_more = !loose.possible.is_subset(&vertex.loose.possible) && tables.has(Guard::AllPaths);
-        let lacks_some = !vertex.loose.certain.is_subset(&loose.certain) && tables.has(Guard::CommonCopies);
-
         if is_first {
             vertex.loose = loose;
-        } else if has_more || lacks_some {
-            vertex.loose.possible.unite(&loose.possible);
-            vertex.loose.certain = vertex.loose.certain.intersection(&loose.certain);
-        } else {
+        } else if !vertex.loose.cover(tables, &loose) {
             return;
         }
 

@@ -21,6 +21,8 @@ pub enum Guard {
     CommonCopies,
     /// It is no longer certain once a copy has arrived or is lost.
     TakenCopies,
+    /// On FIFO, what may be behind that copy stays possible.
+    FollowingCopies,
     /// A crash or a partition may lose all copies.
     WipedCopies,
     /// A message need not arrive while its receiver is down, paused or cut off, or an assumption forbids it.

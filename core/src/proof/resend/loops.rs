@@ -45,15 +45,16 @@ use crate::engine::StopReason;
 use crate::proof::bits::Bits;
 use crate::system::{ActionKind, Fairness, Level, PropertyKind};
 
-/// Returns whether the graph has a part in which a run may violate a deadlock or liveness property.
+/// Returns the earliest part of the graph in which a run may violate a deadlock or liveness property, ascending.
+/// `None` proves the property.
 ///
 /// # Errors
 /// At a limit.
-pub(super) fn may_be_violated(
+pub(super) fn violating_part(
     tables: &mut Tables<'_, '_>,
     graph: &Graph,
     property_ix: usize,
-) -> Result<bool, StopReason> {
+) -> Result<Option<Vec<VertexIx>>, StopReason> {
     let card = &tables.system.properties()[property_ix];
     let has_own_fairness = card.kind.assumes_fairness() && tables.has(Guard::FairClasses);
     let fairness = if has_own_fairness { tables.ledger.fairness().over(card.fairness) } else { Fairness::default() };
@@ -94,9 +95,10 @@ struct LoopSearch<'s, 'l, 'a> {
 }
 
 impl LoopSearch<'_, '_, '_> {
-    fn run(&mut self) -> Result<bool, StopReason> {
+    fn run(&mut self) -> Result<Option<Vec<VertexIx>>, StopReason> {
         let mut components = Components::new(self.graph.vertex_count());
         let mut parts = vec![Part { vertices: self.region(), excluded: Rc::default() }];
+        let mut earliest: Option<Vec<VertexIx>> = None;
 
         while let Some(Part { vertices, excluded }) = parts.pop() {
             let missing_the_goal = components.among(
@@ -105,7 +107,7 @@ impl LoopSearch<'_, '_, '_> {
                 |members| members.iter().any(|vertex| self.misses_goal(*vertex)),
             );
 
-            for members in missing_the_goal {
+            for mut members in missing_the_goal {
                 let edge_count: usize = members.iter().map(|vertex| self.graph.edges(*vertex).len()).sum();
                 self.tables.spend(1 + edge_count / 2, 0)?;
 
@@ -114,12 +116,14 @@ impl LoopSearch<'_, '_, '_> {
                 self.mark(&members, false);
 
                 if rest.vertices.len() == members.len() && rest.excluded == excluded {
-                    return Ok(true);
+                    members.sort_unstable();
+                    earliest = earliest.into_iter().chain([members]).min();
+                } else if !rest.vertices.is_empty() {
+                    parts.push(rest);
                 }
-                parts.extend(Some(rest).filter(|rest| !rest.vertices.is_empty()));
             }
         }
-        Ok(false)
+        Ok(earliest)
     }
 
     fn mark(&mut self, members: &[VertexIx], is_member: bool) {

@@ -26,7 +26,7 @@
 //!    it can only be tested, and the report says so (`unread`).
 //! 2. A *vertex* is a bare state with a description of the network. Each message that can really arrive next is
 //!    *offered* by it, and each that it calls *certain* is really in flight. Every step preserves that (`queues`,
-//!    `graph`). So each real run is a path with the same bare states, which settles safety.
+//!    `loose`). So each real run is a path with the same bare states, which settles safety.
 //! 3. A real run ends in one strongly connected part of the graph. There it keeps the rules of fairness, and takes no
 //!    more copies than it sends. If no part that misses the goal allows that, the property holds (`loops`).
 //!
@@ -42,16 +42,19 @@
 //! |---|---|
 //! | `scope`, `guards` | where the search applies; the preconditions that tests switch off |
 //! | `prover` | the turns of the precisions and of the bounded search |
-//! | `bounded`, `unread` | the search for real findings; the test that conditions ignore the network |
+//! | `bounded`, `corridor` | the search for real findings; where it looks first |
+//! | `unread` | the test that conditions ignore the network |
 //! | `loops` | deadlocks and liveness in a complete graph |
 //! | `graph` | the vertices and edges of one precision, and which messages are repeated |
-//! | `queues` | messages in order, with their copies merged |
+//! | `loose`, `queues` | bounds on the messages in flight; messages in order, with their copies merged |
 //! | `tables` | the bare states and their steps, which all graphs share |
 
 mod bounded;
+mod corridor;
 mod graph;
 mod guards;
 mod loops;
+mod loose;
 mod prover;
 mod queues;
 mod scope;

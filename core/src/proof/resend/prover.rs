@@ -1,21 +1,22 @@
 //! Which precision works next, and when does a graph count as a proof?
 //!
-//! A coarse graph is mostly small, but can be endless where a finer one is not: without order, the receiver of an
-//! alternating bit accepts old data forever. So all graphs take turns, each twice as long as the last. Most of a turn goes
-//! to the coarsest graph that has refuted no open claim. For that protocol:
+//! A coarse graph is mostly small, but its unreal paths can make it endless. So all graphs take turns, each twice as long
+//! as the last. Most of a turn goes to the coarsest graph that has refuted no open claim. Take a timer that sends `Open`
+//! and `Write` on FIFO, and the claim that no `Write` arrives first:
 //!
-//! | graph | result |
+//! | search | result |
 //! |---|---|
-//! | loose | has a vertex against `in-order`, which is now *doubted* |
-//! | the bounded search | finds no real run against it |
-//! | one run for each message | is complete, and proves `in-order` and `all-arrive` |
+//! | the loose graph | has a vertex against the claim, which is now *doubted* |
+//! | the bounded searches | find no real run against it |
+//! | the graph with one run for each message | is complete, and proves it |
 //!
 //! A property is given up if no graph proves it, and no bounded search has a finding.
 
 use super::bounded::BoundedSearches;
+use super::corridor::Corridor;
 use super::graph::{Graph, Precision};
 use super::guards::Guard;
-use super::loops::may_be_violated;
+use super::loops::violating_part;
 use super::tables::Tables;
 use super::unread::network_readers;
 use crate::engine::StopReason;
@@ -30,8 +31,6 @@ const PRECISIONS: [Precision; 3] = [Precision::Loose, Precision::Runs(1), Precis
 const FIRST_TURN_WORK: u64 = 1 << 14;
 /// The graphs that are not favoured get a turn divided by this.
 const OTHERS_DIVISOR: u64 = 16;
-/// While a graph is favoured, the bounded search gets a turn divided by this.
-const BOUNDED_DIVISOR: u64 = 2;
 
 /// Runs the search until each open property of the ledger is found, proved or given up.
 ///
@@ -41,32 +40,29 @@ pub(super) fn prove(ledger: &mut Ledger<'_>) -> Result<(), StopReason> {
     let tables = &mut Tables::new(ledger, None);
     let precisions = precisions(tables.system);
     let mut graphs: Vec<Graph> = precisions.iter().map(|it| Graph::new(tables, *it, Bits::default())).collect();
-    let mut bounded = BoundedSearches::new();
+    let mut bounded: Vec<BoundedSearches> = Vec::new();
     let mut doubted = PropertySet::EMPTY;
     let mut turn_work = FIRST_TURN_WORK;
 
-    while !graphs.is_empty() || bounded.may_find(doubted) {
+    while !graphs.is_empty() || !bounded.is_empty() {
         let claims = tables.open_where(|kind| !kind.is_witness());
         let favoured = graphs.iter().position(|graph| graph.found().intersection(claims).is_empty());
 
+        let mut corridor = Corridor::default();
+        let doubted_before = doubted;
         tables.graph_bytes = graphs.iter().map(Graph::bytes).sum();
         for (ix, graph) in graphs.iter_mut().enumerate() {
             let work = if favoured.unwrap_or(0) == ix { turn_work } else { turn_work / OTHERS_DIVISOR };
-            doubted = doubted.union(take_turn(tables, graph, work)?);
+            doubted = doubted.union(take_turn(tables, graph, work, &mut corridor)?);
         }
         graphs.retain(|graph| !graph.is_complete() && may_prove(tables, graph));
 
         // A model that bounds its network shows that early.
         give_up_network_readers(tables, 1)?;
 
-        doubted = doubted.intersection(tables.ledger.open());
-        if bounded.may_find(doubted) {
-            bounded.search(
-                tables,
-                doubted,
-                if favoured.is_some() { turn_work / BOUNDED_DIVISOR } else { turn_work },
-            )?;
-        }
+        bounded.push(BoundedSearches::within(corridor));
+        bounded.push(BoundedSearches::everywhere(doubted.without(doubted_before)));
+        seek_findings(tables, &mut bounded, turn_work)?;
         turn_work = turn_work.saturating_mul(2);
     }
 
@@ -87,11 +83,28 @@ pub(super) fn prove_with_each_precision(
         for &precision in precisions(system) {
             let mut graph = Graph::new(tables, precision, Bits::default());
             grow(tables, &mut graph, work_max)?;
-            proofs.push(if graph.is_complete() { proved_by(tables, &graph)? } else { PropertySet::EMPTY });
+            proofs.push(if graph.is_complete() {
+                proved_by(tables, &graph, &mut Corridor::default())?
+            } else {
+                PropertySet::EMPTY
+            });
         }
         Ok(())
     });
     proofs
+}
+
+/// Divides some work among the bounded searches, and drops those that can find nothing more.
+fn seek_findings(tables: &mut Tables<'_, '_>, all: &mut Vec<BoundedSearches>, work: u64) -> Result<(), StopReason> {
+    all.retain(|searches| searches.may_find(tables.ledger.open()));
+    let share = work / all.len().max(1) as u64;
+
+    for searches in all {
+        if searches.may_find(tables.ledger.open()) {
+            searches.search(tables, share)?;
+        }
+    }
+    Ok(())
 }
 
 fn precisions(system: &dyn Explain) -> &'static [Precision] {
@@ -107,14 +120,24 @@ fn needs_loops(kind: PropertyKind) -> bool {
     matches!(kind.shows_in(), ShowsIn::Deadlock | ShowsIn::Graph)
 }
 
-/// Grows a graph, and clears what it proves once it is complete. Returns the properties that it cannot prove.
-fn take_turn(tables: &mut Tables<'_, '_>, graph: &mut Graph, work: u64) -> Result<PropertySet, StopReason> {
+/// Grows a graph, and clears what it proves once it is complete. Returns the properties that it cannot prove, and
+/// adds the ways to its new findings to the `corridor`.
+fn take_turn(
+    tables: &mut Tables<'_, '_>,
+    graph: &mut Graph,
+    work: u64,
+    corridor: &mut Corridor,
+) -> Result<PropertySet, StopReason> {
+    let found_before = graph.found();
     grow(tables, graph, work)?;
+    for ix in graph.found().without(found_before).intersection(tables.ledger.open()).iter() {
+        corridor.add_finding(tables, graph, ix);
+    }
     if !graph.is_complete() {
         return Ok(graph.found());
     }
 
-    let proved = proved_by(tables, graph)?;
+    let proved = proved_by(tables, graph, corridor)?;
     if !proved.is_empty() {
         give_up_network_readers(tables, tables.states.len())?;
         give_up_untested(tables, proved)?;
@@ -135,13 +158,14 @@ fn grow(tables: &mut Tables<'_, '_>, graph: &mut Graph, work: u64) -> Result<(),
 }
 
 /// The open properties that no path of a complete graph violates or witnesses.
-fn proved_by(tables: &mut Tables<'_, '_>, graph: &Graph) -> Result<PropertySet, StopReason> {
+fn proved_by(tables: &mut Tables<'_, '_>, graph: &Graph, corridor: &mut Corridor) -> Result<PropertySet, StopReason> {
     let mut proved = tables.open_where(|kind| !needs_loops(kind)).without(graph.found());
 
     tables.ledger.enter(Stage::Liveness);
     for ix in tables.open_where(needs_loops).without(graph.found()).iter() {
-        if !may_be_violated(tables, graph, ix)? {
-            proved = proved.with(ix);
+        match violating_part(tables, graph, ix)? {
+            Some(part) => corridor.add(tables, graph, ix, &part),
+            None => proved = proved.with(ix),
         }
     }
     tables.ledger.enter(Stage::Searching);
