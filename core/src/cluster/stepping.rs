@@ -71,6 +71,11 @@ impl<'a> Stepper<'a> {
         self.words.state(node, state[node]).actor_state()
     }
 
+    /// Where a state has the word of its history.
+    pub(crate) fn history_position(&self) -> usize {
+        self.rules.layout().history()
+    }
+
     /// The word at a position of a state. For a node it is the number of all that the node has, without its inbox.
     pub(crate) fn without_inbox(&self, state: &[Word], position: usize) -> u32 {
         let word = state[position];

@@ -22,13 +22,19 @@ use indexmap::map::Entry;
 use rustc_hash::{FxBuildHasher, FxHashSet};
 
 use super::guide::{Edge, Guide, Point};
+use crate::model::NetworkKind;
 use crate::rng::WalkRng;
 use crate::system::PropertySet;
 
-/// The cost of a fault that no line names. Any other step costs 1.
-const FAULT_COST: u32 = 3;
-/// In a feature, the position that stands for a sent message.
+/// The cost of a step that begins a burst. A step within one, a tick, and an edge that a line names cost 1.
+const BURST_COST: u32 = 3;
+/// What a fault costs in addition, unless a line names it.
+const FAULT_COST: u32 = 2;
+/// In the broad order, what a point costs in addition if it is not novel.
+const FAMILIAR_COST: u32 = 8;
+/// In a feature, the positions that stand for a sent message, and for one that has left the head of its queue.
 const SENT: u32 = u32::MAX;
+const DEQUEUED: u32 = u32::MAX - 1;
 
 pub(super) fn tune(ix: usize, default: u64) -> u64 {
     static ALL: std::sync::LazyLock<Vec<Option<u64>>> =
@@ -44,15 +50,39 @@ pub(super) struct Visit {
 }
 
 /// How a visit was first reached.
-#[derive(Clone, Copy)]
+#[derive(Clone, Copy, Default)]
 struct Origin {
     /// The index of the visit before it, and that of the edge from there.
     parent: Option<(u32, u32)>,
     cost: u32,
+    /// The node around which the latest burst runs.
+    centre: Option<u32>,
     is_expanded: bool,
 }
 
-/// A position in a state with its word, where that of a node lacks the inbox; or [`SENT`] with a message.
+impl Origin {
+    /// The cost and the burst after an edge. `is_named` is whether that edge has matched a line.
+    fn after(self, guide: &Guide<'_>, edge: &Edge, is_named: bool) -> Self {
+        let mut next = Self { cost: self.cost + 1, centre: self.centre, ..Self::default() };
+        let Edge::Step(_, name, step) = edge else { return next };
+
+        let ends = edge.received().map(|message| guide.cluster().behaviour().ends(message));
+        let is_in_burst = ends.is_some_and(|(from, to)| [Some(from as u32), Some(to as u32)].contains(&self.centre));
+        let new_centre = ends.map(|(from, _)| from).or(step.trigger.node).filter(|_| !is_in_burst);
+        next.centre = new_centre.map(|node| node as u32).or(self.centre);
+
+        if !is_named && new_centre.is_some() {
+            next.cost = self.cost + tune(13, BURST_COST.into()) as u32;
+        }
+        if !is_named && guide.is_fault(name.kind) {
+            next.cost += tune(0, FAULT_COST.into()) as u32;
+        }
+        next
+    }
+}
+
+/// A position in a state with its word, where that of a node lacks the inbox; or [`SENT`] or [`DEQUEUED`] with a
+/// message.
 type Feature = (u32, u32);
 
 /// Indices of visits, each after its rank. The least comes first.
@@ -133,22 +163,21 @@ impl Frontier {
         by: Option<(usize, usize, &Edge)>,
     ) -> Option<usize> {
         let parent = by.map(|(parent_ix, edge_ix, _)| (parent_ix as u32, edge_ix as u32));
-        let cost = by.map_or(0, |(parent_ix, _, edge)| {
+        let origin = by.map_or_else(Origin::default, |(parent_ix, _, edge)| {
             let is_named = self.visit(parent_ix).point.next < visit.point.next;
-            let is_fault = matches!(edge, Edge::Step(_, name, _) if name.kind.is_fault());
-            self.visits[parent_ix].cost + if is_fault && !is_named { tune(0, FAULT_COST.into()) as u32 } else { 1 }
+            self.visits[parent_ix].after(guide, edge, is_named)
         });
 
         let visit_ix = self.len();
         let Entry::Vacant(entry) = self.visits.entry(visit) else { return None };
-        entry.insert(Origin { parent, cost, is_expanded: false });
+        entry.insert(Origin { parent, ..origin });
 
-        self.enqueue(guide, visit_ix, by.map_or(&[], |(.., edge)| edge.sent()));
+        self.enqueue(guide, visit_ix, by.map(|(.., edge)| edge));
         Some(visit_ix)
     }
 
-    /// Puts a new visit into the orders of its stage. The edge to it has `sent` these messages.
-    fn enqueue(&mut self, guide: &mut Guide<'_>, visit_ix: usize, sent: &[u32]) {
+    /// Puts a new visit into the orders of its stage. Only the first visit has no `edge` to it.
+    fn enqueue(&mut self, guide: &mut Guide<'_>, visit_ix: usize, edge: Option<&Edge>) {
         let Origin { parent, cost, .. } = self.visits[visit_ix];
         let point = &self.visit(visit_ix).point;
         let stage_ix = point.next;
@@ -157,21 +186,27 @@ impl Frontier {
         let features = features_of(guide, point);
         let before = parent.map(|(ix, _)| &self.visit(ix as usize).point).filter(|before| before.next == stage_ix);
         let known = before.map(|before| features_of(guide, before)).unwrap_or_default();
-        let changed = features.iter().copied().filter(|feature| known.get(feature.0 as usize) != Some(feature));
+        let changed = features.iter().copied().filter(|feature| !known.contains(feature));
+
+        // A message that its receiver ignores changes no node, but in a queue it lets the next one arrive.
+        let has_queues = guide.cluster().environment().network == NetworkKind::Fifo;
+        let dequeued = edge.and_then(Edge::received).filter(|_| has_queues).map(|message| (DEQUEUED, message));
+        let sent = edge.into_iter().flat_map(Edge::sent).map(|message| (SENT, *message));
 
         if self.stages.len() <= stage_ix {
             self.stages.resize_with(stage_ix + 1, Stage::default);
         }
         let stage = &mut self.stages[stage_ix];
-        let novelty = stage.note(&features, changed.chain(sent.iter().map(|message| (SENT, *message))));
+        let novelty = stage.note(&features, changed.chain(sent).chain(dequeued));
 
         let lot = self.rng.word() as u32;
-        stage.cheapest.push(Reverse(([cost, distance, lot], visit_ix as u32)));
+        let surcharge = if novelty.is_some() { 0 } else { tune(15, FAMILIAR_COST.into()) as u32 };
+        stage.cheapest.push(Reverse(([cost + surcharge, distance, lot], visit_ix as u32)));
         if let Some(novelty) = novelty {
             let age = u32::MAX - parent.map_or(0, |(ix, _)| ix);
             stage.nearest.push(Reverse((
                 [
-                    cost.saturating_add(distance * tune(1, 1) as u32) + novelty as u32 * tune(2, 0) as u32,
+                    cost.saturating_add(distance * tune(1, 1) as u32) + novelty as u32 * tune(2, 4) as u32,
                     novelty as u32,
                     lot,
                 ],
@@ -210,8 +245,11 @@ impl Frontier {
     }
 }
 
-/// The feature of each position in the state.
+/// The features of the nodes and the budgets. The history combines what all nodes have done, so with it nearly every point
+/// would be novel.
 fn features_of(guide: &Guide<'_>, point: &Point) -> Vec<Feature> {
     let stepper = guide.cluster().stepper();
-    (0..point.words.len()).map(|position| (position as u32, stepper.without_inbox(&point.words, position))).collect()
+    let positions =
+        (0..point.words.len()).filter(|position| tune(14, 0) == 1 || *position != stepper.history_position());
+    positions.map(|position| (position as u32, stepper.without_inbox(&point.words, position))).collect()
 }

@@ -18,7 +18,8 @@ use crate::behaviour::Input;
 use crate::cluster::{AnyCluster, StepName, Transition, Trigger};
 use crate::logs::line::{Event, Line};
 use crate::logs::model::Model;
-use crate::system::{TransitionSystem, Word};
+use crate::model::NetworkKind;
+use crate::system::{StepKind, TransitionSystem, Word};
 
 /// The work of computing and storing an edge, in steps of the full search.
 const EDGE_WORK: u64 = 16;
@@ -62,6 +63,12 @@ impl Edge {
         }
     }
 
+    /// The message that it delivers, if it is a step.
+    pub(super) fn received(&self) -> Option<u32> {
+        let Self::Step(.., step) = self else { return None };
+        if let Some(Input::Message(message)) = step.trigger.input { Some(message) } else { None }
+    }
+
     /// The messages that it puts into the network.
     pub(super) fn sent(&self) -> &[u32] {
         if let Self::Step(.., step) = self { &step.sent } else { &[] }
@@ -99,6 +106,12 @@ impl<'a> Guide<'a> {
     /// Whether a run to this point has matched all lines.
     pub(super) fn fits(&self, point: &Point) -> bool {
         point.next == self.lines.len()
+    }
+
+    /// Whether runs should have few steps of this kind. On a duplicating network, a duplicate is an ordinary step.
+    pub(super) fn is_fault(&self, kind: StepKind) -> bool {
+        let is_duplicating = self.cluster().environment().network == NetworkKind::Duplicating;
+        kind.is_fault() && !(is_duplicating && kind == StepKind::Duplicate)
     }
 
     /// The number of edges that it has computed.

@@ -83,7 +83,7 @@ impl Run {
         for _ in 0..WALK_STEPS_MAX {
             let edges = guide.edges(&self.end);
             let weights = Vec::from_iter(edges.iter().map(|edge| match edge {
-                Edge::Step(_, name, _) if name.kind.is_fault() => fault_weight,
+                Edge::Step(_, name, _) if guide.is_fault(name.kind) => fault_weight,
                 Edge::Step(_, name, _) if name.kind == StepKind::Timeout => timeout_weight,
                 _ => 1.0,
             }));

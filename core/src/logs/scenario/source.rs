@@ -50,7 +50,11 @@ impl Scenario {
 
     /// Reads the lines. The `number` of each is its line in the text.
     pub(super) fn lines(&self, model: &Model) -> Result<Vec<Line>, ScenarioError> {
-        let log = Log::parse(model, &self.text).map_err(|error| match error {
+        // A log skips what it cannot read, but here that is an error. So comments become blank lines.
+        let is_comment = |line: &str| ["#", "//", ";"].iter().any(|mark| line.trim_start().starts_with(*mark));
+        let text = Vec::from_iter(self.text.lines().map(|line| if is_comment(line) { "" } else { line })).join("\n");
+
+        let log = Log::parse(model, &text).map_err(|error| match error {
             LogError::Line { number, problem } => self.mistake(number, problem),
             other => self.mistake(1, format!("{other}; {EXPECTED}")),
         })?;
