@@ -152,7 +152,7 @@ quorate::protocol! {
                     !environment.crashes.total.allows_any(),
                     &["all-done"],
                     "no worker crashes",
-                    "quorate check job-queue --assume timely --crashes worker,forever",
+                    "quorate check job-queue --assume timely --crashes 1,worker,forever",
                 )
         }
     }

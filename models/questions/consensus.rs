@@ -162,7 +162,7 @@ pub(super) const TOPICS: &[Topic] = &[
     },
     Topic {
         protocol: "proof-of-work",
-        names: &["pow", "nakamoto", "bitcoin"],
+        names: &["pow", "nakamoto", "bitcoin", "blockchain"],
         see_also: &[],
         questions: &[Question::violated("finality", "two slow miners undo two confirmations")
             .answers("Is a confirmed block final?", "No. A longer fork replaces it, even without an attacker.")],

@@ -83,7 +83,7 @@ class Testing(ProjectCase):
     def test_a_typo_is_no_violation(self):
         for typo in [{"step": "self.n += onee"}, {"step": "[].apend(1)"}, {"claim": "counter.n < LIMT"}]:
             self.counter(**typo)
-            self.assertIn("CheckError: the model has a typo", self.call("'model.py'"))
+            self.assertRegex(self.call("'model.py'"), "CheckError: .*the model has a typo")
         for step in ["assert self.n", "self.n = self.owner + 1"]:
             self.counter(step)
             self.assertIn("CheckFailed", self.call("'model.py'"))

@@ -20,7 +20,7 @@ pub(super) fn greeting(session: &Session<'_>) -> Option<String> {
     let families = report::families(session.catalogue, session.layout(Detail::Brief).width());
     let name = program::file_name();
     Some(format!(
-        "{families}`{name} list WORDS` searches them. `{name} check` checks them all, in some minutes.\n{invitation}"
+        "{families}`{name} list WORDS` searches them. `{name} check` checks them all, in some minutes.{invitation}"
     ))
 }
 

@@ -268,7 +268,7 @@ quorate::protocol! {
                     !crashes.total.allows_any(),
                     &["termination", "outcome-spreads", "all-decide"],
                     "no node crashes",
-                    "quorate check two-phase-commit --crashes coordinator,forever",
+                    "quorate check two-phase-commit --crashes 1,coordinator,forever",
                 )
         }
     }

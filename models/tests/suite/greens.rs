@@ -173,7 +173,7 @@ fn a_green_names_its_nearest_known_failure_and_that_one_fails() {
 #[test]
 fn each_kind_of_fault_that_never_happens_gets_a_warning_and_a_spec_still_passes() {
     assert_check("3pc --timeouts 1", 0, &["never happened: early-timeout", "with 1 warning"]);
-    assert_check("3pc --power-failures 1 --crashes 1", 0, &["never happened: power-failure"]);
+    assert_check("raft -p terms=1 --power-failures 1 --crashes 1", 0, &["never happened: power-failure"]);
     assert_check("3pc --failed-saves 1", 0, &["never happened: fail"]);
 
     let folder = Empty::new("unused-timeouts");

@@ -18,6 +18,7 @@ fn a_slip_gets_the_right_command_first() {
         ("check 2pc --timeout 60", "check 2pc --max-time 60s"),
         ("check 2pc -v", "check 2pc --verbose"),
         ("check 2pc --json", "check 2pc --output json"),
+        ("check 3pc --partition 1", "check 3pc --partitions 1"),
         ("raft", "check raft"),
         ("chek 2pc --loss 1", "check 2pc --loss 1"),
         ("check 2pc --crashes 1 --no-restart", "check 2pc --crashes 1,forever"),

@@ -56,7 +56,7 @@ fn is_listed(entry: &dyn Entry, found: &[(&Item, Hit)], is_json: bool) -> bool {
     let name = entry.card().name;
     let best = found.first().map_or(0.0, |(_, hit)| hit.score);
     let mut own = found.iter().filter(|(item, _)| item.protocol == name);
-    own.any(|(item, hit)| is_json || item.kind == ItemKind::Protocol && hit.score > best / 4.0)
+    own.any(|(item, hit)| is_json || item.kind == ItemKind::Protocol && hit.coverage >= 1.0 && hit.score > best / 4.0)
 }
 
 /// The best items besides protocols, each with its command.

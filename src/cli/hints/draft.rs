@@ -5,6 +5,8 @@
 
 use clap::{Arg, Command};
 
+use crate::model::FAULTS;
+
 /// The flags whose value is a list.
 const LISTS: [&str; 3] = ["deviation", "property", "assume"];
 
@@ -41,13 +43,18 @@ pub(super) struct Draft {
     pub(super) pieces: Vec<Piece>,
 }
 
-/// The option of a command that has this long name, alias or letter.
+/// The option of a command that has this long name or letter. Former names do not count: `--partition 1` is a guess for
+/// `--partitions`, although `--share` was once called so.
 pub(super) fn option<'c>(command: &'c Command, flag: &str) -> Option<&'c Arg> {
-    command.get_arguments().find(|arg| {
-        arg.get_long() == Some(flag)
-            || arg.get_short().is_some_and(|letter| flag.chars().eq([letter]))
-            || arg.get_all_aliases().is_some_and(|aliases| aliases.contains(&flag))
-    })
+    command
+        .get_arguments()
+        .find(|arg| arg.get_long() == Some(flag) || arg.get_short().is_some_and(|letter| flag.chars().eq([letter])))
+}
+
+/// Whether a piece may say what to check, and not how to search or to report.
+pub(super) fn is_about_model(command: &Command, piece: &Piece) -> bool {
+    ["param", "deviation", "property", "assume", "name", "network"].contains(&piece.flag.as_str())
+        || option(command, &piece.flag).is_none_or(|arg| FAULTS.iter().any(|fault| arg.get_id() == fault.key))
 }
 
 impl Draft {

@@ -270,6 +270,8 @@ fn fitness(meaning: &Meaning, wrong: &Piece, guess: &Guess<'_>) -> f64 {
             }
         }
         ValueRule::Parameter(_) | ValueRule::Fixed(_) if has_count && meaning.flag != "timing" => 0.5,
+        // These share their words with crashes and lost messages, which far more users mean.
+        ValueRule::Budget("lost_saves" | "failed_saves" | "power_failures") => 0.7,
         ValueRule::Budget(_) if !is_about_model => 1.3,
         _ => 1.0,
     };

@@ -24,12 +24,11 @@ mod repair;
 use clap::Command;
 use clap::error::{ContextKind, ErrorKind};
 
-use self::draft::{Draft, Piece, option};
+use self::draft::{Draft, Piece, is_about_model};
 use self::meanings::{topic_of, without_habit};
 use self::repair::{Repair, Suggestion, sentences};
 use super::{Error, Session, added};
 use crate::cluster::Entry;
-use crate::model::FAULTS;
 use crate::program;
 use crate::project::index::{Index, Item, ItemKind};
 use crate::project::{Workspace, find};
@@ -60,8 +59,13 @@ pub(super) fn after_error(session: &Session<'_>, error: &Error, words: &[String]
 
 /// The text of an error of clap. Its own tips compare only letters, so whole commands replace them.
 pub(super) fn parser_error(session: &Session<'_>, mut error: clap::Error, words: &[String]) -> String {
-    let is_guess =
-        matches!(error.kind(), ErrorKind::UnknownArgument | ErrorKind::InvalidSubcommand | ErrorKind::InvalidValue);
+    let is_guess = matches!(
+        error.kind(),
+        ErrorKind::UnknownArgument
+            | ErrorKind::InvalidSubcommand
+            | ErrorKind::InvalidValue
+            | ErrorKind::ValueValidation
+    );
     let hints = if is_guess { text(session, words) } else { String::new() };
     if hints.is_empty() {
         return error.render().ansi().to_string();
@@ -157,12 +161,6 @@ fn subcommand<'a>(
     Some((root.find_subcommand(name).filter(|_| COMMANDS.contains(&name))?, rest))
 }
 
-/// Whether a piece may say what to check, and not how to search or to report.
-fn is_about_model(command: &Command, piece: &Piece) -> bool {
-    ["param", "deviation", "property", "assume", "name", "network"].contains(&piece.flag.as_str())
-        || option(command, &piece.flag).is_none_or(|arg| FAULTS.iter().any(|fault| arg.get_id() == fault.key))
-}
-
 /// A protocol, and the others that the `typed` name may mean: `paxos` has its livelock in `paxos-duel`.
 fn relatives<'a>(workspace: Workspace<'a>, entry: &'a dyn Entry, typed: &str) -> Vec<&'a dyn Entry> {
     let name = entry.card().name;
@@ -204,9 +202,11 @@ fn of_unknown_protocol(
     let mut repaired = Vec::new();
     for (rank, (entry, _)) in entries.into_iter().take(PROTOCOLS_MAX).enumerate() {
         let repair = Repair { target: Some(program::target(entry)), entry: Some(entry), ..repair };
-        for Suggestion { command, about } in
-            repair.suggestions(pieces, &checks).into_iter().take(if rank == 0 { 2 } else { 1 })
-        {
+        let mut suggestions = repair.suggestions(pieces, &checks);
+        if suggestions.is_empty() {
+            suggestions = repair.suggestions(&[], &checks);
+        }
+        for Suggestion { command, about } in suggestions.into_iter().take(if rank == 0 { 2 } else { 1 }) {
             repaired.push(Suggestion { command, about: sentences(&[entry.card().title.to_owned(), about]) });
         }
     }
@@ -234,7 +234,10 @@ fn related_checks(found: &[(&Item, Hit)], checks: &[CheckRequest]) -> Vec<Sugges
     let mut chosen: Vec<&Item> = Vec::new();
     for (item, _) in question.into_iter().chain(found.iter().filter(|(_, hit)| hit.score > best / 2.0)) {
         if chosen.len() < RELATED_MAX && chosen.iter().all(|earlier| earlier.check != item.check) {
-            chosen.push(item);
+            let mut items = found.iter().map(|(other, _)| *other);
+            chosen.push(
+                items.find(|other| other.kind == ItemKind::Question && other.check == item.check).unwrap_or(item),
+            );
         }
     }
 

@@ -5,7 +5,7 @@
 
 use clap::{Command, FromArgMatches};
 
-use super::draft::{Piece, option};
+use super::draft::{Piece, is_about_model, option};
 use super::meanings::{Meanings, Replacement, is_lasting};
 use crate::cli::args::InstanceArgs;
 use crate::cluster::{Entry, HANDLERS_BEHAVE};
@@ -53,6 +53,8 @@ impl Repair<'_> {
             let mut found = meanings.replacements(piece, COMMANDS_MAX, &|new| {
                 !kept.contains(new) && self.is_valid(&[&kept[..], std::slice::from_ref(new)].concat())
             });
+            // A wrong value of an option such as `--threads` does not mean another option.
+            found.retain(|it| it.piece.flag == piece.flag || is_about_model(self.command, piece));
             found.extend(self.as_unseen_parameter(piece).filter(|_| found.is_empty()));
             match found.first().map(|best| best.piece.clone()) {
                 Some(best) => {
@@ -61,6 +63,11 @@ impl Repair<'_> {
                 }
                 None => dropped.push(format!("Nothing here is like `{}`.", piece.words().join(" "))),
             }
+        }
+
+        // Without a wrong property, a check still answers the question. Without anything else, it is another question.
+        if choices.is_empty() && wrong.iter().any(|piece| piece.flag != "property") {
+            return Vec::new();
         }
 
         let abouts = Vec::from_iter(choices.iter().map(|(_, found)| found[0].about.clone()).chain(dropped));
@@ -133,7 +140,7 @@ impl Repair<'_> {
 
     fn suggestion(self, pieces: &[Piece], about: &str) -> Option<Suggestion> {
         let command = format!("{} {}", program::name(), command_line(self.words(pieces).iter().map(String::as_str)));
-        self.is_valid(pieces).then(|| Suggestion { command, about: about.to_owned() })
+        self.is_valid(pieces).then(|| Suggestion { command, about: about.trim_end_matches('.').to_owned() })
     }
 
     /// Whether a piece is right by itself. A parameter or a deviation may still need another one.

@@ -55,8 +55,8 @@ pub(crate) fn single_report(account: &CheckAccount<'_>, runs: Runs<'_>, layout: 
             let brief = brief_numbers(outcome, layout.width).filter(|_| is_brief);
             let caveats = own_caveats(account.caveats.iter().filter(|caveat| !is_said_above(caveat)), layout);
             format!(
-                "{title}\n{stories}\n{properties}\n{}{}{caveats}{}",
-                brief.unwrap_or_else(|| numbers(outcome, layout.width)) + &other_searches,
+                "{title}\n{stories}\n{properties}{}{}{caveats}{}",
+                brief.unwrap_or_else(|| format!("\n{}", numbers(outcome, layout.width))) + &other_searches,
                 audit(outcome),
                 after_limit(checked)
             )
