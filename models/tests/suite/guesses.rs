@@ -97,3 +97,11 @@ fn a_crash_for_good_needs_no_table() {
     );
     assert_check("2pc --crashes cordinator,forever", 2, &["unknown role", "--crashes 1,coordinator,forever"]);
 }
+
+#[test]
+fn an_error_with_another_cause_gets_no_command() {
+    let folder = Empty::new("no-guess");
+    for command in ["check --update-lock 2pc --loss=1", "check 2pc --threads 0", "check missing.toml --loss=1"] {
+        assert!(hints(&folder, command).is_empty(), "{command}");
+    }
+}

@@ -41,6 +41,8 @@ impl Piece {
 pub(super) struct Draft {
     pub(super) target: Option<String>,
     pub(super) pieces: Vec<Piece>,
+    /// Whether reading has already mended something, as in `servers=5` without `-p`.
+    pub(super) is_mended: bool,
 }
 
 /// The option of a command that has this long name or letter. Former names do not count: `--partition 1` is a guess for
@@ -60,7 +62,7 @@ pub(super) fn is_about_model(command: &Command, piece: &Piece) -> bool {
 impl Draft {
     /// Splits the words after the name of a command. An unknown flag takes the next word, unless that `is_target`.
     pub(super) fn read(command: &Command, words: &[String], is_target: &dyn Fn(&str) -> bool) -> Self {
-        let mut draft = Self { target: None, pieces: Vec::new() };
+        let mut draft = Self { target: None, pieces: Vec::new(), is_mended: false };
         let mut words = words.iter().peekable();
 
         while let Some(word) = words.next() {
@@ -90,6 +92,7 @@ impl Draft {
             Some(list)
                 if LISTS.contains(&flag) || flag == "param" && list.split(',').all(|part| part.contains('=')) =>
             {
+                self.is_mended |= flag == "param" && list.contains(',');
                 self.pieces.extend(list.split(',').map(|value| Piece::new(flag, value)));
             }
             _ => self.pieces.push(Piece { flag: flag.to_owned(), value: value.map(str::to_owned) }),
@@ -97,6 +100,7 @@ impl Draft {
     }
 
     fn add_loose(&mut self, word: &str, is_target: &dyn Fn(&str) -> bool) {
+        self.is_mended |= self.target.is_some() && !is_target(word);
         match (&mut self.target, self.pieces.last_mut()) {
             (None, _) => self.target = Some(word.to_owned()),
             _ if word.contains('=') => self.add_option("param", Some(word)),

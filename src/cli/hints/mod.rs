@@ -119,8 +119,11 @@ fn suggestions(workspace: Workspace<'_>, words: &[String]) -> Option<(Vec<Sugges
 
     let target = draft.target.as_deref();
     let repair = Repair { workspace, command, target, entry: target.and_then(|name| workspace.entry(name)) };
+    let is_parsed = root.clone().try_get_matches_from([String::new()].iter().chain(words)).is_ok();
+    let has_other_cause = is_parsed && !draft.is_mended && repair.is_valid(&pieces);
     match (target, repair.entry) {
         (Some(name), None) if !is_target(workspace, name) => Some(of_unknown_protocol(repair, name, &pieces, &topic)),
+        (_, entry) if has_other_cause && (entry.is_none() || !is_selection) => None,
         (_, None) => Some((repair.suggestions(&pieces, &[]), Vec::new())),
         _ if !is_selection && repair.is_valid(&pieces) => Some((repair.suggestions(&pieces, &[]), Vec::new())),
         (_, Some(entry)) => {

@@ -105,7 +105,11 @@ impl Repair<'_> {
         let mut pieces = pieces.to_vec();
         let fault = pieces.iter().position(|piece| ending_key(&piece.flag).is_some());
         let modifier = pieces.iter().position(|piece| {
-            ending_key(&piece.flag).is_none() && is_lasting(&piece.words().join(" ")) && !self.is_known(piece)
+            let is_name = ["deviation", "property", "assume"].contains(&piece.flag.as_str());
+            !is_name
+                && ending_key(&piece.flag).is_none()
+                && is_lasting(&piece.words().join(" "))
+                && !self.is_known(piece)
         });
 
         if let Some((fault, modifier)) = fault.zip(modifier) {

@@ -31,6 +31,8 @@ const SYNONYMS: &[&str] = &[
     "stale old previous earlier outdated prior lag deposed",
     "term ballot epoch round view",
     "quorum majority",
+    "quorum1 q1 phase1",
+    "quorum2 q2 phase2",
     "small minority weak half",
     "drift skew clock jump",
     "expire expiry expiration ttl",
