@@ -9,23 +9,27 @@
 
 use super::any::AnyCluster;
 use super::declarations::former_action;
+use super::rules::most_copies;
 use super::star::Star;
-use super::steps::Shortcut;
+use super::steps::{BareSteps, Shortcut};
 use super::unlinked::Unlinked;
 use super::verify::{Verifier, confirm_reductions};
 use crate::behaviour::NodeView;
 use crate::model::Countdown;
 use crate::refusal::{Breakdown, Refusal};
 use crate::system::{
-    Action, Batch, BatchExpansion, Caveat, CodeFailures, ConditionVerifier, Feature, FormerTraces, Labeller,
-    ModelNotes, NodeSystem, Oversight, PartialConfirmation, Preserved, ReductionViews, SearchLog, Shortcuts, Snapshot,
-    StarSystem, StepCache, SymmetryVerifier, TimerClaims, TimerFairness, TransitionSystem, Verifiers, Word, WorkMeter,
+    Action, BareSystem, Batch, BatchExpansion, Caveat, CodeFailures, ConditionVerifier, Conflict, Feature,
+    FormerTraces, Labeller, ModelNotes, NodeSystem, Oversight, PartialConfirmation, Preserved, ReductionViews,
+    SearchLog, Shortcuts, Snapshot, StarSystem, StepCache, SymmetryVerifier, TimerClaims, TimerFairness,
+    TransitionSystem, Verifiers, Word, WorkMeter,
 };
 
 /// The work of a step, in plain steps, if timers wait for answers. Each such timer looks ahead, in every state.
 const WAITING_STEP_WORK: u64 = 24;
 /// The work of a step of an `ActorModel`, in plain steps. Its boundary is evaluated on the whole state after each step.
 const STATERIGHT_STEP_WORK: u64 = 32;
+/// The work of trying one event of a node, in plain steps: it is sorted among the others, and its effect is looked up.
+const EVENT_WORK: u64 = 2;
 
 impl WorkMeter for AnyCluster {
     fn code_work(&self) -> u64 {
@@ -35,6 +39,10 @@ impl WorkMeter for AnyCluster {
 
     fn condition_work(&self) -> u64 {
         self.steps.judge().condition_work()
+    }
+
+    fn event_work(&self) -> u64 {
+        if self.represents_by_content() { self.steps.words().event_count() * EVENT_WORK } else { 0 }
     }
 
     fn step_work(&self) -> u64 {
@@ -77,8 +85,18 @@ impl ReductionViews for AnyCluster {
         Some(Box::new(Unlinked::new(&self.steps)))
     }
 
-    fn star(&self, hubs: &[usize]) -> Option<Box<dyn StarSystem + '_>> {
-        Some(Box::new(Star::new(&self.steps, hubs)?))
+    fn star(&self, conflicts: &[Conflict]) -> Option<Box<dyn StarSystem + '_>> {
+        Some(Box::new(Star::new(&self.steps, conflicts)?))
+    }
+
+    fn bare(&self) -> Option<Box<dyn BareSystem + '_>> {
+        let is_covered = ReductionViews::features(self).into_iter().all(Feature::has_bare_steps);
+        is_covered.then(|| Box::new(BareSteps::new(&self.steps)) as _)
+    }
+
+    fn most_copies(&self, state: &[Word]) -> usize {
+        let inboxes = (0..self.steps.rules().node_count()).map(|node| self.steps.words().inbox(node, state[node]));
+        inboxes.map(most_copies).max().unwrap_or(0)
     }
 }
 
@@ -124,6 +142,10 @@ fn exact_tick_ms(cluster: &AnyCluster) -> Option<u32> {
 }
 
 impl SearchLog for AnyCluster {
+    fn largest_pile(&self) -> Option<usize> {
+        self.steps.words().largest_pile()
+    }
+
     fn shortcuts(&self) -> Shortcuts {
         let outline = self.steps.graphs().behaviour().outline();
         Shortcuts {

@@ -55,6 +55,8 @@ pub enum Phase {
     Commuting,
     /// The [decoupled search](super::Method::Decoupled).
     Decoupled,
+    /// The [resend search](super::Method::Resend).
+    Resend,
 }
 
 impl Phase {
@@ -66,6 +68,7 @@ impl Phase {
             Self::Walks => "walking",
             Self::Commuting => "commuting search",
             Self::Decoupled => "decoupled search",
+            Self::Resend => "resend search",
             Self::Confirming => "confirming reductions",
             Self::Twins => "comparing twins",
             Self::Deadlocks => "checking deadlocks",
@@ -98,6 +101,7 @@ pub struct Activity {
     pub stage: Stage,
     /// The counts of its current round. Walks count only steps.
     pub statistics: Statistics,
+    /// The states that wait. For a scenario, the lines that no run has matched yet.
     pub queued: u64,
 }
 
@@ -120,10 +124,11 @@ pub trait Progress: Sync {
     #[doc(hidden)]
     fn activity(&self, activity: Activity) {
         self.phase(match activity.method {
-            Method::Auto | Method::Full => Phase::Search,
+            Method::Auto | Method::Full | Method::Scenario => Phase::Search,
             Method::Reduced => Phase::Reduced,
             Method::Commuting => Phase::Commuting,
             Method::Decoupled => Phase::Decoupled,
+            Method::Resend => Phase::Resend,
             Method::Walks => Phase::Walks,
         });
         self.tick(&activity.statistics, activity.queued);
@@ -147,6 +152,10 @@ pub trait Progress: Sync {
         let _ = names;
     }
 
+    /// Called while the copies of a message pile up in the full search.
+    #[doc(hidden)]
+    fn found_pile(&self) {}
+
     /// Reports a message for the user.
     fn note(&self, sentence: String) {
         drop(sentence);
@@ -160,6 +169,12 @@ pub trait Progress: Sync {
 
     /// Whether the search should stop now.
     fn interrupted(&self) -> bool {
+        false
+    }
+
+    /// Whether the caller has asked for the paths of witnesses since the search began with [`Paths::Violations`](super::Paths).
+    #[doc(hidden)]
+    fn awaits_witnesses(&self) -> bool {
         false
     }
 

@@ -50,6 +50,7 @@ pub use analysis::shrink::{minimise, minimise_within};
 pub use causes::{causes, causes_of};
 pub use code::{Astray, Code, CodeError, PREFIX as CODE_PREFIX};
 pub use confirm::{confirm, test_source};
+pub(crate) use endless::confirm_trap;
 pub use endless::{blocked_at_end, breakdown, settled};
 pub use format::{Change, Contrast, Ending, FORMAT, How, Kept, Outcome, Part, Step, Trace, VERSION, as_written};
 pub use labels::Labels;
@@ -68,9 +69,9 @@ pub use {
     analysis::sequel::with_sequel,
     analysis::stuck::without_needless_faults,
     edition::{instance_of_code, instance_of_trace},
-    labels::{Join, Moment, Phrase, calls as shown_calls, invalidating_step, shown_snapshot},
+    labels::{Join, Moment, Phrase, StepTraits, calls as shown_calls, invalidating_step, shown_snapshot},
     text::brief::step_lines,
-    text::story::{event_of, standstill},
+    text::story::{event_of, standstill, story_of_steps},
 };
 
 pub use crate::compat::trace::*;

@@ -8,8 +8,10 @@
 //! | `inspected` | the closer comparison of one reduction, which must fail without any one of its guards |
 //! | `reduced`, `commuting`, `decoupled` | what that comparison is for each |
 //! | `ends` | the same for the deadlocks and liveness of the reduced search |
+//! | `resend` | the resend search against the full search with bounds on copies |
 //! | `lopsided` | an election whose symmetry has one small flaw |
 //! | `short` | random protocols in `protocol!`, whose symmetry and readings the macro derives |
+//! | `scenarios` | the search along a scenario against a plain one |
 //! | `manual` | the table of features against searches |
 //! | `asserted` | the same tests as a module of `quorate-core`, whose unit tests have debug assertions |
 
@@ -24,6 +26,8 @@ mod inspected;
 mod lopsided;
 mod manual;
 mod reduced;
+mod resend;
+mod scenarios;
 mod short;
 mod verdicts;
 

@@ -7,8 +7,8 @@
 //! A state is a vector of [`Word`]s. The last part of the file defines [`SearchInternals::NONE`].
 
 use crate::system::{
-    Batch, ConditionVerifier, Feature, NodeSystem, Oversight, Preserved, Shortcuts, StarSystem, SymmetryVerifier,
-    TimerClaims, Word,
+    BareSystem, Batch, ConditionVerifier, Conflict, Feature, NodeSystem, Oversight, Preserved, Shortcuts, StarSystem,
+    SymmetryVerifier, TimerClaims, Word,
 };
 
 /// A system's implementation of each job that searches need.
@@ -34,6 +34,10 @@ pub trait WorkMeter: Sync {
     /// The work so far of conditions that run in another process, in steps of the full search. Threads may repeat an
     /// evaluation, so no verdict may depend on this number.
     fn condition_work(&self) -> u64;
+
+    /// The work so far of trying the events of nodes, most of which may change nothing and so give no step. Like the work
+    /// in the code, it does not depend on threads. No other thread may expand states during the call.
+    fn event_work(&self) -> u64;
 
     /// The work of one step of this system, in steps of a plain one.
     fn step_work(&self) -> u64;
@@ -68,8 +72,14 @@ pub trait ReductionViews: Sync {
     /// The system without its network. `None` if it is not made of nodes.
     fn nodes(&self) -> Option<Box<dyn NodeSystem + '_>>;
 
-    /// The system as a star: `hubs` are its centre, and the other nodes are its leaves. `None` unless two leaves remain.
-    fn star(&self, hubs: &[usize]) -> Option<Box<dyn StarSystem + '_>>;
+    /// The system as a star, with a centre that resolves these conflicts. `None` unless two leaves remain.
+    fn star(&self, conflicts: &[Conflict]) -> Option<Box<dyn StarSystem + '_>>;
+
+    /// The system with one message at a time. `None` if its steps can depend on the others.
+    fn bare(&self) -> Option<Box<dyn BareSystem + '_>>;
+
+    /// The largest number of copies that one message has in flight.
+    fn most_copies(&self, state: &[Word]) -> usize;
 }
 
 /// Creates the verifiers that a reduction needs before it may treat nodes as interchangeable.
@@ -111,6 +121,9 @@ pub trait SearchLog: Sync {
 
     /// After a search that has computed every step: the code that has not run, and the durations that were ignored.
     fn unused(&self) -> Vec<Oversight>;
+
+    /// The most copies that a message has had in flight, if those are so many that they probably have no bound.
+    fn largest_pile(&self) -> Option<usize>;
 }
 
 impl SearchInternals<'_> {
@@ -137,6 +150,10 @@ impl WorkMeter for NoInternals {
     }
 
     fn condition_work(&self) -> u64 {
+        0
+    }
+
+    fn event_work(&self) -> u64 {
         0
     }
 
@@ -170,8 +187,16 @@ impl ReductionViews for NoInternals {
         None
     }
 
-    fn star(&self, _: &[usize]) -> Option<Box<dyn StarSystem + '_>> {
+    fn star(&self, _: &[Conflict]) -> Option<Box<dyn StarSystem + '_>> {
         None
+    }
+
+    fn bare(&self) -> Option<Box<dyn BareSystem + '_>> {
+        None
+    }
+
+    fn most_copies(&self, _: &[Word]) -> usize {
+        0
     }
 }
 
@@ -204,6 +229,10 @@ impl Restoration for NoInternals {
 }
 
 impl SearchLog for NoInternals {
+    fn largest_pile(&self) -> Option<usize> {
+        None
+    }
+
     fn shortcuts(&self) -> Shortcuts {
         Shortcuts::default()
     }
