@@ -24,12 +24,11 @@ mod repair;
 use clap::Command;
 use clap::error::{ContextKind, ErrorKind};
 
-use self::draft::{Draft, Piece, option};
+use self::draft::{Draft, Piece, is_about_model};
 use self::meanings::{topic_of, without_habit};
 use self::repair::{Repair, Suggestion, sentences};
 use super::{Error, Session, added};
 use crate::cluster::Entry;
-use crate::model::FAULTS;
 use crate::program;
 use crate::project::index::{Index, Item, ItemKind};
 use crate::project::{Workspace, find};
@@ -60,8 +59,13 @@ pub(super) fn after_error(session: &Session<'_>, error: &Error, words: &[String]
 
 /// The text of an error of clap. Its own tips compare only letters, so whole commands replace them.
 pub(super) fn parser_error(session: &Session<'_>, mut error: clap::Error, words: &[String]) -> String {
-    let is_guess =
-        matches!(error.kind(), ErrorKind::UnknownArgument | ErrorKind::InvalidSubcommand | ErrorKind::InvalidValue);
+    let is_guess = matches!(
+        error.kind(),
+        ErrorKind::UnknownArgument
+            | ErrorKind::InvalidSubcommand
+            | ErrorKind::InvalidValue
+            | ErrorKind::ValueValidation
+    );
     let hints = if is_guess { text(session, words) } else { String::new() };
     if hints.is_empty() {
         return error.render().ansi().to_string();
@@ -115,8 +119,11 @@ fn suggestions(workspace: Workspace<'_>, words: &[String]) -> Option<(Vec<Sugges
 
     let target = draft.target.as_deref();
     let repair = Repair { workspace, command, target, entry: target.and_then(|name| workspace.entry(name)) };
+    let is_parsed = root.clone().try_get_matches_from([String::new()].iter().chain(words)).is_ok();
+    let has_other_cause = is_parsed && !draft.is_mended && repair.is_valid(&pieces);
     match (target, repair.entry) {
         (Some(name), None) if !is_target(workspace, name) => Some(of_unknown_protocol(repair, name, &pieces, &topic)),
+        (_, entry) if has_other_cause && (entry.is_none() || !is_selection) => None,
         (_, None) => Some((repair.suggestions(&pieces, &[]), Vec::new())),
         _ if !is_selection && repair.is_valid(&pieces) => Some((repair.suggestions(&pieces, &[]), Vec::new())),
         (_, Some(entry)) => {
@@ -155,12 +162,6 @@ fn subcommand<'a>(
         None => ("check", words),
     };
     Some((root.find_subcommand(name).filter(|_| COMMANDS.contains(&name))?, rest))
-}
-
-/// Whether a piece may say what to check, and not how to search or to report.
-fn is_about_model(command: &Command, piece: &Piece) -> bool {
-    ["param", "deviation", "property", "assume", "name", "network"].contains(&piece.flag.as_str())
-        || option(command, &piece.flag).is_none_or(|arg| FAULTS.iter().any(|fault| arg.get_id() == fault.key))
 }
 
 /// A protocol, and the others that the `typed` name may mean: `paxos` has its livelock in `paxos-duel`.
@@ -204,9 +205,11 @@ fn of_unknown_protocol(
     let mut repaired = Vec::new();
     for (rank, (entry, _)) in entries.into_iter().take(PROTOCOLS_MAX).enumerate() {
         let repair = Repair { target: Some(program::target(entry)), entry: Some(entry), ..repair };
-        for Suggestion { command, about } in
-            repair.suggestions(pieces, &checks).into_iter().take(if rank == 0 { 2 } else { 1 })
-        {
+        let mut suggestions = repair.suggestions(pieces, &checks);
+        if suggestions.is_empty() {
+            suggestions = repair.suggestions(&[], &checks);
+        }
+        for Suggestion { command, about } in suggestions.into_iter().take(if rank == 0 { 2 } else { 1 }) {
             repaired.push(Suggestion { command, about: sentences(&[entry.card().title.to_owned(), about]) });
         }
     }
@@ -234,7 +237,10 @@ fn related_checks(found: &[(&Item, Hit)], checks: &[CheckRequest]) -> Vec<Sugges
     let mut chosen: Vec<&Item> = Vec::new();
     for (item, _) in question.into_iter().chain(found.iter().filter(|(_, hit)| hit.score > best / 2.0)) {
         if chosen.len() < RELATED_MAX && chosen.iter().all(|earlier| earlier.check != item.check) {
-            chosen.push(item);
+            let mut items = found.iter().map(|(other, _)| *other);
+            chosen.push(
+                items.find(|other| other.kind == ItemKind::Question && other.check == item.check).unwrap_or(item),
+            );
         }
     }
 
