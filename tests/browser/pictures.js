@@ -92,7 +92,7 @@ export default {
 
   async "the requests of a race are key steps, its test is in Python, and one click crashes a node of any role"(s) {
     s.example("seats.py");
-    await s.serve('explore seats.py --crashes {total=1,of=["sql"]}');
+    await s.serve('explore seats.py --crashes {total=1,of=["api"]}');
     await s.expect(".step.key");
     assert.equal((await s.texts(".step.key")).filter((text) => /SELECT|UPDATE/.test(text)).length, 4);
     await s.expect("#step-3.minor");
@@ -103,8 +103,8 @@ export default {
     await s.click("#step-3 .crash-target[title*=api1]");
     await s.expect("#step-4.fault", "api1 crashes");
     await s.expect("#step-5", "UPDATE");
-    await s.click(".add-faults button", "Crash api0");
-    await s.expect(".top .setting", "at most 2 crashes of sql, api");
+    await s.click(".add-faults button", "Crash sql");
+    await s.expect(".top .setting", "at most 2 crashes of api, sql");
     assert.doesNotMatch((await s.texts(".next"))[0], /--|anywhere/);
   },
 

@@ -45,7 +45,7 @@ use std::collections::BTreeSet;
 use std::fmt;
 
 use quorate::Id;
-use quorate::model::{Environment, Gather, Hints, Step};
+use quorate::model::{Cause, Environment, Gather, Hints, Step};
 use serde::Serialize;
 
 pub use general::{General, GeneralState};
@@ -157,8 +157,10 @@ quorate::protocol! {
         fn step_note(&self, step: &Step<'_, Member>) -> Option<String> {
             let me = step.after?.loyal()?;
             let order = me.decided.filter(|_| step.before.and_then(State::loyal).is_some_and(|me| me.decided.is_none()))?;
-            let reason = if me.was_lied_to { "what it has heard conflicts, and it " } else { "" };
-            Some(format!("{reason}decides to {order}"))
+            let reason = if me.was_lied_to { "the orders conflict, and it " } else { "" };
+            let is_default = !self.params.signed && matches!(step.cause, Cause::Choose(orders) if orders.is_empty());
+            let silence = if is_default { "silence counts as retreat; " } else { "" };
+            Some(format!("{silence}{reason}decides to {order}"))
         }
 
         fn hints(params: &Self::Params, _: &Environment) -> Hints {

@@ -129,8 +129,8 @@ fn row_texts(diagram: &Diagram, annotations: &Annotations) -> Vec<Vec<TextLine>>
 fn row_positions(texts: &[Vec<TextLine>], logs: &[ShownLog]) -> Vec<usize> {
     let mut line_counts = Vec::from_iter(texts.iter().map(Vec::len));
     for log in logs {
-        // A log begins below the mark, with its name.
-        line_counts[log.row] = line_counts[log.row].max(log.entries.len() + 2);
+        // A log begins below the mark, with its name, and leaves room for a save in the next row.
+        line_counts[log.row] = line_counts[log.row].max(log.entries.len() + 3);
     }
 
     let mut ys = vec![TOP];

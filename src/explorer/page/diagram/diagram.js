@@ -85,7 +85,7 @@ function columnsOf(run, hidden, width) {
     LANE_MIN,
     widthFor([LANE_CLEAR], lanes.length, width, LABELS_MIN + 10),
     Math.min(LANE_WORD, widthFor(words, lanes.length, width, LABELS_MIN + 10)),
-    Math.min(LANE_USUAL, (width * 0.4) / lanes.length),
+    Math.min(LANE_USUAL, (width * 0.38) / lanes.length),
     widthFor(whole, lanes.length, width, LABELS_USUAL),
     widthFor(words, lanes.length, width, LABELS_TIGHT),
   ));

@@ -4,7 +4,7 @@
 // @ts-check
 
 import { html } from "quorate/words";
-import { toneOf, weightOf } from "quorate/diagram/annotations";
+import { annotationsOf, toneOf, weightOf } from "quorate/diagram/annotations";
 import { LABEL_CHARACTER, laneLabels, wrapped } from "quorate/diagram/lanes";
 import { BELOW_MARK, logCellsAt } from "quorate/diagram/logs";
 import { LABEL_LINE } from "quorate/diagram/phases";
@@ -25,7 +25,7 @@ const around = (x, y, width, height) => ({ x: x - width / 2, y: y - height / 2, 
 /** @type {(a: Box, b: Box) => boolean} */
 const overlap = (a, b) => a.x < b.x + b.width && b.x < a.x + a.width && a.y < b.y + b.height && b.y < a.y + a.height;
 
-/** What a name must not cover in a row: the mark, new labels of lanes, and logs. @type {(run: Run, row: number, grid: Grid) => Box[]} */
+/** What a name must not cover in a row: marks, new labels of lanes, and logs. @type {(run: Run, row: number, grid: Grid) => Box[]} */
 function obstaclesAt(run, row, grid) {
   const y = grid.y(row);
   const labels = grid.lanes.flatMap((lane) => {
@@ -34,8 +34,8 @@ function obstaclesAt(run, row, grid) {
     return lines.map((line, at) => around(grid.x(lane), y + BELOW_MARK + (at + 0.5) * LABEL_LINE, line.length * LABEL_CHARACTER, LABEL_LINE));
   });
 
-  const x = grid.markX(row);
-  return [...labels, ...logCellsAt(run, row, grid), ...(x === null ? [] : [around(x, y, MARK_SIZE, MARK_SIZE)])];
+  const marks = [grid.markX(row), ...(annotationsOf(run).forgers[row] ?? []).map(grid.x)].filter((x) => x !== null);
+  return [...labels, ...logCellsAt(run, row, grid), ...marks.map((x) => around(x, y, MARK_SIZE, MARK_SIZE))];
 }
 
 /** The places for a text along an arrow, the best first. @type {(arrow: RoutedArrow, text: string) => (Box & { text: string })[]} */
@@ -53,8 +53,7 @@ export function Names({ run, grid, rows, arrows }) {
   const names = [];
   for (const arrow of keysFirst) {
     if (!arrow.name || arrow.ends === null) continue;
-    // The first word of a reply may be the name of its request.
-    const texts = arrow.is_reply ? [arrow.name] : [arrow.name, arrow.name.split(" ")[0]];
+    const texts = [arrow.name, arrow.name.split(" ")[0]];
     const place = texts.flatMap((text) => placesOn(arrow, text))
       .find((box) => box.x + box.width < grid.width && !taken.some((other) => overlap(box, other)));
     if (!place) continue;

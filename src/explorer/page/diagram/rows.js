@@ -1,6 +1,6 @@
 // The lines of the diagram: which steps share one, and how high each is.
 
-import { annotationsOf } from "quorate/diagram/annotations";
+import { annotationsOf, showsSaves } from "quorate/diagram/annotations";
 import { headline, tagsOf } from "quorate/diagram/labels";
 import { labelLinesAt } from "quorate/diagram/lanes";
 import { BELOW_MARK, logHeightAt } from "quorate/diagram/logs";
@@ -49,6 +49,7 @@ function textLines(run, row, cause, width, isReply) {
  */
 export function linesOf(run, cause, folds, joins, { width, room, columns }) {
   const starts = new Map(folds.map((fold) => [fold.from, fold]));
+  const hasSaves = showsSaves(run);
   const lines = [];
   const lineOf = [];
   while (lineOf.length <= run.steps.length) {
@@ -60,7 +61,7 @@ export function linesOf(run, cause, folds, joins, { width, room, columns }) {
     // One line of a lane's label fits between two plain marks. Further ones, or a save in the next step, need room `below` the mark.
     const laneLines = line.label ? 0 : labelLinesAt(run, line.to, columns.lanes, columns.laneWidth);
     const [own, following] = [line.to - 1, line.to].map((at) => run.diagram.events[at]);
-    const isCrowded = following?.saves && following.lane === own?.lane;
+    const isCrowded = hasSaves && following?.saves && following.lane === own?.lane;
     const logs = line.label ? 0 : logHeightAt(run, line.to, columns.lanes, columns.laneWidth);
     const below = logs || laneLines > (isCrowded ? 0 : 1) ? laneLines * LABEL_LINE + (logs ? BELOW_MARK + logs : PAIR_PADDING) : 0;
     const height = Math.max(count * TEXT_LINE + (line.part || count > 1 ? PAIR_PADDING : PADDING), PADDING + below);

@@ -4,10 +4,11 @@
 //!
 //! | key steps | in a lost update under a lease |
 //! |---|---|
-//! | faults, the first effect of a deviation, and the step that violates the property | the second "ok" arrives |
-//! | each node's last change of what the property reads | the first write, and the first "ok" |
+//! | faults, restarts, the first effect of a deviation, and the step that violates the property | the second "ok" arrives |
+//! | each node's last two changes of what the property reads | the first write, and the first "ok" |
 //! | in a run that is stuck: an ignored message, and the change of its receiver before it | |
 //! | where two clients meet at a server in key steps: the last requests of each | both reads, and both writes |
+//! | if the last step is with a server: the last request of another client there | the first write |
 //! | each node's last timeout that leads to a key step | the lease expires |
 //!
 //! If nearly all steps stand out, none does. So a rule is left out if more than two thirds would then be key steps.
@@ -17,7 +18,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use crate::report::viewer::diagram::Arrow;
 use crate::report::viewer::run_view::{ContrastView, RunView};
 use crate::system::PropertyKind;
-use crate::trace::{Ending, Labels, Outcome, Part, StepTraits};
+use crate::trace::{Contrast, Ending, Labels, Outcome, Part, StepTraits};
 
 /// A race usually takes a read and a write of each client.
 const REQUESTS_MAX: usize = 2;
@@ -30,8 +31,10 @@ pub(super) fn key_rows(run: &RunView, labels: &Labels) -> BTreeSet<usize> {
     let is_stuck = run.ending.is_some() || goal.kind == PropertyKind::NoDeadlock;
     let steps = Vec::from_iter((1..=run.steps.len()).zip(labels.traits()));
 
-    let mut keys = BTreeSet::from_iter((1..).zip(&run.steps).filter(|(_, step)| step.fault).map(|(row, _)| row));
-    keys.extend(labels.contrast().and_then(|contrast| ContrastView::of(contrast).row));
+    let mut keys = BTreeSet::from_iter(
+        (1..).zip(&run.steps).filter(|(_, step)| step.fault || step.kind == "restart").map(|(row, _)| row),
+    );
+    keys.extend(labels.contrast().and_then(|contrast| row_of_deviation(run, contrast)));
     if !is_stuck || run.ending == Some(Ending::Trap) {
         keys.insert(labels.steps().len());
     }
@@ -44,8 +47,13 @@ pub(super) fn key_rows(run: &RunView, labels: &Labels) -> BTreeSet<usize> {
 
     // A value may be wrong only beside the one before it, as a second charge is.
     add_if_few(&mut keys, run, last_of_each_lane(run, &read, 2));
-    let racing = racing_requests(run, labels.traits(), &keys);
+    let contacts =
+        Vec::from_iter(run.diagram.arrows.iter().filter_map(|arrow| Contact::of(arrow, run, labels.traits())));
+    let racing = racing_requests(&contacts, &keys);
     add_if_few(&mut keys, run, racing);
+    if !is_stuck {
+        add_if_few(&mut keys, run, Vec::from_iter(rival_request(&contacts, run.steps.len())));
+    }
 
     let mut timeouts = Vec::from_iter((1..=run.steps.len()).filter(|row| run.steps[row - 1].kind == "timeout"));
     if !is_stuck {
@@ -54,6 +62,13 @@ pub(super) fn key_rows(run: &RunView, labels: &Labels) -> BTreeSet<usize> {
     }
     add_if_few(&mut keys, run, last_of_each_lane(run, &timeouts, 1));
     keys
+}
+
+/// The row in which a deviation first acts. If it only leaves out a step, that is the last row of the node that owes it.
+fn row_of_deviation(run: &RunView, contrast: &Contrast) -> Option<usize> {
+    let Contrast::StillPossible { action } = contrast else { return ContrastView::of(contrast).row };
+    let node = action.message().map(|(from, ..)| from).or(action.place())?;
+    Some(run.steps.iter().rposition(|step| step.action.place() == Some(node))? + 1)
 }
 
 /// Some rows, and all that happen before them.
@@ -121,10 +136,15 @@ impl Contact {
     }
 }
 
-/// For each server that has key contacts with several clients: the last requests of each up to that contact.
-fn racing_requests(run: &RunView, traits: &[StepTraits], keys: &BTreeSet<usize>) -> Vec<usize> {
-    let contacts = Vec::from_iter(run.diagram.arrows.iter().filter_map(|arrow| Contact::of(arrow, run, traits)));
+/// If a row is a contact with a server: the last request of another client to that server before it.
+fn rival_request(contacts: &[Contact], row: usize) -> Option<usize> {
+    let own = contacts.iter().find(|it| it.row == row)?;
+    let rivals = contacts.iter().filter(|it| it.server == own.server && it.client != own.client && !it.is_reply);
+    rivals.map(|it| it.row).filter(|earlier| *earlier < row).max()
+}
 
+/// For each server that has key contacts with several clients: the last requests of each up to that contact.
+fn racing_requests(contacts: &[Contact], keys: &BTreeSet<usize>) -> Vec<usize> {
     // By server, and then by client.
     let mut last_rows: BTreeMap<usize, BTreeMap<usize, usize>> = BTreeMap::new();
     for contact in contacts.iter().filter(|contact| keys.contains(&contact.row)) {

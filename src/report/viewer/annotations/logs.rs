@@ -19,6 +19,7 @@ use serde_json::Value as Json;
 
 use crate::report::viewer::run_view::RunView;
 use crate::report::viewer::words::cut;
+use crate::trace::Labels;
 
 /// A longer log shows its last entries.
 const ENTRIES_MAX: usize = 4;
@@ -48,11 +49,16 @@ struct Candidate<'a> {
 }
 
 /// The log of each lane where it changes, and of all lanes at both ends of the run.
-pub(super) fn shown_logs(run: &RunView, fields_read: &[String]) -> Vec<ShownLog> {
+pub(super) fn shown_logs(run: &RunView, labels: &Labels) -> Vec<ShownLog> {
     let logs = candidates(run).into_iter().filter(|(_, candidate)| candidate.is_log(&run.nodes));
     let best = logs.min_by_key(|(name, log)| {
-        let is_read = fields_read.iter().any(|field| field == name);
-        (!is_read, log.shrink_count(), Reverse(log.lists().map(<[_]>::len).sum::<usize>()))
+        let is_read = labels.fields_read().iter().any(|field| field == name);
+        (
+            !is_read,
+            log.shrink_count(),
+            log.changes_unnoticed(labels),
+            Reverse(log.lists().map(<[_]>::len).sum::<usize>()),
+        )
     });
     best.map(|(name, log)| log.shown(name, run)).unwrap_or_default()
 }
@@ -116,6 +122,12 @@ impl<'a> Candidate<'a> {
     fn shrink_count(&self) -> usize {
         let changes = self.versions.values().flat_map(|versions| versions.windows(2));
         changes.filter(|pair| pair[1].1.len() < pair[0].1.len()).count()
+    }
+
+    /// Whether it changes in a step that the property does not notice.
+    fn changes_unnoticed(&self, labels: &Labels) -> bool {
+        let mut changes = self.versions.values().flat_map(|versions| versions.iter().skip(1));
+        changes.any(|(row, _)| labels.traits().get(row - 1).is_some_and(|step| !step.is_read))
     }
 
     fn shown(&self, name: &str, run: &RunView) -> Vec<ShownLog> {

@@ -30,7 +30,8 @@ pub(crate) struct MessageStyle {
 /// The style of each arrow.
 pub(super) fn styles(run: &RunView, labels: &Labels) -> Vec<MessageStyle> {
     let mut sorts_by_word = BTreeMap::new();
-    let mut sorts_by_row = BTreeMap::new();
+    // The sort and the first word of the message that ends in each row.
+    let mut by_row: BTreeMap<usize, (usize, &str)> = BTreeMap::new();
     let mut styles = Vec::new();
 
     for arrow in &run.diagram.arrows {
@@ -41,14 +42,14 @@ pub(super) fn styles(run: &RunView, labels: &Labels) -> Vec<MessageStyle> {
         let label = if arrow.kind == "request" { &run.diagram.events[arrow.sent - 1].label } else { &arrow.label };
 
         let next_sort = sorts_by_word.len();
-        let sort = match sorts_by_row.get(&arrow.sent) {
-            Some(of_request) if is_reply => *of_request,
-            _ => *sorts_by_word.entry(first_word(label)).or_insert(next_sort),
+        let (sort, own_words) = match by_row.get(&arrow.sent) {
+            Some(&(sort, request)) if is_reply => (sort, without_word(label, request)),
+            _ => (*sorts_by_word.entry(first_word(label)).or_insert(next_sort), label.as_str()),
         };
-        sorts_by_row.extend(own_row.map(|row| (row, sort)));
+        by_row.extend(own_row.map(|row| (row, (sort, first_word(label)))));
 
         styles.push(MessageStyle {
-            name: name(label),
+            name: name(own_words),
             sort,
             is_reply,
             is_ignored: traits.is_some_and(|step| step.is_ignored),
@@ -63,6 +64,11 @@ fn name(label: &str) -> String {
     let head = label.split(['(', '{', '[', ',', ':', ';']).next().unwrap_or_default().trim();
     let is_short = (1..=NAME_CHARS_MAX).contains(&head.chars().count());
     cut(if is_short { head } else { first_word(label) }, NAME_CHARS_MAX)
+}
+
+/// The label of a reply without the name of its request: `returns 0` of `read returns 0`.
+fn without_word<'l>(label: &'l str, request: &str) -> &'l str {
+    label.strip_prefix(request).and_then(|rest| rest.strip_prefix(' ')).unwrap_or(label)
 }
 
 fn first_word(label: &str) -> &str {

@@ -48,7 +48,7 @@ impl Annotations {
         Self {
             key_rows: key_steps::key_rows(run, labels),
             forgers: forgers(run, labels),
-            logs: logs::shown_logs(run, labels.fields_read()),
+            logs: logs::shown_logs(run, labels),
             remarks: remarks::remarks(run, labels, &messages),
             messages,
             fields_read: labels.fields_read().to_vec(),

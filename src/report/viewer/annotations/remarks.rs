@@ -4,7 +4,7 @@
 //!
 //! ```text
 //! client0 → store  read(token=1)
-//! read-not-fenced acts here; otherwise it changes fence 0 -> 1
+//! read-not-fenced acts here; otherwise store changes fence 0 -> 1
 //! ```
 
 use std::collections::BTreeMap;
@@ -46,13 +46,14 @@ fn deviation(run: &RunView, labels: &Labels) -> Option<(usize, String)> {
     match labels.contrast()? {
         Contrast::Otherwise { step, there } => {
             let here = labels.steps().iter().chain(labels.sequel()).nth(step.checked_sub(1)?)?;
+            let node = here.action.place().unwrap_or("a node");
             let text = match labels.difference(here, there) {
-                [_, Some(missing)] => format!("{name} acts here; otherwise it {missing}"),
+                [_, Some(missing)] => format!("{name} acts here; otherwise {node} {missing}"),
                 [extra, None] => {
                     // The picture has the messages, so a change of the state adds more.
                     let correct = labels.effects(there);
                     let best = labels.effects(here).into_iter().find(|effect| !correct.contains(effect));
-                    format!("only because of {name}, it {}", best.or(extra)?)
+                    format!("only because of {name}, {node} {}", best.or(extra)?)
                 }
             };
             Some((*step, text))
