@@ -27,6 +27,9 @@ const FILL = 0.85;
 /** Below this width, tags stand under the text. */
 export const NARROW_LABELS = 300;
 
+/** These steps have no arrow, so they need no room for its name. */
+const BARE_KINDS = ["pause", "resume", "tick", "heal"];
+
 /** The text lines that the label of a step needs in this width. */
 function textLines(run, row, cause, width, isReply) {
   const { who, what, note } = headline(run, row, isReply);
@@ -64,7 +67,8 @@ export function linesOf(run, cause, folds, joins, { width, room, columns }) {
     const isCrowded = hasSaves && following?.saves && following.lane === own?.lane;
     const logs = line.label ? 0 : logHeightAt(run, line.to, columns.lanes, columns.laneWidth);
     const below = logs || laneLines > (isCrowded ? 0 : 1) ? laneLines * LABEL_LINE + (logs ? BELOW_MARK + logs : PAIR_PADDING) : 0;
-    const height = Math.max(count * TEXT_LINE + (line.part || count > 1 ? PAIR_PADDING : PADDING), PADDING + below);
+    const isBare = !line.label && laneLines === 0 && BARE_KINDS.includes(own?.kind);
+    const height = Math.max(count * TEXT_LINE + (line.part || isBare || count > 1 ? PAIR_PADDING : PADDING), PADDING + below);
     while (lineOf.length <= line.to) lineOf.push(lines.length);
     lines.push({ ...line, height, below });
   }

@@ -78,6 +78,8 @@ export function Next({ run, row, options, take, busy, searchFromHere, inject, op
       </button>
     </li>`;
   };
+  // The page can add these two whatever their budget is.
+  const disabled = options?.impossible.filter(({ kind }) => !inject || !["crash", "drop"].includes(kind)) ?? [];
   return html`<section class="panel next" aria-label="Next actions">
     <header>
       <h2>Next <small>${options ? `${options.possible.length} enabled` : "…"}</small></h2>
@@ -88,7 +90,7 @@ export function Next({ run, row, options, take, busy, searchFromHere, inject, op
       ${options?.possible.length === 0 && html`<p class="hint">No step is enabled.</p>`}
       <ol>${options?.possible.map(item)}</ol>
       ${inject && html`<${AddFaults} ...${{ run, row, inject, openSettings }} />`}
-      ${options?.impossible.length > 0 && html`<${Disabled} actions=${options.impossible} />`}
+      ${disabled.length > 0 && html`<${Disabled} actions=${disabled} />`}
     </div>
   </section>`;
 }
