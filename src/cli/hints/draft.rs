@@ -5,6 +5,8 @@
 
 use clap::{Arg, Command};
 
+use crate::model::FAULTS;
+
 /// The flags whose value is a list.
 const LISTS: [&str; 3] = ["deviation", "property", "assume"];
 
@@ -39,21 +41,28 @@ impl Piece {
 pub(super) struct Draft {
     pub(super) target: Option<String>,
     pub(super) pieces: Vec<Piece>,
+    /// Whether reading has already mended something, as in `servers=5` without `-p`.
+    pub(super) is_mended: bool,
 }
 
-/// The option of a command that has this long name, alias or letter.
+/// The option of a command that has this long name or letter. Former names do not count: `--partition 1` is a guess for
+/// `--partitions`, although `--share` was once called so.
 pub(super) fn option<'c>(command: &'c Command, flag: &str) -> Option<&'c Arg> {
-    command.get_arguments().find(|arg| {
-        arg.get_long() == Some(flag)
-            || arg.get_short().is_some_and(|letter| flag.chars().eq([letter]))
-            || arg.get_all_aliases().is_some_and(|aliases| aliases.contains(&flag))
-    })
+    command
+        .get_arguments()
+        .find(|arg| arg.get_long() == Some(flag) || arg.get_short().is_some_and(|letter| flag.chars().eq([letter])))
+}
+
+/// Whether a piece may say what to check, and not how to search or to report.
+pub(super) fn is_about_model(command: &Command, piece: &Piece) -> bool {
+    ["param", "deviation", "property", "assume", "name", "network"].contains(&piece.flag.as_str())
+        || option(command, &piece.flag).is_none_or(|arg| FAULTS.iter().any(|fault| arg.get_id() == fault.key))
 }
 
 impl Draft {
     /// Splits the words after the name of a command. An unknown flag takes the next word, unless that `is_target`.
     pub(super) fn read(command: &Command, words: &[String], is_target: &dyn Fn(&str) -> bool) -> Self {
-        let mut draft = Self { target: None, pieces: Vec::new() };
+        let mut draft = Self { target: None, pieces: Vec::new(), is_mended: false };
         let mut words = words.iter().peekable();
 
         while let Some(word) = words.next() {
@@ -83,6 +92,7 @@ impl Draft {
             Some(list)
                 if LISTS.contains(&flag) || flag == "param" && list.split(',').all(|part| part.contains('=')) =>
             {
+                self.is_mended |= flag == "param" && list.contains(',');
                 self.pieces.extend(list.split(',').map(|value| Piece::new(flag, value)));
             }
             _ => self.pieces.push(Piece { flag: flag.to_owned(), value: value.map(str::to_owned) }),
@@ -90,6 +100,7 @@ impl Draft {
     }
 
     fn add_loose(&mut self, word: &str, is_target: &dyn Fn(&str) -> bool) {
+        self.is_mended |= self.target.is_some() && !is_target(word);
         match (&mut self.target, self.pieces.last_mut()) {
             (None, _) => self.target = Some(word.to_owned()),
             _ if word.contains('=') => self.add_option("param", Some(word)),
