@@ -186,7 +186,7 @@ fn a_longer_tick_is_advised_only_for_waits_of_many_ticks() {
         let options = format!(r#"--max-states 15000 --timing {{mode="timed",tick_ms={tick_ms},delay=1}} --pauses 1"#);
         let printed = run(entry::<beats::Beats>(), &format!("check beats --network unordered {options}"));
         assert_has(&printed, "may help");
-        assert_eq!(printed.contains("may help `--timing"), is_advised, "{printed}");
+        assert_eq!(printed.contains("`--timing"), is_advised, "{printed}");
     }
 }
 

@@ -1,5 +1,12 @@
 //! The choice of a search, as users meet it.
 
+use std::sync::atomic::{AtomicBool, Ordering};
+
+use quorate::auto::Searches;
+use quorate::cluster::find_entry;
+use quorate::engine::{Activity, Method, Progress, Settings, Statistics};
+use quorate::spec::{self, Source};
+use quorate_models::CATALOGUE;
 use serde_json::Value as Json;
 
 use crate::binary::{Empty, assert_check};
@@ -276,4 +283,34 @@ mod nightly {
         let (code, out, err) = Empty::new("walk-memory").run(&words.split(' ').collect::<Vec<_>>());
         assert!(code == Some(0) && out.contains("1,500 walks") && out.contains("at least"), "{out}{err}");
     }
+}
+
+/// Interrupts a check when a search other than the full one has begun.
+struct UntilOthers(AtomicBool);
+
+impl Progress for UntilOthers {
+    fn tick(&self, statistics: &Statistics, _: u64) {
+        assert!(self.interrupted() || statistics.distinct < 60_000, "the full search is still alone");
+    }
+
+    fn activity(&self, activity: Activity) {
+        self.0.fetch_or(activity.method != Method::Full, Ordering::Relaxed);
+    }
+
+    fn interrupted(&self) -> bool {
+        self.0.load(Ordering::Relaxed)
+    }
+}
+
+#[test]
+fn the_other_searches_begin_early_if_most_events_change_nothing() {
+    let entry = find_entry(CATALOGUE, "pbft").unwrap();
+    let text = "protocol = 'pbft'\n[[check]]\nname = 'three'\nparams = { views = 3 }\n".to_owned();
+    let check = spec::read(Source::file("spec.toml".to_owned(), text), &[entry]).unwrap().checks.remove(0);
+    let system = entry.build_for(&["agreement".to_owned()], &check.instance, check.reductions).unwrap();
+
+    let progress = UntilOthers(AtomicBool::new(false));
+    let settings = Settings { threads: 1, ..Settings::default() };
+    Searches::new(entry, &check.instance).decide(&*system, &settings, &progress).unwrap();
+    assert!(progress.interrupted());
 }

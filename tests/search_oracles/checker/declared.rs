@@ -291,3 +291,14 @@ fn a_condition_gets_the_history_without_a_declaration() {
     };
     assert_eq!(work(false), work(true));
 }
+
+#[test]
+fn a_scenario_guides_the_check_of_actors() {
+    let entry = actor_entry("model", |()| election::model(3).quorate());
+    let file = tempfile::NamedTempFile::new().unwrap();
+    std::fs::write(&file, r#"{"event": "restart"}"#).unwrap();
+    let options = format!("--scenario {} --crashes 1", file.path().display());
+
+    assert_has(&printed(&entry, &format!("{options} --max-states 500")), "proves nothing");
+    assert_eq!(is_found(&entry, "one-leader", &format!("{options} --lost-saves 1")), Some(true));
+}

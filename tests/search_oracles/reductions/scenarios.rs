@@ -21,7 +21,11 @@ use super::generators::{Dice, Family, Subject};
 
 const FAMILIES: [Family; 5] = [Family::Peers, Family::Clients, Family::HarshClients, Family::Tables, Family::Stallers];
 const DRAWS_PER_CASE: usize = 12;
-const RUN_STEPS: usize = 10;
+/// The steps of a run, and the percentage of them that a scenario has. A detailed one rules out more runs.
+const SKETCH: (usize, u64) = (10, 50);
+const DETAILED: (usize, u64) = (24, 100);
+/// The scenarios that are drawn for a case without and with a violation of safety.
+const SCENARIOS: [usize; 2] = [3, 16];
 
 type State = Box<[Word]>;
 
@@ -175,14 +179,14 @@ fn successors(system: &dyn Explain, state: &State) -> Vec<State> {
     successors.iter().map(|successor| successor.after(state)).collect()
 }
 
-/// About half of the steps of a random run. In every other case they are in reverse order.
-fn drawn_steps(system: &dyn Explain, dice: &mut Dice) -> Vec<(State, Action, State)> {
+/// Steps of a random run. In every other case they are in reverse order.
+fn drawn_steps(system: &dyn Explain, (length, percent): (usize, u64), dice: &mut Dice) -> Vec<(State, Action, State)> {
     let mut state = system.initial().remove(0);
     let mut steps = Vec::new();
-    for _ in 0..RUN_STEPS {
+    for _ in 0..length {
         let all = successors(system, &state);
         let Some(index) = (dice.next() as usize).checked_rem(all.len()) else { break };
-        if dice.percent(50) {
+        if dice.percent(percent) {
             steps.push((state.clone(), system.action(&state, index), all[index].clone()));
         }
         state = all[index].clone();
@@ -225,13 +229,18 @@ fn guided(case: &Case, properties: &[String], text: &str) -> Option<Decisions> {
     }
 }
 
-fn compare(case: &Case, plain: &Plain<'_>, lines: &[Line], tally: &mut Tally) {
+/// The properties that show in a state or a step, and those of them that are no witnesses.
+fn at_once_and_safety(case: &Case) -> (PropertySet, PropertySet) {
+    let cards = case.system.properties();
+    let at_once = case.those(|ix| matches!(cards[ix].kind.shows_in(), ShowsIn::State | ShowsIn::Step));
+    (at_once, at_once.filter(|ix| !cards[ix].kind.is_witness()))
+}
+
+fn compare(case: &Case, lines: &[Line], expected: Option<PropertySet>, tally: &mut Tally) {
     let cards = case.system.properties();
     let text = Vec::from_iter(lines.iter().map(|line| line.json().to_string())).join("\n");
-    let at_once = case.those(|ix| matches!(cards[ix].kind.shows_in(), ShowsIn::State | ShowsIn::Step));
-    let safety = at_once.filter(|ix| !cards[ix].kind.is_witness());
+    let (at_once, safety) = at_once_and_safety(case);
 
-    let expected = plain.violated_along(lines, safety);
     let decisions = guided(case, &case.subject.properties, &text);
     assert_eq!(decisions.is_some(), expected.is_some(), "whether a run fits\n{text}");
     tally.add("impossible", expected.is_none());
@@ -270,10 +279,23 @@ fn a_scenario_has_the_violations_of_the_runs_that_fit_it() {
     for case in cases(COUNT) {
         let plain = Plain::of(&*case.system, case.graph.as_ref().unwrap().states.iter());
         let mut dice = Dice::of(&[case.seed, 300]);
-        let steps = drawn_steps(&*case.system, &mut dice);
-        let lines = Vec::from_iter(steps.iter().filter_map(|step| plain.line_for(step, &mut dice)));
-        if !lines.is_empty() {
-            compare(&case, &plain, &lines, &mut tally);
+        let (_, safety) = at_once_and_safety(&case);
+        let is_unsafe = safety.iter().any(|ix| case.full.findings()[ix].is_some());
+
+        // Most scenarios of a case have the same outcome, so only the first with each is compared.
+        let mut outcomes = Vec::new();
+        for draw in 0..SCENARIOS[usize::from(is_unsafe)] {
+            let steps = drawn_steps(&*case.system, if draw == 0 { SKETCH } else { DETAILED }, &mut dice);
+            let lines = Vec::from_iter(steps.iter().filter_map(|step| plain.line_for(step, &mut dice)));
+            if lines.is_empty() {
+                continue;
+            }
+
+            let expected = plain.violated_along(&lines, safety);
+            if !outcomes.contains(&expected) {
+                outcomes.push(expected);
+                compare(&case, &lines, expected, &mut tally);
+            }
         }
     }
 
@@ -297,7 +319,7 @@ fn a_run_fits_a_scenario_if_it_explains_the_same_log() {
 
         let mut dice = Dice::of(&[case.seed, 301]);
         let mut lines = Vec::new();
-        for (_, action, _) in drawn_steps(&*case.system, &mut dice) {
+        for (_, action, _) in drawn_steps(&*case.system, SKETCH, &mut dice) {
             let line = match &action {
                 Action::Deliver { from, to, .. } => {
                     Some(json!({ "event": dice.pick(&["send", "receive", "message"]), "from": from, "to": to }))
