@@ -1,18 +1,15 @@
 //! Which point does a search expand next?
 //!
-//! The points that have matched the same number of lines form a *stage*. The furthest stage gets the most turns, the one
-//! before it half as many, the one before that a third, and so on. A way to a line may be a dead end, so no stage is ever
-//! given up.
+//! The points that have matched the same number of lines form a *stage*. The stages take [turns](Turns). A way to a line
+//! may be a dead end, so no stage is ever given up.
 //!
-//! Within a stage, three orders take turns. Say that the next line needs an election among five servers. Most points
-//! on the way only combine what others have: server 1 has voted, and server 4 has also timed out. A point is *novel* if it
-//! is the first of its stage with some state of a node, some history or some sent message, or with some pair of these.
+//! Say that the next line needs an election among five servers. Its requests and votes form a *burst*: deliveries from or
+//! to one node. A run with few bursts and faults has a low *cost*. Most points on the way only combine what others have:
+//! server 1 has voted, and server 4 has also timed out. A point is *novel* if it is the first of its stage with some state
+//! of a node or some sent message, or with some pair of these.
 //!
-//! | order | takes first | is good at |
-//! |---|---|---|
-//! | cheapest | the point with the fewest steps and faults | short gaps; it has all points, so it makes the search complete |
-//! | nearest | the novel point whose cost and distance from the line are least | gaps in which few nodes act |
-//! | latest | the newest of the novel points that are closest to the line | long gaps |
+//! A stage has two orders. The *narrow* one has only the novel points, by their cost and their distance from the line. It
+//! crosses long gaps. The *broad* one has all points, by their cost, so it makes the search complete.
 
 use std::cmp::Reverse;
 use std::collections::BinaryHeap;
@@ -32,14 +29,30 @@ const BURST_COST: u32 = 3;
 const FAULT_COST: u32 = 2;
 /// In the broad order, what a point costs in addition if it is not novel.
 const FAMILIAR_COST: u32 = 8;
+/// In the narrow order, what a point costs in addition if only a pair is new.
+const PAIR_COST: u32 = 4;
+/// The shares of the broad and the narrow order in the turns of a stage.
+const ORDER_WEIGHTS: [f64; 2] = [1.0, 3.0];
 /// In a feature, the positions that stand for a sent message, and for one that has left the head of its queue.
 const SENT: u32 = u32::MAX;
 const DEQUEUED: u32 = u32::MAX - 1;
 
-pub(super) fn tune(ix: usize, default: u64) -> u64 {
-    static ALL: std::sync::LazyLock<Vec<Option<u64>>> =
-        std::sync::LazyLock::new(|| (0..16).map(|ix| std::env::var(format!("T{ix}")).ok()?.parse().ok()).collect());
-    ALL[ix].unwrap_or(default)
+/// How the stages share the turns.
+#[derive(Clone, Copy)]
+pub(super) enum Turns {
+    Equal,
+    /// The stage before the furthest gets half as many, the one before that a third, and so on.
+    MostToFurthest,
+}
+
+impl Turns {
+    /// The share of a stage. The furthest has the `rank` 1.
+    fn weight(self, rank: usize) -> f64 {
+        match self {
+            Self::Equal => 1.0,
+            Self::MostToFurthest => 1.0 / rank as f64,
+        }
+    }
 }
 
 /// A point, with the properties that the run to it has violated. The violation may be over, so the point does not show it.
@@ -72,10 +85,10 @@ impl Origin {
         next.centre = new_centre.map(|node| node as u32).or(self.centre);
 
         if !is_named && new_centre.is_some() {
-            next.cost = self.cost + tune(13, BURST_COST.into()) as u32;
+            next.cost = self.cost + BURST_COST;
         }
         if !is_named && guide.is_fault(name.kind) {
-            next.cost += tune(0, FAULT_COST.into()) as u32;
+            next.cost += FAULT_COST;
         }
         next
     }
@@ -88,8 +101,8 @@ type Feature = (u32, u32);
 /// Indices of visits, each after its rank. The least comes first.
 type Queue = BinaryHeap<Reverse<([u32; 3], u32)>>;
 
-/// What is new in a point. The lesser comes first.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+/// What is new in a point.
+#[derive(Clone, Copy, PartialEq, Eq)]
 enum Novelty {
     Feature,
     Pair,
@@ -97,9 +110,8 @@ enum Novelty {
 
 #[derive(Default)]
 struct Stage {
-    cheapest: Queue,
-    nearest: Queue,
-    latest: Queue,
+    broad: Queue,
+    narrow: Queue,
     /// The pairs of features of its points. A single feature is paired with itself.
     seen: FxHashSet<[Feature; 2]>,
 }
@@ -125,18 +137,13 @@ pub(super) struct Frontier {
     /// Indexed by the number of matched lines, up to the furthest stage.
     stages: Vec<Stage>,
     rng: WalkRng,
-    focus: i32,
+    turns: Turns,
 }
 
 impl Frontier {
     /// A frontier without visits. The seed chooses among equals.
-    pub(super) fn new(seed: u64) -> Self {
-        Self {
-            visits: IndexMap::default(),
-            stages: Vec::new(),
-            rng: WalkRng::of(seed, 0),
-            focus: if seed % 1000 == 0 { tune(3, 1) } else { tune(12, 1) } as i32,
-        }
+    pub(super) fn new(seed: u64, turns: Turns) -> Self {
+        Self { visits: IndexMap::default(), stages: Vec::new(), rng: WalkRng::of(seed, 0), turns }
     }
 
     pub(super) fn len(&self) -> usize {
@@ -200,34 +207,22 @@ impl Frontier {
         let novelty = stage.note(&features, changed.chain(sent).chain(dequeued));
 
         let lot = self.rng.word() as u32;
-        let surcharge = if novelty.is_some() { 0 } else { tune(15, FAMILIAR_COST.into()) as u32 };
-        stage.cheapest.push(Reverse(([cost + surcharge, distance, lot], visit_ix as u32)));
+        let surcharge = if novelty.is_some() { 0 } else { FAMILIAR_COST };
+        stage.broad.push(Reverse(([cost + surcharge, distance, lot], visit_ix as u32)));
         if let Some(novelty) = novelty {
-            let age = u32::MAX - parent.map_or(0, |(ix, _)| ix);
-            stage.nearest.push(Reverse((
-                [
-                    cost.saturating_add(distance * tune(1, 1) as u32) + novelty as u32 * tune(2, 4) as u32,
-                    novelty as u32,
-                    lot,
-                ],
-                visit_ix as u32,
-            )));
-            stage.latest.push(Reverse(([distance.saturating_mul(2) | novelty as u32, age, lot], visit_ix as u32)));
+            let surcharge = if novelty == Novelty::Pair { PAIR_COST } else { 0 };
+            stage.narrow.push(Reverse(([distance.saturating_add(cost + surcharge), surcharge, lot], visit_ix as u32)));
         }
     }
 
     /// Takes the next visit to expand. Returns `None` if all are expanded.
     pub(super) fn pop(&mut self) -> Option<usize> {
         loop {
-            let mut open = self.stages.iter_mut().rev().filter(|stage| !stage.cheapest.is_empty()).collect::<Vec<_>>();
-            let weights = Vec::from_iter((1..=open.len()).map(|rank| 1.0 / (rank as f64).powi(self.focus)));
+            let mut open = self.stages.iter_mut().rev().filter(|stage| !stage.broad.is_empty()).collect::<Vec<_>>();
+            let weights = Vec::from_iter((1..=open.len()).map(|rank| self.turns.weight(rank)));
             let stage = open.swap_remove(self.rng.weighted(&weights)?);
 
-            let queue = match self.rng.weighted(&[tune(4, 1) as f64, tune(5, 1) as f64, tune(6, 1) as f64])? {
-                0 => &mut stage.cheapest,
-                1 => &mut stage.nearest,
-                _ => &mut stage.latest,
-            };
+            let queue = if self.rng.weighted(&ORDER_WEIGHTS)? == 0 { &mut stage.broad } else { &mut stage.narrow };
             while let Some(Reverse((_, visit_ix))) = queue.pop() {
                 if !std::mem::replace(&mut self.visits[visit_ix as usize].is_expanded, true) {
                     return Some(visit_ix as usize);
@@ -249,7 +244,6 @@ impl Frontier {
 /// would be novel.
 fn features_of(guide: &Guide<'_>, point: &Point) -> Vec<Feature> {
     let stepper = guide.cluster().stepper();
-    let positions =
-        (0..point.words.len()).filter(|position| tune(14, 0) == 1 || *position != stepper.history_position());
+    let positions = (0..point.words.len()).filter(|position| *position != stepper.history_position());
     positions.map(|position| (position as u32, stepper.without_inbox(&point.words, position))).collect()
 }

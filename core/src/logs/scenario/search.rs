@@ -1,16 +1,16 @@
 //! How does the search along a scenario divide its work, and when does it end?
 //!
-//! It works in rounds. In each, the *main* frontier expands some more points, and then a new frontier expands as many. The
+//! It works in rounds. In each, the *main* frontier expands some more points, and then a new frontier expands fewer. The
 //! main one forgets nothing, so it can show that no run fits. But the first ways that it finds to a line use up what is
 //! novel there, and they may all be harmless. A new frontier begins with other ways.
 //!
-//! A quarter of the work goes to random walks from the points that fit. They find what is far beyond the last line, and
+//! An eighth of the work goes to random walks from the points that fit. They find what is far beyond the last line, and
 //! the runs that miss a goal forever.
 
 use std::sync::Arc;
 use std::time::Instant;
 
-use super::frontier::{Frontier, Visit, tune};
+use super::frontier::{Frontier, Turns, Visit};
 use super::guide::{Edge, Guide};
 use super::run::{Run, about_progress, shown_at_once};
 use super::source::{Scenario, ScenarioError};
@@ -39,11 +39,12 @@ const SHORTENING_WORK: u64 = 4_000_000;
 /// A witness gets that work divided by this.
 const WITNESS_DIVISOR: u64 = 20;
 /// Walks get all work divided by this.
-const WALKS_DIVISOR: u64 = 4;
+const WALKS_DIVISOR: u64 = 8;
 /// The walks after all points are expanded.
 const LAST_WALKS: usize = 500;
-/// In round `n`, each frontier expands `n` times as many points.
-const ROUND_POINTS: u64 = 500;
+/// In round `n`, the main frontier and the new one expand `n` times as many points.
+const MAIN_POINTS: u64 = 500;
+const NEW_POINTS: u64 = 150;
 /// A line that is not matched after so many rounds is searched for a typo.
 const PATIENT_ROUNDS: u64 = 3;
 /// The memory is measured, and the progress is reported, after this much work.
@@ -158,7 +159,7 @@ impl<'a> GuidedSearch<'a> {
             rng: WalkRng::of(0, 1),
             walk_work: 0,
             reported_work: 0,
-            work_max: if settings.limits.states.is_some() { u64::MAX } else { tune(7, WORK_BY_DEFAULT) },
+            work_max: if settings.limits.states.is_some() { u64::MAX } else { WORK_BY_DEFAULT },
         }
     }
 
@@ -167,11 +168,11 @@ impl<'a> GuidedSearch<'a> {
     /// # Errors
     /// At a limit, at a typo, or if it has found enough.
     fn explore(&mut self) -> Result<(), StopReason> {
-        let mut main = self.new_frontier(tune(8, 0) * 1000);
+        let mut main = self.new_frontier(0, Turns::Equal);
         let mut round = 1;
-        while self.advance(&mut main, round * tune(9, ROUND_POINTS))? {
-            let mut other = self.new_frontier(round + tune(8, 0) * 1000);
-            self.advance(&mut other, round * tune(10, ROUND_POINTS))?;
+        while self.advance(&mut main, round * MAIN_POINTS)? {
+            let mut other = self.new_frontier(round, Turns::MostToFurthest);
+            self.advance(&mut other, round * NEW_POINTS)?;
 
             if round == PATIENT_ROUNDS
                 && let Some(line) = self.lines.get(self.furthest)
@@ -195,8 +196,8 @@ impl<'a> GuidedSearch<'a> {
         Ok(())
     }
 
-    fn new_frontier(&mut self, seed: u64) -> Frontier {
-        let mut frontier = Frontier::new(seed);
+    fn new_frontier(&mut self, seed: u64, turns: Turns) -> Frontier {
+        let mut frontier = Frontier::new(seed, turns);
         let point = self.guide.start();
         let shown = shown_at_once(self.guide.cluster(), None, &point.words, self.open);
 
@@ -238,7 +239,7 @@ impl<'a> GuidedSearch<'a> {
             let is_at_rest = edges.iter().all(|edge| matches!(edge, Edge::Step(_, name, _) if name.kind.is_fault()));
             let may_be_stuck =
                 is_at_rest && !system.findings(&point.words, about_progress(system, self.open)).is_empty();
-            if may_be_stuck || self.walk_work <= self.guide.work() / tune(11, WALKS_DIVISOR) {
+            if may_be_stuck || self.walk_work <= self.guide.work() / WALKS_DIVISOR {
                 self.walk_from(frontier, visit_ix);
             }
         }
