@@ -29,7 +29,7 @@ fn a_violation_comes_first_and_nothing_usual_is_printed() {
 fn what_is_unusual_is_printed() {
     let project = Project::new("brevity-unusual");
     let of_errand = |line: &str| project.run_of(errand::CATALOGUE, &words(line)).out;
-    assert!(of_errand("check errand").starts_with("errand  rounds=1; unordered network; no faults\n"));
+    assert!(of_errand("check errand").starts_with("errand  rounds=1, panics=nothing; unordered network; no faults\n"));
     assert!(of_errand("check errand --output json").contains("\"name\": \"with all defaults\""));
     assert!(of_errand("check errand --fairness strong").contains("holds  (strong"));
     assert!(of_errand("check errand --property handlers-behave").contains("handlers-behave  always       holds"));

@@ -226,9 +226,9 @@ fn every_fault_of_the_table_is_in_the_schema_and_has_a_flag() {
     let described = faults.iter().map(|(key, fault)| (key.as_str(), fault["description"].as_str().unwrap()));
     assert_eq!(described.collect::<Vec<_>>(), FAULTS.map(|fault| (fault.key, fault.about)));
     for fault in FAULTS {
-        let flag = format!("--{}=oops", fault.key.replace('_', "-"));
+        let flag = format!("--{}=0.5", fault.key.replace('_', "-"));
         let ran = project.run(&["trace", "template", "turnstile", &flag]);
-        assert!(ran.err.contains(&format!("faults.{} = \"oops\"", fault.key)), "{}", ran.err);
+        assert!(ran.err.contains(&format!("faults.{} = \"0.5\"", fault.key)), "{}", ran.err);
     }
 }
 
@@ -250,6 +250,7 @@ fn statistics_name_a_power_failure() {
     let count = steps["power-failure"].as_u64().unwrap();
     assert!(count > 0 && steps["tear-save"] == 0 && actions["tear-save"] == count, "{document}");
     let text = statistics("text");
+    let (_, text) = text.split_once("never happened: tear-save").expect(&text);
     assert!(text.contains(&format!("power-failure {count}")) && !text.contains("tear-save "), "{text}");
 }
 

@@ -146,7 +146,7 @@ fn help_and_version_are_data() {
 fn a_wrong_command_line_names_the_nearest_right_one() {
     let project = Project::new("usage");
     let wrong = [
-        (&["chek"][..], "'check'"),
+        (&["chek"][..], "quorate check"),
         (&["check", "--sizes", "small"], "'--size'"),
         (&["check", "--size", "smal"], "'small'"),
         (&["check", "--time", "60"], "\"60s\""),
