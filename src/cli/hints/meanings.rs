@@ -70,7 +70,7 @@ pub(super) fn without_habit(command: &Command, piece: Piece) -> Piece {
 
     // Nobody allows ten early timeouts, so such a number is in seconds.
     let is_seconds = piece.value().parse::<u32>().is_ok_and(|number| number >= 10);
-    if ["timeout", "time-limit"].contains(&piece.flag.as_str())
+    if ["timeout", "time", "time-limit"].contains(&piece.flag.as_str())
         && (is_seconds || piece.value().ends_with(['s', 'm', 'h']))
     {
         return Piece::new("max-time", format!("{}{}", piece.value(), if is_seconds { "s" } else { "" }));

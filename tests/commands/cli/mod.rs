@@ -147,7 +147,7 @@ fn a_wrong_command_line_names_the_nearest_right_one() {
     let project = Project::new("usage");
     let wrong = [
         (&["chek"][..], "quorate check"),
-        (&["check", "--sizes", "small"], "'--size'"),
+        (&["check", "--sizes", "small"], "quorate check --size small"),
         (&["check", "--size", "smal"], "'small'"),
         (&["check", "--time", "60"], "\"60s\""),
         (&["check", "--memory", "2GX"], "\"2G\""),
