@@ -146,8 +146,8 @@ fn help_and_version_are_data() {
 fn a_wrong_command_line_names_the_nearest_right_one() {
     let project = Project::new("usage");
     let wrong = [
-        (&["chek"][..], "'check'"),
-        (&["check", "--sizes", "small"], "'--size'"),
+        (&["chek"][..], "quorate check"),
+        (&["check", "--sizes", "small"], "quorate check --size small"),
         (&["check", "--size", "smal"], "'small'"),
         (&["check", "--time", "60"], "\"60s\""),
         (&["check", "--memory", "2GX"], "\"2G\""),
