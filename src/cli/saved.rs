@@ -219,7 +219,7 @@ pub(crate) fn replay_found(session: &Session<'_>, Found { trace, place }: &Found
             let trace = Trace::of(&*system, &path, &trace.instance, property_ix);
             Ok(Replayed { system, property_ix, trace, path })
         }
-        (replayed, None) => Err(refused_start(&*system, &place).unwrap_or_else(|| {
+        (replayed, None) => Err(refused_start(&*system, place).unwrap_or_else(|| {
             Error::Gone(format!("{place}: {replayed}\n`quorate replay --lenient` takes the most similar step instead"))
         })),
     }
