@@ -45,16 +45,16 @@ use crate::engine::StopReason;
 use crate::proof::bits::Bits;
 use crate::system::{ActionKind, Fairness, Level, PropertyKind};
 
-/// Returns the earliest part of the graph in which a run may violate a deadlock or liveness property, ascending.
-/// `None` proves the property.
+/// Returns the parts of the graph in which a run may violate a deadlock or liveness property, each ascending. If there
+/// is none, the property holds.
 ///
 /// # Errors
 /// At a limit.
-pub(super) fn violating_part(
+pub(super) fn violating_parts(
     tables: &mut Tables<'_, '_>,
     graph: &Graph,
     property_ix: usize,
-) -> Result<Option<Vec<VertexIx>>, StopReason> {
+) -> Result<Vec<Vec<VertexIx>>, StopReason> {
     let card = &tables.system.properties()[property_ix];
     let has_own_fairness = card.kind.assumes_fairness() && tables.has(Guard::FairClasses);
     let fairness = if has_own_fairness { tables.ledger.fairness().over(card.fairness) } else { Fairness::default() };
@@ -95,10 +95,10 @@ struct LoopSearch<'s, 'l, 'a> {
 }
 
 impl LoopSearch<'_, '_, '_> {
-    fn run(&mut self) -> Result<Option<Vec<VertexIx>>, StopReason> {
+    fn run(&mut self) -> Result<Vec<Vec<VertexIx>>, StopReason> {
         let mut components = Components::new(self.graph.vertex_count());
         let mut parts = vec![Part { vertices: self.region(), excluded: Rc::default() }];
-        let mut earliest: Option<Vec<VertexIx>> = None;
+        let mut violating = Vec::new();
 
         while let Some(Part { vertices, excluded }) = parts.pop() {
             let missing_the_goal = components.among(
@@ -117,13 +117,13 @@ impl LoopSearch<'_, '_, '_> {
 
                 if rest.vertices.len() == members.len() && rest.excluded == excluded {
                     members.sort_unstable();
-                    earliest = earliest.into_iter().chain([members]).min();
+                    violating.push(members);
                 } else if !rest.vertices.is_empty() {
                     parts.push(rest);
                 }
             }
         }
-        Ok(earliest)
+        Ok(violating)
     }
 
     fn mark(&mut self, members: &[VertexIx], is_member: bool) {

@@ -16,7 +16,7 @@ use super::bounded::BoundedSearches;
 use super::corridor::Corridor;
 use super::graph::{Graph, Precision};
 use super::guards::Guard;
-use super::loops::violating_part;
+use super::loops::violating_parts;
 use super::tables::Tables;
 use super::unread::network_readers;
 use crate::engine::StopReason;
@@ -163,9 +163,10 @@ fn proved_by(tables: &mut Tables<'_, '_>, graph: &Graph, corridor: &mut Corridor
 
     tables.ledger.enter(Stage::Liveness);
     for ix in tables.open_where(needs_loops).without(graph.found()).iter() {
-        match violating_part(tables, graph, ix)? {
-            Some(part) => corridor.add(tables, graph, ix, &part),
-            None => proved = proved.with(ix),
+        let parts = violating_parts(tables, graph, ix)?;
+        corridor.add_loop(tables, graph, ix, &parts);
+        if parts.is_empty() {
+            proved = proved.with(ix);
         }
     }
     tables.ledger.enter(Stage::Searching);
