@@ -8,7 +8,7 @@
 //! | `inspected` | the closer comparison of one reduction, which must fail without any one of its guards |
 //! | `reduced`, `commuting`, `decoupled` | what that comparison is for each |
 //! | `ends` | the same for the deadlocks and liveness of the reduced search |
-//! | `resend` | the resend search against the full search with bounds on copies |
+//! | `resend`, `rare_resends` | the resend search against the full search with bounds on copies |
 //! | `lopsided` | an election whose symmetry has one small flaw |
 //! | `short` | random protocols in `protocol!`, whose symmetry and readings the macro derives |
 //! | `scenarios` | the search along a scenario against a plain one |
@@ -25,6 +25,7 @@ mod generators;
 mod inspected;
 mod lopsided;
 mod manual;
+mod rare_resends;
 mod reduced;
 mod resend;
 mod scenarios;

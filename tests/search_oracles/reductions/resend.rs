@@ -18,25 +18,23 @@ use super::generators::{Dice, Family, Subject};
 const WORK_MAX: u64 = 60_000;
 const STATES_MAX: u64 = 1_000;
 
-/// For each guard, a protocol that gets a wrong proof without it.
+/// For each guard, a protocol that gets a wrong proof without it. `rare_resends` has the other two.
 const WITNESSES: &[(Guard, u64)] = &[
     (Guard::UnreadNetwork, 0),
     (Guard::FurtherCopies, 77),
     (Guard::LastCopy, 0),
-    (Guard::HiddenCopies, 0),
     (Guard::AllPaths, 0),
-    (Guard::CommonCopies, 1),
+    (Guard::CommonCopies, 2),
     (Guard::TakenCopies, 0),
-    (Guard::FollowingCopies, 0),
+    (Guard::FollowingCopies, 724),
     (Guard::WipedCopies, 55),
     (Guard::BlockedLanes, 7),
     (Guard::LostCopies, 4),
     (Guard::ResentCopies, 0),
-    (Guard::FreeDuplicates, 0),
+    (Guard::FreeDuplicates, 312),
     (Guard::AlwaysEnabled, 8),
     (Guard::FairClasses, 0),
     (Guard::RenewedTimers, 0),
-    (Guard::PostponedTimers, 0),
     (Guard::OptionalTimers, 17),
     (Guard::NeedlessFaults, 4),
     (Guard::GoalPanics, 0),
