@@ -18,11 +18,12 @@ use super::generators::{Dice, Family, Subject};
 const WORK_MAX: u64 = 60_000;
 const STATES_MAX: u64 = 1_000;
 
-/// For each guard, a protocol that gets a wrong proof without it. `rare_resends` has the other two.
+/// For each guard, a protocol that gets a wrong proof without it. That of `PostponedTimers` is in `rare_resends`.
 const WITNESSES: &[(Guard, u64)] = &[
     (Guard::UnreadNetwork, 0),
     (Guard::FurtherCopies, 77),
     (Guard::LastCopy, 0),
+    (Guard::HiddenCopies, 1631),
     (Guard::AllPaths, 0),
     (Guard::CommonCopies, 2),
     (Guard::TakenCopies, 0),
