@@ -303,6 +303,7 @@ impl Progress for UntilOthers {
 }
 
 #[test]
+#[expect(clippy::disallowed_methods, reason = "this test is about the turns of the searches")]
 fn the_other_searches_begin_early_if_most_events_change_nothing() {
     let entry = find_entry(CATALOGUE, "pbft").unwrap();
     let text = "protocol = 'pbft'\n[[check]]\nname = 'three'\nparams = { views = 3 }\n".to_owned();
