@@ -65,7 +65,9 @@ fn outcome(protocol: &dyn Entry, options: &str) -> Vec<String> {
     let up_to_depth = |line: &str| line.split(", ").take(3).collect::<Vec<_>>().join(", ");
     // Counterexamples come before the verdicts, and name what only one form has.
     let verdicts = printed.split("\n\n").take_while(|part| !part.contains("distinct states")).last().unwrap();
-    verdicts.lines().chain(printed.lines().nth(counts)).map(up_to_depth).collect()
+    // The sentences below the rows are each author's own.
+    let rows = verdicts.lines().filter(|line| !line.starts_with("    ") || line.starts_with("      "));
+    rows.chain(printed.lines().nth(counts)).map(up_to_depth).collect()
 }
 
 fn assert_same(short: &dyn Entry, long: &dyn Entry, options: &[&str]) {
