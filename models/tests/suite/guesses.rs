@@ -18,6 +18,7 @@ fn a_slip_gets_the_right_command_first() {
         ("check 2pc --timeout 60", "check 2pc --max-time 60s"),
         ("check 2pc -v", "check 2pc --verbose"),
         ("check 2pc --json", "check 2pc --output json"),
+        ("check 3pc --partition 1", "check 3pc --partitions 1"),
         ("raft", "check raft"),
         ("chek 2pc --loss 1", "check 2pc --loss 1"),
         ("check 2pc --crashes 1 --no-restart", "check 2pc --crashes 1,forever"),
@@ -95,4 +96,12 @@ fn a_crash_for_good_needs_no_table() {
         &["1 crash of coordinator, no restart", "termination is violated"],
     );
     assert_check("2pc --crashes cordinator,forever", 2, &["unknown role", "--crashes 1,coordinator,forever"]);
+}
+
+#[test]
+fn an_error_with_another_cause_gets_no_command() {
+    let folder = Empty::new("no-guess");
+    for command in ["check --update-lock 2pc --loss=1", "check 2pc --threads 0", "check missing.toml --loss=1"] {
+        assert!(hints(&folder, command).is_empty(), "{command}");
+    }
 }
