@@ -113,9 +113,9 @@ export class Session {
     await element.click();
   }
 
-  /** Selects the first step whose label contains `text`. */
+  /** Selects the first step whose label contains `text`. A remark may quote a later step. */
   async select(text) {
-    await this.click(".step", text);
+    await this.click(".step .label > :not(.remark)", text);
     await this.expect(".step[aria-selected=true]", text);
   }
 }

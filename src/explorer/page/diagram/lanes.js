@@ -75,6 +75,9 @@ function fieldText(run, { name, old, value }) {
     if (key) return `${name}[${bareKey(key)}] =\u00a0${compact(value[key])}`;
   }
 
+  // The whole state is a map with numbers as keys.
+  if (/^\d+$/.test(name)) return `[${name}] = ${compact(value)}`;
+
   const node = run.nodes.find((one) => name.endsWith(`[${one}]`));
   return node ? `${node}: ${[value].flat().map(compact).join(" ")}` : `${name} ${compact(value)}`;
 }

@@ -27,17 +27,27 @@ function logsAt(run, row, lanes) {
 /** @type {(cells: Cell[]) => number} */
 const widthOf = (cells) => cells.reduce((sum, { width }) => sum + width, 0);
 
+/**
+ * The text of an entry in `limit` characters. A cut may remove what tells it from others, so it then gets its number.
+ * @type {(entry: [string, number], limit: number) => string}
+ */
+function entryText([text, number], limit) {
+  const suffix = `#${number + 1}`;
+  return text.length <= limit ? text : cut(text, limit - suffix.length) + suffix;
+}
+
 /** The cells of a log, in lines that fit a lane. @type {(log: ShownLog, laneWidth: number) => Cell[][]} */
 function cellLines({ name, omitted, entries }, laneWidth) {
   if (laneWidth < LABELLED_LANE_MIN) return [];
   const words = [name, ...(omitted ? [`+${omitted}`] : []), ...(entries.length ? [] : ["empty"])];
-  const parts = [...words.map((text) => ({ text })), ...entries.map(([text, number]) => ({ text, tone: toneOf(number) }))];
+  const limit = Math.floor(laneWidth / LABEL_CHARACTER);
+  const boxes = entries.map((entry) => ({ text: entryText(entry, limit), tone: toneOf(entry[1]) }));
+  const parts = [...words.map((word) => ({ text: cut(word, limit) })), ...boxes];
 
   /** @type {Cell[][]} */
   const lines = [];
   for (const part of parts) {
-    const text = cut(part.text, Math.floor(laneWidth / LABEL_CHARACTER));
-    const cell = { ...part, text, width: Math.min(laneWidth, text.length * LABEL_CHARACTER + ("tone" in part ? CELL_PADDING : 2)) };
+    const cell = { ...part, width: Math.min(laneWidth, part.text.length * LABEL_CHARACTER + ("tone" in part ? CELL_PADDING : 2)) };
     const last = lines.at(-1);
     if (last && widthOf([...last, cell]) <= laneWidth) last.push(cell);
     else lines.push([cell]);
