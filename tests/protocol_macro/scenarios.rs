@@ -130,11 +130,9 @@ mod membership {
             }
             let from = cx.sender();
             match (msg, &mut self.mode) {
-                (Msg::Ask { last, .. }, _) => {
-                    if self.voted.is_none() && last >= self.last() {
-                        self.voted = Some(from);
-                        cx.reply(Msg::Vote { term });
-                    }
+                (Msg::Ask { last, .. }, _) if self.voted.is_none() && last >= self.last() => {
+                    self.voted = Some(from);
+                    cx.reply(Msg::Vote { term });
                 }
                 (Msg::Vote { .. }, Mode::Candidate(votes)) => {
                     votes.insert(from);

@@ -106,14 +106,14 @@ impl Draft {
             _ if word.contains('=') => self.add_option("param", Some(word)),
             // `two phase commit`
             (Some(target), None) if !is_target(target) || is_target(&format!("{target}-{word}")) => {
-                *target += &format!("-{word}")
+                *target += &format!("-{word}");
             }
             // `-p servers 5`
             (_, Some(Piece { flag, value: Some(name) })) if flag == "param" && !name.contains('=') => {
-                *name += &format!("={word}")
+                *name += &format!("={word}");
             }
             (_, Some(Piece { flag, value: Some(earlier) })) if flag.is_empty() && !is_target(word) => {
-                *earlier += &format!(" {word}")
+                *earlier += &format!(" {word}");
             }
             _ => self.pieces.push(Piece::new("", word)),
         }

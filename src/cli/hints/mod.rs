@@ -142,7 +142,18 @@ fn suggestions(workspace: Workspace<'_>, words: &[String]) -> Option<(Vec<Sugges
                 .filter(|(item, _)| item.protocol != entry.card().name)
                 .for_each(|(_, hit)| hit.score *= RELATIVE_FACTOR);
             found.arrange_by(|one, other| other.1.score.total_cmp(&one.1.score));
-            Some((repaired, related_checks(&found, &checks)))
+            let related = related_checks(&found, &checks);
+
+            // The words may belong to another protocol of the library, as in `gossip -p mode=rumour`.
+            if repaired.is_empty()
+                && related.is_empty()
+                && !is_selection
+                && entry.file().is_none()
+                && program::topic(entry.card().name).is_some()
+            {
+                return Some(of_unknown_protocol(repair, &topic, &[], target?));
+            }
+            Some((repaired, related))
         }
     }
 }

@@ -47,13 +47,16 @@ impl KnownFailure {
         let own_options = options(&own, entry);
 
         let mut holding = by_importance(&own, Some(entry), &outcome.properties);
-        holding.retain(|ix| {
-            outcome.verdict(*ix) == Verdict::Holds && (checked.not_tested(*ix).is_none() || !own.selected.is_empty())
-        });
+        holding.retain(|ix| outcome.verdict(*ix) == Verdict::Holds);
 
         let candidates = known.into_iter().filter_map(|check| {
-            let rank = holding.iter().position(|ix| check.expects_violation(&outcome.properties[*ix].name))?;
             let check = without_defaults(check, entry);
+            // A property that is not tested counts if the user has named it, or only lacks the option that tests it.
+            let is_meant = !own.selected.is_empty() || completes(&own_options, &options(&check, entry));
+            let rank = holding.iter().position(|ix| {
+                check.expects_violation(&outcome.properties[*ix].name)
+                    && (is_meant || checked.not_tested(*ix).is_none())
+            })?;
             Some(((distance(&own, &own_options, &check, entry)?, rank), check))
         });
         let ((_, rank), check) = candidates.min_by(|one, other| one.0.cmp(&other.0))?;
@@ -108,6 +111,11 @@ fn added<'s>(own: &'s [Setting], known: &'s [Setting]) -> impl Iterator<Item = &
 
 fn removed<'s>(own: &'s [Setting], known: &'s [Setting]) -> impl Iterator<Item = &'s Setting> {
     own.iter().filter(|setting| !known.iter().any(|other| other.replaces(setting)))
+}
+
+/// Whether the user has given options, and the known check has these and one more.
+fn completes(own: &[Setting], known: &[Setting]) -> bool {
+    !own.is_empty() && known.len() == own.len() + 1 && added(own, known).count() == 1
 }
 
 /// For example, "with `--loss 1`, without `-p resends=true`".
