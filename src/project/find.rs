@@ -146,7 +146,7 @@ pub(crate) fn project_manifests(workspace: Workspace<'_>, root: Option<&Root>) -
         let named = workspace.target.map(|target| workspace.path(target));
         let folder = named.as_deref().unwrap_or(workspace.folder).display();
         let message = format!(
-            "nothing to check: no `{SPECS}` folder in {folder} or above\n  `quorate check PROTOCOL` checks a protocol without a spec; `quorate list` lists all protocols"
+            "nothing to check: no `{SPECS}` folder in {folder} or above\n  `quorate check PROTOCOL` checks a protocol without a spec; `quorate list` lists all protocols, and `quorate new` starts a model of your own"
         );
         return Err(Error::NothingSelected(message));
     }
@@ -378,7 +378,9 @@ fn neither(workspace: Workspace<'_>, target: &str) -> String {
         .map(|at| format!("the file `{}`", specs[at].display()));
     let near: Vec<String> = protocol.into_iter().chain(file).chain(incident).collect();
     let near = if near.is_empty() { String::new() } else { format!("\n  did you mean {}?", near.join(" or ")) };
-    format!("`{target}` is neither a protocol nor a file{near}\n  `quorate list` lists all protocols")
+    format!(
+        "`{target}` is neither a protocol nor a file{near}\n  `quorate list` lists all protocols, and `quorate new` starts a model of your own"
+    )
 }
 
 /// Reads all specs, so that every error is reported at once. Incidents come last.

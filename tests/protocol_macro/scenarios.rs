@@ -129,8 +129,9 @@ mod membership {
                 return;
             }
             let from = cx.sender();
+            let own_last = self.last();
             match (msg, &mut self.mode) {
-                (Msg::Ask { last, .. }, _) if self.voted.is_none() && last >= self.last() => {
+                (Msg::Ask { last, .. }, _) if self.voted.is_none() && last >= own_last => {
                     self.voted = Some(from);
                     cx.reply(Msg::Vote { term });
                 }

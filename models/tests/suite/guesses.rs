@@ -41,6 +41,7 @@ fn a_guess_gets_its_answer_among_a_few_commands_that_all_run() {
         ("check paxos --deviation same-ballot", "--deviation dup-ballots"),
         ("check paxos --property liveness", "--property terminates"),
         ("check optimistic-lock --deviation aba", "check aba"),
+        ("check paxos -p proposers=2 --property termination", "check paxos-duel"),
         ("check retry", "client-request"),
         ("check lease --drift 1", "--name 'guard, drift"),
         ("check zookeeper --property linearizable", "check zab --name"),

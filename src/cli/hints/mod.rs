@@ -47,6 +47,8 @@ const PROTOCOLS_MAX: usize = 3;
 const RELATED_MAX: usize = 3;
 /// How much a check counts if it is of another protocol than the named one.
 const RELATIVE_FACTOR: f64 = 0.7;
+/// How much a question counts if it is about the user's property. That says more than the name of a parameter.
+const ASKED_PROPERTY_FACTOR: f64 = 3.0;
 
 /// The commands to print after an error. `words` follow the name of the program. Empty if they are not its cause.
 pub(super) fn after_error(session: &Session<'_>, error: &Error, words: &[String]) -> String {
@@ -141,6 +143,9 @@ fn suggestions(workspace: Workspace<'_>, words: &[String]) -> Option<(Vec<Sugges
                 .iter_mut()
                 .filter(|(item, _)| item.protocol != entry.card().name)
                 .for_each(|(_, hit)| hit.score *= RELATIVE_FACTOR);
+            for (_, hit) in found.iter_mut().filter(|(item, _)| is_about_asked_property(item, &pieces)) {
+                hit.score *= ASKED_PROPERTY_FACTOR;
+            }
             found.arrange_by(|one, other| other.1.score.total_cmp(&one.1.score));
             let related = related_checks(&found, &checks);
 
@@ -156,6 +161,11 @@ fn suggestions(workspace: Workspace<'_>, words: &[String]) -> Option<(Vec<Sugges
             Some((repaired, related))
         }
     }
+}
+
+/// Whether `--property` names the property of an item, perhaps in another spelling.
+fn is_about_asked_property(item: &Item, pieces: &[Piece]) -> bool {
+    pieces.iter().any(|piece| piece.flag == "property" && nearest(piece.value(), item.property.as_deref()).is_some())
 }
 
 /// The command that was meant, and its words. Without a command, or after a verb such as `verify`, that is `check`.
