@@ -2,7 +2,7 @@
 
 from quorate import Node, always, param
 
-COINS = param("coins", 10)
+COINS = param("coins", 200)
 
 
 class Bank(Node):

@@ -148,9 +148,9 @@ fn a_crate_gets_its_own_names_and_the_library_the_others() {
 fn a_long_fork_has_the_counts_of_its_original() {
     let home = Home::new();
     home.run("quorate fork two-phase-commit mine", 0, "");
-    let original = home.run("quorate check two-phase-commit", 0, "generated");
+    let original = home.run("quorate check two-phase-commit --verbose", 0, "generated");
     let counts = original.lines().find_map(|line| line.split_once(" generated")).unwrap().0;
-    assert!(home.run("cd mine && quorate check two-phase-commit", 0, counts).contains("compiling mine"));
+    assert!(home.run("cd mine && quorate check two-phase-commit --verbose", 0, counts).contains("compiling mine"));
 }
 
 #[test]
@@ -167,7 +167,7 @@ fn the_messages_of_a_compiled_base_have_labels() {
     let home = Home::new();
     home.run("quorate fork --short redis-lock mine", 0, "");
     home.edit("mine/src/redis_lock.rs", r#""DELEX", KEY, "IFEQ", self.token(cx)"#, r#""DEL", KEY"#);
-    let report = home.run("cd mine && quorate check --against library --name 'two clients pause'", 1, "cause:");
+    let report = home.run("cd mine && quorate check --against library --name 'two nodes pause'", 1, "cause:");
     assert!(Vec::from_iter(report.split_whitespace()).join(" ").contains("`DELEX lock IFEQ client"), "{report}");
 }
 
