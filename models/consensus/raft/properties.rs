@@ -194,7 +194,7 @@ fn unmatched(_: &Raft, replicas: &[Option<Replica>]) -> Option<Evidence> {
 }
 
 /// Two requests that one leader appends at the same index and term would be equal entries here, and different ones in
-/// reality. So they are told apart just before the second is appended.
+/// reality. So they are distinguished just before the second is appended.
 fn reused_position(leader: &Replica, other: &Replica) -> Option<Evidence> {
     let index = leader.log.len() + 1;
     let earlier = other.log.get(index)?;

@@ -1,4 +1,4 @@
-//! Nobody has to know a name: a wrong command prints the right one, and `list` finds things by other words.
+//! Users need not know a name: a wrong command prints the right one, and `list` finds things by other words.
 
 use crate::binary::{Empty, assert_check};
 

@@ -68,7 +68,7 @@ pub(super) fn without_habit(command: &Command, piece: Piece) -> Piece {
         return piece;
     }
 
-    // Nobody allows ten early timeouts, so such a number is in seconds.
+    // Ten early timeouts are an unlikely budget, so such a number is in seconds.
     let is_seconds = piece.value().parse::<u32>().is_ok_and(|number| number >= 10);
     if ["timeout", "time", "time-limit"].contains(&piece.flag.as_str())
         && (is_seconds || piece.value().ends_with(['s', 'm', 'h']))

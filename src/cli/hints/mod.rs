@@ -8,7 +8,7 @@
 //!       It votes for several candidates in one term
 //! ```
 //!
-//! Quorate never runs a guess itself: its verdict would answer a question that nobody has asked.
+//! Quorate never runs a guess itself: its verdict would answer a question that the user has not asked.
 //!
 //! | file | the question |
 //! |---|---|

@@ -28,7 +28,7 @@ function logsAt(run, row, lanes) {
 const widthOf = (cells) => cells.reduce((sum, { width }) => sum + width, 0);
 
 /**
- * The text of an entry in `limit` characters. A cut may remove what tells it from others, so it then gets its number.
+ * The text of an entry in `limit` characters. A cut may remove what distinguishes it, so it then gets its number.
  * @type {(entry: [string, number], limit: number) => string}
  */
 function entryText([text, number], limit) {

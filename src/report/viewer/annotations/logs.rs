@@ -162,7 +162,7 @@ fn last_entries<'l, 'a>(entries: &'l [LogEntry<'a>]) -> &'l [LogEntry<'a>] {
     &entries[entries.len().saturating_sub(ENTRIES_MAX)..]
 }
 
-/// A short text for each entry: its first field if that tells them all apart, as `term 2` may, and otherwise its values.
+/// A short text for each entry: its first field if that distinguishes them, as `term 2` may, and otherwise its values.
 fn entry_texts(entries: &[LogEntry<'_>]) -> Vec<String> {
     let first_fields: Option<Vec<String>> = entries.iter().map(|(_, item)| first_field(item)).collect();
     let telling = first_fields.filter(|texts| texts.iter().enumerate().all(|(ix, text)| !texts[..ix].contains(text)));
