@@ -29,7 +29,7 @@ const WAITING_STEP_WORK: u64 = 24;
 /// The work of a step of an `ActorModel`, in plain steps. Its boundary is evaluated on the whole state after each step.
 const STATERIGHT_STEP_WORK: u64 = 32;
 /// The work of trying one event of a node, in plain steps: it is sorted among the others, and its effect is looked up.
-const EVENT_WORK: u64 = 5;
+const EVENT_WORK: u64 = 10;
 
 impl WorkMeter for AnyCluster {
     fn code_work(&self) -> u64 {
