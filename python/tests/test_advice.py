@@ -1,11 +1,11 @@
-"""Each setting that an undecided check advises is run, and a setting that would be refused is not advised."""
+"""Each setting that a report advises is run, and a setting that would be refused is not advised."""
 
 import itertools
 import re
 import shlex
 import subprocess
 
-from support import Case
+from support import PYTHON, Case
 
 BEATS = """
     class Leader(Node):
@@ -28,6 +28,28 @@ BEATS = """
     def few():
         assert sum(follower.is_odd for follower in followers) < 4
 """
+UNREACHED = """
+    class Client(Node):
+        async def run(self):
+            await sleep(1)
+            server.add()
+
+    class Server(Node):
+        count = 0
+
+        def add(self):
+            self.count += 1
+            if self.count > 5:
+                self.count = 0
+
+    client = Client.one()
+    server = Server.one()
+
+    @always
+    def few():
+        assert server.count < 9
+"""
+KINDS_OF_CAVEAT = PYTHON.parent / "core/src/system/caveats/kind.rs"
 LIMIT = "--max-states 15000"
 TIMED = '{mode="timed",tick_ms=%d,delay=1}'
 
@@ -87,6 +109,37 @@ class Advice(Case):
 
         self.write("spec.toml", spec + key)
         self.quorate("check spec.toml", 0)
+
+    def faults_to_try(self, arguments: str) -> list[str]:
+        printed = self.quorate(f"check {arguments}", 0, "never ran")
+        [line] = [line for line in printed.splitlines() if "help: try `" in line]
+        return line.split("`")[1::2]
+
+    def test_each_fault_that_is_advised_for_unreached_code_runs(self) -> None:
+        connected = UNREACHED + "    connect(client, server)\n"
+        timed = {"--timing": TIMED % 1000}
+        for model, options in [(UNREACHED, {"--network": "fifo"}), (UNREACHED, timed), (connected, {})]:
+            self.model(model)
+            for fault in self.faults_to_try(arguments_of(options)):
+                self.assert_runs(f"{arguments_of(options)} {fault}")
+
+    def test_a_spec_gets_keys_for_its_unreached_code(self) -> None:
+        self.model(UNREACHED)
+        spec = "protocol = 'model.py'\n[[check]]\nname = 'adds'\n"
+        self.write("spec.toml", spec)
+
+        for key in self.faults_to_try("spec.toml"):
+            self.write("spec.toml", spec + key)
+            self.assert_runs("spec.toml")
+
+    def test_the_options_in_fixed_hints_are_accepted(self) -> None:
+        self.model(UNREACHED)
+        self.write("spec.toml", "protocol = 'model.py'\n[[check]]\nname = 'adds'\n")
+        options = set(re.findall(r"`(--[a-z]+ [a-z]+)`", KINDS_OF_CAVEAT.read_text()))
+        self.assertIn("--search full", options)
+
+        for target, option in itertools.product(["model.py", "spec.toml"], options):
+            self.assert_runs(f"{target} {option}")
 
 
 def arguments_of(options: dict[str, str]) -> str:

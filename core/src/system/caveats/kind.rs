@@ -188,7 +188,7 @@ kinds! {
         "make sure that the design does not depend on its absence";
     Fairness, "fairness", Note, Any, "holds assuming strong fairness of ",
         "A property holds with strong fairness",
-        "try `--fairness weak`";
+        "check it with weak fairness";
     Retransmission, "retransmission", Note, Any, "holds assuming that ",
         "A property holds if messages are repeated as the protocol declares",
         "make sure that the real system repeats them";
@@ -245,7 +245,7 @@ kinds! {
         "try other options";
     IgnoredDuration, "ignored-duration", Detail, Unrefuted, "",
         "A timer has a duration, and the check is untimed",
-        "use `--timing` if the design depends on durations";
+        "use timed mode if the design depends on durations";
 }
 
 impl Kind {
