@@ -1,7 +1,7 @@
 //! Searches on disk and on several processes give the results of a search in memory.
 
 use std::io::{BufRead, BufReader, Read, Write};
-use std::net::{Shutdown, TcpListener, TcpStream};
+use std::net::{Shutdown, SocketAddr, TcpListener, TcpStream};
 use std::process::{Child, Command, Output, Stdio};
 
 use serde_json::{Value as Json, json};
@@ -106,23 +106,46 @@ fn a_search_on_disk_continues_past_its_memory_and_resumes() {
     assert_eq!(folder.0.path().join("states").read_dir().unwrap().count(), 0);
 }
 
-/// The leader reaches one worker through a relay, which kills it in the middle of the search.
-#[test]
-fn a_dead_worker_ends_the_run_with_a_checkpoint() {
-    let folder = Folder::new();
-    let (doomed, mut other) = (folder.worker(""), folder.worker(""));
+/// The address of a relay, which kills the worker after it has sent so many bytes.
+fn killed_after(byte_count: u64, doomed: Worker) -> SocketAddr {
     let relay = TcpListener::bind("127.0.0.1:0").unwrap();
     let address = relay.local_addr().unwrap();
-    folder.write("hosts.txt", &format!("{address}\n{}\n", other.address));
     std::thread::spawn(move || {
-        let (leader, worker) = (relay.accept().unwrap().0, TcpStream::connect(&doomed.address).unwrap());
+        let leader = relay.accept().unwrap().0;
+        let worker = TcpStream::connect(&doomed.address).unwrap();
         std::thread::scope(|scope| {
             scope.spawn(|| std::io::copy(&mut &leader, &mut &worker));
-            std::io::copy(&mut (&worker).take(400_000), &mut &leader).unwrap();
+            std::io::copy(&mut (&worker).take(byte_count), &mut &leader).unwrap();
             drop(doomed);
             let _ = leader.shutdown(Shutdown::Both);
         });
     });
+    address
+}
+
+/// The witness is at depth 18, and the worker dies some levels later. The limit on file size stands for a full disk.
+#[cfg(unix)]
+#[test]
+fn a_finding_keeps_its_run_without_the_worker_and_without_room_on_disk() {
+    let folder = Folder::new();
+    folder.write("hosts.txt", &killed_after(1_600_000, folder.worker("")).to_string());
+
+    let script = format!("ulimit -f 0; exec \"$0\" check {LARGE} --property all-commit --hosts hosts.txt");
+    let mut shell = Command::new("sh");
+    shell.args(["-c", &script, env!("CARGO_BIN_EXE_quorate")]).current_dir(&folder.0).env("QUORATE_SECRET", SECRET);
+    let output = shell.output().unwrap();
+
+    assert!(String::from_utf8_lossy(&output.stderr).contains("cannot write states"), "{output:?}");
+    assert!(String::from_utf8_lossy(&output.stdout).contains("all-commit is reached after 18 steps"), "{output:?}");
+}
+
+#[test]
+fn a_dead_worker_ends_the_run_with_a_checkpoint() {
+    let folder = Folder::new();
+    let address = killed_after(400_000, folder.worker(""));
+    let mut other = folder.worker("");
+    folder.write("hosts.txt", &format!("{address}\n{}\n", other.address));
+
     let (cut, stderr) = folder.check(&format!("{LARGE} --hosts hosts.txt --checkpoint saved"));
     assert!(stderr.contains(&format!("lost the connection to worker {address}; --resume")), "{stderr}");
     assert!(!stderr.contains("panic"), "{stderr}");
