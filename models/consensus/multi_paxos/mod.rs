@@ -115,7 +115,7 @@ quorate::deviations! {
     pub enum Deviation {
         /// Quorums are one replica too small.
         Minority = "minority" breaks "agreement";
-        /// The leader ignores the reported votes and uses the first slots for its own requests.
+        /// The leader ignores the reported votes, as if it had skipped the prepare phase, and reuses the first slots.
         IgnoreReports = "ignore-reports" breaks "agreement";
         /// The leader fills all slots up to the last that is reported with no-ops.
         NoOpOverVote = "no-op-over-vote" breaks "agreement";

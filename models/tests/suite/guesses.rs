@@ -27,6 +27,9 @@ fn a_slip_gets_the_right_command_first() {
         ("check raft --deviation vote-twice", "check raft --deviation vote-many"),
         ("check pbft -p byzantine=2 --drop 1", "check pbft -p liars=2 --loss 1"),
         ("check redis -p fencing=false", "check redis --deviation no-fencing"),
+        ("check zk -p fencing=true --pauses 1", "check zk --pauses 1 --property no-stale-write"),
+        ("check zk -p fencing=on --property no-stale-write", "check zk --property no-stale-write"),
+        ("check zab --property primary-order", "check zab --property local-primary-order -p operations=2"),
         ("simulate master-slave --deviation async", "simulate master-slave -p mode=asynchronous"),
         ("show tendermnt", "show tendermint"),
     ] {
@@ -42,6 +45,8 @@ fn a_guess_gets_its_answer_among_a_few_commands_that_all_run() {
         ("check paxos --property liveness", "--property terminates"),
         ("check optimistic-lock --deviation aba", "check aba"),
         ("check paxos -p proposers=2 --property termination", "check paxos-duel"),
+        ("check vr --deviation no-recovery", "--deviation recovering-participates"),
+        ("check multi-paxos --deviation rumour", "check multi-paxos --name"),
         ("check retry", "client-request"),
         ("check lease --drift 1", "--name 'guard, drift"),
         ("check zookeeper --property linearizable", "check zab --name"),

@@ -13,12 +13,12 @@ use crate::project::budget_words::{FOREVER, ending_key};
 use crate::project::index::{ItemKind, items_of};
 use crate::report::REPORT_FORMATS;
 use crate::spec::{CheckRequest, named};
-use crate::text::ranking::{Document, Ranking, best_first, first_sentence, words};
+use crate::text::ranking::{Document, Ranking, best_first, first_sentence, is_negated, words};
 
 /// How much more a meaning counts if it is of the kind that the user has chosen.
 const SAME_KIND_FACTOR: f64 = 1.8;
 /// A meaning is dropped if it has less than this share of the best one's score.
-const SCORE_SHARE_MIN: f64 = 0.4;
+const SCORE_SHARE_MIN: f64 = 0.33;
 
 /// Values of flags that users take for flags of their own: the words, the flag, its value, and what it does.
 const PRESETS: [(&str, &str, &str, &str); 7] = [
@@ -51,6 +51,7 @@ const HABITS: [(&str, &str); 14] = [
 
 const LASTING_WORDS: [&str; 8] = [FOREVER, "permanent", "permanently", "never", "stop", "kill", "dead", "good"];
 const ENDING_WORDS: [&str; 6] = ["restart", "restarts", "heal", "resume", "recover", "recovery"];
+const ON_WORDS: [&str; 4] = ["true", "yes", "on", "enabled"];
 const OFF_WORDS: [&str; 8] = ["false", "no", "off", "none", "0", "without", "disable", "skip"];
 
 fn has_any(text: &str, wanted: &[&str]) -> bool {
@@ -94,6 +95,8 @@ struct Meaning {
     name: String,
     about: String,
     context: String,
+    /// For a deviation that removes a safeguard, the property that needs it.
+    protected: Option<String>,
 }
 
 /// How a meaning gets its value.
@@ -109,7 +112,14 @@ enum ValueRule {
 
 impl Meaning {
     fn new(flag: &str, value: ValueRule, name: &str, about: &str) -> Self {
-        Self { flag: flag.to_owned(), value, name: name.to_owned(), about: about.to_owned(), context: String::new() }
+        Self {
+            flag: flag.to_owned(),
+            value,
+            name: name.to_owned(),
+            about: about.to_owned(),
+            context: String::new(),
+            protected: None,
+        }
     }
 
     fn fixed(flag: &str, name: &str, about: &str) -> Self {
@@ -142,11 +152,16 @@ impl<'p> Guess<'p> {
         self.value?.parse().ok()
     }
 
+    /// Whether it turns something on, as `fencing=true` does.
+    fn is_enabling(&self) -> bool {
+        self.value.is_some_and(|value| ON_WORDS.contains(&value)) && !is_negated(self.name)
+    }
+
     /// The words to search for. `fencing=false` asks for "no fencing".
     fn query(&self) -> String {
         match self.value {
             Some(value) if OFF_WORDS.contains(&value) => format!("no {}", self.name),
-            Some(value) if value.starts_with(char::is_alphabetic) && value != "true" => self.text(),
+            Some(value) if value.starts_with(char::is_alphabetic) && !ON_WORDS.contains(&value) => self.text(),
             _ => self.name.to_owned(),
         }
     }
@@ -224,6 +239,12 @@ impl Meanings {
     }
 
     fn spellings(&self, meaning: &Meaning, guess: &Guess<'_>) -> Vec<Replacement> {
+        // The deviation is the opposite of this guess, which asks what the safeguard achieves.
+        if let Some(property) = meaning.protected.as_ref().filter(|_| guess.is_enabling()) {
+            let about = format!("`{}` needs no option. `--deviation {}` turns it off", guess.name, meaning.name);
+            return vec![Replacement { piece: Piece::new("property", property), about }];
+        }
+
         let about = first_sentence(&meaning.about);
         let value = match &meaning.value {
             ValueRule::Fixed(value) => Some(value.clone()),
@@ -305,7 +326,9 @@ fn of_protocol(entry: &dyn Entry, checks: &[CheckRequest]) -> Vec<Meaning> {
 
     for item in items_of(entry, checks) {
         if matches!(item.kind, ItemKind::Deviation | ItemKind::Property) {
-            all.push(Meaning { context: item.context, ..Meaning::fixed(item.kind.word(), &item.name, &item.about) });
+            let meaning = Meaning::fixed(item.kind.word(), &item.name, &item.about);
+            let protected = item.property.filter(|_| item.kind == ItemKind::Deviation && is_negated(&item.name));
+            all.push(Meaning { context: item.context, protected, ..meaning });
         }
     }
     all.extend(entry.assumptions().iter().map(|card| Meaning::fixed("assume", card.name, card.about)));

@@ -149,14 +149,15 @@ fn suggestions(workspace: Workspace<'_>, words: &[String]) -> Option<(Vec<Sugges
             found.arrange_by(|one, other| other.1.score.total_cmp(&one.1.score));
             let related = related_checks(&found, &checks);
 
-            // The words may belong to another protocol of the library, as in `gossip -p mode=rumour`.
-            if repaired.is_empty()
-                && related.is_empty()
-                && !is_selection
-                && entry.file().is_none()
-                && program::topic(entry.card().name).is_some()
-            {
-                return Some(of_unknown_protocol(repair, &topic, &[], target?));
+            let is_of_library = entry.file().is_none() && program::topic(entry.card().name).is_some();
+            if repaired.is_empty() && related.is_empty() && !is_selection && is_of_library {
+                // The words may belong to another protocol, as in `gossip -p mode=rumour`. A user who has given the exact
+                // name means this one, and gets its questions.
+                return Some(if target? == entry.card().name {
+                    (Vec::new(), related_checks(&index.related(target?), &checks))
+                } else {
+                    of_unknown_protocol(repair, &topic, &[], target?)
+                });
             }
             Some((repaired, related))
         }

@@ -3,9 +3,9 @@
 //! In `check pbft -p byzantine=2 --crash 1`, both options are wrong. The first command has the best replacement for each.
 //! Every further one differs from it in one option. Each is parsed as a real command would be, so it runs as printed.
 
-use clap::{Command, FromArgMatches};
+use clap::{ArgMatches, Command, FromArgMatches};
 
-use super::draft::{Piece, is_about_model, option};
+use super::draft::{Draft, Piece, is_about_model, option};
 use super::meanings::{Meanings, Replacement, is_lasting};
 use crate::cli::args::InstanceArgs;
 use crate::cluster::{Entry, HANDLERS_BEHAVE};
@@ -51,7 +51,8 @@ impl Repair<'_> {
         let mut dropped = Vec::new();
         for piece in &wrong {
             let mut found = meanings.replacements(piece, COMMANDS_MAX, &|new| {
-                !kept.contains(new) && self.is_valid(&[&kept[..], std::slice::from_ref(new)].concat())
+                (new.flag == "property" || !kept.contains(new))
+                    && self.is_valid(&[&kept[..], std::slice::from_ref(new)].concat())
             });
             // A wrong value of an option such as `--threads` does not mean another option.
             found.retain(|it| it.piece.flag == piece.flag || is_about_model(self.command, piece));
@@ -143,8 +144,43 @@ impl Repair<'_> {
     }
 
     fn suggestion(self, pieces: &[Piece], about: &str) -> Option<Suggestion> {
-        let command = format!("{} {}", program::name(), command_line(self.words(pieces).iter().map(String::as_str)));
-        self.is_valid(pieces).then(|| Suggestion { command, about: about.trim_end_matches('.').to_owned() })
+        if !self.is_valid(pieces) {
+            return None;
+        }
+
+        let mut distinct = Vec::new();
+        for piece in self.testing_properties(pieces).as_deref().unwrap_or(pieces) {
+            if !distinct.contains(piece) {
+                distinct.push(piece.clone());
+            }
+        }
+
+        let line = command_line(self.words(&distinct).iter().map(String::as_str));
+        Some(Suggestion {
+            command: format!("{} {line}", program::name()),
+            about: about.trim_end_matches('.').to_owned(),
+        })
+    }
+
+    /// The pieces, with the options without which one of their properties would be "not tested". `None` if it needs
+    /// none, or if they contradict the pieces.
+    fn testing_properties(self, pieces: &[Piece]) -> Option<Vec<Piece>> {
+        let entry = self.entry?;
+        let matches = self.command.clone().try_get_matches_from(self.words(pieces)).ok()?;
+        let check = self.instance_args(&matches)?.options().check(self.workspace, entry.card().name).ok()?;
+        let hints = entry.internals().advice.hints(&check.instance);
+
+        let mut properties = pieces.iter().filter(|piece| piece.flag == "property");
+        let options = properties.find_map(|piece| hints.options_for(piece.value()))?;
+        let words = Vec::from_iter(options.split(' ').map(str::to_owned));
+        let all = [pieces, &Draft::read(self.command, &words, &|_| false).pieces].concat();
+        self.is_valid(&all).then_some(all)
+    }
+
+    /// `None` for a command without an instance, such as `show`.
+    fn instance_args(self, matches: &ArgMatches) -> Option<InstanceArgs> {
+        option(self.command, "param")?;
+        InstanceArgs::from_arg_matches(matches).ok()
     }
 
     /// Whether a piece is right by itself. A parameter or a deviation may still need another one.
@@ -161,8 +197,7 @@ impl Repair<'_> {
         let Ok(matches) = self.command.clone().try_get_matches_from(self.words(pieces)) else { return false };
         let Some(entry) = self.entry else { return true };
 
-        let has_instance = option(self.command, "param").is_some();
-        let options = has_instance.then(|| InstanceArgs::from_arg_matches(&matches).ok()).flatten();
+        let options = self.instance_args(&matches);
         pieces.iter().all(|piece| has_known_value(piece, entry))
             && options.is_none_or(|args| args.options().check(self.workspace, entry.card().name).is_ok())
     }

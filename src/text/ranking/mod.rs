@@ -10,6 +10,8 @@ mod terms;
 
 use std::collections::BTreeMap;
 
+#[cfg(feature = "commands")]
+pub(crate) use self::terms::is_negated;
 pub(crate) use self::terms::words;
 use self::terms::{Wanted, term};
 use crate::sort::Arrange;
@@ -20,6 +22,8 @@ const WEIGHTS: [f64; 3] = [3.0, 1.8, 1.2];
 const PHRASE_BONUS: f64 = 0.25;
 /// What it adds if the query has every word of the name.
 const WHOLE_NAME_BONUS: f64 = 0.5;
+/// How much a negation counts. `no-recovery` is about recovery, and has little in common with `no-nonce`.
+const NEGATION_FACTOR: f64 = 0.3;
 /// Further words of a query are ignored, which bounds its cost.
 const QUERY_TERMS_MAX: usize = 24;
 
@@ -124,7 +128,8 @@ impl Ranking {
         }
 
         let rarity = (2.0 + self.documents.len() as f64 / frequency).ln();
-        by_term.iter_mut().for_each(|worth| *worth *= rarity);
+        let factor = if wanted.is_negation() { NEGATION_FACTOR } else { 1.0 };
+        by_term.iter_mut().for_each(|worth| *worth *= rarity * factor);
         Worths { by_term, is_weak: wanted.is_weak() }
     }
 

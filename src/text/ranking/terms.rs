@@ -80,6 +80,12 @@ pub(crate) fn words(text: &str) -> impl Iterator<Item = &str> {
     text.split(|letter: char| !letter.is_alphanumeric()).filter(|word| !word.is_empty())
 }
 
+/// Whether a name says that something is absent, as `no-fencing` does.
+#[cfg(feature = "commands")]
+pub(crate) fn is_negated(name: &str) -> bool {
+    words(name).any(|word| NEGATIONS.split(' ').any(|negation| negation == word))
+}
+
 /// The form in which a word is compared. `None` for a word such as "the".
 pub(super) fn term(word: &str) -> Option<String> {
     static SORTED: LazyLock<Vec<&str>> = LazyLock::new(|| FILLERS.split(' ').collect());
@@ -118,7 +124,11 @@ impl Wanted {
 
     /// Whether a text that has only this term is no match: it is a negation or a number.
     pub(super) fn is_weak(&self) -> bool {
-        NEGATIONS.split(' ').any(|word| stem(word) == self.term) || self.term.parse::<u32>().is_ok()
+        self.is_negation() || self.term.parse::<u32>().is_ok()
+    }
+
+    pub(super) fn is_negation(&self) -> bool {
+        NEGATIONS.split(' ').any(|word| stem(word) == self.term)
     }
 
     /// How well another term stands for this one, from 0 to 1. A term that `is_known` is not misspelt.
