@@ -49,7 +49,7 @@ pub(crate) enum TraceCommand {
         #[arg(short, long = "save", alias = "out", value_name = "FILE")]
         out: Option<PathBuf>,
     },
-    /// Print a test that fails when the trace no longer applies: in Rust, or in Python for a model in a file
+    /// Print a test that fails when the trace no longer applies: in Rust for a model in Rust, or else in Python
     ToTest {
         /// A trace, a JSON report with one trace, or a code (`q1:…`)
         #[arg(value_name = "FILE|CODE")]

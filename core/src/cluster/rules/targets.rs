@@ -155,8 +155,8 @@ fn check_partitions(environment: &Environment, options: &FaultOptions) -> Result
 /// A power failure is a crash that loses the unsynced parts of the storage, so it needs both crashes and parts.
 fn check_power_failures(outline: &Outline, crashes: Budget) -> Result<(), String> {
     let mistake = if outline.storage_parts.is_empty() {
-        "a power failure loses nothing here, because only a protocol in Rust with `storage_parts` says what needs a sync: \
-         use `lost_saves`"
+        "a power failure loses nothing here, because the model does not say what needs a sync, with `storage_parts` in Rust \
+         or `buffered=True` in Python: use `lost_saves`"
     } else if !crashes.allows_any() {
         "power failures need crashes: set a crash budget"
     } else {
