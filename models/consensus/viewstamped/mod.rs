@@ -168,7 +168,7 @@ quorate::deviations! {
         OldStartView = "old-start-view" breaks "view-monotone";
         /// A backup does not acknowledge the uncommitted entries in the log of a new view.
         NoAckAfterStartView = "no-ack-after-start-view" breaks "progress";
-        /// A replica that recovers takes part before it has recovered.
+        /// A restarted replica takes part without waiting for its recovery.
         RecoveringParticipates = "recovering-participates" breaks "committed-kept";
         /// A replica that recovers waits for one answer less than it needs.
         RecoveryF = "recovery-f" breaks "committed-kept";

@@ -96,8 +96,8 @@ pub(super) fn term(word: &str) -> Option<String> {
 
 /// A word in lower case without its inflection: "dropped" and "drops" become "drop".
 fn stem(word: &str) -> String {
-    const ENDINGS: [(&str, &str); 7] =
-        [("ies", "y"), ("ing", ""), ("ed", ""), ("es", ""), ("ss", "ss"), ("s", ""), ("e", "")];
+    const ENDINGS: [(&str, &str); 8] =
+        [("ies", "y"), ("very", "ver"), ("ing", ""), ("ed", ""), ("es", ""), ("ss", "ss"), ("s", ""), ("e", "")];
 
     let shortened = ENDINGS.iter().find_map(|(ending, replacement)| {
         Some(format!("{}{replacement}", word.strip_suffix(ending)?)).filter(|rest| rest.len() >= 3)
@@ -157,7 +157,14 @@ mod tests {
 
     #[test]
     fn inflections_share_a_term_and_fillers_have_none() {
-        for forms in ["vote Votes voted voting", "drop dropped", "retry retries", "crash crashes", "loss losses"] {
+        for forms in [
+            "vote Votes voted voting",
+            "drop dropped",
+            "retry retries",
+            "crash crashes",
+            "loss losses",
+            "recover recovery",
+        ] {
             assert!(words(forms).all(|word| term(word) == words(forms).next().and_then(term)), "{forms}");
         }
         assert!(words(FILLERS).all(|word| term(word).is_none()));
