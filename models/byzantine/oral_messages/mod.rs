@@ -164,11 +164,14 @@ quorate::protocol! {
         }
 
         fn hints(params: &Self::Params, _: &Environment) -> Hints {
-            Hints::default().off_unless(
-                !params.commander_lies || params.traitors == 0,
-                &["ic2"],
-                "-p commander_lies=false",
-            )
+            let are_too_few = !params.signed && params.generals <= 3 * params.traitors;
+            Hints::default()
+                .off_unless(!params.commander_lies || params.traitors == 0, &["ic2"], "-p commander_lies=false")
+                .assumes_if(
+                    are_too_few && params.commander_lies,
+                    "the commander is among the traitors",
+                    "-p generals=3 -p commander_lies=false",
+                )
         }
     }
 }

@@ -159,17 +159,23 @@ fn the_heading_has_the_settings_that_are_on() {
 #[test]
 fn a_green_names_its_nearest_known_failure_and_that_one_fails() {
     let folder = Empty::new("nearest");
-    for (check, option) in [
-        ("pow --property finality", "-p blocks=3"),
-        ("byzantine-generals -p generals=3", "-p commander_lies=false"),
-        ("master-slave --property read-your-writes", "-p reading="),
-    ] {
+    for (check, option) in
+        [("pow --property finality", "-p blocks=3"), ("master-slave --property read-your-writes", "-p reading=")]
+    {
         let out = passing(&folder, check);
         let (_, rest) = out.split_once("nearest known failure: ").expect(&out);
         let command = rest.lines().find_map(|line| line.strip_prefix("    quorate check ")).expect(&out);
         assert!(command.contains(option), "{out}");
         assert_check(command, 1, &["is violated after"]);
     }
+}
+
+#[test]
+fn three_generals_pass_only_under_an_assumption() {
+    let failing = "oral-messages -p generals=3 -p commander_lies=false";
+    let parts = ["nearest known failure: ic2", failing, "hold in every run, under the assumption above"];
+    assert_check("byzantine-generals -p generals=3", 0, &parts);
+    assert_check(failing, 1, &["ic2 is violated after"]);
 }
 
 #[test]
