@@ -30,6 +30,7 @@ fn a_slip_gets_the_right_command_first() {
         ("check zk -p fencing=true --pauses 1", "check zk --pauses 1 --property no-stale-write"),
         ("check zk -p fencing=on --property no-stale-write", "check zk --property no-stale-write"),
         ("check zab --property primary-order", "check zab --property local-primary-order -p operations=2"),
+        ("check crdt -p type=lww-register", "check lww-register"),
         ("simulate master-slave --deviation async", "simulate master-slave -p mode=asynchronous"),
         ("show tendermnt", "show tendermint"),
     ] {

@@ -131,11 +131,12 @@ fn suggestions(workspace: Workspace<'_>, words: &[String]) -> Option<(Vec<Sugges
         (_, Some(entry)) => {
             let family = relatives(workspace, entry, target?);
             let checks = find::searchable_checks(workspace.around_model(entry), &family);
-            let repaired = if is_selection && repair.is_valid(&pieces) {
+            let mut repaired = if is_selection && repair.is_valid(&pieces) {
                 Vec::new()
             } else {
                 repair.suggestions(&pieces, &checks)
             };
+            repaired.splice(..0, of_protocol_in_value(repair, &pieces));
 
             let index = Index::new(&family, &checks);
             let mut found = index.related(&topic);
@@ -162,6 +163,18 @@ fn suggestions(workspace: Workspace<'_>, words: &[String]) -> Option<(Vec<Sugges
             Some((repaired, related))
         }
     }
+}
+
+/// A command for the protocol that the value of a wrong parameter names, as in `crdt -p type=lww-register`.
+fn of_protocol_in_value(repair: Repair<'_>, pieces: &[Piece]) -> Option<Suggestion> {
+    let mut wrong = pieces.iter().filter(|piece| piece.flag == "param" && !repair.is_known(piece));
+    let entry = wrong.find_map(|piece| repair.workspace.entry(piece.value().split_once('=')?.1))?;
+    if entry.card().name == repair.entry?.card().name {
+        return None;
+    }
+
+    let other = Repair { target: Some(program::target(entry)), entry: Some(entry), ..repair };
+    Some(Suggestion { about: entry.card().title.to_owned(), ..other.suggestions(&[], &[]).pop()? })
 }
 
 /// Whether `--property` names the property of an item, perhaps in another spelling.

@@ -165,7 +165,8 @@ impl Repair<'_> {
     /// The pieces, with the options without which one of their properties would be "not tested". `None` if it needs
     /// none, or if they contradict the pieces.
     fn testing_properties(self, pieces: &[Piece]) -> Option<Vec<Piece>> {
-        let entry = self.entry?;
+        // A parameter would keep a deviation from getting the instance that reveals it.
+        let entry = self.entry.filter(|_| pieces.iter().all(|piece| piece.flag != "deviation"))?;
         let matches = self.command.clone().try_get_matches_from(self.words(pieces)).ok()?;
         let check = self.instance_args(&matches)?.options().check(self.workspace, entry.card().name).ok()?;
         let hints = entry.internals().advice.hints(&check.instance);
