@@ -149,7 +149,7 @@ class Features(Case):
             def zero(): assert server.value == 0
         """)
         self.quorate("check model.py --failed-saves 1 --undecided allowed", 0, "never happened: fail-save")
-        self.quorate("check model.py --power-failures 1", 2, "only a protocol in Rust")
+        self.quorate("check model.py --power-failures 1", 2, "`buffered=True` in Python")
 
     def test_timed_mode_orders_timers_and_ticks_clocks(self):
         self.model("""
