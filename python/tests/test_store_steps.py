@@ -67,7 +67,8 @@ OPTIONS = {
 """A store gets one option of each list."""
 OWN_CODE = {
     "Redis": ("self.data", "self.get('k'), self.set('k', 2)"),
-    "Sql": ("self.rows", "self.delete('t', 1), self.insert('t', 2, n=2)"),
+    # A script cannot wait, so it leaves alone the row that `transfer` locks.
+    "Sql": ("self.rows", "self.delete('t', 2), self.insert('t', 2, n=2)"),
     "Etcd": ("self.keys", "self.get('k'), self.put('k', 2)"),
     "ZooKeeper": ("self.nodes", "self.exists('/k') or self.create('/k', 2)"),
     "Queue": ("self.messages", "self.ack(1), self.put(2)"),
