@@ -125,7 +125,7 @@ quorate::protocol! {
         }
         forged { _ }
         choice {
-            chains => ("the faulty send {}", signed(chains)),
+            chains => ("gets {}", signed(chains)),
         }
     }
 
