@@ -8,7 +8,7 @@ use quorate::auto::{Searched, Searches};
 use quorate::cluster::find_entry;
 use quorate::engine::{Limits, Method, Paths, Settings, Silent, StopWhen, Verdict};
 use quorate::spec::{Check, Expected};
-use quorate::system::PropertySet;
+use quorate::system::{FairnessOverride, PropertySet};
 use quorate::trace::{Replay, Trace, replay};
 use quorate_models::CATALOGUE;
 use quorate_test_support::effort::{by_effort, floor, is_nightly};
@@ -23,7 +23,7 @@ fn compare(check: &Check, names: &[String], states_max: u64) -> Vec<(Verdict, Op
     let limits = Limits { states: Some(states_max), ..Limits::default() };
     let stop_when = StopWhen::AllFound(PropertySet::of(names.len(), |_| true));
     let paths = if names.len() == 1 { Paths::All } else { Paths::None };
-    let settings = Settings { threads: 1, limits, stop_when, paths, ..Settings::default() };
+    let settings = Settings { threads: 1, limits, stop_when, paths, fairness: check.fairness, ..Settings::default() };
     let searches = Searches::new(entry, &check.instance).by(Method::Reduced).with(check.reductions);
     let Ok(searched) = searches.explore(&*system, &settings, &Silent).map(Searched::into_exploration) else {
         return Vec::new();
@@ -56,7 +56,11 @@ fn compare(check: &Check, names: &[String], states_max: u64) -> Vec<(Verdict, Op
 fn the_reduced_search_contradicts_no_shipped_check() {
     let states_max = by_effort(2_000, 2_000, 10_000);
     let is_small = |check: &Check| is_nightly() || check.lock.is_some_and(|lock| lock.states <= 1_000);
-    let checks = sample(shipped_checks().into_iter().filter(is_small), 4);
+    // Few checks have a fairness of their own, so a sample would miss them.
+    let (mut checks, others): (Vec<Check>, Vec<Check>) =
+        shipped_checks().into_iter().partition(|check| check.fairness != FairnessOverride::default());
+    checks.extend(sample(others.into_iter().filter(is_small), 4));
+
     let compared = in_parallel(checks, |check| {
         let cards = find_entry(CATALOGUE, &check.instance.protocol).unwrap().properties();
         let all: Vec<String> = cards.iter().map(|card| card.name.clone()).collect();
