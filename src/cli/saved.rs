@@ -32,8 +32,11 @@ pub(crate) struct Replayed {
 /// A run as it was saved or shared.
 pub(crate) enum Saved {
     Trace(Box<Found>),
-    /// The text of a code. It may name no property.
-    Code(String),
+    /// The text of a code, which may name no property, and its source for messages.
+    Code {
+        text: String,
+        place: String,
+    },
 }
 
 /// The code in `text`, which is a code or an address of the explorer. The address is only parsed, never requested.
@@ -60,14 +63,15 @@ pub(crate) fn load(session: &Session<'_>, source: &str) -> Result<Vec<Saved>, Er
 
 fn read(session: &Session<'_>, source: &str) -> Result<Vec<Saved>, Error> {
     if let Some(code) = code_in(source) {
-        return Ok(vec![Saved::Code(code)]);
+        return Ok(vec![Saved::Code { text: code, place: "the code".to_owned() }]);
     }
     if source.contains("://") {
         return Err(Error::Usage(format!("{source}: the address has no run; expected `#{CODE_PREFIX}…` at its end")));
     }
     let text = session.workspace().read(source.as_ref())?.text;
     let runs = if let Some(code) = code_in(&text) {
-        vec![Saved::Code(code)]
+        Code::parse(&code).map_err(|error| Error::Usage(format!("{source}: {error}")))?;
+        vec![Saved::Code { text: code, place: source.to_owned() }]
     } else if text.trim_start().starts_with('<') {
         runs_in_page(&text, source)?
     } else if let Some(traces) = json::traces_in(&text) {
@@ -92,7 +96,7 @@ pub(crate) fn cause_beside(session: &Session<'_>, source: &str) -> Option<Cause>
 pub(crate) fn protocols(session: &Session<'_>, source: &str) -> Vec<String> {
     let protocol = |saved| match saved {
         Saved::Trace(found) => Some(found.trace.instance.protocol),
-        Saved::Code(code) => Some(Code::parse(&code).ok()?.instance.protocol),
+        Saved::Code { text, .. } => Some(Code::parse(&text).ok()?.instance.protocol),
     };
     read(session, source).into_iter().flatten().filter_map(protocol).collect()
 }
@@ -109,7 +113,10 @@ fn runs_in_page(html: &str, source: &str) -> Result<Vec<Saved>, Error> {
         let mut exports = run["exports"].as_array().into_iter().flatten();
         match exports.find(|export| export["name"] == "json").and_then(|export| export["text"].as_str()) {
             Some(trace) => parse(trace, source.to_owned()),
-            None => Ok(Saved::Code(run["telling"]["code"].as_str().ok_or_else(invalid)?.to_owned())),
+            None => {
+                let text = run["telling"]["code"].as_str().ok_or_else(invalid)?.to_owned();
+                Ok(Saved::Code { text, place: source.to_owned() })
+            }
         }
     };
     page["runs"].as_array().ok_or_else(invalid)?.iter().map(saved).collect()
@@ -141,7 +148,7 @@ impl Saved {
                     found.trace.instance = instance_of_trace(&found.trace, entry);
                 }
             }
-            Self::Code(text) => {
+            Self::Code { text, .. } => {
                 if let Ok(mut code) = Code::parse(text)
                     && let Some(instance) = entry(&code.instance).map(|entry| instance_of_code(&code, entry))
                     && instance != code.instance
@@ -154,16 +161,17 @@ impl Saved {
         self
     }
 
-    /// The code, if it names no property: it is the run of a log, or was stepped by hand.
-    pub(crate) fn bare_run(&self) -> Option<Code> {
-        let Self::Code(text) = self else { return None };
-        Code::parse(text).ok().filter(|code| code.property.is_empty())
+    /// The code and its source, if it names no property: it is the run of a log, or was stepped by hand.
+    pub(crate) fn bare_run(&self) -> Option<(Code, &str)> {
+        let Self::Code { text, place } = self else { return None };
+        let code = Code::parse(text).ok()?;
+        code.property.is_empty().then_some((code, place))
     }
 
     pub(crate) fn into_trace(self, session: &Session<'_>) -> Result<Found, Error> {
         match self {
             Self::Trace(found) => Ok(*found),
-            Self::Code(code) => Ok(Found { trace: follow(session, &code)?, place: "the code".to_owned() }),
+            Self::Code { text, place } => Ok(Found { trace: follow(session, &text, &place)?, place }),
         }
     }
 }
@@ -173,9 +181,9 @@ fn build(session: &Session<'_>, instance: &Instance) -> Result<Box<dyn Explain>,
 }
 
 /// Checks that all steps of a code are possible, and returns its system and its path.
-pub(crate) fn check_steps(session: &Session<'_>, code: &Code) -> Result<(Box<dyn Explain>, Path), Error> {
-    let system = build(session, &code.instance).map_err(|message| Error::Usage(format!("the code: {message}")))?;
-    let path = code.follow(&*system).map_err(|astray| impossible_step(&*system, code, &astray))?;
+pub(crate) fn check_steps(session: &Session<'_>, code: &Code, place: &str) -> Result<(Box<dyn Explain>, Path), Error> {
+    let system = build(session, &code.instance).map_err(|message| Error::Usage(format!("{place}: {message}")))?;
+    let path = code.follow(&*system).map_err(|astray| impossible_step(&*system, code, &astray, place))?;
     Ok((system, path))
 }
 
@@ -226,14 +234,14 @@ pub(crate) fn replay_found(session: &Session<'_>, Found { trace, place }: &Found
 }
 
 /// Replays a code.
-fn follow(session: &Session<'_>, text: &str) -> Result<Trace, Error> {
+fn follow(session: &Session<'_>, text: &str, place: &str) -> Result<Trace, Error> {
     let code = Code::parse(text).map_err(|error| Error::Usage(error.to_string()))?;
     if code.property.is_empty() {
-        let problem = "the code: this command needs a counterexample or a witness, and this run names no property";
-        return Err(Error::Usage(format!("{problem}; `trace show`, `replay` and `explore` take it")));
+        let problem = "this command needs a counterexample or a witness, and this run names no property";
+        return Err(Error::Usage(format!("{place}: {problem}; `trace show`, `replay` and `explore` take it")));
     }
-    let (system, property_ix) = system(session, &code.instance, &code.property, "the code")?;
-    let path = code.follow(&*system).map_err(|astray| impossible_step(&*system, &code, &astray))?;
+    let (system, property_ix) = system(session, &code.instance, &code.property, place)?;
+    let path = code.follow(&*system).map_err(|astray| impossible_step(&*system, &code, &astray, place))?;
     let last = path.states.last().expect("a path has at least one state");
     // A code does not say where its loop begins.
     if let Some(path) = settled(&*system, &path, property_ix) {
@@ -242,22 +250,22 @@ fn follow(session: &Session<'_>, text: &str) -> Result<Trace, Error> {
     if system.evidence(last, property_ix).is_none() {
         let steps = code.step_count();
         return Err(Error::Gone(format!(
-            "the code: not confirmed: all {steps} steps are possible, but {} has no result after them",
+            "{place}: not confirmed: all {steps} steps are possible, but {} has no result after them",
             code.property
         )));
     }
     Ok(Trace::of(&*system, &path, &code.instance, property_ix))
 }
 
-fn impossible_step(system: &dyn Explain, code: &Code, astray: &Astray) -> Error {
-    if let Some(refused) = refused_start(system, "the code") {
+fn impossible_step(system: &dyn Explain, code: &Code, astray: &Astray, place: &str) -> Error {
+    if let Some(refused) = refused_start(system, place) {
         return refused;
     }
 
     let labels = Labels::of_values(system);
     let possible: Vec<String> = astray.enabled.iter().map(|action| format!("\n  {}", labels.text(action))).collect();
     Error::Gone(format!(
-        "the code: not confirmed: step {} of {} is no longer possible\npossible steps:{}",
+        "{place}: not confirmed: step {} of {} is no longer possible\npossible steps:{}",
         astray.step,
         code.step_count(),
         possible.concat()

@@ -148,7 +148,7 @@ fn open<'c>(session: &Session<'c>, args: &ExploreArgs, streams: &mut Streams<'_>
     if is_run(target) {
         let code = match load_one(session, target)? {
             // The page reports a step that is no longer possible.
-            Saved::Code(code) => code,
+            Saved::Code { text, .. } => text,
             Saved::Trace(found) => Code::of_trace(&found.trace, session.catalogue).map_err(Error::Gone)?,
         };
         let change = cause_beside(session, target).map(|cause| (code.clone(), cause));

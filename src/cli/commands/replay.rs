@@ -16,8 +16,8 @@ pub(super) fn replay(session: &Session<'_>, args: &ReplayArgs, streams: &mut Str
         traces.extend(load(session, file)?);
     }
     for saved in traces {
-        if let Some(code) = saved.bare_run() {
-            check_steps(session, &code)?;
+        if let Some((code, place)) = saved.bare_run() {
+            check_steps(session, &code, place)?;
             let result = format!("confirmed: all {} steps are possible", code.step_count());
             writeln!(streams.out, "{}\n  {}", paint(STRONG, &code.instance.protocol), paint(GOOD, result))?;
             continue;

@@ -50,8 +50,8 @@ pub(super) fn trace(session: &Session<'_>, command: &TraceCommand, streams: &mut
 /// A trace that no longer applies is printed as it was recorded, with the reason.
 fn show(session: &Session<'_>, source: &str, states_max: usize, streams: &mut Streams<'_>) -> Result<Exit, Error> {
     let saved = load_one(session, source)?;
-    if let Some(code) = saved.bare_run() {
-        return put(session, None, &story_of_bare_run(session, &code)?, streams);
+    if let Some((code, place)) = saved.bare_run() {
+        return put(session, None, &story_of_bare_run(session, &code, place)?, streams);
     }
 
     let recorded = saved.into_trace(session)?;
@@ -72,8 +72,8 @@ fn show(session: &Session<'_>, source: &str, states_max: usize, streams: &mut St
     }
 }
 
-fn story_of_bare_run(session: &Session<'_>, code: &Code) -> Result<String, Error> {
-    let (system, path) = check_steps(session, code)?;
+fn story_of_bare_run(session: &Session<'_>, code: &Code, place: &str) -> Result<String, Error> {
+    let (system, path) = check_steps(session, code, place)?;
     Ok(story_of_steps(&code.instance, &Labels::of_path(&*system, &path, &code.instance)))
 }
 

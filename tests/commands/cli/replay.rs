@@ -108,9 +108,16 @@ fn pages_addresses_and_code_files_are_replayed() {
         let ran = project.run(&["replay", source]);
         assert!(ran.exit == Exit::Expected && ran.out.contains("all 4 steps"), "{source}: {}", ran.err);
     }
+    assert!(project.run(&["replay", "run.q1"]).out.contains("  run.q1\n"));
+
+    project.write("cut.q1", &code[..code.len() / 2]);
     let page = project.read("run.html");
     project.write("cut.html", page.split_once("\"exports\"").unwrap().0);
-    for (source, hint) in [("cut.html", "not a complete page"), ("http://explorer.invalid/", "has no run")] {
+    for (source, hint) in [
+        ("cut.q1", "cut.q1: the code's checksum"),
+        ("cut.html", "not a complete page"),
+        ("http://explorer.invalid/", "has no run"),
+    ] {
         let ran = project.run(&["replay", source]);
         assert!(ran.exit == Exit::Usage && ran.err.contains(hint), "{source}: {}", ran.err);
     }
