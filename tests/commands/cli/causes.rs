@@ -68,6 +68,23 @@ impl Followed {
         self.moves(state).iter().all(|(.., is_owed)| !is_owed)
     }
 
+    /// Whether no level changes any more, unless a fault happens. Timers may still fire, and messages be ignored.
+    fn is_deadlock(&self, state: &State) -> bool {
+        let levels =
+            |state: &State| Vec::from_iter(self.system.snapshot(state).nodes.into_iter().map(|node| node.state));
+        let mut reached = BTreeSet::from([state.clone()]);
+        let mut unvisited = vec![state.clone()];
+
+        while let Some(here) = unvisited.pop() {
+            if levels(&here) != levels(state) {
+                return false;
+            }
+            let owed = self.moves(&here).into_iter().filter(|(.., is_owed)| *is_owed);
+            unvisited.extend(owed.map(|(_, next, _)| next).filter(|next| reached.insert(next.clone())));
+        }
+        true
+    }
+
     fn finds(&self, state: &State) -> bool {
         !self.system.findings(state, self.property).is_empty()
     }
@@ -77,7 +94,7 @@ impl Followed {
         self.indices.len() == trace.steps.len()
             && match trace.kind {
                 PropertyKind::Always => self.finds(self.last()),
-                PropertyKind::NoDeadlock => self.finds(self.last()) && self.may_end(self.last()),
+                PropertyKind::NoDeadlock => self.finds(self.last()) && self.is_deadlock(self.last()),
                 _ => self.states.iter().all(|state| self.finds(state)) && self.ends_fairly(trace),
             }
     }
@@ -91,7 +108,7 @@ impl Followed {
 
     /// Whether some run from `state` has no violation.
     fn escapes(&self, state: &State, kind: PropertyKind, seen: &mut BTreeSet<State>) -> bool {
-        let is_hit = self.finds(state) && (kind == PropertyKind::Always || self.may_end(state));
+        let is_hit = self.finds(state) && (kind == PropertyKind::Always || self.is_deadlock(state));
         !is_hit
             && seen.insert(state.clone())
             && (self.may_end(state) || self.moves(state).iter().any(|(_, next, _)| self.escapes(next, kind, seen)))
@@ -145,6 +162,7 @@ fn verify(clause: &str, trace: &Trace) -> (&'static str, bool) {
                 Action::Crash { node } => what == format!("{node} crashes"),
                 Action::LoseSave { node } => what == format!("{node} crashes and loses saved data"),
                 Action::Drop { to, message, .. } => what == format!("`{message}` to {to} is lost"),
+                Action::Duplicate { to, message, .. } => what == format!("`{message}` to {to} is duplicated"),
                 _ => false,
             }
         };
@@ -200,36 +218,56 @@ const ENVIRONMENTS: [&str; 10] = [
     "--timing {mode=\"timed\",delay=1}",
 ];
 
+/// Verifies the cause of each seed's violation. Returns how often each kind of clause has occurred.
+fn assert_true_causes(name: &str, seeds: impl IntoIterator<Item = usize>) -> BTreeMap<&'static str, usize> {
+    let project = Project::new(name);
+    project.write("quorate.toml", "specs = []\n");
+    let mut seen = BTreeMap::new();
+    let mut wrong = Vec::new();
+
+    for seed in seeds {
+        let command = command(seed);
+        let args: Vec<&str> = command.split_whitespace().chain(["--output=github", "--output=json=a.json"]).collect();
+        let ran = project.run_of(CATALOGUE, &args);
+        assert!([0, 1, 3].contains(&ran.exit.code()), "{command}\n{}{}", ran.out, ran.err);
+        let Some((_, cause)) = ran.out.split_once("Cause: ") else { continue };
+
+        let trace: &Json = &project.json("a.json")["checks"][0]["properties"][0]["trace"];
+        let trace = Trace::parse(&trace.to_string(), "a.json").unwrap();
+        for clause in cause.split_once(".%0A").unwrap().0.split("; ") {
+            let (kind, is_true) = verify(clause, &trace);
+            *seen.entry(kind).or_default() += 1;
+            wrong.extend((!is_true).then(|| format!("{command}: {clause}")));
+        }
+    }
+
+    assert!(wrong.is_empty(), "{} clauses are false:\n{}", wrong.len(), wrong.join("\n"));
+    seen
+}
+
+fn command(seed: usize) -> String {
+    let deviation = ["", "rules", "rules", "rules", "start", "judge", "hurry"][draw((seed, "deviation"), 7)];
+    let deviation = if deviation.is_empty() { String::new() } else { format!("--deviation {deviation}") };
+    let property = ["stays-low", "stays-low", "ends-high", "gets-high"][draw((seed, "property"), 4)];
+    let environment = ENVIRONMENTS[seed % ENVIRONMENTS.len()];
+    format!("check dice -p seed={seed} {deviation} {environment} --property {property} --threads 1")
+}
+
+/// In both deadlocks a timer still fires, with or without the deviation.
+#[test]
+fn a_deviation_in_the_condition_is_not_said_to_end_the_run() {
+    let seen = assert_true_causes("causes-idle", [114_226, 129_156]);
+    assert_eq!(seen.get("not violated"), Some(&2), "{seen:?}");
+}
+
 mod nightly {
     use super::*;
 
     #[test]
     #[ignore = "long"]
     fn every_clause_of_a_cause_is_true() {
-        let project = Project::new("causes");
-        project.write("quorate.toml", "specs = []\n");
-        let (mut seen, mut wrong) = (BTreeMap::<&str, usize>::new(), Vec::new());
-        for seed in (first_seed() as usize % 900_000..).take(by_effort(800, 800, 20_000)) {
-            let deviation = ["", "rules", "rules", "rules", "start", "judge", "hurry"][draw((seed, "deviation"), 7)];
-            let deviation = if deviation.is_empty() { String::new() } else { format!("--deviation {deviation}") };
-            let property = ["stays-low", "stays-low", "ends-high", "gets-high"][draw((seed, "property"), 4)];
-            let environment = ENVIRONMENTS[seed % ENVIRONMENTS.len()];
-            let command =
-                format!("check dice -p seed={seed} {deviation} {environment} --property {property} --threads 1");
-            let args: Vec<&str> =
-                command.split_whitespace().chain(["--output=github", "--output=json=a.json"]).collect();
-            let ran = project.run_of(CATALOGUE, &args);
-            assert!([0, 1, 3].contains(&ran.exit.code()), "{command}\n{}{}", ran.out, ran.err);
-            let Some((_, cause)) = ran.out.split_once("Cause: ") else { continue };
-            let trace: &Json = &project.json("a.json")["checks"][0]["properties"][0]["trace"];
-            let trace = Trace::parse(&trace.to_string(), "a.json").unwrap();
-            for clause in cause.split_once(".%0A").unwrap().0.split("; ") {
-                let (kind, is_true) = verify(clause, &trace);
-                *seen.entry(kind).or_default() += 1;
-                wrong.extend((!is_true).then(|| format!("{command}: {clause}")));
-            }
-        }
-        assert!(wrong.is_empty(), "{} clauses are false:\n{}", wrong.len(), wrong.join("\n"));
+        let seeds = (first_seed() as usize % 900_000..).take(by_effort(800, 800, 20_000));
+        let seen = assert_true_causes("causes", seeds);
         assert!(seen.len() >= 12, "some kinds of clause never occur: {seen:?}");
     }
 }

@@ -6,7 +6,9 @@ use serde_json::Value as Json;
 
 use crate::engine::{self, Path};
 use crate::running::quietly;
-use crate::system::{Action, CALL_TAG, Explain, PropertyKind, Snapshot, Successors, Value, Word};
+use crate::system::{
+    Action, CALL_TAG, Explain, PropertyKind, PropertySet, Snapshot, Successor, Successors, Value, Word,
+};
 use crate::trace::endless::evidence;
 use crate::trace::format::json;
 use crate::trace::record::step_between;
@@ -93,9 +95,15 @@ fn still_possible(system: &dyn Explain, trace: &Trace, bounds: &Bounds<'_>) -> O
         Some(Ending::Stop { possible, .. }) => possible.iter().all(|other| json(other) != json(action)),
         Some(Ending::Loop { .. } | Ending::Trap) | None => true,
     };
+
+    // A deadlock may have idle steps too. Such a step explains nothing if `system` has no work left for it to do.
+    let is_done = trace.kind == PropertyKind::NoDeadlock
+        && property_ix.is_some_and(|ix| system.findings(&here, PropertySet::EMPTY.with(ix)).is_empty());
+    let continues = |step: &Successor<'_>| step.is_onward() && !(is_done && system.is_idle(&here, &step.after(&here)));
+
     let mut successors = Successors::default();
     system.successors(&here, &mut successors);
-    let onward = successors.iter().enumerate().filter(|(_, step)| !step.kind.is_fault() && !step.optional);
+    let onward = successors.iter().enumerate().filter(|(_, step)| continues(step));
     onward.map(|(index, _)| system.action(&here, index).written()).filter(is_new).min()
 }
 
