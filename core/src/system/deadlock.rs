@@ -36,6 +36,10 @@ const STATES_MAX: usize = 100_000;
 /// The state limit of a quick test in a graph that may be infinite.
 pub(crate) const IDLE_STATES_MAX: usize = 256;
 
+/// How many copies of one message idle steps may add during a test that has a state limit. Such a pile rarely has an end,
+/// and its memory is never freed. To shorten one trace takes thousands of tests.
+const ADDED_COPIES_MAX: usize = 256;
+
 /// How much the system's tables may grow during one test that has a state limit. The number of states alone does not
 /// limit memory: where idle steps multiply messages, each state is larger than the last.
 const GROWTH_BYTES_MAX: usize = 256 << 20;
@@ -46,7 +50,7 @@ const STATES_PER_MEASUREMENT: usize = 1024;
 /// Whether `state` is a deadlock that violates the property: without a fault, only [idle](TransitionSystem::is_idle)
 /// steps can follow, and the property finds something in every state that they lead to.
 ///
-/// It returns `false` if they lead to more than 100,000 states, or to states of more than 256 MiB.
+/// It returns `false` if they lead to more than 100,000 states or 256 MiB, or add more than 256 copies of a message.
 pub fn is_deadlock(system: &dyn TransitionSystem, state: &[Word], property_ix: usize) -> bool {
     let open = PropertySet::EMPTY.with(property_ix);
     !deadlocked(system, state, open, STATES_MAX, &mut Successors::default()).is_empty()
@@ -94,6 +98,10 @@ pub(crate) fn deadlocked(
             }
         }
 
+        if has_multiplied && states_max < usize::MAX && added_copies(system, &here, state) > ADDED_COPIES_MAX {
+            return PropertySet::EMPTY;
+        }
+
         system.successors(&here, successors);
         // A step beyond a bound of the model may be progress.
         if successors.escapes() {
@@ -124,6 +132,12 @@ pub(crate) fn has_more_copies(system: &dyn TransitionSystem, later: &[Word], ear
     let views = system.internals().views;
     let copies = views.most_copies(later);
     copies > 1 && copies > views.most_copies(earlier)
+}
+
+/// How much higher the highest pile of copies is in `later` than in `earlier`.
+fn added_copies(system: &dyn TransitionSystem, later: &[Word], earlier: &[Word]) -> usize {
+    let views = system.internals().views;
+    views.most_copies(later).saturating_sub(views.most_copies(earlier))
 }
 
 /// Whether `state` is a deadlock, or for `always-possible` a trap, even if no message ever leaves the network. In doubt

@@ -17,6 +17,7 @@ use super::generators::{Dice, Family, Subject};
 
 const WORK_MAX: u64 = 60_000;
 const STATES_MAX: u64 = 1_000;
+const PILING_SEED: u64 = 77_014;
 
 /// For each guard, a protocol that gets a wrong proof without it. That of `PostponedTimers` is in `rare_resends`.
 const WITNESSES: &[(Guard, u64)] = &[
@@ -152,6 +153,20 @@ fn the_verdicts_of_the_whole_search_agree_and_its_findings_replay() {
         }
     }
     assert!(THINNING > 1 || replayed_count > 0);
+}
+
+/// Shortening the path to a deadlock tests many states, and from most of them a timer piles up copies forever.
+#[test]
+fn a_finding_is_shortened_in_little_memory() {
+    let Subject { entry, instance, .. } = Family::Resenders.draw(PILING_SEED);
+    let system = build(PILING_SEED);
+    let searches = Searches::new(entry, &instance).by(Method::Resend);
+    let decisions = searches.decide(&*system, &settings(Paths::All), &Silent).unwrap().into_decisions();
+
+    let is_deadlock = |ix: &usize| system.properties()[*ix].kind == PropertyKind::NoDeadlock;
+    let found = (0..system.properties().len()).filter(is_deadlock).find(|ix| decisions.findings()[*ix].is_some());
+    let bytes = decisions.deciding(found.unwrap()).system.as_ref().unwrap().table_bytes();
+    assert!(bytes < 64 << 20, "{bytes}");
 }
 
 mod by_hand {
