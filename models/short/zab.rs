@@ -18,7 +18,7 @@
 //!
 //! ```text
 //! quorate check zab -p servers=5 --property agreement
-//! quorate check zab -p requests=2 --network duplicating --property always
+//! quorate check zab -p requests=2 --network duplicating --property agreement --property primary-order
 //! quorate check zab --deviation own-history --property agreement  # violates agreement
 //! ```
 

@@ -211,6 +211,8 @@ fn each_file_is_short_and_its_commands_do_what_it_says() {
                 assert!(printed.contains(&format!("{property} is violated")), "{printed}");
             } else if is_nightly() {
                 forks.short(&command, Exit::Expected);
+            } else {
+                forks.short(&format!("{command} --max-states 100 --undecided allowed"), Exit::Expected);
             }
         }
     }
