@@ -99,8 +99,31 @@ def program(dice):
     return f"async def main(log):\n    lock = Lock()\n    await attempt(log, 'main', {tree(3)})\n"
 
 
+class Child:
+    """A task that knows whether it was awaited. Asyncio itself forgets that at `cancel()`."""
+
+    def __init__(self, coroutine):
+        self.task = asyncio.ensure_future(coroutine)
+        self.cancel = self.task.cancel
+        self.is_awaited = False
+
+    def __await__(self):
+        self.is_awaited = True
+        return self.task.__await__()
+
+    def loses_exception(self):
+        return not self.is_awaited and not self.task.cancelled() and self.task.exception() is not None
+
+
 def on_asyncio(source):
-    scope, log, loop = {**vars(asyncio), "spawn": asyncio.ensure_future}, [], JumpingLoop()
+    """The log, and whether a task ends with an exception that nothing receives."""
+    children = []
+
+    def spawn(coroutine):
+        children.append(Child(coroutine))
+        return children[-1]
+
+    scope, log, loop = {**vars(asyncio), "spawn": spawn}, [], JumpingLoop()
     exec(PRELUDE + source, scope)
 
     async def run():
@@ -111,11 +134,29 @@ def on_asyncio(source):
         loop.run_until_complete(run())
     finally:
         loop.close()
-    return log
+    return log, any(child.loses_exception() for child in children)
 
 
 @unittest.skipIf(sys.version_info < (3, 11), "asyncio has no `timeout`")
 class LikeAsyncio(Case):
+    def compare(self, source):
+        # Before 3.12, `wait_for` makes a task of its own, and differs in rare cases.
+        log, loses_exception = on_asyncio(source if sys.version_info >= (3, 12) else WAIT_FOR + source)
+        with self.subTest(source):
+            self.model(PRELUDE + source + textwrap.dedent(MODEL).format(expected=log))
+            if loses_exception:
+                self.quorate("check model.py --search full", 1, "handlers-behave is violated")
+            else:
+                self.quorate("check model.py --search full", 0)
+        return log
+
+    def test_cancelling_a_failed_task_does_not_receive_its_exception(self):
+        failing = "cancelled(4, work(log, 'a', 1, fails=True))"
+        for seconds, is_lost in (2, True), (8, False):
+            source = f"async def main(log):\n    await attempt(log, 'main', within({seconds}, {failing}))\n"
+            self.assertEqual(on_asyncio(source)[1], is_lost)
+            self.compare(source)
+
     def test_random_programs_log_what_they_log_on_asyncio(self):
         logs = []
         for seed in seeds(PROGRAMS):
@@ -123,11 +164,7 @@ class LikeAsyncio(Case):
                 source = program(random.Random(seed))
             except IndexError:
                 continue  # It needs more durations than there are.
-            # Before 3.12, `wait_for` makes a task of its own, and differs in rare cases.
-            logs.append(on_asyncio(source if sys.version_info >= (3, 12) else WAIT_FOR + source))
-            with self.subTest(source):
-                self.model(PRELUDE + source + textwrap.dedent(MODEL).format(expected=logs[-1]))
-                self.quorate("check model.py --search full", 0)
+            logs.append(self.compare(source))
         self.assertTrue(any("is cancelled" in entry for log in logs for entry in log))
 
 
