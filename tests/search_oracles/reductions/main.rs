@@ -32,9 +32,5 @@ mod scenarios;
 mod short;
 mod verdicts;
 
-#[cfg(target_os = "linux")]
-#[global_allocator]
-static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
-
 /// This build takes one in so many of the random cases.
 const THINNING: u32 = 1;
