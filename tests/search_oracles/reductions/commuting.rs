@@ -11,13 +11,18 @@ use quorate_test_support::effort::is_nightly;
 use super::THINNING;
 use super::case::{Case, Graph, Mistake, Tally};
 use super::generators::{Dice, Family, renews_timers};
-use super::inspected::{Inspected, tests_of};
+use super::inspected::{Inspected, agrees, tests_of};
 
 const WORK_MAX: u64 = 20_000_000;
 
 struct Commuting;
 
 tests_of!(Commuting);
+
+#[test]
+fn agrees_on_clients_that_choose_forever() {
+    agrees::<Commuting>([Family::Choosers].into_iter());
+}
 
 #[test]
 fn a_timer_fires_if_only_the_answers_to_it_set_it_again() {
@@ -57,6 +62,7 @@ impl Inspected for Commuting {
         (Guard::OtherHistories, Family::TwistedTables, 81),
         (Guard::EndingRuns, Family::TwistedTables, 732),
         (Guard::EndingDelays, Family::TwistedPeers, 102),
+        (Guard::AvoidedOptions, Family::Choosers, 1),
         (Guard::LearnedAnswers, Family::Written("late-answer"), 0),
         (Guard::Resends, Family::Written("two-sends"), 0),
         (Guard::SkippedChange, Family::Written("passing-phase"), 0),
@@ -69,14 +75,14 @@ impl Inspected for Commuting {
 
     fn case_count(family: Family) -> u32 {
         // Only the optimised build has the time for so many.
-        if is_nightly() && THINNING == 1 && !family.is_twisted() {
+        if is_nightly() && THINNING == 1 && !family.is_twisted() && family != Family::Choosers {
             return 20_000;
         }
 
         match family {
             // A quarter of them renew timers.
             Family::Peers => 400,
-            Family::TwistedPeers => 200,
+            Family::TwistedPeers | Family::Choosers => 200,
             _ => 40,
         }
     }

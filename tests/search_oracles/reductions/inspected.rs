@@ -90,7 +90,7 @@ pub fn find_witnesses<R: Inspected>() {
         Family::RANDOM
             .into_iter()
             .chain(Family::OF_SAFETY)
-            .chain([Family::Quorums, Family::Stallers])
+            .chain([Family::Quorums, Family::Stallers, Family::Choosers])
             .map(move |family| (family, seed))
     });
     let drawn = drawn.filter(|(family, _)| format!("{family:?}").contains(&wanted));

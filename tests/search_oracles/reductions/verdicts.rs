@@ -119,6 +119,11 @@ fn all_searches_agree_on_twisted_tables_and_trios() {
 }
 
 #[test]
+fn all_searches_agree_on_clients_that_choose_forever() {
+    agree(&[Family::Choosers], 100, &["commuting", "replayed liveness"]);
+}
+
+#[test]
 fn a_goal_that_panics_for_one_client_has_a_run_to_that_panic() {
     let case = Case::new(Family::Clients, 2_026_183_783_745, None).unwrap();
     let mut tally = Tally::default();

@@ -88,11 +88,13 @@ pub enum Guard {
     IrregularDiamonds,
     /// A message may put a timer off forever if it can be sent again and again before that timer fires.
     RecurringMessages,
+    /// Under fairness, an option does not commute if other options of its choice can be taken instead of it forever.
+    AvoidedOptions,
 }
 
 impl Guard {
     /// Every guard.
-    pub const ALL: [Self; 31] = [
+    pub const ALL: [Self; 32] = [
         Self::Confirmation,
         Self::Cycles,
         Self::Harmless,
@@ -124,6 +126,7 @@ impl Guard {
         Self::UnblockedChoices,
         Self::IrregularDiamonds,
         Self::RecurringMessages,
+        Self::AvoidedOptions,
     ];
 }
 

@@ -114,7 +114,8 @@
 //! - *Step properties* do not see the steps of `T`. All steps that they see keep their order and their readings.
 //! - *Deadlocks and traps* (`ends::traps`). The states from which only faults lead to a change, or to the goal, are
 //!   closed under keys. So the search reaches them, and has a component among them that only faults leave.
-//! - *Liveness* (`ends::fairness`). A complete run has a step of `T`, so no key is added, and the search follows a
+//! - *Liveness* (`ends::fairness`). An option does not commute if a run can take other options of its choice forever
+//!   (`choice::siblings`). So a complete run has a step of `T`, no key is added, and the search follows a
 //!   permutation of the run. A diamond never removes the only moment at which a timer or choice is disabled, or the
 //!   only change of a goal's reading, and never moves one later in the rest of the run (`choice::orders`). So the
 //!   permutation is complete too, and if its readings settle, those of the run settle on the same values. If the goal

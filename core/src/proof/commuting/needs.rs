@@ -26,6 +26,8 @@ pub(super) struct PropertyNeeds {
     pub(super) watched: PropertySet,
     /// The properties that assume fairness and are not watched. A change of their readings may move, but not vanish.
     pub(super) goals: PropertySet,
+    /// Whether some property assumes fairness, watched or not. Then no step may be added to a fair run.
+    pub(super) has_fairness: bool,
 }
 
 impl PropertyNeeds {

@@ -1,5 +1,6 @@
 //! Families of protocols. A family and a seed name one protocol with its environment.
 
+mod choosers;
 mod clients;
 mod dice;
 #[allow(dead_code, reason = "the other oracles use the rest")]
@@ -23,6 +24,7 @@ mod written;
 use quorate::cluster::{Entry, Instance, entry};
 use quorate::model::{Environment, ParamValue};
 
+use self::choosers::Choosers;
 use self::clients::Clients;
 pub use self::dice::Dice;
 pub use self::history::found;
@@ -67,6 +69,8 @@ pub enum Family {
     Stallers,
     /// Timers that resend without a bound, under every untimed fault. Most have no end.
     Resenders,
+    /// Clients that choose forever, with deadlock and liveness properties only.
+    Choosers,
     /// The protocol of [`written`] with this name. It ignores the seed.
     Written(&'static str),
 }
@@ -112,6 +116,7 @@ impl Family {
             Self::Overtakers => subject::<Overtakers>(&draw, |_| Environment::default()),
             Self::Stallers => subject(&draw, Stallers::surroundings),
             Self::Resenders => subject(&draw, Resenders::surroundings),
+            Self::Choosers => subject(&draw, Choosers::surroundings),
             Self::Written(name) => {
                 let seed = WRITTEN.iter().position(|written| written.name == name).expect("a written protocol");
                 subject(&Draw { seed, written: true, ..draw }, Peers::surroundings)

@@ -27,12 +27,14 @@ use rustc_hash::FxHashSet;
 use smallvec::SmallVec;
 
 use super::orders::{Diamond, compare_orders, may_unblock_choice};
+use super::siblings::{Postponement, may_repeat_sibling};
 use crate::engine::StopReason;
 use crate::proof::bits::Bits;
 use crate::proof::commuting::graphs::{EventId, Graphs, Poll, SlotStep, StepId};
 use crate::proof::commuting::guards::Guard;
+use crate::proof::commuting::needs::PropertyNeeds;
 use crate::store::grown;
-use crate::system::{Cause, PropertySet};
+use crate::system::Cause;
 
 /// The longest sequence of other events that is followed. Without a limit, a message that is appended to a list each
 /// time it comes would lead to new slots forever.
@@ -105,8 +107,7 @@ enum Unclosed {
 
 /// The answers of one round about events that commute.
 pub(super) struct Diamonds {
-    /// The liveness properties whose changes of readings may move, but must not vanish.
-    goals: PropertySet,
+    needs: PropertyNeeds,
     /// Indexed by step. `None` until a question visits the step.
     corners: Vec<Option<Box<Corner>>>,
     /// The number of corners that are not `None`.
@@ -121,9 +122,9 @@ pub(super) struct Diamonds {
 }
 
 impl Diamonds {
-    pub(super) fn new(goals: PropertySet) -> Self {
+    pub(super) fn new(needs: PropertyNeeds) -> Self {
         Self {
-            goals,
+            needs,
             corners: Vec::new(),
             corner_count: 0,
             hopeless: Bits::default(),
@@ -197,7 +198,7 @@ impl Diamonds {
         is_key: IsKey<'_, 'a>,
         poll: Poll<'_>,
     ) -> Result<bool, StopReason> {
-        let mut fresh = Self { is_speculating: false, ..Self::new(self.goals) };
+        let mut fresh = Self { is_speculating: false, ..Self::new(self.needs) };
 
         for (step, messages) in &self.given {
             if fresh.commutes(graphs, is_key, *step, messages).is_err() {
@@ -209,7 +210,7 @@ impl Diamonds {
     }
 
     /// Checks that the event of `root` has only closed diamonds, and is a key, in each slot that other events lead to.
-    /// On success it records that for all those slots.
+    /// Under fairness, no fair run may avoid it either. On success it records that for all those slots.
     ///
     /// # Errors
     /// A subset of the messages that is enough for a conflict.
@@ -221,6 +222,9 @@ impl Diamonds {
         messages: &Bits,
     ) -> Result<(), Bits> {
         let closed = self.close_reachable_corners(graphs, root, messages)?;
+        if self.needs.has_fairness && self.is_avoidable(graphs, root, &closed) && !graphs.lacks(Guard::AvoidedOptions) {
+            return Err(messages.clone());
+        }
 
         // This test may evaluate properties in many made-up states, so it waits until all diamonds have closed.
         for corner in &closed {
@@ -233,6 +237,28 @@ impl Diamonds {
             self.record_commuting(graphs, corner, messages);
         }
         Ok(())
+    }
+
+    /// Returns whether the event of `root` is an option that a fair run can avoid, by staying among the `closed`
+    /// corners.
+    ///
+    /// They leave out the corners of earlier questions. Those lead only to each other, and have passed this test.
+    fn is_avoidable(&mut self, graphs: &Graphs<'_>, root: StepId, closed: &[ClosedCorner]) -> bool {
+        let event = graphs.step(root).event;
+        if graphs.is_message(event) {
+            return false;
+        }
+
+        let mut postponements = Vec::new();
+        for ClosedCorner { step, others, .. } in closed {
+            for &SkippedSide { other, steps: [_, next_step], .. } in &self.corner(*step).sides {
+                if others.contains(other) {
+                    let is_sibling = graphs.event(other).instance == graphs.event(event).instance;
+                    postponements.push(Postponement { from: *step, to: next_step, is_sibling });
+                }
+            }
+        }
+        may_repeat_sibling(&postponements)
     }
 
     /// Closes the diamonds of `root`, and follows each skipped side to the step of the same event in the next slot,
@@ -342,7 +368,7 @@ impl Diamonds {
         graphs.add_work(5);
 
         let steps_before = graphs.step_count();
-        let diamond = compare_orders(graphs, self.goals, step, other);
+        let diamond = compare_orders(graphs, self.needs.goals, step, other);
         if self.is_speculating {
             let call_count = graphs.step_count() - steps_before;
             graphs.credit.pay(call_count);

@@ -29,6 +29,7 @@ mod diamonds;
 mod harmless;
 mod isolation;
 mod orders;
+mod siblings;
 
 use std::ops::Range;
 use std::rc::Rc;
@@ -132,7 +133,7 @@ impl Chooser {
         Self {
             needs,
             harmless: Harmless::new(needs.in_states, needs.speculated),
-            diamonds: Diamonds::new(needs.goals),
+            diamonds: Diamonds::new(needs),
             outlook_ixs: Vec::new(),
             outlooks: Vec::new(),
             candidates: Vec::new(),

@@ -188,6 +188,7 @@ impl<'p, 'a> Prover<'p, 'a> {
             speculated: self.speculated,
             watched: self.watched.intersection(open).union(self.open_showing_in(ShowsIn::Step)),
             goals: assume_fairness.without(self.watched),
+            has_fairness: !assume_fairness.is_empty(),
         }
     }
 
