@@ -42,6 +42,31 @@ class Searches(Case):
                 )
                 self.assertLess(report["statistics"]["distinct"], 2_000)
 
+    def test_a_fair_run_may_never_take_one_option(self):
+        self.model("""
+            class Server(Node):
+                is_written = False
+                def put(self):
+                    self.is_written = True
+            class Client(Node):
+                has_put, reads = False, 0
+                def start(self):
+                    self.choose(self.act, ["put", "read"])
+                def act(self, operation):
+                    if operation == "read":
+                        self.reads = (self.reads + 1) % 8
+                    elif not self.has_put:
+                        self.has_put = True
+                        server.put()
+                    self.start()
+            server, clients = Server.one(), Client.many(3)
+            @eventually
+            def written():
+                return server.is_written
+        """)
+        for search in ("full", "commuting"):
+            self.quorate(f"check model.py --search {search}", 1, "written is violated by a loop")
+
     @long
     def test_the_commuting_search_has_the_verdicts_of_the_full_search_under_faults(self):
         for check in ("transfers.py --loss 2", "turns.py --duplicates 1", "turns.py -p workers=2 --crashes 1"):
