@@ -223,8 +223,9 @@ class Forks(Case):
 
     def test_a_sweep_keeps_the_values_for_which_the_original_is_safe(self):
         self.quorate("fork outbox-cursor", 0)
-        self.folder /= "outbox-cursor"
-        printed = self.quorate("check --output json", 0)
+        # Inside the fork, the check would compile its crate.
+        self.copy(self.folder / "outbox-cursor/specs/outbox-cursor.toml")
+        printed = self.quorate("check outbox-cursor.toml --output json", 0)
         self.assertIn("commit_within=2", printed)
         self.assertNotIn("commit_within=3", printed)
 
