@@ -42,7 +42,13 @@ pub fn lock(text: &str, locks: &[Counted]) -> Result<String, TomlError> {
             }
         }
     }
-    Ok(with_line_ends_of(text, &document.to_string()))
+
+    // `toml_edit` ends the last line even if the text does not.
+    let mut edited = document.to_string();
+    if edited.ends_with('\n') && !text.ends_with('\n') {
+        edited.pop();
+    }
+    Ok(with_line_ends_of(text, &edited))
 }
 
 /// Restores the line endings of `text` in `edited`, because `toml_edit` always writes `\n`.
@@ -165,6 +171,8 @@ depth = 8
         assert_eq!(new, "[[check]]\r\nname = \"a\"\r\nlock = { states = 9, depth = 3 }\r\n");
         let mixed = "# one\n[[check]]\r\nname = \"a\"\r\nlock = { states = 1, depth = 2 }\r\n# two\n# three\r\n";
         assert_eq!(lock(mixed, locks).unwrap(), mixed.replace("1, depth = 2", "9, depth = 3"));
+        let unended = "[[check]]\r\nname = \"a\"\r\nlock = { states = 1, depth = 2 }";
+        assert_eq!(lock(unended, locks).unwrap(), unended.replace("1, depth = 2", "9, depth = 3"));
     }
 
     #[test]
