@@ -16,11 +16,15 @@ use crate::cluster::{AnyCluster, ClusterBuilder, Entry, Instance, Surroundings, 
 use crate::engine::{Ending, Path};
 use crate::model::{Budget, Environment, LogInvariant, NetworkKind, NoOpDelivery, ParamValue, Parameter, WithinSteps};
 use crate::refusal::Refusal;
-use crate::system::{ActionKind, Explain, Successors, TransitionSystem, Value, Word};
+use crate::system::{ActionKind, Explain, Feature, Successors, TransitionSystem, Value, Word};
 use crate::trace::Code;
 
 /// The most values that are cached. Nearby lines mention the same states and messages, distant ones do not.
 const CACHED_VALUES_MAX: usize = 2048;
+
+/// The features with which a node can tell a fault from a delay: its timer may fire once an answer is lost, its
+/// connection closes, or it gets the messages behind a lost one.
+const WATCHING: [Feature; 3] = [Feature::AwaitedTimeouts, Feature::Connections, Feature::MixedOrder];
 
 /// An instance of a protocol, with the mapping of the logs that are checked against it.
 #[derive(Debug)]
@@ -31,6 +35,8 @@ pub struct Model {
     pub(super) mapping: Mapping,
     pub(super) invariants: &'static [LogInvariant],
     builder: Option<ClusterBuilder>,
+    /// Whether it has one of the [`WATCHING`] features.
+    watches_network: bool,
     values: RefCell<FxHashMap<(Kind, u32), CachedValue>>,
     rests: RefCell<FxHashMap<Surroundings, Rc<Value>>>,
     /// The first failure of a handler since the last search. The runs after that step are unknown.
@@ -80,8 +86,17 @@ impl Model {
         if instance.environment.within_steps() != WithinSteps::Never {
             return Err(LogError::Model("crashes within steps are not supported here; remove `within_steps`".into()));
         }
-        let instance = Instance { environment: observable(instance.environment.clone()), ..instance.clone() };
-        let plain = Self::of_cluster(entry.build_cluster(&instance).map_err(LogError::Model)?);
+
+        let build = |instance: &Instance| entry.build_cluster(instance).map(Self::of_cluster).map_err(LogError::Model);
+        let environment = as_in_production(instance.environment.clone());
+        let mut instance = Instance { environment: without_delays(environment.clone()), ..instance.clone() };
+        let mut plain = build(&instance)?;
+        // Only the cluster can say whether those faults are more than delays.
+        if plain.watches_network && instance.environment != environment {
+            instance.environment = environment;
+            plain = build(&instance)?;
+        }
+
         let model = Self {
             names: Names { sizes: sizes(entry, &instance), translations: mapping.names.clone(), ..plain.names },
             invariants: if keeps_promises(&instance) { entry.log_invariants() } else { &[] },
@@ -110,6 +125,7 @@ impl Model {
                 deviations: Vec::new(),
                 environment: cluster.environment().clone(),
             },
+            watches_network: cluster.internals().views.features().iter().any(|feature| WATCHING.contains(feature)),
             cluster: Arc::new(cluster),
             names: Names { nodes, sizes: Vec::new(), translations: Default::default() },
             mapping: Mapping::default(),
@@ -131,6 +147,7 @@ impl Model {
             mapping: self.mapping.clone(),
             invariants: self.invariants,
             builder: self.builder,
+            watches_network: self.watches_network,
             values: RefCell::default(),
             rests: RefCell::default(),
             failure: RefCell::default(),
@@ -191,11 +208,12 @@ impl Model {
         self.steps(&state.words, node, &wanted).into_iter().filter_map(|step| self.take(state, step)).collect()
     }
 
-    /// Whether a message that stays in flight has no effect. Otherwise it blocks other messages or the clock, or an
-    /// assumption may read it.
+    /// Whether a message that stays in flight has no effect. Otherwise it blocks other messages, a timeout or the
+    /// clock, or an assumption may read it.
     pub(super) fn messages_may_stay(&self) -> bool {
         let environment = &self.instance.environment;
         environment.network != NetworkKind::Fifo
+            && !self.watches_network
             && environment.timing().is_none()
             && environment.protocol_assumptions().is_empty()
     }
@@ -428,14 +446,20 @@ fn keeps_promises(Instance { deviations, environment, .. }: &Instance) -> bool {
     deviations.is_empty() && !budgets.iter().any(|budget| budget.allows_any())
 }
 
-/// The environment without the faults that no node can tell from a delay. They would only multiply states.
-fn observable(mut environment: Environment) -> Environment {
+/// The environment without the shortcuts of a search, which a running system does not take.
+fn as_in_production(mut environment: Environment) -> Environment {
     // A message that was logged as received is gone, even if its receiver ignored it.
     environment.no_op = if environment.keeps_delivered() { NoOpDelivery::Wait } else { NoOpDelivery::Consume };
-    // Nothing bounds the timeouts of a running system, and the losses that make them free are left out below.
+    // Nothing bounds the timeouts of a running system.
     if environment.fault_options().timeouts.total.allows_any() {
         environment = environment.with_fault_options(|options| options.timeouts.total = Budget::Unlimited);
     }
+    environment
+}
+
+/// The environment without the faults that no node can tell from a delay, unless it is [`WATCHING`]. They would only
+/// multiply states.
+fn without_delays(mut environment: Environment) -> Environment {
     if environment.timing().is_none() && environment.protocol_assumptions().is_empty() {
         let none = Environment::default();
         environment.pauses = none.pauses;
