@@ -139,6 +139,14 @@ fn a_deadline_is_no_way_out_of_a_trap() {
     assert_eq!(Decoupled::compare(&case, None, &mut Tally::default()), Ok(()));
 }
 
+#[test]
+fn repeating_a_message_to_another_client_brings_no_answer_nearer() {
+    let case = Decoupled::case(Family::Clients, 2_027_072_009_253).unwrap();
+    let mut tally = Tally::default();
+    assert_eq!(Decoupled::compare(&case, None, &mut tally), Ok(()));
+    assert!(tally.of("cleared") > 0 && tally.of("found") > 0, "{tally:?}");
+}
+
 /// Searches a small protocol in which free timers let a client repeat its request without end.
 fn search_piling_requests(work_max: u64) -> Proof {
     let case = Decoupled::case(Family::TwistedClients, 2_026_183_807_331).unwrap();

@@ -28,6 +28,7 @@ use super::liveness::instance;
 use super::moves::{Delivery, Move, read_moves};
 use super::wait_outcomes::{Edge, State, Vertex};
 use super::{Shortcut, Steps};
+use crate::cluster::nodes::Pace;
 use crate::cluster::rules::message_of;
 use crate::model::LookAhead;
 use crate::system::{StepKind, Successors, Word};
@@ -224,6 +225,9 @@ impl<'a> Wait<'a> {
 
     /// A state without the marks of which messages have arrived. A network that keeps delivered messages has those only
     /// if ignored ones are consumed, and both modes must count the same states.
+    ///
+    /// It also lacks the messages to an inert node, which stands for another client in the decoupled search. On such a
+    /// network the real client may have them already, so sending one must not count as a change.
     fn key(&self, state: &[Word]) -> State {
         if !self.steps.rules().inbox().keeps_delivered {
             return State::from_slice(state);
@@ -233,7 +237,8 @@ impl<'a> Wait<'a> {
         let (nodes, rest) = state.split_at(self.steps.rules().node_count());
         let mut key = State::from_slice(rest);
         for (node, &word) in nodes.iter().enumerate() {
-            let inbox = self.steps.words().inbox(node, word);
+            let is_inert = self.steps.words().state(node, word).pace == Pace::Cut;
+            let inbox: &[_] = if is_inert { &[] } else { self.steps.words().inbox(node, word) };
             key.extend([self.steps.words().state_number(node, word), inbox.len() as u32]);
             key.extend(inbox.iter().map(|flight| message_of(*flight)));
         }
