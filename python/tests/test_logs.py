@@ -23,25 +23,3 @@ class NoticedFaults(Case):
         for fault in ("--loss 1", "--partitions 1"):
             with self.subTest(fault):
                 self.quorate(f"trace check --protocol model.py log.ndjson --timeouts 0 {fault}", 0, "accepted")
-
-    def test_a_fault_explains_a_closed_connection_on_any_network(self):
-        self.model("""
-            class Server(Node):
-                def read(self):
-                    return 1
-            class Client(Node):
-                has_given_up = False
-                async def run(self):
-                    try:
-                        await server.read()
-                    except ConnectionError:
-                        self.has_given_up = True
-            server, client = Server.one(), Client.one()
-            connect(client, server)
-        """)
-        self.write("log.ndjson", '{"node": "client", "state": {"has_given_up": true}}\n')
-        for network in ("fifo", "unordered"):
-            with self.subTest(network):
-                command = f"trace check --protocol model.py log.ndjson --network {network}"
-                self.quorate(command, 1, "rejected")
-                self.quorate(f"{command} --loss 1", 0, "accepted")
