@@ -22,9 +22,9 @@ use crate::trace::Code;
 /// The most values that are cached. Nearby lines mention the same states and messages, distant ones do not.
 const CACHED_VALUES_MAX: usize = 2048;
 
-/// The features with which a node can tell a fault from a delay: its timer may fire once an answer is lost, its
-/// connection closes, or it gets the messages behind a lost one.
-const WATCHING: [Feature; 3] = [Feature::AwaitedTimeouts, Feature::Connections, Feature::MixedOrder];
+/// The features with which a node can tell a fault from a delay: its timer may fire once an answer is lost, or it
+/// gets the messages behind a lost one. Connections need a FIFO network here, which keeps the faults that close them.
+const WATCHING: [Feature; 2] = [Feature::AwaitedTimeouts, Feature::MixedOrder];
 
 /// An instance of a protocol, with the mapping of the logs that are checked against it.
 #[derive(Debug)]
