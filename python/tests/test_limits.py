@@ -91,6 +91,38 @@ class Limits(Case):
                 self.assert_resumes(check)
 
 
+class Lengths(Case):
+    def test_a_search_that_has_presumed_an_answer_rules_out_no_shorter_run(self):
+        # The call can time out in the second step. With many rounds, the first search does not look far enough ahead.
+        self.model("""
+            class Server(Node):
+                async def read(self):
+                    await until(lambda: False)
+            class Client(Node):
+                has_given_up = False
+                async def run(self):
+                    try:
+                        await wait_for(server.read(), 1)
+                    except TimeoutError:
+                        self.has_given_up = True
+            class Sleeper(Node):
+                async def run(self):
+                    for _ in range(rounds):
+                        await sleep(1)
+            rounds = param("rounds", 20)
+            server, client, sleepers = Server.one(), Client.one(), Sleeper.many(2)
+            @always
+            def waits():
+                return not client.has_given_up
+        """)
+        check = "check model.py --timeouts 0 --search full"
+        self.assertNotIn("a shorter run", self.quorate(f"{check} -p rounds=2", 1, "violated in 2 steps"))
+        self.quorate(f"{check} -p rounds=2 --max-depth 1", 3, "no violation in the first 1 step")
+
+        self.quorate(check, 1, "a shorter run may exist")
+        self.assertNotIn("no violation in the first", self.quorate(f"{check} --max-depth 8", 3))
+
+
 class Explanations(Case):
     def test_the_point_of_no_return_costs_few_calls_after_a_short_search(self):
         self.model("""

@@ -293,8 +293,9 @@ impl Decisions {
     /// second search may stop early, or track only some of the missed messages.
     fn breadth_first(&self, property_ix: usize) -> Option<&SearchRun> {
         let first = self.first();
-        (first.method == Method::Full && first.unsound.is_none() && first.answers.contains(property_ix))
-            .then_some(first)
+        // A presumed answer may hide a free timeout, and with it runs of any length.
+        let has_all_runs = first.method == Method::Full && first.unsound.is_none() && !first.has_presumed_answer;
+        (has_all_runs && first.answers.contains(property_ix)).then_some(first)
     }
 
     /// Whether no path to a finding of the property is shorter than the one that was found.
