@@ -9,6 +9,9 @@ use quorate_test_support::root;
 const FOLDERS: [&str; 12] =
     [".ci", "benches", "core", "docs", "examples", "macros", "models", "python", "specs", "src", "tests", "tokio"];
 
+/// The names of the folders that cargo, npm and pip fill. Their pages are those of other projects.
+const INSTALLED: [&str; 3] = ["target", "node_modules", "packages"];
+
 /// The files that name a page of another project, each with that page.
 const CITATIONS: [(&str, &str); 2] = [
     ("models/consensus/raft_timers/mod.rs", "protocol/check_quorum.md"),
@@ -25,7 +28,7 @@ fn files() -> Vec<PathBuf> {
             let is_ours = if folder.as_os_str().is_empty() {
                 FOLDERS.contains(&&*name)
             } else {
-                !name.starts_with('.') && !["target", "node_modules"].contains(&&*name)
+                !name.starts_with('.') && !INSTALLED.contains(&&*name)
             };
             let kind = entry.file_type().unwrap();
             if kind.is_file() {
