@@ -67,10 +67,19 @@ pub(crate) fn copy_count(inbox: &[u32], message: u32) -> usize {
 }
 
 /// The largest number of copies that one message has in an inbox.
+///
+/// A test for a deadlock asks this in each state of a growing pile. A sorted copy of such an inbox would need the heap,
+/// and the allocator can take a page from the system for each. The counts of its few distinct messages fit on the stack.
 pub(crate) fn most_copies(inbox: &[u32]) -> usize {
-    let mut messages: Flights = inbox.iter().copied().map(message_of).collect();
-    messages.sort_unstable();
-    messages.chunk_by(u32::eq).map(<[u32]>::len).max().unwrap_or(0)
+    let mut counts = SmallVec::<[(u32, usize); 32]>::new();
+    for neighbours in inbox.chunk_by(|one, other| message_of(*one) == message_of(*other)) {
+        let message = message_of(neighbours[0]);
+        match counts.binary_search_by_key(&message, |&(counted, _)| counted) {
+            Ok(ix) => counts[ix].1 += neighbours.len(),
+            Err(ix) => counts.insert(ix, (message, neighbours.len())),
+        }
+    }
+    counts.iter().map(|&(_, count)| count).max().unwrap_or(0)
 }
 
 /// The sender of a message, and its order among the sender's other messages to the same node.
@@ -334,6 +343,19 @@ mod tests {
         assert_eq!(inbox(NetworkKind::Unordered, &sent), [1, 3, 3, 12, 12]);
         assert_eq!(inbox(NetworkKind::Duplicating, &sent), [1, 3, 12]);
         assert_eq!(inbox(NetworkKind::Fifo, &sent), [3, 1, 3, 12, 12]);
+    }
+
+    proptest::proptest! {
+        #![proptest_config(quorate_test_support::effort::seeded(256))]
+
+        #[test]
+        fn the_highest_pile_counts_copies_of_any_age_in_any_place(
+            sent in proptest::collection::vec((0..40_u32, 0..3_u8), 0..100),
+        ) {
+            let inbox = Vec::from_iter(sent.iter().map(|&(message, left)| with_message(message, left)));
+            let highest = sent.iter().map(|&(message, _)| copy_count(&inbox, message)).max();
+            assert_eq!(most_copies(&inbox), highest.unwrap_or(0));
+        }
     }
 
     #[test]
