@@ -56,11 +56,7 @@ pub fn is_deadlock(system: &dyn TransitionSystem, state: &[Word], property_ix: u
     !deadlocked(system, state, open, STATES_MAX, &mut Successors::default()).is_empty()
 }
 
-/// The properties in `open` for which `state` [is a deadlock](is_deadlock).
-///
-/// It visits all states that onward steps lead to, and keeps the properties that have a finding in each. The result is
-/// empty as soon as one such step is not idle, or a limit is reached. With `usize::MAX` as `states_max` there is no
-/// limit, also on memory. `successors` is only a buffer.
+/// Like [`try_deadlocked`], but a limit means that `state` is no deadlock.
 pub(crate) fn deadlocked(
     system: &dyn TransitionSystem,
     state: &[Word],
@@ -68,6 +64,27 @@ pub(crate) fn deadlocked(
     states_max: usize,
     successors: &mut Successors,
 ) -> PropertySet {
+    try_deadlocked(system, state, open, states_max, successors).unwrap_or(PropertySet::EMPTY)
+}
+
+/// A test for a deadlock has reached one of its limits.
+pub(crate) struct GaveUp {
+    /// How many states the idle steps had led to.
+    pub(crate) state_count: usize,
+}
+
+/// The properties in `open` for which `state` [is a deadlock](is_deadlock).
+///
+/// It visits all states that onward steps lead to, and keeps the properties that have a finding in each. The result is
+/// empty as soon as one such step is not idle. With `usize::MAX` as `states_max` there is no limit, also on memory.
+/// `successors` is only a buffer.
+pub(crate) fn try_deadlocked(
+    system: &dyn TransitionSystem,
+    state: &[Word],
+    open: PropertySet,
+    states_max: usize,
+    successors: &mut Successors,
+) -> Result<PropertySet, GaveUp> {
     let mut violated = open;
     let mut seen = FxHashSet::<Box<[Word]>>::default();
     let mut unvisited: Vec<Box<[Word]>> = vec![state.into()];
@@ -82,49 +99,50 @@ pub(crate) fn deadlocked(
         if states_max < usize::MAX {
             growth.count_state(system);
         }
-        if growth.is_over_limit {
-            return PropertySet::EMPTY;
+        let gave_up = GaveUp { state_count: seen.len() };
+        if growth.is_over_limit || seen.len() > states_max {
+            return Err(gave_up);
         }
 
         violated = system.findings(&here, violated);
-        if violated.is_empty() || seen.len() > states_max {
-            return PropertySet::EMPTY;
+        if violated.is_empty() {
+            return Ok(PropertySet::EMPTY);
         }
 
         if !has_multiplied && !seen.is_empty() && has_more_copies(system, &here, state) {
             has_multiplied = true;
             if violated.iter().all(|ix| is_stuck_with_any_copies(system, state, ix)) {
-                return violated;
+                return Ok(violated);
             }
         }
 
         if has_multiplied && states_max < usize::MAX && added_copies(system, &here, state) > ADDED_COPIES_MAX {
-            return PropertySet::EMPTY;
+            return Err(gave_up);
         }
 
         system.successors(&here, successors);
         // A step beyond a bound of the model may be progress.
         if successors.escapes() {
-            return PropertySet::EMPTY;
+            return Ok(PropertySet::EMPTY);
         }
         // Computing the steps has already met more states than the limit allows. This search would reach the limit too,
         // and would look as far ahead again in each state on the way.
         if successors.ahead_count() > states_max {
-            return PropertySet::EMPTY;
+            return Err(gave_up);
         }
 
         for successor in successors.iter().filter(|successor| successor.is_onward()) {
             next.copy_from_slice(&here);
             successor.apply(&mut next);
             if !system.is_idle(&here, &next) {
-                return PropertySet::EMPTY;
+                return Ok(PropertySet::EMPTY);
             }
             if seen.insert(next[..].into()) {
                 unvisited.push(next[..].into());
             }
         }
     }
-    violated
+    Ok(violated)
 }
 
 /// Whether a message has several copies in `later`, and more than any has in `earlier`.

@@ -54,7 +54,9 @@ pub use census::Lines;
 pub use census::{Census, Oversight, Variety, WholeReader};
 pub(crate) use cuts::is_cut_before_goal;
 pub use deadlock::is_deadlock;
-pub(crate) use deadlock::{IDLE_STATES_MAX, deadlocked, has_more_copies, is_stuck_with_any_copies};
+pub(crate) use deadlock::{
+    GaveUp, IDLE_STATES_MAX, deadlocked, has_more_copies, is_stuck_with_any_copies, try_deadlocked,
+};
 pub(crate) use declared::Mark;
 #[doc(hidden)]
 pub use declared::{

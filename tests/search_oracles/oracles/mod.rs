@@ -23,6 +23,7 @@
 //! | `declarations` | wrong declarations for reductions are detected |
 //! | `drawn_runs` | every kind of property of random protocols, against the written definition |
 //! | `missed` | small protocols whose verdicts depend on a message that arrives in vain |
+//! | `looks` | deadlocks in an unfinished search, on a tree in which their place is known |
 //! | `scenarios` | well-known results about time and faults |
 //! | `linearizability` | the linearizability checker against stateright's tester |
 //! | `forgetting` | switching off the step cache affects only memory |
@@ -61,6 +62,7 @@ mod laws;
 mod linearizability;
 mod links_and_disks;
 mod log_laws;
+mod looks;
 mod missed;
 mod naive;
 mod real_nodes;

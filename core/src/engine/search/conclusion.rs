@@ -28,6 +28,7 @@ use super::super::liveness::{self, Graph, Watch};
 use super::super::method::Method;
 use super::super::progress::Phase;
 use super::super::retrace::{Target, with_step};
+use super::idle_limit::IdleLimit;
 use super::paths::paths_to;
 use super::{OVERTIME, Search};
 use crate::system::{Explain, Fairness, PropertySet, SecondSearch, ShowsIn};
@@ -289,7 +290,8 @@ impl<'a> Search<'a> {
         self.progress.phase(Phase::Deadlocks);
         let second = if deadlocks.union(live).is_empty() { None } else { system.second_search() };
         let second = second.as_deref();
-        let mut suspected = self.decide_deadlocks(&self.space.levels, second, usize::MAX, deadlocks, findings)?;
+        let mut suspected =
+            self.decide_deadlocks(&self.space.levels, second, IdleLimit::Unlimited, deadlocks, findings)?;
         if let Some(second) = second {
             suspected = self.still_suspected(second, suspected);
         }

@@ -15,41 +15,54 @@ use super::super::level::{Chunk, Level};
 use super::super::liveness::Watch;
 use super::super::retrace::Target;
 use super::Search;
+use super::idle_limit::IdleLimit;
 use super::paths::paths_to;
-use crate::parallel;
-use crate::system::{Explain, PropertySet, SecondSearch, Successors, Word, deadlocked};
+use crate::system::{Explain, GaveUp, PropertySet, SecondSearch, Successors, Word, deadlocked, try_deadlocked};
+use crate::{cancel, parallel};
 
 /// A deadlock, and the properties that it violates.
 type Deadlock = (PropertySet, Box<[Word]>);
+
+/// What the tests of some states have shown.
+#[derive(Default)]
+struct Tested {
+    found: Vec<Deadlock>,
+    /// The states of the tests that gave up.
+    wasted_count: usize,
+}
 
 impl Search<'_> {
     /// Finds the nearest deadlock of each property in `open`. Returns the suspected ones among the others. `second` is
     /// `None` if missed messages play no part.
     ///
-    /// Idle steps are followed to at most `idle_max` states. A state with more counts as no deadlock.
+    /// A state counts as no deadlock if its idle steps lead to more states than `limit` allows.
     pub(super) fn decide_deadlocks(
         &self,
         levels: &[Arc<Level>],
         second: Option<&dyn SecondSearch>,
-        idle_max: usize,
+        limit: IdleLimit,
         mut open: PropertySet,
         findings: &mut [Option<Finding>],
     ) -> Result<PropertySet, StopReason> {
         let watch = self.watch(0);
         let mut suspected = PropertySet::EMPTY;
+        let mut wasted_so_far = 0;
 
         for (depth, level) in levels.iter().enumerate() {
             if open.is_empty() {
                 break;
             }
 
+            let idle_max = limit.after_wasting(wasted_so_far);
             // Every deadlock is one in the cautious system too, so one pass serves both.
-            let mut found = match second {
+            let Tested { mut found, wasted_count } = match second {
                 Some(second) => {
                     deadlocks(second.cautious(), level, open, idle_max, &watch, &|state| !second.surely_goes_on(state))?
                 }
                 None => deadlocks(self.system, level, open, idle_max, &watch, &|state| self.system.may_idle(state))?,
             };
+            wasted_so_far += wasted_count;
+
             if let Some(second) = second {
                 suspected = suspected.union(self.keep_real(&mut found, second, idle_max, &watch)?);
             }
@@ -106,7 +119,7 @@ fn deadlocks(
     idle_max: usize,
     watch: &Watch<'_>,
     candidate: &(dyn Fn(&[Word]) -> bool + Sync),
-) -> Result<Vec<Deadlock>, StopReason> {
+) -> Result<Tested, StopReason> {
     let by_chunk = parallel::map(level.chunks(), |chunk: Chunk<'_>| {
         watch.check_time()?;
         // The last level of an unfinished search has steps that the tables lack.
@@ -114,17 +127,30 @@ fn deadlocks(
             return Err(StopReason::Memory);
         }
 
-        let mut found = Vec::new();
+        let mut tested = Tested::default();
         let mut successors = Successors::default();
         chunk.for_each(false, &mut |state| {
-            if candidate(state) {
-                let properties = deadlocked(system, state, open, idle_max, &mut successors);
-                if !properties.is_empty() {
-                    found.push((properties, state.into()));
+            if !candidate(state) {
+                return;
+            }
+            match try_deadlocked(system, state, open, idle_max, &mut successors) {
+                Ok(properties) if properties.is_empty() => {}
+                Ok(properties) => tested.found.push((properties, state.into())),
+                Err(GaveUp { state_count }) => {
+                    tested.wasted_count += state_count;
+                    // A chunk full of such tests would outlast a limit on time.
+                    cancel::point();
                 }
             }
         });
-        Ok(found)
+        Ok(tested)
     });
-    Ok(by_chunk.into_iter().collect::<Result<Vec<_>, _>>()?.concat())
+
+    let mut all = Tested::default();
+    for tested in by_chunk {
+        let tested = tested?;
+        all.found.extend(tested.found);
+        all.wasted_count += tested.wasted_count;
+    }
+    Ok(all)
 }

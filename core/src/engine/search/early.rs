@@ -9,9 +9,10 @@
 use super::super::exploration::StopReason;
 use super::super::liveness;
 use super::super::progress::Phase;
+use super::idle_limit::IdleLimit;
 use super::looks::Looks;
 use super::{OVERTIME, Search};
-use crate::system::{IDLE_STATES_MAX, PropertySet, ShowsIn};
+use crate::system::{PropertySet, ShowsIn};
 
 /// After the limit on time, the last looks may take this fraction of it, up to [`OVERTIME`].
 const OVERTIME_DIVISOR: u32 = 4;
@@ -72,7 +73,7 @@ impl Search<'_> {
         let live = open.intersection(self.liveness_properties());
         self.progress.phase(if live.is_empty() { Phase::Deadlocks } else { Phase::Liveness });
         let levels = self.space.levels[..level_count].to_vec();
-        self.decide_deadlocks(&levels, None, IDLE_STATES_MAX, open.without(live), &mut early)?;
+        self.decide_deadlocks(&levels, None, IdleLimit::Shrinking, open.without(live), &mut early)?;
 
         if !live.is_empty() {
             let (graph, bytes) = self.build_graph(levels)?;
