@@ -9,7 +9,6 @@
 
 use super::any::AnyCluster;
 use super::declarations::former_action;
-use super::rules::most_copies;
 use super::star::Star;
 use super::steps::{BareSteps, Shortcut};
 use super::unlinked::Unlinked;
@@ -95,8 +94,8 @@ impl ReductionViews for AnyCluster {
     }
 
     fn most_copies(&self, state: &[Word]) -> usize {
-        let inboxes = (0..self.steps.rules().node_count()).map(|node| self.steps.words().inbox(node, state[node]));
-        inboxes.map(most_copies).max().unwrap_or(0)
+        let nodes = 0..self.steps.rules().node_count();
+        nodes.map(|node| self.steps.words().most_copies(node, state[node])).max().unwrap_or(0)
     }
 }
 

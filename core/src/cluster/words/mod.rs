@@ -30,7 +30,7 @@ pub(crate) use self::cache::Row;
 use self::cache::WordCache;
 pub(crate) use self::sessions::{is_silent_session, with_sessions_in_time};
 use super::nodes::{NodeGraphs, NodeState, Reader, is_progress, restore_lists, restore_pairs, save_lists, save_pairs};
-use super::rules::{Inbox, Rules, message_of};
+use super::rules::{Inbox, Rules, message_of, most_copies};
 use crate::behaviour::{Pending, WorldView};
 use crate::store::memo::PairMemo;
 use crate::store::table::Table;
@@ -56,6 +56,8 @@ pub(crate) struct Words {
 struct NodeWords {
     /// The lists of flights ever on their way to it.
     inboxes: Interner<Inbox>,
+    /// By inbox: the copies of its most frequent message.
+    most_copies: Table<u32>,
     /// (state, inbox): the node's word is the number of the pair.
     words: PairInterner,
     /// (inbox, change) -> inbox. An even change removes a message, and an odd one adds a bundle. There are fewer inboxes
@@ -92,7 +94,8 @@ impl NodeWords {
     fn bytes(&self) -> usize {
         let memos = self.changed_inboxes.1.bytes() + self.cut.bytes() + self.healed.bytes() + self.ticked.bytes();
         let values = self.inboxes.bytes() + self.words.bytes();
-        memos + values + self.changed_inboxes.0.bytes() + self.overdue.bytes() + self.cache.bytes()
+        let tables = self.changed_inboxes.0.bytes() + self.most_copies.bytes() + self.overdue.bytes();
+        memos + values + tables + self.cache.bytes()
     }
 }
 
@@ -199,6 +202,14 @@ impl Words {
 
     pub(crate) fn inbox(&self, node: usize, word: Word) -> &[u32] {
         self.nodes[node].inboxes.get(self.parts(node, word).1)
+    }
+
+    /// The copies of the most frequent message in the inbox behind a word. Each inbox is counted once, because a test
+    /// for a deadlock asks at every step, and a pile can have thousands of copies.
+    pub(crate) fn most_copies(&self, node: usize, word: Word) -> usize {
+        let inbox = self.parts(node, word).1;
+        let count = || most_copies(self.numbered_inbox(node, inbox)) as u32;
+        *self.nodes[node].most_copies.get_or_set(inbox as usize, count) as usize
     }
 
     pub(crate) fn inbox_count(&self, node: usize) -> usize {
