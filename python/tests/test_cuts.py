@@ -39,6 +39,12 @@ class Cuts(Case):
         self.write("spec.toml", f'protocol = "assume_possible.py"\n[[check]]\n{spec}')
         self.quorate("check spec.toml", 0, "1 as expected")
 
+    def test_a_timeout_is_free_if_an_assumption_blocks_its_answer(self) -> None:
+        for search in ("full", "decoupled"):
+            command = f"assume_unanswered.py --timeouts 0 --search {search}"
+            self.check(f"{command} --assume read-only", VIOLATED, "never-gives-up is violated after 1 step")
+            self.check(f"{command} --assume few-beats", HOLDS)
+
     def test_an_assumption_that_stops_time_cuts_the_run(self) -> None:
         edits = {"client = ": "timing(delay=0)\nclient = ", "self.done = True": "self.done = n == 1"}
         self.check("assume_possible.py --assume small", UNDECIDED, "so time stops", edits=edits)

@@ -166,8 +166,10 @@ class Laws(Comparison):
     def test_an_assumption_adds_no_violation_of_safety(self, random: Random) -> None:
         model = any_services(random).model()
         fault = any_fault(random)
-        plain = self.check(model, fault)
-        assumed = self.check(model, f"{fault} --assume {random.choice(['unmarked', 'lowered'])}")
+        # `lowered` blocks each call of `put(True)`. No answer can then come, so its timeout is free.
+        assumption, timeouts = random.choice([("unmarked", ""), ("lowered", "--timeouts unlimited")])
+        plain = self.check(model, f"{fault} {timeouts}")
+        assumed = self.check(model, f"{fault} --assume {assumption}")
         self.assert_kept(assumed, plain, OF_ENDS)
 
     @law
