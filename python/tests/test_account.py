@@ -567,3 +567,38 @@ class Texts(Reports):
         (finding,) = json.loads(reports["json"])["checks"][0]["findings"]
         self.assertEqual(finding["grounds"]["read"], [["worker.done", "False"]])
         self.assertEqual([it["task"]["line"] for it in finding["waiting"]], [14])
+
+
+class Marks(Reports):
+    def test_no_text_for_people_has_a_mark_that_reverses_it(self) -> None:
+        self.model(r"""
+            class Client(Node):
+                done = False
+
+                @action
+                def finish(self):
+                    self.done = True
+                    self.note("noted\u202e")
+
+            client = Client.one()
+
+            @always
+            def busy():
+                "claimed\u202e"
+                assert not client.done, "observed\u202e"
+        """)
+        self.write("spec.toml", 'protocol = "model.py"\n[[check]]\nname = "named\\u202e"')
+        reports = self.reports("check spec.toml", 1)
+
+        # JSON is data, and so is the run in a page.
+        texts = {name: reports[name] for name in ("text", "junit", "markdown", "github")}
+        texts["sarif"] = " ".join(re.findall(r'"text": .*', reports["sarif"]))
+        texts["show"] = self.quorate("show model.py", 0)
+        texts["replay"] = self.quorate("replay report.json --load model.py", 0)
+        for name in ("text", "mermaid", "markdown", "svg"):
+            texts[f"trace as {name}"] = self.quorate(f"trace convert report.json --load model.py --to {name}", 0)
+
+        for name, text in texts.items():
+            with self.subTest(name):
+                self.assertNotIn("\u202e", text)
+                self.assertIn("202e", text)

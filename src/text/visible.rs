@@ -30,6 +30,25 @@ pub fn visible(text: &str) -> Cow<'_, str> {
     Cow::Owned(seen.replace("##[", "#\\#["))
 }
 
+/// Escapes the invisible characters that are no control characters, such as the bidirectional mark `\u{202e}`.
+///
+/// This is for a text with several lines or with colours, and for formats with their own rules for control characters.
+pub(crate) fn with_visible_marks(text: &str) -> Cow<'_, str> {
+    if text.is_ascii() {
+        return Cow::Borrowed(text);
+    }
+
+    let mut seen = String::with_capacity(text.len());
+    for letter in text.chars() {
+        if is_hidden(letter) && !letter.is_control() {
+            seen.extend(letter.escape_default());
+        } else {
+            seen.push(letter);
+        }
+    }
+    Cow::Owned(seen)
+}
+
 /// The width of a text on a terminal.
 pub fn width(text: &str) -> usize {
     text.width()
@@ -70,6 +89,11 @@ mod tests {
         assert_eq!(visible("::error::forged"), "\\::error::forged");
         assert_eq!(visible("a ##[error]b"), "a #\\#[error]b");
         assert_eq!(visible("raft::vote"), "raft::vote");
+    }
+
+    #[test]
+    fn marks_are_escaped_beside_lines_and_colours() {
+        assert_eq!(with_visible_marks("三\u{202e}\n\u{1b}[1m\u{2066}"), "三\\u{202e}\n\u{1b}[1m\\u{2066}");
     }
 
     #[test]

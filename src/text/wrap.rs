@@ -1,5 +1,6 @@
 //! Paragraphs beside a label.
 
+use super::visible::with_visible_marks;
 use crate::wrap::wrap;
 
 /// The most characters of a line.
@@ -15,6 +16,7 @@ pub(crate) fn wrapped(label: &str, label_width: usize, indent: usize, text: &str
 pub(crate) fn wrapped_within(columns: usize, label: &str, label_width: usize, indent: usize, text: &str) -> String {
     let mut margin = label.to_owned() + &" ".repeat(indent.saturating_sub(label_width));
     let mut taken = label_width.max(indent);
+    let text = with_visible_marks(text);
     let lines: Vec<&str> = text.lines().collect();
     let mut wrapped = String::new();
     for paragraph in lines.split(|line| line.trim().is_empty()).filter(|lines| !lines.is_empty()) {

@@ -1,9 +1,11 @@
 //! Escaping for XML and HTML.
 
+use super::visible::with_visible_marks;
+
 /// Escapes text content. Characters that XML 1.0 forbids become the replacement character.
 pub(crate) fn escaped(text: &str) -> String {
     let mut escaped = String::with_capacity(text.len());
-    for letter in text.chars() {
+    for letter in with_visible_marks(text).chars() {
         match letter {
             '&' => escaped += "&amp;",
             '<' => escaped += "&lt;",

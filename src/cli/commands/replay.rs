@@ -32,9 +32,9 @@ pub(super) fn replay(session: &Session<'_>, args: &ReplayArgs, streams: &mut Str
             None => format!("{} {}", trace.property, trace.verdict.word()),
         };
         let title = paint(STRONG, format!("{}: {result}", trace.instance.protocol));
-        writeln!(streams.out, "{title}  {}\n  {}", paint(FAINT, place), paint(style, first))?;
+        writeln!(streams.out, "{title}  {}\n  {}", paint(FAINT, visible(place)), paint(style, visible(first)))?;
         for line in rest.lines() {
-            writeln!(streams.out, "  {line}")?;
+            writeln!(streams.out, "  {}", visible(line))?;
         }
     }
     Ok(exit)
@@ -93,5 +93,5 @@ fn internal_start(system: &dyn Explain, trace: &Trace) -> Option<String> {
             None => "other messages are in flight".to_owned(),
         },
     };
-    Some(format!("not confirmed: the start differs: {}", visible(&what)))
+    Some(format!("not confirmed: the start differs: {what}"))
 }

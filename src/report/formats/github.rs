@@ -11,7 +11,7 @@ use crate::report::plain;
 use crate::run::{CheckConclusion, CheckResult};
 use crate::sort::Arrange;
 use crate::spec::CheckRequest;
-use crate::text::visible::{cut, visible};
+use crate::text::visible::{cut, visible, with_visible_marks};
 use crate::text::wrap::WIDTH;
 use crate::trace::brief_labelled;
 
@@ -106,10 +106,11 @@ fn level(checked: &CheckResult) -> &'static str {
 fn truncated(lines: &[String]) -> String {
     let mut text = String::new();
     for line in lines {
+        let line = plain(&with_visible_marks(line));
         if text.len() + line.len() + TRUNCATED.len() >= MESSAGE_BYTES_MAX {
             return text + TRUNCATED;
         }
-        text += &plain(line);
+        text += &line;
         text.push('\n');
     }
     text
@@ -120,5 +121,5 @@ fn message(text: &str) -> String {
 }
 
 fn property(text: &str) -> String {
-    message(text).replace(':', "%3A").replace(',', "%2C")
+    message(&with_visible_marks(text)).replace(':', "%3A").replace(',', "%2C")
 }

@@ -17,6 +17,7 @@ use crate::exit::Exit;
 use crate::run::{CheckConclusion, CheckOutcome, Failure};
 use crate::sort::Arrange;
 use crate::spec::CheckRequest;
+use crate::text::visible::with_visible_marks;
 use crate::trace::{Trace, standstill};
 
 const SCHEMA: &str = "https://json.schemastore.org/sarif-2.1.0.json";
@@ -255,7 +256,7 @@ fn result(
 
 /// A message. Single braces would be placeholders (SARIF 2.1.0, section 3.11.5).
 fn message(text: &str) -> Json {
-    json!({ "text": text.replace('{', "{{").replace('}', "}}") })
+    json!({ "text": with_visible_marks(text).replace('{', "{{").replace('}', "}}") })
 }
 
 /// The start of a text that fits into the description of a rule, where each brace counts twice.
@@ -265,7 +266,7 @@ fn description(text: &str) -> Json {
         count += 1 + usize::from(matches!(character, '{' | '}'));
         count <= DESCRIPTION_CHARS_MAX
     };
-    message(&text.chars().take_while(fits).collect::<String>())
+    message(&with_visible_marks(text).chars().take_while(fits).collect::<String>())
 }
 
 /// Whole lines, from 1.

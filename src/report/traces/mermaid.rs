@@ -5,6 +5,7 @@
 //! Each step has its number in its text, because `autonumber` counts only arrows.
 
 use crate::system::{Action, Lane, Meaning};
+use crate::text::visible::with_visible_marks;
 use crate::trace::{Ending, Labels, Trace};
 
 /// The width of a line, in characters.
@@ -104,7 +105,7 @@ fn wrapped(text: &str) -> String {
 /// Escapes Mermaid's special characters as entities.
 fn escaped(text: &str) -> String {
     let mut out = String::with_capacity(text.len());
-    for letter in text.chars() {
+    for letter in with_visible_marks(text).chars() {
         match letter {
             '#' | ';' | '<' | '>' | '"' | '%' => out.push_str(&format!("#{};", letter as u32)),
             letter if letter.is_control() => out.push(' '),
