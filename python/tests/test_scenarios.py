@@ -64,6 +64,36 @@ class Scenarios(Case):
         properties = self.report(CHECK, 3)["properties"]
         self.assertEqual({(it["verdict"], it["search"]) for it in properties}, {("undecided", "scenario")})
 
+    def test_a_crash_within_an_impossible_timeout_matches_no_line(self) -> None:
+        self.model("""
+            class Server(Node):
+                count = 0
+
+                def add(self):
+                    self.count += 1
+
+            class Client(Node):
+                has_given_up = durable(False)
+
+                async def run(self):
+                    try:
+                        await wait_for(server.add(), 1)
+                    except TimeoutError:
+                        server.add()
+                        self.has_given_up = True
+                        self.save()
+
+            server, client = Server.one(), Client.one()
+
+            @always
+            def unused():
+                return server.count == 0
+        """)
+        self.write("story.ndjson", f'{{"node": "client", "event": "crash"}}\n{CRASH}\n')
+        check = "check model.py --scenario story.ndjson --timeouts 0 --crashes within_steps=saves"
+        self.quorate(f"{check},1", 2, "story.ndjson:2: no run fits")
+        self.quorate(f"{check},2", 1, "unused is violated")
+
     def test_a_violation_outside_the_scenario_does_not_count(self) -> None:
         self.write("story.ndjson", "node=client0 event=crash\n")
         self.quorate(f"{CHECK} --deviation forget", 3, NOTHING)

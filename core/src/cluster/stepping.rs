@@ -145,10 +145,12 @@ impl<'a> Stepper<'a> {
                 out.clear();
                 self.steps.apply(node, &step, state, &mut out);
                 let cost = Cost { kind, number: step.number, within: step.within.as_ref() };
-                // A timer that waits for an answer is free in some states, so only `apply` knows its cost.
-                let is_possible = match kind {
-                    StepKind::EarlyTimeout => !out.is_empty() || out.all_ruled_out().is_some(),
-                    _ => self.rules.layout().spend(cost, state, |_, _| {}).is_some(),
+                // A timer that waits for an answer is free in some states, so only `apply` knows its cost. The step that
+                // a crash interrupts may be such a timeout, or a delivery that a partition blocks.
+                let is_possible = if kind == StepKind::EarlyTimeout || step.within.is_some() {
+                    !out.is_empty() || out.all_ruled_out().is_some()
+                } else {
+                    self.rules.layout().spend(cost, state, |_, _| {}).is_some()
                 };
                 // A step that a bound cuts changes nothing, and its handler names the bound.
                 if out.all_ruled_out().is_some() && !step.is_cut || !is_possible {
