@@ -5,9 +5,9 @@
 //! the model is searched again without the assumption. If that search proves the property, the violation is withdrawn.
 //! If it finds a violation too, or does not finish, the violation stays.
 //!
-//! That is right because a *plain* assumption only removes runs, to make a search smaller. Two other kinds are part of
-//! the model, and a run that is stuck behind them is a violation: an assumption that the protocol declares as a guard,
-//! and any assumption for a property that the question calls *guarded*, because the check expects its violation.
+//! That is right because a *plain* assumption only serves to make a search smaller. Two other kinds are part of the
+//! model, and a run that is stuck behind them is a violation: an assumption that the protocol declares as a guard, and
+//! any assumption for a property that the question calls *guarded*, because the check expects its violation.
 
 use super::further::{Further, Searcher};
 use super::inquiry::{is_about_progress, with_verdict};

@@ -14,6 +14,10 @@
 //! | the server has queued it, and the holder will release the lock | end the wait | a fault |
 //! | the server has queued it, and the holder has crashed | do neither | free |
 //!
+//! A step that an assumption blocks does not count, so an assumption can free a timeout. Presuming an answer behind such
+//! a step would discard runs wherever the assumption bounds an unrelated node. The search cannot follow it either,
+//! because the states behind it may have no end.
+//!
 //! The first search of a check looks [near](LookAhead::Near), and at its limit presumes that the answer can come. It
 //! records that [`Shortcut`], and a further search may then look at the [whole](LookAhead::Whole) graph ahead. With
 //! [`LookAhead::Loops`], the timeout is also free on a fair loop on which the timer stays set.
