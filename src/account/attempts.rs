@@ -10,7 +10,7 @@
 use crate::engine::{Attempt, Method, StopReason, Verdict};
 use crate::model::{Environment, NetworkKind};
 use crate::run::CheckOutcome;
-use crate::run::remedies::Change;
+use crate::run::remedy::Change;
 use crate::spec::Expected;
 use crate::system::Census;
 use crate::system::caveats::{Caveat, Kind};

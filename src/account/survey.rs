@@ -71,7 +71,8 @@ impl<'a> ChangeAccount<'a> {
         let open = if survey.open_count > 0 { state_of_neighbours(survey) } else { String::new() };
         let title = format!("{}{}{open}", protocol_prefix(survey, run), unnoticed(survey, run));
         let scope = if uncompared_count(survey, run) > 0 { " in those checks" } else { "" };
-        let sentence = format!("No verdict and no count differs from the base{scope}. {}", coverage(survey));
+        let compared = if survey.has_counts { "No verdict and no count" } else { "No verdict" };
+        let sentence = format!("{compared} differs from the base{scope}. {}", coverage(survey));
         let advice = "If the edit is meant to change the behaviour, add a check or a property that shows it.";
         Self {
             level: run.checks[check_ix].check.levels.of(Kind::Unnoticed),

@@ -44,6 +44,8 @@ fn rejected_check(file: &str, name: String, place: (String, usize), sentence: St
         environment: Environment::default(),
     };
 
+    #[expect(clippy::disallowed_methods, reason = "it only names the protocol, and is never searched")]
+    let instance = crate::spec::Resolved::recorded(instance);
     let check = CheckRequest { place: Some(place), ..CheckRequest::of_instance(name, instance) };
     CheckResult { check, conclusion: CheckConclusion::Rejected(sentence) }
 }

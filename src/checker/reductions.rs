@@ -40,6 +40,7 @@ pub(super) fn decide(model: ClusteredModel, open: PropertySet, monitor: &Monitor
         _ => StopWhen::Violated,
     };
     let settings = Settings { threads: monitor.options().threads, stop_when, paths: Paths::All, ..Settings::default() };
+    #[expect(clippy::disallowed_methods, reason = "this is the search that the user has asked for")]
     let answer = answer(&Question::new(Searches::new(&entry, &instance), &*system, &settings), &Limited(monitor))?;
     let decisions = answer.decided().decisions();
     let actions = |ix: usize| {

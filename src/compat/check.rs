@@ -150,6 +150,8 @@ impl From<&Check> for CheckRequest {
             mut tags,
         } = check.clone();
         tags.retain(|tag| is_plain(tag));
+        #[expect(clippy::disallowed_methods, reason = "a released check has a whole instance")]
+        let instance = crate::spec::Resolved::recorded(instance);
         Self {
             name,
             place,
@@ -209,6 +211,7 @@ impl From<CheckRequest> for Check {
             inherited: _,
             programs: _,
         } = request;
+        let instance = instance.to_instance();
         tags.extend(method.map(|method| SEARCH.to_owned() + method.word()));
         tags.extend(aliases.iter().map(|alias| ALIAS.to_owned() + alias));
         tags.extend((!levels.is_empty()).then(|| format!("{LEVELS}{}", serde_json::json!(levels))));

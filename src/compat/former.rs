@@ -4,7 +4,7 @@ use super::check::Check;
 use super::results::Checked;
 use crate::cluster::Entry;
 use crate::engine::{Checkpoints, Progress};
-use crate::run::{Hardware, Policy, ReportOptions, RunOptions, WalkFinding, search_with};
+use crate::run::{ReportOptions, RunOptions, Search, WalkFinding};
 
 pub(crate) mod root {
     /// The former name of [`simulate`](mod@crate::simulate).
@@ -36,7 +36,8 @@ pub fn run_keeping(
     checkpoints: Option<Checkpoints>,
     progress: &dyn Progress,
 ) -> Checked {
-    search_with((&check).into(), entry, options, Policy::PLAIN, checkpoints, Hardware::default(), progress).into()
+    let check = (&check).into();
+    crate::run::Check::plain(Search { checkpoints, ..Search::new(&check, entry, options, progress) }).run().into()
 }
 
 pub(crate) mod viewer {

@@ -179,6 +179,7 @@ impl From<&Outcome> for CheckOutcome {
             sampled_steps: None,
             switched_off: Vec::new(),
             remedies: Vec::new(),
+            work: 0,
             denials: Vec::new(),
         }
     }

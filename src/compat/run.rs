@@ -6,8 +6,8 @@ use super::results::{Checked, Simulated, released};
 use crate::cluster::Entry;
 use crate::engine::{Exploration, Progress, Statistics, StopReason};
 use crate::run::{
-    Board, Failure, Hardware, Job, Policy, ReportOptions, RunEvent, RunOptions, Runner, abandoned, failures_of,
-    lockable_counts, restrictions_of, search_with, walk_check,
+    Board, Failure, Job, ReportOptions, RunEvent, RunOptions, Runner, Search, abandoned, failures_of, lockable_counts,
+    restrictions_of, walk_check,
 };
 use crate::simulate::{self, Settings};
 use crate::spec::{Expected, Lock};
@@ -36,7 +36,7 @@ pub(super) fn forward(listen: Listener<'_>, event: RunEvent<'_>, board: &Board<'
     match event {
         RunEvent::Tick => listen(Update::Tick, board),
         RunEvent::Note(note) => listen(Update::Note(note), board),
-        RunEvent::Ended(_) => {}
+        RunEvent::Violated(_) | RunEvent::Ended(_) => {}
         RunEvent::Finished(result) => listen(Update::Finished(&result.clone().into()), board),
         RunEvent::Abandoned(results) => listen(Update::Abandoned(&released(results.to_vec())), board),
     }
@@ -76,7 +76,7 @@ impl<'c> Job<'c> {
 /// Runs a check of the protocol of `entry`, by the full search unless the check [names another](Check::method).
 #[allow(clippy::needless_pass_by_value, reason = "it is released")]
 pub fn search(check: Check, entry: &dyn Entry, options: RunOptions, progress: &dyn Progress) -> Checked {
-    search_with((&check).into(), entry, options, Policy::PLAIN, None, Hardware::default(), progress).into()
+    crate::run::Check::plain(Search::new(&(&check).into(), entry, options, progress)).run().into()
 }
 
 /// The result of an abandoned search: its statistics so far and, if known, why it did not finish.

@@ -6,12 +6,12 @@ use crate::engine::Limits;
 use crate::exit::Exit;
 use crate::model::DeviationCard;
 use crate::project::{Error, ModelOptions, Workspace};
-use crate::run::variants::{Caught, Trial, Trials, try_each};
+use crate::run::variants::{Caught, TriedDeviation, TriedDeviations, try_each};
 use crate::run::{CheckResult, Runner};
 
 /// Each deviation of a protocol, with its runs.
 pub struct Variants {
-    trials: Trials,
+    trials: TriedDeviations,
     /// The runs without and with each deviation.
     pairs: Vec<(DeviationCard, [Checked; 2])>,
 }
@@ -43,7 +43,8 @@ pub fn compare(
 ) -> Result<Variants, Error> {
     let trials =
         try_each(workspace, protocol, model, limits, runner, &mut |event, board| forward(listen, event, board))?;
-    let pair = |trial: &Trial<'_>| (trial.card, [trial.plain, trial.deviant].map(|result| result.clone().into()));
+    let pair =
+        |trial: &TriedDeviation<'_>| (trial.card, [trial.plain, trial.deviant].map(|result| result.clone().into()));
     Ok(Variants { pairs: trials.list().iter().map(pair).collect(), trials })
 }
 
@@ -76,8 +77,9 @@ impl Variant<'_> {
     }
 }
 
-pub(super) fn with_trials<T>(variants: &[&Variant<'_>], use_them: impl FnOnce(&[Trial<'_>]) -> T) -> T {
+pub(super) fn with_trials<T>(variants: &[&Variant<'_>], use_them: impl FnOnce(&[TriedDeviation<'_>]) -> T) -> T {
     let pairs: Vec<[CheckResult; 2]> = variants.iter().map(|one| [one.plain.into(), one.deviant.into()]).collect();
-    let trials = variants.iter().zip(&pairs).map(|(one, [plain, deviant])| Trial { card: one.card, plain, deviant });
+    let trials =
+        variants.iter().zip(&pairs).map(|(one, [plain, deviant])| TriedDeviation { card: one.card, plain, deviant });
     use_them(&trials.collect::<Vec<_>>())
 }

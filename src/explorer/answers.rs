@@ -32,7 +32,7 @@ impl<'c> Checks<'c> {
     /// The check with a number. A number from an old address is ignored if it now belongs to another instance.
     pub(super) fn get(&self, number: usize, instance: &Instance) -> Option<CheckRequest> {
         let linked = self.linked.lock();
-        self.offered.checks.iter().chain(&*linked).nth(number).filter(|check| check.instance == *instance).cloned()
+        self.offered.checks.iter().chain(&*linked).nth(number).filter(|check| *check.instance == *instance).cloned()
     }
 
     /// The address that runs a check, for all properties or `about` one.
@@ -109,7 +109,8 @@ impl Asked<'_> {
     /// The answer after a search from the start. `runner` runs the further searches for it.
     pub(super) fn answer(self, checked: &CheckResult, caveats: &[ReportedCaveat], runner: Runner<'_>) -> Answer {
         let question = self.question(checked);
-        let needing = check_needing_fault(checked, self.entry, &|| self.checks.offered.checks.clone(), runner);
+        let needing =
+            check_needing_fault(checked, self.entry, &|| self.checks.offered.checks.clone(), runner.for_trials());
         let mut premises = Vec::from_iter(caveats.iter().filter_map(|caveat| self.premise(caveat)));
         // Several properties may have one condition.
         premises.dedup_by(|one, other| one.text == other.text);

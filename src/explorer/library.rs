@@ -177,7 +177,7 @@ fn incident<'c>(contents: &'c Offered<'_>, (name, incident): &'c (String, Incide
 
 /// The incidents whose bug or fix is checked in this instance.
 pub(super) fn incidents_of<'c>(contents: &'c Offered<'_>, instance: &Instance) -> Vec<IncidentCard<'c>> {
-    let has_instance = |check: usize| contents.checks[check].instance == *instance;
+    let has_instance = |check: usize| *contents.checks[check].instance == *instance;
     let cards = contents.incidents.iter().filter_map(|named| incident(contents, named));
     cards.filter(|card| has_instance(card.bug_check) || has_instance(card.fix_check)).collect()
 }

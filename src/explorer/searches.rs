@@ -24,10 +24,10 @@ use crate::engine::{
 use crate::exit::Exit;
 use crate::model::Reductions;
 use crate::project::SelectedProperties;
-use crate::run::growth::{Means, Origin, STEPS_DEFAULT, WORK_DEFAULT, grow_outward};
-use crate::run::{CheckConclusion, Claims, Job, Runner, by_importance};
+use crate::run::growth::{Origin, STEPS_DEFAULT, grow_outward};
+use crate::run::{CheckConclusion, Claims, Job, RunLimits, Runner, WORK_DEFAULT, by_importance};
 use crate::settle::{Start, Verdicts, answer};
-use crate::spec::{CheckRequest, Expected};
+use crate::spec::{CheckRequest, Expected, Resolved};
 use crate::system::{FairnessOverride, PropertyCard, PropertySet};
 use crate::text::numbers::counted;
 use crate::trace::Trace;
@@ -91,6 +91,8 @@ impl SearchRequest {
         // What a protocol says about its defaults applies only to a check that is named after them.
         let is_default = default_instance(entry, Vec::new()).is_ok_and(|default| default == *instance);
         let name = if is_default { CheckRequest::UNNAMED } else { "as in the explorer" };
+        #[expect(clippy::disallowed_methods, reason = "the code of a run has a whole instance")]
+        let instance = known.map_or_else(|| Resolved::recorded(instance.clone()), |check| check.instance.clone());
         CheckRequest {
             programs: known.and_then(|check| check.programs.clone()),
             limits: Limits {
@@ -106,7 +108,7 @@ impl SearchRequest {
             undecided_allowed: true,
             levels: known.map(|check| check.levels.clone()).unwrap_or_default(),
             expect: known.map(|check| check.expect.clone()).unwrap_or_default(),
-            ..CheckRequest::of_instance(name.to_owned(), instance.clone())
+            ..CheckRequest::of_instance(name.to_owned(), instance)
         }
     }
 }
@@ -346,10 +348,11 @@ impl Search {
                 return Status::failed("a check of programs has no larger instances");
             }
             let runner = Runner::default().total_time(check.limits.time);
-            let means = Means { interrupt: &Reporter { search: self, stopping }, ..runner.means(WORK_DEFAULT) };
-            let growth = grow_outward(Origin::of(check, entry), STEPS_DEFAULT, &means, &mut |growth, candidate| {
-                self.status.lock().activity = Some(standing(growth, candidate, means.work));
-            });
+            let run = RunLimits { progress: &Reporter { search: self, stopping }, ..runner.for_trials() };
+            let growth =
+                grow_outward(&Origin::of(check, entry), STEPS_DEFAULT, WORK_DEFAULT, run, &mut |growth, candidate| {
+                    self.status.lock().activity = Some(standing(growth, candidate, WORK_DEFAULT));
+                });
             if let Some(reason) = growth.obstacle(0) {
                 return Status::failed(&reason);
             }
@@ -389,6 +392,7 @@ impl Search {
             let question = check
                 .question(auto::Searches::new(entry, &check.instance).by(method), &*system, &settings)
                 .after(start);
+            #[expect(clippy::disallowed_methods, reason = "this is the search that the user has asked for")]
             let answer = answer(&question, &Reporter { search: self, stopping })?;
             let of_answer = answer.caveats().to_vec();
             let (verdicts, environments) = answer.into_parts();
@@ -400,7 +404,7 @@ impl Search {
                     return Err(refusal.to_string());
                 }
                 let environment = environments.environment_of(ix).unwrap_or(&check.instance.environment).clone();
-                let instance = Instance { environment, ..check.instance.clone() };
+                let instance = Instance { environment, ..check.instance.to_instance() };
                 let path = verdicts.findings()[ix].as_ref().and_then(|finding| finding.path.as_ref());
                 let trace = path.map(|path| Trace::of(searched, path, &instance, ix));
                 results.push(result(runs, &verdicts, ix, card, trace.as_ref()));

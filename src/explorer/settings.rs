@@ -11,6 +11,7 @@ use super::runs::{Run, Runs};
 use crate::cluster::Instance;
 use crate::model::{Budget, Domain, FAULTS, FaultOptions, Parameter};
 use crate::report::viewer::options;
+use crate::spec::Resolved;
 use crate::system::{Action, Explain, Word};
 use crate::trace::{Code, Labels, Written};
 
@@ -74,6 +75,8 @@ pub(super) fn reconfigure(runs: &Runs<'_>, run: &Run, instance: &str) -> Result<
             .ok_or_else(|| HttpError::bad(format!("unknown fault `{key}`")))?
             .set_total(&mut instance.environment, total);
     }
+    let instance = with_defaults_of_model(runs, &run.instance, instance)?;
+
     let system = runs.system(&instance)?;
     let path = same_steps(&*run.system, &run.path, &*system);
     let step_count = path.steps.len();
@@ -84,6 +87,28 @@ pub(super) fn reconfigure(runs: &Runs<'_>, run: &Run, instance: &str) -> Result<
         format!("Step {} ({action}) is not possible. {reason}.", step_count + 1)
     });
     Ok(Reconfigured { code: Code::of(&*system, &path, &instance, &run.wanted).text(), step_count, blocked })
+}
+
+/// The instance that a submitted form means.
+///
+/// The form has the settings of the run, also those that the model has chosen. With other parameters or deviations it may
+/// choose others, so only the settings that the user has changed, now or before, are kept.
+fn with_defaults_of_model(runs: &Runs<'_>, before: &Instance, submitted: Instance) -> Result<Instance, HttpError> {
+    let has_same_choices = before.params == submitted.params && before.deviations == submitted.deviations;
+    if has_same_choices || before.protocol != submitted.protocol {
+        return Ok(submitted);
+    }
+
+    let entry = runs.entry(&before.protocol)?;
+    #[expect(clippy::disallowed_methods, reason = "the code of a run has a whole instance")]
+    let recorded = Resolved::recorded(before.clone());
+    let Instance { params, deviations, environment, .. } = submitted;
+
+    let meant = recorded.edit_environment(entry, |own| *own = environment).edit(entry, |request| {
+        request.params = params;
+        request.deviations = deviations;
+    });
+    meant.refusal().map_or_else(|| Ok(meant.to_instance()), |reason| Err(HttpError::bad(reason)))
 }
 
 /// The rule that forbids an action in a state.

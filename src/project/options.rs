@@ -15,7 +15,7 @@ use crate::model::{
     Choosing, Clocks, Crashes, Defaults, Delay, Environment, FAULTS, Fault, FaultOptions, FaultSetting, Partitions,
     Time, Timing, WithinSteps,
 };
-use crate::spec::{self, CheckRequest, Source};
+use crate::spec::{self, CheckRequest, GivenTime, Source, TimeTable};
 use crate::system::{FairClass, Fairness, FairnessOverride, Level};
 use crate::text::shell::command_line;
 
@@ -50,10 +50,11 @@ impl ModelOptions {
 
     /// The options that give the instance of a check.
     pub(crate) fn of(check: &CheckRequest, entry: &dyn Entry) -> Self {
-        let Instance { params, deviations, environment, .. } = &check.instance;
+        let Instance { params, deviations, environment, .. } = &*check.instance;
         let params = params.iter().map(|(name, value)| format!("{name}={value}")).collect();
-        let usual = entry.shape(&check.instance).map(|(network, _)| network).ok();
-        let defaults = entry.internals().advice.defaults(&check.instance);
+        let of_model = check.instance.defaults(entry).ok();
+        let usual = of_model.as_ref().map(|of_model| of_model.network);
+        let defaults = of_model.as_ref().map(|of_model| of_model.timing.clone()).unwrap_or_default();
         let reduce = match check.reductions.words()[..] {
             [] => None,
             [one] => Some(one.to_owned()),
@@ -63,12 +64,34 @@ impl ModelOptions {
             .set("network", (usual != Some(environment.network)).then(|| word(&environment.network)))
             .set("no_op", unless_default(&environment.no_op))
             .set("time", time(&environment.time, &defaults.time));
-        let declared = spec::declared_environment(entry, &check.instance).ok();
+        let declared = of_model.map(|of_model| of_model.environment());
         let set = |options: Self, fault: &Fault| {
-            let turned_off = || budget(*fault, declared.as_ref()?, &defaults).map(|_| "0".to_owned());
+            // A plain setting needs no option, unless the model declares another one.
+            let turned_off = || budget(*fault, declared.as_ref()?, &defaults).map(|_| word(&fault.total(environment)));
             options.set(&format!("faults.{}", fault.key), budget(*fault, environment, &defaults).or_else(turned_off))
         };
         FAULTS.iter().fold(options, set).set("fairness", fairness(check.fairness)).set("reduce", reduce)
+    }
+
+    /// Exactly the options that were given for a check. Another version of its model then has its own defaults for the rest.
+    pub(crate) fn as_given(check: &CheckRequest, entry: &dyn Entry) -> Self {
+        let request = check.instance.request(entry);
+        let environment = &check.instance.environment;
+        let mut options = Self::of(check, entry);
+        let mut resolved = std::mem::take(&mut options.values);
+
+        options = options
+            .set("network", request.network.map(|network| word(&network)))
+            .set("time", request.time.map(given_time));
+        for fault in FAULTS.into_iter().filter(|fault| request.gives(*fault)) {
+            let key = format!("faults.{}", fault.key);
+            let value = resolved.iter().find(|(other, _)| *other == key).map(|(_, value)| value.clone());
+            options = options.set(&key, value.or_else(|| Some(word(&fault.total(environment)))));
+        }
+
+        resolved.retain(|(key, _)| ["no_op", "fairness", "reduce"].contains(&key.as_str()));
+        options.values.extend(resolved);
+        options
     }
 
     /// The check of `protocol` with these options.
@@ -264,28 +287,48 @@ fn time(time: &Time, usual: &Time) -> Option<String> {
 }
 
 /// With `is_complete`, the table has every key that would otherwise be taken from the protocol.
-fn timing(Timing { tick_ms, delay, clocks, choices }: &Timing, is_complete: bool) -> String {
+fn timing(&Timing { tick_ms, delay, clocks, choices }: &Timing, is_complete: bool) -> String {
+    time_table(TimeTable {
+        tick_ms: Some(tick_ms),
+        delay: (is_complete || delay != Delay::default()).then_some(delay),
+        clocks,
+        choices: (is_complete || choices == Choosing::AtOnce).then_some(choices),
+    })
+}
+
+/// The value of `--timing` that was given.
+fn given_time(given: GivenTime) -> String {
+    match given {
+        GivenTime::Asynchronous => "asynchronous".to_owned(),
+        GivenTime::Timed => "timed".to_owned(),
+        GivenTime::Table(table) => time_table(table),
+    }
+}
+
+fn time_table(TimeTable { tick_ms, delay, clocks, choices }: TimeTable) -> String {
     let mut table = InlineTable::new();
     table.insert("mode", "timed".into());
-    table.insert("tick_ms", i64::from(*tick_ms).into());
-    match *delay {
-        Delay { at_least: 0, at_most: None } if !is_complete => {}
-        Delay { at_least: 0, at_most: Some(at_most) } => drop(table.insert("delay", i64::from(at_most).into())),
-        Delay { at_least, at_most } => {
-            let bounds = [("at_least", Some(at_least)), ("at_most", at_most)];
-            let bounds = bounds.into_iter().filter_map(|(key, bound)| Some((key, Value::from(i64::from(bound?)))));
-            table.insert("delay", Value::InlineTable(bounds.collect()));
-        }
-    }
-    match *clocks {
+    table.extend(tick_ms.map(|tick_ms| ("tick_ms", Value::from(i64::from(tick_ms)))));
+    table.extend(delay.map(|delay| ("delay", delay_value(delay))));
+
+    match clocks {
         Clocks::Perfect => {}
         Clocks::Skewed { ticks } => drop(table.insert("skew", i64::from(ticks).into())),
         Clocks::Drifting { one_tick_in } => drop(table.insert("drift_one_in", i64::from(one_tick_in).into())),
     }
-    if *choices == Choosing::AtOnce || is_complete {
-        table.insert("choices", word(choices).into());
-    }
+    table.extend(choices.map(|choices| ("choices", Value::from(word(&choices)))));
     table.to_string()
+}
+
+/// A delay as its upper bound, or as a table if that does not say all.
+fn delay_value(Delay { at_least, at_most }: Delay) -> Value {
+    if let (0, Some(at_most)) = (at_least, at_most) {
+        return i64::from(at_most).into();
+    }
+
+    let bounds = [("at_least", Some(at_least)), ("at_most", at_most)];
+    let bounds = bounds.into_iter().filter_map(|(key, bound)| Some((key, Value::from(i64::from(bound?)))));
+    Value::InlineTable(bounds.collect())
 }
 
 /// The levels that are set, whatever a property says.

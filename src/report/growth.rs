@@ -48,7 +48,11 @@ pub(crate) fn as_text(account: &GrowthAccount, layout: Layout<'_>) -> String {
     text += &own_caveats(&account.caveats, layout);
 
     let GrowthAccount { decided, undecided, work, .. } = *account;
-    let next = if undecided > 0 { "raise --work to decide more" } else { "--grow=STEPS sets how far it goes" };
+    let next = if undecided > 0 {
+        format!("raise {} to decide more", account.limits.join(" and "))
+    } else {
+        "--grow=STEPS sets how far it goes".to_owned()
+    };
     let all = counted((decided + undecided) as u64, "instance");
     text += &hanging(
         layout.width,

@@ -11,7 +11,7 @@ use crate::engine::Verdict;
 use crate::exit::Exit;
 use crate::run::CheckOutcome;
 pub use crate::run::variants::Caught;
-use crate::run::variants::Trial;
+use crate::run::variants::TriedDeviation;
 
 /// A verdict that differs.
 #[derive(Debug, Serialize)]
@@ -24,7 +24,7 @@ struct Flip<'a> {
 }
 
 /// The verdicts that differ, as far as they are known.
-fn flips<'a>(variant: &Trial<'a>) -> Vec<Flip<'a>> {
+fn flips<'a>(variant: &TriedDeviation<'a>) -> Vec<Flip<'a>> {
     let (Some(plain), Some(deviant)) = (variant.plain.outcome(), variant.deviant.outcome()) else { return Vec::new() };
     let flip = |ix: usize| {
         let from = plain.verdict(ix);
@@ -37,12 +37,12 @@ fn flips<'a>(variant: &Trial<'a>) -> Vec<Flip<'a>> {
 }
 
 /// Where it was run: the name of a check, or options.
-fn checked_in<'a>(variant: &Trial<'a>) -> &'a str {
+fn checked_in<'a>(variant: &TriedDeviation<'a>) -> &'a str {
     &variant.deviant.check.name
 }
 
 /// The report as text.
-pub(crate) fn as_text(variants: &[Trial<'_>]) -> String {
+pub(crate) fn as_text(variants: &[TriedDeviation<'_>]) -> String {
     let mut text: String = variants.iter().map(one).collect();
     if variants.iter().any(|variant| variant.plain_depth().is_some()) {
         let note =
@@ -52,7 +52,7 @@ pub(crate) fn as_text(variants: &[Trial<'_>]) -> String {
     text
 }
 
-fn one(variant: &Trial<'_>) -> String {
+fn one(variant: &TriedDeviation<'_>) -> String {
     let (style, word) = match (variant.caught(), variant.card.breaks) {
         _ if variant.exit() == Exit::Internal => (BAD, "PANICKED".to_owned()),
         _ if variant.unsupported().is_some() => (BAD, visible(&limit(variant).unwrap_or_default()).into_owned()),
@@ -82,7 +82,7 @@ fn one(variant: &Trial<'_>) -> String {
     text + "\n"
 }
 
-fn limit(variant: &Trial<'_>) -> Option<String> {
+fn limit(variant: &TriedDeviation<'_>) -> Option<String> {
     variant.unsupported().map(ToString::to_string)
 }
 
@@ -112,7 +112,7 @@ struct Row<'a> {
 }
 
 /// The report as JSON.
-pub(crate) fn as_json(variants: &[Trial<'_>]) -> String {
+pub(crate) fn as_json(variants: &[TriedDeviation<'_>]) -> String {
     super::text::document::text(&Document {
         format: "quorate-variants",
         version: 1,
@@ -121,7 +121,7 @@ pub(crate) fn as_json(variants: &[Trial<'_>]) -> String {
     })
 }
 
-fn row<'a>(variant: &'a Trial<'_>) -> Row<'a> {
+fn row<'a>(variant: &'a TriedDeviation<'_>) -> Row<'a> {
     Row {
         deviation: variant.card.name,
         breaks: variant.card.breaks,

@@ -5,10 +5,9 @@ use std::path::Path;
 use indexmap::IndexMap;
 use serde::{Deserialize, Serialize};
 
-use super::{Cell, Incident, Inherited, Programs, is_like};
+use super::{Cell, Incident, Inherited, Programs, Resolved, is_like};
 use crate::auto::Searches;
 use crate::caveats::Levels;
-use crate::cluster::Instance;
 use crate::engine::{Limits, Method, Settings, StopWhen};
 use crate::logs::Scenario;
 use crate::model::Reductions;
@@ -70,7 +69,7 @@ pub(crate) struct CheckRequest {
     /// The lines that guide its search. With them, `method` has no effect.
     pub(crate) scenario: Option<Scenario>,
     /// The instance to search.
-    pub(crate) instance: Instance,
+    pub(crate) instance: Resolved,
     /// The programs that it runs, if it is a check of unmodified programs.
     pub(crate) programs: Option<Box<Programs>>,
     /// The limits of the search.
@@ -112,7 +111,7 @@ impl CheckRequest {
     pub(crate) const UNNAMED: &str = "with all defaults";
 
     /// A check without a spec, limits or expectations.
-    pub(crate) fn of_instance(name: String, instance: Instance) -> Self {
+    pub(crate) fn of_instance(name: String, instance: Resolved) -> Self {
         Self {
             name,
             place: None,
@@ -140,6 +139,11 @@ impl CheckRequest {
             lock: None,
             source: None,
         }
+    }
+
+    /// The same check of another instance.
+    pub(crate) fn with_instance(&self, instance: Resolved) -> Self {
+        Self { instance, ..self.clone() }
     }
 
     /// Its name, unless that says nothing.

@@ -11,7 +11,7 @@ use super::reader::{Node, Reader, Section, Words};
 use super::sweep::{self, Cell};
 use super::untested::{self, Rule};
 use super::{
-    CheckRequest, Expected, Lock, Mistakes, ParsedSpec, Size, Source, environment, expect, fairness, instance, levels,
+    CheckRequest, Expected, Lock, Mistakes, ParsedSpec, Resolved, Size, Source, expect, fairness, instance, levels,
     properties, scenario,
 };
 use crate::cluster::{Entry, Instance, accepted_names, find_entry};
@@ -205,7 +205,9 @@ impl<'c> SpecContext<'_, 'c> {
             return None;
         };
         let params = [(programs::PARAMETER.to_owned(), ParamValue::Choice(name.to_owned()))].into_iter().collect();
-        let instance = Instance { protocol, params, deviations: Vec::new(), environment: Default::default() };
+        #[expect(clippy::disallowed_methods, reason = "programs have no defaults, and asking would start them")]
+        let instance =
+            Resolved::recorded(Instance { protocol, params, deviations: Vec::new(), environment: Default::default() });
         let expect = expect::read(reader, section.get("expect"), Some(&Names::of(entry)), None);
         let shapes = expect::shapes(reader, section.get("expect"), Some(&Names::of(entry)));
         let check = common(reader, &section)(name.to_owned(), instance);
@@ -226,13 +228,7 @@ impl<'c> SpecContext<'_, 'c> {
         let common = common(reader, &section);
         let lock = section.get("lock").and_then(|node| lock(reader, node));
         let source = section.get("source").and_then(|node| reader.text(node)).map(str::to_owned);
-        let params = section.get("params").map(|node| instance::params(reader, node, names)).unwrap_or_default();
-        let deviations =
-            section.get("deviations").map(|node| instance::deviations(reader, node, names)).unwrap_or_default();
-        let shape = names.and_then(|names| instance::shape(reader, &section, names, &params, &deviations));
-        let mut environment = environment::read(reader, &section, shape.as_ref());
-        let assumptions = section.get("assume").map(|node| instance::assume(reader, node, names)).unwrap_or_default();
-        environment.assume.splice(..0, assumptions);
+        let read = instance::reading::read(reader, &section, names);
         let fairness = section.get("fairness").map(|node| fairness::read(reader, node)).unwrap_or_default();
         let reductions = section.get("reduce").map(|node| reductions(reader, node)).unwrap_or_default();
         let search =
@@ -244,8 +240,7 @@ impl<'c> SpecContext<'_, 'c> {
             [expect::named(section.get("expect"), names), properties::listed(&section, names?)].concat();
         let skipped = properties::skipped(reader, &section, self.skipped, names?, &named_in_expect);
         expect.extend(skipped.iter().map(|name| (name.clone(), Expected::Anything)));
-        let protocol = names?.entry.card().name.to_owned();
-        let instance = Instance { protocol, params, deviations, environment };
+        let (instance, inherited) = read?;
         let not_tested = untested::read(reader, node, self.rules, (names?, self.catalogue), &instance);
         let name = match &cell {
             None => name?.to_owned(),
@@ -262,7 +257,7 @@ impl<'c> SpecContext<'_, 'c> {
             not_tested,
             skipped,
             named_in_expect,
-            inherited: environment::inherited(&section, shape.as_ref()),
+            inherited,
             lock,
             source,
             ..common(name, instance)
@@ -281,7 +276,7 @@ impl<'c> SpecContext<'_, 'c> {
 }
 
 /// Reads the keys that every kind of check has. The result makes a check with them.
-fn common(reader: &mut Reader, section: &Section<'_>) -> impl FnOnce(String, Instance) -> CheckRequest + use<> {
+fn common(reader: &mut Reader, section: &Section<'_>) -> impl FnOnce(String, Resolved) -> CheckRequest + use<> {
     let size = section.get("size").and_then(|node| reader.word(node, "size", &Size::WORDS));
     let tags = section.get("tags").map(|node| tags(reader, node)).unwrap_or_default();
     let limits = section.get("limits").map(|node| limits(reader, node)).unwrap_or_default();

@@ -11,7 +11,8 @@
 //! | `programs` | checks of unmodified programs |
 //! | `incident` | the bug report that a spec reproduces |
 //! | `project` | `quorate.toml`: spec locations and profiles |
-//! | `instance`, `environment`, `fairness`, `properties`, `expect`, `untested`, `levels`, `scenario` | the parts of a check |
+//! | `instance` | what a check says about its instance, and the instance that this means |
+//! | `fairness`, `properties`, `expect`, `untested`, `levels`, `scenario` | the other parts of a check |
 //! | `mapping` | the parser of log mappings |
 //! | `names` | the names that a protocol declares |
 //! | `reader` | TOML values with positions |
@@ -22,7 +23,6 @@
 
 mod check;
 mod condition;
-mod environment;
 mod expect;
 mod fairness;
 mod incident;
@@ -47,8 +47,10 @@ mod untested;
 
 pub(crate) use check::{CheckRequest, ParsedSpec};
 pub use check::{Expected, Lock, Size};
-pub(crate) use environment::{Inherited, declared_environment};
 pub use incident::Incident;
+pub(crate) use instance::{
+    Budgets, Described, GivenTime, Inherited, InstanceRequest, Resolved, TimeTable, declared_environment, describe,
+};
 pub use lock::{Counted, lock};
 pub(crate) use manifest::parse;
 pub use mapping::read_mapping;

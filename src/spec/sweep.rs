@@ -18,12 +18,12 @@ use std::ops::Range;
 
 use serde::{Deserialize, Serialize};
 
+use super::Source;
 use super::condition::{self, Operand, Scope, UNLIMITED};
-use super::environment::FAULT_KEYS;
+use super::instance::{FAULT_KEYS, ModelDefaults, reading};
 use super::names::Names;
 use super::reader::{Entry, Form, Node, Reader, Section};
-use super::{Source, instance};
-use crate::model::{Domain, ParamValue};
+use crate::model::{Domain, FAULTS, ParamValue};
 use crate::sort::Arrange;
 
 /// The top-level keys that can be swept.
@@ -352,15 +352,12 @@ impl CheckScope<'_, '_> {
     }
 
     /// What the protocol assumes with the parameters of this cell.
-    fn shape(&self) -> Option<instance::Shape> {
+    fn defaults(&self) -> Option<ModelDefaults> {
         // Errors are discarded, because `assume` may still exclude the cell.
         let (mut reader, _) = Reader::new(Source::file("", "")).ok()?;
         let section = reader.open_section(self.check)?;
-        let params = section.get("params").map(|node| instance::params(&mut reader, node, self.names));
-        let deviations = section.get("deviations").map(|node| instance::deviations(&mut reader, node, self.names));
-        let params = params.unwrap_or_default();
-        let deviations = deviations.unwrap_or_default();
-        instance::shape(&mut reader, &section, self.names?, &params, &deviations)
+        let request = reading::with_choices(&mut reader, &section, self.names);
+        ModelDefaults::of(self.names?.entry, &request.params, &request.deviations).ok()
     }
 
     fn default(&self, path: &str) -> Option<Operand> {
@@ -375,20 +372,15 @@ impl CheckScope<'_, '_> {
             Some(("faults", fault)) => {
                 let fault = fault.strip_suffix(".total").unwrap_or(fault);
                 if fault == "timeouts" {
-                    let bound = self.shape()?.defaults.timeouts.bound();
+                    let bound = self.defaults()?.timing.timeouts.bound();
                     return Some(Operand::Number(bound.map_or(UNLIMITED, i64::from)));
                 }
-                let faults = self.shape().and_then(|shape| shape.faults);
-                let given = faults.as_ref().and_then(|faults| faults.entry(fault));
-                let total = match given.map(|node| &node.entry("total").unwrap_or(node).form) {
-                    None => 0,
-                    Some(Form::Whole(total)) => *total,
-                    Some(_) => UNLIMITED,
-                };
-                FAULT_KEYS.contains(&fault).then_some(Operand::Number(total))
+                let fault = FAULTS.iter().find(|known| known.key == fault)?;
+                let declared = self.defaults().map(|defaults| defaults.environment()).unwrap_or_default();
+                Some(Operand::Number(fault.total(&declared).bound().map_or(UNLIMITED, i64::from)))
             }
             None if path == "network" => {
-                let network = serde_json::to_value(self.shape().map(|it| it.network).unwrap_or_default()).ok()?;
+                let network = serde_json::to_value(self.defaults().map(|it| it.network).unwrap_or_default()).ok()?;
                 Some(Operand::Word(network.as_str()?.to_owned()))
             }
             None if path == "no_op" => Some(Operand::Word("wait".to_owned())),

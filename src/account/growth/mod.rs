@@ -17,12 +17,12 @@ use super::headline::Tone;
 use super::setting::setting_of_instance;
 use crate::caveats::{Kind, Level};
 use crate::cluster::{HANDLERS_BEHAVE, Instance};
-use crate::engine::Method;
+use crate::engine::{Method, StopReason};
 use crate::exit::Exit;
 use crate::program;
 use crate::project::ModelOptions;
-use crate::run::CheckConclusion;
-use crate::run::growth::{Candidate, Extent, Growth, Knowledge, Origin, WORK_UNIT};
+use crate::run::growth::{Candidate, Extent, Growth, Knowledge, Origin};
+use crate::run::{CheckConclusion, WORK_UNIT};
 use crate::system::caveats::Caveat;
 use crate::text::numbers::{counted, listed};
 use crate::trace::Trace;
@@ -40,6 +40,9 @@ pub(crate) struct GrowthAccount {
     /// The number of instances without an undecided property, and of the others.
     pub(crate) decided: usize,
     pub(crate) undecided: usize,
+    /// The options that would let the growth decide more.
+    #[serde(skip)]
+    pub(crate) limits: Vec<&'static str>,
     /// In the units of `--work`.
     pub(crate) work: u64,
     pub(crate) result: String,
@@ -119,18 +122,36 @@ impl GrowthAccount {
 
         let (exit, result) = headline(&properties, &distinct, decided, undecided);
         Self {
-            instance: check.instance.clone(),
+            instance: check.instance.to_instance(),
             setting: setting_of_instance(&check.instance, Some(*entry)),
             tone: Tone::of(exit, undecided + distinct.iter().filter(|caveat| !caveat.is_note()).count()),
             properties,
             caveats: distinct,
             decided,
             undecided,
+            limits: reached_limits(growth),
             work: (growth.work + WORK_UNIT / 2) / WORK_UNIT,
             result,
             exit,
         }
     }
+}
+
+/// The options for the limits that have left instances undecided, each once. `--work` stands for the growth's own.
+fn reached_limits(growth: &Growth<'_>) -> Vec<&'static str> {
+    let mut options = Vec::new();
+    for candidate in growth.candidates.iter().filter(|it| it.is_asked() && !it.open().is_empty()) {
+        let option = match candidate.record.limit {
+            Some(StopReason::Memory) => "--memory",
+            Some(StopReason::States) if growth.origins[0].check.limits.states.is_some() => "--max-states",
+            Some(StopReason::Depth) if growth.origins[0].check.limits.depth.is_some() => "--max-depth",
+            _ => "--work",
+        };
+        if !options.contains(&option) {
+            options.push(option);
+        }
+    }
+    options
 }
 
 /// What a running growth is doing, for a progress line.
@@ -166,14 +187,15 @@ impl PropertyExtent {
 
         let [holds, holds_together, violated, undecided] =
             [&extent.farthest, &together, &extent.violated, &extent.undecided]
-                .map(|all| all.iter().map(|candidate| GrownInstance::of(growth, candidate, name)).collect());
+                .map(|all| all.iter().filter_map(|candidate| GrownInstance::of(growth, candidate, name)).collect());
         Self { name: name.to_owned(), given, holds, holds_together, violated, undecided, not_tested }
     }
 }
 
 impl GrownInstance {
-    fn of(growth: &Growth<'_>, candidate: &Candidate, property: &str) -> Self {
+    fn of(growth: &Growth<'_>, candidate: &Candidate, property: &str) -> Option<Self> {
         let origin = &growth.origins[candidate.origin_ix];
+        let check = candidate.check(origin)?;
         let search = match candidate.knowledge(property) {
             Knowledge::Holds {
                 method: method @ (Method::Reduced | Method::Commuting | Method::Decoupled | Method::Resend),
@@ -187,16 +209,16 @@ impl GrownInstance {
             difference += " (so with any loss, duplicates, pauses and partitions)";
         }
 
-        let options = ModelOptions::of(&candidate.check(origin), origin.entry);
-        Self {
+        let options = ModelOptions::of(&check, origin.entry);
+        Some(Self {
             difference,
-            instance: candidate.instance.clone(),
+            instance: check.instance.to_instance(),
             command: options.command(program::target(origin.entry), &[property.to_owned()]),
             options,
             search,
             trace: growth.trace(candidate, property).cloned(),
             code: None,
-        }
+        })
     }
 }
 

@@ -22,8 +22,8 @@ use crate::report::Table;
 use crate::report::numbers::counted;
 use crate::run::share::Assignment;
 use crate::run::{
-    EventListener, Followup, Job, RunEvent, Runner, against, causes, checkpoints, note_on_size, note_on_time,
-    restrictions_of,
+    EventListener, Followup, Job, RunEvent, Runner, against, causes, checkpoints, name_revealing_instances,
+    note_on_size, note_on_time, restrictions_of,
 };
 
 pub(super) fn check(session: &Session<'_>, args: &CheckArgs, streams: &mut Streams<'_>) -> Result<Exit, Error> {
@@ -46,7 +46,7 @@ pub(super) fn check(session: &Session<'_>, args: &CheckArgs, streams: &mut Strea
     let paths =
         if args.report.trace_dir.is_some() || selected.shows_witnesses() { Paths::All } else { Paths::Violations };
     let mut runner = session.attach(Runner::for_plan(&selected)).paths(paths).audit(args.search.audit);
-    runner = runner.continuing(args.continues(&selected));
+    runner = runner.continuing(args.continues(&selected)).as_base(args.followup.as_base);
     let explainer = session.runner().threads(profile.threads).total_time(profile.time_in_all);
     if !args.report.stats.is_empty() {
         runner = runner.census_of_all();
@@ -70,6 +70,7 @@ pub(super) fn check(session: &Session<'_>, args: &CheckArgs, streams: &mut Strea
     let run = |listen: EventListener<'_>| runner.hardware(acquired.hardware()).check_all(&jobs, listen);
     let mut early = EarlyFailures::new(&report);
     let mut checked = shown(session, streams, run, |update, board, streams| match update {
+        RunEvent::Violated(checked) => early.show_violation(checked, streams),
         RunEvent::Ended(checked) => {
             early.add(denied_so_far(checked), board, streams);
         }
@@ -92,17 +93,23 @@ pub(super) fn check(session: &Session<'_>, args: &CheckArgs, streams: &mut Strea
         }
         RunEvent::Note(_) => {}
     });
-    checked.iter_mut().for_each(|checked| checked.name_revealing_instances(session.workspace()));
+    for checked in &mut checked {
+        name_revealing_instances(checked, session.workspace());
+    }
     if bases.is_some() || args.followup.counterexamples.is_some() {
         early.log(streams);
     }
+
+    let count = args.followup.counterexamples.map_or(1, usize::from);
     let base = args.followup.against.join(" and ");
     let followup = Followup {
         comparison: bases.map(|bases| {
             let limit = against::SurveyLimit { work: args.followup.work(), time: args.followup.neighbour_time };
             against::compare(&base, &bases.by_protocol, &jobs, &checked, explainer, session.workspace(), limit)
         }),
-        causes: causes::search(&jobs, &checked, args.followup.counterexamples.map_or(1, usize::from), explainer),
+        causes: (checked.iter().enumerate().zip(&jobs))
+            .flat_map(|(checked, job)| causes::search(checked, job.entry, count, explainer.for_trials()))
+            .collect(),
     };
     Ok(report.finish(checked, followup, &mut outputs, streams))
 }

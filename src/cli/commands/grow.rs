@@ -11,10 +11,12 @@ use crate::cluster::Entry;
 use crate::exit::Exit;
 use crate::memory::Ceiling;
 use crate::program;
+use crate::project::profile::variable;
 use crate::project::{CheckPlan, Error, models};
 use crate::report::growth::{as_json, as_spec, as_text};
 use crate::report::{Detail, cut, visible};
-use crate::run::growth::{Origin, STEPS_DEFAULT, WORK_DEFAULT, grow_outward};
+use crate::run::WORK_DEFAULT;
+use crate::run::growth::{Origin, STEPS_DEFAULT, grow_outward};
 use crate::spec::CheckRequest;
 
 pub(super) fn grow(
@@ -25,27 +27,28 @@ pub(super) fn grow(
 ) -> Result<Exit, Error> {
     let check = given_check(args, plan, streams)?;
     let entry = session.workspace().protocol(&check.instance.protocol)?;
-    let outputs = growth_outputs(session, &args.report.output, &plan.inputs)?;
+    let outputs = growth_outputs(session, &wanted_outputs(session, args, plan, streams)?, &plan.inputs)?;
 
     // To its user a growth is one check, so `--max-time` limits all of it.
     let profile = &plan.profile;
     let time = profile.time_in_all.into_iter().chain(args.search.time).min();
     let runner = session.runner().threads(profile.threads).total_time(time).memory(profile.memory_bytes);
-    let means = runner.means(args.followup.work().unwrap_or(WORK_DEFAULT));
-    let _ceiling = Ceiling::new(means.memory_bytes);
+    let run = runner.for_trials();
+    let work = args.followup.work().unwrap_or(WORK_DEFAULT);
+    let _ceiling = Ceiling::new(run.memory_bytes);
 
     let mut line = Line::new(session);
     let steps_max = args.followup.grow.flatten().unwrap_or(STEPS_DEFAULT);
-    let growth = grow_outward(Origin::of(&check, entry), steps_max, &means, &mut |growth, candidate| {
+    let growth = grow_outward(&Origin::of(&check, entry), steps_max, work, run, &mut |growth, candidate| {
         line.write(streams.err, &|width, _, _| {
-            Some(cut(&visible(&standing(growth, candidate, means.work)), width.saturating_sub(1)).into_owned())
+            Some(cut(&visible(&standing(growth, candidate, work)), width.saturating_sub(1)).into_owned())
         });
     });
     line.clear(streams.err);
     if let Some(reason) = growth.obstacle(0) {
         return Err(Error::Usage(visible(&reason).into_owned()));
     }
-    if means.is_cut() && !session.is_interrupted() {
+    if run.is_cut() && !session.is_interrupted() {
         streams.note("the limit on time has ended the growth");
     }
 
@@ -67,6 +70,27 @@ pub(super) fn grow(
         destination.write(streams, &text)?;
     }
     Ok(account.exit)
+}
+
+/// The outputs that the command line or `QUORATE_OUTPUT` asks for. A variable counts as its option does.
+///
+/// A profile is meant for all commands of a project, so its reports are left out, with a note.
+fn wanted_outputs(
+    session: &Session<'_>,
+    args: &CheckArgs,
+    plan: &CheckPlan<'_>,
+    streams: &mut Streams<'_>,
+) -> Result<Vec<String>, Error> {
+    if variable(&session.variables, "QUORATE_ARTIFACTS").is_some() {
+        return Err(Error::Usage("QUORATE_ARTIFACTS cannot be used with --grow; unset it".to_owned()));
+    }
+
+    let outputs = plan.profile.outputs.clone().unwrap_or_default();
+    let is_asked_for = !args.report.output.is_empty() || variable(&session.variables, "QUORATE_OUTPUT").is_some();
+    if !is_asked_for && !outputs.is_empty() || plan.profile.artifacts.is_some() {
+        streams.note("--grow does not write the reports and artifacts of the profile");
+    }
+    Ok(if is_asked_for { outputs } else { Vec::new() })
 }
 
 /// The check of the command line, or else the first selected one that has no deviation and expects no violation.

@@ -1,25 +1,18 @@
 //! `quorate init`: writes a starter spec from a protocol's catalogue entry and a search.
 
 use std::path::PathBuf;
-use std::time::Duration;
 
 use crate::cli::args::InitArgs;
 use crate::cli::{Session, Streams};
 use crate::cluster::Entry;
-use crate::engine::{Ended, Limits, Paths, StopWhen, Verdict};
+use crate::engine::{Ended, Verdict};
 use crate::exit::Exit;
 use crate::program;
 use crate::project::recipes::Recipes;
 use crate::project::{Error, ModelOptions, models};
 use crate::report::{STARTER_STATES_MAX, starter, starter_from};
-use crate::run::{CheckConclusion, CheckOutcome, CheckResult, Job};
-use crate::spec::CheckRequest;
+use crate::run::{CheckConclusion, CheckOutcome, CheckResult, Purpose, Trial, apply_hints};
 
-/// A small check takes less than ten seconds, even on a slow machine.
-const LIMITS: Limits =
-    Limits { states: Some(1_000_000), depth: None, time: Some(Duration::from_secs(8)), memory_bytes: None };
-/// The limits that the spec gives an instance which exceeds [`LIMITS`].
-const CUT_LIMITS: Limits = Limits { states: Some(STARTER_STATES_MAX), time: None, ..LIMITS };
 /// Number of instances from the specs to try if the default one is too large, or violates something.
 const INSTANCES_MAX: usize = 3;
 
@@ -57,7 +50,7 @@ fn manifest(session: &Session<'_>, entry: &dyn Entry) -> Result<String, Error> {
 
     let mut first = None;
     for args in [ModelOptions::default()].into_iter().chain(others.into_iter().take(INSTANCES_MAX)) {
-        let checked = search(session, entry, &args, LIMITS)?;
+        let checked = search(session, entry, &args, None)?;
         let Some(outcome) = checked.outcome() else { continue };
         if is_calm(outcome) {
             return spec_of(entry, &recipes, &args, &checked);
@@ -66,9 +59,9 @@ fn manifest(session: &Session<'_>, entry: &dyn Entry) -> Result<String, Error> {
     }
     let Some((args, mut checked)) = first else { return Ok(starter(entry)) };
 
-    // The spec must expect what its own limit lets a search find, and not what this machine had time for.
+    // The spec must expect what its own limit lets a search find, and not what the work here has allowed.
     if checked.outcome().is_some_and(is_cut) {
-        checked = search(session, entry, &args, CUT_LIMITS)?;
+        checked = search(session, entry, &args, Some(STARTER_STATES_MAX))?;
     }
     spec_of(entry, &recipes, &args, &checked)
 }
@@ -92,11 +85,20 @@ fn is_calm(outcome: &CheckOutcome) -> bool {
     (0..outcome.properties.len()).all(|ix| !matches!(outcome.verdict(ix), Verdict::Violated | Verdict::Undecided(_)))
 }
 
-fn search(session: &Session<'_>, entry: &dyn Entry, args: &ModelOptions, limits: Limits) -> Result<CheckResult, Error> {
-    let job = Job::of(CheckRequest { limits, ..args.check(session.workspace(), entry.card().name)? }, entry);
-    let runner = session.runner().paths(Paths::None).stop_when(StopWhen::Never);
-    let mut checked = runner.check_one(&job, &runner.interrupt());
-    checked.apply_hints(entry, &[]);
+/// Searches an instance up to the limit on states that its spec gets, or else for as long as a small check may take.
+fn search(
+    session: &Session<'_>,
+    entry: &dyn Entry,
+    args: &ModelOptions,
+    states_max: Option<u64>,
+) -> Result<CheckResult, Error> {
+    let check = args.check(session.workspace(), entry.card().name)?;
+    let runner = session.runner();
+    let trial = Trial::new(Purpose::Starter, &check, entry, runner.for_trials());
+    let trial = if states_max.is_some() { trial.states_max(states_max).with_any_work() } else { trial };
+
+    let mut checked = trial.decide().checked;
+    apply_hints(&mut checked, entry, &[]);
     match &checked.conclusion {
         CheckConclusion::Panicked(_) | CheckConclusion::Unsupported(_) => {
             let (_, reason) = checked.conclusion.error().unwrap_or_default();

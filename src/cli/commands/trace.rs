@@ -19,7 +19,7 @@ use crate::report::traces::{
     ReplayedTrace, TraceFormat, page_run, python_regression_test, python_test, rust_regression_test,
 };
 use crate::report::viewer::Page;
-use crate::spec::CheckRequest;
+use crate::spec::Resolved;
 use crate::trace::{
     Code, Labels, NO_RETURN_STATES_MAX, Trace, analysed_within, minimise_within, story, story_labelled, story_of_steps,
     test_source,
@@ -155,7 +155,8 @@ fn as_regression_test(
         streams.note("a trace does not contain `--fairness`; if the check had it, add it to the options of the test");
     }
     let plain = ModelOptions::default().check(session.workspace(), entry.card().name)?;
-    let check = CheckRequest { instance: trace.instance.clone(), ..plain };
+    #[expect(clippy::disallowed_methods, reason = "a trace has a whole instance")]
+    let check = plain.with_instance(Resolved::recorded(trace.instance.clone()));
     let options = ModelOptions::of(&check, entry).arguments(std::slice::from_ref(&trace.property));
     let labels = Labels::in_system(&trace, &*system);
     Ok(match entry.file() {

@@ -7,7 +7,7 @@ use crate::engine::Limits;
 use crate::exit::Exit;
 use crate::project::unknown_target;
 use crate::report::variants::{as_json, as_text};
-use crate::run::variants::{Trials, try_each};
+use crate::run::variants::{TriedDeviations, try_each};
 use crate::run::{EventListener, RunEvent};
 
 pub(super) fn variants(session: &Session<'_>, args: &VariantsArgs, streams: &mut Streams<'_>) -> Result<Exit, Error> {
@@ -23,14 +23,15 @@ pub(super) fn variants(session: &Session<'_>, args: &VariantsArgs, streams: &mut
     let run = |listen: EventListener<'_>| try_each(workspace, &args.protocol, &model, limits, runner, listen);
     let found = shown(session, streams, run, |update, _, streams| {
         if let RunEvent::Abandoned(checked) = update {
-            let exit = print(&Trials::among(entry, checked), args, streams).unwrap_or_else(|error| error.exit());
+            let exit =
+                print(&TriedDeviations::among(entry, checked), args, streams).unwrap_or_else(|error| error.exit());
             streams.leave(exit);
         }
     });
     print(&found?, args, streams)
 }
 
-fn print(found: &Trials, args: &VariantsArgs, streams: &mut Streams<'_>) -> Result<Exit, Error> {
+fn print(found: &TriedDeviations, args: &VariantsArgs, streams: &mut Streams<'_>) -> Result<Exit, Error> {
     match args.output {
         FormatArg::Text => write!(streams.out, "{}", as_text(&found.list()))?,
         FormatArg::Json => write!(streams.out, "{}", as_json(&found.list()))?,

@@ -55,6 +55,13 @@ impl<'r> EarlyFailures<'r> {
         }
     }
 
+    /// Prints a violation whose check is still shortening and explaining it. The report may have a shorter run.
+    pub(crate) fn show_violation(&mut self, checked: &CheckResult, streams: &mut Streams<'_>) {
+        self.log(streams);
+        self.waiting.push(checked.clone());
+        self.log(streams);
+    }
+
     /// Prints the waiting failures, unless the report is likely to follow at once.
     pub(crate) fn log_if_due(&mut self, board: &Board<'_>, streams: &mut Streams<'_>) {
         if open_count(board) > 0 && self.report.started.elapsed() > SHORT_RUN {

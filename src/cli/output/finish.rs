@@ -217,8 +217,12 @@ impl Report<'_> {
     fn check_with_fault(&self, checked: &CheckResult, shipped: &dyn Fn() -> Vec<CheckRequest>) -> Option<String> {
         let (plan, _) = self.local?;
         let entry = find_entry(self.session.catalogue, &checked.check.instance.protocol)?;
-        let needing =
-            check_needing_fault(checked, entry, shipped, self.session.runner().threads(plan.profile.threads))?;
+        let needing = check_needing_fault(
+            checked,
+            entry,
+            shipped,
+            self.session.runner().threads(plan.profile.threads).for_trials(),
+        )?;
         Some(report::needing_fault(&needing, entry, self.session.layout(Detail::Brief)))
     }
 }

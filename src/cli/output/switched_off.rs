@@ -31,7 +31,7 @@ pub(super) fn add(session: &Session<'_>, checks: &mut [CheckResult]) {
         let model = sources.entry(file).or_insert_with(|| source(session, &session.folder.join(file), None));
         let lines = model.as_ref().ok().and_then(|model| model.switched_off(&check.instance).ok());
         outcome.switched_off = lines.unwrap_or_default();
-        answers.push((check.instance.clone(), outcome.switched_off.clone()));
+        answers.push((check.instance.to_instance(), outcome.switched_off.clone()));
     }
 }
 
@@ -40,7 +40,7 @@ fn warned_lines(checks: &[CheckResult]) -> Vec<(&Instance, &Lines)> {
     let mut warned = Vec::new();
     for checked in checks {
         for caveat in checked.caveats() {
-            warned.extend(caveat.subject.unreached_lines().map(|lines| (&checked.check.instance, lines)));
+            warned.extend(caveat.subject.unreached_lines().map(|lines| (&*checked.check.instance, lines)));
         }
     }
     warned

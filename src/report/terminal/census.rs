@@ -6,7 +6,7 @@ use crate::account::advice_on_size;
 use crate::engine::Verdict;
 use crate::report::numbers::{count, counted};
 use crate::report::style::{FAINT, paint};
-use crate::run::remedies::ADVISED_STATES;
+use crate::run::ADVISED_STATES;
 use crate::run::{CheckOutcome, CheckResult};
 use crate::system::{Census, Variety};
 use crate::text::visible::visible;

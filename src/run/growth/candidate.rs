@@ -15,13 +15,15 @@
 use indexmap::IndexMap;
 
 use super::neighbours::Change;
+use super::origin::{Origin, Track};
 use super::point::Point;
-use super::probe::{ProbeResult, WORK_UNIT};
-use crate::cluster::{Entry, HANDLERS_BEHAVE, Instance};
-use crate::engine::{Method, Verdict};
-use crate::model::{NetworkKind, Reductions};
-use crate::run::checked::{CheckConclusion, CheckOutcome, CheckResult};
-use crate::spec::CheckRequest;
+use super::probe::ProbeResult;
+use crate::cluster::HANDLERS_BEHAVE;
+use crate::engine::{Method, StopReason, Verdict};
+use crate::model::NetworkKind;
+use crate::run::result::{CheckConclusion, CheckOutcome, CheckResult};
+use crate::run::trial::WORK_UNIT;
+use crate::spec::{CheckRequest, InstanceRequest, Resolved};
 use crate::system::caveats::{Caveat, Kind};
 use crate::trace::Trace;
 
@@ -33,74 +35,8 @@ const ALLOWANCE_FACTOR: u64 = 4;
 const GLANCE_WORK: u64 = WORK_UNIT / 5;
 /// Walks get the work of the searches before them divided by this.
 const WALKS_DIVISOR: u64 = 8;
-
-/// An instance from which a growth starts.
-pub(crate) struct Origin<'a> {
-    /// All searches have its fairness, its limits and its search, if it names one.
-    pub(crate) check: CheckRequest,
-    /// The protocol, with all its properties.
-    pub(crate) entry: &'a dyn Entry,
-    /// The properties to grow. None is a witness.
-    pub(crate) properties: Vec<String>,
-    pub(crate) start: Start<'a>,
-}
-
-/// What a growth does about the instance of an origin.
-#[derive(Clone, Copy)]
-pub(crate) enum Start<'a> {
-    Search,
-    /// It takes the verdicts of a check that has run.
-    Checked(&'a CheckOutcome),
-    /// It goes to the neighbours without a verdict.
-    Skip,
-}
-
-impl<'a> Origin<'a> {
-    /// Grows all properties that a check includes, unless its spec expects their violation.
-    pub(crate) fn of(check: &CheckRequest, entry: &'a dyn Entry) -> Self {
-        let claims = entry.properties().into_iter().filter(|card| !card.kind.is_witness());
-        let mut properties = Vec::from_iter(claims.map(|card| card.name).filter(|name| check.includes(name)));
-        properties.push(HANDLERS_BEHAVE.to_owned());
-        properties.retain(|name| check.place.is_none() || !check.expects_violation(name));
-
-        Self { check: check.clone(), entry, properties, start: Start::Search }
-    }
-
-    /// A check of another instance with the settings of this one, and without expectations.
-    pub(crate) fn check_of(&self, instance: &Instance) -> CheckRequest {
-        let own = &self.check;
-        CheckRequest {
-            limits: own.limits,
-            fairness: own.fairness,
-            size: own.size,
-            levels: own.levels.clone(),
-            // A reduction may be invalid under another fault.
-            reductions: if instance.environment == own.instance.environment {
-                own.reductions
-            } else {
-                Reductions::NONE
-            },
-            ..CheckRequest::of_instance(own.name.clone(), instance.clone())
-        }
-    }
-
-    /// The search of all its instances, if the growth may not choose.
-    pub(super) fn fixed_method(&self) -> Option<Method> {
-        let has_limit = self.check.limits.states.is_some() || self.check.limits.depth.is_some();
-        self.check.method.filter(|method| *method != Method::Auto).or(has_limit.then_some(Method::Full))
-    }
-}
-
-/// The properties of an origin grow on separate tracks, so that the expensive ones do not hold up the others.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub(crate) enum Track {
-    /// Safety on a duplicating network, by the reduced search alone. Where that succeeds, one proof covers every network,
-    /// loss, duplicate, pause and partition. No guide asks for these instances, so they get only one search.
-    Relaxed,
-    Safety,
-    /// Deadlocks and liveness.
-    Progress,
-}
+/// The limits that more work does not overcome.
+const USER_LIMITS: [StopReason; 3] = [StopReason::Memory, StopReason::States, StopReason::Depth];
 
 /// What is known of one property in one instance.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -123,8 +59,14 @@ pub(crate) enum Knowledge {
 pub(crate) struct Candidate {
     pub(crate) origin_ix: usize,
     pub(crate) track: Track,
-    pub(crate) instance: Instance,
+    pub(super) request: InstanceRequest,
+    /// `None` until the model was asked about these parameters, which for a model in a file starts a process. A candidate
+    /// without an instance has no verdict.
+    pub(crate) instance: Option<Resolved>,
+    /// It is a guess until there is an instance.
     pub(super) point: Point,
+    /// The number of the rest of its environment, such as the time. A verdict passes only between equal ones.
+    pub(super) rest: Option<usize>,
     /// The steps from the origin.
     pub(crate) changes: Vec<Change>,
     /// The sum of their distances.
@@ -146,6 +88,8 @@ pub(crate) struct SearchRecord {
     pub(crate) work: u64,
     /// The last search that has run out of work, and that work.
     pub(super) unfinished: Option<(Method, u64)>,
+    /// The limit of the user's that has ended its last search.
+    pub(crate) limit: Option<StopReason>,
     pub(crate) traces: Vec<Trace>,
     /// What its proofs rest on.
     pub(crate) caveats: Vec<Caveat>,
@@ -172,10 +116,9 @@ impl Candidate {
         self.claims.iter().filter(|(_, known)| **known == Knowledge::Open).map(|(name, _)| name.clone()).collect()
     }
 
-    /// A check of its instance. The reductions that a user can ask for preserve no liveness.
-    pub(crate) fn check(&self, origin: &Origin<'_>) -> CheckRequest {
-        let check = origin.check_of(&self.instance);
-        if self.track == Track::Progress { CheckRequest { reductions: Reductions::NONE, ..check } } else { check }
+    /// A check of its instance, if it has one.
+    pub(crate) fn check(&self, origin: &Origin<'_>) -> Option<CheckRequest> {
+        Some(self.track.check_of(origin, self.instance.as_ref()?))
     }
 
     /// Its budgets in words.
@@ -202,7 +145,7 @@ impl Candidate {
     /// faults of delivery add nothing to the runs of that network.
     pub(crate) fn has_relaxed_proof(&self, property: &str) -> bool {
         self.track != Track::Progress
-            && self.instance.environment.network == NetworkKind::Duplicating
+            && self.instance.as_ref().is_some_and(|it| it.environment.network == NetworkKind::Duplicating)
             && matches!(self.knowledge(property), Knowledge::Holds { method: Method::Reduced, .. })
     }
 
@@ -249,7 +192,7 @@ impl Candidate {
 
     /// Takes the result of its probe, and chooses the next search. `is_fixed` is whether it may use no other method.
     pub(super) fn take_result(&mut self, source: usize, result: &ProbeResult, is_fixed: bool) {
-        let ProbeResult { checked, work, lacks_work } = result;
+        let ProbeResult { checked, work, lacks_work, .. } = result;
         let method = checked.check.method.unwrap_or_default();
         let fallback = (!is_fixed && self.track != Track::Relaxed && method != Method::Auto).then_some(Method::Auto);
         self.record.work += work;
@@ -270,6 +213,7 @@ impl Candidate {
         }
 
         self.estimate = *work;
+        self.record.limit = USER_LIMITS.into_iter().find(|limit| outcome.is_cut_by(*limit));
         self.record.caveats.extend_from_slice(&outcome.caveats);
         self.record.is_idle = self.has_unused_fault(checked);
 

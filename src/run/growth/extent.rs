@@ -4,11 +4,13 @@
 //! "3 clients and a loss". A reader also wants to know how far each setting goes alone, which is "2 losses" and "3 clients".
 
 use std::cmp::Reverse;
+use std::collections::BTreeSet;
 use std::ops::Range;
 
-use super::candidate::{Candidate, Knowledge, Track};
+use super::candidate::{Candidate, Knowledge};
 use super::chart::Growth;
 use super::neighbours::Change;
+use super::origin::Track;
 
 /// How far one property holds.
 pub(crate) struct Extent<'g> {
@@ -26,9 +28,11 @@ impl<'g> Extent<'g> {
     /// The extent around some origins, which differ only in their points.
     pub(crate) fn of(growth: &'g Growth<'_>, origin_ixs: Range<usize>, property: &str) -> Self {
         let mut all = Vec::from_iter(growth.candidates.iter().filter(|it| origin_ixs.contains(&it.origin_ix)));
-        let invalid =
-            Vec::from_iter(all.iter().filter(|it| it.is_invalid() && it.track != Track::Relaxed).map(|it| &it.point));
-        all.retain(|it| !invalid.contains(&&it.point));
+        let invalid = BTreeSet::from_iter(
+            all.iter().filter(|it| it.is_invalid() && it.track != Track::Relaxed).map(|it| &it.point),
+        );
+        // A report says nothing about an instance that the model may not have.
+        all.retain(|it| it.instance.is_some() && !invalid.contains(&it.point));
 
         let holding = all.iter().copied().filter(|it| is_tested(growth, it, property));
         let alone = holding.clone().filter(|it| growth.differences(it, origin_ixs.start).len() <= 1);

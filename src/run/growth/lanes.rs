@@ -12,7 +12,9 @@ use parking_lot::Mutex;
 
 use super::candidate::ALLOWANCE_MIN;
 use super::chart::{Growth, Guide, Reaction};
-use super::probe::{Means, Probe, ProbeResult};
+use super::probe::{Probe, ProbeResult};
+use crate::engine::{Progress, Statistics};
+use crate::run::trial::RunLimits;
 
 /// The most probes that are chosen and not yet taken. It must not depend on the machine.
 const PENDING_MAX: usize = 8;
@@ -23,34 +25,43 @@ const TICK: Duration = Duration::from_millis(100);
 /// A probe, and where its result goes.
 type Order<'a> = (Probe<'a>, Sender<ProbeResult>);
 
-/// Searches the queued candidates and their neighbours, until none is left, the means are spent or the guide stops.
-pub(crate) fn grow(growth: &mut Growth<'_>, means: &Means<'_>, guide: &mut dyn Guide) {
+/// Searches the queued candidates and their neighbours, until none is left, the work is spent, the run is cut or the guide
+/// stops. A probe passes its part of the work only up to its next report.
+pub(crate) fn grow(growth: &mut Growth<'_>, work: u64, run: RunLimits<'_>, guide: &mut dyn Guide) {
     let (orders, inbox) = channel();
     let inbox = Mutex::new(inbox);
-    let is_over = AtomicBool::new(false);
+    let ending = Ending { run: run.progress, is_over: AtomicBool::new(false) };
 
     std::thread::scope(|scope| {
-        for _ in 0..means.threads.clamp(1, PENDING_MAX) {
-            scope.spawn(|| serve(&inbox, means, &is_over));
+        for _ in 0..run.threads.clamp(1, PENDING_MAX) {
+            scope.spawn(|| serve(&inbox, RunLimits { progress: &ending, ..run }));
         }
-        direct(growth, means, guide, &orders);
-        is_over.store(true, Ordering::Relaxed);
+        direct(growth, work, run, guide, &orders);
+        ending.is_over.store(true, Ordering::Relaxed);
         drop(orders);
     });
     growth.conclude();
 }
 
-/// Chooses probes, and takes their results in the same order.
-fn direct<'a>(growth: &mut Growth<'a>, means: &Means<'_>, guide: &mut dyn Guide, orders: &Sender<Order<'a>>) {
-    let work_max = growth.work.saturating_add(means.work);
-    let allowance_max = means.work / ALLOWANCE_DIVISOR;
+/// Chooses probes, and takes their results in the same order. Once the run is cut, it still takes those that were chosen,
+/// because some may have ended with a proof.
+fn direct<'a>(
+    growth: &mut Growth<'a>,
+    work: u64,
+    run: RunLimits<'_>,
+    guide: &mut dyn Guide,
+    orders: &Sender<Order<'a>>,
+) {
+    let work_max = growth.work.saturating_add(work);
+    let allowance_max = work / ALLOWANCE_DIVISOR;
     let mut running = Vec::new();
     let mut results = VecDeque::new();
     // The allowances of the running probes.
     let mut reserved = 0;
 
-    while !means.is_cut() {
+    loop {
         while running.len() < PENDING_MAX
+            && !run.is_cut()
             && let free = work_max.saturating_sub(growth.work).saturating_sub(reserved)
             && (free >= ALLOWANCE_MIN.min(allowance_max).max(1) || free > 0 && running.is_empty())
             && let Some((ix, probe)) = growth.next_probe(&running, allowance_max, guide)
@@ -66,27 +77,46 @@ fn direct<'a>(growth: &mut Growth<'a>, means: &Means<'_>, guide: &mut dyn Guide,
         let Some((due, allowance)) = results.pop_front() else { return };
         reserved -= allowance;
         let ix = running.remove(0);
-        let result = loop {
-            guide.waiting(growth, &growth.candidates[ix]);
-            match due.recv_timeout(TICK) {
-                Ok(result) => break result,
-                Err(RecvTimeoutError::Timeout) => {}
-                // The thread has panicked, and so will its scope.
-                Err(RecvTimeoutError::Disconnected) => return,
-            }
-        };
+
+        // Without a result the thread has panicked, and so will its scope.
+        let Some(result) = wait_for(&due, &mut || guide.waiting(growth, &growth.candidates[ix])) else { return };
         if growth.take_result(ix, &result, guide) == Reaction::Stop {
             return;
         }
     }
 }
 
+/// Waits for a result, and calls `on_tick` several times a second.
+fn wait_for(due: &Receiver<ProbeResult>, on_tick: &mut dyn FnMut()) -> Option<ProbeResult> {
+    loop {
+        on_tick();
+        match due.recv_timeout(TICK) {
+            Ok(result) => return Some(result),
+            Err(RecvTimeoutError::Timeout) => {}
+            Err(RecvTimeoutError::Disconnected) => return None,
+        }
+    }
+}
+
 /// Runs probes until no more can come.
-fn serve(inbox: &Mutex<Receiver<Order<'_>>>, means: &Means<'_>, is_over: &AtomicBool) {
+fn serve(inbox: &Mutex<Receiver<Order<'_>>>, run: RunLimits<'_>) {
     loop {
         let Ok((probe, sender)) = inbox.lock().recv() else { return };
-        let result = probe.run(means, &|| is_over.load(Ordering::Relaxed) || means.interrupt.interrupted());
         // The growth may have ended meanwhile.
-        let _ = sender.send(result);
+        let _ = sender.send(probe.run(run));
+    }
+}
+
+/// Interrupts the probes when the run is interrupted or the growth is over. The counts of single probes interest no reader.
+struct Ending<'a> {
+    run: &'a dyn Progress,
+    is_over: AtomicBool,
+}
+
+impl Progress for Ending<'_> {
+    fn tick(&self, _: &Statistics, _: u64) {}
+
+    fn interrupted(&self) -> bool {
+        self.is_over.load(Ordering::Relaxed) || self.run.interrupted()
     }
 }

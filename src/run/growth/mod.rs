@@ -17,6 +17,9 @@
 //! The [`Extent`] of `exclusion` is then: it holds with 3 clients and with a loss, it is violated with a crash and with 2
 //! losses, and it is undecided with 4 clients.
 //!
+//! A step changes the *request* of an instance, and never the instance itself. So with 3 clients the faults and the time are
+//! those that the model declares for 3 clients, as in the command `-p clients=3`.
+//!
 //! Every verdict comes from a search of an instance that has the runs in question. Work is counted in steps and calls, and
 //! results are taken in the order in which their searches were chosen. So a growth is the same on every machine, and with
 //! any number of threads.
@@ -27,10 +30,12 @@
 //! |---|---|
 //! | `neighbours` | Which instances are one step away? |
 //! | `point` | Which instance is larger, and which has all runs of another? |
+//! | `origin` | Where does a growth start, and how does an instance differ from that? |
 //! | `candidate` | What is known of one instance, and how is it searched next? |
 //! | `chart` | What follows from the results so far, and which instance is next? |
 //! | `probe`, `lanes` | How does one search keep to its work? How do several run at once? |
 //! | `extent` | What are the largest instances that hold, and the smallest that do not? |
+//! | `smaller` | Where does a growth start again, if its origin is too large? |
 //! | `outward`, `partial` | The guides of `check --grow`, and of a long check |
 
 mod candidate;
@@ -38,14 +43,16 @@ mod chart;
 mod extent;
 mod lanes;
 pub(super) mod neighbours;
+mod origin;
 mod outward;
 pub(super) mod partial;
 mod point;
 mod probe;
+mod smaller;
 
-pub(crate) use self::candidate::{Candidate, Knowledge, Origin, Start, Track};
+pub(crate) use self::candidate::{Candidate, Knowledge};
 pub(crate) use self::chart::{Growth, Guide, Reaction, Step};
 pub(crate) use self::extent::Extent;
 pub(crate) use self::lanes::grow;
+pub(crate) use self::origin::{Origin, Start, Track};
 pub(crate) use self::outward::{STEPS_DEFAULT, grow_outward};
-pub(crate) use self::probe::{Means, WORK_DEFAULT, WORK_UNIT};

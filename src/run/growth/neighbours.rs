@@ -1,7 +1,11 @@
-//! The instances that differ from that of a check in one parameter, by one fault, or in the network.
+//! Which requests are one step away from another?
+//!
+//! A step changes one parameter, allows one more fault, or takes a harder network. From two clients and a crash of the
+//! server, the steps lead to three clients, to two crashes, to a crash of the server or a client, and so on.
 
-use crate::cluster::{Entry, Instance};
-use crate::model::{Budget, Domain, FAULTS, Fault, NetworkKind, ParamValue, Parameter};
+use crate::cluster::{Instance, Roles};
+use crate::model::{Domain, Environment, FAULTS, Fault, NetworkKind, ParamValue, Parameter};
+use crate::spec::InstanceRequest;
 use crate::system::StepKind;
 
 /// What a neighbour changes.
@@ -19,7 +23,7 @@ pub(crate) enum Change {
         role: Option<&'static str>,
     },
     /// The first crash, in a protocol with several roles. It has the runs of the crash of each role.
-    AnyCrash,
+    AnyCrash(Fault),
     Network(NetworkKind),
 }
 
@@ -29,7 +33,7 @@ impl Change {
         match self {
             Self::Parameter { parameter, .. } => parameter.name,
             Self::Fault { fault, .. } => fault.key,
-            Self::AnyCrash => "crashes",
+            Self::AnyCrash(_) => "crashes",
             Self::Network(_) => "network",
         }
     }
@@ -40,7 +44,7 @@ impl Change {
             Self::Parameter { to: ParamValue::Count(_), .. } if self.is_growth() => 2,
             Self::Parameter { to: ParamValue::Count(_), .. } => 4,
             Self::Parameter { .. } => 3,
-            Self::AnyCrash => 0,
+            Self::AnyCrash(_) => 0,
             Self::Fault { fault, .. } => match fault.step {
                 Some(StepKind::Crash | StepKind::Drop) => 1,
                 Some(StepKind::Pause | StepKind::Partition) => 4,
@@ -62,7 +66,7 @@ impl Change {
             Self::Fault { fault, from, .. } => {
                 *from > 0 || is_of_delivery(fault) || fault.step == Some(StepKind::Crash)
             }
-            Self::AnyCrash | Self::Network(_) => true,
+            Self::AnyCrash(_) | Self::Network(_) => true,
         }
     }
 
@@ -71,7 +75,7 @@ impl Change {
         match self {
             Self::Fault { fault, .. } => is_of_delivery(fault),
             Self::Network(_) => true,
-            Self::Parameter { .. } | Self::AnyCrash => false,
+            Self::Parameter { .. } | Self::AnyCrash(_) => false,
         }
     }
 
@@ -87,13 +91,28 @@ impl Change {
             Self::Parameter { from: ParamValue::Count(from), to: ParamValue::Count(to), .. } => to > from,
             Self::Parameter { .. } => false,
             Self::Fault { from, .. } => *from == 0,
-            Self::AnyCrash | Self::Network(_) => true,
+            Self::AnyCrash(_) | Self::Network(_) => true,
         }
     }
 
     /// Whether it may remove a bound of the model, as `bounded = false` or `rounds = 0` do.
     pub(crate) fn may_lift_a_bound(&self) -> bool {
         matches!(self, Self::Parameter { .. }) && !self.is_beyond_bounds()
+    }
+
+    /// Takes this step in a request, whose instance has this environment.
+    pub(super) fn apply(&self, request: &mut InstanceRequest, environment: &Environment) {
+        match self {
+            Self::Parameter { parameter, to, .. } => drop(request.params.insert(parameter.name.to_owned(), to.clone())),
+            Self::Fault { fault, from, role: None } => request.budgets.set(*fault, from.saturating_add(1)),
+            Self::Fault { fault, from, role: Some(role) } => {
+                let roles = [crashing_roles(environment), &[(*role).to_owned()]].concat();
+                request.budgets.set(*fault, 1.max(*from));
+                request.budgets.crashing = Some(roles);
+            }
+            Self::AnyCrash(fault) => request.budgets.set(*fault, 1),
+            Self::Network(network) => request.network = Some(*network),
+        }
     }
 
     /// Whether `instance` differs from the check in the same direction.
@@ -106,7 +125,7 @@ impl Change {
                 (_, _, own) => own == *to,
             },
             Self::Fault { fault, from, .. } => fault.total(&instance.environment).bound().is_none_or(|own| own > *from),
-            Self::AnyCrash => instance.environment.crashes.total.allows_any(),
+            Self::AnyCrash(_) => instance.environment.crashes.total.allows_any(),
             Self::Network(network) => instance.environment.network == *network,
         }
     }
@@ -117,16 +136,15 @@ pub(crate) fn is_of_delivery(fault: &Fault) -> bool {
     matches!(fault.step, Some(StepKind::Drop | StepKind::Duplicate | StepKind::Pause | StepKind::Partition))
 }
 
-pub(crate) struct Neighbour {
-    pub(crate) change: Change,
-    pub(crate) instance: Instance,
+/// The steps that change one parameter. `values` are the present ones. The protocol may refuse the result.
+pub(super) fn by_parameters(parameters: &[Parameter], values: &[ParamValue]) -> Vec<Change> {
+    parameters.iter().zip(values).flat_map(|(parameter, from)| by_parameter(parameter, from)).collect()
 }
 
-/// The protocol may refuse some of them.
-pub(crate) fn neighbours(instance: &Instance, entry: &dyn Entry) -> Vec<Neighbour> {
-    let by_parameters = entry.parameters().into_iter().flat_map(|parameter| by_parameter(instance, &parameter));
-    let by_faults = FAULTS.into_iter().flat_map(|fault| by_fault(instance, entry, fault));
-    by_parameters.chain(by_faults).chain(by_network(instance)).collect()
+/// The steps that allow one more fault or take a harder network, in a protocol with these roles.
+pub(super) fn by_environment(environment: &Environment, roles: &Roles) -> Vec<Change> {
+    let by_faults = FAULTS.into_iter().flat_map(|fault| by_fault(environment, roles, fault));
+    by_faults.chain(by_network(environment)).collect()
 }
 
 /// Whether two instances of one protocol differ at most in which defaults they spell out.
@@ -140,9 +158,8 @@ pub(crate) fn value(instance: &Instance, parameter: &Parameter) -> ParamValue {
     instance.params.get(parameter.name).cloned().unwrap_or_else(|| parameter.domain.default_value())
 }
 
-fn by_parameter(instance: &Instance, parameter: &Parameter) -> Vec<Neighbour> {
-    let from = value(instance, parameter);
-    let values = match (&from, &parameter.domain) {
+fn by_parameter(parameter: &Parameter, from: &ParamValue) -> Vec<Change> {
+    let values = match (from, &parameter.domain) {
         (ParamValue::Count(count), _) => {
             [1, -1, 2].map(|step| ParamValue::Count(count.saturating_add_signed(step))).to_vec()
         }
@@ -153,61 +170,44 @@ fn by_parameter(instance: &Instance, parameter: &Parameter) -> Vec<Neighbour> {
         (ParamValue::Choice(_), _) => Vec::new(),
     };
 
-    let mut all = Vec::new();
-    for to in values.into_iter().filter(|to| *to != from && parameter.domain.contains(to)) {
-        let mut instance = instance.clone();
-        instance.params.insert(parameter.name.to_owned(), to.clone());
-        all.push(Neighbour {
-            change: Change::Parameter { parameter: parameter.clone(), from: from.clone(), to },
-            instance,
-        });
-    }
+    let others = values.into_iter().filter(|to| to != from && parameter.domain.contains(to));
+    others.map(|to| Change::Parameter { parameter: parameter.clone(), from: from.clone(), to }).collect()
+}
+
+fn by_fault(environment: &Environment, roles: &Roles, fault: Fault) -> Vec<Change> {
+    let can_happen = !fault.needs_crash() || environment.crashes.total.allows_any();
+    let Some(from) = fault.total(environment).bound().filter(|_| can_happen) else { return Vec::new() };
+
+    let spared = if fault.step == Some(StepKind::Crash) { spared_roles(environment, roles) } else { Vec::new() };
+    let mut all = Vec::from_iter(spared.into_iter().map(|role| Change::Fault { fault, from, role: Some(role) }));
+
+    let is_first_of_any_role = from == 0 && !all.is_empty();
+    all.push(if is_first_of_any_role { Change::AnyCrash(fault) } else { Change::Fault { fault, from, role: None } });
     all
 }
 
-fn by_fault(instance: &Instance, entry: &dyn Entry, fault: Fault) -> Vec<Neighbour> {
-    let crashes = &instance.environment.crashes;
-    let can_happen = !fault.needs_crash() || crashes.total.allows_any();
-    let Some(from) = fault.total(&instance.environment).bound().filter(|_| can_happen) else { return Vec::new() };
-
-    let mut raised = instance.clone();
-    fault.set_total(&mut raised.environment, Budget::AtMost(from.saturating_add(1)));
-
-    let mut all =
-        if fault.step == Some(StepKind::Crash) { by_spared_role(instance, entry, fault, from) } else { Vec::new() };
-    let change =
-        if from == 0 && !all.is_empty() { Change::AnyCrash } else { Change::Fault { fault, from, role: None } };
-    all.push(Neighbour { change, instance: raised });
-    all
-}
-
-/// Lets one more role crash, in an instance with `from` crashes. A protocol may survive the crash of one role and not that
-/// of another, which would hide the first.
-fn by_spared_role(instance: &Instance, entry: &dyn Entry, fault: Fault, from: u32) -> Vec<Neighbour> {
-    let crashing = if from == 0 { &[][..] } else { &instance.environment.crashes.of_roles };
-    let roles = entry.shape(instance).map(|(_, roles)| roles).unwrap_or_default();
-    if roles.len() < 2 || from > 0 && crashing.is_empty() {
+/// The roles that cannot crash yet. A protocol may survive the crash of one role and not that of another, which would hide
+/// the first.
+fn spared_roles(environment: &Environment, roles: &Roles) -> Vec<&'static str> {
+    let crashing = crashing_roles(environment);
+    let can_all_crash = environment.crashes.total.allows_any() && crashing.is_empty();
+    if roles.len() < 2 || can_all_crash {
         return Vec::new();
     }
 
-    let mut all = Vec::new();
-    for (role, _) in roles.into_iter().filter(|(role, count)| *count > 0 && crashing.iter().all(|it| it != role)) {
-        let mut instance = instance.clone();
-        instance.environment.crashes.total = Budget::AtMost(from.max(1));
-        instance.environment.crashes.of_roles = [crashing, &[role.to_owned()]].concat();
-        all.push(Neighbour { change: Change::Fault { fault, from, role: Some(role) }, instance });
-    }
-    all
+    let spared = roles.iter().filter(|(role, count)| *count > 0 && crashing.iter().all(|it| it != role));
+    spared.map(|(role, _)| *role).collect()
 }
 
-fn by_network(instance: &Instance) -> Option<Neighbour> {
-    let harder = match instance.environment.network {
-        NetworkKind::Fifo => NetworkKind::Unordered,
-        NetworkKind::Unordered => NetworkKind::Duplicating,
-        NetworkKind::Duplicating => return None,
-    };
+/// The roles to which crashes are limited. Empty if all roles can crash, or none.
+fn crashing_roles(environment: &Environment) -> &[String] {
+    if environment.crashes.total.allows_any() { &environment.crashes.of_roles } else { &[] }
+}
 
-    let mut instance = instance.clone();
-    instance.environment.network = harder;
-    Some(Neighbour { change: Change::Network(harder), instance })
+fn by_network(environment: &Environment) -> Option<Change> {
+    match environment.network {
+        NetworkKind::Fifo => Some(Change::Network(NetworkKind::Unordered)),
+        NetworkKind::Unordered => Some(Change::Network(NetworkKind::Duplicating)),
+        NetworkKind::Duplicating => None,
+    }
 }

@@ -1,142 +1,157 @@
 //! What is known while a long check is undecided?
 //!
-//! Say that three clients with a crash and a loss take very long. After some work, a growth beside that check finds that
-//! `all-finish` holds with two clients and a crash. Small instances can mislead, so it then switches on each deviation that
-//! should break the property. The progress line and the report say:
+//! Say that three clients with a crash and a loss take very long. A growth beside that check finds that `all-finish` holds
+//! with two clients and both faults. Small instances can mislead, so it then switches on each deviation that should break
+//! the property. The progress line and the report say:
 //!
 //! ```text
-//! partial result: all-finish holds with clients = 2 and no lost message; the deviation new-node is not caught there
+//! partial result: all-finish holds with clients = 2; the deviation new-node is not caught there
 //! ```
 //!
 //! The verdicts stay those of the check.
 
-use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::mpsc::RecvTimeoutError;
-use std::time::Duration;
-
-use super::candidate::{Candidate, Origin, Start};
+use super::candidate::Candidate;
 use super::chart::{Growth, Guide, Step};
 use super::extent::is_tested;
 use super::lanes::grow;
-use super::outward::grow_up_to;
-use super::point::Point;
-use super::probe::{Means, WORK_UNIT};
+use super::origin::{Origin, Reference, Start};
+use super::smaller::{WITH_FAULTS_FIRST, grow_up_to};
 use crate::cluster::{Entry, HANDLERS_BEHAVE};
-use crate::engine::{Progress, Statistics, StopReason, Verdict};
 use crate::program;
 use crate::project::ModelOptions;
-use crate::run::board::{Job, Watcher};
-use crate::run::checked::{CheckConclusion, CheckOutcome, CheckResult};
-use crate::spec::{CheckRequest, Size};
-use crate::system::caveats::{Caveat, Kind};
+use crate::run::trial::{Purpose, RunLimits};
+use crate::spec::CheckRequest;
+use crate::system::caveats::Kind;
 use crate::text::numbers::listed;
 
-/// After this much work a check is long.
-const LONG_WORK: u64 = 16 * WORK_UNIT;
-/// So is one with slow handlers, after this time. It decides only when the partial results come.
-const LONG_TIME: Duration = Duration::from_secs(20);
-/// The work for smaller instances. Their deviations get a third as much again.
-const SMALLER_WORK: u64 = 5 * WORK_UNIT / 2;
-/// With less memory, the smaller instances could cost a check its verdict.
-const MEMORY_BYTES_MIN: u64 = 256 << 20;
+/// The deviations get the work of the smaller instances divided by this.
+const DEVIATIONS_DIVISOR: u64 = 8;
 /// More properties than this are only counted.
 const NAMES_MAX: usize = 3;
 
-/// Runs `check`, which reports to `watcher`. If it grows long and ends at a limit, it gets the partial results as notes.
-pub(in crate::run) fn with_partial_results(
-    job: &Job<'_>,
-    watcher: &Watcher<'_>,
-    check: impl FnOnce() -> CheckResult,
-) -> CheckResult {
-    if !may_be_too_large(&job.check) {
-        return check();
-    }
-    let alarm = watcher.alarm_after(LONG_WORK);
-    let ended = &Ended::default();
+/// The smaller instances that are the first to violate some properties, and the largest in which the others hold.
+pub(in crate::run) struct PartialResults(Vec<PartialResult>);
 
-    std::thread::scope(|scope| {
-        // It has a thread of its own, so that it takes no time from the limit of the check.
-        let beside = scope.spawn(move || {
-            if alarm.recv_timeout(LONG_TIME) == Err(RecvTimeoutError::Disconnected) {
-                return None;
-            }
-            let means = Means { work: SMALLER_WORK, threads: 1, memory_bytes: None, deadline: None, interrupt: ended };
-            let sentences = partial_results(&job.check, job.entry, &means);
-            watcher.show_partial(&sentences);
-            Some(sentences)
-        });
+/// What one smaller instance shows.
+struct PartialResult {
+    properties: Vec<String>,
+    /// How it differs from the instance of the check.
+    difference: String,
+    shown: Shown,
+}
 
-        let mut checked = check();
-        ended.0.store(true, Ordering::Relaxed);
-        watcher.cancel_alarm();
+enum Shown {
+    /// The options and the protocol of the command that shows the violations.
+    Violated(ModelOptions, &'static str),
+    Holds {
+        is_bounded: bool,
+        doubts: Vec<Doubt>,
+    },
+}
 
-        if let Ok(Some(sentences)) = beside.join()
-            && let CheckConclusion::Searched(outcome) = &mut checked.conclusion
-            && has_ended_at_limit(outcome)
-        {
-            outcome.caveats.extend(sentences.into_iter().map(|sentence| Caveat::new(Kind::Partial, sentence)));
+/// A deviation that should break a property, and is not known to do so in a smaller instance.
+struct Doubt {
+    deviation: String,
+    property: String,
+    /// Whether the property holds with it. Otherwise it is undecided.
+    is_missed: bool,
+}
+
+impl PartialResults {
+    /// Searches smaller instances than that of a check for the `open` properties.
+    pub(in crate::run) fn of(check: &CheckRequest, entry: &dyn Entry, open: &[String], run: RunLimits<'_>) -> Self {
+        let mut target = Origin::of(check, entry);
+        target.properties.retain(|name| open.contains(name) || name == HANDLERS_BEHAVE);
+        target.check.method = None;
+        target.check.limits.states = None;
+        if target.properties == [HANDLERS_BEHAVE] {
+            return Self(Vec::new());
         }
-        checked
-    })
-}
 
-/// A check with a lock has ended before, and one of a larger size is meant to be long. Programs and scenarios have no
-/// smaller instances.
-fn may_be_too_large(check: &CheckRequest) -> bool {
-    let has_room = check.limits.memory_bytes.is_none_or(|bytes| bytes >= MEMORY_BYTES_MIN);
-    has_room
-        && check.lock.is_none()
-        && check.size == Size::Small
-        && check.programs.is_none()
-        && check.scenario.is_none()
-}
+        let work = Purpose::PartialResults.work(entry);
+        let mut growth = Growth::default();
+        grow_up_to(&mut growth, &target, &WITH_FAULTS_FIRST, work, run, &mut |_, _| {});
 
-fn has_ended_at_limit(outcome: &CheckOutcome) -> bool {
-    (0..outcome.properties.len())
-        .any(|ix| matches!(outcome.verdict(ix), Verdict::Undecided(why) if why != StopReason::Stopped))
-}
-
-/// A sentence for each smaller instance that is the first to violate some properties, or the largest in which they hold.
-fn partial_results(check: &CheckRequest, entry: &dyn Entry, means: &Means<'_>) -> Vec<String> {
-    let mut target = Origin::of(check, entry);
-    target.check.method = None;
-    target.check.limits.states = None;
-    let mut growth = Growth::default();
-    grow_up_to(&mut growth, &target, means, &mut |_, _| {});
-
-    let mut sentences = Vec::new();
-    let mut left = target.properties.clone();
-    while let Some(first) =
-        growth.candidates.iter().find(|it| it.is_asked() && left.iter().any(|name| it.violates(name)))
-    {
-        let names = Vec::from_iter(left.extract_if(.., |name| first.violates(name)));
-        let command =
-            ModelOptions::of(&target.check_of(&first.instance), entry).command(program::target(entry), &names);
-        sentences.push(format!(
-            "{} violated with {}: `{command}`",
-            subject(&names, ["is", "are"]),
-            difference(first, &target)
-        ));
+        let mut left = target.properties.clone();
+        let mut results = violations(&growth, &target, &mut left);
+        left.retain(|name| name != HANDLERS_BEHAVE);
+        results.extend(proofs(&growth, &target, left, work / DEVIATIONS_DIVISOR, run));
+        Self(results)
     }
 
-    left.retain(|name| name != HANDLERS_BEHAVE);
-    let mut work = means.work / 3;
-    while let Some(largest) = left.iter().find_map(|name| largest_holding(&growth, name)) {
-        let names = Vec::from_iter(left.extract_if(.., |name| is_tested(&growth, largest, name)));
+    /// A sentence for each result that is about some of the `open` properties.
+    pub(in crate::run) fn sentences(&self, open: &[String]) -> Vec<String> {
+        if open.is_empty() {
+            return Vec::new();
+        }
+        self.0.iter().filter_map(|result| result.sentence(open)).collect()
+    }
+}
+
+impl PartialResult {
+    fn sentence(&self, open: &[String]) -> Option<String> {
+        let mut names = self.properties.clone();
+        names.retain(|name| open.contains(name) || name == HANDLERS_BEHAVE);
+        names.first()?;
+        let difference = &self.difference;
+
+        Some(match &self.shown {
+            Shown::Violated(options, protocol) => {
+                let command = options.command(protocol, &names);
+                format!("{} violated with {difference}: `{command}`", subject(&names, ["is", "are"]))
+            }
+            Shown::Holds { is_bounded, doubts } => {
+                let scope = if *is_bounded { " up to a bound" } else { "" };
+                format!("{}{scope} with {difference}{}", subject(&names, ["holds", "hold"]), clauses(doubts, &names))
+            }
+        })
+    }
+}
+
+/// A result for each instance that is the first to violate some of the properties. Those are taken out of `left`.
+fn violations(growth: &Growth<'_>, target: &Origin<'_>, left: &mut Vec<String>) -> Vec<PartialResult> {
+    let mut results = Vec::new();
+    for candidate in growth.candidates.iter().filter(|it| is_smaller(it, target)) {
+        let properties = Vec::from_iter(left.extract_if(.., |name| candidate.violates(name)));
+        let Some(instance) = candidate.instance.as_ref().filter(|_| !properties.is_empty()) else { continue };
+
+        let options = ModelOptions::of(&target.check_of(instance), target.entry);
+        let shown = Shown::Violated(options, program::target(target.entry));
+        results.push(PartialResult { properties, difference: difference(candidate, target), shown });
+    }
+    results
+}
+
+/// A result for each instance that is the largest in which some of the properties hold. `work` is for their deviations.
+fn proofs(
+    growth: &Growth<'_>,
+    target: &Origin<'_>,
+    mut left: Vec<String>,
+    mut work: u64,
+    run: RunLimits<'_>,
+) -> Vec<PartialResult> {
+    let mut results = Vec::new();
+    while let Some(largest) = left.iter().find_map(|name| largest_holding(growth, target, name)) {
+        let properties = Vec::from_iter(left.extract_if(.., |name| is_tested(growth, largest, name)));
         let is_bounded = largest.record.caveats.iter().any(|caveat| caveat.kind == Kind::BoundReached);
-        let scope = if is_bounded { " up to a bound" } else { "" };
-        let deviants = with_deviations(&target, largest, &names, &Means { work, ..*means });
-        work = work.saturating_sub(deviants.work);
 
-        let subject = subject(&names, ["holds", "hold"]);
-        sentences.push(format!("{subject}{scope} with {}{}", difference(largest, &target), doubts(&deviants)));
+        let (doubts, spent) = doubts(target, largest, &properties, work, run);
+        work = work.saturating_sub(spent);
+
+        let shown = Shown::Holds { is_bounded, doubts };
+        results.push(PartialResult { properties, difference: difference(largest, target), shown });
     }
-    sentences
+    results
+}
+
+/// Whether a candidate is an instance of the protocol, and not that of the check itself.
+fn is_smaller(candidate: &Candidate, target: &Origin<'_>) -> bool {
+    candidate.is_asked() && !difference(candidate, target).is_empty()
 }
 
 /// The instance with the most steps in which a property holds. Of several, it is the one that has taken the most work.
-fn largest_holding<'g>(growth: &'g Growth<'_>, property: &str) -> Option<&'g Candidate> {
-    let holding = growth.candidates.iter().filter(|it| it.is_asked() && is_tested(growth, it, property));
+fn largest_holding<'g>(growth: &'g Growth<'_>, target: &Origin<'_>, property: &str) -> Option<&'g Candidate> {
+    let holding = growth.candidates.iter().filter(|it| is_tested(growth, it, property) && is_smaller(it, target));
     let all = Vec::from_iter(holding);
     let largest =
         all.iter().filter(|it| all.iter().all(|other| other.point == it.point || !other.point.is_at_least(&it.point)));
@@ -144,8 +159,7 @@ fn largest_holding<'g>(growth: &'g Growth<'_>, property: &str) -> Option<&'g Can
 }
 
 fn difference(candidate: &Candidate, target: &Origin<'_>) -> String {
-    let parameters = target.entry.parameters();
-    listed(&candidate.point.differences(&Point::of(&target.check.instance, &parameters), &parameters))
+    listed(&Reference::of(target).differences(&candidate.point, candidate.instance.as_ref()))
 }
 
 /// Some properties with their verb.
@@ -157,44 +171,58 @@ fn subject(names: &[String], [singular, plural]: [&str; 2]) -> String {
     }
 }
 
-/// Searches a candidate with each deviation that should break one of these properties. Each is an origin with its name.
-fn with_deviations<'a>(
-    target: &Origin<'a>,
+/// Searches a candidate with each deviation that should break one of these properties. Returns those that are not caught,
+/// and the work.
+fn doubts(
+    target: &Origin<'_>,
     candidate: &Candidate,
     properties: &[String],
-    means: &Means<'_>,
-) -> Growth<'a> {
-    let mut growth = Growth::default();
-    for card in target.entry.deviations() {
+    work: u64,
+    run: RunLimits<'_>,
+) -> (Vec<Doubt>, u64) {
+    let Some(instance) = &candidate.instance else { return (Vec::new(), 0) };
+    let entry = target.entry;
+
+    let mut doubts = Vec::new();
+    let mut deviants = Growth::default();
+    for card in entry.deviations() {
         let Some(property) = properties.iter().find(|name| Some(name.as_str()) == card.breaks) else { continue };
-        let mut check = CheckRequest { name: card.name.to_owned(), ..target.check_of(&candidate.instance) };
-        if !check.instance.deviations.contains(&check.name) {
-            check.instance.deviations.push(check.name.clone());
+        let deviation = card.name.to_owned();
+        // Describing a deviation may start a process.
+        if run.is_cut() {
+            doubts.push(Doubt { deviation, property: property.clone(), is_missed: false });
+            continue;
         }
-        growth.add(
-            Origin { check, entry: target.entry, properties: vec![property.clone()], start: Start::Search },
-            &Stay,
-        );
+
+        let deviant = instance.edit(entry, |request| {
+            if !request.deviations.contains(&deviation) {
+                request.deviations.push(deviation.clone());
+            }
+        });
+        if deviant.refusal().is_none() {
+            let check = CheckRequest { name: deviation, ..target.check_of(&deviant) };
+            deviants.add(Origin { check, entry, properties: vec![property.clone()], start: Start::Search }, &Stay);
+        }
     }
-    grow(&mut growth, means, &mut Stay);
-    growth
+    grow(&mut deviants, work, run, &mut Stay);
+
+    for deviant in deviants.candidates.iter().filter(|it| it.is_asked()) {
+        let Origin { check, properties, .. } = &deviants.origins[deviant.origin_ix];
+        let property = properties[0].clone();
+        if !deviant.violates(&property) {
+            doubts.push(Doubt { deviation: check.name.clone(), is_missed: deviant.holds(&property), property });
+        }
+    }
+    (doubts, deviants.work)
 }
 
-/// The clauses about the deviations that were not caught. Empty if all were.
-fn doubts(deviants: &Growth<'_>) -> String {
-    let mut missed = Vec::new();
-    let mut open = Vec::new();
-    for candidate in deviants.candidates.iter().filter(|candidate| candidate.is_asked()) {
-        let Origin { check, properties, .. } = &deviants.origins[candidate.origin_ix];
-        if candidate.holds(&properties[0]) {
-            missed.push(check.name.clone());
-        } else if !candidate.violates(&properties[0]) {
-            open.push(check.name.clone());
-        }
-    }
-
+/// The clauses about the deviations that should break these properties, and were not caught. Empty if all were.
+fn clauses(doubts: &[Doubt], properties: &[String]) -> String {
     let mut clauses = String::new();
-    for (names, state) in [(missed, "not caught"), (open, "undecided")] {
+    for (is_missed, state) in [(true, "not caught"), (false, "undecided")] {
+        let own = doubts.iter().filter(|it| it.is_missed == is_missed && properties.contains(&it.property));
+        let names = Vec::from_iter(own.map(|it| it.deviation.clone()));
+
         if !names.is_empty() {
             let noun = if names.len() == 1 { "deviation" } else { "deviations" };
             clauses += &format!("; the {noun} {} {state} there", subject(&names, ["is", "are"]));
@@ -209,17 +237,5 @@ struct Stay;
 impl Guide for Stay {
     fn distance(&self, _: &Step<'_>) -> Option<i32> {
         None
-    }
-}
-
-/// Interrupts the growth when its check has ended.
-#[derive(Default)]
-struct Ended(AtomicBool);
-
-impl Progress for Ended {
-    fn tick(&self, _: &Statistics, _: u64) {}
-
-    fn interrupted(&self) -> bool {
-        self.0.load(Ordering::Relaxed)
     }
 }

@@ -4,9 +4,10 @@
 //! servers says nothing about three. Three servers with two crashes *have all runs* of three servers with one, because a
 //! budget need not be spent. Only that order carries a verdict from one instance to another.
 
-use super::neighbours::{is_of_delivery, value};
+use super::neighbours::{Change, is_of_delivery, value};
 use crate::cluster::Instance;
 use crate::model::{FAULTS, NetworkKind, ParamValue, Parameter};
+use crate::spec::{Budgets, InstanceRequest};
 use crate::system::StepKind;
 
 const UNLIMITED: u32 = u32::MAX;
@@ -16,6 +17,30 @@ const NETWORKS: [(NetworkKind, &str); 3] = [
     (NetworkKind::Unordered, "an unordered network"),
     (NetworkKind::Duplicating, "a duplicating network"),
 ];
+
+/// All that steps can change in a request. Two candidates of one origin with the same key have the same request.
+#[derive(Clone, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) struct RequestKey {
+    values: Vec<ParamValue>,
+    budgets: Budgets,
+    network: Option<usize>,
+}
+
+impl RequestKey {
+    /// `point` has the values of the request.
+    pub(super) fn of(request: &InstanceRequest, point: &Point) -> Self {
+        let mut budgets = request.budgets.clone();
+        if let Some(roles) = &mut budgets.crashing {
+            roles.sort();
+        }
+        Self { values: point.values.clone(), budgets, network: request.network.map(position_of) }
+    }
+}
+
+/// The index of a network in [`NETWORKS`].
+fn position_of(network: NetworkKind) -> usize {
+    NETWORKS.iter().take_while(|(kind, _)| *kind != network).count()
+}
 
 /// All that steps can change in an instance.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -44,8 +69,24 @@ impl Point {
             } else {
                 Some(Vec::new())
             },
-            network: NETWORKS.iter().take_while(|(kind, _)| *kind != environment.network).count(),
+            network: position_of(environment.network),
         }
+    }
+
+    /// A guess of the point after a step that changes a parameter. It is right unless the faults depend on that parameter.
+    pub(super) fn guess_after(&self, change: &Change, parameters: &[Parameter]) -> Self {
+        let mut point = self.clone();
+        if let Change::Parameter { parameter, to, .. } = change
+            && let Some(ix) = parameters.iter().position(|it| it.name == parameter.name)
+        {
+            point.values[ix] = to.clone();
+        }
+        point
+    }
+
+    /// This point with the values of another.
+    pub(super) fn with_values_of(&self, other: &Self) -> Self {
+        Self { values: other.values.clone(), ..self.clone() }
     }
 
     /// Whether it has the options of `other`, and no smaller count, budget or network.

@@ -1,54 +1,34 @@
-//! How does one search of a growth keep to its work?
+//! How is one instance of a growth searched?
 //!
-//! A *probe* is a check of some properties of one instance, with an *allowance* of work. Say that it is 8,000,000 steps. The
-//! searches report their work as they go, and the first report beyond that sum interrupts them. A probe has one thread, so
-//! that happens at the same state on every machine.
+//! A *probe* is a [trial](crate::run::trial) of some properties of one request, with an *allowance* of work. If the model
+//! has not been asked about the parameters of that request, the probe does that first. So a model in a file is loaded on the
+//! thread that searches it, and only if it is searched.
 
-use std::sync::atomic::{AtomicU64, Ordering};
-use std::time::Instant;
-
-use crate::cluster::Entry;
-use crate::engine::{Paths, Progress, Statistics, StopWhen};
-use crate::project::SelectedProperties;
-use crate::run::checked::{CheckConclusion, CheckResult};
-use crate::run::search::{Hardware, Policy, RunOptions, search_with};
-use crate::running;
-use crate::spec::CheckRequest;
-
-/// What `--work 1` stands for, in steps of the full search: about a second of one core.
-pub(crate) const WORK_UNIT: u64 = 5_000_000;
-/// The work of a growth, unless the user sets it.
-pub(crate) const WORK_DEFAULT: u64 = 60 * WORK_UNIT;
-/// The work of building a system, which no search reports.
-const BUILD_WORK: u64 = WORK_UNIT / 100;
-
-/// What a growth may use.
-#[derive(Clone, Copy)]
-pub(crate) struct Means<'a> {
-    /// In steps of the full search. A probe passes its part only up to its next report.
-    pub(crate) work: u64,
-    pub(crate) threads: usize,
-    pub(crate) memory_bytes: Option<u64>,
-    pub(crate) deadline: Option<Instant>,
-    /// It is asked only whether the growth is interrupted.
-    pub(crate) interrupt: &'a dyn Progress,
-}
-
-impl Means<'_> {
-    /// Whether the user or the clock has ended the growth.
-    pub(crate) fn is_cut(&self) -> bool {
-        self.interrupt.interrupted() || self.deadline.is_some_and(|deadline| deadline <= Instant::now())
-    }
-}
+use super::origin::{Origin, Track};
+use crate::cluster::HANDLERS_BEHAVE;
+use crate::engine::{Method, Paths, StopWhen};
+use crate::run::explain::apply_hints;
+use crate::run::explain::shortening::simplify_findings;
+use crate::run::result::CheckResult;
+use crate::run::trial::{Purpose, RunLimits, Trial, Unknown, supervised};
+use crate::spec::{CheckRequest, Described, InstanceRequest, Resolved, describe};
 
 pub(super) struct Probe<'a> {
-    /// It selects the properties and the search.
-    pub(super) check: CheckRequest,
-    pub(super) entry: &'a dyn Entry,
+    pub(super) origin: Origin<'a>,
+    pub(super) track: Track,
+    pub(super) request: InstanceRequest,
+    /// What the model has said about the parameters of the request, if it was asked.
+    pub(super) described: Option<Described>,
+    pub(super) properties: Vec<String>,
+    pub(super) method: Method,
     pub(super) allowance: u64,
+    /// The work of loading the model for it, or 0 if that is still loaded.
+    pub(super) load_work: u64,
 }
 
 pub(super) struct ProbeResult {
+    /// `None` if the probe has ended before the model has answered.
+    pub(super) described: Option<Described>,
     pub(super) checked: CheckResult,
     pub(super) work: u64,
     /// Whether it has used up its allowance.
@@ -56,44 +36,56 @@ pub(super) struct ProbeResult {
 }
 
 impl Probe<'_> {
-    /// Searches until the first violation, the end of the allowance, or until the result `is_unwanted`.
-    pub(super) fn run(self, means: &Means<'_>, is_unwanted: &(dyn Fn() -> bool + Sync)) -> ProbeResult {
-        let Self { mut check, entry, allowance } = self;
-        let time_left = means.deadline.map(|deadline| deadline.saturating_duration_since(Instant::now()));
-        check.limits.time = check.limits.time.into_iter().chain(time_left).min();
-        check.limits.memory_bytes = check.limits.memory_bytes.or(means.memory_bytes);
+    /// Searches until the first violation, or the end of the allowance.
+    pub(super) fn run(self, run: RunLimits<'_>) -> ProbeResult {
+        let entry = self.origin.entry;
+        let described = match self.described.clone().map_or_else(|| ask_model(&self.origin, &self.request, run), Ok) {
+            Ok(described) => described,
+            Err(unknown) => {
+                let check = CheckRequest { method: Some(self.method), ..self.origin.check.clone() };
+                let checked = CheckResult { check, conclusion: unknown.into() };
+                return ProbeResult { described: None, checked, work: self.load_work, lacks_work: false };
+            }
+        };
 
-        let selected = SelectedProperties::of_check(entry, &check);
-        let options =
-            RunOptions { threads: 1, paths: Paths::Violations, stop_when: Some(StopWhen::Violated), audit: false };
-        let policy = Policy { is_bare: true, ..Policy::PLAIN };
-        let meter = WorkMeter { work: AtomicU64::new(0), allowance, is_unwanted };
+        let check = self.check(&described);
+        let claims = entry.properties().into_iter().map(|card| card.name).filter(|name| self.properties.contains(name));
+        let trial = Trial::new(Purpose::Growth, &check, entry, run).about(claims).by(self.method);
+        let trial = trial.stopping(StopWhen::Violated).with_paths(Paths::Violations).with_work(self.allowance);
 
-        let mut checked = running::attempt(|| {
-            search_with(check.clone(), &selected, options, policy, None, Hardware::default(), &meter)
-        })
-        .unwrap_or_else(|panic| CheckResult { check, conclusion: CheckConclusion::of_breakdown(panic) });
-        checked.apply_hints(entry, &[]);
+        let mut tried = trial.decide();
+        simplify_findings(&mut tried, entry, run);
+        apply_hints(&mut tried.checked, entry, &[]);
 
-        let work = meter.work.into_inner();
-        ProbeResult { checked, work: work + BUILD_WORK, lacks_work: work > allowance }
+        let work = tried.work + self.load_work;
+        ProbeResult { described: Some(described), checked: tried.checked, work, lacks_work: tried.lacks_work }
+    }
+
+    /// Its request as a check, which accepts any verdict.
+    fn check(&self, described: &Described) -> CheckRequest {
+        let instance = Resolved::by_answer(&self.origin.check.instance.protocol, self.request.clone(), described);
+        let mut check = self.track.check_of(&self.origin, &instance);
+        check.method = Some(self.method);
+        check.selected.clone_from(&self.properties);
+
+        let names = self.origin.entry.properties().into_iter().map(|card| card.name);
+        check.expect_anything(names.chain([HANDLERS_BEHAVE.to_owned()]));
+        check
     }
 }
 
-struct WorkMeter<'a> {
-    work: AtomicU64,
-    allowance: u64,
-    is_unwanted: &'a (dyn Fn() -> bool + Sync),
-}
+/// Asks the model of an origin about the parameters and deviations of a request.
+pub(super) fn ask_model(
+    origin: &Origin<'_>,
+    request: &InstanceRequest,
+    run: RunLimits<'_>,
+) -> Result<Described, Unknown> {
+    let entry = origin.entry;
+    let described = supervised(Purpose::Growth, entry, run, |_| describe(entry, &request.params, &request.deviations))?;
 
-impl Progress for WorkMeter<'_> {
-    fn tick(&self, _: &Statistics, _: u64) {}
-
-    fn worked(&self, work: u64) {
-        self.work.fetch_add(work, Ordering::Relaxed);
-    }
-
-    fn interrupted(&self) -> bool {
-        self.work.load(Ordering::Relaxed) > self.allowance || (self.is_unwanted)()
+    // A model that is interrupted while it loads has not refused anything.
+    match run.cut() {
+        Some(reason) if described.is_err() => Err(Unknown::Limit(reason)),
+        _ => Ok(described),
     }
 }

@@ -2,9 +2,10 @@
 
 use std::collections::BTreeMap;
 use std::sync::atomic::Ordering;
+use std::time::Instant;
 
-use crate::run::board::Board;
-use crate::run::checked::CheckResult;
+use super::board::Board;
+use crate::run::result::CheckResult;
 
 /// What a [`Runner`](super::Runner) reports while it runs.
 #[derive(Clone, Copy)]
@@ -13,6 +14,8 @@ pub(crate) enum RunEvent<'a> {
     Tick,
     /// A remark for the user.
     Note(&'a str),
+    /// A check has a violation, and is taking a while to shorten and explain it. This is its result so far.
+    Violated(&'a CheckResult),
     /// A check has ended just now, or has failed in a turn that is not its last. This comes at most once for each.
     Ended(&'a CheckResult),
     /// The final result of a check. Checks are reported in the order of the jobs.
@@ -49,6 +52,9 @@ impl<'a, 'l> Results<'a, 'l> {
 
     pub(super) fn tick(&mut self) {
         self.board.take_notes().iter().for_each(|note| (self.listen)(RunEvent::Note(note), self.board));
+        for checked in self.board.take_violations(Instant::now()) {
+            (self.listen)(RunEvent::Violated(&checked), self.board);
+        }
         (self.listen)(RunEvent::Tick, self.board);
     }
 

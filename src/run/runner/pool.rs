@@ -5,15 +5,16 @@ use std::panic::{AssertUnwindSafe, catch_unwind, resume_unwind};
 use std::sync::mpsc::channel;
 use std::time::{Duration, Instant};
 
+use super::board::Board;
 use super::events::{EventListener, Results};
+use super::interrupt::Hurry;
+use super::job::Job;
 use super::schedule::{Schedule, Turn};
-use crate::engine::{Statistics, StopReason, Verdict};
+use crate::engine::{Statistics, StopReason};
 use crate::exit::Exit;
 use crate::memory::Usage;
-use crate::run::board::{Board, Job};
-use crate::run::checked::{CheckConclusion, CheckOutcome, CheckResult};
-use crate::run::interrupt::Hurry;
-use crate::run::search::abandoned;
+use crate::run::check::abandoned;
+use crate::run::result::{CheckConclusion, CheckResult};
 
 /// The interval between tick events.
 const TICK: Duration = Duration::from_millis(100);
@@ -89,7 +90,9 @@ impl Pool<'_> {
                     has_abandoned = true;
                     let Job { check, entry, .. } = &self.jobs[ix];
                     let cut = if board.is_interrupted() { StopReason::Interrupted } else { StopReason::Time };
-                    let checked = abandoned(check.clone(), *entry, statistics, cut, sentence);
+                    let checked = board
+                        .replayed(ix)
+                        .unwrap_or_else(|| abandoned(check.clone(), *entry, statistics, cut, sentence));
                     results.add(ix, better(checked, provisional.remove(&ix)));
                 }
             }
@@ -107,10 +110,7 @@ impl Pool<'_> {
         let started = Instant::now();
         let usage = Usage::from_now();
         let mut checked = (self.check)(turn);
-        let is_cut = |outcome: &CheckOutcome| {
-            (0..outcome.properties.len()).any(|ix| outcome.verdict(ix) == Verdict::Undecided(StopReason::Memory))
-        };
-        let lacked_memory = usage.was_short() || checked.outcome().is_some_and(is_cut);
+        let lacked_memory = usage.was_short() || checked.outcome().is_some_and(|it| it.is_cut_by(StopReason::Memory));
         // Reports and their commands have the limits that the user has given.
         let own = self.jobs[turn.job_ix].check.limits;
         checked.check.limits.time = own.time;

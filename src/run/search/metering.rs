@@ -14,17 +14,17 @@ const WORDS_PER_STEP: usize = 5;
 const REPORT_WORK: u64 = 500;
 
 /// The work of one step of a system.
-pub(super) fn step_work(system: &dyn Explain) -> u64 {
+pub(in crate::run) fn step_work(system: &dyn Explain) -> u64 {
     system.internals().work.step_work() * system.word_count().div_ceil(WORDS_PER_STEP).max(1) as u64
 }
 
 /// The work that the handlers and the conditions of a system have done so far.
-pub(super) fn code_work(system: &dyn Explain) -> u64 {
+pub(in crate::run) fn code_work(system: &dyn Explain) -> u64 {
     system.internals().work.code_work() + system.internals().work.condition_work()
 }
 
 /// Passes on all progress of the searches of a system, and adds the work of the full ones.
-pub(super) struct Metered<'a> {
+pub(in crate::run) struct Metered<'a> {
     progress: &'a dyn Progress,
     system: &'a dyn Explain,
     /// The counts at the last report.
@@ -33,7 +33,7 @@ pub(super) struct Metered<'a> {
 }
 
 impl<'a> Metered<'a> {
-    pub(super) fn new(progress: &'a dyn Progress, system: &'a dyn Explain) -> Self {
+    pub(in crate::run) fn new(progress: &'a dyn Progress, system: &'a dyn Explain) -> Self {
         Self { progress, system, steps: AtomicU64::new(0), code_work: AtomicU64::new(0) }
     }
 }

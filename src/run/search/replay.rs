@@ -1,33 +1,29 @@
 //! Which run does a report show for each finding? This step turns the paths of a search into traces.
 //!
 //! A path is a list of states, which mean something only in the system that has made them. Suppose that a check with a
-//! reduction finds a violation of `agreement` after 9 steps, with a crash among them:
+//! reduction finds a violation of `agreement` after 9 steps:
 //!
 //! 1. The steps are replayed on the *unreduced* system, the model without the check's reductions.
 //! 2. If the run ends in a *refusal*, where the model needs what the tool lacks, the check ends without verdicts.
-//! 3. If `agreement` also fails without the crash, that run is shown, even if it has 11 steps.
-//! 4. The path becomes a trace, which records its instance, so that a user can replay it.
+//! 3. The path becomes a trace, which records its instance, so that a user can replay it.
 
 use std::sync::Arc;
 
-use super::context::Context;
-use super::shortening::{may_be_long, shortest_paths};
-use crate::cancel;
+use super::setup::Search;
 use crate::cluster::Instance;
 use crate::engine::{Method, Path};
 use crate::model::{Environment, NoOpDelivery, Refusal};
 use crate::proof::Reduction;
-use crate::run::checked::{CheckConclusion, CheckOutcome};
-use crate::run::unsupported::Unsupported;
+use crate::run::result::{CheckConclusion, CheckOutcome, Unsupported};
 use crate::settle::Environments;
-use crate::spec::Expected;
-use crate::system::{Declarations, Explain, PropertyKind, PropertySet};
-use crate::trace::{Bounds, Trace, in_whole, until_stuck, without_needless_faults};
+use crate::system::{Declarations, Explain, PropertyKind};
+use crate::trace::{Trace, in_whole, until_stuck};
 
 /// The path to the finding of one property, if one was recorded, and the unreduced system to which it belongs.
-pub(super) struct ReplayedRun {
-    pub(super) system: Arc<dyn Explain>,
-    pub(super) path: Option<Path>,
+#[derive(Clone)]
+pub(in crate::run) struct ReplayedRun {
+    pub(in crate::run) system: Arc<dyn Explain>,
+    pub(in crate::run) path: Option<Path>,
     /// The instance of `system`. After a further search, its environment differs from that of the check.
     instance: Instance,
 }
@@ -38,13 +34,13 @@ pub(super) struct ReplayedRun {
 ///
 /// # Errors
 /// If a violation is a limit of the tool.
-pub(super) fn replay(
-    context: &Context<'_>,
+pub(in crate::run) fn replay(
+    search: &Search<'_>,
     searched: Box<dyn Explain>,
     environments: &Environments,
     outcome: &mut CheckOutcome,
 ) -> Result<Vec<ReplayedRun>, CheckConclusion> {
-    let Context { check, entry, .. } = *context;
+    let Search { check, entry, .. } = *search;
     // A replay computes further steps, so only a refusal from before it belongs to the search.
     let refusal = searched.report_internals().failures.refusal();
 
@@ -54,19 +50,19 @@ pub(super) fn replay(
     outcome.setting = unreduced.report_internals().declarations.and_then(Declarations::setting);
 
     let replayer = Replayer { searched, unreduced, instance: &check.instance, environments };
-    let mut runs: Vec<ReplayedRun> = (0..outcome.properties.len()).map(|ix| replayer.run_of(outcome, ix)).collect();
+    let runs: Vec<ReplayedRun> = (0..outcome.properties.len()).map(|ix| replayer.run_of(outcome, ix)).collect();
 
     if let Some(unsupported) = shortest_refusal(outcome, &runs, refusal.as_ref()) {
         return Err(CheckConclusion::Unsupported(Box::new(unsupported)));
     }
 
-    shorten(context, outcome, &mut runs);
-    // The search along a scenario has removed the faults that it can. Without the others, the run would not fit.
-    if check.scenario.is_none() {
-        remove_needless_faults(context, outcome, &mut runs);
-    }
-    outcome.traces = runs.iter().enumerate().map(|(property_ix, run)| run.trace(property_ix)).collect();
+    outcome.traces = traces_of(&runs);
     Ok(runs)
+}
+
+/// The trace of each run that has a path. Both lists are indexed by property.
+pub(in crate::run) fn traces_of(runs: &[ReplayedRun]) -> Vec<Option<Trace>> {
+    runs.iter().enumerate().map(|(property_ix, run)| run.trace(property_ix)).collect()
 }
 
 /// Gives each finding of a check a path in an unreduced system.
@@ -116,62 +112,10 @@ fn shortest_refusal(outcome: &CheckOutcome, runs: &[ReplayedRun], of_search: Opt
     refused.min_by_key(|unsupported| unsupported.trace.as_ref().map_or(usize::MAX, |trace| trace.steps.len()))
 }
 
-/// The violated properties that the check does not expect to be violated.
-fn unexpected(outcome: &CheckOutcome) -> PropertySet {
-    let all = outcome.violated().filter(|ix| !matches!(outcome.expected[*ix], Expected::Violated { .. }));
-    all.fold(PropertySet::EMPTY, PropertySet::with)
-}
-
-/// Replaces the paths of unexpected violations by shorter ones, if the full search finds them soon.
-fn shorten(context: &Context<'_>, outcome: &CheckOutcome, runs: &mut [ReplayedRun]) {
-    // The full search has seen every run up to its depth, so one more step cannot be improved.
-    let steps_min = outcome.decisions.statistics().depth + 1;
-    let wanted = unexpected(outcome).filter(|ix| may_be_long(outcome, ix) && runs[ix].step_count() > steps_min);
-    let Some(longest) = wanted.iter().map(|ix| runs[ix].step_count()).max() else { return };
-    let Some(found) = shortest_paths(context, &outcome.decisions, wanted, longest - 1) else { return };
-
-    for (ix, path) in found.paths {
-        let instance = context.check.instance.clone();
-        let run = ReplayedRun { system: Arc::clone(&found.system), path: Some(path), instance };
-        if run.step_count() < runs[ix].step_count() {
-            runs[ix] = run;
-        }
-    }
-}
-
-/// Replaces the path of each unexpected violation by one with fewer faults, where there is one, and notes if it is
-/// longer. An expected violation keeps its path, because the check may also expect the shape of its shortest run.
-fn remove_needless_faults(context: &Context<'_>, outcome: &mut CheckOutcome, runs: &mut [ReplayedRun]) {
-    for property_ix in unexpected(outcome).iter() {
-        let run = &mut runs[property_ix];
-        let Some(simpler) = run.without_needless_faults(context, property_ix) else { continue };
-
-        if run.path.as_ref().is_some_and(|found| found.steps.len() < simpler.steps.len()) {
-            outcome.decisions.note_lengthened(property_ix);
-        }
-        run.path = Some(simpler);
-    }
-}
-
 impl ReplayedRun {
     /// 0 without a path.
-    fn step_count(&self) -> u32 {
+    pub(in crate::run) fn step_count(&self) -> u32 {
         self.path.as_ref().map_or(0, |path| path.steps.len() as u32)
-    }
-
-    /// A path with fewer faults that violates the property too. Returns `None` if none is found within the check's
-    /// limits.
-    fn without_needless_faults(&self, context: &Context<'_>, property_ix: usize) -> Option<Path> {
-        let path = self.path.as_ref()?;
-        let Context { check, entry, progress, .. } = *context;
-        let should_continue = || !progress.interrupted();
-        let bounds = Bounds::new(&should_continue, check.limits.memory_bytes);
-
-        let simpler = cancel::within(context.deadline(), || {
-            let system = &*self.system;
-            without_needless_faults(system, path, property_ix, &|step| entry.internals().advice.is_fault(step), &bounds)
-        });
-        simpler.ok()?
     }
 
     /// The trace of the path, if there is one.

@@ -6,29 +6,24 @@
 
 use std::path::{Path, PathBuf};
 
-use super::context::Context;
+use super::setup::Search;
 use crate::engine::Checkpoints;
-use crate::run::checked::CheckConclusion;
-use crate::settle::with_tick;
+use crate::run::result::CheckConclusion;
 use crate::spec::CheckRequest;
 
 /// Returns the same check with a shorter tick and the time that is left, and its checkpoints. Returns `None` unless the
 /// check has ended at a refusal that needs such a tick.
-///
-/// The new tick must divide the old one, so that each duration of the check is still a whole number of ticks.
-pub(super) fn with_needed_tick(
-    context: &Context<'_>,
+pub(in crate::run) fn with_needed_tick(
+    search: &Search<'_>,
     ended: &CheckConclusion,
 ) -> Option<(CheckRequest, Option<Checkpoints>)> {
     let CheckConclusion::Unsupported(unsupported) = ended else { return None };
-    let tick_ms = context.check.instance.environment.timing()?.tick_ms;
-    let needed_ms = unsupported.refusal.needed_tick_ms().filter(|ms| *ms < tick_ms && tick_ms.is_multiple_of(*ms))?;
+    let needed_ms = unsupported.refusal.needed_tick_ms()?;
 
-    let mut check = context.check.clone();
-    check.instance.environment = with_tick(&check.instance.environment, needed_ms)?;
-    check.limits.time = context.time_left();
+    let mut check = search.check.with_instance(search.check.instance.with_needed_tick(needed_ms)?);
+    check.limits.time = search.time_left();
 
-    Some((check, context.checkpoints.clone().map(|coarser| checkpoints_for_tick(coarser, needed_ms))))
+    Some((check, search.checkpoints.clone().map(|coarser| checkpoints_for_tick(coarser, needed_ms))))
 }
 
 /// The checkpoints of the check with a shorter tick. That is another instance, so it has its own folder beside the

@@ -3,57 +3,62 @@
 use std::collections::BTreeSet;
 
 use super::choosing::CHEAP_WORK;
+use super::resolving::without_point;
 use super::{Frame, Growth, Guide, Step};
 use crate::caveats::Kind;
-use crate::cluster::{HANDLERS_BEHAVE, Instance};
+use crate::cluster::HANDLERS_BEHAVE;
 use crate::engine::Method;
-use crate::model::{Budget, FAULTS, NetworkKind};
-use crate::run::checked::CheckOutcome;
-use crate::run::growth::candidate::{Candidate, Knowledge, Origin, SearchRecord, Start, Track};
-use crate::run::growth::neighbours::{Change, Neighbour, neighbours};
-use crate::run::growth::point::Point;
-use crate::spec::CheckRequest;
+use crate::model::NetworkKind;
+use crate::run::growth::candidate::{Candidate, Knowledge, SearchRecord};
+use crate::run::growth::neighbours::{Change, by_environment, by_parameters};
+use crate::run::growth::origin::{Origin, Reference, Start, Track};
+use crate::run::growth::point::{Point, RequestKey};
+use crate::run::result::CheckOutcome;
+use crate::run::trial::WORK_UNIT;
+use crate::spec::{CheckRequest, InstanceRequest, Resolved};
 use crate::system::{ShowsIn, StepKind};
 
 /// The distance at which deadlocks and liveness start, so that safety is ahead of them.
 const PROGRESS_DISTANCE: i32 = 2;
+/// The work of one step to a neighbour, and of keeping that in the chart. With many parameters it exceeds that of a search.
+const NEIGHBOUR_WORK: u64 = WORK_UNIT / 5_000;
 
 impl<'a> Growth<'a> {
-    pub(crate) fn add(&mut self, origin: Origin<'a>, guide: &dyn Guide) {
+    /// Adds an origin, with a candidate for each of its tracks.
+    pub(crate) fn add(&mut self, mut origin: Origin<'a>, guide: &dyn Guide) {
+        // The instance of a stored run has no request yet.
+        origin.check.instance = origin.check.instance.edit(origin.entry, |_| ());
+
         let origin_ix = self.origins.len();
-        let parameters = origin.entry.parameters();
-        let instance = origin.check.instance.clone();
         let family = self.origins.iter().position(|it| is_same_family(&it.check, &origin.check)).unwrap_or(origin_ix);
-        self.frames.push(Frame {
-            point: Point::of(&instance, &parameters),
-            parameters,
-            family,
-            violated: BTreeSet::new(),
-            unfinished: BTreeSet::new(),
-        });
+        let reference = Reference::of(&origin);
+        let request = reference.request.clone();
+        self.described.insert((family, reference.point.values.clone()), origin.check.instance.defaults(origin.entry));
+        self.frames.push(Frame { reference, family, violated: BTreeSet::new(), unfinished: BTreeSet::new() });
 
         let mut of_progress = origin.entry.properties();
         of_progress.retain(|card| matches!(card.kind.shows_in(), ShowsIn::Deadlock | ShowsIn::Graph));
         let (progress, safety): (Vec<_>, Vec<_>) =
             origin.properties.iter().cloned().partition(|name| of_progress.iter().any(|card| card.name == *name));
-        let may_relax = origin.fixed_method().is_none() && instance.environment.network != NetworkKind::Duplicating;
+        let is_duplicating = origin.check.instance.environment.network == NetworkKind::Duplicating;
+        let may_relax = origin.fixed_method().is_none() && !is_duplicating;
         self.origins.push(origin);
 
         // Every search decides the built-in property, so alone it needs no track.
         if safety == [HANDLERS_BEHAVE] && !progress.is_empty() {
-            return self.add_root(Track::Progress, instance, &[progress, safety].concat(), guide);
+            return self.add_root(Track::Progress, request, &[progress, safety].concat(), guide);
         }
-        self.add_root(Track::Safety, instance.clone(), &safety, guide);
+        self.add_root(Track::Safety, request.clone(), &safety, guide);
         if may_relax {
-            let mut relaxed = instance.clone();
-            relaxed.environment.network = NetworkKind::Duplicating;
+            let mut relaxed = request.clone();
+            relaxed.network = Some(NetworkKind::Duplicating);
             self.add_root(Track::Relaxed, relaxed, &safety, guide);
         }
-        self.add_root(Track::Progress, instance, &progress, guide);
+        self.add_root(Track::Progress, request, &progress, guide);
     }
 
     /// Starts a track of the last origin.
-    fn add_root(&mut self, track: Track, instance: Instance, properties: &[String], guide: &dyn Guide) {
+    fn add_root(&mut self, track: Track, request: InstanceRequest, properties: &[String], guide: &dyn Guide) {
         if properties.is_empty() {
             return;
         }
@@ -63,8 +68,10 @@ impl<'a> Growth<'a> {
             Track::Safety => (0, Method::Auto),
             Track::Progress => (PROGRESS_DISTANCE, Method::Auto),
         };
-        let root = Candidate { distance, ..self.candidate(origin_ix, track, instance, method) };
+        let point = self.frames[origin_ix].reference.point.clone();
+        let root = Candidate { distance, ..self.candidate(origin_ix, track, request, point, method) };
         let ix = self.enter(root, properties);
+        self.resolve(ix);
 
         match self.origins[origin_ix].start {
             Start::Search => {}
@@ -83,13 +90,22 @@ impl<'a> Growth<'a> {
         }
     }
 
-    /// A candidate without steps or claims.
-    fn candidate(&self, origin_ix: usize, track: Track, instance: Instance, method: Method) -> Candidate {
+    /// A candidate without steps, claims or an instance.
+    fn candidate(
+        &self,
+        origin_ix: usize,
+        track: Track,
+        request: InstanceRequest,
+        point: Point,
+        method: Method,
+    ) -> Candidate {
         Candidate {
             origin_ix,
             track,
-            point: Point::of(&instance, &self.frames[origin_ix].parameters),
-            instance,
+            request,
+            instance: None,
+            point,
+            rest: None,
             changes: Vec::new(),
             distance: 0,
             claims: Default::default(),
@@ -102,7 +118,7 @@ impl<'a> Growth<'a> {
 
     /// Queues these properties of a candidate, and returns its index. It may have been reached by other steps before.
     fn enter(&mut self, candidate: Candidate, properties: &[String]) -> usize {
-        let key = (candidate.origin_ix, candidate.track, candidate.point.clone());
+        let key = (candidate.origin_ix, candidate.track, RequestKey::of(&candidate.request, &candidate.point));
         let ix = *self.indices.entry(key).or_insert(self.candidates.len());
         match self.candidates.get_mut(ix) {
             Some(known) => known.estimate = known.estimate.max(candidate.estimate),
@@ -133,35 +149,64 @@ impl<'a> Growth<'a> {
         match candidate.changes.last() {
             Some(change) if change.is_of_delivery() => !source.has_relaxed_proof(property),
             Some(Change::Fault { role: Some(_), .. }) => {
-                !source.changes.iter().any(|it| matches!(it, Change::AnyCrash))
+                !source.changes.iter().any(|it| matches!(it, Change::AnyCrash(_)))
             }
             _ => true,
         }
     }
 
+    /// Queues these properties in each neighbour that the guide wants.
     pub(super) fn add_neighbours(&mut self, parent_ix: usize, properties: &[String], guide: &dyn Guide) {
-        let Candidate { origin_ix, track, .. } = self.candidates[parent_ix];
-
-        for Neighbour { change, instance } in
-            neighbours(&self.candidates[parent_ix].instance, self.origins[origin_ix].entry)
-        {
-            let parent = &self.candidates[parent_ix];
-            let step = Step { origin_ix, earlier: &parent.changes, change: &change, to: &instance };
-            let Some(distance) = guide.distance(&step).filter(|_| is_useful(parent, &change)) else { continue };
-
-            let method = if track == Track::Relaxed { Method::Reduced } else { parent.winner() };
-            let child = Candidate {
-                changes: [&parent.changes[..], &[change]].concat(),
-                distance: parent.distance + distance,
-                estimate: parent.estimate,
-                walks_first: track == Track::Safety
-                    && parent.changes.is_empty()
-                    && parent.estimate > CHEAP_WORK
-                    && self.origins[origin_ix].fixed_method().is_none(),
-                ..self.candidate(origin_ix, track, instance, method)
-            };
-            self.enter(child, properties);
+        for change in self.steps_from(&self.candidates[parent_ix]) {
+            if let Some(child) = self.child(&self.candidates[parent_ix], change, guide) {
+                self.work += NEIGHBOUR_WORK;
+                let ix = self.enter(child, properties);
+                self.resolve(ix);
+            }
         }
+    }
+
+    /// The steps that can show something new.
+    fn steps_from(&self, parent: &Candidate) -> Vec<Change> {
+        let mut changes = by_parameters(&self.frames[parent.origin_ix].reference.parameters, &parent.point.values);
+        if let Some(instance) = &parent.instance
+            && let Ok(defaults) = instance.defaults(self.origins[parent.origin_ix].entry)
+        {
+            changes.extend(by_environment(&instance.environment, &defaults.roles));
+        }
+
+        changes.retain(|change| is_useful(parent, change));
+        changes
+    }
+
+    /// The candidate after a step, unless the guide does not take that.
+    fn child(&self, parent: &Candidate, change: Change, guide: &dyn Guide) -> Option<Candidate> {
+        let Candidate { origin_ix, track, .. } = *parent;
+        let origin = &self.origins[origin_ix];
+        let parameters = &self.frames[origin_ix].reference.parameters;
+        let instance: &Resolved = parent.instance.as_ref()?;
+
+        // Any other step keeps the defaults of the model, so its point is known without asking.
+        let point = if matches!(change, Change::Parameter { .. }) {
+            parent.point.guess_after(&change, parameters)
+        } else {
+            Point::of(&instance.edit(origin.entry, |request| change.apply(request, &instance.environment)), parameters)
+        };
+        let distance = guide.distance(&Step { origin_ix, earlier: &parent.changes, change: &change, to: &point })?;
+
+        let mut request = parent.request.clone();
+        change.apply(&mut request, &instance.environment);
+        let method = if track == Track::Relaxed { Method::Reduced } else { parent.winner() };
+        Some(Candidate {
+            changes: [&parent.changes[..], &[change]].concat(),
+            distance: parent.distance + distance,
+            estimate: parent.estimate,
+            walks_first: track == Track::Safety
+                && parent.changes.is_empty()
+                && parent.estimate > CHEAP_WORK
+                && origin.fixed_method().is_none(),
+            ..self.candidate(origin_ix, track, request, point, method)
+        })
     }
 }
 
@@ -176,7 +221,7 @@ fn is_useful(parent: &Candidate, change: &Change) -> bool {
     match change {
         _ if parent.track == Track::Relaxed => !change.is_of_delivery(),
         Change::Fault { fault, .. } if fault.step == Some(StepKind::Duplicate) => {
-            !parent.instance.environment.keeps_delivered()
+            parent.instance.as_ref().is_some_and(|instance| !instance.environment.keeps_delivered())
         }
         _ => true,
     }
@@ -186,18 +231,8 @@ fn is_useful(parent: &Candidate, change: &Change) -> bool {
 fn is_same_family(one: &CheckRequest, other: &CheckRequest) -> bool {
     one.fairness == other.fairness
         && one.levels.allows(Kind::BoundReached) == other.levels.allows(Kind::BoundReached)
-        && without_point(&one.instance) == without_point(&other.instance)
-}
-
-fn without_point(instance: &Instance) -> Instance {
-    let mut rest = instance.clone();
-    rest.params.clear();
-    rest.environment.network = NetworkKind::default();
-    rest.environment.crashes.of_roles.clear();
-    for fault in FAULTS {
-        fault.set_total(&mut rest.environment, Budget::NEVER);
-    }
-    rest
+        && (&one.instance.protocol, &one.instance.deviations) == (&other.instance.protocol, &other.instance.deviations)
+        && without_point(&one.instance.environment) == without_point(&other.instance.environment)
 }
 
 /// Estimates the work of a check from the counts that do not depend on its threads.

@@ -6,9 +6,10 @@
 
 use super::{Growth, Guide};
 use crate::cluster::HANDLERS_BEHAVE;
-use crate::run::growth::candidate::{Candidate, Start, Track};
-use crate::run::growth::probe::{Probe, WORK_UNIT};
-use crate::spec::CheckRequest;
+use crate::run::growth::candidate::Candidate;
+use crate::run::growth::origin::{Start, Track};
+use crate::run::growth::probe::Probe;
+use crate::run::trial::WORK_UNIT;
 
 /// More work than any search does.
 const AMPLE_WORK: u64 = 1 << 56;
@@ -19,6 +20,8 @@ const SETBACKS_MAX: i32 = 3;
 /// A candidate may start beside a running one whose rank is less by this much. Otherwise it waits for the neighbours of
 /// that one, which may be more urgent.
 const LEAD_MAX: i32 = 1;
+/// If so many candidates must wait for the running ones, the rest of the queue waits too. It may have thousands.
+const WAITING_MAX: usize = 64;
 
 impl<'a> Growth<'a> {
     /// The next candidate and its probe. `None` if none is left, or if it must wait for the `running` ones.
@@ -33,6 +36,7 @@ impl<'a> Growth<'a> {
         let mut chosen = None;
 
         while chosen.is_none()
+            && waiting.len() < WAITING_MAX
             && let Some((rank, ix)) = self.queue.first().copied().filter(|(rank, _)| *rank <= rank_max)
         {
             self.queue.pop_first();
@@ -118,20 +122,23 @@ impl<'a> Growth<'a> {
             && (may_be_proved || may_be_skipped)
     }
 
-    fn probe(&self, ix: usize, allowance_max: u64) -> Probe<'a> {
+    fn probe(&mut self, ix: usize, allowance_max: u64) -> Probe<'a> {
+        let load_work = self.load(ix);
         let candidate = &self.candidates[ix];
         let origin = &self.origins[candidate.origin_ix];
 
-        let mut check =
-            CheckRequest { method: candidate.next_method(), selected: candidate.open(), ..candidate.check(origin) };
-        // An unexpected violation would be shortened and analysed, although few are shown.
-        check.expect_anything(
-            origin.entry.properties().into_iter().map(|card| card.name).chain([HANDLERS_BEHAVE.to_owned()]),
-        );
-
         // With a limit on states, a search needs no other.
-        let wanted = if check.limits.states.is_some() { AMPLE_WORK } else { candidate.allowance() };
-        Probe { check, entry: origin.entry, allowance: wanted.min(allowance_max) }
+        let wanted = if origin.check.limits.states.is_some() { AMPLE_WORK } else { candidate.allowance() };
+        Probe {
+            origin: origin.clone(),
+            track: candidate.track,
+            request: candidate.request.clone(),
+            described: self.described.get(&self.kin(candidate)).cloned(),
+            properties: candidate.open(),
+            method: candidate.next_method().unwrap_or_default(),
+            allowance: wanted.min(allowance_max),
+            load_work,
+        }
     }
 
     /// The most work that was not enough for the next search of a candidate, in an instance with no further runs.

@@ -3,15 +3,10 @@
 //! Before a candidate is searched, it *inherits* from its *relatives*: the searched instances that differ from it only in
 //! budgets and the network. It gets their proofs if they have all its runs, and their violations if it has all of theirs.
 
-use std::collections::BTreeMap;
-
 use super::{Growth, Guide, Reaction};
-use crate::model::ParamValue;
-use crate::run::checked::CheckConclusion;
 use crate::run::growth::candidate::{Candidate, Knowledge};
 use crate::run::growth::neighbours::{Change, is_of_delivery};
 use crate::run::growth::probe::ProbeResult;
-use crate::running;
 
 impl Growth<'_> {
     /// Takes the result of a probe, and returns the guide's reaction to it.
@@ -21,6 +16,11 @@ impl Growth<'_> {
         result: &ProbeResult,
         guide: &mut dyn Guide,
     ) -> Reaction {
+        if let Some(described) = &result.described {
+            self.described.entry(self.kin(&self.candidates[ix])).or_insert_with(|| described.clone());
+            self.resolve(ix);
+        }
+
         let candidate = &mut self.candidates[ix];
         let open = candidate.open();
         candidate.take_result(ix, result, self.origins[candidate.origin_ix].fixed_method().is_some());
@@ -61,42 +61,32 @@ impl Growth<'_> {
         }
     }
 
-    /// Marks the undecided candidates whose parameters the protocol refuses, so that no report counts them.
-    pub(crate) fn mark_invalid(&mut self) {
-        let mut refusals = BTreeMap::new();
-        for ix in 0..self.candidates.len() {
-            let candidate = &self.candidates[ix];
-            if candidate.is_asked() && candidate.record.work == 0 && !candidate.open().is_empty() {
-                let entry = self.origins[candidate.origin_ix].entry;
-                let refusal = refusals
-                    .entry(self.kinship(candidate))
-                    .or_insert_with(|| running::attempt(|| entry.shape(&candidate.instance).err()).unwrap_or_default());
-                self.candidates[ix].record.obstacle = refusal.clone().map(CheckConclusion::Rejected);
-            }
-        }
-    }
-
-    fn kinship(&self, candidate: &Candidate) -> (usize, Vec<ParamValue>) {
-        (self.frames[candidate.origin_ix].family, candidate.point.values.clone())
-    }
-
     pub(super) fn note_searched(&mut self, ix: usize) {
-        self.searched.entry(self.kinship(&self.candidates[ix])).or_default().insert(ix);
+        let candidate = &self.candidates[ix];
+        if candidate.rest.is_some() {
+            self.searched.entry((self.kin(candidate), candidate.rest)).or_default().insert(ix);
+        }
     }
 
     fn note_violated(&mut self, ix: usize) {
         let frame = &mut self.frames[self.candidates[ix].origin_ix];
-        if self.candidates[ix].point.is_at_least(&frame.point) {
+        if self.candidates[ix].point.is_at_least(&frame.reference.point) {
             frame.violated.insert(ix);
         }
     }
 
     /// The relatives of a candidate with their indices. They include itself, once it has been searched.
     pub(super) fn relatives(&self, candidate: &Candidate) -> impl Iterator<Item = (usize, &Candidate)> {
-        self.searched.get(&self.kinship(candidate)).into_iter().flatten().map(|ix| (*ix, &self.candidates[*ix]))
+        self.searched
+            .get(&(self.kin(candidate), candidate.rest))
+            .into_iter()
+            .flatten()
+            .map(|ix| (*ix, &self.candidates[*ix]))
     }
 
     pub(super) fn inherit(&mut self, ix: usize) {
+        self.resolve(ix);
+
         for property in self.candidates[ix].open() {
             let known = self.implied(&self.candidates[ix], &property);
             match known {

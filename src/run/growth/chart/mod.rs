@@ -1,20 +1,22 @@
 //! The chart of a growth: its candidates, and all that is known about them.
 //!
 //! A growth repeats three steps. `choosing` takes a candidate from the queue, `concluding` enters the result of its search,
-//! and `adding` queues its neighbours.
+//! and `adding` queues its neighbours. `resolving` gives a candidate its instance, once the model has described it.
 
 mod adding;
 mod choosing;
 mod concluding;
+mod resolving;
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
-use crate::cluster::Instance;
-use crate::model::{ParamValue, Parameter};
-use crate::run::checked::CheckResult;
-use crate::run::growth::candidate::{Candidate, Knowledge, Origin, Track};
+use crate::model::{Environment, NetworkKind, ParamValue};
+use crate::run::growth::candidate::{Candidate, Knowledge};
 use crate::run::growth::neighbours::Change;
-use crate::run::growth::point::Point;
+use crate::run::growth::origin::{Origin, Reference, Track};
+use crate::run::growth::point::{Point, RequestKey};
+use crate::run::result::CheckResult;
+use crate::spec::Described;
 use crate::trace::Trace;
 
 /// Steers a growth for one of its users.
@@ -37,7 +39,8 @@ pub(crate) struct Step<'a> {
     /// The steps from the origin that precede it.
     pub(crate) earlier: &'a [Change],
     pub(crate) change: &'a Change,
-    pub(in crate::run::growth) to: &'a Instance,
+    /// Where it leads. After a change of a parameter, that is a guess.
+    pub(in crate::run::growth) to: &'a Point,
 }
 
 /// What follows a violation.
@@ -54,14 +57,20 @@ pub(crate) enum Reaction {
 pub(crate) struct Growth<'a> {
     pub(crate) origins: Vec<Origin<'a>>,
     /// Indexed by origin.
-    frames: Vec<Frame>,
+    frames: Vec<Frame<'a>>,
     pub(crate) candidates: Vec<Candidate>,
     /// The work of all probes so far.
     pub(crate) work: u64,
-    /// The index of each candidate, by its origin, track and point.
-    indices: BTreeMap<(usize, Track, Point), usize>,
-    /// The candidates that were searched, by family and parameters.
-    searched: BTreeMap<(usize, Vec<ParamValue>), BTreeSet<usize>>,
+    /// The index of each candidate, by its origin, track and request.
+    indices: BTreeMap<(usize, Track, RequestKey), usize>,
+    /// What the models have said so far.
+    described: BTreeMap<Kin, Described>,
+    /// The distinct environments of the instances, without their points.
+    rests: Vec<Environment>,
+    /// The candidates that were searched, by their parameters and the rest of their environment.
+    searched: BTreeMap<(Kin, Option<usize>), BTreeSet<usize>>,
+    /// What the last probes have loaded, latest first.
+    loaded: VecDeque<(Kin, Option<NetworkKind>)>,
     /// The candidates whose instances the guide has skipped.
     barred: BTreeSet<usize>,
     /// By fault: how often its first one has made a search run out of work, or has never happened.
@@ -70,10 +79,12 @@ pub(crate) struct Growth<'a> {
     queue: BTreeSet<(i32, usize)>,
 }
 
+/// A family of origins, and the values of all parameters.
+type Kin = (usize, Vec<ParamValue>);
+
 /// What the candidates of one origin share.
-struct Frame {
-    parameters: Vec<Parameter>,
-    point: Point,
+struct Frame<'a> {
+    reference: Reference<'a>,
     /// The index of the first origin that differs from this one only in its point.
     family: usize,
     /// The candidates that have a violation, and are at least as large as the origin.
@@ -85,8 +96,11 @@ struct Frame {
 impl Growth<'_> {
     /// How a candidate differs from an origin of its protocol, such as `clients = 3` and `a crash`.
     pub(crate) fn differences(&self, candidate: &Candidate, origin_ix: usize) -> Vec<String> {
-        let Frame { point, parameters, .. } = &self.frames[origin_ix];
-        candidate.point.differences(point, parameters)
+        self.frames[origin_ix].reference.differences(&candidate.point, candidate.instance.as_ref())
+    }
+
+    fn kin(&self, candidate: &Candidate) -> Kin {
+        (self.frames[candidate.origin_ix].family, candidate.point.values.clone())
     }
 
     /// The candidates of each distinct instance that the guide has asked for, in the order of their discovery.
@@ -94,7 +108,7 @@ impl Growth<'_> {
         let mut positions = BTreeMap::new();
         let mut groups: Vec<Vec<&Candidate>> = Vec::new();
         for candidate in self.candidates.iter().filter(|candidate| candidate.track != Track::Relaxed) {
-            let key = (self.frames[candidate.origin_ix].family, &candidate.point);
+            let key = (self.frames[candidate.origin_ix].family, &candidate.point, candidate.rest);
             let position = *positions.entry(key).or_insert(groups.len());
             groups.resize_with(positions.len(), Vec::new);
             groups[position].push(candidate);

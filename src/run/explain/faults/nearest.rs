@@ -1,0 +1,156 @@
+//! Where does a property that holds begin to fail?
+//!
+//! `check proof-of-work --property finality` holds, because two blocks make no fork that is long enough. A check of the spec
+//! expects a violation, and differs only by `-p blocks=3`. The report names that one. No search is needed: the specs are
+//! checked with each change of the library.
+
+use crate::cluster::Entry;
+use crate::engine::Verdict;
+use crate::model::{FAULTS, ParamValue};
+use crate::program;
+use crate::project::ModelOptions;
+use crate::run::result::{CheckResult, by_importance};
+use crate::spec::{CheckRequest, Size};
+use crate::text::shell::command_line;
+
+/// If the options that differ take more characters, the name of the check says more.
+const DIFFERENCE_CHARS_MAX: usize = 48;
+
+/// A check of the specs that violates a property which holds in the user's check.
+pub(crate) struct KnownFailure {
+    /// For example, "finality is violated with `-p blocks=3`".
+    pub(crate) sentence: String,
+    pub(crate) command: String,
+    /// The words of the command that choose its instance.
+    instance: String,
+}
+
+/// How far a known check is from the user's. Earlier fields count more.
+#[derive(PartialEq, Eq, PartialOrd, Ord)]
+struct Distance {
+    /// A limit of the protocol itself says more than the failure of another protocol.
+    deviations: usize,
+    /// The kinds of fault that the user has asked about, and that the known check lacks.
+    lacking_faults: usize,
+    size: Size,
+    options: usize,
+    /// Of two numbers that show the failure, a larger one is the greater surprise.
+    lowered_counts: usize,
+}
+
+impl KnownFailure {
+    /// The nearest of the `known` checks that keeps the user's deviations.
+    pub(crate) fn nearest(checked: &CheckResult, entry: &dyn Entry, known: Vec<CheckRequest>) -> Option<Self> {
+        let outcome = checked.outcome().filter(|_| !known.is_empty())?;
+        let own = without_defaults(checked.check.clone(), entry);
+        let own_options = options(&own, entry);
+
+        let mut holding = by_importance(&own, Some(entry), &outcome.properties);
+        holding.retain(|ix| outcome.verdict(*ix) == Verdict::Holds);
+
+        let candidates = known.into_iter().filter_map(|check| {
+            let check = without_defaults(check, entry);
+            // A property that is not tested counts if the user has named it, or only lacks the option that tests it.
+            let is_meant = !own.selected.is_empty() || completes(&own_options, &options(&check, entry));
+            let rank = holding.iter().position(|ix| {
+                check.expects_violation(&outcome.properties[*ix].name)
+                    && (is_meant || checked.not_tested(*ix).is_none())
+            })?;
+            Some(((distance(&own, &own_options, &check, entry)?, rank), check))
+        });
+        let ((_, rank), check) = candidates.min_by(|one, other| one.0.cmp(&other.0))?;
+
+        let property = &outcome.properties[holding[rank]].name;
+        let known_options = options(&check, entry);
+        let difference = Some(difference(&own_options, &known_options)).filter(|it| it.len() <= DIFFERENCE_CHARS_MAX);
+        let difference = difference.unwrap_or_else(|| format!("in the check \"{}\"", check.name));
+        Some(Self {
+            sentence: format!("{property} is violated {difference}"),
+            command: ModelOptions::of(&check, entry).command(program::target(entry), std::slice::from_ref(property)),
+            instance: format!("check {} {}", program::target(entry), spelt(known_options.iter())),
+        })
+    }
+
+    /// Whether another command runs the same instance, so that a report needs only one of the two.
+    pub(crate) fn is_shown_by(&self, command: &str) -> bool {
+        command.ends_with(&self.instance)
+    }
+}
+
+/// One option of a command line.
+#[derive(PartialEq)]
+struct Setting {
+    flag: String,
+    value: String,
+}
+
+impl Setting {
+    /// Whether the two cannot both be given.
+    fn replaces(&self, other: &Self) -> bool {
+        self.flag == other.flag
+            && match self.flag.as_str() {
+                "-p" | "--deviation" | "--assume" => self.value.split('=').next() == other.value.split('=').next(),
+                _ => true,
+            }
+    }
+}
+
+fn options(check: &CheckRequest, entry: &dyn Entry) -> Vec<Setting> {
+    let words = ModelOptions::of(check, entry).arguments(&[]);
+    words.chunks(2).map(|pair| Setting { flag: pair[0].clone(), value: pair[1].clone() }).collect()
+}
+
+fn spelt<'s>(settings: impl Iterator<Item = &'s Setting>) -> String {
+    command_line(settings.flat_map(|setting| [setting.flag.as_str(), &setting.value]))
+}
+
+fn added<'s>(own: &'s [Setting], known: &'s [Setting]) -> impl Iterator<Item = &'s Setting> {
+    known.iter().filter(|setting| !own.contains(setting))
+}
+
+fn removed<'s>(own: &'s [Setting], known: &'s [Setting]) -> impl Iterator<Item = &'s Setting> {
+    own.iter().filter(|setting| !known.iter().any(|other| other.replaces(setting)))
+}
+
+/// Whether the user has given options, and the known check has these and one more.
+fn completes(own: &[Setting], known: &[Setting]) -> bool {
+    !own.is_empty() && known.len() == own.len() + 1 && added(own, known).count() == 1
+}
+
+/// For example, "with `--loss 1`, without `-p resends=true`".
+fn difference(own: &[Setting], known: &[Setting]) -> String {
+    let parts = [("with", spelt(added(own, known))), ("without", spelt(removed(own, known)))];
+    let parts = parts.iter().filter(|(_, options)| !options.is_empty());
+    Vec::from_iter(parts.map(|(word, options)| format!("{word} `{options}`"))).join(", ")
+}
+
+/// `None` if the `known` check lacks a deviation of the user's, or has the same options.
+fn distance(own: &CheckRequest, own_options: &[Setting], known: &CheckRequest, entry: &dyn Entry) -> Option<Distance> {
+    let known_options = options(known, entry);
+    let options = added(own_options, &known_options).count() + removed(own_options, &known_options).count();
+    if options == 0 || !own.instance.deviations.iter().all(|name| known.instance.deviations.contains(name)) {
+        return None;
+    }
+
+    let lacking = FAULTS.iter().filter(|fault| {
+        let [here, there] = [own, known].map(|check| fault.total(&check.instance.environment).allows_any());
+        fault.step.is_some() && here && !there
+    });
+    let lowered = entry.parameters().into_iter().filter(|parameter| {
+        let default = parameter.domain.default_value();
+        let [here, there] = [own, known].map(|check| check.instance.params.get(parameter.name).unwrap_or(&default));
+        matches!(here, ParamValue::Count(_)) && there < here
+    });
+    Some(Distance {
+        deviations: known.instance.deviations.len(),
+        lacking_faults: lacking.count(),
+        size: known.size,
+        options,
+        lowered_counts: lowered.count(),
+    })
+}
+
+/// The same check, without the parameters that only repeat their defaults.
+fn without_defaults(check: CheckRequest, entry: &dyn Entry) -> CheckRequest {
+    CheckRequest { instance: check.instance.without_default_values(&entry.parameters()), ..check }
+}

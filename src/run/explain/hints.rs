@@ -1,0 +1,196 @@
+//! Applies the [hints](crate::model::Hints) of a protocol to a check.
+
+use crate::cluster::Entry;
+use crate::engine::Verdict;
+use crate::model::{Caution, Environment, Hints};
+use crate::program;
+use crate::project::ModelOptions;
+use crate::run::result::{CheckConclusion, CheckOutcome, CheckResult, Failure, is_proved};
+use crate::spec::CheckRequest;
+use crate::system::caveats::{Caveat, Kind, Subject};
+use crate::system::{FairClass, Level, Oversight, PropertyCard, ShowsIn};
+
+/// What tests a property that holds in an instance that quorate has chosen for another property.
+const OWN_INSTANCE: &str = "a check with parameters of your choice";
+
+/// The tag of the checks in a fork that stay small in timed mode.
+const FITS_TIMED: &str = "fits-timed";
+
+/// What to say before a check without options that takes long.
+pub(crate) fn note_on_size(check: &CheckRequest, entry: &dyn Entry) -> Option<String> {
+    let Caution::Large { remedy } = caution(check, entry)? else { return None };
+    Some(format!("the default instance is very large; this check is quick: {}", command(entry, remedy)))
+}
+
+/// What to say before the checks of a fork that has become timed, as Raft does with leases. Without a limit, they may
+/// never reach their report.
+pub(crate) fn note_on_time(checks: &[CheckRequest]) -> Option<String> {
+    let timed = checks.iter().filter(|check| check.instance.environment.timing().is_some());
+    let (fitting, others): (Vec<_>, Vec<_>) = timed.partition(|check| check.tags.iter().any(|tag| tag == FITS_TIMED));
+    (!fitting.is_empty() && !others.is_empty()).then(|| {
+        format!("some of these checks may be too large for timed mode: run the others with `--tag {FITS_TIMED}`")
+    })
+}
+
+/// Each selected property that is off, with a command that tests it.
+pub(crate) fn commands_for_untested<'c>(check: &'c CheckRequest, entry: &dyn Entry) -> Vec<(&'c str, String)> {
+    let deviations = deviation_options(check);
+
+    let mut commands = Vec::new();
+    for property in &check.selected {
+        if let Some(options) = entry.internals().advice.hints(&check.instance).options_for(property) {
+            commands
+                .push((property.as_str(), format!("{}{deviations} --property {property}", command(entry, options))));
+        }
+    }
+    commands
+}
+
+fn caution(check: &CheckRequest, entry: &dyn Entry) -> Option<Caution> {
+    let is_default = check.telling_name().is_empty() && check.scenario.is_none();
+    is_default.then(|| entry.internals().advice.hints(&check.instance).caution())?
+}
+
+fn command(entry: &dyn Entry, options: &str) -> String {
+    format!("{} check {} {options}", program::name(), program::target(entry))
+}
+
+/// The deviations of a check as options, each after a space.
+fn deviation_options(check: &CheckRequest) -> String {
+    String::from_iter(check.instance.deviations.iter().flat_map(|name| [" --deviation ", name]))
+}
+
+/// A premise about a kind of fault that ends, and the change with which that fault lasts.
+type LastingFault = (&'static str, fn(&mut Environment));
+
+/// The faults of an environment that end.
+fn ending_faults(environment: &Environment, hints: &Hints) -> Vec<LastingFault> {
+    let Environment { crashes, partitions, pauses, .. } = environment;
+    let mut all: Vec<LastingFault> = Vec::new();
+
+    if crashes.total.allows_any() && crashes.restart && hints.has_recovery() {
+        all.push(("every crashed node restarts", |lasting| lasting.crashes.restart = false));
+    }
+    if partitions.total.allows_any() && partitions.heal {
+        all.push(("every partition heals", |lasting| {
+            lasting.partitions.heal = false;
+            *lasting = std::mem::take(lasting).with_fault_options(|options| options.longest_partition = None);
+        }));
+    }
+    if pauses.total.allows_any() && pauses.resume {
+        all.push(("every pause ends", |lasting| {
+            lasting.pauses.resume = false;
+            lasting.pauses.longest = None;
+        }));
+    }
+    all
+}
+
+/// Notes what the deadlock and liveness properties that hold rest on, each with the command that does without it.
+pub(in crate::run) fn name_premises_of_progress(checked: &mut CheckResult, entry: &dyn Entry) {
+    let check = &checked.check;
+    let live = proved_progress(checked);
+    if live.is_empty() || check.programs.is_some() {
+        return;
+    }
+    let hints = entry.internals().advice.hints(&check.instance);
+
+    let mut premises = Vec::new();
+    if live.iter().any(|card| counts_on_ends_of_faults(check, card)) {
+        for (premise, let_last) in ending_faults(&check.instance.environment, &hints) {
+            let lasting = check.with_instance(check.instance.edit_environment(entry, let_last));
+            let command = ModelOptions::of(&lasting, entry).command(program::target(entry), &check.selected);
+            premises.push(Caveat::new(Kind::Progress, premise).with_command(command));
+        }
+    }
+
+    for own in hints.progress_premises().iter().filter(|own| live.iter().any(|card| card.name == own.property)) {
+        let caveat = Caveat::new(Kind::Progress, own.premise).with_command(own.command);
+        if !premises.contains(&caveat) {
+            premises.push(caveat);
+        }
+    }
+
+    for card in &live {
+        let caveat = Caveat::about(Kind::Conditional, Subject::Property(card.name.clone()));
+        premises.extend(hints.condition_of(&card.name).map(|condition| caveat.with_text(condition)));
+    }
+
+    if let CheckConclusion::Searched(outcome) = &mut checked.conclusion {
+        outcome.caveats.extend(premises);
+    }
+}
+
+/// The deadlock and liveness properties that hold, and are tested.
+fn proved_progress(checked: &CheckResult) -> Vec<&PropertyCard> {
+    let Some(outcome) = checked.outcome() else { return Vec::new() };
+
+    let mut cards = Vec::new();
+    for (ix, card) in outcome.properties.iter().enumerate() {
+        let is_progress = matches!(card.kind.shows_in(), ShowsIn::Deadlock | ShowsIn::Graph);
+        if is_progress && outcome.verdict(ix) == Verdict::Holds && checked.not_tested(ix).is_none() {
+            cards.push(card);
+        }
+    }
+    cards
+}
+
+/// Without fairness for the ends of faults, a property already covers the runs in which they last.
+fn counts_on_ends_of_faults(check: &CheckRequest, card: &PropertyCard) -> bool {
+    !card.kind.assumes_fairness() || check.fairness.over(card.fairness).of(FairClass::Restarts) != Level::Nothing
+}
+
+/// Notes the properties that are off, what a proof assumes, and why the defaults are violated. `named` are the properties
+/// that the user has selected.
+pub(crate) fn apply_hints(checked: &mut CheckResult, entry: &dyn Entry, named: &[String]) {
+    let CheckResult { check, conclusion: CheckConclusion::Searched(outcome) } = checked else { return };
+    let hints = entry.internals().advice.hints(&check.instance);
+
+    if hints.has_outside_receivers() {
+        outcome.caveats.retain(|it| !matches!(it.subject, Subject::Oversight(Oversight::UnknownReceiver { .. })));
+    }
+    for property_ix in 0..outcome.properties.len() {
+        note_if_off(check, outcome, property_ix, &hints, named);
+    }
+
+    if is_proved(&outcome.properties, &outcome.decisions) {
+        for idealisation in hints.idealisations() {
+            // Without its deviations, the command would answer another question.
+            let command = command(entry, idealisation.options) + &deviation_options(check);
+            outcome.caveats.push(Caveat::new(Kind::Idealised, idealisation.premise).with_command(command));
+        }
+    }
+
+    // The reason is about the first violation, which need not be that of a named property.
+    if outcome.violated().next().is_some()
+        && named.is_empty()
+        && let Some(Caution::Violated { reason, remedy }) = caution(check, entry)
+    {
+        let remedy = remedy.map(|options| command(entry, options));
+        outcome.caveats.push(Caveat::about(Kind::Intended, Subject::Defaults { remedy }).with_text(reason));
+    }
+}
+
+/// Notes that a property without a finding is *off*: the instance lacks an option that it needs. A witness that is off is
+/// missed only if a spec expects it, or if it is among the `named` properties.
+fn note_if_off(check: &CheckRequest, outcome: &mut CheckOutcome, property_ix: usize, hints: &Hints, named: &[String]) {
+    let property = outcome.properties[property_ix].name.clone();
+    let is_claim = !outcome.properties[property_ix].kind.is_witness();
+    let is_selected = named.contains(&property);
+
+    let is_borrowed = check.has_borrowed_instance && is_claim && is_selected;
+    let Some(options) = hints.options_for(&property).or(is_borrowed.then_some(OWN_INSTANCE)) else { return };
+
+    match outcome.verdict(property_ix) {
+        Verdict::Holds => outcome.caveats.retain(|caveat| caveat.subject.property() != Some(&property)),
+        Verdict::Unreachable if check.place.is_none() => {
+            outcome.failures.retain(|failure| *failure != Failure::WitnessMissing { property_ix } || is_selected);
+        }
+        _ => return,
+    }
+
+    // A spec that names a witness which is off expects it to be unreachable, or fails.
+    let is_named = is_selected || is_claim && check.named_in_expect.contains(&property);
+    let subject = Subject::Off { property, options: options.to_owned(), is_named, is_ruled_out: false };
+    outcome.caveats.push(Caveat::about(Kind::NotTested, subject));
+}

@@ -1,0 +1,139 @@
+//! What has a finished check not tested, and what follows from that?
+//!
+//! `check lock --deviation no-fencing` ends with "holds", and has tested nothing if the deviation never acted. The user has
+//! asked about the deviation, so that check is undecided. A spec can say that it knows, with the key `not_tested`.
+
+use crate::cluster::{Entry, Instance};
+use crate::engine::{Method, StopReason, Verdict};
+use crate::project::Workspace;
+use crate::project::recipes::Recipes;
+use crate::run::result::{CheckConclusion, CheckOutcome, CheckResult, Failure, is_proved};
+use crate::run::search::vacuity::may_be_the_claim;
+use crate::spec::CheckRequest;
+use crate::system::caveats::{Caveat, Kind, Subject};
+
+/// Warns if a model passes that has no property, unless the user has `named` the built-in one.
+pub(in crate::run) fn warn_without_property(checked: &mut CheckResult, entry: &dyn Entry, named: &[String]) {
+    let CheckResult { check, conclusion: CheckConclusion::Searched(outcome) } = checked else { return };
+
+    let is_named = !named.is_empty() || !check.named_in_expect.is_empty();
+    if !is_named && entry.properties().is_empty() && is_proved(&outcome.properties, &outcome.decisions) {
+        outcome.caveats.push(Caveat::about(Kind::NoProperty, Subject::Check));
+    }
+}
+
+/// Warns of each deviation whose declared property holds, unless something else is violated. The same mistake in the
+/// protocol itself would pass in this instance.
+pub(in crate::run) fn warn_of_unbroken(checked: &mut CheckResult, entry: &dyn Entry) {
+    let CheckResult { check, conclusion: CheckConclusion::Searched(outcome) } = checked else { return };
+    if !is_proved(&outcome.properties, &outcome.decisions) {
+        return;
+    }
+
+    for card in entry.deviations().iter().filter(|card| check.instance.deviations.iter().any(|it| it == card.name)) {
+        let declared = outcome.properties.iter().position(|it| Some(it.name.as_str()) == card.breaks);
+        if let Some(ix) = declared.filter(|ix| outcome.verdict(*ix) == Verdict::Holds) {
+            let property = outcome.properties[ix].name.clone();
+            let subject = Subject::Unbroken { deviation: card.name.to_owned(), property };
+            outcome.caveats.push(Caveat::about(Kind::NotBroken, subject));
+        }
+    }
+}
+
+/// Gives each of those warnings the command that reveals its deviation, if a spec has another instance for it.
+pub(crate) fn name_revealing_instances(checked: &mut CheckResult, workspace: Workspace<'_>) {
+    let CheckResult { check, conclusion: CheckConclusion::Searched(outcome) } = checked else { return };
+    let Some(entry) = workspace.entry(&check.instance.protocol) else { return };
+
+    for caveat in &mut outcome.caveats {
+        if let Subject::Unbroken { deviation, .. } = &caveat.subject
+            && let Some(card) = entry.deviations().iter().find(|card| card.name == deviation)
+        {
+            let recipes = Recipes::as_far_as_readable(workspace, entry);
+            // A variant may have made the deviation harmless in the instance of the original.
+            let is_refuted = recipes.checks(card).iter().any(|known| known.instance == check.instance);
+            caveat.support.command = recipes.command(card).filter(|_| !is_refuted);
+        }
+    }
+}
+
+/// Warns that deviations which break nothing may not have acted, because there was no time to find out.
+pub(super) fn doubt_deviations(check: &CheckRequest, outcome: &mut CheckOutcome) {
+    let deviations = check.instance.deviations.clone();
+    let is_said = outcome.caveats.iter().any(|caveat| keys_to_excuse(caveat) == deviations);
+
+    if !deviations.is_empty() && !is_said && is_proved(&outcome.properties, &outcome.decisions) {
+        outcome.caveats.push(Caveat::about(Kind::MayNotAct, Subject::Deviations(deviations)));
+    }
+}
+
+/// Compares the warnings with `not_tested` of the check, in both directions. `has_repeated` is whether deviations and
+/// assumptions without effect were sought.
+pub(in crate::run) fn compare_with_not_tested(checked: &mut CheckResult, has_repeated: bool) {
+    let CheckResult { check, conclusion: CheckConclusion::Searched(outcome) } = checked else { return };
+
+    let mut tested = Vec::from_iter(check.not_tested.keys().cloned());
+    tested.retain(|name| {
+        would_have_warning(&check.instance, outcome, name, has_repeated)
+            && outcome.caveats.iter().all(|caveat| !keys_to_excuse(caveat).contains(name))
+    });
+
+    for caveat in &mut outcome.caveats {
+        let reasons: Option<Vec<&str>> =
+            keys_to_excuse(caveat).iter().map(|name| check.not_tested.get(name).map(String::as_str)).collect();
+        if let Some(reasons) = reasons.filter(|reasons| !reasons.is_empty()) {
+            caveat.excuse = Some(reasons.join("; "));
+        }
+    }
+    outcome.caveats.extend(tested.into_iter().map(|name| Caveat::about(Kind::Tested, Subject::NotTestedKey(name))));
+}
+
+/// Whether the check would have noticed it if the property, deviation or assumption with this name were not tested.
+fn would_have_warning(instance: &Instance, outcome: &CheckOutcome, name: &String, has_repeated: bool) -> bool {
+    let Some(ix) = outcome.properties.iter().position(|card| card.name == *name) else {
+        let is_of_instance = instance.deviations.contains(name) || instance.environment.assume.contains(name);
+        return is_of_instance && has_repeated && outcome.decisions.has_seen_all();
+    };
+
+    match outcome.verdict(ix) {
+        // The other searches do not notice every property that has nothing to judge.
+        Verdict::Holds => outcome.decisions.deciding(ix).method == Method::Full,
+        verdict => verdict == Verdict::Violated,
+    }
+}
+
+/// Makes a check without a spec undecided if it has not tested what the user asked for: its deviations, a property that was
+/// selected by name, or any property.
+pub(in crate::run) fn require_tests(checked: &mut CheckResult, are_selected: bool) {
+    let tests_nothing = checked.tests_nothing();
+    let CheckResult { check, conclusion: CheckConclusion::Searched(outcome) } = checked else { return };
+    if check.undecided_allowed {
+        return;
+    }
+
+    let failures = outcome.caveats.iter().filter_map(|it| failure_for(it, outcome, are_selected, tests_nothing));
+    let failures = Vec::from_iter(failures);
+    outcome.failures.extend(failures);
+}
+
+/// The failure that follows from a caveat, if it is about something that the user has asked for.
+fn failure_for(caveat: &Caveat, outcome: &CheckOutcome, are_selected: bool, tests_nothing: bool) -> Option<Failure> {
+    let subject = caveat.unexcused_subject()?;
+    if let Subject::Deviations(deviations) = subject {
+        return (caveat.kind == Kind::NeverActed).then(|| Failure::NeverActed { deviations: deviations.clone() });
+    }
+
+    let property_ix = outcome.properties.iter().position(|card| Some(card.name.as_str()) == subject.property())?;
+    let kind = outcome.properties[property_ix].kind;
+    let is_asked_for = match subject {
+        Subject::Vacuous { reason, .. } => are_selected || tests_nothing && !may_be_the_claim(*reason, kind),
+        Subject::Off { .. } => (are_selected || tests_nothing) && !kind.is_witness(),
+        _ => false,
+    };
+    is_asked_for.then_some(Failure::Undecided { property_ix, cut: StopReason::Refused })
+}
+
+/// The keys that `not_tested` needs to excuse a caveat. Empty if it cannot, or if it has done so already.
+fn keys_to_excuse(caveat: &Caveat) -> &[String] {
+    caveat.unexcused_subject().map_or(&[], Subject::not_tested_keys)
+}

@@ -1,0 +1,152 @@
+//! Where does a growth start again, if its origin is too large?
+//!
+//! Say that five servers with a crash are undecided, and that the default is three. The growth starts again with three
+//! servers, and takes only the steps that lead towards the given instance. If a property holds nowhere on that way, it starts
+//! once more with the fewest servers that the protocol accepts.
+
+use super::candidate::Candidate;
+use super::chart::{Growth, Guide, Step};
+use super::extent::is_tested;
+use super::lanes::grow;
+use super::neighbours::{Change, value};
+use super::origin::{Origin, Start};
+use super::point::Point;
+use super::probe::ask_model;
+use crate::cluster::HANDLERS_BEHAVE;
+use crate::model::{Domain, FAULTS, ParamValue};
+use crate::run::trial::{RunLimits, load_work};
+use crate::spec::{CheckRequest, Resolved};
+
+/// Receives the candidate that is being searched.
+pub(super) type Observer<'o> = &'o mut dyn FnMut(&Growth<'_>, &Candidate);
+
+/// How a smaller instance is made from the given one.
+#[derive(Clone, Copy)]
+pub(super) struct Shrinking {
+    floor: Floor,
+    keeps_faults: bool,
+}
+
+/// How far a count is lowered.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Floor {
+    Default,
+    /// To its least value above 0, which often means "without bound".
+    Least,
+}
+
+/// The starts for a reader who wants to know where a property begins to fail.
+pub(super) const WITHOUT_FAULTS: [Shrinking; 2] =
+    [Shrinking { floor: Floor::Default, keeps_faults: false }, Shrinking { floor: Floor::Least, keeps_faults: false }];
+
+/// The starts for a reader who has asked about these faults. They go only if no instance with them is small enough.
+pub(super) const WITH_FAULTS_FIRST: [Shrinking; 4] = [
+    Shrinking { floor: Floor::Default, keeps_faults: true },
+    Shrinking { floor: Floor::Least, keeps_faults: true },
+    WITHOUT_FAULTS[0],
+    WITHOUT_FAULTS[1],
+];
+
+/// Grows those properties of `target` that hold nowhere yet, from smaller instances up to it.
+pub(super) fn grow_up_to<'a>(
+    growth: &mut Growth<'a>,
+    target: &Origin<'a>,
+    starts: &[Shrinking],
+    work: u64,
+    run: RunLimits<'_>,
+    observer: Observer<'_>,
+) {
+    let Origin { check, entry, .. } = target;
+    let mut guide = UpTo { target: Point::of(&check.instance, &entry.parameters()), observer };
+    let work_max = growth.work.saturating_add(work);
+    let mut tried = vec![check.instance.clone()];
+
+    for shrinking in starts {
+        let properties = unproved(growth, target, shrinking.keeps_faults);
+        if properties.is_empty() || properties == [HANDLERS_BEHAVE] && target.properties.len() > 1 || run.is_cut() {
+            return;
+        }
+
+        let instance = shrunk(growth, target, *shrinking, work_max, run);
+        if tried.contains(&instance) {
+            continue;
+        }
+        tried.push(instance.clone());
+
+        // A start with faults may be too large again, so it leaves a part of the work for the others.
+        let left = work_max.saturating_sub(growth.work);
+        let own_work = if shrinking.keeps_faults { left / 4 * 3 } else { left };
+        let check = CheckRequest { method: check.method, ..target.check_of(&instance) };
+        growth.add(Origin { check, entry: *entry, properties, start: Start::Search }, &guide);
+        grow(growth, own_work, run, &mut guide);
+    }
+}
+
+/// The properties of `target` that hold in no candidate. With `must_be_tested`, a proof that had nothing to judge is none.
+fn unproved(growth: &Growth<'_>, target: &Origin<'_>, must_be_tested: bool) -> Vec<String> {
+    let mut properties = target.properties.clone();
+    properties.retain(|name| {
+        !growth.candidates.iter().any(|it| if must_be_tested { is_tested(growth, it, name) } else { it.holds(name) })
+    });
+    properties
+}
+
+/// The instance of `target` with each count at its floor, if the protocol accepts that. Asking the protocol is work of the
+/// growth, and ends at `work_max`.
+fn shrunk(
+    growth: &mut Growth<'_>,
+    target: &Origin<'_>,
+    shrinking: Shrinking,
+    work_max: u64,
+    run: RunLimits<'_>,
+) -> Resolved {
+    let entry = target.entry;
+    let mut small = target.check.instance.clone();
+
+    // One count may have to be lowered before another can, so each is tried twice.
+    let parameters = entry.parameters();
+    for parameter in parameters.iter().chain(&parameters) {
+        let Domain::Count { default, bounds } = &parameter.domain else { continue };
+        let floor = if shrinking.floor == Floor::Default { *default } else { *bounds.start() };
+        let count = ParamValue::Count(floor.max(1));
+        if count >= value(&small, parameter) || growth.work >= work_max {
+            continue;
+        }
+
+        let mut request = small.request(entry);
+        request.params.insert(parameter.name.to_owned(), count);
+        growth.work += load_work(entry);
+        if let Ok(described) = ask_model(target, &request, run) {
+            let smaller = Resolved::by_answer(&small.protocol, request, &described);
+            small = if smaller.refusal().is_none() { smaller } else { small };
+        }
+    }
+
+    if shrinking.keeps_faults { small } else { without_faults(&small, target) }
+}
+
+/// The instance without the faults that have a bound. An unlimited budget has no counter, and so is often the cheaper one.
+fn without_faults(instance: &Resolved, target: &Origin<'_>) -> Resolved {
+    instance.edit(target.entry, |request| {
+        for fault in FAULTS.into_iter().filter(|fault| fault.total(&instance.environment).bound() > Some(0)) {
+            request.budgets.set(fault, 0);
+        }
+    })
+}
+
+/// Takes the steps that lead towards a larger instance, and stops before it.
+struct UpTo<'o> {
+    target: Point,
+    observer: Observer<'o>,
+}
+
+impl Guide for UpTo<'_> {
+    fn distance(&self, step: &Step<'_>) -> Option<i32> {
+        let is_larger = step.change.is_growth() || matches!(step.change, Change::Fault { .. });
+        (is_larger && *step.to != self.target && self.target.is_at_least(step.to)).then(|| step.change.distance())
+    }
+
+    fn waiting(&mut self, growth: &Growth<'_>, candidate: &Candidate) {
+        (self.observer)(growth, candidate);
+    }
+}

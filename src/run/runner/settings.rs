@@ -1,0 +1,255 @@
+//! The settings of a run, and how it starts each of its checks.
+
+use std::sync::atomic::AtomicBool;
+use std::time::{Duration, Instant};
+
+use super::board::Board;
+use super::events::EventListener;
+use super::interrupt::{Hurry, Interrupt};
+use super::job::Job;
+use super::memory::memory_share;
+use super::partial::with_partial_results;
+use super::pool::Pool;
+use super::schedule::{Schedule, Turn};
+use crate::engine::{Allowance, Limits, Method, Paths, Progress, StopWhen};
+use crate::memory::{Ceiling, Usage};
+use crate::project::{CheckPlan, ModelOptions};
+use crate::run::check::{Check, Pass, Passes};
+use crate::run::result::{CheckConclusion, CheckResult};
+use crate::run::search::{Hardware, RunOptions, Search};
+use crate::run::trial::{Purpose, RunLimits, Trial};
+use crate::running;
+use crate::spec::{CheckRequest, Profile};
+
+/// How checks are run. By default they use all cores and three quarters of the free memory, and trace violations.
+#[derive(Clone, Copy)]
+#[must_use]
+pub struct Runner<'a> {
+    options: RunOptions,
+    /// The search of a check that names none.
+    method: Method,
+    passes: Passes,
+    /// Set if another process runs this one as its base: the work of each check.
+    work_as_base: Option<u64>,
+    /// Shared by concurrent checks that have no limit of their own.
+    memory_bytes: Option<u64>,
+    deadline: Option<Instant>,
+    hardware: Hardware<'a>,
+    interrupt: Interrupt<'a>,
+    hurry: Option<&'a Hurry>,
+}
+
+impl Default for Runner<'_> {
+    fn default() -> Self {
+        let threads = std::thread::available_parallelism().map_or(1, usize::from);
+        let options = RunOptions { threads, paths: Paths::Violations, stop_when: None, audit: false };
+        Self {
+            options,
+            method: Method::Full,
+            passes: Passes::default(),
+            work_as_base: None,
+            memory_bytes: Some(memory_share()),
+            deadline: None,
+            hardware: Hardware::default(),
+            interrupt: Interrupt::default(),
+            hurry: None,
+        }
+    }
+}
+
+impl<'a> Runner<'a> {
+    /// Runs checks as `quorate check` does: by their profile, with the search `auto`, and with warnings about what they do not test.
+    pub(crate) fn for_plan(plan: &CheckPlan<'_>) -> Self {
+        let runner = Self::for_profile(&plan.profile, plan.model.as_ref(), plan.are_properties_named());
+        runner.with_pass(Pass::Premises, plan.model.is_some() || plan.is_shown_in_full())
+    }
+
+    /// `model` is set for a check without a spec.
+    pub(crate) fn for_profile(profile: &Profile, model: Option<&ModelOptions>, are_properties_named: bool) -> Self {
+        let runner = Self::default().threads(profile.threads).total_time(profile.time_in_all).like_check();
+        let Some(model) = model else { return runner.with_pass(Pass::Premises, false) };
+
+        let stop_when = if model.keeps_going() { StopWhen::Never } else { StopWhen::Violated };
+        let required = if are_properties_named { Pass::RequireEachTest } else { Pass::RequireAnyTest };
+        runner.stop_when(stop_when).with_pass(required, true)
+    }
+
+    /// Sets the number of threads, if one is given.
+    pub fn threads(mut self, threads: Option<impl Into<usize>>) -> Self {
+        self.options.threads = threads.map_or(self.options.threads, Into::into).max(1);
+        self
+    }
+
+    /// Sets the memory that concurrent checks share, if it is given.
+    pub fn memory(self, bytes: Option<u64>) -> Self {
+        Self { memory_bytes: bytes.or(self.memory_bytes), ..self }
+    }
+
+    /// Limits the time of all checks together, from now.
+    pub fn total_time(self, time: Option<Duration>) -> Self {
+        Self { deadline: time.and_then(|time| Instant::now().checked_add(time)), ..self }
+    }
+
+    /// Chooses which findings get a trace.
+    pub fn paths(self, paths: Paths) -> Self {
+        Self { options: RunOptions { paths, ..self.options }, ..self }
+    }
+
+    /// Overrides when a search may stop early.
+    pub fn stop_when(self, stop_when: StopWhen) -> Self {
+        Self { options: RunOptions { stop_when: Some(stop_when), ..self.options }, ..self }
+    }
+
+    /// Whether to audit the protocol's code after each search.
+    pub fn audit(self, audit: bool) -> Self {
+        Self { options: RunOptions { audit, ..self.options }, ..self }
+    }
+
+    /// Gives each check a [census](crate::run::Checked::census), also one that reaches no limit.
+    pub fn census_of_all(self) -> Self {
+        self.with_pass(Pass::CensusOfAll, true)
+    }
+
+    /// Searches with `auto`, and warns about what a check does not test.
+    pub(crate) fn like_check(self) -> Self {
+        Self { method: Method::Auto, passes: Passes::of_command().with(Pass::Premises, true), ..self }
+    }
+
+    fn with_pass(self, pass: Pass, is_included: bool) -> Self {
+        Self { passes: self.passes.with(pass, is_included), ..self }
+    }
+
+    /// Makes each check a trial with this much work, if it is given. Another process then runs this one as its base.
+    #[cfg(feature = "commands")]
+    pub(crate) fn as_base(self, work: Option<u64>) -> Self {
+        Self { work_as_base: work, ..self }
+    }
+
+    /// Whether a check that stops at a violation continues for a small, fixed amount of work.
+    #[cfg(feature = "explorer")]
+    pub(crate) fn continuing(self, continues: bool) -> Self {
+        self.with_pass(Pass::Continuing, continues)
+    }
+
+    /// Ends the run early once `flag` is set.
+    pub fn interrupted_by(self, flag: &'a AtomicBool) -> Self {
+        Self { interrupt: Interrupt(Some(flag)), ..self }
+    }
+
+    /// Allows abandoning a handler that does not return.
+    pub(crate) fn hurried_by(self, hurry: Option<&'a Hurry>) -> Self {
+        Self { hurry, ..self }
+    }
+
+    pub(crate) fn hardware(self, hardware: Hardware<'a>) -> Self {
+        Self { hardware, ..self }
+    }
+
+    pub(crate) fn interrupt(self) -> Interrupt<'a> {
+        self.interrupt
+    }
+
+    /// When the total time ends.
+    pub(crate) fn deadline(self) -> Option<Instant> {
+        self.deadline
+    }
+
+    /// The threads, the memory and the disk.
+    pub(crate) fn allowance(self) -> Allowance<'a> {
+        Allowance { threads: self.options.threads, memory_bytes: self.memory_bytes, disk: self.hardware.disk }
+    }
+
+    /// What the trials of this run may use.
+    pub(crate) fn for_trials(&self) -> RunLimits<'_> {
+        let Self { options, memory_bytes, deadline, .. } = *self;
+        RunLimits { threads: options.threads, memory_bytes, deadline, progress: &self.interrupt }
+    }
+
+    /// One of `count` equal parts of the threads and the memory.
+    pub(crate) fn divided(self, count: usize) -> Self {
+        let count = count.max(1);
+        self.threads(Some(self.options.threads / count)).memory(self.memory_bytes.map(|all| all / count as u64))
+    }
+
+    /// A check's limits, with the default for memory, and capped by the time left in the run.
+    pub(in crate::run) fn limits(self, limits: Limits) -> Limits {
+        let left = self.deadline.map(|deadline| deadline.saturating_duration_since(Instant::now()));
+        let memory_bytes = limits.memory_bytes.or(self.memory_bytes);
+        Limits { time: limits.time.into_iter().chain(left).min(), memory_bytes, ..limits }
+    }
+
+    /// The memory of a run of these jobs: the largest limit that one of them has.
+    fn memory_for(self, jobs: &[Job<'_>]) -> Option<u64> {
+        jobs.iter().filter_map(|job| self.limits(job.check.limits).memory_bytes).max()
+    }
+
+    /// Limits the memory of these jobs together, and of all searches that follow them, until the result is dropped.
+    pub(crate) fn ceiling(self, jobs: &[Job<'_>]) -> Option<Ceiling> {
+        Ceiling::new(self.memory_for(jobs))
+    }
+
+    fn has_time(self) -> bool {
+        self.deadline.is_none_or(|deadline| Instant::now() < deadline)
+    }
+
+    /// Runs one check on this thread, which only `progress` can interrupt. A panic fails only this check.
+    pub(crate) fn check_one(self, job: &Job<'_>, progress: &dyn Progress) -> CheckResult {
+        self.check_with(job, progress, &drop)
+    }
+
+    /// Like [`check_one`](Self::check_one). `on_violation` gets the result so far once a violation has replayed.
+    fn check_with(
+        self,
+        job: &Job<'_>,
+        progress: &dyn Progress,
+        on_violation: &(dyn Fn(CheckResult) + Sync),
+    ) -> CheckResult {
+        if !self.has_time() {
+            return CheckResult { check: job.check.clone(), conclusion: CheckConclusion::OutOfTime };
+        }
+
+        let check = CheckRequest { limits: self.limits(job.check.limits), ..job.check.clone() };
+        if let Some(work) = self.work_as_base {
+            let trial = Trial::new(Purpose::Base, &check, job.entry, RunLimits { progress, ..self.for_trials() });
+            return trial.as_checked().with_work(work).decide_on_threads().checked;
+        }
+
+        let search = Search {
+            default_method: self.method,
+            checkpoints: job.checkpoints.clone(),
+            hardware: self.hardware,
+            ..Search::new(&check, job.entry, self.options.within_memory(check.limits.memory_bytes), progress)
+        };
+        let usage = Usage::from_now();
+        let ended = running::attempt(|| Check { search, passes: self.passes, named: job.named, on_violation }.run());
+
+        let mut checked =
+            ended.unwrap_or_else(|panic| CheckResult { check, conclusion: CheckConclusion::of_breakdown(panic) });
+        if let CheckConclusion::Searched(outcome) = &mut checked.conclusion {
+            outcome.decisions.raise_peak(usage.peak_bytes());
+        }
+        checked
+    }
+
+    /// Runs the checks, and returns their results in order.
+    pub(crate) fn check_all(self, jobs: &[Job<'_>], listen: EventListener<'_>) -> Vec<CheckResult> {
+        // Other machines take part in one search at a time.
+        let lanes_max = if self.hardware.link.is_some() { 1 } else { self.options.threads };
+        let checks = jobs.iter().map(|job| (job.check.size, job.check.limits));
+        let schedule = Schedule::new(checks, lanes_max, self.memory_for(jobs));
+        let board = &Board::new(jobs, self.interrupt);
+        let check = |turn: &Turn| {
+            let job = jobs[turn.job_ix].for_turn(turn.limits, turn.is_repeated);
+            let runner = self.threads(Some(self.options.threads / turn.lane_count));
+            let watcher = board.watch(turn.job_ix, turn.patience);
+            let run = || runner.check_with(&job, &watcher, &|checked| watcher.keep_violation(checked));
+
+            if self.passes.has(Pass::PartialResults) && self.work_as_base.is_none() {
+                with_partial_results(&job, &watcher, runner.for_trials(), run)
+            } else {
+                run()
+            }
+        };
+        Pool { jobs, board, hurry: self.hurry, deadline: self.deadline, check: &check }.run(schedule, listen)
+    }
+}

@@ -1,0 +1,386 @@
+//! Runs a check by random walks.
+
+use std::time::Instant;
+
+use serde::{Deserialize, Serialize};
+
+use crate::cluster::{Entry, Instance};
+use crate::engine::Path;
+use crate::exit::Exit;
+use crate::run::result::Unsupported;
+use crate::simulate::tally::{self, Tally};
+use crate::simulate::{Hit, Progress, Quantity, Simulation, Stopped, WalkPlan, WalkSettings, WalkStrategy};
+use crate::sort::Arrange;
+use crate::spec::{CheckRequest, Expected, nearest};
+use crate::system::caveats::{Caveat, Certainty, Kind, Subject};
+use crate::system::{ActionKind, Explain, Feature, PropertyCard, PropertySet, ShowsIn};
+use crate::trace::{Bounds, Code, Trace, analysed_after_search, canonical, minimise};
+
+/// The depth of PCT that finds most of the library's deviations: `docs/performance.md` has the figures.
+pub(crate) const PCT_DEPTH: u32 = 5;
+
+/// If the memory holds the tables of fewer walks, it is too small.
+const RANGE_WALKS_MIN: u64 = 64;
+
+pub(crate) const NOT_REPEATED: &str = "a walk cannot be repeated: the protocol has changed, or it is not deterministic";
+
+/// How violations are reported.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct ReportOptions {
+    /// Whether paths are minimised first.
+    pub minimise: bool,
+    /// Whether every violation is reported, once for each canonical form. Otherwise it is the first of each property.
+    pub all: bool,
+}
+
+/// A check and the result of its walks.
+#[derive(Clone, Debug)]
+pub(crate) struct WalkResult {
+    /// The check.
+    pub(crate) check: CheckRequest,
+    /// The result, or why there is none.
+    pub(crate) walked: Result<Walked, NotWalked>,
+    /// The bounds of the model at which walks were cut, the runs that they lack, and the properties that are off.
+    pub(crate) caveats: Vec<Caveat>,
+}
+
+/// Why the walks of a check have no result.
+#[derive(Clone, Debug, thiserror::Error, Serialize, Deserialize)]
+#[serde(untagged)]
+pub(crate) enum NotWalked {
+    /// The instance cannot be built, or a walk cannot be repeated.
+    #[error("{0}")]
+    Rejected(String),
+    #[error("{0}")]
+    Unsupported(Box<Unsupported>),
+}
+
+/// The result of the walks of a check. Lists are indexed by property.
+#[derive(Clone, Debug)]
+pub struct Walked {
+    /// The properties, including those that every cluster has.
+    pub properties: Vec<PropertyCard>,
+    /// The expected verdicts.
+    pub expected: Vec<Expected>,
+    /// What the walks found.
+    pub simulation: Simulation,
+    /// The names of the estimated quantities.
+    pub quantities: Vec<String>,
+    /// The reported violations, by property, then by the walk that found it first.
+    pub told: Vec<WalkFinding>,
+}
+
+/// A violation that a walk found.
+#[derive(Clone, Debug)]
+pub struct WalkFinding {
+    /// The index of the property.
+    pub property_ix: usize,
+    /// The walk that found it first, from 0.
+    pub walk: u64,
+    /// How many of the kept violations have the same canonical form.
+    pub times: u64,
+    /// Steps of the walk up to the violation.
+    pub walk_steps: usize,
+    /// The counterexample.
+    pub trace: Trace,
+    /// The counterexample as a code for `quorate replay`.
+    pub code: String,
+}
+
+/// Runs random walks on the instance of a check. `quantities` are the names of the quantities to estimate.
+///
+/// # Errors
+/// If there is no quantity of that name; the message has the known names.
+pub(crate) fn walk_check(
+    check: CheckRequest,
+    entry: &dyn Entry,
+    settings: &WalkSettings,
+    quantities: &[String],
+    reporting: ReportOptions,
+    progress: &dyn Progress,
+) -> Result<WalkResult, String> {
+    let system = match entry.build(&check.instance) {
+        Ok(system) => system,
+        Err(sentence) => return Ok(WalkResult::failed(check, NotWalked::Rejected(sentence))),
+    };
+    let read = quantities.iter().map(|name| quantity(&*system, name)).collect::<Result<_, _>>()?;
+    let settings = WalkSettings { quantities: read, ..settings.clone() };
+    Ok(match take_walks(&check, entry, system, &settings, progress) {
+        Ok((system, simulation)) => conclude_walks(check, entry, &*system, simulation, quantities, reporting),
+        Err(sentence) => WalkResult::failed(check, NotWalked::Rejected(sentence)),
+    })
+}
+
+/// The walks of a check. Those that estimate evaluate no liveness, because they must not end early.
+pub(crate) fn walks_of<'a>(check: &CheckRequest, settings: &'a WalkSettings) -> WalkPlan<'a> {
+    let judged = if settings.walk_on { PropertySet::EMPTY } else { PropertySet::ALL };
+    WalkPlan::new(settings).within(check.limits).judging(judged, check.fairness)
+}
+
+/// Takes the walks of a check, and returns the system that their paths belong to.
+///
+/// Walks fill the tables of a system without end. If they depend on nothing but their numbers, they continue in a new
+/// system whenever the tables reach half of the memory.
+pub(crate) fn take_walks(
+    check: &CheckRequest,
+    entry: &dyn Entry,
+    mut system: Box<dyn Explain>,
+    settings: &WalkSettings,
+    progress: &dyn Progress,
+) -> Result<(Box<dyn Explain>, Simulation), String> {
+    let is_divisible =
+        settings.quantities.is_empty() && settings.strategy != WalkStrategy::Coverage && check.limits.states.is_none();
+    let started = Instant::now();
+    let mut left = settings.clone();
+    let mut tallies = Vec::new();
+    loop {
+        let plan = walks_of(check, &left);
+        let plan = if is_divisible { plan.until_half_of_memory() } else { plan };
+        #[expect(clippy::disallowed_methods, reason = "these are the walks that the user has asked for")]
+        let mut simulation = plan.take(&*system, progress);
+        let continues = is_divisible && simulation.stopped == Stopped::Memory && simulation.walks >= RANGE_WALKS_MIN;
+        if !continues && tallies.is_empty() {
+            return Ok((system, simulation));
+        } else if continues {
+            simulation.stopped = Stopped::Count;
+        }
+        tallies.push(Tally::of(&simulation));
+        system = entry.build(&check.instance)?;
+        if !continues {
+            let all = tally::combine(&*system, walks_of(check, settings), &tallies).ok_or(NOT_REPEATED)?;
+            return Ok((system, Simulation { elapsed_us: started.elapsed().as_micros() as u64, ..all }));
+        }
+        (left.first_walk, left.walks_max) = (left.first_walk + simulation.walks, left.walks_max - simulation.walks);
+        left.time_max = settings.time_max.map(|time| time.saturating_sub(started.elapsed()));
+    }
+}
+
+/// Turns the findings of walks through `system` into counterexamples.
+pub(crate) fn conclude_walks(
+    check: CheckRequest,
+    entry: &dyn Entry,
+    system: &dyn Explain,
+    simulation: Simulation,
+    quantities: &[String],
+    reporting: ReportOptions,
+) -> WalkResult {
+    let properties = system.properties().to_vec();
+    let mut caveats = if simulation.walks_cut > 0 { raised_bounds(system) } else { Vec::new() };
+    caveats.extend(missing_runs(system, &check.instance));
+    let found = report_violations(system, &simulation, &check.instance, reporting);
+    if let Some(sentence) = found.iter().find_map(|(_, path)| system.confirm_path(&path.states, &path.steps).err()) {
+        return WalkResult::failed(check, NotWalked::Rejected(sentence));
+    }
+    let refused =
+        |(found, path): &(WalkFinding, Path)| Unsupported::at_end(system, path, &check.instance, found.property_ix);
+    if let Some(unsupported) = found.iter().find_map(refused) {
+        return WalkResult::failed(check, NotWalked::Unsupported(Box::new(unsupported)));
+    }
+    let analysed_finding = |(found, path): (WalkFinding, Path)| {
+        let trace = analysed_after_search(found.trace, system, &path, entry, NO_RETURN_STATES_MAX, &Bounds::NONE);
+        WalkFinding { trace, ..found }
+    };
+    let off = properties_off(&check, entry, &properties, &simulation);
+    let walked = Walked {
+        expected: properties.iter().map(|property| expected_of_walks(&check, property, &off)).collect(),
+        told: found.into_iter().map(analysed_finding).collect(),
+        quantities: quantities.to_vec(),
+        simulation,
+        properties,
+    };
+    caveats.extend(off);
+    WalkResult { check, walked: Ok(walked), caveats }
+}
+
+/// A caveat for each property that the protocol's hints call off, unless a walk has violated or reached it.
+///
+/// As in a search, a witness of a spec is never off: the spec says whether it is reachable.
+fn properties_off(
+    check: &CheckRequest,
+    entry: &dyn Entry,
+    properties: &[PropertyCard],
+    simulation: &Simulation,
+) -> Vec<Caveat> {
+    let hints = entry.internals().advice.hints(&check.instance);
+    let mut caveats = Vec::new();
+    for (card, hit_count) in properties.iter().zip(&simulation.met) {
+        let is_left_to_spec = card.kind.is_witness() && check.place.is_some();
+        if let Some(options) = hints.options_for(&card.name).filter(|_| *hit_count == 0 && !is_left_to_spec) {
+            let subject = Subject::Off {
+                property: card.name.clone(),
+                options: options.to_owned(),
+                is_named: check.selected.contains(&card.name),
+                is_ruled_out: false,
+            };
+            caveats.push(Caveat::about(Kind::NotTested, subject));
+        }
+    }
+    caveats
+}
+
+/// What the walks must find of a property. A witness that is `off` may be missing, unless the user has selected it.
+fn expected_of_walks(check: &CheckRequest, card: &PropertyCard, off: &[Caveat]) -> Expected {
+    let is_excused = off.iter().any(|caveat| caveat.is_expected() && caveat.subject.property() == Some(&card.name));
+    if is_excused && card.kind.is_witness() { Expected::Anything } else { check.expected(card) }
+}
+
+/// The runs that `check` recovers in further searches, and that no walk takes.
+fn missing_runs(system: &dyn Explain, instance: &Instance) -> impl Iterator<Item = Caveat> {
+    let shortcuts = system.internals().log.shortcuts();
+    let is_fair = system.properties().iter().any(|card| card.kind.assumes_fairness());
+    let has_budget = system.internals().views.features().contains(&Feature::AwaitedTimeouts)
+        && instance.environment.fault_options().timeouts.total.bound().is_some();
+    let environment = &instance.environment;
+    let has_few_resends = shortcuts.retry_bound.is_some_and(|name| environment.assume.iter().all(|it| it != name))
+        && environment.can_lose_messages();
+    let runs = [
+        (!shortcuts.finer_ticks_ms.is_empty(), "times between two ticks"),
+        (shortcuts.has_presumed_answer || is_fair && has_budget, "some timeouts whose answer never comes"),
+        (is_fair && has_few_resends, "whether a stuck run only lacks another resend"),
+    ];
+    let missing = runs.into_iter().filter(|(is_missing, _)| *is_missing);
+    missing.map(|(_, runs)| Caveat::new(Kind::NotExplored, format!("{runs}, which `check` covers")))
+}
+
+fn raised_bounds(system: &dyn Explain) -> Vec<Caveat> {
+    let raised = system.report_internals().notes.omissions(false).into_iter().filter(Caveat::is_raised_bound);
+    // Walks call handlers only in real runs.
+    let reached = raised.map(|bound| bound.with_certainty(Certainty::Certain));
+    reached.chain(system.internals().log.shortcuts().stopped_time()).collect()
+}
+
+/// The quantity of this name: `steps`, a kind of action, an observable or a property.
+fn quantity(system: &dyn Explain, name: &str) -> Result<Quantity, String> {
+    let kinds = ActionKind::ALL;
+    let kind = kinds.into_iter().find(|kind| kind.word() == name);
+    let observable = system.observables().iter().position(|card| card.name == name);
+    let property = system.properties().iter().position(|card| card.name == name);
+    match (name, observable, property, kind) {
+        ("steps", ..) => Ok(Quantity::Steps),
+        (_, Some(observable_ix), ..) => Ok(Quantity::Observable(observable_ix)),
+        (_, _, Some(property_ix), _) => Ok(Quantity::Property(property_ix)),
+        (_, _, _, Some(kind)) => Ok(Quantity::Actions(kind)),
+        _ => {
+            let observables = system.observables().iter().map(|card| card.name.as_str());
+            let properties = system.properties().iter().map(|card| card.name.as_str());
+            let names: Vec<&str> =
+                observables.chain(properties).chain(kinds.map(ActionKind::word)).chain(["steps"]).collect();
+            let near = nearest(name, names.iter().copied());
+            let hint = near
+                .map_or_else(|| format!("; known: {}", names.join(", ")), |near| format!("; did you mean `{near}`?"));
+            Err(format!("unknown quantity `{name}`{hint}"))
+        }
+    }
+}
+
+/// State limit of the search for a point of no return. It is low because walks are used on systems too large to search.
+const NO_RETURN_STATES_MAX: usize = 20_000;
+
+/// The reported violations, each with its path.
+fn report_violations(
+    system: &dyn Explain,
+    simulation: &Simulation,
+    instance: &Instance,
+    reporting: ReportOptions,
+) -> Vec<(WalkFinding, Path)> {
+    let is_violation = |property_ix: usize| !system.properties()[property_ix].kind.is_witness();
+    let mut reported: Vec<(WalkFinding, Path)> = Vec::new();
+    for hit in simulation.meetings.iter().filter(|hit| is_violation(hit.property_ix)) {
+        let is_first = reported.iter().all(|(other, _)| other.property_ix != hit.property_ix);
+        if !is_first && !reporting.all {
+            continue;
+        }
+        let one = report_violation(system, hit, instance, reporting.minimise);
+        let same = |(other, _): &&mut (WalkFinding, Path)| {
+            let actions = |reported: &WalkFinding| {
+                reported.trace.steps.iter().map(|step| step.action.clone()).collect::<Vec<_>>()
+            };
+            other.property_ix == one.0.property_ix && actions(other) == actions(&one.0)
+        };
+        match reported.iter_mut().find(same) {
+            Some((other, _)) => other.times += 1,
+            None => reported.push(one),
+        }
+    }
+    reported.arrange_by_key(|(reported, _)| (reported.property_ix, reported.walk));
+    reported
+}
+
+fn report_violation(system: &dyn Explain, hit: &Hit, instance: &Instance, small: bool) -> (WalkFinding, Path) {
+    let Hit { property_ix, walk, ref path } = *hit;
+    let shown = if small {
+        minimise(system, path, instance, property_ix)
+    } else {
+        canonical(system, path, instance, property_ix)
+    };
+    let name = &system.properties()[property_ix].name;
+    let reported = WalkFinding {
+        property_ix,
+        walk,
+        times: 1,
+        walk_steps: path.steps.len(),
+        code: Code::of(system, &shown, instance, name).text(),
+        trace: Trace::of(system, &shown, instance, property_ix),
+    };
+    (reported, shown)
+}
+
+impl WalkResult {
+    pub(in crate::run) fn failed(check: CheckRequest, reason: NotWalked) -> Self {
+        Self { check, walked: Err(reason), caveats: Vec::new() }
+    }
+
+    /// The exit code for this check. Walks cannot prove absence: an expected finding that no walk hit is undecided, and
+    /// an expected absence passes.
+    ///
+    /// Reaching a state or memory limit makes the run undecided, as in a search, because fewer walks ran than
+    /// requested. A time limit is the usual way to size a simulation, so it counts only if no walk ran.
+    ///
+    /// Without a spec, a selected property that is off makes the run undecided too.
+    pub(crate) fn exit(&self) -> Exit {
+        let selects_off =
+            self.caveats.iter().any(|caveat| matches!(caveat.subject, Subject::Off { is_named: true, .. }));
+        let start = if selects_off && self.check.place.is_none() { Exit::Undecided } else { Exit::Expected };
+        match self.walked.as_ref().map(|walked| start.and(walked.exit())) {
+            Err(_) => Exit::Usage,
+            Ok(Exit::Undecided) if self.check.undecided_allowed => Exit::Expected,
+            Ok(exit) => exit,
+        }
+    }
+}
+
+impl Walked {
+    fn exit(&self) -> Exit {
+        let start = match self.simulation.stopped {
+            Stopped::Interrupted => Exit::Interrupted,
+            Stopped::States | Stopped::Memory => Exit::Undecided,
+            Stopped::Time if self.simulation.walks == 0 => Exit::Undecided,
+            Stopped::Time | Stopped::Count | Stopped::Violation | Stopped::Precision => Exit::Expected,
+        };
+        (0..self.properties.len()).fold(start, |exit, ix| exit.and(self.exit_of(ix)))
+    }
+
+    /// The exit code for one property.
+    pub fn exit_of(&self, property_ix: usize) -> Exit {
+        let met = self.simulation.met[property_ix] > 0;
+        // A run that stops at a violation may not have reached its witnesses yet.
+        let stopped = self.simulation.stopped == Stopped::Violation;
+        let is_witness = self.properties[property_ix].kind.is_witness();
+        match (self.expected[property_ix], met) {
+            (Expected::Anything, _) | (Expected::Undecided, false) => Exit::Expected,
+            (Expected::Violated { .. } | Expected::Reachable, true) => Exit::Expected,
+            (Expected::Violated { .. }, false) => Exit::Undecided,
+            (Expected::Reachable, false) if stopped => Exit::Expected,
+            (Expected::Reachable, false) => Exit::Undecided,
+            (Expected::Holds | Expected::NotSeen | Expected::Unreachable, false) => Exit::Expected,
+            (Expected::NotSeen, true) if is_witness => Exit::Expected,
+            (Expected::Holds | Expected::NotSeen | Expected::Unreachable | Expected::Undecided, true) => Exit::Differs,
+        }
+    }
+
+    /// Whether walks can evaluate a property. For one about infinite runs, some walk must have come to rest or repeated
+    /// a state.
+    pub fn is_asked(&self, property_ix: usize) -> bool {
+        self.properties[property_ix].kind.shows_in() != ShowsIn::Graph || self.simulation.evaluated[property_ix] > 0
+    }
+}

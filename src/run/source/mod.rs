@@ -1,6 +1,0 @@
-//! The source of a model: running it with edits, and comparing two versions of it.
-
-pub(crate) mod hunks;
-mod model;
-
-pub(crate) use self::model::{Becomes, ModelSource, Safeguard, Texts};

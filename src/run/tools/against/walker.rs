@@ -1,0 +1,156 @@
+//! Steps through one instance of a version, in this process or in another.
+
+use indexmap::IndexSet;
+
+use crate::cluster::{Entry, Instance};
+use crate::engine::{Ending, Path};
+use crate::run::explain::causes::essence;
+use crate::run::search::code_work;
+use crate::system::words::for_display;
+use crate::system::{Action, Explain, Snapshot, Successors, Word};
+use crate::trace::{Labels, Step, Written, shown_snapshot, steps};
+
+/// States have numbers, and this is that of the initial one. A transition is a state and an index of its actions.
+pub(super) const START: usize = 0;
+
+/// The work of listing or taking one transition in this process. Most of it goes into writing the action.
+const TRANSITION_WORK: u64 = 100;
+
+/// An error says why the version does not answer.
+pub(super) trait Walker {
+    fn start(&self) -> &Snapshot;
+
+    /// The enabled actions.
+    fn actions(&mut self, state: usize) -> Result<Vec<Action>, String>;
+
+    /// The state that a transition leads to.
+    fn take(&mut self, state: usize, index: usize) -> Result<usize, String>;
+
+    /// A transition with its effects.
+    fn step(&mut self, state: usize, index: usize) -> Result<Step, String>;
+
+    /// The version's words for the values up to a transition, if they are available.
+    fn labels(&mut self, state: usize, index: usize) -> Option<Labels>;
+
+    /// For a version without [`labels`](Self::labels): its words for the only message that a transition sends to a node.
+    fn sent_label(&mut self, _state: usize, _index: usize, _receiver: &str) -> Option<String> {
+        None
+    }
+
+    /// The work of all its answers so far, in steps of the full search.
+    fn work(&self) -> u64;
+
+    /// Whether equal numbers mean equal states. Another process shows only what its nodes serialise.
+    fn is_exact(&self) -> bool;
+}
+
+/// The transitions out of these states whose action has the essence of `action`.
+pub(super) fn matching(
+    walker: &mut dyn Walker,
+    states: &[usize],
+    action: &Action,
+) -> Result<Vec<(usize, usize)>, String> {
+    let wanted = essence(action, &[]);
+    let mut found = Vec::new();
+    for &state in states {
+        let actions = walker.actions(state)?;
+        found.extend((0..actions.len()).filter(|ix| essence(&actions[*ix], &[]) == wanted).map(|ix| (state, ix)));
+    }
+    Ok(found)
+}
+
+/// The states that these transitions lead to, ascending.
+pub(super) fn targets(walker: &mut dyn Walker, transitions: &[(usize, usize)]) -> Result<Vec<usize>, String> {
+    let states = transitions.iter().map(|(state, index)| walker.take(*state, *index));
+    Ok(states.collect::<Result<std::collections::BTreeSet<_>, _>>()?.into_iter().collect())
+}
+
+/// A system of this process.
+pub(super) struct Local {
+    system: Box<dyn Explain>,
+    instance: Instance,
+    start: Snapshot,
+    states: IndexSet<Box<[Word]>>,
+    /// Those of the state `expanded`.
+    successors: Successors,
+    expanded: Option<usize>,
+    /// The transitions that it has listed or taken.
+    transition_count: u64,
+}
+
+impl Local {
+    pub(super) fn new(entry: &dyn Entry, instance: &Instance) -> Result<Self, String> {
+        let system = entry.build(instance)?;
+        let initial = system.initial().into_iter().next().ok_or("it has no initial state")?;
+        let start = shown_snapshot(&*system, &initial).written();
+        let instance = instance.clone();
+        let states = IndexSet::from_iter([initial]);
+        Ok(Self {
+            system,
+            instance,
+            start,
+            states,
+            successors: Successors::default(),
+            expanded: None,
+            transition_count: 0,
+        })
+    }
+
+    /// The initial state in the form that the explorer shows. Another process offers no other form of its own.
+    pub(super) fn displayed_start(&self) -> Snapshot {
+        for_display(|| shown_snapshot(&*self.system, &self.states[START])).written()
+    }
+
+    fn expand(&mut self, state: usize) {
+        if self.expanded.replace(state) != Some(state) {
+            self.system.successors(&self.states[state], &mut self.successors);
+        }
+    }
+
+    fn path(&mut self, state: usize, index: usize) -> Result<Path, String> {
+        let states = [state, self.take(state, index)?].map(|state| self.states[state].clone());
+        Ok(Path { states: states.into(), steps: vec![index], ending: Ending::Found })
+    }
+}
+
+impl Walker for Local {
+    fn start(&self) -> &Snapshot {
+        &self.start
+    }
+
+    fn actions(&mut self, state: usize) -> Result<Vec<Action>, String> {
+        self.expand(state);
+        self.transition_count += self.successors.len() as u64;
+        if let Some(refusal) = self.system.report_internals().failures.refusal() {
+            return Err(format!("it cannot be checked: {refusal}"));
+        }
+        Ok((0..self.successors.len()).map(|index| self.system.action(&self.states[state], index).written()).collect())
+    }
+
+    fn take(&mut self, state: usize, index: usize) -> Result<usize, String> {
+        self.expand(state);
+        self.transition_count += 1;
+        let mut next = self.states[state].clone();
+        self.successors.iter().nth(index).ok_or("a step has vanished")?.apply(&mut next);
+        Ok(self.states.insert_full(next).0)
+    }
+
+    fn step(&mut self, state: usize, index: usize) -> Result<Step, String> {
+        let path = self.path(state, index)?;
+        let snapshots: Vec<Snapshot> = path.states.iter().map(|state| shown_snapshot(&*self.system, state)).collect();
+        Ok(steps(&*self.system, &path, &snapshots, &self.instance).swap_remove(0))
+    }
+
+    fn labels(&mut self, state: usize, index: usize) -> Option<Labels> {
+        let path = self.path(state, index).ok()?;
+        Some(Labels::of_path(&*self.system, &path, &self.instance))
+    }
+
+    fn work(&self) -> u64 {
+        self.transition_count * TRANSITION_WORK + code_work(&*self.system)
+    }
+
+    fn is_exact(&self) -> bool {
+        true
+    }
+}

@@ -1,0 +1,191 @@
+//! Whether the properties of a check still hold just beyond its bounds.
+//!
+//! The check is [grown](crate::run::growth) by one step, with a limit on states. A larger neighbour is then walked at random.
+//! A violation is *documented* if the spec has a check without deviations that makes the same kind of change and expects it.
+
+use serde::Serialize;
+
+use super::probe::{Answer, Probe};
+use crate::cluster::HANDLERS_BEHAVE;
+use crate::engine::{Limits, Verdict};
+use crate::model::{Budget, Reductions};
+use crate::parallel;
+use crate::project::ModelOptions;
+use crate::run::growth::neighbours::Change;
+use crate::run::growth::{Candidate, Growth, Guide, Origin, Start, Step, grow};
+use crate::run::result::CheckConclusion;
+use crate::run::trial::RunLimits;
+use crate::spec::{CheckRequest, Expected};
+use crate::system::StepKind;
+
+/// The change as an option.
+fn label(change: &Change) -> String {
+    match change {
+        Change::Parameter { parameter, to, .. } => format!("{}={to}", parameter.name),
+        Change::Fault { fault, from, role: None } => format!("{}={}", fault.key, from.saturating_add(1)),
+        Change::Fault { fault, from, role: Some(role) } => format!("{}={} of {role}", fault.key, from.max(&1)),
+        Change::AnyCrash(_) | Change::Network(_) => change.axis().to_owned(),
+    }
+}
+
+/// Tries the neighbours of the `selected` checks. `spec` has all checks of the protocol.
+pub(super) fn audit(probe: Probe<'_>, selected: &[&CheckRequest], spec: &[&CheckRequest], walks: u64) -> Beyond {
+    let mut beyond = Beyond { violated: Vec::new(), neighbours: Vec::new() };
+    for check in selected {
+        let mut properties = unviolated(probe, check, &mut beyond.violated);
+        let growth = grown(probe, check, &properties, Change::is_narrow);
+        let tried = neighbours(probe, &growth, spec, walks);
+
+        // The faults of disks need a crash. What a crash alone breaks says nothing about them.
+        let with_crash = Vec::from_iter(tried.iter().filter(|neighbour| neighbour.has_first_crash));
+        properties.retain(|name| with_crash.iter().flat_map(|it| &it.violations).all(|it| it.property != *name));
+        let lacks_crash = !with_crash.is_empty();
+        beyond.neighbours.extend(tried);
+
+        if lacks_crash {
+            let crashing = check.instance.edit_environment(probe.entry, |it| it.crashes.total = Budget::AtMost(1));
+            let crashing = check.with_instance(crashing);
+            let growth = grown(
+                probe,
+                &crashing,
+                &properties,
+                |it| matches!(it, Change::Fault { fault, .. } if fault.needs_crash()),
+            );
+            beyond.neighbours.extend(neighbours(probe, &growth, spec, walks));
+        }
+    }
+    beyond
+}
+
+/// The properties that a check does not violate itself. Its unexpected violations are added to `violated`.
+fn unviolated(probe: Probe<'_>, check: &CheckRequest, violated: &mut Vec<Violated>) -> Vec<String> {
+    let cards = probe.entry.properties();
+    let mut properties = probe.claimed(check);
+    properties.push(HANDLERS_BEHAVE.to_owned());
+    let answers = probe.search(check, &properties).unwrap_or_default();
+
+    for Answer { property, steps, .. } in answers.iter().filter(|answer| answer.verdict == Verdict::Violated) {
+        let card = cards.iter().find(|card| card.name == *property);
+        if card.map_or(!check.expects_violation(property), |card| check.expected(card) == Expected::Holds) {
+            violated.push(Violated { check: check.name.clone(), property: property.clone(), steps: *steps });
+        }
+    }
+    answers.into_iter().filter(|answer| answer.verdict != Verdict::Violated).map(|answer| answer.property).collect()
+}
+
+/// Takes one step, if it is wanted.
+struct OneStep(fn(&Change) -> bool);
+
+impl Guide for OneStep {
+    fn distance(&self, step: &Step<'_>) -> Option<i32> {
+        (step.earlier.is_empty() && self.0(step.change)).then_some(0)
+    }
+}
+
+fn grown<'a>(
+    probe: Probe<'a>,
+    check: &CheckRequest,
+    properties: &[String],
+    is_wanted: fn(&Change) -> bool,
+) -> Growth<'a> {
+    let limits = Limits { states: Some(probe.max_states), time: probe.time.or(check.limits.time), ..check.limits };
+    let check = CheckRequest { limits, method: None, reductions: Reductions::NONE, ..check.clone() };
+
+    let mut growth = Growth::default();
+    let mut guide = OneStep(is_wanted);
+    growth.add(Origin { check, entry: probe.entry, properties: properties.to_vec(), start: Start::Skip }, &guide);
+    grow(&mut growth, u64::MAX, RunLimits { threads: parallel::thread_count(), ..probe.run }, &mut guide);
+
+    for candidate in &growth.candidates {
+        if let Some(CheckConclusion::Unsupported(unsupported)) = &candidate.record.obstacle {
+            probe.refusal.get_or_init(|| unsupported.refusal.clone());
+        }
+    }
+    growth
+}
+
+fn neighbours(probe: Probe<'_>, growth: &Growth<'_>, spec: &[&CheckRequest], walks: u64) -> Vec<Neighbour> {
+    let mut instances = growth.by_instance();
+    instances.retain(|candidates| !candidates[0].changes.is_empty());
+    let all = parallel::map(instances.iter(), |candidates| neighbour(probe, growth, candidates, spec, walks));
+    all.into_iter().flatten().collect()
+}
+
+/// The result of one instance, from its `candidates` and from walks for what they have left open. `None` if the run has
+/// ended before its model was asked.
+fn neighbour(
+    probe: Probe<'_>,
+    growth: &Growth<'_>,
+    candidates: &[&Candidate],
+    spec: &[&CheckRequest],
+    walks: u64,
+) -> Option<Neighbour> {
+    let origin = &growth.origins[0];
+    let change = &candidates[0].changes[0];
+    let check = origin.check_of(candidates[0].instance.as_ref()?);
+
+    let traces = origin.properties.iter().filter_map(|name| candidates.iter().find_map(|it| growth.trace(it, name)));
+    let mut found = Vec::from_iter(traces.map(|trace| (trace.property.clone(), trace.steps.len() as u32)));
+    let undecided = Vec::from_iter(candidates.iter().flat_map(|candidate| candidate.open()));
+    // Without bounds, states grow with each step, and a few walks take gigabytes.
+    if !undecided.is_empty() && !change.may_lift_a_bound() {
+        found.extend(probe.walk(&check, &undecided, walks).into_iter().map(|answer| (answer.property, answer.steps)));
+    }
+
+    let mut violations = Vec::new();
+    for (property, steps) in found {
+        let mut similar =
+            spec.iter().filter(|other| other.instance.deviations.is_empty() && change.is_in(&other.instance));
+        let documented_by = similar.find(|other| other.expects_violation(&property)).map(|other| other.name.clone());
+        violations.push(Violation { property, steps, documented_by });
+    }
+
+    Some(Neighbour {
+        check: check.name.clone(),
+        change: label(change),
+        beyond_bounds: change.is_beyond_bounds(),
+        has_first_crash: matches!(change, Change::Fault { fault, from: 0, .. } if fault.step == Some(StepKind::Crash)),
+        complete: undecided.is_empty(),
+        violations,
+        command: ModelOptions::of(&check, probe.entry).command(crate::program::target(probe.entry), &[]),
+    })
+}
+
+/// What happens just beyond the bounds of some checks.
+pub struct Beyond {
+    pub(crate) violated: Vec<Violated>,
+    pub(crate) neighbours: Vec<Neighbour>,
+}
+
+/// A property that a check violates within its bounds, although it should hold. The neighbours leave it out.
+#[derive(Serialize)]
+pub(crate) struct Violated {
+    pub(crate) check: String,
+    pub(crate) property: String,
+    pub(crate) steps: u32,
+}
+
+/// A check with one other parameter or one more fault.
+#[derive(Serialize)]
+pub(crate) struct Neighbour {
+    pub(crate) check: String,
+    pub(crate) change: String,
+    /// Whether it has a larger count or a new fault. Other changes may well break a correct design, and fail no audit.
+    pub(crate) beyond_bounds: bool,
+    #[serde(skip)]
+    has_first_crash: bool,
+    /// Whether the search decided every property.
+    pub(crate) complete: bool,
+    pub(crate) violations: Vec<Violation>,
+    /// The command that checks it.
+    pub(crate) command: String,
+}
+
+/// A property that a neighbour violates.
+#[derive(Serialize)]
+pub(crate) struct Violation {
+    pub(crate) property: String,
+    pub(crate) steps: u32,
+    /// A check that expects such a violation.
+    pub(crate) documented_by: Option<String>,
+}

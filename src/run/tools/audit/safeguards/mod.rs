@@ -1,0 +1,300 @@
+//! Which properties notice when one safeguard is removed from the source of a model.
+//!
+//! | file | contains |
+//! |---|---|
+//! | `searches` | one search of one variant in one setting |
+//! | `rounds` | which searches get the work |
+//! | `result` | what they add up to |
+
+mod result;
+mod rounds;
+mod searches;
+
+use std::time::Duration;
+
+use self::result::Setting;
+pub(crate) use self::result::{Fallible, Mask, Safeguards, SettingRow, Tested, Variant};
+use self::rounds::{Round, Rounds};
+pub(crate) use self::searches::{Catch, STATES_DEFAULT};
+use self::searches::{Searcher, Tried, is_caught};
+use crate::cluster::{Entry, HANDLERS_BEHAVE};
+use crate::engine::{Method, StopWhen, Verdict};
+use crate::memory::Ceiling;
+use crate::parallel;
+use crate::project::{Error, ModelOptions, Workspace, find};
+use crate::run::result::CheckConclusion;
+use crate::run::runner::Runner;
+use crate::run::tools::source::{ModelSource, Safeguard};
+use crate::run::trial::{Purpose, RunLimits, WORK_UNIT, WorkPool, load_work};
+use crate::spec::{CheckRequest, Size};
+use crate::text::visible::visible;
+
+/// So many variants are searched side by side before the audit looks at what is left. It must not depend on the machine.
+const BATCH_SIZE: usize = 16;
+/// The faults of a model without a spec, one in each setting.
+const FAULTS: [&str; 3] = ["faults.crashes", "faults.loss", "faults.duplicates"];
+
+/// The audit of a model in a file.
+pub(crate) struct SafeguardAudit<'a> {
+    pub(crate) entry: &'a dyn Entry,
+    pub(crate) source: &'a dyn ModelSource,
+    /// The setting, if one is given.
+    pub(crate) model: &'a ModelOptions,
+    /// These select among the checks of specs.
+    pub(crate) sizes: &'a [Size],
+    pub(crate) names: &'a [String],
+    /// For each search. By default only `time` limits it, or [`STATES_DEFAULT`] if that is not given either.
+    pub(crate) max_states: Option<u64>,
+    /// For all searches together. It takes the place of their work.
+    pub(crate) time: Option<Duration>,
+    pub(crate) memory_bytes: Option<u64>,
+}
+
+impl SafeguardAudit<'_> {
+    /// `None` if the run is interrupted.
+    ///
+    /// # Errors
+    /// If a spec or an option is invalid, or the model cannot be checked in any setting.
+    pub(crate) fn run(&self, workspace: Workspace<'_>, runner: Runner<'_>) -> Result<Option<Safeguards>, Error> {
+        let name = self.entry.card().name;
+        let invalid = |reason: &str| Error::Usage(format!("{name} cannot be audited: {}", visible(reason)));
+        let checks = self.checks(workspace)?;
+
+        let _ceiling = Ceiling::new(self.memory_bytes);
+        let runner = runner.memory(self.memory_bytes).total_time(self.time).divided(parallel::thread_count());
+        let work = if self.time.is_some() { u64::MAX } else { Purpose::Safeguards.work(self.entry) };
+        let searcher = Searcher { entry: self.entry, run: runner.for_trials(), pool: &WorkPool::new(work) };
+
+        let (mut rows, mut settings) = self.settings(&checks, work_left(searcher) / 3, searcher);
+        if runner.interrupt().is_set() {
+            return Ok(None);
+        }
+        if settings.is_empty() {
+            return match rows.iter().find_map(|row| row.error.as_deref()) {
+                Some(reason) => Err(invalid(reason)),
+                None => Ok(Some(Safeguards::without_verdicts(rows, &self.entry.properties()))),
+            };
+        }
+
+        let safeguards = self.safeguards(&settings).map_err(|reason| invalid(&reason))?;
+        let deviations = self.entry.deviations().iter().map(|card| Variant::Deviation(card.name));
+        let pending: Vec<Tried> = settings.iter().map(|setting| Tried::pending(&setting.plain)).collect();
+        let variants = deviations.chain(safeguards.into_iter().map(Variant::Without));
+        let mut variants: Vec<(Variant, Vec<Tried>)> = variants.map(|variant| (variant, pending.clone())).collect();
+
+        let mut rounds = Rounds::new(settings.len());
+        while let left @ 1.. = work_left(searcher)
+            && let Some(round) = rounds.next(&settings, &variants, left)
+        {
+            match round {
+                Round::Model(ix, slice) => {
+                    let row_ix = settings[ix].row_ix;
+                    if try_again(&mut settings[ix], &checks[row_ix], slice, searcher) {
+                        rows[row_ix] = SettingRow::of(&settings[ix]);
+                        // These were compared with the earlier result.
+                        for (_, trials) in variants.iter_mut().filter(|(_, trials)| trials[ix].catches.is_empty()) {
+                            trials[ix] = Tried::pending(&settings[ix].plain);
+                        }
+                        rounds.restart(ix);
+                    }
+                }
+                Round::Variants(due, slice) => self.try_variants(&mut variants, &due, &settings, slice, searcher),
+            }
+        }
+        Ok((!runner.interrupt().is_set()).then(|| Safeguards::of(rows, &settings, &variants)))
+    }
+
+    /// Searches each variant in the settings that are `due` for it, as long as work is left.
+    fn try_variants(
+        &self,
+        variants: &mut [(Variant, Vec<Tried>)],
+        due: &[Vec<usize>],
+        settings: &[Setting],
+        slice: u64,
+        searcher: Searcher<'_>,
+    ) {
+        let mut waiting = Vec::from_iter(variants.iter_mut().zip(due).filter(|(_, due)| !due.is_empty()));
+        // The work may end within the round, so what has a result already comes last.
+        waiting.sort_by_key(|((_, trials), _)| is_caught(trials));
+
+        while !waiting.is_empty() && work_left(searcher) > 0 {
+            // A batch takes about what is left, even if each of its variants needs its whole slice.
+            let affordable = (work_left(searcher) / slice).clamp(1, BATCH_SIZE as u64) as usize;
+            let batch = Vec::from_iter(waiting.drain(..affordable.min(waiting.len())));
+
+            parallel::map(batch.into_iter(), |((variant, trials), due)| {
+                if !searcher.run.is_cut() {
+                    self.try_variant(variant, settings, (trials, due), slice, searcher);
+                }
+            });
+        }
+    }
+
+    /// The given setting, or the instances in the project's specs without their deviations, or else the usual faults.
+    fn checks(&self, workspace: Workspace<'_>) -> Result<Vec<CheckRequest>, Error> {
+        let name = self.entry.card().name;
+        if !self.model.deviations().is_empty() {
+            return Err(Error::Usage("`audit` runs each deviation in turn; remove --deviation".to_owned()));
+        }
+        let mut checks =
+            if self.model.is_any_given() { Vec::new() } else { find::checks(workspace.around_model(self.entry))? };
+        checks.retain(|check| check.instance.protocol == name);
+        if checks.is_empty() {
+            let with = |fault| self.model.clone().set(fault, Some("1".to_owned())).check(workspace, name).ok();
+            checks.push(self.model.check(workspace, name)?);
+            checks.extend(FAULTS.into_iter().filter(|_| !self.model.is_any_given()).filter_map(with));
+        }
+        let sizes = if self.sizes.is_empty() { &[Size::Small] } else { self.sizes };
+        let is_named = |check: &CheckRequest| self.names.is_empty() || self.names.iter().any(|it| check.is_named(it));
+        checks.retain(|check| sizes.contains(&check.size) && is_named(check));
+        checks.sort_by_key(|check| !check.instance.deviations.is_empty());
+        let mut distinct: Vec<CheckRequest> = Vec::new();
+        for mut check in checks {
+            check.instance = check.instance.edit(self.entry, |request| request.deviations.clear());
+            check.limits.states = self.max_states.or(self.time.is_none().then_some(STATES_DEFAULT));
+            if distinct.iter().all(|other| (&other.instance, other.fairness) != (&check.instance, check.fairness)) {
+                distinct.push(check);
+            }
+        }
+        if distinct.is_empty() {
+            return Err(Error::NothingSelected(format!("no check of {name} is selected")));
+        }
+        Ok(distinct)
+    }
+
+    /// Searches the model as it is. Returns a row for each check, and those in which it has verdicts.
+    fn settings(&self, checks: &[CheckRequest], work: u64, searcher: Searcher<'_>) -> (Vec<SettingRow>, Vec<Setting>) {
+        let slice = work / checks.len() as u64;
+        let mut rows = Vec::new();
+        let mut settings = Vec::new();
+        let searched = parallel::map(checks.iter().enumerate(), |(ix, check)| setting(check, ix, slice, searcher));
+        for (check, setting) in checks.iter().zip(searched) {
+            match setting {
+                Ok(setting) => {
+                    rows.push(SettingRow::of(&setting));
+                    settings.push(setting);
+                }
+                Err(error) => {
+                    rows.push(SettingRow {
+                        name: check.name.clone(),
+                        violated: Vec::new(),
+                        undecided: Vec::new(),
+                        error,
+                    });
+                }
+            }
+        }
+        (rows, settings)
+    }
+
+    /// Parameters may decide which roles a model has.
+    fn safeguards(&self, settings: &[Setting]) -> Result<Vec<Safeguard>, String> {
+        let mut all: Vec<Safeguard> = Vec::new();
+        for (ix, Setting { check, .. }) in settings.iter().enumerate() {
+            if settings[..ix].iter().all(|earlier| earlier.check.instance.params != check.instance.params) {
+                let mut found = self.source.safeguards(&check.instance)?;
+                found.retain(|safeguard| !all.contains(safeguard));
+                all.extend(found);
+            }
+        }
+        all.sort_by(|one, other| (&one.file, one.line).cmp(&(&other.file, other.line)));
+        Ok(all)
+    }
+
+    /// Repeats the trials with the indices in `due`.
+    fn try_variant(
+        &self,
+        variant: &Variant,
+        settings: &[Setting],
+        (trials, due): (&mut [Tried], &[usize]),
+        slice: u64,
+        searcher: Searcher<'_>,
+    ) {
+        searcher.pool.spend(load_work(self.entry));
+        let edited = match variant {
+            Variant::Deviation(_) => Ok(None),
+            Variant::Without(safeguard) => safeguard
+                .removed_from(&self.source.texts())
+                .ok_or_else(|| "its file has changed".to_owned())
+                .and_then(|texts| self.source.entry_with(&texts).map(Some)),
+        };
+        for &ix in due {
+            let Setting { check, plain, .. } = &settings[ix];
+            // In a large setting, the first violation costs much less than the verdicts of all properties.
+            let is_large = check.method != Some(Method::Full) || !plain.is_decided();
+            let is_clean = (0..plain.properties.len()).all(|ix| plain.verdict(ix) != Verdict::Violated);
+            let is_first = trials[ix].catches.is_empty() && trials[ix].doubtful.is_empty();
+            let stop_when = if is_large && is_clean && is_first { StopWhen::Violated } else { StopWhen::Never };
+            let mut check = check.clone();
+            if let Variant::Deviation(name) = variant {
+                let deviations = vec![(*name).to_owned()];
+                check.instance = check.instance.edit(self.entry, |request| request.deviations = deviations);
+            }
+            let trial = match &edited {
+                Ok(edited) => {
+                    let entry = edited.as_deref().unwrap_or(self.entry);
+                    Tried::of(plain, &Searcher { entry, ..searcher }.variant(&check, slice, stop_when), entry)
+                }
+                Err(error) => Tried::failed(plain, error.clone()),
+            };
+            // The end of the time may cut a repetition shorter than the search before it.
+            if trial.covers(&trials[ix]) {
+                trials[ix] = trial;
+            } else {
+                trials[ix].lacks_work = trial.lacks_work;
+            }
+            trials[ix].work = slice;
+        }
+    }
+}
+
+/// The work that the audit can still do. If the user has set a time, that is what all threads would do in the rest of it.
+fn work_left(searcher: Searcher<'_>) -> u64 {
+    let run: RunLimits<'_> = searcher.run;
+    match run.time_left() {
+        _ if run.is_cut() => 0,
+        Some(time) => (time.as_secs_f64() * (WORK_UNIT * parallel::thread_count() as u64) as f64) as u64,
+        None => searcher.pool.left(),
+    }
+}
+
+/// Searches the model as it is. The error says why it has no verdicts, unless the time has run out.
+fn setting(check: &CheckRequest, row_ix: usize, work: u64, searcher: Searcher<'_>) -> Result<Setting, Option<String>> {
+    let tried = searcher.model(check, work);
+    let CheckConclusion::Searched(plain) = tried.checked.conclusion else {
+        return Err(tried.checked.conclusion.error().map(|(_, sentence)| sentence));
+    };
+
+    let failure = plain.violated().find(|ix| plain.properties[*ix].name == HANDLERS_BEHAVE);
+    let evidence = failure.and_then(|ix| plain.traces[ix].as_ref()).map(|trace| trace.evidence.clone());
+    if let Some(error) = evidence.or(plain.decisions.first().unsound.clone()) {
+        return Err(Some(error));
+    }
+
+    let check = CheckRequest { method: Some(plain.decisions.first().method), ..check.clone() };
+    Ok(Setting { check, plain: *plain, row_ix, work, spent: tried.work, lacks_work: tried.lacks_work })
+}
+
+/// Searches the model again with more work. Returns whether that has shown more.
+fn try_again(known: &mut Setting, given: &CheckRequest, work: u64, searcher: Searcher<'_>) -> bool {
+    let Ok(mut again) = setting(given, known.row_ix, work, searcher) else {
+        known.lacks_work = false;
+        return false;
+    };
+    again.spent += known.spent;
+
+    let shows_more = advance_of(&again) > advance_of(known);
+    if shows_more {
+        *known = again;
+    } else {
+        known.work = work;
+        known.spent = again.spent;
+        known.lacks_work = again.lacks_work;
+    }
+    shows_more
+}
+
+/// How far the search of a setting has come.
+fn advance_of(setting: &Setting) -> (bool, u32) {
+    (setting.plain.is_decided(), setting.plain.decisions.statistics().depth)
+}

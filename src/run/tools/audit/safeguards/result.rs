@@ -1,0 +1,255 @@
+//! What the trials of all variants add up to.
+
+use serde::Serialize;
+
+use super::searches::{Catch, Tried};
+use crate::cluster::HANDLERS_BEHAVE;
+use crate::engine::Verdict;
+use crate::exit::Exit;
+use crate::run::result::CheckOutcome;
+use crate::run::tools::audit::vacuity::{Audited, Breaks, Vacuity};
+use crate::run::tools::source::Safeguard;
+use crate::spec::{CheckRequest, Expected};
+use crate::system::PropertyCard;
+
+/// A check, and its result for the model as it is.
+pub(super) struct Setting {
+    pub(super) check: CheckRequest,
+    pub(super) plain: CheckOutcome,
+    /// The index of its row, which is also that of the check as it was given.
+    pub(super) row_ix: usize,
+    /// The work that its last search was given, and the work of all its searches.
+    pub(super) work: u64,
+    pub(super) spent: u64,
+    /// Whether more work could decide more.
+    pub(super) lacks_work: bool,
+}
+
+impl Setting {
+    /// The properties that the model itself violates, although the check expects them to hold.
+    fn masks(&self) -> impl Iterator<Item = Mask> {
+        let is_masked = |ix: &usize| {
+            self.plain.verdict(*ix) == Verdict::Violated
+                && self.check.expected(&self.plain.properties[*ix]) == Expected::Holds
+        };
+        let mask =
+            |ix: usize| Mask { property: self.plain.properties[ix].name.clone(), check: self.check.name.clone() };
+        (0..self.plain.properties.len()).filter(is_masked).map(mask)
+    }
+}
+
+/// A property that cannot notice a removal in a setting, because the model itself violates it there.
+#[derive(Serialize)]
+pub(crate) struct Mask {
+    pub(crate) property: String,
+    pub(crate) check: String,
+}
+
+#[derive(Clone, Debug)]
+pub(crate) enum Variant {
+    Without(Safeguard),
+    Deviation(&'static str),
+}
+
+/// The audit of one model.
+pub(crate) struct Safeguards {
+    pub(crate) settings: Vec<SettingRow>,
+    pub(crate) safeguards: Vec<(Safeguard, Tested)>,
+    pub(crate) properties: Vec<(String, Fallible)>,
+    /// What the deviations alone have shown.
+    pub(crate) vacuity: Vacuity,
+}
+
+#[derive(Serialize)]
+pub(crate) struct SettingRow {
+    pub(crate) name: String,
+    /// The properties that the model itself violates there, and those that are undecided.
+    pub(crate) violated: Vec<String>,
+    pub(crate) undecided: Vec<String>,
+    /// Why it is left out.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(crate) error: Option<String>,
+}
+
+/// What the removal of a safeguard has shown.
+#[derive(Serialize)]
+#[serde(tag = "result", rename_all = "kebab-case")]
+pub(crate) enum Tested {
+    /// By each of these properties, in the first setting that shows it.
+    Caught {
+        by: Vec<Catch>,
+    },
+    /// All searches were complete, and no verdict has changed. `changes_steps` is whether any step has.
+    Untested {
+        changes_steps: bool,
+    },
+    /// A limit has ended a search in these settings, or some property is `masked`. `violates` has properties that are
+    /// undecided in the model itself.
+    Undecided {
+        checks: Vec<String>,
+        violates: Vec<Catch>,
+        masked: Vec<Mask>,
+    },
+    CannotBeChecked {
+        reason: String,
+    },
+}
+
+/// Whether a property could have failed.
+pub(crate) enum Fallible {
+    /// By this many variants. The one with the shortest counterexample is given.
+    Broken {
+        count: usize,
+        by: Variant,
+        catch: Catch,
+    },
+    /// No variant breaks it where it holds, but the model itself violates it in this setting.
+    Conditional(String),
+    Unbroken,
+    Undecided,
+    /// The model violates it in every setting.
+    Violated,
+}
+
+impl SettingRow {
+    pub(super) fn of(Setting { check, plain, .. }: &Setting) -> Self {
+        let with = |is_it: fn(Verdict) -> bool| {
+            let cards = plain.properties.iter().enumerate();
+            cards.filter(|(ix, _)| is_it(plain.verdict(*ix))).map(|(_, card)| card.name.clone()).collect()
+        };
+        let undecided = with(|verdict| matches!(verdict, Verdict::Undecided(_)));
+        Self { name: check.name.clone(), violated: with(|it| it == Verdict::Violated), undecided, error: None }
+    }
+}
+
+fn first_of_each<'a>(catches: impl Iterator<Item = &'a Catch>) -> Vec<Catch> {
+    let mut first: Vec<Catch> = Vec::new();
+    for catch in catches {
+        if first.iter().all(|other| other.property != catch.property) {
+            first.push(catch.clone());
+        }
+    }
+    first
+}
+
+/// `trials` is indexed by setting.
+fn tested(settings: &[Setting], trials: &[Tried]) -> Tested {
+    let by = first_of_each(trials.iter().flat_map(|trial| &trial.catches));
+    let open = settings.iter().zip(trials).filter(|(_, trial)| !trial.open.is_empty());
+    let checks: Vec<String> = open.map(|(setting, _)| setting.check.name.clone()).collect();
+    let masked: Vec<Mask> = settings.iter().flat_map(Setting::masks).collect();
+    match trials.iter().find_map(|trial| trial.error.clone()) {
+        _ if !by.is_empty() => Tested::Caught { by },
+        Some(reason) => Tested::CannotBeChecked { reason },
+        None if checks.is_empty() && masked.is_empty() => {
+            Tested::Untested { changes_steps: !trials.iter().all(|trial| trial.is_same) }
+        }
+        None => Tested::Undecided {
+            checks,
+            violates: first_of_each(trials.iter().flat_map(|trial| &trial.doubtful)),
+            masked,
+        },
+    }
+}
+
+/// The shortest run in which a variant violates a property without an error.
+pub(super) fn breaking<'t>(trials: &'t [Tried], property: &str) -> Option<&'t Catch> {
+    let catches = trials.iter().flat_map(|trial| &trial.catches);
+    catches.filter(|catch| catch.property == property && !catch.is_error).min_by_key(|catch| catch.steps)
+}
+
+fn fallible(settings: &[Setting], variants: &[(Variant, Vec<Tried>)], property_ix: usize) -> Fallible {
+    let name = &settings[0].plain.properties[property_ix].name;
+    let breaks = || variants.iter().filter_map(|(variant, trials)| Some((variant, breaking(trials, name)?)));
+    let with = |verdict| settings.iter().find(|setting| setting.plain.verdict(property_ix) == verdict);
+    if let Some((by, catch)) = with(Verdict::Holds).and(breaks().min_by_key(|(_, catch)| catch.steps)) {
+        return Fallible::Broken { count: breaks().count(), by: by.clone(), catch: catch.clone() };
+    }
+    let is_open = settings.iter().any(|setting| matches!(setting.plain.verdict(property_ix), Verdict::Undecided(_)))
+        || variants.iter().flat_map(|(_, trials)| trials).any(|trial| trial.open.contains(name));
+    match (with(Verdict::Holds), with(Verdict::Violated)) {
+        (Some(_), Some(violating)) => Fallible::Conditional(violating.check.name.clone()),
+        _ if is_open => Fallible::Undecided,
+        (Some(_), None) => Fallible::Unbroken,
+        (None, _) => Fallible::Violated,
+    }
+}
+
+/// `ix` is the index of the setting.
+fn audited(ix: usize, Setting { check, plain, .. }: &Setting, variants: &[(Variant, Vec<Tried>)]) -> Audited {
+    let deviations = || {
+        variants.iter().filter_map(|(variant, trials)| match variant {
+            Variant::Deviation(name) => Some((*name, &trials[ix])),
+            Variant::Without(_) => None,
+        })
+    };
+    let was_cut = deviations().any(|(_, trial)| !trial.open.is_empty());
+    let mut audited = Audited { name: check.name.clone(), was_cut, ..Audited::default() };
+    for (property_ix, property) in claimed(plain) {
+        let breaks = deviations().find_map(|(deviation, trial)| {
+            let steps = breaking(std::slice::from_ref(trial), &property)?.steps?;
+            Some(Breaks { property: property.clone(), deviation: deviation.to_owned(), steps })
+        });
+        match (plain.verdict(property_ix), breaks) {
+            (_, Some(breaks)) => audited.broken.push(breaks),
+            (Verdict::Holds, None) => audited.unbroken.push(property),
+            (Verdict::Undecided(_), None) => audited.undecided.push(property),
+            _ => {}
+        }
+    }
+    audited
+}
+
+/// The model's own properties that can hold, with their indices.
+pub(super) fn claimed(plain: &CheckOutcome) -> impl Iterator<Item = (usize, String)> {
+    let cards = plain.properties.iter().enumerate();
+    cards
+        .filter(|(_, card)| !card.kind.is_witness() && card.name != HANDLERS_BEHAVE)
+        .map(|(ix, card)| (ix, card.name.clone()))
+}
+
+impl Safeguards {
+    /// There is at least one setting.
+    pub(super) fn of(rows: Vec<SettingRow>, settings: &[Setting], variants: &[(Variant, Vec<Tried>)]) -> Self {
+        let safeguards = variants.iter().filter_map(|(variant, trials)| match variant {
+            Variant::Without(safeguard) => Some((safeguard.clone(), tested(settings, trials))),
+            Variant::Deviation(_) => None,
+        });
+        let properties: Vec<_> =
+            claimed(&settings[0].plain).map(|(ix, name)| (name, fallible(settings, variants, ix))).collect();
+        let conditional = properties.iter().filter_map(|(property, fallible)| match fallible {
+            Fallible::Conditional(check) => Some((property.clone(), check.clone())),
+            _ => None,
+        });
+        let checks = settings.iter().enumerate().map(|(ix, setting)| audited(ix, setting, variants)).collect();
+        let vacuity = Vacuity { checks, conditional: conditional.collect() };
+        Self { settings: rows, safeguards: safeguards.collect(), properties, vacuity }
+    }
+
+    /// The result of an audit whose time has ended before the model itself was searched.
+    pub(super) fn without_verdicts(rows: Vec<SettingRow>, cards: &[PropertyCard]) -> Self {
+        let claimed = cards.iter().filter(|card| !card.kind.is_witness());
+        let properties = claimed.map(|card| (card.name.clone(), Fallible::Undecided)).collect();
+        let vacuity = Vacuity { checks: Vec::new(), conditional: Default::default() };
+        Self { settings: rows, safeguards: Vec::new(), properties, vacuity }
+    }
+
+    pub(crate) fn has_verdicts(&self) -> bool {
+        !self.vacuity.checks.is_empty()
+    }
+
+    pub(crate) fn undecided_count(&self) -> usize {
+        self.safeguards.iter().filter(|(_, tested)| matches!(tested, Tested::Undecided { .. })).count()
+    }
+
+    /// As in the audit by deviations, only the properties count: a model may have more safeguards than it claims.
+    pub(crate) fn exit(&self) -> Exit {
+        let exit = |(_, fallible): &(String, Fallible)| match fallible {
+            Fallible::Broken { .. } | Fallible::Conditional(_) | Fallible::Violated => Exit::Expected,
+            Fallible::Unbroken => Exit::Differs,
+            Fallible::Undecided => Exit::Undecided,
+        };
+        let holds_nothing = self.properties.iter().all(|(_, fallible)| matches!(fallible, Fallible::Violated));
+        self.properties.iter().map(exit).fold(if holds_nothing { Exit::Differs } else { Exit::Expected }, Exit::and)
+    }
+}

@@ -1,0 +1,15 @@
+//! The commands that ask about more than one version of a protocol.
+//!
+//! | file | question |
+//! |---|---|
+//! | `against` | What has changed since a base? |
+//! | `audit` | How much does a green spec prove? |
+//! | `variants` | Does each deviation break what it names? |
+//! | `breakage` | Does a variant break a property of its model? |
+//! | `source` | How does a model run with an edited source? |
+
+pub(crate) mod against;
+pub mod audit;
+mod breakage;
+pub(crate) mod source;
+pub mod variants;

@@ -1,0 +1,218 @@
+//! Runs a protocol with and without each deviation, and judges whether each breaks what it names.
+
+use serde::Serialize;
+
+use super::breakage::Breakage;
+use crate::cluster::Entry;
+pub use crate::compat::variants::*;
+use crate::engine::{Limits, Paths, StopWhen, Verdict};
+use crate::exit::Exit;
+use crate::memory::Ceiling;
+use crate::model::DeviationCard;
+use crate::project::recipes::Recipes;
+use crate::project::{Error, ModelOptions, Workspace};
+use crate::run::result::{CheckOutcome, CheckResult, Unsupported};
+use crate::run::runner::{EventListener, Job, Runner};
+use crate::spec::{CheckRequest, Expected};
+
+/// Number of instances to try for a deviation, looking for one in which the correct protocol holds.
+const INSTANCES_MAX: usize = 3;
+
+/// The runs without and with a deviation.
+type Pair = [CheckResult; 2];
+
+/// Each deviation of a protocol, with its runs.
+pub(crate) struct TriedDeviations(Vec<(DeviationCard, Pair)>);
+
+impl TriedDeviations {
+    /// The pairs among the checks of a run that was abandoned.
+    pub(crate) fn among(entry: &dyn Entry, checked: &[CheckResult]) -> Self {
+        let with_card = |pair: &Pair| {
+            let card = entry.deviations().iter().find(|card| pair[1].check.instance.deviations == [card.name])?;
+            Some((*card, pair.clone()))
+        };
+        Self(checked.as_chunks().0.iter().filter_map(with_card).collect())
+    }
+
+    /// The deviations, in the protocol's order.
+    pub(crate) fn list(&self) -> Vec<TriedDeviation<'_>> {
+        self.0.iter().map(|(card, [plain, deviant])| TriedDeviation { card: *card, plain, deviant }).collect()
+    }
+
+    /// The exit code for all deviations.
+    pub(crate) fn exit(&self, undecided_allowed: bool) -> Exit {
+        let interrupted = self.0.iter().map(|(_, [_, deviant])| deviant.exit()).find(|exit| *exit == Exit::Interrupted);
+        let counts = |exit: &Exit| *exit != Exit::Undecided || !undecided_allowed;
+        self.list()
+            .iter()
+            .map(TriedDeviation::exit)
+            .filter(counts)
+            .fold(interrupted.unwrap_or(Exit::Expected), Exit::and)
+    }
+}
+
+/// Runs each deviation of a protocol within `limits`: in the instance of `model`, or else in those of the specs. The
+/// limit on memory is for all runs together.
+///
+/// # Errors
+/// If the protocol is unknown or has no deviations, or if `model` or a spec is invalid.
+pub(crate) fn try_each(
+    workspace: Workspace<'_>,
+    protocol: &str,
+    model: &ModelOptions,
+    limits: Limits,
+    runner: Runner<'_>,
+    listen: EventListener<'_>,
+) -> Result<TriedDeviations, Error> {
+    let entry = workspace.protocol(protocol)?;
+    if !model.deviations().is_empty() {
+        return Err(Error::Usage("`variants` runs each deviation in turn; remove --deviation".to_owned()));
+    }
+    let cards = entry.deviations();
+    if cards.is_empty() {
+        return Err(Error::NothingSelected(format!("`{protocol}` has no deviations")));
+    }
+    let given = model.check(workspace, protocol)?;
+    let recipes = (!model.is_any_given()).then(|| Recipes::of(workspace, entry)).transpose()?;
+    let instances =
+        |card: &DeviationCard| match recipes.iter().flat_map(|recipes| recipes.checks(card)).collect::<Vec<_>>() {
+            none if none.is_empty() => vec![&given],
+            some => some,
+        };
+    let instances: Vec<Vec<&CheckRequest>> = cards.iter().map(instances).collect();
+    let mut found: Vec<Option<Pair>> = cards.iter().map(|_| None).collect();
+    let _ceiling = Ceiling::new(limits.memory_bytes);
+    let runner = runner.paths(Paths::None).stop_when(StopWhen::Never);
+    for round in 0..INSTANCES_MAX {
+        let is_open = |ix: usize| found[ix].as_ref().is_none_or(|pair| is_unfair(&cards[ix], pair));
+        let open: Vec<(usize, &CheckRequest)> = (0..cards.len())
+            .filter(|ix| is_open(*ix))
+            .filter_map(|ix| Some((ix, *instances[ix].get(round)?)))
+            .collect();
+        let pairs = open.iter().flat_map(|(ix, check)| pair(&cards[*ix], check, entry, limits));
+        let jobs: Vec<Job<'_>> = pairs.map(|check| Job::of(check, entry)).collect();
+        let mut checked = runner.check_all(&jobs, listen).into_iter();
+        for (ix, _) in &open {
+            let (Some(plain), Some(deviant)) = (checked.next(), checked.next()) else { break };
+            let pair = [plain, deviant];
+            // The first instance is the smallest: a later one counts only if it is better.
+            if found[*ix].is_none() || !is_unfair(&cards[*ix], &pair) {
+                found[*ix] = Some(pair);
+            }
+        }
+    }
+    Ok(TriedDeviations(cards.iter().copied().zip(found).filter_map(|(card, pair)| Some((card, pair?))).collect()))
+}
+
+/// Whether the instance fails to test the deviation: the protocol fails there without it, or it never acts.
+fn is_unfair(card: &DeviationCard, [plain, deviant]: &Pair) -> bool {
+    matches!(TriedDeviation { card: *card, plain, deviant }.caught(), Caught::FailsWithout | Caught::NeverActed)
+}
+
+/// The instance of a check without the deviation and with it.
+fn pair(card: &DeviationCard, check: &CheckRequest, entry: &dyn Entry, given: Limits) -> [CheckRequest; 2] {
+    let mut check = check.clone();
+    // Every property is checked. An expected violation stays, because it makes the assumptions part of the model.
+    check.loosen();
+    check.expect.retain(|_, expected| matches!(expected, Expected::Violated { .. }));
+    let limits = &mut check.limits;
+    limits.states = limits.states.into_iter().chain(given.states).min();
+    limits.depth = given.depth.or(limits.depth);
+    limits.time = given.time.or(limits.time);
+    limits.memory_bytes = given.memory_bytes.or(limits.memory_bytes);
+
+    let mut plain = check.with_instance(check.instance.edit(entry, |request| request.deviations.clear()));
+    plain.expect.clear();
+    check.instance = check.instance.edit(entry, |request| request.deviations = vec![card.name.to_owned()]);
+    [plain, check]
+}
+
+/// A deviation, and the same instance without it and with it.
+#[derive(Debug)]
+pub(crate) struct TriedDeviation<'a> {
+    /// The deviation.
+    pub(crate) card: DeviationCard,
+    /// Without it.
+    pub(crate) plain: &'a CheckResult,
+    /// With it.
+    pub(crate) deviant: &'a CheckResult,
+}
+
+/// How a deviation came out.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum Caught {
+    /// It breaks the property that it names, which holds without it; or is called harmless and breaks none. See
+    /// [`Variant::plain_depth`] for a search of the correct protocol that is incomplete.
+    AsNamed,
+    /// It does not, though every state was seen; or it is called harmless and breaks one.
+    NotAsNamed,
+    /// The property is violated without it, too: the environment is to blame.
+    FailsWithout,
+    /// The run without it is the same.
+    NeverActed,
+    /// A limit ended the search.
+    Undecided,
+}
+
+impl TriedDeviation<'_> {
+    /// Whether it breaks what it names, and the protocol without it does not.
+    pub(crate) fn caught(&self) -> Caught {
+        let (Some(plain), Some(deviant)) = (self.plain.outcome(), self.deviant.outcome()) else {
+            return Caught::Undecided;
+        };
+        if plain.is_same_run(deviant) {
+            // It may act beyond the bound.
+            let is_cut = (0..deviant.properties.len()).any(|ix| deviant.decisions.cuts().leaves_open(ix));
+            return if is_cut { Caught::Undecided } else { Caught::NeverActed };
+        }
+        let all = 0..deviant.properties.len();
+        if let Some(property) = self.card.breaks {
+            let named = all.into_iter().find(|ix| deviant.properties[*ix].name == property);
+            return named.map_or(Caught::NotAsNamed, |ix| broken(plain, deviant, ix));
+        }
+        let breaks =
+            |ix: usize| deviant.verdict(ix) == Verdict::Violated && broken(plain, deviant, ix) != Caught::FailsWithout;
+        let is_cut = all.clone().any(|ix| matches!(deviant.verdict(ix), Verdict::Undecided(_)));
+        match all.into_iter().any(breaks) {
+            true => Caught::NotAsNamed,
+            false if is_cut => Caught::Undecided,
+            false => Caught::AsNamed,
+        }
+    }
+
+    /// If the deviation breaks its property, but a limit ended the search of the correct protocol: the depth up to
+    /// which the correct protocol has no violation.
+    pub(crate) fn plain_depth(&self) -> Option<u32> {
+        let plain = self.plain.outcome().filter(|_| self.caught() == Caught::AsNamed)?;
+        let ix = plain.properties.iter().position(|card| Some(card.name.as_str()) == self.card.breaks)?;
+        plain.decisions.clear_steps(ix, plain.properties[ix].kind)
+    }
+
+    /// The limit of the tool that the model has hit, with the deviation or without it.
+    pub(crate) fn unsupported(&self) -> Option<&Unsupported> {
+        self.plain.unsupported().or(self.deviant.unsupported())
+    }
+
+    /// The exit code for this deviation.
+    pub(crate) fn exit(&self) -> Exit {
+        match (self.caught(), self.card.breaks) {
+            _ if [self.plain, self.deviant].iter().any(|one| one.exit() == Exit::Internal) => Exit::Internal,
+            _ if self.unsupported().is_some() => Exit::Usage,
+            (Caught::AsNamed, _) => Exit::Expected,
+            (Caught::NeverActed, None) | (Caught::Undecided, _) => Exit::Undecided,
+            (Caught::NotAsNamed | Caught::FailsWithout | Caught::NeverActed, _) => Exit::Differs,
+        }
+    }
+}
+
+/// Whether the deviation breaks a property. It must have a counterexample, so a lost witness does not count.
+fn broken(plain: &CheckOutcome, deviant: &CheckOutcome, ix: usize) -> Caught {
+    match Breakage::of(plain, deviant, ix) {
+        _ if deviant.verdict(ix) == Verdict::Unreachable => Caught::NotAsNamed,
+        Breakage::Broken { .. } => Caught::AsNamed,
+        Breakage::Shared => Caught::FailsWithout,
+        Breakage::Doubtful | Breakage::Open(_) => Caught::Undecided,
+        Breakage::Intact => Caught::NotAsNamed,
+    }
+}
