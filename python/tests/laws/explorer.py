@@ -33,6 +33,10 @@ class Explorer:
 
     def search(self, code: str, step: int | None = None, check: int | None = None) -> dict[str, Any]:
         """The final status of a search from that step of a run, or of the whole check. `check` is from a spec."""
-        body = json.dumps({"code": code, "from": step, "check": check}).encode()
+        return self.ask({"code": code, "from": step, "check": check})
+
+    def ask(self, request: dict[str, Any]) -> dict[str, Any]:
+        """The final status of any search."""
+        body = json.dumps(request).encode()
         number = json.loads(self._fetch(f"checks?token={self._token}", body))["check"]
         return json.loads(self._fetch(f"checks/{number}").split(b"data: ")[-1])
