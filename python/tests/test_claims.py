@@ -9,24 +9,24 @@ The effort sets the number of models, and how many claims of a report are judged
 import json
 import shlex
 import tempfile
-from collections.abc import Iterable, Iterator
-from dataclasses import replace
+from collections.abc import Callable, Iterable
 from pathlib import Path
 from random import Random
 from typing import Any
 
-from claims import judge, reports, scenarios
+from claims import exploring, judge, reports, scenarios
 from claims.designs import DEVIATION, Design, draw, draw_for_advice, draw_too_large
 from claims.judge import TESTED, Claim
 from claims.parts import SEARCHED_AGAIN
 from claims.project import ERROR, OLDER, SPEC, Project
-from claims.requests import Budget, Request
-from effort import FIRST_SEED, by_effort, long, seeds
+from claims.requests import Request
+from effort import by_effort, long, seeds
 from laws.explorer import Explorer
 from support import Case
 
 PYTHON, RUST = "model.py", "model.rs"
 CLAIMS_MAX = {PYTHON: by_effort(3, 8, 1000), RUST: 1000}
+PROBLEMS_SHOWN = 5
 WORK = ["--work", "1000"]
 """More than any drawn model needs, so that no neighbour stays undecided."""
 LONG_STATES = "9000000"
@@ -41,7 +41,7 @@ def designs(in_python: int, in_rust: int) -> list[Design]:
 
 
 def sample(design: Design, claims: list[Claim]) -> list[Claim]:
-    """The claims that the effort allows: first those that change a parameter and little else, and then one of any kind."""
+    """As many claims as the effort allows: those that change a parameter and little else, and one of any kind."""
 
     def rank(claim: Claim) -> tuple[bool, int]:
         request = claim.request or design.request
@@ -67,15 +67,16 @@ class Claims(Case):
     def setUp(self) -> None:
         super().setUp()
         self.judged: list[Claim] = []
+        self.has_failed = False
 
     def project(self, design: Design) -> Project:
         if repr(design) not in self.projects:
             self.projects[repr(design)] = Project(design, self.root / str(len(self.projects)), self.root / "cache")
         return self.projects[repr(design)]
 
-    def for_each(self, designs: Iterable[Design], law: Any) -> None:
+    def for_each(self, designs: Iterable[Design], law: Callable[[Project], None]) -> None:
         for design in designs:
-            with self.subTest(file=design.file, seed=design.seed):
+            with self.subTest(file=design.file, seed=design.seed, part=design.knobs[0].part.name):
                 law(self.project(design))
 
     def problems(self, project: Project, claims: Iterable[Claim]) -> list[str]:
@@ -88,11 +89,15 @@ class Claims(Case):
 
     def assert_none(self, project: Project, command: list[str], problems: list[str]) -> None:
         if problems:
-            self.fail(project.describe(command, problems))
+            self.has_failed = True
+            more = [f"and {len(problems) - PROBLEMS_SHOWN} more"] * (len(problems) > PROBLEMS_SHOWN)
+            self.fail(project.describe(command, problems[:PROBLEMS_SHOWN] + more))
 
     def assert_both_verdicts_were_claimed(self) -> None:
+        """A false claim has the wrong verdict, so this says something only about a test that has passed."""
         claimed = {verdict for claim in self.judged for verdict in claim.verdicts.values()}
-        self.assertTrue("violated" in claimed and claimed & {"holds", TESTED}, f"the law is vacuous: {claimed}")
+        has_both = "violated" in claimed and bool(claimed & {"holds", TESTED})
+        self.assertTrue(has_both or self.has_failed, f"the law is vacuous: {claimed}")
 
     def test_verdicts_flip_and_defaults_move_near_the_drawn_defaults(self) -> None:
         moved = set()
@@ -185,7 +190,7 @@ class Claims(Case):
 
     def test_a_comparison_with_an_older_version(self) -> None:
         self.for_each(designs(2, 1), self.comparison)
-        self.assertIn("violated", {verdict for claim in self.judged for verdict in claim.verdicts.values()})
+        self.assert_both_verdicts_were_claimed()
 
     def comparison(self, project: Project) -> None:
         design = project.design
@@ -197,8 +202,9 @@ class Claims(Case):
         for edit in report["against"]["edits"]:
             if "regression" in edit:
                 problems += self.problems_of_advised_check(project, edit["regression"])
-            elif edit["neighbours"]["undecided"] == 0:
-                problems += [f"the report says: {edit['sentence']}\n  {it}" for it in missed_regressions(project)]
+            else:
+                self.assertEqual(edit["neighbours"]["undecided"], 0, project.describe(command, [edit["sentence"]]))
+                problems += [f"the report says: {edit['sentence']}\n  {it}" for it in judge.missed_regressions(project)]
         self.assert_none(project, command, problems)
 
     def problems_of_advised_check(self, project: Project, regression: dict[str, Any]) -> list[str]:
@@ -222,10 +228,10 @@ class Claims(Case):
         revealing = Request(deviations=(DEVIATION,)).as_check("revealing") + f'expect.{first.part.claim} = "violated"'
         project.write("specs/model.toml", f'protocol = "../{design.file}"\n{revealing}\n')
 
-        harmless = Request().with_param(first.part.name, 1)
+        harmless = Request().with_param(first.part.name, 1).with_fault("loss", 0)
         occasions = [
             # Progress rests on the restart.
-            (replace(harmless, faults={"crashes": Budget(1, ("sink",))}), ["--property", "arrives"]),
+            (harmless.with_fault("crashes", 1, ("sink",)), ["--property", "arrives"]),
             # The first part is violated without the loss, and the second only with it.
             (Request().with_param(first.part.name, first.violating_value()).with_fault("loss", 2), []),
             # The deviation breaks nothing here.
@@ -238,7 +244,7 @@ class Claims(Case):
             text = project.output(*command)
             problems = self.problems(project, reports.of_advice(text, request))
             if "the run without it is the same" in text:
-                problems += effects_of_deviation(project, request)
+                problems += judge.effects_of_deviation(project, request)
 
             with self.subTest(command=shlex.join(command)):
                 self.assert_none(project, command, problems)
@@ -266,17 +272,19 @@ class Claims(Case):
         try:
             explorer = Explorer(self, shlex.join(project.given()))
             library = explorer.get("library")
-            [check] = library["checks"]
-            [model] = (it for it in library["protocols"] if it["name"] == check["protocol"])
-            [deviant] = (it for it in model["variants"] if it["name"] == DEVIATION)
+            code = library["checks"][0]["code"]
+            [model] = (it for it in library["protocols"] if it["name"] == library["checks"][0]["protocol"])
+            [deviant] = (it["code"] for it in model["variants"] if it["name"] == DEVIATION)
 
-            claims = [searched(explorer, "the check", check["code"], design.request, check=0)]
-            claims.append(searched(explorer, "the deviation", deviant["code"], Request(deviations=(DEVIATION,))))
-            claims += sample(design, list(edited_in_form(explorer, project, check["code"])))
+            claims = [exploring.searched(explorer, "the check", code, design.request, check=0)]
+            claims.append(exploring.searched(explorer, "the deviation", deviant, Request(deviations=(DEVIATION,))))
+            for request in design.neighbours()[: CLAIMS_MAX[design.file]]:
+                claims.append(exploring.edited_in_form(explorer, project, code, request))
 
-            growth = explorer.ask({"code": check["code"], "check": 0, "grow": True})["growth"]
+            growth = explorer.ask({"code": code, "check": 0, "grow": True})["growth"]
             claims += sample(design, list(reports.of_growth(growth, design.request)))
         finally:
+            # The server ends now, and not with the test.
             self.doCleanups()
         self.assert_none(project, ["explore", *project.given()], self.problems(project, claims))
 
@@ -308,54 +316,3 @@ class Claims(Case):
                 verdicts = {row["name"]: row["verdict"] for row in json.loads(ran.stdout)["checks"][0]["properties"]}
                 if it["kind"] == "always" and verdicts[it["name"]] != "violated":
                     self.assert_none(project, command, [f"{title}but the property is {verdicts[it['name']]}"])
-
-
-def missed_regressions(project: Project) -> Iterator[str]:
-    """The neighbours in which the edit breaks a property that holds in the given instance."""
-    design = project.design
-    given = project.check(design.request)
-    loss = given.report["instance"]["environment"]["loss"]["total"]
-
-    for request in [*design.neighbours(), design.request.with_fault("loss", loss + 1)]:
-        new = project.check(request)
-        if broken := new.named("violated") & given.named("holds"):
-            # Any violation in the older version may excuse the instance.
-            old = project.older.check(request)
-            if broken <= old.named("holds") and not old.named("violated"):
-                yield f"MISSED: `{new.command}` violates {sorted(broken)}, and the older version does not"
-
-
-def effects_of_deviation(project: Project, request: Request) -> list[str]:
-    """Why it is false that the run without the deviation is the same."""
-    results = [project.check(it) for it in (request, replace(request, deviations=()))]
-    counts = {it.command: it.report["statistics"]["distinct"] for it in results}
-    return [f"the report says that the deviation never acted, but the states are {counts}"] * (len(set(counts.values())) > 1)
-
-
-def searched(explorer: Explorer, title: str, code: str, request: Request, check: int | None = None) -> Claim:
-    """What the explorer says about the instance of a code."""
-    status = explorer.ask({"code": code, "check": check, "every": True})
-    verdicts = reports.decided({it["property"]: it["verdict"] for it in status["verdicts"]})
-    if not verdicts:
-        raise AssertionError(f"the explorer decides nothing in {title}: {status['ended']}")
-    return Claim(f"{title} has {verdicts}", verdicts, request, instance=explorer.get("run", code=code)["instance"])
-
-
-def edited_in_form(explorer: Explorer, project: Project, code: str) -> Iterator[Claim]:
-    """Changes one parameter in the form of settings, and searches the new instance."""
-    instance, fields = explorer.get("run", code=code)["instance"], explorer.get("settings", code=code)
-    totals = {key: fault["total"] for key, fault in fields["faults"].items()}
-
-    for request in project.design.neighbours():
-        params = {name: json.loads(value) for name, value in request.params.items()}
-        form = {**instance, "params": params, "totals": totals, "fault_options": fields["fault_options"]}
-        edited = explorer.get("reconfigure", code=code, instance=json.dumps(form))["code"]
-        claim = searched(explorer, f"the form with {params}", edited, request)
-
-        # The form shows the faults and the network, so the user may mean them as they stand. It does not show the time.
-        shown = replace(request, network=instance["environment"]["network"])
-        for key in ("loss", "duplicates", "crashes", "timeouts"):
-            own, usual = (it["environment"].get(key, {"total": 0}) for it in (claim.instance, project.check(request).report["instance"]))
-            if own != usual and own["total"] == totals[key]:
-                shown = shown.with_fault(key, own["total"], tuple(own.get("of", ())))
-        yield claim if not judge.differences(project, claim.instance, project.check(request)) else replace(claim, request=shown)

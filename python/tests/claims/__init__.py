@@ -8,5 +8,6 @@
 | `project` | What does a new check say about a command? |
 | `judge` | Is a claim true? |
 | `reports` | Which claims does a report make? |
+| `exploring` | Which claims does the explorer make? |
 | `scenarios` | Which scenario does a known run fit? |
 """

@@ -1,8 +1,8 @@
 """A seed stands for a model of one or two parts, an older version of it, and what the user says about it.
 
-The seeds take the parts in turn as the first, so a few seeds in a row draw different kinds. With an even seed the design
-is *calm*: the user gives no option, and nothing else disturbs the first part. Its property then holds at the defaults,
-and is violated one or two steps away. With an odd seed, anything can meet anything.
+Each part in turn is the first of a design, so a few seeds in a row draw different kinds. With an even seed the design
+is *calm*: the user gives no option, and no other part sets a default. The first property then holds at the defaults,
+and is violated one or two steps away. With an odd seed, any part can meet any other part and any option.
 """
 
 import textwrap
@@ -91,7 +91,7 @@ class Design:
         return _in_python(self.knobs) if self.file.endswith(".py") else _in_rust(self.knobs)
 
     def older(self) -> "Design":
-        """A version whose first part takes more. Either its limit is higher, or its level and so its defaults are lower."""
+        """A version whose first part fails later. It has a higher limit, or a lower level and so other defaults."""
         first, *others = self.knobs
         gentler = replace(first, limit=first.limit + JUMP) if self.seed % 4 in (0, 3) else replace(first, slack=1)
         return replace(self, knobs=(gentler, *others))
@@ -147,7 +147,9 @@ def draw_too_large(seed: int) -> Design:
     is_reversed = seed % 2 == 0
     highest = 1 + JUMP
 
-    knob = Knob(replace(part, text=part.text + BALLAST), 1, limit=1 if is_reversed else highest, is_reversed=is_reversed)
+    knob = Knob(
+        replace(part, text=part.text + BALLAST), 1, limit=1 if is_reversed else highest, is_reversed=is_reversed
+    )
     return Design(seed, "model.py", (knob,), Request().with_param(part.name, highest), is_in_spec=False)
 
 

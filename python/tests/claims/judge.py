@@ -5,7 +5,8 @@ judge it: that command, and the user's own with `-p delay=4`. Both must say that
 same settings. A report that has kept the old timing passes the first test, and fails the others.
 """
 
-from dataclasses import dataclass, field
+from collections.abc import Iterator
+from dataclasses import dataclass, field, replace
 from typing import Any
 
 from .project import Project, Result
@@ -39,13 +40,11 @@ def problems(project: Project, claim: Claim) -> list[str]:
 
     found = _of_result("its command", printed, claim) + _of_result("its words", meant, claim)
     if meant and not meant.error:
-        listed = claim.instance or (printed.report.get("instance") if printed else None)
-        found += differences(project, listed, meant) if listed else []
-        if claim.instance and printed and not printed.error and not found:
-            found += differences(project, printed.report["instance"], meant)
+        for instance in (claim.instance, printed and printed.report.get("instance")):
+            found += differences(project, instance, meant) if instance else []
 
     where = " (in the older version)" if claim.is_of_older else ""
-    return [f"the report says{where}: {claim.words}\n" + "\n".join(f"  {line}" for line in found)] if found else []
+    return ["\n  ".join([f"the report says{where}: {claim.words}", *dict.fromkeys(found)])] if found else []
 
 
 def _of_result(origin: str, result: Result | None, claim: Claim) -> list[str]:
@@ -87,3 +86,27 @@ def _settings(project: Project, instance: dict[str, Any]) -> dict[str, Any]:
         elif value["total"] != 0:
             settings[key] = {**value, "of": sorted(value.get("of", []))}
     return settings
+
+
+def missed_regressions(project: Project) -> Iterator[str]:
+    """The neighbours in which the edit breaks a property that holds in the given instance."""
+    design = project.design
+    given = project.check(design.request)
+    loss = given.report["instance"]["environment"]["loss"]["total"]
+
+    for request in [*design.neighbours(), design.request.with_fault("loss", loss + 1)]:
+        new = project.check(request)
+        if broken := new.named("violated") & given.named("holds"):
+            # Any violation in the older version may excuse the instance.
+            old = project.older.check(request)
+            if broken <= old.named("holds") and not old.named("violated"):
+                yield f"MISSED: `{new.command}` violates {sorted(broken)}, and the older version does not"
+
+
+def effects_of_deviation(project: Project, request: Request) -> list[str]:
+    """Why it is false that the run without the deviation is the same."""
+    results = [project.check(it) for it in (request, replace(request, deviations=()))]
+    counts = {it.command: it.report["statistics"]["distinct"] for it in results}
+    if len(set(counts.values())) == 1:
+        return []
+    return [f"the report says: the run without the deviation is the same\n  OTHER NUMBERS OF STATES: {counts}"]

@@ -233,22 +233,20 @@ SILENCE = """
         return not caller.has_given_up
 """
 NAP = """
-    timing(delay=0)
+    timing(delay=0, horizon=4)
 
     class Napper(Node):
-        naps = 1
-        is_late = False
+        is_surprised = False
 
         async def run(self):
-            await sleep(2)
-            await sleep(self.naps)
-            self.is_late = $level > $limit
+            await sleep(0, 2)
+            self.is_surprised = now() == 1 and $level > $limit
 
     napper = Napper.one()
 
     @always
-    def awake():
-        return not napper.is_late
+    def calm():
+        return not napper.is_surprised
 """
 BALLAST = """
     class Counter(Node):
@@ -269,7 +267,9 @@ def _asker(name: str, declaration: str, attempts: str, seconds: str) -> Part:
 
 
 def _worker(name: str, declaration: str, work: str, deadline: str) -> Part:
-    return Part(name, "in-time", ("worker",), f"    {declaration}\n{WORKER.format(work=work, deadline=deadline)}", "time")
+    return Part(
+        name, "in-time", ("worker",), f"    {declaration}\n{WORKER.format(work=work, deadline=deadline)}", "time"
+    )
 
 
 def _keeper(name: str, total: str, role: str, starts: str) -> Part:
@@ -297,8 +297,8 @@ IN_PYTHON = [
 SEARCHED_AGAIN = [
     # The spinner has so many states that the first look-ahead for the answer gives up.
     Part("silence", "heard", ("mute", "caller"), SILENCE, "time"),
-    # The source does not show the second duration, so the first tick is too long.
-    Part("nap", "awake", ("napper",), NAP, "time"),
+    # The first tick is two seconds, so only a shorter one lets the clock show 1.
+    Part("nap", "calm", ("napper",), NAP, "time"),
 ]
 """Parts whose counterexample only a second search finds."""
 

@@ -3,6 +3,7 @@
 import re
 from collections.abc import Iterator
 from dataclasses import replace
+from itertools import product
 from typing import Any
 
 from .designs import DEVIATION, Design
@@ -13,8 +14,14 @@ Json = dict[str, Any]
 
 GROWTH_ROWS = {"holds": TESTED, "holds_together": TESTED, "violated": "violated", "undecided": None}
 GROWTH_LABELS = {"holds with": TESTED, "in combination": TESTED, "violated with": "violated", "undecided with": None}
+GROWTH_ROW = rf"^  ({'|'.join(GROWTH_LABELS)}) +(.+)(?:\n +(quorate .*))?"
 FAULTS_IN_A_CRASH = ("lost_saves", "torn_saves", "power_failures")
-LASTING = {"every crashed node restarts": "crashes", "every pause ends": "pauses", "every partition heals": "partitions"}
+NO_FAULTS = dict.fromkeys(["loss", "duplicates", "crashes"], Budget(0))
+LASTING = {
+    "every crashed node restarts": "crashes",
+    "every pause ends": "pauses",
+    "every partition heals": "partitions",
+}
 
 
 def decided(verdicts: dict[str, str | None]) -> dict[str, str]:
@@ -23,7 +30,8 @@ def decided(verdicts: dict[str, str | None]) -> dict[str, str]:
 
 
 def _in_growth(name: str, verdict: str | None, words: str, given: Request) -> Claim:
-    return Claim(f"{name}: {verdict or 'undecided'}, with {words}", decided({name: verdict}), given.changed_by(words))
+    verb = {TESTED: "holds", "violated": "is violated", None: "is undecided"}[verdict]
+    return Claim(f"{name} {verb} with {words}", decided({name: verdict}), given.changed_by(words))
 
 
 def of_growth(growth: Json, given: Request) -> Iterator[Claim]:
@@ -40,11 +48,13 @@ def of_growth(growth: Json, given: Request) -> Iterator[Claim]:
 
 def of_growth_text(text: str, given: Request) -> Iterator[Claim]:
     """The text of `check --grow --verbose`, with its last line."""
-    for names, rows in re.findall(r"^(\S.*)\n((?:  (?:holds with|\w+ with|in combination) .*\n(?: {17}.*\n)*)+)", text, re.M):
-        for label, instances, command in re.findall(r"^  (\w+ \w+) +(.+)(?:\n +(quorate .*))?", rows, re.M):
-            for name in names.split(", "):
-                for words in instances.split("; "):
-                    yield replace(_in_growth(name, GROWTH_LABELS[label], words, given), command=command or None)
+    # A long row continues in the next line, after a semicolon.
+    text = re.sub(r";\n {17}", "; ", text)
+
+    for names, rows in re.findall(r"^(\S.*)\n((?:  .*\n)+)", text, re.M):
+        for label, instances, command in re.findall(GROWTH_ROW, rows, re.M):
+            for name, words in product(names.split(", "), instances.split("; ")):
+                yield replace(_in_growth(name, GROWTH_LABELS[label], words, given), command=command or None)
 
     if result := re.search(r"^result: (\S+) is violated with ([^;\n]+)", text, re.M):
         yield _in_growth(result[1], "violated", result[2], given)
@@ -127,7 +137,8 @@ def of_comparison(report: Json, given: Request) -> Iterator[Claim]:
 def _of_flips(flips: list[Json], words: str, given: Request) -> Iterator[Claim]:
     for side in ("before", "after") if flips else ():
         verdicts = decided({it["property"]: it[side] for it in flips})
-        yield Claim(f"{side} the edit, {words} has {verdicts}", verdicts, given.changed_by(words), is_of_older=side == "before")
+        claim = Claim(f"{side} the edit, {words} has {verdicts}", verdicts, given.changed_by(words))
+        yield replace(claim, is_of_older=side == "before")
 
 
 def of_partial_results(check: Json, design: Design) -> Iterator[Claim]:
@@ -154,7 +165,7 @@ def of_advice(text: str, given: Request) -> Iterator[Claim]:
 
         if needing := re.search(r"this check needs an? .+ to violate (\S+):", words):
             yield Claim(words, {needing[1]: "violated"}, given, command)
-            yield Claim(words, {needing[1]: "holds"}, replace(given, faults=dict.fromkeys(["loss", "crashes"], Budget(0))))
+            yield Claim(words, {needing[1]: "holds"}, replace(given, faults=NO_FAULTS))
         elif "without that:" in label:
             key = next(key for premise, key in LASTING.items() if premise in above)
             lasting = replace(given.faults[key], is_forever=True)
