@@ -209,8 +209,10 @@ class Claims(Case):
 
     def problems_of_advised_check(self, project: Project, regression: dict[str, Any]) -> list[str]:
         """The check that a report offers for the spec has the settings that it names, and finds the regression."""
-        project.write("missed.toml", f'protocol = "{project.design.file}"\n{regression["spec"]}')
-        [check] = json.loads(project.output("check", "missed.toml", "--output", "json"))["checks"]
+        # Without a spec, the check is written for a file one folder below the model.
+        spec, up = ("missed.toml", "") if project.design.is_in_spec else ("advised/missed.toml", "../")
+        project.write(spec, f'protocol = "{up}{project.design.file}"\n{regression["spec"]}')
+        [check] = json.loads(project.output("check", spec, "--output", "json"))["checks"]
 
         request = project.design.request.changed_by(regression["difference"])
         problems = self.problems(project, [Claim(regression["spec"], request=request, instance=check["instance"])])
@@ -241,8 +243,10 @@ class Claims(Case):
         ]
         for request, selection in occasions:
             command = ["check", design.file, *request.as_options(), *selection]
-            text = project.output(*command)
-            problems = self.problems(project, reports.of_advice(text, request))
+            text = project.output(*command, "--output", "json=report.json")
+            origin = project.read_json("report.json")["checks"][0]["instance"]["environment"]
+
+            problems = self.problems(project, reports.of_advice(text, request, origin))
             if "the run without it is the same" in text:
                 problems += judge.effects_of_deviation(project, request)
 

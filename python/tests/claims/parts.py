@@ -256,7 +256,7 @@ BALLAST = """
         def add(self):
             self.count = min(self.count + 1, 3)
 
-    counters = Counter.many(14 if $level == $limit else 1)
+    counters = Counter.many(14 if $level == $limit and not HARSH else 1)
 """
 """An addition to a part, which makes the instance at its limit too large."""
 

@@ -158,8 +158,11 @@ def of_partial_results(check: Json, design: Design) -> Iterator[Claim]:
             raise AssertionError(f"a partial result of an unknown form: {sentence}")
 
 
-def of_advice(text: str, given: Request) -> Iterator[Claim]:
-    """Each `quorate check` in the text of a check, with what its line and the line above say about it."""
+def of_advice(text: str, given: Request, origin: Json) -> Iterator[Claim]:
+    """Each `quorate check` in the text of a check, with what its line and the line above say about it.
+
+    `origin` is the environment of the given instance.
+    """
     for above, label, command in re.findall(r"^(?=(.*)\n(.*?)(quorate check .*))", text, re.M):
         words = " ".join(f"{above} {label}{command}".split())
 
@@ -168,7 +171,7 @@ def of_advice(text: str, given: Request) -> Iterator[Claim]:
             yield Claim(words, {needing[1]: "holds"}, replace(given, faults=NO_FAULTS))
         elif "without that:" in label:
             key = next(key for premise, key in LASTING.items() if premise in above)
-            lasting = replace(given.faults[key], is_forever=True)
+            lasting = Budget(origin[key]["total"], tuple(origin[key]["of"]), is_forever=True)
             yield Claim(words, {}, replace(given, faults={**given.faults, key: lasting}), command)
         elif "fails in:" in label:
             yield Claim(words, {re.search(r"(\S+) holds, although", above)[1]: "violated"}, command=command)

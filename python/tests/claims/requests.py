@@ -32,12 +32,12 @@ class Budget:
     total: int
     roles: tuple[str, ...] = ()
     is_forever: bool = False
-    """Only for crashes."""
 
     def as_option(self) -> str:
         return ",".join([str(self.total), *self.roles, *["forever"] * self.is_forever])
 
     def as_table(self) -> str:
+        """Only a crash can be for good here."""
         of = [f"of = {json.dumps(self.roles)}"] if self.roles else []
         return "{ " + ", ".join([f"total = {self.total}", *of, *["restart = false"] * self.is_forever]) + " }"
 
