@@ -272,6 +272,9 @@ class Claims(Case):
 
     def exploration(self, project: Project) -> None:
         design = project.design
+        # A model that does not load fails here, with its error.
+        project.check(design.request)
+
         self.folder, self.env = project.folder, project.env
         try:
             explorer = Explorer(self, shlex.join(project.given()))

@@ -36,7 +36,7 @@ def problems(project: Project, claim: Claim) -> list[str]:
     """Why a claim is false. The list is empty for a true one."""
     project = project.older if claim.is_of_older else project
     printed = project.check_printed(claim.command) if claim.command else None
-    meant = project.check(claim.request, set(claim.verdicts)) if claim.request else None
+    meant = project.check_meant(claim.request, set(claim.verdicts)) if claim.request else None
 
     found = _of_result("its command", printed, claim) + _of_result("its words", meant, claim)
     if meant and not meant.error:

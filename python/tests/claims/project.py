@@ -92,10 +92,18 @@ class Project:
         """Runs a command as a report prints it."""
         return self._check(tuple(shlex.split(command)[1:]))
 
-    def check(self, request: Request, properties: set[str] | None = None) -> Result:
-        """The result of a request, with at least these properties, or with all."""
+    def check(self, request: Request) -> Result:
+        """The result of a request, with all properties. It must not be refused."""
         words = ("check", self.design.file, *request.as_options())
-        known = self._by_options.get(_options(words), []) if properties is not None else []
+        result = self._check(words)
+        if result.error:
+            raise AssertionError(self.describe(words, [f"it is refused: {result.error}"]))
+        return result
+
+    def check_meant(self, request: Request, properties: set[str]) -> Result:
+        """The result of a request, with at least these properties. A printed command may have given it already."""
+        words = ("check", self.design.file, *request.as_options())
+        known = self._by_options.get(_options(words), [])
         return next((it for it in known if properties <= it.verdicts().keys()), None) or self._check(words)
 
     def _check(self, words: tuple[str, ...]) -> Result:
