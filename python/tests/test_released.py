@@ -88,6 +88,24 @@ class Released(Case):
     def test_a_model_with_a_key_that_expires_from_release_0_7(self):
         self.assert_opens("0.7/expiry")
 
+    def test_a_model_with_a_connection_from_release_0_8(self) -> None:
+        self.assert_opens("0.8/connection")
+
+    def test_a_model_with_a_key_that_expires_from_release_0_8(self) -> None:
+        self.assert_opens("0.8/expiry")
+
+    @long
+    def test_a_model_with_several_tasks_from_release_0_8(self) -> None:
+        self.assert_opens("0.8/tasks")
+
+    @long
+    def test_a_model_with_a_clock_from_release_0_8(self) -> None:
+        self.assert_opens("0.8/clock")
+
+    @long
+    def test_a_model_with_zookeeper_from_release_0_8(self) -> None:
+        self.assert_opens("0.8/zookeeper")
+
     def test_the_locks_of_release_0_5_pass(self):
         self.copy_release("0.5/locked")
         self.quorate("check clock.toml connections.toml expiry.toml sessions.toml", 0)

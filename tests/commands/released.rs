@@ -84,7 +84,7 @@ fn a_file_of_every_kind_from_every_release_opens() {
         ("trace check log.ndjson --protocol counter --mapping mapping.toml", "accepted"),
     ];
     // The first release had neither shares nor logs.
-    let later = ["0.1", "0.2", "0.3", "0.4", "0.5", "0.6", "0.7"].map(|release| (release, commands.len()));
+    let later = ["0.1", "0.2", "0.3", "0.4", "0.5", "0.6", "0.7", "0.8"].map(|release| (release, commands.len()));
     for (release, command_count) in [("0.1-preview", 5)].into_iter().chain(later) {
         for (command, expected) in &commands[..command_count] {
             let scratch = tempfile::tempdir().unwrap();

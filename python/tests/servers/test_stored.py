@@ -16,6 +16,7 @@ class StoredFormats(Case):
         self.assert_opens("0.5")
         self.assert_opens("0.6")
         self.assert_opens("0.7")
+        self.assert_opens("0.8")
 
     def assert_opens(self, release):
         shutil.copytree(PYTHON / "tests/released" / release, self.folder, dirs_exist_ok=True)
