@@ -3,12 +3,13 @@
 import shutil
 import sys
 
-from support import PYTHON, Case, long
+import released
+from support import Case, long
 
 
 class Released(Case):
     def copy_release(self, release):
-        shutil.copytree(PYTHON / "tests/released" / release, self.folder, dirs_exist_ok=True)
+        released.copy(release, self.folder)
         # States have the numbers of functions, and from Python 3.12 on a comprehension is no function.
         newer = self.folder / "saved-3.12"
         # Python 3.14 has other numbers again, and these checkpoints are from older versions.

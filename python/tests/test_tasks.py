@@ -1,6 +1,7 @@
 """Tasks, calls, timeouts and connections, each with a model whose verdict depends on it."""
 
-from support import PYTHON, Case, long
+import released
+from support import Case, long
 
 HOLDS, VIOLATED, REFUSED = 0, 1, 2
 
@@ -363,8 +364,7 @@ class Tasks(Case):
             self.assertNotIn(internal, printed)
 
     def test_traces_and_codes_of_the_last_release_replay(self):
-        self.copy("tests/released/awaits.py")
-        for stored in sorted((PYTHON / "tests/released").glob("*.*")):
-            if stored.is_file() and stored.suffix != ".py":
-                with self.subTest(stored.name):
-                    self.quorate(f"replay {stored} --load awaits.py", 0, "confirmed")
+        released.copy(".", self.folder)
+        for stored in ("code.q1", "trace.json"):
+            with self.subTest(stored):
+                self.quorate(f"replay {stored} --load awaits.py", 0, "confirmed")

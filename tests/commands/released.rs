@@ -2,14 +2,19 @@
 //!
 //! `tests/released` has a protocol, a program, a spec, a trace and a checkpoint from the first release, and the
 //! report of a share from version 0.1.0. A folder for each release has a file of every kind that its build of that
-//! protocol wrote or read. Never change them.
+//! protocol wrote or read. Its README says how they were made.
 
-use std::path::{Path, PathBuf};
+use std::collections::HashMap;
+use std::fs;
+use std::path::Path;
 
 use quorate::cli::Session;
 use quorate::engine::Verdict;
 use quorate::exit::Exit;
 use quorate::model::{Deviations, Protocol};
+use quorate_test_support::released;
+use serde_json::Value as Json;
+use tempfile::TempDir;
 
 #[path = "../released/api.rs"]
 mod api;
@@ -17,8 +22,10 @@ mod api;
 #[path = "../released/counter.rs"]
 mod counter;
 
-fn released() -> PathBuf {
-    Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/released")
+fn copy_of(subfolder: &str) -> TempDir {
+    let folder = tempfile::tempdir().unwrap();
+    released::copy(subfolder, folder.path());
+    folder
 }
 
 fn run(folder: &Path, command: &[&str]) -> (Exit, String) {
@@ -37,27 +44,20 @@ fn a_program_compiles_and_finds_the_same() {
 
 #[test]
 fn a_manifest_is_as_expected() {
-    let (exit, text) = run(&released(), &["check", "counter.toml"]);
+    let (exit, text) = run(copy_of("").path(), &["check", "counter.toml"]);
     assert_eq!(exit, Exit::Expected, "{text}");
 }
 
 #[test]
 fn a_trace_is_confirmed() {
-    let (exit, text) = run(&released(), &["replay", "trace.json"]);
+    let (exit, text) = run(copy_of("").path(), &["replay", "trace.json"]);
     assert_eq!(exit, Exit::Expected, "{text}");
 }
 
 #[test]
 fn search_resumes_from_a_released_checkpoint() {
-    let folder = tempfile::tempdir().unwrap();
-    let name = "counter.three-clients-and-the-server-crashes.checkpoint";
-    let kept = folder.path().join("kept").join(name);
-    std::fs::create_dir_all(&kept).unwrap();
-    for file in released().join("checkpoint").join(name).read_dir().unwrap().map(Result::unwrap) {
-        std::fs::copy(file.path(), kept.join(file.file_name())).unwrap();
-    }
-    std::fs::copy(released().join("counter.toml"), folder.path().join("counter.toml")).unwrap();
-    let check = ["check", "counter.toml", "--name", "three clients, and the server crashes", "--resume", "kept"];
+    let folder = copy_of("");
+    let check = ["check", "counter.toml", "--name", "three clients, and the server crashes", "--resume", "checkpoint"];
     let (exit, text) = run(folder.path(), &check);
     assert_eq!(exit, Exit::Expected, "{text}");
     // The count matches a full run of the released program, and the search did not start over.
@@ -66,7 +66,7 @@ fn search_resumes_from_a_released_checkpoint() {
 
 #[test]
 fn a_share_of_checks_is_merged() {
-    let (exit, text) = run(&released(), &["report", "merge", "share.json"]);
+    let (exit, text) = run(copy_of("").path(), &["report", "merge", "share.json"]);
     assert_eq!(exit, Exit::Expected, "{text}");
     assert!(text.contains("1 as expected"), "{text}");
 }
@@ -86,15 +86,89 @@ fn a_file_of_every_kind_from_every_release_opens() {
     // The first release had neither shares nor logs.
     let later = ["0.1", "0.2", "0.3", "0.4", "0.5", "0.6", "0.7", "0.8"].map(|release| (release, commands.len()));
     for (release, command_count) in [("0.1-preview", 5)].into_iter().chain(later) {
+        let folder = copy_of(release);
         for (command, expected) in &commands[..command_count] {
             let scratch = tempfile::tempdir().unwrap();
             let words =
                 command.split(' ').map(|word| if word == "SCRATCH" { scratch.path().to_str().unwrap() } else { word });
-            let (exit, text) = run(&released().join(release), &Vec::from_iter(words));
+            let (exit, text) = run(folder.path(), &Vec::from_iter(words));
             let is_ignored = text.contains("starts again") || text.contains("no checkpoint");
             assert!(exit == Exit::Expected && text.contains(expected) && !is_ignored, "{release}: {command}\n{text}");
         }
     }
+}
+
+#[test]
+fn the_specs_of_growth_and_of_a_scenario_pass() {
+    let folder = copy_of("0.8");
+    for (spec, expected) in [("grown.toml", "7 as expected"), ("scenario.toml", "1 as expected")] {
+        let (exit, text) = run(folder.path(), &["check", spec]);
+        assert!(exit == Exit::Expected && text.contains(expected), "{spec}\n{text}");
+    }
+}
+
+fn read_json(file: &Path) -> Json {
+    serde_json::from_str(&fs::read_to_string(file).unwrap()).unwrap()
+}
+
+#[test]
+fn the_commands_in_a_report_of_growth_have_its_verdicts() {
+    let folder = copy_of("0.8");
+    let report = read_json(&folder.path().join("growth.json"));
+
+    let mut command_count = 0;
+    for property in report["properties"].as_array().unwrap() {
+        for (verdict, expected) in [("holds", Exit::Expected), ("violated", Exit::Differs)] {
+            for instance in property[verdict].as_array().unwrap() {
+                let command = instance["command"].as_str().unwrap();
+                let (exit, text) = run(folder.path(), &Vec::from_iter(command.split(' ').skip(1)));
+                assert_eq!(exit, expected, "{command}\n{text}");
+                command_count += 1;
+            }
+        }
+    }
+    assert_eq!(command_count, 12);
+}
+
+/// Whether `new` has each key of `old`, with a value of the same type. Lists may differ in their length and order.
+fn has_keys_of(new: &Json, old: &Json) -> bool {
+    match (new, old) {
+        (Json::Object(new), Json::Object(old)) => {
+            old.iter().all(|(key, old)| new.get(key).is_some_and(|new| has_keys_of(new, old)))
+        }
+        (Json::Array(new), Json::Array(old)) => {
+            new.is_empty() || old.first().is_none_or(|old| new.iter().any(|new| has_keys_of(new, old)))
+        }
+        _ => std::mem::discriminant(new) == std::mem::discriminant(old),
+    }
+}
+
+/// Only scripts read such a report.
+#[test]
+fn a_report_of_growth_keeps_its_keys() {
+    let folder = copy_of("0.8");
+    let (exit, text) =
+        run(folder.path(), &["check", "counter", "--grow=1", "--work", "1", "--output", "json=new.json"]);
+    assert_eq!(exit, Exit::Differs, "{text}");
+
+    let [new, old] = ["new.json", "growth.json"].map(|name| read_json(&folder.path().join(name)));
+    assert_eq!((&new["format"], &new["version"]), (&old["format"], &old["version"]));
+    assert!(has_keys_of(&new, &old), "{new:#}");
+}
+
+#[test]
+fn a_released_file_is_stored_once() {
+    let files = released::stored_files();
+    let mut first_names = HashMap::new();
+    let mut lines = String::new();
+
+    for file in &files {
+        let first = *first_names.entry(fs::read(released::folder().join(file)).unwrap()).or_insert(file);
+        if first != file {
+            lines += &format!("{} = {}\n", file.display(), first.display());
+        }
+    }
+    assert!(lines.is_empty(), "add these lines to tests/released/identical.txt, and delete each first file:\n{lines}");
 }
 
 /// A private field decides whether a type has these traits, so an edit can remove them unnoticed.

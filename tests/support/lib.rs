@@ -6,6 +6,7 @@
 //! | `driver` | a browser, by WebDriver |
 //! | `effort` | how many cases the tests take |
 //! | `kept` | a folder for checkpoints that is removed after the test |
+//! | `released` | the files that released versions wrote |
 //! | `server` | an explorer that serves for one test, and plain HTTP to talk to it |
 
 #![allow(clippy::unwrap_used, reason = "in a test a panic is the message")]
@@ -14,6 +15,7 @@ pub mod damage;
 pub mod driver;
 pub mod effort;
 pub mod kept;
+pub mod released;
 pub mod server;
 
 use std::path::{Path, PathBuf};

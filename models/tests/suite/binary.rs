@@ -173,7 +173,8 @@ fn the_spec_of_a_renamed_protocol_keeps_its_path() {
 #[test]
 fn an_earlier_checkpoint_of_raft_resumes() {
     let folder = Empty::new("raft-checkpoint");
-    let saved = quorate_test_support::root().join("models/tests/released");
+    let saved = folder.0.join("saved");
+    quorate_test_support::released::copy("library", &saved);
     let check = ["check", "raft", "-p", "terms=1", "-p", "reads=true", "--reduce", "symmetry", "--output", "json"];
     let widths = |more: &[&str]| {
         let (_, out, err) = folder.run(&[&check, more].concat());

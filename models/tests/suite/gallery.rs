@@ -1,25 +1,20 @@
 //! The gallery of mistakes: each documented run is real, and former names still work.
 //!
-//! The first release wrote the files in `models/tests/released`. Never regenerate them.
+//! The first release wrote the files that these tests open in `tests/released/library`.
 
 use std::collections::BTreeSet;
 use std::fs;
-use std::path::PathBuf;
 
 use quorate::cluster::find_entry;
 use quorate::model::Protocol;
 use quorate::report::pages;
 use quorate::trace::{Code, Trace, confirm};
 use quorate_models::{CATALOGUE, commit, consensus, gallery, gossip, locks, replication};
-use quorate_test_support::root;
+use quorate_test_support::{released, root};
 
 use crate::binary::Empty;
 use crate::catalogue::is_flawed;
 use crate::library::manifest;
-
-fn released(file: &str) -> PathBuf {
-    root().join("models/tests/released").join(file)
-}
 
 #[test]
 fn each_module_starts_with_a_command_that_shows_its_mistake() {
@@ -111,9 +106,11 @@ fn the_page_of_a_protocol_names_its_spec_in_the_gallery() {
 
 #[test]
 fn a_released_trace_replays_although_name_and_evidence_have_changed() {
-    let file = released("trace.json");
+    let empty = Empty::new("gallery-trace");
+    released::copy("library", &empty.0);
+    let file = empty.0.join("trace.json");
     let trace = Trace::parse(&fs::read_to_string(&file).unwrap(), "trace.json").unwrap();
-    let (code, out, err) = Empty::new("gallery-trace").run(&["replay", file.to_str().unwrap()]);
+    let (code, out, err) = empty.run(&["replay", file.to_str().unwrap()]);
     assert!(code == Some(0) && !out.contains(&trace.evidence), "{out}{err}");
     confirm(CATALOGUE, &Code::of_trace(&trace, CATALOGUE).unwrap()).unwrap();
 }
@@ -121,13 +118,8 @@ fn a_released_trace_replays_although_name_and_evidence_have_changed() {
 #[test]
 fn a_released_spec_resumes_from_its_released_checkpoint() {
     let empty = Empty::new("gallery-checkpoint");
-    let folder = "raft-silence.followers-answer.checkpoint";
-    fs::create_dir(empty.0.join(folder)).unwrap();
-    for file in released(folder).read_dir().unwrap().map(Result::unwrap) {
-        fs::copy(file.path(), empty.0.join(folder).join(file.file_name())).unwrap();
-    }
-    let spec = released("spec.toml");
-    let resume = ["check", spec.to_str().unwrap(), "--resume", "."];
+    released::copy("library", &empty.0);
+    let resume = ["check", "spec.toml", "--resume", "."];
     // The checkpoint has 55 states, to depth 4. A search from the start would stop sooner.
     let (_, out, err) = empty.run(&[&resume[..], &["--max-depth", "2"]].concat());
     assert!(out.contains(" 55 states"), "{out}{err}");

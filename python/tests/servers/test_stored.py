@@ -6,7 +6,8 @@ from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
 
-from support import PYTHON, Case  # noqa: E402
+import released  # noqa: E402
+from support import Case  # noqa: E402
 
 
 class StoredFormats(Case):
@@ -19,22 +20,22 @@ class StoredFormats(Case):
         self.assert_opens("0.8")
 
     def assert_opens(self, release):
-        shutil.copytree(PYTHON / "tests/released" / release, self.folder, dirs_exist_ok=True)
+        released.copy(release, self.folder)
         self.quorate("check programs.toml", 1, "outcome is violated")
         self.quorate("report merge programs-share.json --load programs.toml", 1, "count is 1 instead of 2")
         self.quorate("replay programs-trace.json --load programs.toml", 0, "confirmed")
 
     def test_a_run_whose_random_values_had_numbers(self):
-        shutil.copytree(PYTHON / "tests/released/0.3", self.folder, dirs_exist_ok=True)
+        released.copy("0.3", self.folder)
         self.quorate("replay token.q1 --load token.toml", 0, "confirmed")
 
     def test_a_run_from_before_writes_could_overlap(self):
-        shutil.copytree(PYTHON / "tests/released/0.4", self.folder, dirs_exist_ok=True)
+        released.copy("0.4", self.folder)
         self.quorate("replay autocommit-trace.json --load autocommit.toml", 0, "confirmed")
         self.quorate("trace show autocommit-trace.json --load autocommit.toml", 0, "client0 -> postgres")
 
     def test_a_replay_without_the_server_names_the_missing_program(self) -> None:
-        shutil.copytree(PYTHON / "tests/released/0.3", self.folder, dirs_exist_ok=True)
+        released.copy("0.3", self.folder)
         programs = self.folder / "bin"
         programs.mkdir()
         for name in ("sh", "cc", "as", "ld"):

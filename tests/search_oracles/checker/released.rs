@@ -5,13 +5,22 @@ mod model;
 
 use quorate::foreign::StaterightModel;
 use quorate::trace::{Code, Replay, Trace, retake, story};
+use quorate_test_support::released;
 
 #[test]
 fn traces_and_codes_of_a_release_still_open_and_replay() {
+    assert_replays("0.3/stateright");
+    assert_replays("0.8/stateright");
+}
+
+fn assert_replays(subfolder: &str) {
+    let folder = tempfile::tempdir().unwrap();
+    released::copy(subfolder, folder.path());
+
     let system = StaterightModel::new(model::Jugs);
     for (property_ix, name) in ["never-four", "one"].into_iter().enumerate() {
-        let file = format!("{}/../released/0.3/stateright/{name}", env!("CARGO_MANIFEST_DIR"));
-        let read = |extension: &str| std::fs::read_to_string(format!("{file}.{extension}")).unwrap();
+        let file = folder.path().join(name);
+        let read = |extension: &str| std::fs::read_to_string(file.with_extension(extension)).unwrap();
         let trace = Trace::parse(&read("json"), name).unwrap();
         assert!(story(&trace).contains("Pour { litres: 3 }"));
         let (replayed, path) = retake(&system, &trace, property_ix);
