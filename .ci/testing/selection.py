@@ -5,6 +5,7 @@ one. `search forgetting::nightly::` always takes it, because the filter names th
 """
 
 import argparse
+import os
 from dataclasses import dataclass
 
 from . import Refused
@@ -79,6 +80,12 @@ class Selection:
         if any(tier in left_out.name for tier in ON_REQUEST):
             return f"name the tier too, as in {left_out.name}"
         return f"{left_out.name} is long, so set QUORATE_TEST_EFFORT=thorough"
+
+
+def asked_multiple() -> str:
+    """The user's QUORATE_TEST_MULTIPLE, as the start of a command. A failure may need it to repeat."""
+    multiple = os.environ.get("QUORATE_TEST_MULTIPLE")
+    return f"QUORATE_TEST_MULTIPLE={multiple} " if multiple else ""
 
 
 def parse(words: list[str], effort: str) -> tuple[Selection, argparse.Namespace]:

@@ -8,6 +8,10 @@ on:
   schedule:
     - cron: "17 2 * * *"
   workflow_dispatch:
+    inputs:
+      multiple:
+        description: The multiple of the thorough cases, instead of 4. From 12 on, nothing is left to another night.
+        required: false
 
 permissions:
   contents: read
@@ -20,6 +24,10 @@ jobs:
     steps:
       - uses: actions/checkout@v7
       - uses: Swatinem/rust-cache@v2
+        with:
+          workspaces: |
+            .
+            tokio
       - run: .ci/run
 
   parts:
@@ -35,7 +43,8 @@ jobs:
   long:
     needs: parts
     runs-on: ubuntu-latest
-    timeout-minutes: 180
+    # A part takes at most an hour of CPU time after its builds, unless a higher multiple is asked for.
+    timeout-minutes: ${{ inputs.multiple && 360 || 120 }}
     strategy:
       fail-fast: false
       matrix:
@@ -43,9 +52,10 @@ jobs:
     steps:
       - uses: actions/checkout@v7
         with:
-          # `semver` compares with an earlier commit.
+          # `interface` and `semver` need the commits of all releases.
           fetch-depth: 0
       - uses: Swatinem/rust-cache@v2
       - run: .ci/long "$PART"
         env:
           PART: ${{ matrix.part }}
+          QUORATE_TEST_MULTIPLE: ${{ inputs.multiple }}

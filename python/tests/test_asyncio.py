@@ -6,10 +6,10 @@ import sys
 import textwrap
 import unittest
 
-from effort import by_effort, seeds
+from effort import case_count, seeds
 from support import Case
 
-PROGRAMS = by_effort(10, 83, 500)
+PROGRAMS = case_count(10, 83)
 
 PRELUDE = """
 class Boom(Exception):

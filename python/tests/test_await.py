@@ -9,7 +9,7 @@ import types
 import unittest
 import warnings
 
-from effort import by_effort, seeds
+from effort import case_count, seeds
 from programs import PRELUDE, WRITTEN, Generator
 from support import PYTHON
 
@@ -22,7 +22,7 @@ from quorate._tasks.reader import Reader  # noqa: E402
 from quorate._tasks.writer import Writer  # noqa: E402
 from quorate._values import decode, encode  # noqa: E402
 
-PROGRAMS = by_effort(60, 500, 5000)
+PROGRAMS = case_count(60, 500)
 STEPS_MAX = 60
 NODE = object()
 

@@ -31,10 +31,13 @@ PARTS = """
 [builds]
 shared = "echo built >> target/log"
 
+[groups]
+sources = ["src"]
+
 [parts.slow]
 about = "The long tests."
 needs = []
-covers = ["src"]
+covers = ["sources"]
 effort = "thorough"
 commands = [".ci/select rust twin", ".ci/select python"]
 
@@ -86,6 +89,11 @@ class Scripts(Case):
             self.assertIn(text, ran.stdout + ran.stderr)
         return ran.stdout
 
+    def write_minutes(self, text: str = PARTS, **minutes: int) -> None:
+        for name, count in minutes.items():
+            text = text.replace(f"[parts.{name}]", f"[parts.{name}]\nminutes = {count}")
+        self.write(".ci/parts.toml", text)
+
     def test_the_effort_or_the_name_of_a_tier_selects_a_long_test(self) -> None:
         self.shell(".ci/select rust", 0, "test twin ... ok", "1 passed")
         self.shell(".ci/select lib nightly::", 0, "test nightly::twin ... ok", "1 passed")
@@ -104,6 +112,7 @@ class Scripts(Case):
 
     @reads_toml
     def test_the_census_finds_each_way_to_lose_a_test(self) -> None:
+        self.write_minutes(slow=1, red=1, green=1)
         self.shell(".ci/census", 0, "4 tests: 2 in .ci/run, 2 only in .ci/long, 0 in neither")
 
         lost = """
@@ -130,6 +139,43 @@ class Scripts(Case):
             "test_slowly is in no part",
             "slow: moved does not exist",
         )
+
+    @reads_toml
+    def test_the_census_enforces_each_limit_on_the_minutes(self) -> None:
+        part = '[parts.p{}]\nminutes = 60\nabout = ""\nneeds = []\ncovers = ["core", "Cargo.toml"]\ncommands = []\n'
+        table = 'covered_by_all = ["Cargo.toml"]' + PARTS.replace("covers = []", 'covers = ["src/lib.rs"]')
+        table += "".join(map(part.format, range(9)))
+        self.write("core/lib.rs", "")
+
+        self.write_minutes(table, slow=30, red=29, green=1)
+        self.shell(".ci/census", 0)
+
+        self.write_minutes(table, slow=30, red=30, green=1)
+        self.shell(".ci/census", 1, "all parts take 601 minutes", "an edit of src/lib.rs selects 60 minutes")
+
+        self.write_minutes(slow=1, red=61)
+        self.shell(".ci/census", 1, "red takes 61 minutes", "green has no minutes")
+
+    @reads_toml
+    def test_changes_outside_the_core_select_under_an_hour(self) -> None:
+        self.write_minutes(slow=20, red=1, green=40)
+        for file in ("src/one", "python/one", "python/two"):
+            self.write(file, "")
+        self.assertEqual(self.shell(".ci/long --changed --names", 0, "under an hour: .ci/long slow"), "green\n")
+
+        self.write("core/one", "")
+        self.assertEqual(self.shell(".ci/long --changed --names", 0), "slow\ngreen\n")
+
+    def test_a_night_takes_a_multiple_of_the_cases_and_the_next_share(self) -> None:
+        night = "QUORATE_TEST_EFFORT=nightly"
+        self.assertEqual(self.shell(".ci/effort cases 200 && .ci/effort share", 0), "200\n1/1\n")
+        self.assertEqual(self.shell(f"{night} .ci/effort cases 200", 0), "800\n")
+        self.assertEqual(self.shell(f"{night} QUORATE_TEST_MULTIPLE=50 .ci/effort cases 200", 0), "10000\n")
+        self.shell(f"{night} QUORATE_TEST_MULTIPLE=0 .ci/effort share", 2, "must be a positive number")
+
+        shares = [self.shell(f"{night} QUORATE_TEST_SEED={seed} .ci/effort share", 0) for seed in range(3)]
+        self.assertEqual(shares, ["1/3\n", "2/3\n", "3/3\n"])
+        self.assertEqual(self.shell(f"{night} QUORATE_TEST_MULTIPLE=12 .ci/effort share", 0), "1/1\n")
 
     @reads_toml
     def test_a_change_selects_the_parts_that_cover_it(self) -> None:
@@ -159,7 +205,7 @@ class Scripts(Case):
 
     @reads_toml
     def test_derived_minutes_are_marked_until_the_part_has_passed(self) -> None:
-        self.write(".ci/parts.toml", PARTS + 'minutes = 70\nderived_from = "a tenth of the cases"\n')
+        self.write(".ci/parts.toml", PARTS + 'minutes = 70\nderived_from = """a tenth\nof the cases"""\n')
         self.shell(".ci/long --list", 0, "~70", "0 of 3 parts are measured", "about 70 minutes")
 
         self.shell(".ci/long green && .ci/long --write-minutes", 0)

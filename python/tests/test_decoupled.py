@@ -2,7 +2,7 @@
 
 from random import Random
 
-from effort import by_effort, seeds
+from effort import case_count, seeds
 from support import Case, long
 
 CRASH = """--crashes '{total=1,of=["client"]}'"""
@@ -105,7 +105,7 @@ def random_shards(random: Random) -> str:
 
 class Centre(Case):
     def test_awaited_servers_are_the_centre_although_each_role_of_clients_is_smaller(self) -> None:
-        for seed in seeds(by_effort(4, 20, 100)):
+        for seed in seeds(case_count(4, 20)):
             random = Random(seed)
             self.model(random_shards(random))
             faults = random.choice(["", "--loss 1", "--crashes 1", "--crashes 1 --loss 1", "--network fifo"])

@@ -7,10 +7,10 @@ import subprocess
 import sys
 import textwrap
 
-from effort import by_effort, seeds
+from effort import case_count, seeds
 from support import PYTHON, Case, long
 
-ROUNDS = by_effort(1, 2, 8)
+ROUNDS = case_count(1, 2)
 UNKNOWN = 2
 
 HEAD = """

@@ -1,6 +1,6 @@
 """Laws between the verdicts of two checks of one random service. Unlike an oracle, they repeat none of the rules.
 
-The effort sets the number of services, which the laws share.
+The effort sets the number of files of services that each law gets.
 """
 
 import json
@@ -12,15 +12,14 @@ from dataclasses import dataclass
 from random import Random
 from typing import Any
 
-from effort import FIRST_SEED, by_effort
+from effort import FIRST_SEED, case_count
 from laws import real
 from laws.contention import Contention
 from laws.rewrites import REWRITES
 from laws.services import PROGRAMS, Services
 from support import Case
 
-LAWS = 17
-FILES = -(-by_effort(1, 1, 3000) // (LAWS * PROGRAMS))
+FILES = case_count(1, 1)
 STATES_MAX = 200_000
 
 FAULTS = [

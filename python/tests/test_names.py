@@ -2,11 +2,11 @@
 
 from random import Random
 
-from effort import FIRST_SEED, by_effort
+from effort import FIRST_SEED, case_count
 from laws.requests import CLIENTS, STEPS, SYMMETRIC, model, random_model
 from support import Case, long
 
-MODELS = by_effort(3, 3, 60)
+MODELS = case_count(3, 3)
 
 
 class Names(Case):

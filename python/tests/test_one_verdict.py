@@ -5,12 +5,12 @@ import subprocess
 import sys
 from random import Random
 
-from effort import by_effort, seeds
+from effort import case_count, seeds
 from laws.explorer import Explorer
 from laws.services import Services
 from support import PYTHON, QUORATE, Case, long
 
-SEEDS = seeds(by_effort(1, 1, 11))
+SEEDS = seeds(case_count(1, 1))
 CLAIMS = ("holds", "violated", "undecided")
 BUILT_IN = "handlers-behave"
 

@@ -3,13 +3,13 @@
 import json
 import random
 
-from effort import FIRST_SEED, by_effort
+from effort import FIRST_SEED, case_count
 from oracle.explorer import Explorer, TooLarge
 from oracle.generator import Generator
 from oracle.library import Model
 from support import Case
 
-MODELS = by_effort(10, 40, 500)
+MODELS = case_count(10, 40)
 STATES_MIN, STATES_MAX = 10, 1000
 
 

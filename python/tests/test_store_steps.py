@@ -9,10 +9,10 @@ import textwrap
 from random import Random
 from typing import Any
 
-from effort import by_effort, seeds
+from effort import case_count, seeds
 from support import StoreCase, long
 
-MODELS = by_effort(1, 2, 40)
+MODELS = case_count(1, 2)
 
 CALLS = {
     "Redis": [

@@ -1,4 +1,4 @@
-"""The syntax of newer versions of Python. `.ci/python versions` runs these tests with each."""
+"""The syntax of newer versions of Python. `.ci/python versions` runs these tests with the newest."""
 
 import ast
 import sys

@@ -5,7 +5,7 @@ import subprocess
 from collections.abc import Iterator
 from typing import ClassVar
 
-from effort import by_effort, seeds
+from effort import case_count, seeds
 from laws.leases import Lease, draw
 from support import Case
 
@@ -13,7 +13,7 @@ HOLDS_AT_TICKS = "holds, and names its tick or a bound"
 
 
 def leases() -> Iterator[tuple[int, Lease]]:
-    return ((seed, draw(seed)) for seed in seeds(by_effort(3, 14, 112)))
+    return ((seed, draw(seed)) for seed in seeds(case_count(3, 14)))
 
 
 class TimeLaws(Case):

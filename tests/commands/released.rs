@@ -4,7 +4,7 @@
 //! report of a share from version 0.1.0. A folder for each release has a file of every kind that its build of that
 //! protocol wrote or read. Its README says how they were made.
 
-use std::collections::HashMap;
+use std::collections::BTreeMap;
 use std::fs;
 use std::path::Path;
 
@@ -159,7 +159,7 @@ fn a_report_of_growth_keeps_its_keys() {
 #[test]
 fn a_released_file_is_stored_once() {
     let files = released::stored_files();
-    let mut first_names = HashMap::new();
+    let mut first_names = BTreeMap::new();
     let mut lines = String::new();
 
     for file in &files {

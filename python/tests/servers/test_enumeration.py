@@ -7,9 +7,9 @@ from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
 
-from effort import FIRST_SEED, by_effort  # noqa: E402
+from effort import FIRST_SEED, case_count  # noqa: E402
 
-COUNT = by_effort(8, 8, 200)
+COUNT = case_count(8, 8)
 
 
 def compare(*arguments):

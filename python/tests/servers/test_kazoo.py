@@ -23,7 +23,7 @@ from kazoo.protocol import states
 
 sys.path[:0] = [str(Path(__file__).resolve().parents[up]) for up in (1, 2)]
 
-from effort import by_effort, seeds  # noqa: E402
+from effort import case_count, seeds  # noqa: E402
 from quorate import stores  # noqa: E402
 from quorate.stores import _zookeeper  # noqa: E402
 from support import Case  # noqa: E402
@@ -219,7 +219,7 @@ class Kazoo(Case):
             "flag": [False, True],
             **dict.fromkeys(["rare", "other"], [False, False, False, True]),
         }
-        for seed in seeds(by_effort(3, 3, 30)):
+        for seed in seeds(case_count(3, 3)):
             chance = random.Random(seed)
             texts = [
                 chance.choice(calls).format(**{key: chance.choice(it) for key, it in values.items()}) for _ in range(25)

@@ -11,7 +11,7 @@ import redis
 
 sys.path[:0] = [str(Path(__file__).resolve().parents[up]) for up in (1, 2)]
 
-from effort import by_effort, seeds  # noqa: E402
+from effort import case_count, seeds  # noqa: E402
 from quorate import _nodes, stores  # noqa: E402
 from support import StoreCase  # noqa: E402
 
@@ -98,7 +98,7 @@ class RedisPy(StoreCase):
         compares = tuple(map(int, client.info()["redis_version"].split("."))) >= (8, 4)
         commands = [name for name in COMMANDS if compares or name != "delex"]
         answered = set()
-        for seed in seeds(by_effort(3, 3, 100)):
+        for seed in seeds(case_count(3, 3)):
             chance = random.Random(seed)
             calls = []
             client.flushall()

@@ -8,7 +8,7 @@ from schedules import generate, plain, proxied
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
 
-from effort import IS_NIGHTLY, seeds  # noqa: E402
+from effort import IS_NIGHTLY, MULTIPLE, seeds  # noqa: E402
 
 SAMPLE = {"postgres": [7, 11, 16, 24, 26], "redis": [6, 8, 15]}
 
@@ -16,7 +16,7 @@ SAMPLE = {"postgres": [7, 11, 16, 24, 26], "redis": [6, 8, 15]}
 class Schedules(unittest.TestCase):
     def compare(self, store):
         with plain.server(store) as (path, admin):
-            for seed in seeds(100) if IS_NIGHTLY else SAMPLE[store]:
+            for seed in seeds(len(SAMPLE[store]) * MULTIPLE) if IS_NIGHTLY else SAMPLE[store]:
                 program = generate.generated(store, seed)
                 with self.subTest(seed=seed, clients=program.clients, reruns=program.reruns):
                     self.assertEqual(proxied.outcomes(program), plain.outcomes(program, path, admin))

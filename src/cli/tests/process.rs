@@ -6,7 +6,7 @@ use std::io::{BufRead, BufReader, Read};
 use std::process::{Child, Command, Stdio};
 use std::time::{Duration, Instant};
 
-use quorate_test_support::effort::{by_effort, first_seed};
+use quorate_test_support::effort::{first_seed, multiple};
 use rand_chacha::ChaCha8Rng;
 use rand_chacha::rand_core::{RngCore, SeedableRng};
 
@@ -292,7 +292,7 @@ fn kills_signals_and_full_disks_lose_no_result() {
     assert_eq!(expected[0], 21_u64.pow(4));
     let delay_ms_max = started.elapsed().as_millis() as u64 / 2 + 1;
 
-    let disruptions = by_effort(20, 20, 1_000);
+    let disruptions = 20 * multiple();
     let mut random = ChaCha8Rng::seed_from_u64(first_seed() + 1);
     let mut resumed = 0;
     for row in 0..disruptions / IN_A_ROW {

@@ -7,7 +7,7 @@ use quorate::cluster::Instance;
 use quorate::model::NoOpDelivery;
 use quorate::system::{Action, Explain, PropertyKind, PropertySet, Successors, Word};
 use quorate::trace::{Labels, Trace, Written, steps};
-use quorate_test_support::effort::{by_effort, first_seed};
+use quorate_test_support::effort::{first_seed, multiple};
 use serde_json::Value as Json;
 
 use super::Project;
@@ -266,7 +266,7 @@ mod nightly {
     #[test]
     #[ignore = "long"]
     fn every_clause_of_a_cause_is_true() {
-        let seeds = (first_seed() as usize % 900_000..).take(by_effort(800, 800, 20_000));
+        let seeds = (first_seed() as usize % 900_000..).take(800 * multiple() as usize);
         let seen = assert_true_causes("causes", seeds);
         assert!(seen.len() >= 12, "some kinds of clause never occur: {seen:?}");
     }

@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use indexmap::IndexMap;
 use quorate::checker::*;
-use quorate_test_support::effort::{by_effort, first_seed};
+use quorate_test_support::effort::{first_seed, multiple};
 use stateright::actor::ActorModelAction::{Crash, Drop, SelectRandom, Timeout};
 use stateright::{Checker, Expectation, Model, StateRecorder};
 
@@ -208,5 +208,5 @@ fn compare(model_count: usize) {
 
 #[test]
 fn random_actor_models_equal_a_plain_search() {
-    compare(by_effort(200, 200, 2_000));
+    compare(200 * multiple() as usize);
 }

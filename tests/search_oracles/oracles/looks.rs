@@ -7,7 +7,7 @@ use quorate::system::{
     Action, ActionKind, Evidence, Explain, PropertyCard, PropertyKind, PropertySet, Snapshot, Successors,
     TransitionSystem, Value, Word,
 };
-use quorate_test_support::effort::{by_effort, first_seed};
+use quorate_test_support::effort::{case_count, first_seed};
 
 const DEPTH: u32 = 12;
 const DONE: Word = 0;
@@ -129,7 +129,7 @@ fn a_long_loop_is_found_behind_many_piles_that_end() {
 
 #[test]
 fn threads_do_not_change_which_loops_are_overlooked() {
-    for seed in (first_seed()..).take(by_effort(2, 8, 100)) {
+    for seed in (first_seed()..).take(case_count(8) as usize) {
         // The limit shrinks in the last levels.
         let depth = DEPTH - (seed % 4) as u32;
         let drawn = (seed as Word).wrapping_add(1).wrapping_mul(0x9E37_79B1) >> 8;

@@ -6,9 +6,7 @@
 use quorate::engine::Method;
 use quorate::proof::commuting::{Guard, Tuning, inspect};
 use quorate::system::{ActionKind, Feature};
-use quorate_test_support::effort::is_nightly;
 
-use super::THINNING;
 use super::case::{Case, Graph, Mistake, Tally};
 use super::generators::{Dice, Family, renews_timers};
 use super::inspected::{Inspected, agrees, tests_of};
@@ -74,11 +72,6 @@ impl Inspected for Commuting {
     ];
 
     fn case_count(family: Family) -> u32 {
-        // Only the optimised build has the time for so many.
-        if is_nightly() && THINNING == 1 && !family.is_twisted() && family != Family::Choosers {
-            return 20_000;
-        }
-
         match family {
             // A quarter of them renew timers.
             Family::Peers => 400,

@@ -1,7 +1,7 @@
 //! The shipped checks have their expected verdicts with `no_op = "consume"` too, which implements the definition of
 //! deadlocks and liveness directly.
 //!
-//! A check whose search then has too many states is left out.
+//! A check whose search then has too many states is left out. At night, the larger checks take turns.
 
 use quorate::cluster::find_entry;
 use quorate::engine::{Limits, Paths, Settings, Silent, StopWhen, Verdict, explore};
@@ -9,7 +9,7 @@ use quorate::model::NoOpDelivery;
 use quorate::spec::{Check, Expected};
 use quorate::system::ShowsIn;
 use quorate_models::CATALOGUE;
-use quorate_test_support::effort::{by_effort, floor};
+use quorate_test_support::effort::{by_effort, floor, in_turn};
 
 use super::shipped_checks;
 use crate::library::{in_parallel, sample};
@@ -50,8 +50,13 @@ fn differences(mut check: Check, states_max: u64) -> Option<Vec<String>> {
 
 #[test]
 fn consuming_ignored_messages_changes_no_verdict_of_a_shipped_check() {
-    let states_max = by_effort(20_000, 20_000, 5_000_000);
-    let compared = in_parallel(sample(shipped_checks(), 1), |check| differences(check, states_max));
+    const SMALL_STATES_MAX: u64 = 20_000;
+    let states_max = by_effort(SMALL_STATES_MAX, SMALL_STATES_MAX, 5_000_000);
+    let is_small = |check: &Check| check.lock.is_some_and(|lock| lock.states <= SMALL_STATES_MAX);
+    let (mut checks, larger): (Vec<Check>, Vec<Check>) = sample(shipped_checks(), 1).into_iter().partition(is_small);
+    checks.extend(in_turn(larger));
+
+    let compared = in_parallel(checks, |check| differences(check, states_max));
     let compared: Vec<Vec<String>> = compared.into_iter().flatten().collect();
     println!("{} checks compared", compared.len());
     assert!(compared.len() > floor(200) as usize, "only {} checks are compared", compared.len());

@@ -2,7 +2,7 @@
 //!
 //! It searches for all properties together, and for each expected finding alone, which tests the facts that the
 //! property names. Every deviation has a check that expects its violation. The nightly effort takes all checks
-//! instead of a sample of the smallest.
+//! in turn, instead of a sample of the smallest.
 
 use quorate::auto::{Searched, Searches};
 use quorate::cluster::find_entry;
@@ -11,7 +11,7 @@ use quorate::spec::{Check, Expected};
 use quorate::system::{FairnessOverride, PropertySet};
 use quorate::trace::{Replay, Trace, replay};
 use quorate_models::CATALOGUE;
-use quorate_test_support::effort::{by_effort, floor, is_nightly};
+use quorate_test_support::effort::{by_effort, floor, in_turn, is_nightly};
 
 use super::shipped_checks;
 use crate::library::{in_parallel, sample};
@@ -59,7 +59,7 @@ fn the_reduced_search_contradicts_no_shipped_check() {
     // Few checks have a fairness of their own, so a sample would miss them.
     let (mut checks, others): (Vec<Check>, Vec<Check>) =
         shipped_checks().into_iter().partition(|check| check.fairness != FairnessOverride::default());
-    checks.extend(sample(others.into_iter().filter(is_small), 4));
+    checks.extend(in_turn(sample(others.into_iter().filter(is_small), 4)));
 
     let compared = in_parallel(checks, |check| {
         let cards = find_entry(CATALOGUE, &check.instance.protocol).unwrap().properties();
