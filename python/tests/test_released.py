@@ -3,12 +3,13 @@
 import shutil
 import sys
 
-from support import PYTHON, Case, long
+import released
+from support import Case, long
 
 
 class Released(Case):
     def copy_release(self, release):
-        shutil.copytree(PYTHON / "tests/released" / release, self.folder, dirs_exist_ok=True)
+        released.copy(release, self.folder)
         # States have the numbers of functions, and from Python 3.12 on a comprehension is no function.
         newer = self.folder / "saved-3.12"
         # Python 3.14 has other numbers again, and these checkpoints are from older versions.
@@ -87,6 +88,24 @@ class Released(Case):
 
     def test_a_model_with_a_key_that_expires_from_release_0_7(self):
         self.assert_opens("0.7/expiry")
+
+    def test_a_model_with_a_connection_from_release_0_8(self) -> None:
+        self.assert_opens("0.8/connection")
+
+    def test_a_model_with_a_key_that_expires_from_release_0_8(self) -> None:
+        self.assert_opens("0.8/expiry")
+
+    @long
+    def test_a_model_with_several_tasks_from_release_0_8(self) -> None:
+        self.assert_opens("0.8/tasks")
+
+    @long
+    def test_a_model_with_a_clock_from_release_0_8(self) -> None:
+        self.assert_opens("0.8/clock")
+
+    @long
+    def test_a_model_with_zookeeper_from_release_0_8(self) -> None:
+        self.assert_opens("0.8/zookeeper")
 
     def test_the_locks_of_release_0_5_pass(self):
         self.copy_release("0.5/locked")
