@@ -1,6 +1,7 @@
 """Growth of models in Python: `check --grow`, beside the checks of `--against`, and beside a long check."""
 
 import json
+import re
 
 from support import long
 from test_neighbours import AGAINST, ONE_MORE, SHOP, Shop
@@ -42,6 +43,26 @@ COUNTERS = """
     def bounded():
         assert counters[0].count <= 3
 """
+# Each start of this model leaves a line in a file. It has thousands of instances within three steps.
+MANY_PARAMETERS = """
+    from quorate import Node, always, param
+
+    VALUES = [param(f"p{number}", 1, 0, 9) for number in range(10)]
+    with open("loads.txt", "a") as loads:
+        print(VALUES, file=loads)
+
+    class Adder(Node):
+        total = 0
+
+        def start(self):
+            self.total = sum(VALUES)
+
+    adder = Adder.one()
+
+    @always
+    def small():
+        assert adder.total < 1000
+"""
 
 
 class Growth(Shop):
@@ -78,6 +99,41 @@ class Growth(Shop):
         self.versions(("sold < LIMIT", "sold + 1 <= LIMIT"))
         [edit] = json.loads(self.quorate(f"check shop.py {AGAINST} --work 0 --output json", 0))["against"]["edits"]
         self.assertRegex(edit["title"], r"(\d+) of \1 neighbours stayed undecided")
+
+    def test_loading_an_instance_counts_as_work(self) -> None:
+        self.model(MANY_PARAMETERS)
+        self.quorate("check model.py --grow --work 1", 0, "--work")
+        instances = set((self.folder / "loads.txt").read_text().splitlines())
+        self.assertIn(len(instances), range(2, 16))
+
+    def test_a_growth_names_the_limit_that_has_ended_its_searches(self) -> None:
+        self.model(COUNTERS)
+        self.assertNotIn("--work", self.quorate("check model.py --grow --search full --max-states 30", 0, "--max-states"))
+
+    def test_variables_apply_to_a_growth_as_their_options_do(self) -> None:
+        self.versions(ONE_MORE)
+        self.env["QUORATE_OUTPUT"] = "json=grown.json"
+        self.quorate("check shop.py --grow=1", 1)
+        self.assertIn("buyers=3", (self.folder / "grown.json").read_text())
+
+        del self.env["QUORATE_OUTPUT"]
+        self.quorate("check shop.py --grow=1 --artifacts found", 2, "--grow")
+        self.env["QUORATE_ARTIFACTS"] = "found"
+        self.quorate("check shop.py --grow=1", 2, "--grow")
+
+    def test_a_comment_at_the_end_of_a_line_is_no_edit(self) -> None:
+        self.versions(("LIMIT = 2", "LIMIT = 2  # what the shelf holds"))
+        self.assertNotIn("UNNOTICED", self.quorate(f"check shop.py {AGAINST}", 0, "1 unchanged"))
+
+        self.versions(("LIMIT = 2", 'LIMIT, MARK = 2, "# new"'), base=SHOP.replace("sold = 0", "sold = 0  # old"))
+        self.quorate(f"check shop.py {AGAINST} --work 0", 0, "UNNOTICED")
+
+    @long
+    def test_a_partial_result_is_about_an_open_property_and_keeps_the_faults(self) -> None:
+        self.model(COUNTERS + "\n    @always\n    def idle():\n        assert counters[0].count == 0\n")
+        command = "check model.py -p counters=14 --crashes 1 --keep-going --search full --max-states 9000000"
+        [partial] = re.findall(r'partial result: [^"]*', self.quorate(f"{command} --output json", 1))[:1]
+        self.assertRegex(partial, r"^partial result: bounded holds with counters = \d+(;|$)")
 
     @long
     def test_a_long_check_names_a_smaller_instance_and_stays_undecided(self) -> None:

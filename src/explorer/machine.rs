@@ -4,7 +4,6 @@
 //! search of its own. It starts from every state of the run, and so has the run's own steps however deep they are.
 
 use std::collections::BTreeSet;
-use std::time::{Duration, Instant};
 
 use indexmap::IndexSet;
 use serde::Serialize;
@@ -17,7 +16,8 @@ use crate::traversal::{Ended, Order, Traversal};
 
 const STATES_MAX: usize = 20_000;
 const NODE_STATES_MAX: usize = 2_000;
-const TIME_MAX: Duration = Duration::from_secs(3);
+/// A state with many nodes has many steps, and each costs a call of a handler at worst.
+const STEPS_MAX: usize = 200_000;
 
 #[derive(Debug, Serialize)]
 pub(super) struct Machine {
@@ -43,19 +43,20 @@ pub(super) fn machine(system: &dyn Explain, path: &Path, lane: usize) -> Result<
     let mut graph = Traversal::new(path.states.iter().cloned(), Order::BreadthFirst);
     // By state of the graph: the node's state in it.
     let mut numbers: Vec<usize> = graph.nodes().map(|state| number(state)).collect();
-    let started = Instant::now();
+    let mut steps = 0;
     let mut successors = Successors::default();
     let mut edges = BTreeSet::new();
     let mut expanded = 0;
     let mut largest = 0;
-    let may_continue = |count| count < STATES_MAX && started.elapsed() < TIME_MAX;
+    let may_continue = |count| count < STATES_MAX;
     let ended = graph.search(may_continue, |state, graph| {
-        if largest >= NODE_STATES_MAX {
+        if largest >= NODE_STATES_MAX || steps >= STEPS_MAX {
             return Some(());
         }
         let from = numbers[graph.current()];
         system.successors(state, &mut successors);
         for (index, step) in successors.iter().enumerate() {
+            steps += 1;
             let (at, is_new) = graph.add(index, step.after(state));
             let action = system.action(state, index);
             if is_new {

@@ -381,20 +381,29 @@ fn modules_keep_the_order_of_the_architecture() {
     assert_eq!(Vec::from_iter(named.iter().filter(|name| rows.contains_key(*name))), ["report", "run", "spec"]);
 }
 
-#[test]
-fn layers_of_the_cluster_import_only_lower_ones() {
-    let layers = ["rules", "nodes", "words", "orbits", "judge", "steps"];
-    // The rest of the cluster is above all layers.
+/// Requires that each of `layers`, which are the folders of `module`, imports only earlier ones. The rest of the module
+/// is above all of them.
+fn assert_layers(folder: &str, module: &str, layers: &[&str]) {
     let height = |file: &str| {
-        let folder = file.strip_prefix("cluster/")?.split('/').next()?;
+        let folder = file.strip_prefix(module)?.strip_prefix('/')?.split('/').next()?;
         Some(layers.iter().position(|layer| *layer == folder).unwrap_or(layers.len()))
     };
-    let graph = graph(files_of("core/src"));
-    assert!(layers.iter().all(|layer| graph.contains_key(&format!("cluster/{layer}"))));
+    let graph = graph(files_of(folder));
+    assert!(layers.iter().all(|layer| graph.contains_key(&format!("{module}/{layer}"))));
     for (file, imported) in graph.iter().filter(|(file, _)| height(file).is_some()) {
         let higher = imported.iter().find(|from| height(from) > height(file));
         assert_eq!(higher, None, "{file} imports from a higher layer");
     }
+}
+
+#[test]
+fn layers_of_the_cluster_import_only_lower_ones() {
+    assert_layers("core/src", "cluster", &["rules", "nodes", "words", "orbits", "judge", "steps"]);
+}
+
+#[test]
+fn layers_of_a_run_import_only_lower_ones() {
+    assert_layers("src", "run", &["result", "search", "trial", "explain", "growth", "check", "runner", "tools"]);
 }
 
 /// This also reads the text of each file, with its documentation and its unit tests.

@@ -119,7 +119,8 @@ pub(crate) enum Command {
     /// holds which deviation breaks it. The exit code is 1 if nothing breaks a property: it may hold vacuously.
     ///
     /// `audit model.py` needs neither deviations nor a spec. It removes one condition, save or send at a time, and shows by
-    /// line which properties catch that. `--max-time` is then the limit for the whole model [default: 30s].
+    /// line which properties catch that. `--max-time` is then the limit for the whole model. Without it, the audit
+    /// does a fixed amount of work, about a minute of one core.
     ///
     /// A condition of `if`, `while`, `until` or `action`, or one part of an `and` or `or`, is still evaluated, but
     /// becomes always or never true. The audit also removes a condition of a store (`nx`, `xx`, `for_update`,
@@ -131,7 +132,7 @@ pub(crate) enum Command {
     /// code raises an error. If the model itself is undecided, it must have no violation within as many steps. A
     /// removal is "untested" if every search was complete and no verdict has changed. It is "undecided" if a limit has
     /// ended a search, or if the model itself violates a property and no spec expects that. It may also be impossible
-    /// to check. Searches are repeated with more time until all have ended, or `--max-time` is used up.
+    /// to check. Searches are repeated with more work until all have ended, or the limit is reached.
     ///
     /// The model runs with the settings of its checks in the project's specs. Without a spec it runs with its defaults,
     /// with one crash, with one lost message and with one duplicate. Options such as `--crashes 1` give one setting

@@ -75,7 +75,11 @@ fn audit(session: &Session<'_>, args: &AuditArgs, streams: &mut Streams<'_>) -> 
         exit = exit.and(if result.has_verdicts() {
             result.exit()
         } else {
-            streams.error(&Error::Undecided("the time ran out; raise --max-time".to_owned()))
+            let reason = match args.time {
+                Some(_) => "the time ran out; raise --max-time",
+                None => "the model is too large for an audit; choose a smaller instance with -p, or set --max-time",
+            };
+            streams.error(&Error::Undecided(reason.to_owned()))
         });
     }
     if args.output == FormatArg::Json {

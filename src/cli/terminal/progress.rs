@@ -222,13 +222,16 @@ mod tests {
     use super::*;
     use crate::engine::{Frontier, Progress};
     use crate::run::Job;
+    use crate::spec::{Instance, Resolved};
 
+    #[expect(clippy::disallowed_methods, reason = "nothing is searched: only the name is shown")]
     fn job(protocol: &str, name: &str) -> Job<'static> {
         let entries = crate::cli::CATALOGUE_OF_TESTS;
         let text = "protocol = \"counters\"\n[[check]]\nname = \"a\"\n";
         let manifest = crate::spec::parse(crate::spec::Source::file("a.toml", text), entries).unwrap();
         let mut check = manifest.checks.into_iter().next().unwrap();
-        (check.instance.protocol, check.name) = (protocol.to_owned(), name.to_owned());
+        check.instance = Resolved::recorded(Instance { protocol: protocol.to_owned(), ..check.instance.to_instance() });
+        check.name = name.to_owned();
         Job::of(check, entries[0])
     }
 
