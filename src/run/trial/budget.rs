@@ -144,7 +144,7 @@ impl Purpose {
         }
     }
 
-    /// Whether it still runs after a signal or the end of the time. These are the short searches that say why a check was
+    /// Whether it still gets a second after a signal or the end of the time. These are the short searches that say why a check was
     /// too large, which a user wants to know most at that moment.
     pub(super) fn is_parting_advice(self) -> bool {
         matches!(self, Self::BriefCensus | Self::GrowingFields | Self::Remedy)

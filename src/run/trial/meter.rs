@@ -19,6 +19,9 @@ use crate::system::Explain;
 /// A step of a walk or of a search outside the engine, in steps of the full search.
 const PLAIN_STEP_WORK: u64 = 10;
 
+/// The time that [parting advice](Purpose::is_parting_advice) gets after a signal, or after the end of the user's time.
+pub(super) const PARTING_TIME: Duration = Duration::from_secs(1);
+
 /// What the run allows all its trials.
 #[derive(Clone, Copy)]
 pub(crate) struct RunLimits<'a> {
@@ -73,8 +76,8 @@ impl<'a> RunLimits<'a> {
 /// Counts the work of one trial, and interrupts it beyond its allowance.
 pub(crate) struct Meter<'a> {
     run: RunLimits<'a>,
-    /// Whether the trial continues after the run was cut.
-    ignores_cut: bool,
+    /// The end of parting advice that has started after a signal. Any other trial ends at a signal.
+    end_after_signal: Option<Instant>,
     allowance: u64,
     work: AtomicU64,
     /// The work of the model's code at the last call of [`allows_step`](Self::allows_step), or `u64::MAX` before the first.
@@ -82,14 +85,15 @@ pub(crate) struct Meter<'a> {
 }
 
 impl<'a> Meter<'a> {
-    pub(super) fn new(purpose: Purpose, allowance: u64, run: RunLimits<'a>) -> Self {
-        Self {
-            run,
-            ignores_cut: purpose.is_parting_advice(),
-            allowance,
-            work: AtomicU64::new(0),
-            seen_code_work: AtomicU64::new(u64::MAX),
+    pub(super) fn new(purpose: Purpose, allowance: u64, mut run: RunLimits<'a>) -> Self {
+        let mut end_after_signal = None;
+        if purpose.is_parting_advice() {
+            let now = Instant::now();
+            end_after_signal = run.progress.interrupted().then(|| now + PARTING_TIME);
+            run.deadline = end_after_signal.or_else(|| run.deadline?.max(now).checked_add(PARTING_TIME));
         }
+
+        Self { run, end_after_signal, allowance, work: AtomicU64::new(0), seen_code_work: AtomicU64::new(u64::MAX) }
     }
 
     /// The work so far.
@@ -103,12 +107,19 @@ impl<'a> Meter<'a> {
 
     /// Why the run has ended, if that ends this trial too.
     pub(super) fn cut(&self) -> Option<StopReason> {
-        self.run.cut().filter(|_| !self.ignores_cut)
+        if self.is_signalled() {
+            return Some(StopReason::Interrupted);
+        }
+        self.time_left().is_some_and(|left| left.is_zero()).then_some(StopReason::Time)
+    }
+
+    fn is_signalled(&self) -> bool {
+        self.end_after_signal.is_none() && self.run.progress.interrupted()
     }
 
     /// What is left of the user's time, if that limits this trial.
     pub(super) fn time_left(&self) -> Option<Duration> {
-        self.run.time_left().filter(|_| !self.ignores_cut)
+        self.run.time_left()
     }
 
     /// Counts some work of a search outside the engine. Returns whether that may continue.
@@ -126,14 +137,15 @@ impl<'a> Meter<'a> {
 
     /// Runs code that calls the model, and may be ended between any two calls.
     pub(super) fn cancellable<T>(&self, work: impl FnOnce() -> T) -> Result<T, Unknown> {
-        if self.ignores_cut {
-            return contained(work);
-        }
         if let Some(reason) = self.cut() {
             return Err(Unknown::Limit(reason));
         }
 
-        cancel::within(self.run.deadline, || contained(work)).unwrap_or_else(|cancelled| {
+        let ended = match self.end_after_signal {
+            Some(end) => cancel::despite_signal(end, || contained(work)),
+            None => cancel::within(self.run.deadline, || contained(work)),
+        };
+        ended.unwrap_or_else(|cancelled| {
             Err(Unknown::Limit(if cancelled == Cancelled::Signal { StopReason::Interrupted } else { StopReason::Time }))
         })
     }
@@ -173,7 +185,7 @@ impl Progress for Meter<'_> {
 
     /// A search gets its time as a limit, so that its verdicts name that reason.
     fn interrupted(&self) -> bool {
-        self.is_spent() || !self.ignores_cut && self.run.progress.interrupted()
+        self.is_spent() || self.is_signalled()
     }
 }
 

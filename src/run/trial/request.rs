@@ -12,8 +12,10 @@
 
 #![expect(clippy::disallowed_methods, reason = "this file starts all further searches")]
 
+use std::time::Duration;
+
 use super::budget::{BUILD_WORK, Purpose, Work, WorkPool};
-use super::meter::{Meter, RunLimits, WithinCodeWork, contained};
+use super::meter::{Meter, PARTING_TIME, RunLimits, WithinCodeWork, contained};
 use super::result::{TrialResult, Unknown};
 use crate::cluster::Entry;
 use crate::engine::{self, Limits, Method, Paths, Progress, SearchRun, Settings, StopWhen};
@@ -319,7 +321,8 @@ impl<'a> Trial<'a> {
     }
 
     fn limits(&self, meter: &Meter<'_>) -> Limits {
-        let own_time = self.check.limits.time.filter(|_| !self.purpose.is_parting_advice());
+        let time_min = if self.purpose.is_parting_advice() { PARTING_TIME } else { Duration::ZERO };
+        let own_time = self.check.limits.time.map(|time| time.max(time_min));
         Limits { time: own_time.into_iter().chain(meter.time_left()).min(), ..self.check.limits }
     }
 
