@@ -10,7 +10,7 @@ use rustc_hash::FxHashMap;
 use super::line::{Event, Line, LogError};
 use super::mapping::Mapping;
 use super::mapping::translate::Translator;
-use super::pattern::{Extent, Names, Pattern, name_of};
+use super::pattern::{Distance, Extent, Names, Pattern, name_of};
 use crate::behaviour::{Input, Kind};
 use crate::cluster::{AnyCluster, ClusterBuilder, Entry, Instance, Surroundings, Transition, Trigger};
 use crate::engine::{Ending, Path};
@@ -324,7 +324,7 @@ impl Model {
         let Some(state) = self.node_state(words, node) else { return 2 };
         let pattern = if line.before.is_empty() { &line.state } else { &line.before };
 
-        let [numbers, others] = pattern.distance(&state, &self.names);
+        let Distance { numbers, others } = pattern.distance(&state, &self.names);
         let others = if is_next { others } else { 0 };
         if line.node.is_none_or(|own| own == node) { 2 * (numbers + others) } else { numbers }
     }
