@@ -7,6 +7,7 @@ use parking_lot::Mutex;
 
 use super::any::AnyCluster;
 use super::entry::{AssumptionCard, CheckAdvice, Editions, Entry, EntryInternals, Instance, Roles, places, values};
+use super::rules::EditionRules;
 use crate::behaviour::dynamic::erased;
 use crate::dynamic::description::{Condition, Declared};
 use crate::dynamic::memo::Memoised;
@@ -102,7 +103,8 @@ impl DynamicEntry {
         }
         let tick_ms = instance.environment.timing().map(|timing| timing.tick_ms);
         setting.tick_ms = tick_ms.filter(|ms| declared.takes_tick(*ms));
-        if declared.reads_network && setting != usual || setting.tick_ms.is_some() || edition != Edition::Current {
+        let needs_former_library = !EditionRules::of(edition).uses_current_library;
+        if declared.reads_network && setting != usual || setting.tick_ms.is_some() || needs_former_library {
             self.instance_on(instance, Some(setting))
         } else {
             Ok(code)

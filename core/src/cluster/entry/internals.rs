@@ -10,6 +10,7 @@
 
 use super::instance::Instance;
 use crate::cluster::any::AnyCluster;
+use crate::cluster::rules::may_differ_from_next_edition;
 use crate::model::{Defaults, Edition, Hints};
 use crate::system::Action;
 
@@ -66,13 +67,7 @@ pub(super) struct CompiledEditions;
 
 impl Editions for CompiledEditions {
     fn in_edition(&self, instance: &Instance, edition: Edition) -> Option<Instance> {
-        let is_timed = instance.environment.timing().is_some();
-        let may_differ = match edition {
-            Edition::FormerSessions => is_timed || !instance.environment.protocol_assumptions().is_empty(),
-            Edition::FormerDeadlines => is_timed && instance.environment.crashes.total.allows_any(),
-            _ => false,
-        };
-        if !may_differ {
+        if !may_differ_from_next_edition(edition, &instance.environment) {
             return None;
         }
 

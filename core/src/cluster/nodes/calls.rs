@@ -27,7 +27,6 @@ use super::state::{Choices, Life, Lists, NodeState, OpenChoice, Pace, SetTimer, 
 use crate::behaviour::{Command, Input, Kind, NodeView, Reaction, Reason, StepView};
 use crate::cluster::rules::{Passing, Span};
 use crate::machine::{alive, live_inputs};
-use crate::model::Edition;
 use crate::model::countdown::while_paused;
 use crate::running::{self, Handler};
 
@@ -217,7 +216,9 @@ impl NodeGraphs {
         };
 
         if let Life::Up(state) = &mut act.after.life {
-            let is_paused = matches!(call.before.pace, Pace::Paused { .. }) && self.edition == Edition::Current;
+            // A store that learns of its pause marks the keys whose deadlines pass in it.
+            let is_paused =
+                matches!(call.before.pace, Pace::Paused { .. }) && self.rules.edition().expires_keys_in_pauses;
             *state = while_paused(is_paused, || self.behaviour.count_down_state(call.node, *state, ms));
         }
         for command in &mut act.commands {
@@ -316,7 +317,7 @@ impl NodeGraphs {
 
         match (next, timing) {
             (Some(Command::EndsSession { client }), Some(timing)) => {
-                set.ending_session(*client, range, timing, self.edition)
+                set.ending_session(*client, range, timing, self.rules.edition())
             }
             _ => set,
         }

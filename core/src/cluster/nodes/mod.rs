@@ -69,7 +69,6 @@ use self::state::Lists;
 pub(crate) use self::state::{Life, NodeState, OpenChoice, Pace};
 use super::rules::{Channel, Rules};
 use crate::behaviour::{Behaviour, Input, Reaction};
-use crate::model::Edition;
 use crate::refusal::{Breakdown, Refusal};
 use crate::running;
 use crate::store::memo::PairMemo;
@@ -88,8 +87,6 @@ type Reactions = HashMap<(usize, u32, Input), Reaction, FxBuildHasher>;
 /// The graphs of all nodes, and the histories. Every step of a search that runs a handler does so here.
 pub(crate) struct NodeGraphs {
     rules: Rules,
-    /// That of the environment, which is slow to decode.
-    edition: Edition,
     behaviour: Arc<dyn Behaviour>,
     /// By node.
     nodes: Vec<NodeGraph>,
@@ -146,7 +143,6 @@ impl NodeGraphs {
             real_nodes: OnceLock::new(),
             real_reactions: Mutex::default(),
             running_key: running::key(behaviour.outline().protocol),
-            edition: rules.environment().fault_options().edition,
             rules,
             behaviour,
         }
@@ -163,10 +159,6 @@ impl NodeGraphs {
 
     pub(crate) fn rules(&self) -> &Rules {
         &self.rules
-    }
-
-    pub(crate) fn edition(&self) -> Edition {
-        self.edition
     }
 
     pub(crate) fn behaviour(&self) -> &Arc<dyn Behaviour> {

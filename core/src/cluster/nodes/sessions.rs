@@ -10,8 +10,8 @@ use std::ops::Range;
 use std::time::Duration;
 
 use super::state::{SessionEnd, SetTimer};
-use crate::cluster::rules::Span;
-use crate::model::{Edition, Timing};
+use crate::cluster::rules::{EditionRules, Span};
+use crate::model::Timing;
 
 impl SetTimer {
     /// This timer, which was just set with `range`, as the end of a session of `client`. The range ends at the timeout.
@@ -20,11 +20,11 @@ impl SetTimer {
         client: usize,
         range: &Range<Duration>,
         timing: &Timing,
-        edition: Edition,
+        edition: EditionRules,
     ) -> Self {
         // The whole timeout is a duration like any other, and is rounded outwards.
         let timeout = Span::of(Some(timing), &(range.end..range.end));
-        if edition != Edition::Current {
+        if !edition.counts_sessions_from_last_ping {
             return Self { span: timeout, ..self };
         }
         let earliest = ticks_rounded_up(range.start, timing).min(timeout.earliest);

@@ -12,8 +12,10 @@
 //! | `split`, `links` | which partitions are there? | none |
 //! | `clock` | when can a timer fire? | without timed mode, at any moment |
 //! | `group` | which nodes can change names? | with symmetry, the two clients |
+//! | `edition` | which rules of an earlier version apply? | none, unless a stored file needs them |
 
 mod clock;
+mod edition;
 mod faults;
 mod group;
 mod inbox;
@@ -25,6 +27,7 @@ use hashbrown::HashSet;
 use rustc_hash::FxBuildHasher;
 
 pub(crate) use self::clock::{Passing, Span, at_gain, at_loss, at_tick, shown};
+pub(crate) use self::edition::{EditionRules, may_differ_from_next_edition};
 pub(crate) use self::faults::{Cost, Layout, Within};
 pub(crate) use self::group::{Group, IDENTITY, NODES_MAX, WORDS_MAX};
 pub(crate) use self::inbox::{
@@ -43,6 +46,7 @@ pub(crate) type Messages = Vec<HashSet<u32, FxBuildHasher>>;
 /// The rules of one cluster.
 pub(crate) struct Rules {
     environment: Environment,
+    edition: EditionRules,
     inbox: InboxRules,
     targets: Targets,
     splits: Splits,
@@ -73,7 +77,9 @@ impl Rules {
         reductions: Reductions,
         tracked: Option<Messages>,
     ) -> Result<Self, String> {
-        let targets = Targets::new(outline, environment)?;
+        let options = environment.fault_options();
+        let edition = EditionRules::of(options.edition);
+        let targets = Targets::new(outline, environment, edition)?;
         let layout = Layout::new(outline, environment, &targets);
         let has_connections = !outline.connections.is_empty();
         let has_timeouts = targets.awaiting.contains(&true);
@@ -91,7 +97,6 @@ impl Rules {
         };
 
         let inbox = InboxRules::new(environment, tracked.is_some(), has_connections)?;
-        let options = environment.fault_options();
         let splits = if !options.cut.is_empty() && environment.partitions.total.allows_any() {
             Splits::only(links::named(&options.cut, &outline.members, group.as_ref())?)
         } else {
@@ -100,6 +105,7 @@ impl Rules {
 
         Ok(Self {
             environment: environment.clone(),
+            edition,
             inbox,
             targets,
             splits,
@@ -121,6 +127,11 @@ impl Rules {
 
     pub(crate) fn environment(&self) -> &Environment {
         &self.environment
+    }
+
+    /// The rules that depend on the edition.
+    pub(crate) fn edition(&self) -> EditionRules {
+        self.edition
     }
 
     pub(crate) fn inbox(&self) -> &InboxRules {

@@ -7,8 +7,9 @@
 //! A setting that could have no effect is refused, because the check would otherwise pass without the fault that the
 //! user has asked for.
 
+use super::edition::EditionRules;
 use crate::behaviour::{MemberInfo, Outline};
-use crate::model::{Budget, Clocks, Countdown, Delay, Edition, Environment, FaultOptions, Pauses, Time};
+use crate::model::{Budget, Clocks, Countdown, Delay, Environment, FaultOptions, Pauses, Time};
 
 /// Which nodes a fault may hit, by node.
 #[derive(Clone, Debug)]
@@ -40,7 +41,7 @@ impl Targets {
     ///
     /// # Errors
     /// If a fault is aimed at a role that no member has, or needs another that is not allowed.
-    pub(crate) fn new(outline: &Outline, environment: &Environment) -> Result<Self, String> {
+    pub(crate) fn new(outline: &Outline, environment: &Environment, edition: EditionRules) -> Result<Self, String> {
         let members = &outline.members;
         let options = environment.fault_options();
         let Environment { loss, duplicates, corruptions, crashes, lost_saves, torn_saves, pauses, partitions, .. } =
@@ -83,7 +84,7 @@ impl Targets {
             lossy: aimed(members, loss.total, &loss.of_roles)?,
             duplicating: aimed(members, duplicates.total, &duplicates.of_roles)?,
             corrupting: aimed(members, corruptions.total, &corruptions.of_roles)?,
-            counting_down: counting_down(outline, environment, &crashing),
+            counting_down: counting_down(outline, environment, edition, &crashing),
             crashing,
             losing_saves,
             tearing_saves,
@@ -101,14 +102,12 @@ impl Targets {
 ///
 /// Unlike a timer, such a time can be read, and survives a crash. It adds states, so it is counted only where it
 /// matters. Without ticks it cannot be, and former editions, which replay stored runs, lack the rule.
-fn counting_down(outline: &Outline, environment: &Environment, crashing: &[bool]) -> Vec<bool> {
+fn counting_down(outline: &Outline, environment: &Environment, edition: EditionRules, crashing: &[bool]) -> Vec<bool> {
     let mut counting = vec![false; crashing.len()];
-    let edition = environment.fault_options().edition;
-    if environment.timing().is_none() || !matches!(edition, Edition::Current | Edition::FormerSessions) {
+    if environment.timing().is_none() || !edition.counts_down_times {
         return counting;
     }
 
-    let is_current = edition == Edition::Current;
     let Environment { loss, partitions, pauses, .. } = environment;
     let may_disconnect = loss.total.allows_any() || partitions.total.allows_any() || crashing.contains(&true);
     for &(node, countdown) in &outline.countdowns {
@@ -116,7 +115,9 @@ fn counting_down(outline: &Outline, environment: &Environment, crashing: &[bool]
             Countdown::Never => false,
             Countdown::ForRestarts => crashing[node] && environment.crashes.restart,
             // Only a fault closes the connections of a declared server. Other nodes may end a session by themselves.
-            Countdown::ForSessions => is_current && (may_disconnect || outline.servers.is_empty()),
+            Countdown::ForSessions => {
+                edition.counts_down_for_sessions && (may_disconnect || outline.servers.is_empty())
+            }
             Countdown::Always => true,
         };
     }
@@ -124,7 +125,7 @@ fn counting_down(outline: &Outline, environment: &Environment, crashing: &[bool]
     // The caller reports an unknown role.
     let pausing = aimed(&outline.members, pauses.total, &pauses.of_roles).unwrap_or_default();
     for &node in &outline.expiring_on_access {
-        counting[node] |= is_current && pausing.get(node) == Some(&true);
+        counting[node] |= edition.expires_keys_in_pauses && pausing.get(node) == Some(&true);
     }
     counting
 }

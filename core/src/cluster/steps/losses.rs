@@ -15,7 +15,7 @@
 
 use super::{Move, Steps};
 use crate::cluster::rules::WHOLE;
-use crate::model::{Edition, InFlightAcrossSides, InFlightAtCrash};
+use crate::model::{InFlightAcrossSides, InFlightAtCrash};
 use crate::system::{StepKind, Successors, Word};
 
 /// Whether a step of `node` out of `state` removes a message that has not arrived, or sends one that cannot arrive.
@@ -71,12 +71,12 @@ fn is_lost_at_once(steps: &Steps, sender: usize, receiver: usize, state: &[Word]
 /// Whether a crash loses messages that a further resend could replace.
 fn crashes_lose_resends(steps: &Steps) -> bool {
     let crashes = &steps.rules().environment().crashes;
-    crashes.in_flight == InFlightAtCrash::Lost && (crashes.restart || steps.graphs().edition() != Edition::Current)
+    crashes.in_flight == InFlightAtCrash::Lost && (crashes.restart || !steps.rules().edition().ignores_futile_resends)
 }
 
 /// Whether a partition loses messages that a further resend could replace.
 fn partitions_lose_resends(steps: &Steps) -> bool {
     let partitions = &steps.rules().environment().partitions;
     partitions.in_flight == InFlightAcrossSides::Lost
-        && (partitions.heal || steps.graphs().edition() != Edition::Current)
+        && (partitions.heal || !steps.rules().edition().ignores_futile_resends)
 }
