@@ -7,7 +7,7 @@ use super::backlog::crashed_receiver;
 use super::levels::{Levels, Sizes};
 use super::tally::{Tally, kind_of};
 use crate::behaviour::{Kind, Reads};
-use crate::cluster::nodes::{Logged, NodeEvent, NodeGraphs, entries};
+use crate::cluster::nodes::{Logged, NodeEvent, NodeGraphs, NodeState, entries};
 use crate::cluster::rules::message_of;
 use crate::cluster::words::Words;
 use crate::running::{attempt, quietly};
@@ -241,20 +241,23 @@ fn copies(words: &Words, last: &Sizes, earlier: &Sizes) -> Option<Variety> {
 
 /// The deliveries that are steps only because of a fact, and those only because of a save, by kind of message.
 fn idle_deliveries(graphs: &NodeGraphs, last: &Sizes) -> [Vec<Variety>; 2] {
-    let mut pairs: [BTreeMap<(usize, u32), usize>; 2] = Default::default();
+    let mut only_facts: BTreeMap<(usize, u32), usize> = BTreeMap::new();
+    let mut only_saves = only_facts.clone();
     for logged in entries(&graphs.journal().first(last.journal)) {
         let Logged::Handled { node, state, event: NodeEvent::Deliver(message), after, facts, sent: [], .. } = logged
         else {
             continue;
         };
         let [one, other] = [state, after].map(|state| graphs.state(node, state));
-        if (one.life, one.timers, one.choices) == (other.life, other.timers, other.choices)
-            && (one != other || facts.is_some())
-        {
-            *pairs[usize::from(one != other)].entry((node, message)).or_default() += 1;
+        let with_later_saves =
+            NodeState { storage: other.storage, loose_saves: other.loose_saves, unsynced: other.unsynced, ..*one };
+        if one == other && facts.is_some() {
+            *only_facts.entry((node, message)).or_default() += 1;
+        } else if one != other && with_later_saves == *other {
+            *only_saves.entry((node, message)).or_default() += 1;
         }
     }
-    pairs.map(|pairs| {
+    [only_facts, only_saves].map(|pairs| {
         let mut by_kind: BTreeMap<String, usize> = BTreeMap::new();
         for ((node, message), count) in pairs {
             *by_kind.entry(kind_of_message(graphs, node, message)).or_default() += count;
