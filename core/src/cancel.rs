@@ -33,7 +33,7 @@ pub enum Cancelled {
 #[derive(Clone, Copy)]
 pub(crate) enum Region {
     Outside,
-    Inside { deadline: Option<Instant> },
+    Inside { deadline: Option<Instant>, heeds_signal: bool },
 }
 
 impl Region {
@@ -69,20 +69,35 @@ pub fn signal() {
 /// # Errors
 /// If the work was cancelled.
 pub fn within<T>(deadline: Option<Instant>, work: impl FnOnce() -> T) -> Result<T, Cancelled> {
-    let deadline = match Region::current() {
-        Region::Outside => deadline,
-        Region::Inside { deadline: outer } => outer.into_iter().chain(deadline).min(),
+    let region = match Region::current() {
+        Region::Outside => Region::Inside { deadline, heeds_signal: true },
+        Region::Inside { deadline: outer, heeds_signal } => {
+            Region::Inside { deadline: outer.into_iter().chain(deadline).min(), heeds_signal }
+        }
     };
-    let result = Region::Inside { deadline }.enter(|| catch_unwind(AssertUnwindSafe(work)));
+    cancellable(region, work)
+}
+
+/// Runs `work` until the deadline, although a [`signal`] has come. It is for the short work that explains the end.
+///
+/// # Errors
+/// If the work was cancelled.
+#[doc(hidden)]
+pub fn despite_signal<T>(deadline: Instant, work: impl FnOnce() -> T) -> Result<T, Cancelled> {
+    cancellable(Region::Inside { deadline: Some(deadline), heeds_signal: false }, work)
+}
+
+fn cancellable<T>(region: Region, work: impl FnOnce() -> T) -> Result<T, Cancelled> {
+    let result = region.enter(|| catch_unwind(AssertUnwindSafe(work)));
     result.map_err(|payload| *payload.downcast().unwrap_or_else(|other| resume_unwind(other)))
 }
 
 /// Unwinds if the work of this thread is overdue.
 #[inline]
 pub fn point() {
-    let Region::Inside { deadline } = Region::current() else { return };
+    let Region::Inside { deadline, heeds_signal } = Region::current() else { return };
     let is_over = |since: Option<Instant>| cfg!(panic = "unwind") && since.is_some_and(|it| it.elapsed() > GRACE);
-    if is_over(SIGNALLED.get().copied()) {
+    if heeds_signal && is_over(SIGNALLED.get().copied()) {
         resume_unwind(Box::new(Cancelled::Signal));
     } else if is_over(deadline) {
         resume_unwind(Box::new(Cancelled::Deadline));
