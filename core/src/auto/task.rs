@@ -16,7 +16,6 @@
 //!
 //! Only a replayed path is ever recorded. So a reduction with too many runs cannot report a run that does not exist.
 
-use std::sync::atomic::{AtomicI32, Ordering};
 use std::sync::{Arc, OnceLock};
 use std::time::Instant;
 
@@ -36,14 +35,10 @@ use crate::memory::Meter;
 use crate::model::{Environment, NoOpDelivery, Reductions};
 use crate::proof::{Obstacle, Proof, Reduction, decidable};
 use crate::system::{Explain, PropertyCard, PropertySet};
-use crate::trace::{Bounds, minimise_for};
+use crate::trace::{Bounds, MINIMISING_WORK, minimise_for};
 
-/// How many candidates are tried to shorten a violation.
-const VIOLATION_TRIES: i32 = 20_000;
-/// How many candidates are tried to shorten a witness.
-const WITNESS_TRIES: i32 = 1_000;
-/// The work of each such try on average, in steps of the full search. All tries of a violation take about a second.
-const TRY_WORK: u64 = 500;
+/// The work of shortening a witness, in steps of the full search. A check may have many, and a reader needs few.
+const WITNESS_WORK: u64 = MINIMISING_WORK / 8;
 
 /// The protocol and the instance that a check is about.
 #[derive(Clone, Copy)]
@@ -348,27 +343,21 @@ impl Task<'_> {
         Decisions::new(SearchRun { system: Some(Arc::clone(unreduced)), ..search }, findings)
     }
 
-    /// Shortens a confirmed path with a limited number of tries. Returns `None` if a limit cancels that, or if the new
+    /// Shortens a confirmed path with a limited amount of work. Returns `None` if a limit cancels that, or if the new
     /// path is no run when no states are merged. The original path is then still valid.
     fn minimised(&self, method: Method, property_ix: usize, path: &Path) -> Option<Path> {
         let unreduced = &**self.unreduced(method);
         let is_witness = self.properties()[property_ix].kind.is_witness();
-        let tries = if is_witness { WITNESS_TRIES } else { VIOLATION_TRIES };
-        let tries_left = AtomicI32::new(tries);
-        let should_continue = || self.take_try(&tries_left);
+        let work_max = if is_witness { WITNESS_WORK } else { MINIMISING_WORK };
+        let should_continue = || self.has_time_and_memory();
         let bounds = Bounds::new(&should_continue, self.settings.limits.memory_bytes);
 
         let instance = self.instance_for(method);
-        let work_max = tries as u64 * TRY_WORK;
-        let short = self.in_time(|| minimise_for(unreduced, path, instance, property_ix, &bounds, work_max)).ok()?;
+        let minimised = self.in_time(|| minimise_for(unreduced, path, instance, property_ix, &bounds, work_max));
+        let (short, work) = minimised.ok()?;
+        self.progress.worked(work);
 
         let is_real = unreduced.confirm_path(&short.states, &short.steps).is_ok();
         is_real.then_some(short)
-    }
-
-    /// Uses up one try of the minimiser. Returns whether there was one, and the limits of the check allow it.
-    fn take_try(&self, tries_left: &AtomicI32) -> bool {
-        let had_try = tries_left.fetch_sub(1, Ordering::Relaxed) > 0;
-        had_try && self.has_time_and_memory()
     }
 }

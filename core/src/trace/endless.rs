@@ -132,39 +132,46 @@ pub(crate) fn confirm_trap(
     property_ix: usize,
     states_max: usize,
 ) -> Result<(), String> {
-    let start = Box::<[Word]>::from(start);
-    if system.is_exempt(&start, property_ix) {
-        return Err("the property does not apply to the last state".to_owned());
-    }
-    let mut successors = Successors::default();
-    let mut has_multiplied = false;
-    let ended = Traversal::new([start.clone()], Order::DepthFirst).search(
-        |count| count <= states_max,
-        |state, graph| {
-            if system.evidence(state, property_ix).is_none() {
-                return Some(Err("the goal is still reachable"));
-            }
-
-            // Where copies pile up, the traversal has no end.
-            if !has_multiplied && has_more_copies(system, state, &start) {
-                has_multiplied = true;
-                if is_stuck_with_any_copies(system, &start, property_ix) {
-                    return Some(Ok(()));
-                }
-            }
-
-            system.successors(state, &mut successors);
-            for (index, step) in successors.ways_on() {
-                graph.add(index, step.after(state));
-            }
-            successors.may_escape().then_some(Err("the goal may be reachable outside the explored states"))
-        },
-    );
-    match ended {
+    match search_trap(system, start, property_ix, |count| count <= states_max) {
         Ended::Found(result) => result.map_err(str::to_owned),
         Ended::Limit => Err(format!("more than {states_max} states are reachable from there; run the check again")),
         Ended::Exhausted => Ok(()),
     }
+}
+
+/// Visits the states after `start` while `may_continue` accepts their number. It is a trap if they are exhausted, or the
+/// result is `Ok`. An error says why it is none.
+pub(super) fn search_trap(
+    system: &dyn Explain,
+    start: &[Word],
+    property_ix: usize,
+    may_continue: impl FnMut(usize) -> bool,
+) -> Ended<Result<(), &'static str>> {
+    let start = Box::<[Word]>::from(start);
+    if system.is_exempt(&start, property_ix) {
+        return Ended::Found(Err("the property does not apply to the last state"));
+    }
+    let mut successors = Successors::default();
+    let mut has_multiplied = false;
+    Traversal::new([start.clone()], Order::DepthFirst).search(may_continue, |state, graph| {
+        if system.evidence(state, property_ix).is_none() {
+            return Some(Err("the goal is still reachable"));
+        }
+
+        // Where copies pile up, the traversal has no end.
+        if !has_multiplied && has_more_copies(system, state, &start) {
+            has_multiplied = true;
+            if is_stuck_with_any_copies(system, &start, property_ix) {
+                return Some(Ok(()));
+            }
+        }
+
+        system.successors(state, &mut successors);
+        for (index, step) in successors.ways_on() {
+            graph.add(index, step.after(state));
+        }
+        successors.may_escape().then_some(Err("the goal may be reachable outside the explored states"))
+    })
 }
 
 /// Finds an ending with which `path` is a counterexample or witness of the property, if there is one.

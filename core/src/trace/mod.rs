@@ -20,7 +20,7 @@
 //! | `whole` | mapping a path of a reduced system to the full one |
 //! | `labels/` | short texts for messages, timers, choices and steps |
 //! | `text/` | the numbered story, in full and in about ten lines; the instance in one sentence |
-//! | `analysis/` | minimisation, the canonical order, the point of no return, the contrast, the sequel of a trap, and runs with a fault |
+//! | `analysis/` | minimisation, the canonical order, the point of no return, the contrast, the faults that a violation needs, the sequel of a trap, and runs with a fault |
 
 mod analysis;
 mod causes;
@@ -45,7 +45,7 @@ pub use analysis::bounds::Bounds;
 pub use analysis::contrast::{contrast, contrast_of, contrast_within};
 pub use analysis::no_return::{NoReturn, no_return, no_return_within};
 pub use analysis::order::canonical;
-pub(crate) use analysis::shrink::minimise_for;
+pub(crate) use analysis::shrink::{MINIMISING_WORK, minimise_for};
 pub use analysis::shrink::{minimise, minimise_within};
 pub use causes::{causes, causes_of};
 pub use code::{Astray, Code, CodeError, PREFIX as CODE_PREFIX};
@@ -66,6 +66,7 @@ pub use written::Written;
 #[doc(hidden)]
 pub use {
     analysis::injection::Injector,
+    analysis::needs::{Need, needs_of},
     analysis::sequel::with_sequel,
     analysis::stuck::without_needless_faults,
     edition::{instance_of_code, instance_of_trace},

@@ -3,14 +3,17 @@
 
 use proptest::collection::vec;
 use proptest::prelude::*;
+use proptest::strategy::ValueTree;
+use proptest::test_runner::TestRunner;
 use quorate::cluster::Instance;
-use quorate::engine::{Exploration, Finding, Path, Silent, Verdict, explore};
+use quorate::engine::{Ending, Exploration, Finding, Path, Silent, Verdict, explore};
 use quorate::model::Environment;
 use quorate::system::{
     Action, ActionKind, Evidence, Explain, FairClass, FairInstance, FairInstances, Fairness, Level, PropertyCard,
     PropertyKind, PropertySet, Snapshot, Successors, TransitionSystem, Value, Word,
 };
-use quorate::trace::{Replay, Trace, replay};
+use quorate::trace::{Need, Replay, Trace, minimise, needs_of, replay};
+use quorate_test_support::effort::{case_count, floor};
 
 use super::agreement::everything;
 
@@ -189,6 +192,54 @@ impl System {
     }
 }
 
+// The runs that a minimiser gets and returns.
+impl System {
+    /// The edges along a path.
+    fn edges_of(&self, path: &Path) -> Vec<Edge> {
+        let taken = path.states.iter().zip(&path.steps);
+        taken.map(|(state, index)| *self.steps(state[0] as usize).nth(*index).unwrap().0).collect()
+    }
+
+    /// The positions of the faults of a path.
+    fn faults_of(&self, path: &Path) -> Vec<usize> {
+        let edges = self.edges_of(path);
+        (0..edges.len()).filter(|at| edges[*at].kind.is_fault()).collect()
+    }
+
+    /// Whether a path with its ending is a fair run that violates the property.
+    fn is_lasso(&self, property_ix: usize, path: &Path) -> bool {
+        let states = Vec::from_iter(path.states.iter().map(|state| state[0] as usize));
+        let edges = self.edges_of(path);
+        let is_run = states[0] == 0 && edges.iter().zip(&states[1..]).all(|(edge, to)| edge.to == Some(*to));
+
+        let from = if let Ending::Loop { from, .. } = path.ending { from } else { path.steps.len() };
+        is_run && self.is_counterexample(property_ix, &states, &Vec::from_iter(edges.iter().map(Self::instance)), from)
+    }
+
+    /// The longest start of the walk with these choices that is a counterexample.
+    fn long_lasso(&self, property_ix: usize, choices: &[usize]) -> Option<Path> {
+        let fairness = self.cards[property_ix].fairness;
+        let mut path = Path { states: self.initial(), steps: Vec::new(), ending: Ending::Found };
+        let mut longest = None;
+
+        for choice in choices {
+            let targets = Vec::from_iter(self.steps(path.states[path.steps.len()][0] as usize).map(|(_, to)| to));
+            let Some(index) = choice.checked_rem(targets.len()) else { break };
+            path.steps.push(index);
+            path.states.push([targets[index] as Word].into());
+
+            let loops = (0..path.steps.len()).map(|from| Ending::Loop { from, fairness });
+            let mut ended = loops.chain([Ending::Stop { fairness }]).map(|ending| Path { ending, ..path.clone() });
+            longest = ended.find(|path| self.is_lasso(property_ix, path)).or(longest);
+        }
+        longest
+    }
+
+    fn without_faults(&self) -> Self {
+        Self { edges: self.edges.iter().copied().filter(|edge| !edge.kind.is_fault()).collect(), ..self.clone() }
+    }
+}
+
 impl TransitionSystem for System {
     fn word_count(&self) -> usize {
         1
@@ -345,8 +396,6 @@ proptest! {
 /// The random systems must be diverse: each verdict of each kind, and each kind of ending, comes up often.
 #[test]
 fn random_systems_are_diverse() {
-    use proptest::strategy::ValueTree;
-    use proptest::test_runner::TestRunner;
     let mut runner = TestRunner::deterministic();
     let mut violated = [0; KINDS.len()];
     let (mut loops, mut strong) = (0, 0);
@@ -368,4 +417,61 @@ fn random_systems_are_diverse() {
     }
     assert!(violated.iter().all(|count| (20..360).contains(count)), "{violated:?}");
     assert!(loops > 100 && strong > 10, "{loops} loops, {strong} verdicts that strong fairness makes");
+}
+
+/// Random systems, each with the index of a property and a long counterexample.
+fn long_lassos() -> Vec<(System, usize, Path)> {
+    let mut runner = TestRunner::new(super::sampled(1));
+    let mut lassos = Vec::new();
+    while lassos.len() < case_count(1_500) as usize {
+        let (system, choices) = (any_system(), vec(0..60_usize, 24)).new_tree(&mut runner).unwrap().current();
+        for ix in (0..KINDS.len()).filter(|ix| KINDS[*ix].assumes_fairness()) {
+            let path = system.long_lasso(ix, &choices).filter(|path| path.steps.len() >= 8);
+            lassos.extend(path.map(|path| (system.clone(), ix, path)));
+        }
+    }
+    lassos
+}
+
+#[test]
+fn a_minimised_lasso_is_a_short_fair_violation_without_needless_faults() {
+    let lassos = long_lassos();
+    let mut improvable_count = 0;
+
+    for (system, ix, long) in &lassos {
+        let short = minimise(system, long, &instance(), *ix);
+        let cost = |path: &Path| (system.faults_of(path).len(), path.steps.len());
+        assert!(system.is_lasso(*ix, &short), "{system:?}\n{long:?}\n{short:?}");
+        assert!(cost(&short) <= cost(long), "{system:?}\n{long:?}\n{short:?}");
+
+        let faultless = system.without_faults();
+        improvable_count += usize::from(match cost(&short) {
+            (0, 0) => false,
+            (0, length) => faultless.has_one_within(*ix, length - 1) == Some(true),
+            _ => faultless.is_violated(*ix),
+        });
+    }
+
+    // Only a full search always finds the best run.
+    println!("{improvable_count} of {}", lassos.len());
+    assert!(improvable_count * 8 <= lassos.len(), "{improvable_count} of {}", lassos.len());
+}
+
+#[test]
+fn faults_are_needless_only_if_the_system_without_them_has_the_violation() {
+    let (mut needless_count, mut needed_count) = (0, 0);
+
+    for (system, ix, long) in long_lassos() {
+        let faults = system.faults_of(&long);
+        let needs = needs_of(&system, &Trace::of(&system, &long, &instance(), ix), &faults, &|_| false);
+        assert!(!needs.contains(&Need::Unknown), "{system:?}\n{long:?}");
+
+        if needs.contains(&Need::Needed) {
+            needed_count += 1;
+        } else if !faults.is_empty() {
+            assert!(system.without_faults().is_violated(ix), "{system:?}\n{long:?}");
+            needless_count += 1;
+        }
+    }
+    assert!(needless_count.min(needed_count) >= floor(50), "{needless_count} needless, {needed_count} needed");
 }

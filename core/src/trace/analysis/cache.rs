@@ -1,8 +1,10 @@
 //! A cache of the transitions of visited states.
 //!
 //! Minimising a trace replays it thousands of times with small changes. Actions are interned, so that matching a step
-//! only compares numbers.
+//! only compares numbers. The cache also counts the work of those replays, so that a [budget](TransitionCache::allows)
+//! ends them at the same point on every machine.
 
+use std::mem::{Discriminant, discriminant};
 use std::rc::Rc;
 
 use hashbrown::HashMap;
@@ -11,7 +13,14 @@ use rustc_hash::FxBuildHasher;
 
 use crate::cluster::AnyCluster;
 use crate::engine::{Ending, Path};
-use crate::system::{Action, Explain, PropertySet, ShowsIn, StepKind, Successors, Word, is_deadlock, is_wrong_start};
+use crate::system::{
+    Action, ActionKind, Explain, Payload, PropertySet, ShowsIn, StepKind, Successors, Value, Word, is_deadlock,
+    is_wrong_start,
+};
+use crate::trace::Bounds;
+
+/// The work of turning the action of a transition into plain data, in steps of the full search.
+const ACTION_WORK: u64 = 16;
 
 pub(in crate::trace) type State = Box<[Word]>;
 
@@ -29,22 +38,56 @@ pub(in crate::trace) struct TransitionCache<'a> {
     shows: HashMap<State, bool, FxBuildHasher>,
     /// Number of cached transitions.
     transition_count: usize,
+    /// The work so far, without that of the model's code.
+    own_work: u64,
+    /// The work of the model's code before the cache was made.
+    earlier_code_work: u64,
 }
 
 impl<'a> TransitionCache<'a> {
     pub(in crate::trace) fn new(system: &'a dyn Explain, property_ix: usize) -> Self {
-        let transitions = HashMap::default();
-        let shows = HashMap::default();
-        Self { system, property_ix, actions: IndexSet::new(), transitions, shows, transition_count: 0 }
+        Self {
+            system,
+            property_ix,
+            actions: IndexSet::new(),
+            transitions: HashMap::default(),
+            shows: HashMap::default(),
+            transition_count: 0,
+            own_work: 0,
+            earlier_code_work: code_work(system),
+        }
+    }
+
+    /// The work since the cache was made, in steps of the full search. It includes the calls of the model's code.
+    pub(in crate::trace) fn work(&self) -> u64 {
+        self.own_work + code_work(self.system) - self.earlier_code_work
+    }
+
+    /// Counts work that the cache does not see.
+    pub(in crate::trace) fn spend(&mut self, work: u64) {
+        self.own_work += work;
+    }
+
+    /// Whether the [work](Self::work) is below `work_max`, and `bounds` allow more.
+    pub(in crate::trace) fn allows(&self, work_max: u64, bounds: &Bounds<'_>) -> bool {
+        self.work() < work_max && bounds.allow(self.system, self.bytes())
+    }
+
+    /// The successors of a state, with their kinds. They are not cached.
+    pub(in crate::trace) fn successors(&mut self, state: &[Word]) -> Successors {
+        let mut successors = Successors::default();
+        self.system.successors(state, &mut successors);
+        self.own_work += (1 + successors.len() as u64) * self.system.internals().work.step_work();
+        successors
     }
 
     /// The transitions out of a state, in the order of the system.
     pub(in crate::trace) fn transitions(&mut self, state: &State) -> Rc<[Transition]> {
+        self.own_work += 1;
         if let Some(transitions) = self.transitions.get(state) {
             return Rc::clone(transitions);
         }
-        let mut successors = Successors::default();
-        self.system.successors(state, &mut successors);
+        let successors = self.successors(state);
         let actions = match AnyCluster::of(self.system) {
             Some(cluster) => cluster.actions(state),
             None => (0..successors.len()).map(|index| self.system.action(state, index)).collect(),
@@ -59,17 +102,37 @@ impl<'a> TransitionCache<'a> {
                 (self.actions.insert_full((step.0, step.1, earlier)).0 as u32, successor.after(state))
             }));
         self.transition_count += transitions.len();
+        self.own_work += transitions.len() as u64 * ACTION_WORK;
         self.transitions.insert(state.clone(), Rc::clone(&transitions));
         transitions
     }
 
-    /// How many transitions it has computed.
-    pub(in crate::trace) fn transition_count(&self) -> usize {
-        self.transition_count
+    /// The index of the transition with this action. If there is none, `loosely` takes the least one that is
+    /// [alike](are_alike).
+    pub(in crate::trace) fn index_of(
+        &mut self,
+        transitions: &[Transition],
+        number: u32,
+        loosely: bool,
+    ) -> Option<usize> {
+        let exact = transitions.iter().position(|(action, _)| *action == number);
+        if exact.is_some() || !loosely {
+            return exact;
+        }
+
+        self.own_work += transitions.len() as u64;
+        let wanted = shape(self.action(number));
+        let action = |index: &usize| self.action(transitions[*index].0);
+        (0..transitions.len()).filter(|index| shape(action(index)) == wanted).min_by_key(action)
+    }
+
+    /// The number of an action that is no power failure.
+    pub(in crate::trace) fn number(&mut self, action: Action) -> u32 {
+        self.actions.insert_full((action, false, 0)).0 as u32
     }
 
     /// A lower bound on the size of the cache, in bytes.
-    pub(in crate::trace) fn bytes(&self) -> usize {
+    fn bytes(&self) -> usize {
         let state = size_of::<State>() + 16 + self.system.word_count() * size_of::<Word>();
         (self.transition_count + self.transitions.len() + self.shows.len()) * state
     }
@@ -145,4 +208,64 @@ pub(in crate::trace) fn is_at_rest(system: &dyn Explain, state: &State) -> bool 
     let mut successors = Successors::default();
     system.successors(state, &mut successors);
     !successors.goes_on()
+}
+
+/// The work of a system's handlers and conditions so far, in steps of the full search.
+pub(in crate::trace) fn code_work(system: &dyn Explain) -> u64 {
+    system.internals().work.code_work() + system.internals().work.condition_work()
+}
+
+/// Whether two actions have the same kind, the same nodes, and the same name of their message, timer or option.
+pub(in crate::trace) fn are_alike(one: &Action, other: &Action) -> bool {
+    shape(one) == shape(other)
+}
+
+/// An action without its values.
+fn shape(action: &Action) -> (ActionKind, Vec<&str>, Option<ValueName<'_>>) {
+    if let Action::CrashWithin { step, .. } = action {
+        let (_, nodes, word) = shape(step);
+        return (action.kind(), nodes, word);
+    }
+    let word = match action {
+        Action::Deliver { message: value, .. }
+        | Action::Drop { message: value, .. }
+        | Action::Duplicate { message: value, .. }
+        | Action::Timeout { timer: value, .. }
+        | Action::Corrupt { arrives: value, .. }
+        | Action::TearSave { storage: value, .. }
+        | Action::Choose { choice: value, .. } => Some(value),
+        Action::Restart { .. }
+        | Action::Resume { .. }
+        | Action::Heal
+        | Action::Tick
+        | Action::Crash { .. }
+        | Action::LoseSave { .. }
+        | Action::LoseSaves { .. }
+        | Action::CrashWithin { .. }
+        | Action::Pause { .. }
+        | Action::Partition { .. }
+        | Action::Drift { .. } => None,
+    };
+    (action.kind(), action.nodes(), word.map(name))
+}
+
+type ValueName<'a> = (Discriminant<Value>, Option<(&'a str, Discriminant<Payload>)>);
+
+/// What kind of value it is, and the name of a variant.
+fn name(value: &Value) -> ValueName<'_> {
+    let variant = match value {
+        Value::Variant { name, payload } => Some((name.as_str(), discriminant(payload))),
+        Value::Unit
+        | Value::None
+        | Value::Bool(_)
+        | Value::Int(_)
+        | Value::Text(_)
+        | Value::Node(_)
+        | Value::Name(_)
+        | Value::Seq(_)
+        | Value::Tuple(_)
+        | Value::Map(_)
+        | Value::Record { .. } => None,
+    };
+    (discriminant(value), variant)
 }

@@ -11,7 +11,7 @@ use hashbrown::HashMap;
 use rustc_hash::FxBuildHasher;
 use serde::{Deserialize, Serialize};
 
-use super::cache::{State, is_at_rest, shows, shows_in_a_state};
+use super::cache::{State, code_work, is_at_rest, shows, shows_in_a_state};
 use crate::engine::Path;
 use crate::system::{Explain, Successors, Word};
 use crate::trace::Bounds;
@@ -105,10 +105,6 @@ const STEP_WORK_MAX: u64 = 1 << 19;
 const CODE_WORK_MAX: u64 = 1 << 23;
 /// What even the shortest search leaves for it: some hundred calls of Python, about the time that a model takes to load.
 const CODE_WORK_MIN: u64 = 1 << 20;
-
-fn code_work(system: &dyn Explain) -> u64 {
-    system.internals().work.code_work() + system.internals().work.condition_work()
-}
 
 /// How many states may be held at once.
 fn affordable(states_max: usize, word_count: usize) -> usize {
