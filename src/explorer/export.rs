@@ -48,7 +48,8 @@ fn export_steps(runs: &Runs<'_>, run: &Run, name: &str) -> Result<(&'static str,
     ];
     if name == "html" {
         let options = all_options(&*run.system, &run.path, &run.instance.environment, runs.labels(run));
-        let explanation = Explanation::of(&view, None, runs.labels(run), runs.entry(&run.instance.protocol).ok());
+        let explanation =
+            Explanation::of(&view, &*run.system, None, runs.labels(run), runs.entry(&run.instance.protocol).ok());
         let sources = Sources::of(&*run.system, &run.path, &run.instance);
         let run = OfflineRun::new(title, view, options, exports);
         return Ok(("html", Page::of(PageRun { run, explanation, sources }).html()));

@@ -153,7 +153,7 @@ impl<'c> Runs<'c> {
         let trace = self.trace(run);
         let view = trace.iter().fold(run.view(self.labels(run)), RunView::shown);
         let entry = self.entry(&run.instance.protocol).ok();
-        let explanation = Explanation::of(&view, trace.as_ref(), self.labels(run), entry);
+        let explanation = Explanation::of(&view, &*run.system, trace.as_ref(), self.labels(run), entry);
         let sources = Sources::of(&*run.system, &run.path, &run.instance);
         let declared = entry.and_then(|entry| declared_environment(entry, &run.instance).ok());
         let astray = run.astray.as_ref().map(|astray| ImpossibleStep {

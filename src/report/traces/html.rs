@@ -28,7 +28,7 @@ pub(crate) fn page_run(replayed: ReplayedTrace<'_>, entry: Option<&dyn Entry>) -
     let labels = entry.map_or_else(|| replayed.labels(), |entry| Labels::of(trace, &[entry]));
     let run = labelled_run(replayed, title(trace), &labels, entry);
     PageRun {
-        explanation: Explanation::of(&run.telling, Some(trace), &labels, entry),
+        explanation: Explanation::of(&run.telling, replayed.system, Some(trace), &labels, entry),
         run,
         sources: Sources::of(replayed.system, &shown_path(replayed), &trace.instance),
     }

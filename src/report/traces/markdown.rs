@@ -36,7 +36,7 @@ fn compose(replayed: ReplayedTrace<'_>, labels: &Labels, diagram: Option<String>
         escaped(&trace.claim),
         escaped(&labels.setting(&trace.instance)),
     );
-    if let Some(cause) = Cause::of(trace, labels, &[]) {
+    if let Some(cause) = Cause::in_system(trace, labels, &[], replayed.system) {
         text += &format!("- **Cause:** {}\n", escaped(&cause.sentence));
     }
     if let Some(diagram) = diagram {

@@ -12,6 +12,7 @@ use super::{Options, RunView, Sources};
 use crate::account::{Cause, ReportedCaveat, Tone, deviations};
 use crate::caveats::Level;
 use crate::cluster::Entry;
+use crate::system::Explain;
 use crate::trace::{Ending, Join, Labels, Moment, Trace, standstill};
 
 /// The start of the element that holds the data of a page.
@@ -103,9 +104,15 @@ pub(crate) struct Explanation {
 }
 
 impl Explanation {
-    pub(crate) fn of(run: &RunView, trace: Option<&Trace>, labels: &Labels, entry: Option<&dyn Entry>) -> Self {
+    pub(crate) fn of(
+        run: &RunView,
+        system: &dyn Explain,
+        trace: Option<&Trace>,
+        labels: &Labels,
+        entry: Option<&dyn Entry>,
+    ) -> Self {
         Self {
-            cause: trace.and_then(|trace| Cause::of(trace, labels, entry.as_slice())),
+            cause: trace.and_then(|trace| Cause::in_system(trace, labels, entry.as_slice(), system)),
             refusal: labels.refusal().map(ToString::to_string),
             standstill: trace.map(|trace| standstill(trace, labels)).unwrap_or_default(),
             trapped_at: trace.filter(|trace| trace.ending == Some(Ending::Trap)).map(|trace| trace.steps.len()),

@@ -9,29 +9,29 @@
 //!
 //! 1. the place at which the code panics;
 //! 2. the first step at which a *deviation*, a deliberate mistake in the protocol, makes a difference;
-//! 3. the faults of the run, and the step at which stateright's tester rejects its history;
+//! 3. the [faults](mod@faults) that the violation needs, and the step at which stateright's tester rejects its history;
 //! 4. the step after which the violation is unavoidable.
 //!
 //! All are computed. The *labels* of a trace come from a replay: they have the model's words for each step, and the
 //! *contrast* with the same steps in the *correct* protocol, which has no deviation. Equal steps do not show that the
 //! correct protocol has the violation too, so that claim needs another replay. Steps are numbered from 1.
 
+mod faults;
+
 use std::collections::BTreeSet;
 
 use serde::{Deserialize, Serialize};
 
+use self::faults::{Blame, FaultyRun};
 use crate::cluster::{Entry, Instance, find_entry};
-use crate::model::{Budget, Environment, FAULTS, WithinSteps};
+use crate::model::{Environment, FAULTS, WithinSteps};
 use crate::running::places_of_panic;
-use crate::system::{Action, Breakdown, Meaning, StepKind};
-use crate::text::numbers::counted;
+use crate::system::{Action, Breakdown, Explain};
 use crate::text::visible::{cut, visible};
 use crate::trace::{
     Contrast, Ending, Labels, NoReturn, Outcome, Phrase, Replay, Step, Trace, invalidating_step, retake,
 };
 
-/// The most faults that are named. The others are counted.
-const FAULTS_MAX: usize = 3;
 /// The width at which a quote is cut.
 const QUOTE_WIDTH_MAX: usize = 100;
 /// A report's name for the correct protocol. That may be a fork with a bug of its own, so no report calls it correct.
@@ -70,6 +70,21 @@ impl Cause {
     /// The cause of a counterexample. It says less if its protocol is not in the catalogue. `None` for a witness, and for a
     /// refusal that declares a mistake in the model, since that explains itself.
     pub(crate) fn of(trace: &Trace, labels: &Labels, catalogue: &[&dyn Entry]) -> Option<Self> {
+        Self::of_run(FaultyRun { trace, labels, catalogue, system: None })
+    }
+
+    /// Like [`of`](Self::of), for a caller that has the system of the trace.
+    pub(crate) fn in_system(
+        trace: &Trace,
+        labels: &Labels,
+        catalogue: &[&dyn Entry],
+        system: &dyn Explain,
+    ) -> Option<Self> {
+        Self::of_run(FaultyRun { trace, labels, catalogue, system: Some(system) })
+    }
+
+    fn of_run(run: FaultyRun<'_>) -> Option<Self> {
+        let FaultyRun { trace, labels, .. } = run;
         if trace.verdict != Outcome::Violated {
             return None;
         }
@@ -79,7 +94,7 @@ impl Cause {
             return if refusal.is_mistake() { None } else { Some(Self::of_refusal()) };
         }
 
-        Some(Self::of_violation(trace, labels, catalogue))
+        Some(Self::of_violation(run))
     }
 
     /// The cause of a run that ends because the checker refuses what the model does.
@@ -89,12 +104,16 @@ impl Cause {
     }
 
     /// The cause of a run that violates a property, or in which the model's code panics.
-    fn of_violation(trace: &Trace, labels: &Labels, catalogue: &[&dyn Entry]) -> Self {
-        let mut clauses = culprits(trace, labels, catalogue);
+    fn of_violation(run: FaultyRun<'_>) -> Self {
+        let FaultyRun { trace, labels, .. } = run;
+        let Suspects { culprits: mut clauses, innocent } = Suspects::of(run);
         let is_schedule_only = clauses.is_empty();
         let mut brief_clauses = clauses.clone();
 
-        if is_schedule_only && labels.breakdown().is_some() {
+        if let Some(clause) = innocent {
+            brief_clauses.push(clause.clone());
+            clauses.push(clause);
+        } else if is_schedule_only && labels.breakdown().is_some() {
             clauses.push("the model's own code fails, with no injected fault".to_owned());
             brief_clauses.clone_from(&clauses);
         } else if is_schedule_only {
@@ -122,20 +141,45 @@ impl Cause {
     }
 }
 
-/// The clauses about the panic, the deviation and the faults of a run, or else about a timeout that may be early. Empty
-/// if only the order of its steps explains the violation.
-fn culprits(trace: &Trace, labels: &Labels, catalogue: &[&dyn Entry]) -> Vec<String> {
-    let mut clauses = Vec::new();
-    clauses.extend(panic_clause(labels));
-    clauses.extend(deviation_clause(trace, labels, catalogue));
-    clauses.extend(faults(trace, labels, catalogue));
-    clauses.extend(invalid_history(trace, catalogue));
-    clauses.extend(kept_session(labels));
+/// What a run has that may explain its violation.
+#[derive(Default)]
+struct Suspects {
+    /// The clauses about its panic, its deviation and its needed faults, or else about a timeout that may be early. Empty
+    /// if only the order of its steps explains the violation.
+    culprits: Vec<String>,
+    /// The clause that the violation needs none of its faults.
+    innocent: Option<String>,
+}
 
-    if clauses.is_empty() {
-        clauses.extend(unbudgeted_timeout(trace, labels));
+impl Suspects {
+    fn of(run: FaultyRun<'_>) -> Self {
+        let FaultyRun { trace, labels, catalogue, .. } = run;
+        let mut suspects = Self::default();
+
+        suspects.culprits.extend(panic_clause(labels));
+        suspects.culprits.extend(deviation_clause(trace, labels, catalogue));
+        suspects.add(run.blame_faults());
+        suspects.culprits.extend(invalid_history(trace, catalogue));
+        suspects.culprits.extend(kept_session(labels));
+
+        if suspects.culprits.is_empty() {
+            suspects.add(run.blame_timeouts());
+        }
+        suspects
     }
-    clauses
+
+    fn add(&mut self, blame: Blame) {
+        match blame {
+            Blame::Absent => {}
+            Blame::Culprit(clause) => self.culprits.push(clause),
+            Blame::Innocent(clause) => _ = self.innocent.get_or_insert(clause),
+        }
+    }
+}
+
+/// The clause about the faults of a run. `None` if it has none.
+pub(super) fn faults(trace: &Trace, labels: &Labels, catalogue: &[&dyn Entry]) -> Option<String> {
+    FaultyRun { trace, labels, catalogue, system: None }.blame_faults().into_clause()
 }
 
 /// The clause about a client of ZooKeeper that has no new session after its restart.
@@ -324,74 +368,6 @@ fn difference(actual: &Step, correct: &Step, labels: &Labels) -> String {
         [Some(extra), None] => format!("{node} {} and {PLAIN} does not", effect(&extra, None)),
         [None, Some(missing)] => format!("{PLAIN} also {}", effect(&missing, None)),
         [None, None] => format!("{PLAIN} takes {} differently", quote(&labels.text(&actual.action))),
-    }
-}
-
-/// The clause about the faults of a run: it names the first ones with their steps, and counts the others. `None` if the
-/// run has none. A fault is a step that the checker injects, or that the protocol declares to be one.
-pub(super) fn faults(trace: &Trace, labels: &Labels, catalogue: &[&dyn Entry]) -> Option<String> {
-    let entry = find_entry(catalogue, &trace.instance.protocol);
-
-    let mut phrases = Vec::new();
-    let mut unnamed_count = 0;
-    let mut forged_count = 0;
-    for (ix, Step { action, .. }) in trace.steps.iter().enumerate() {
-        if labels.meaning(action) == Some(Meaning::Forged) {
-            // A run has many forged messages, so they are only counted.
-            forged_count += 1;
-        } else if labels.is_fault(ix, action) || entry.is_some_and(|entry| entry.internals().advice.is_fault(action)) {
-            if phrases.len() < FAULTS_MAX {
-                phrases.push(format!("{} at step {}", fault(labels.kind(ix, action), &labels.action(action)), ix + 1));
-            } else {
-                unnamed_count += 1;
-            }
-        }
-    }
-
-    if unnamed_count > 0 {
-        phrases.push(format!("and the run has {}", counted(unnamed_count, "more fault")));
-    }
-    if forged_count > 0 {
-        phrases.push(format!("faulty nodes forge {}", counted(forged_count, "step")));
-    }
-    (!phrases.is_empty()).then(|| phrases.join(", "))
-}
-
-/// The clause about the first timeout of a run, if early timeouts are unlimited. They then look like any other, so the run
-/// may need that fault although no step is marked as one.
-fn unbudgeted_timeout(trace: &Trace, labels: &Labels) -> Option<String> {
-    if trace.instance.environment.fault_options().timeouts.total != Budget::Unlimited {
-        return None;
-    }
-
-    let ix = trace.steps.iter().position(|step| is_timeout(&step.action, labels))?;
-    Some(format!("timers may fire early, and the first one fires at step {}", ix + 1))
-}
-
-/// Whether a timer fires, other than one that only stands for a spontaneous action of a node.
-fn is_timeout(action: &Action, labels: &Labels) -> bool {
-    matches!(action, Action::Timeout { .. }) && labels.meaning(action) != Some(Meaning::Action)
-}
-
-/// One fault in words, such as "server0 crashes". `kind` separates faults from ordinary steps with the same action.
-fn fault(kind: StepKind, action: &Action) -> String {
-    match action {
-        Action::Crash { node } | Action::CrashWithin { node, .. } => format!("{node} crashes"),
-        Action::LoseSave { node } | Action::LoseSaves { node, .. } => format!("{node} crashes and loses saved data"),
-        Action::TearSave { node, .. } => format!("{node} crashes and loses part of what it saved"),
-        Action::Choose { node, .. } if kind == StepKind::FailSave => format!("a save of {node} returns an error"),
-        Action::Timeout { node, .. } if kind == StepKind::EarlyTimeout => {
-            format!("{node} times out before its answer arrives")
-        }
-        Action::Pause { node } => format!("{node} pauses"),
-        Action::Drift { node, .. } => format!("the clock of {node} drifts"),
-        Action::Partition { .. } => "the network is partitioned".to_owned(),
-        Action::Drop { to, message, .. } => format!("{} to {to} is lost", quote(message)),
-        Action::Duplicate { to, message, .. } => format!("{} to {to} is duplicated", quote(message)),
-        Action::Corrupt { to, message, .. } => format!("{} to {to} is corrupted", quote(message)),
-        // The label says what the model has injected.
-        _ if kind == StepKind::Choose => quote(&action.subject()),
-        _ => quote(action),
     }
 }
 
