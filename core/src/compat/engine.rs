@@ -222,6 +222,7 @@ impl From<&Exploration> for Decisions {
             ended: link.ended,
             answers: PropertySet::of(link.findings.len(), |ix| !link.unpreserved.contains(ix)),
             graph_cut: link.graph_cut,
+            proved_before_cut: PropertySet::EMPTY,
             unsound: link.refused.clone(),
             statistics: link.statistics.clone(),
             subtotals: Default::default(),

@@ -21,6 +21,8 @@ pub struct SearchRun {
     pub answers: PropertySet,
     /// Why liveness checking or the verification of a reduction did not finish after a complete search.
     pub graph_cut: Option<StopReason>,
+    /// The liveness properties whose proofs had ended before that cut.
+    pub proved_before_cut: PropertySet,
     /// Why it proves nothing: a reduction or an observation [was unsound](crate::system::TransitionSystem::confirm), or
     /// there is no initial state. Its findings are then only those that live nodes confirm.
     pub unsound: Option<String>,
@@ -47,6 +49,7 @@ impl SearchRun {
             ended,
             answers,
             graph_cut: None,
+            proved_before_cut: PropertySet::EMPTY,
             unsound: None,
             has_presumed_answer: false,
             starved: PropertySet::EMPTY,
@@ -178,6 +181,11 @@ impl Decisions {
         self.attempts.extend(attempts);
     }
 
+    /// Replaces the [`attempts`](Self::attempts).
+    pub(crate) fn set_attempts(&mut self, attempts: Vec<Attempt>) {
+        self.attempts = attempts;
+    }
+
     /// Leaves the properties that a further search answers for to that search.
     pub fn add(&mut self, search: SearchRun) {
         self.searches.iter_mut().for_each(|earlier| earlier.answers = earlier.answers.without(search.answers));
@@ -279,7 +287,9 @@ impl Decisions {
         if !search.answers.contains(property_ix) {
             return Verdict::Undecided(search.graph_cut.unwrap_or(StopReason::Reduced));
         }
-        match (is_found, search.ended, search.graph_cut.filter(|_| kind.shows_in() == ShowsIn::Graph)) {
+
+        let needs_graph = kind.shows_in() == ShowsIn::Graph && !search.proved_before_cut.contains(property_ix);
+        match (is_found, search.ended, search.graph_cut.filter(|_| needs_graph)) {
             (true, _, _) if kind.is_witness() => Verdict::Reachable,
             (true, _, _) => Verdict::Violated,
             (false, Ended::Complete, Some(cut)) | (false, Ended::Cut(cut), _) => Verdict::Undecided(cut),

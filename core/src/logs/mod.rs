@@ -82,7 +82,7 @@ pub use place::Place;
 pub use reader::Skipped;
 #[doc(hidden)]
 pub use scenario::Scenario;
-pub(crate) use scenario::search_along;
+pub(crate) use scenario::{Misfit, search_along};
 pub use search::{Outcome, Verdict, check};
 #[doc(hidden)]
 pub use search::{Stall, check_watched};

@@ -140,9 +140,19 @@ impl Model {
     /// The same model with empty tables, if the protocol can be built again. It records no history, so it cannot give
     /// the code of a run.
     pub(super) fn renewed(&self) -> Option<Self> {
-        Some(Self {
-            cluster: Arc::new((self.builder?)(&self.instance).ok()?),
-            instance: self.instance.clone(),
+        Some(self.with_cluster((self.builder?)(&self.instance).ok()?, self.instance.clone()))
+    }
+
+    /// The same model in another environment, if the protocol has such an instance.
+    pub(super) fn in_environment(&self, environment: &Environment) -> Option<Self> {
+        let instance = Instance { environment: environment.clone(), ..self.instance.clone() };
+        Some(self.with_cluster(self.cluster.in_environment(environment)?, instance))
+    }
+
+    fn with_cluster(&self, cluster: AnyCluster, instance: Instance) -> Self {
+        Self {
+            cluster: Arc::new(cluster),
+            instance,
             names: self.names.clone(),
             mapping: self.mapping.clone(),
             invariants: self.invariants,
@@ -151,7 +161,7 @@ impl Model {
             values: RefCell::default(),
             rests: RefCell::default(),
             failure: RefCell::default(),
-        })
+        }
     }
 
     pub(super) fn translator(&self, extent: Extent) -> Translator<'_> {

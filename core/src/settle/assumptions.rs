@@ -14,7 +14,7 @@ use super::inquiry::{is_about_progress, with_verdict};
 use super::question::Question;
 use super::quota::Quota;
 use crate::auto::Decided;
-use crate::engine::{Decisions, Paths, Settings, StopWhen, Verdict};
+use crate::engine::{Decisions, Paths, Settings, StopReason, StopWhen, Verdict};
 use crate::system::{Caveat, Explain, PropertySet, Shortcuts};
 use crate::trace::blocked_at_end;
 
@@ -31,7 +31,8 @@ pub(super) fn withdraw_stuck(searcher: &Searcher<'_>, decided: &mut Decided) -> 
     let first = decided.decisions();
     let stuck = candidates.filter(|ix| may_be_stuck_behind_assumption(system, first, ix));
 
-    let proved = proved_without_assumptions(searcher, first, stuck)?.intersection(candidates);
+    let (further, proved) = search_without_assumptions(searcher, first, stuck)?;
+    let proved = proved.intersection(candidates);
     if proved.intersection(stuck).is_empty() {
         return None;
     }
@@ -45,8 +46,27 @@ pub(super) fn withdraw_stuck(searcher: &Searcher<'_>, decided: &mut Decided) -> 
     for property_ix in withdrawn.iter() {
         decisions.findings_mut()[property_ix] = None;
     }
-    *decided = decisions.into();
-    Some(withdrawn)
+
+    // A limit that ends the repeated search must not cost the proofs of the two searches before it.
+    let unfinished = with_verdict(system, &decisions, is_cut_by_limit);
+    let proved_first = with_verdict(system, first, |verdict| matches!(verdict, Verdict::Holds | Verdict::Unreachable));
+    let kept = unfinished.intersection(proved_first);
+    let proved_further = unfinished.intersection(proved).without(kept);
+    decisions.adopt(first, kept, &further.system);
+    decisions.adopt(&further.decisions, proved_further, &further.system);
+
+    if kept.is_empty() {
+        *decided = decisions.into();
+    } else {
+        // Those proofs keep their caveats.
+        *decided.decisions_mut() = decisions;
+    }
+    Some(withdrawn.union(proved_further))
+}
+
+fn is_cut_by_limit(verdict: Verdict) -> bool {
+    use StopReason::{Depth, Interrupted, Memory, States, Time};
+    matches!(verdict, Verdict::Undecided(States | Depth | Time | Memory | Interrupted))
 }
 
 /// Whether a property has a counterexample at whose end an assumption blocks a step. A finding without a recorded path
@@ -68,6 +88,15 @@ pub(super) fn proved_without_assumptions(
     first: &Decisions,
     wanted: PropertySet,
 ) -> Option<PropertySet> {
+    search_without_assumptions(searcher, first, wanted).map(|(_, proved)| proved)
+}
+
+/// Like [`proved_without_assumptions`], and also returns the search.
+fn search_without_assumptions(
+    searcher: &Searcher<'_>,
+    first: &Decisions,
+    wanted: PropertySet,
+) -> Option<(Further, PropertySet)> {
     let Question { system, settings, .. } = *searcher.question;
     let Shortcuts { plain_assumptions, finer_ticks_ms, .. } = system.internals().log.shortcuts();
     if wanted.is_empty() || plain_assumptions.is_empty() || !finer_ticks_ms.is_empty() {
@@ -84,7 +113,7 @@ pub(super) fn proved_without_assumptions(
     if !proved.intersection(wanted).is_empty() {
         searcher.keep_raised(&further);
     }
-    Some(proved)
+    Some((further, proved))
 }
 
 /// The properties that hold in a further search, and that none of its discarded runs can violate. No later step settles

@@ -5,7 +5,7 @@
 //! the other 40 seconds. If the question has a *start*, the steps with which all its runs begin, the further search
 //! takes those steps first. It may also have a [`Quota`], which limits its size.
 
-use std::cell::RefCell;
+use std::cell::{Cell, RefCell};
 use std::sync::Arc;
 use std::time::Instant;
 
@@ -14,7 +14,7 @@ use super::question::Question;
 use super::quota::{Quota, WithinQuota, limits_with};
 use crate::cluster::{AnyCluster, Instance};
 use crate::engine::{Decisions, Ended, Limits, Path, Phase, Progress, Settings, StopReason, decide};
-use crate::logs::search_along;
+use crate::logs::{Misfit, search_along};
 use crate::memory::{Meter, Resident};
 use crate::model::Environment;
 use crate::system::{Caveat, Explain, is_cut_before_goal};
@@ -22,6 +22,10 @@ use crate::trace::{Labels, step_lines};
 
 /// The width of the lines of a run, in columns.
 const RUN_WIDTH: usize = 100;
+/// A traversal reports its work after so many new states.
+const REPORTED_STATES: usize = 1 << 10;
+/// The work of one such state, in steps of the full search.
+const TRAVERSED_STATE_WORK: u64 = 32;
 
 /// A further search that has ended.
 pub(super) struct Further {
@@ -120,7 +124,8 @@ impl<'a> Searcher<'a> {
     }
 
     /// Runs a full search of `system` in the time that is left. Of the `quota`, only the work counts here: its states
-    /// and depth must be in `settings`. Returns `None` if the system lacks a step of the start.
+    /// and depth must be in `settings`. Returns `None` if the system lacks a step of the start, or no run of it
+    /// fits the scenario.
     #[allow(clippy::disallowed_methods, reason = "these are the searches that settle")]
     pub(super) fn search_in(
         &self,
@@ -128,13 +133,13 @@ impl<'a> Searcher<'a> {
         settings: &Settings,
         quota: Option<Quota>,
     ) -> Option<Decisions> {
-        let time = settings.limits.time.map(|time| time.saturating_sub(self.started.elapsed()));
-        let settings = Settings { limits: Limits { time, ..settings.limits }, ..settings.clone() };
+        let settings = self.in_time_left(settings);
 
         self.progress.phase(Phase::Search);
         // A search with a quota is meant to prove something, so it needs all runs. Any other must keep to the scenario.
         if let Some(scenario) = self.question.scenario.filter(|_| quota.is_none()) {
-            return search_along(scenario, system, &settings, self.progress).ok();
+            let decisions = search_along(scenario, system, &settings, self.progress).ok();
+            return decisions.filter(|decisions| Misfit::of(decisions).is_none());
         }
 
         let progress = WithinQuota { progress: self.progress, system, quota };
@@ -146,13 +151,39 @@ impl<'a> Searcher<'a> {
         Some(decisions)
     }
 
+    /// Repeats the question's search along its scenario in another environment. Returns `None` if the model has no such
+    /// instance.
+    #[allow(clippy::disallowed_methods, reason = "these are the searches that settle")]
+    pub(super) fn search_along(&self, environment: Environment) -> Option<Further> {
+        let settings = self.in_time_left(self.question.settings);
+        self.progress.phase(Phase::Search);
+
+        let mut decisions =
+            search_along(self.question.scenario?, &*self.build(&environment)?, &settings, self.progress).ok()?;
+        let system = decisions.first_mut().system.take()?;
+        Some(Further { environment, system, decisions })
+    }
+
+    /// The same settings, without the time that the searches of the question have taken.
+    fn in_time_left(&self, settings: &Settings) -> Settings {
+        let time = settings.limits.time.map(|time| time.saturating_sub(self.started.elapsed()));
+        Settings { limits: Limits { time, ..settings.limits }, ..settings.clone() }
+    }
+
     /// Returns the test whether a traversal may continue after so many states: it has at most `states_max`, the
-    /// question has time and memory left, and the user has not interrupted it.
+    /// question has time and memory left, and the user has not interrupted it. The test reports the work.
     pub(super) fn within(&self, states_max: usize) -> impl Fn(usize) -> bool {
         let limits = self.question.settings.limits;
         let memory = Meter::since(self.resident, limits.memory_bytes);
+        let reported_count = Cell::new(0);
 
         move |state_count| {
+            let new_count = state_count.saturating_sub(reported_count.get());
+            if new_count >= REPORTED_STATES {
+                self.progress.worked(new_count as u64 * TRAVERSED_STATE_WORK);
+                reported_count.set(state_count);
+            }
+
             state_count <= states_max
                 && limits.time.is_none_or(|time| self.started.elapsed() < time)
                 && !memory.is_exhausted()

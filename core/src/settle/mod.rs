@@ -14,6 +14,7 @@
 //! | file | the runs |
 //! |---|---|
 //! | `assumptions` | that an assumption blocks |
+//! | `scenario` | of all kinds below, if no run of the first search fits a scenario |
 //! | `initial` | without a step, in which a step property already fails |
 //! | `missed` | after a given start, in which an ignored message is gone |
 //! | `retries` | in which a node retries once more than the model allows |
@@ -34,6 +35,7 @@ mod question;
 mod quota;
 mod raised;
 mod retries;
+mod scenario;
 mod start;
 mod ticks;
 mod timeouts;
@@ -53,9 +55,14 @@ use crate::system::{Explain, PropertySet};
 /// Decides the properties of a question.
 ///
 /// # Errors
-/// If the search does not apply, a checkpoint or the disk cannot be used, or the start is no run of the system.
+/// If the search does not apply, a checkpoint or the disk cannot be used, the start is no run of the system, or no run
+/// fits the scenario.
 pub fn answer(question: &Question<'_>, progress: &dyn Progress) -> Result<Answer, String> {
-    answer_after(question, progress, || question.search(progress))
+    let answer = answer_after(question, progress, || question.search(progress))?;
+    match &answer.misfit {
+        Some(misfit) => Err(misfit.to_string()),
+        None => Ok(answer),
+    }
 }
 
 /// Runs the caller's own first `search` of the question's system, and settles its verdicts. Only that search can fail.
@@ -73,6 +80,7 @@ pub(crate) fn answer_after<E>(
 
     let first_caveats = decided.caveats(question.system);
     let mut inquiry = Inquiry::new(&searcher, decided.decisions_mut(), first_caveats, proved_without_assumptions);
+    let misfit = scenario::judge(&mut inquiry);
     account_for_discarded_runs(&mut inquiry);
     inquiry.decisions.first_mut().statistics.elapsed_us += searched_at.elapsed().as_micros() as u64;
     let Inquiry { caveats: settled, proved_without_assumptions, further_oversights, environments, .. } = inquiry;
@@ -84,7 +92,7 @@ pub(crate) fn answer_after<E>(
     caveats.extend(settled);
     caveats.extend(stuck_run_caveat(question.system, proved_without_assumptions));
 
-    Ok(Answer { decided, caveats, further_oversights, environments })
+    Ok(Answer { decided, caveats, further_oversights, environments, misfit })
 }
 
 /// Tests the verdicts against each kind of discarded run. Each step sees the verdicts that the earlier ones have left.

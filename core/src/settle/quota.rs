@@ -64,6 +64,10 @@ impl Progress for WithinQuota<'_> {
         self.progress.phase(phase);
     }
 
+    fn worked(&self, work: u64) {
+        self.progress.worked(work);
+    }
+
     fn interrupted(&self) -> bool {
         self.progress.interrupted()
     }

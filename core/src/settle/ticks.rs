@@ -20,7 +20,7 @@ use super::further::Further;
 use super::inquiry::{Inquiry, bound};
 use super::quota::Quota;
 use crate::cluster::AnyCluster;
-use crate::model::{Clocks, Environment, Time};
+use crate::model::Environment;
 use crate::system::PropertySet;
 use crate::system::caveats::{Caveat, Kind};
 
@@ -78,7 +78,7 @@ fn name_inexact_tick(inquiry: &mut Inquiry<'_>) {
 }
 
 /// What a search with this tick leaves out, with the setting that changes it.
-fn times_between_ticks(inquiry: &Inquiry<'_>, tick_ms: u32) -> String {
+pub(super) fn times_between_ticks(inquiry: &Inquiry<'_>, tick_ms: u32) -> String {
     let is_dynamic = AnyCluster::of(inquiry.system).is_some_and(|cluster| cluster.behaviour().is_dynamic());
     let setting = if is_dynamic { "timing(tick=)" } else { "tick_ms" };
     format!("times of the clock that are no multiple of {tick_ms} ms (`{setting}`)")
@@ -98,7 +98,11 @@ fn predicted_states(searched_state_count: u64, searched_ms: u32, tick_ms: u32) -
 fn adopt_finer(inquiry: &mut Inquiry<'_>, further: &Further, doubted: PropertySet, tick_ms: u32, is_affordable: bool) {
     let found = doubted.filter(|ix| further.decisions.findings()[ix].is_some());
     inquiry.adopt(further, if is_affordable { doubted } else { found });
+    note_tick_of_findings(inquiry, found, tick_ms);
+}
 
+/// Records that the runs of the `found` properties have a shorter tick than the question.
+pub(super) fn note_tick_of_findings(inquiry: &mut Inquiry<'_>, found: PropertySet, tick_ms: u32) {
     for property_ix in found.iter() {
         let name = &inquiry.system.properties()[property_ix].name;
         let phrase = format!("ticks of {tick_ms} ms in the run for {name}");
@@ -120,31 +124,9 @@ fn report_unsearched_times(inquiry: &mut Inquiry<'_>, searched_ms: u32, tick_ms:
     }
 }
 
-/// Returns an environment with the same durations in shorter ticks: a delay of 2 ticks of 1,000 ms becomes 8 ticks of
-/// 250 ms. `tick_ms` must divide the present tick.
+/// Returns an environment with the same durations in shorter ticks. `tick_ms` must divide the present tick.
 ///
 /// Returns `None` if time is asynchronous, or a delay or the skew would exceed 255 ticks.
 pub fn with_tick(environment: &Environment, tick_ms: u32) -> Option<Environment> {
-    let mut timing = environment.timing()?.clone();
-    let factor = timing.tick_ms / tick_ms;
-
-    timing.tick_ms = tick_ms;
-    timing.delay.at_least = scaled(timing.delay.at_least, factor)?;
-    if let Some(ticks) = &mut timing.delay.at_most {
-        *ticks = scaled(*ticks, factor)?;
-    }
-    if let Clocks::Skewed { ticks } = &mut timing.clocks {
-        *ticks = scaled(*ticks, factor)?;
-    }
-
-    let mut finer = Environment { time: Time::Timed(timing), ..environment.clone() };
-    finer.pauses.longest = finer.pauses.longest.map(|ticks| ticks.saturating_mul(factor));
-    Some(finer.with_fault_options(|options| {
-        options.longest_partition = options.longest_partition.map(|ticks| ticks.saturating_mul(factor));
-    }))
-}
-
-/// Multiplies a number of ticks. Returns `None` if the product does not fit.
-fn scaled(ticks: u8, factor: u32) -> Option<u8> {
-    u8::try_from(u32::from(ticks).checked_mul(factor)?).ok()
+    environment.with_tick(tick_ms)
 }

@@ -13,6 +13,7 @@ use std::time::Duration;
 
 use crate::auto::Decided;
 use crate::engine::{Attempt, Decisions, Ended, Method, SearchRun, Statistics, StopReason};
+use crate::logs::Misfit;
 use crate::model::Environment;
 use crate::system::{Caveat, Explain, PropertySet};
 
@@ -93,6 +94,8 @@ pub struct Answer {
     pub(super) caveats: Vec<Caveat>,
     pub(super) further_oversights: Option<Vec<Caveat>>,
     pub(super) environments: Environments,
+    /// The line of the scenario that no run matches, which makes the question an error.
+    pub(super) misfit: Option<Misfit>,
 }
 
 impl Answer {

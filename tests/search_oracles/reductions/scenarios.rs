@@ -7,7 +7,7 @@
 use std::collections::BTreeMap;
 
 use quorate::auto::Searches;
-use quorate::engine::{Decisions, Ended, Limits, Path, Paths, Settings, Silent, StopReason, Verdict};
+use quorate::engine::{Attempt, Decisions, Ended, Limits, Path, Paths, Settings, Silent, StopReason, Verdict};
 use quorate::logs::{self, Log, Mapping, Model, Scenario};
 use quorate::model::{NoOpDelivery, Reductions};
 use quorate::system::{Action, Explain, PropertySet, ShowsIn, Snapshot, Successors, Word};
@@ -211,7 +211,7 @@ fn cases(count: u32) -> impl Iterator<Item = Case> {
     })
 }
 
-/// The result of a check with a scenario. `None` if no run fits.
+/// The result of a check with a scenario. `None` if no run of the instance fits.
 fn guided(case: &Case, properties: &[String], text: &str) -> Option<Decisions> {
     let Subject { entry, instance, .. } = &case.subject;
     let system = entry.build_for(properties, instance, Reductions::NONE).unwrap();
@@ -221,7 +221,14 @@ fn guided(case: &Case, properties: &[String], text: &str) -> Option<Decisions> {
     let scenario = Scenario::new("story", 1, text);
     let question = Question::new(Searches::new(*entry, instance), &*system, &settings).guarding(PropertySet::ALL);
     match answer(&question.along(Some(&scenario)), &Silent) {
-        Ok(answer) => Some(answer.decided().decisions().clone()),
+        Ok(answer) => match answer.decided().decisions().attempts() {
+            // The plain search lacks these runs too.
+            [Attempt::Unmatched { hint, .. }] => {
+                assert!(hint.contains("`--assume") || hint.contains("`--timeouts`"), "{hint}\n{text}");
+                None
+            }
+            _ => Some(answer.decided().decisions().clone()),
+        },
         Err(error) => {
             assert!(error.contains("no run fits"), "{error}\n{text}");
             None

@@ -203,6 +203,7 @@ impl Ends<'_> {
 fn shortest_loops(bases: &[(OnStem, &Basin<'_>)], mut below: usize) -> Option<(usize, Vec<OnStem>)> {
     let mut found: Option<(usize, Vec<OnStem>)> = None;
     for (node, basin) in bases {
+        crate::cancel::point();
         let Some(length) = basin.shortest(node.0, below, nodes_of_loop(bases.len())) else { continue };
         match &mut found {
             Some((shortest, nodes)) if length == *shortest => nodes.push(*node),

@@ -4,6 +4,7 @@
 
 use std::time::Instant;
 
+use super::graph::Graph;
 use crate::engine::exploration::{Limits, Statistics, StopReason};
 use crate::engine::progress::Progress;
 use crate::memory::Meter;
@@ -25,6 +26,13 @@ impl Watch<'_> {
         let fits = self.limits.memory_bytes.is_none_or(|limit| self.bytes + bytes as u64 <= limit);
         // About half of them are allocated by now.
         if fits && self.memory.has_room_for(bytes / 2) { Ok(()) } else { Err(StopReason::Memory) }
+    }
+
+    /// Reports the work of analysing one property, which computes the steps of all states again.
+    pub(super) fn report_pass(&self, graph: &Graph<'_>) {
+        let steps_per_state = self.statistics.generated.div_ceil(self.statistics.distinct.max(1));
+        let step_count = u64::from(graph.state_count()) * steps_per_state;
+        self.progress.worked(step_count * graph.system.internals().work.step_work());
     }
 
     /// Reports progress, and checks all limits.

@@ -41,12 +41,22 @@ struct Analysis {
     pending: PropertySet,
     /// The properties that it has left out, because another search has proved them.
     skipped: PropertySet,
+    /// The liveness properties that it has proved so far.
+    proved: PropertySet,
     /// Where time stands still, if it does.
     standstill: Option<String>,
     /// The search for the suspected properties, if there were any.
     second: Option<SearchRun>,
     /// The properties whose goal a run can miss forever, while the spent budget keeps a timer from firing.
     starved: PropertySet,
+}
+
+impl Analysis {
+    /// Records that a liveness property holds, so that a limit in the analysis of the others does not cost its proof.
+    fn prove(&mut self, property: PropertySet) {
+        self.proved = self.proved.union(property);
+        self.pending = self.pending.without(property);
+    }
 }
 
 impl<'a> Search<'a> {
@@ -130,7 +140,7 @@ impl<'a> Search<'a> {
             self.show_proved_safety(preserved);
             graph_cut = self.in_time(|search| search.analyse(&mut findings, &mut analysis)).unwrap_or_else(Err).err();
         }
-        let Analysis { mut pending, skipped, standstill, second, starved } = analysis;
+        let Analysis { mut pending, skipped, proved, standstill, second, starved } = analysis;
         if second.is_none() {
             // A limit may have ended the analysis just after a finding.
             pending = pending.intersection(unfound(&findings));
@@ -150,7 +160,8 @@ impl<'a> Search<'a> {
 
         self.statistics.elapsed_us = self.elapsed_us();
         let answers = preserved.without(pending).without(skipped);
-        let first = SearchRun { graph_cut, starved, unsound, ..self.into_run(ended, answers) };
+        let proved_before_cut = proved.filter(|_| graph_cut.is_some());
+        let first = SearchRun { graph_cut, proved_before_cut, starved, unsound, ..self.into_run(ended, answers) };
         let mut decisions = Decisions::new(first, findings);
         if let Some(second) = second {
             decisions.add(second);
@@ -343,10 +354,15 @@ impl<'a> Search<'a> {
     ) -> Result<PropertySet, StopReason> {
         // A property that holds even if ignored messages need not arrive is cleared, and needs no other pass.
         if let Some(second) = second {
-            let open = live.intersection(unfound(findings));
-            let not_cleared;
-            (graph, not_cleared) = self.not_cleared(second, graph, open, watch)?;
-            live = live.without(open).union(not_cleared);
+            for property_ix in live.intersection(unfound(findings)).iter() {
+                let property = PropertySet::EMPTY.with(property_ix);
+                let not_cleared;
+                (graph, not_cleared) = self.not_cleared(second, graph, property, watch)?;
+                if not_cleared.is_empty() {
+                    live = live.without(property);
+                    analysis.prove(property);
+                }
+            }
         }
 
         // This also replaces the finding of an early look, because the complete graph may have a shorter one.
@@ -354,6 +370,9 @@ impl<'a> Search<'a> {
             let finding = liveness::decide(&graph, property_ix, self.fairness(property_ix), watch)?;
             if graph.take_starved_run() {
                 analysis.starved = analysis.starved.with(property_ix);
+            }
+            if finding.is_none() && second.is_none() {
+                analysis.prove(PropertySet::EMPTY.with(property_ix));
             }
             findings[property_ix] = finding.map(|finding| self.as_reported(finding));
             analysis.pending = analysis.pending.intersection(unfound(findings));

@@ -25,12 +25,15 @@
 //! | `frontier` | the points that a search has reached, and which it expands next |
 //! | `run` | one run: continuing it at random, its findings, and shortening it |
 //! | `search` | the division of the work, the limits and the result |
+//! | `misfit` | the line that no run matches |
 
 mod frontier;
 mod guide;
+mod misfit;
 mod run;
 mod search;
 mod source;
 
+pub(crate) use self::misfit::Misfit;
 pub(crate) use self::search::search_along;
 pub use self::source::Scenario;

@@ -1,7 +1,7 @@
 //! How does the search along a scenario divide its work, and when does it end?
 //!
 //! It works in rounds. In each, the *main* frontier expands some more points, and then a new frontier expands fewer. The
-//! main one forgets nothing, so it can show that no run fits. But the first ways that it finds to a line use up what is
+//! main one forgets nothing, so it can show that no run of its system fits. But the first ways that it finds to a line use up what is
 //! novel there, and they may all be harmless. A new frontier begins with other ways.
 //!
 //! An eighth of the work goes to random walks from the points that fit. They find what is far beyond the last line, and
@@ -54,7 +54,8 @@ const REPORT_WORK: u64 = 50_000;
 /// its own, in which an ignored message is gone.
 ///
 /// # Errors
-/// If the scenario has a mistake, or it is certain that no run fits it.
+/// If the scenario has a mistake. That no run fits is no error here, but a [`Misfit`](super::Misfit): the system may lack
+/// runs.
 pub(crate) fn search_along(
     scenario: &Scenario,
     system: &dyn Explain,
@@ -87,7 +88,7 @@ pub(crate) fn search_along(
     Ok(decisions)
 }
 
-/// Says why a search that has ended for this `reason` has not matched a line. That is an error if more work cannot help.
+/// Says why a search that has ended for this `reason` has not matched a line. That is an error if the line has a typo.
 fn explain_unmatched(
     scenario: &Scenario,
     model: &Model,
@@ -104,9 +105,6 @@ fn explain_unmatched(
 
     let place = scenario.place(line.number);
     let hint = cause.unwrap_or_else(|| "it may need another order, a fault, or larger parameters".to_owned());
-    if reason == StopReason::Reduced {
-        return Err(ScenarioError::Impossible { place, hint });
-    }
     Ok(Attempt::Unmatched { place, hint })
 }
 

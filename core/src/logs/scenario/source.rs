@@ -33,8 +33,6 @@ pub(crate) enum ScenarioError {
     NoNodes,
     #[error("{place}: {problem}")]
     Invalid { place: String, problem: String },
-    #[error("{place}: no run fits the scenario up to this line; {hint}")]
-    Impossible { place: String, hint: String },
 }
 
 impl Scenario {

@@ -14,7 +14,8 @@
 //! help either, [`novelty`] leaves out the points that only combine the parts of others.
 //!
 //! Time and memory must not grow with the lines behind. So [`sweep`] removes old messages, and [`forget`] old points.
-//! Both can lose the only run, so a search that fails is repeated as a more careful [`Attempt`].
+//! Both can lose the only run, so a search that fails is repeated as a more careful [`Attempt`]. The rules of the
+//! model can lose it too, so a rejection is tested in each [`wider`] environment.
 
 mod attempt;
 mod forget;
@@ -22,6 +23,7 @@ mod novelty;
 mod run;
 mod stall;
 mod sweep;
+mod wider;
 
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BinaryHeap};
@@ -38,6 +40,7 @@ use self::run::Run;
 pub use self::stall::Stall;
 use self::stall::Watcher;
 use self::sweep::Sweeper;
+use self::wider::Wider;
 use super::breach::Breach;
 use super::line::{Event, Line};
 use super::log::{Cursor, Log};
@@ -47,6 +50,7 @@ use super::model::{Model, State};
 use super::unseen::Unseen;
 use crate::cluster::Trigger;
 use crate::exit::Exit;
+use crate::model::Environment;
 use crate::sort::Arrange;
 use crate::system::TransitionSystem;
 use crate::trace::Bounds;
@@ -128,6 +132,8 @@ enum Witness {
     Kept(Run),
     /// The search has forgotten the start of the run, which explains so many lines of this log.
     Forgotten(Box<Log>, usize),
+    /// The run belongs to the model in a wider environment.
+    Wider(Box<Environment>, Box<Log>, usize),
 }
 
 impl Outcome {
@@ -140,9 +146,14 @@ impl Outcome {
 
     /// Like [`code`](Self::code). `None` if a limit is reached first.
     pub fn code_within(&self, model: &Model, bounds: &Bounds<'_>) -> Option<String> {
-        let (log, goal) = match &self.run {
+        let wider;
+        let (model, log, goal) = match &self.run {
             Witness::Kept(run) => return run.code(model, &|| bounds.should_continue()),
-            Witness::Forgotten(log, goal) => (log, *goal),
+            Witness::Forgotten(log, goal) => (model, log, *goal),
+            Witness::Wider(environment, log, goal) => {
+                wider = model.in_environment(environment)?;
+                (&wider, log, *goal)
+            }
         };
         let mut run = Run::default();
         for attempt in ATTEMPTS {
@@ -175,6 +186,42 @@ pub fn check_watched(
     bounds: &Bounds<'_>,
     watcher: Watcher<'_>,
 ) -> Outcome {
+    let first = check_in(model, log, states_max, bounds, watcher);
+    if first.verdict != Verdict::Rejected || first.unexplained.is_none() {
+        return first;
+    }
+
+    // Of the searches that get equally far, the first has the report, because it has the user's own settings.
+    let mut best = first;
+    let mut searched = None;
+    loop {
+        let wider = match Wider::than(searched.as_ref().unwrap_or(model)) {
+            Wider::None => return best,
+            Wider::Unsearchable(reason) => return Outcome { verdict: Verdict::Undecided(reason), ..best },
+            Wider::Environment(environment) => model.in_environment(&environment),
+        };
+        let Some(wider) = wider else {
+            return Outcome { verdict: Verdict::Undecided("the model discards some runs".to_owned()), ..best };
+        };
+
+        let outcome = check_in(&wider, log, states_max, bounds, watcher);
+        let line_count = outcome.unexplained.unwrap_or(log.lines.len());
+        if outcome.verdict == Verdict::Accepted || outcome.unexplained > best.unexplained {
+            let environment = Box::new(wider.instance.environment.clone());
+            best = Outcome { run: Witness::Wider(environment, Box::new(log.clone()), line_count), ..outcome };
+        } else {
+            best.verdict = outcome.verdict;
+        }
+
+        if best.verdict != Verdict::Rejected {
+            return best;
+        }
+        searched = Some(wider);
+    }
+}
+
+/// Checks a log against the runs of one model.
+fn check_in(model: &Model, log: &Log, states_max: usize, bounds: &Bounds<'_>, watcher: Watcher<'_>) -> Outcome {
     let breach = Breach::first(model, log);
     let mut attempts = ATTEMPTS.into_iter();
     loop {

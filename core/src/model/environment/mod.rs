@@ -3,6 +3,7 @@
 mod defaults;
 mod faults;
 mod options;
+mod ticks;
 mod topology;
 
 use serde::{Deserialize, Serialize};

@@ -1,0 +1,33 @@
+//! Which line of a scenario does no run match?
+
+use thiserror::Error;
+
+use crate::engine::{Attempt, Decisions, Ended, StopReason};
+
+/// The first line that a search has not matched, although it has seen all runs of its system. The scenario is rejected
+/// only if the runs that this system discards do not match it either.
+#[derive(Debug, Error)]
+#[error("{place}: no run fits the scenario up to this line; {hint}")]
+pub(crate) struct Misfit {
+    place: String,
+    hint: String,
+}
+
+impl Misfit {
+    /// That of a search along a scenario. `None` if a run fits, or the search has ended at a limit.
+    pub(crate) fn of(decisions: &Decisions) -> Option<Self> {
+        let has_seen_all = decisions.first().ended == Ended::Cut(StopReason::Reduced);
+
+        decisions.attempts().iter().find_map(|attempt| match attempt {
+            Attempt::Unmatched { place, hint } if has_seen_all => {
+                Some(Self { place: place.clone(), hint: hint.clone() })
+            }
+            _ => None,
+        })
+    }
+
+    /// The report of a line that other `runs` may match.
+    pub(crate) fn in_doubt(self, runs: &str) -> Attempt {
+        Attempt::Unmatched { place: self.place, hint: format!("{}; it may need {runs}", self.hint) }
+    }
+}

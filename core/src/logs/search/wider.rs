@@ -1,0 +1,43 @@
+//! Is a log rejected only because the rules of a search have discarded its run?
+//!
+//! Suppose that a client logs a timeout, that the budget of timeouts is 0, and that its server never answers. That timeout is
+//! free, but the quick rule may not see it. Or suppose that a node logs the time 1.5 s, and that a tick lasts a second.
+//! Before such a log is rejected, it is checked again in a *wider* environment, which has these runs.
+
+use crate::logs::model::Model;
+use crate::model::{Environment, LookAhead};
+use crate::system::{Feature, TransitionSystem};
+
+/// What follows a search that has tried every run of a model in vain.
+pub(super) enum Wider {
+    /// Nothing: the model discards no run.
+    None,
+    /// A search in this environment.
+    Environment(Box<Environment>),
+    /// No search has the discarded runs. The sentence names them.
+    Unsearchable(String),
+}
+
+impl Wider {
+    pub(super) fn than(model: &Model) -> Self {
+        let environment = model.cluster.environment();
+        let shortcuts = model.cluster.internals().log.shortcuts();
+
+        // A log has unlimited timeouts, unless the check allows none.
+        let options = environment.fault_options();
+        let has_timeouts = model.cluster.internals().views.features().contains(&Feature::AwaitedTimeouts);
+        if has_timeouts && !options.timeouts.total.allows_any() && options.look_ahead != LookAhead::Loops {
+            let wider = environment.clone().with_fault_options(|options| options.look_ahead = LookAhead::Loops);
+            return Self::Environment(Box::new(wider));
+        }
+        if shortcuts.has_presumed_answer && !options.timeouts.total.allows_any() {
+            return Self::Unsearchable("too many states follow a call to tell whether its answer can come".to_owned());
+        }
+
+        let Some(&tick_ms) = shortcuts.finer_ticks_ms.first() else { return Self::None };
+        match environment.with_tick(tick_ms) {
+            Some(wider) => Self::Environment(Box::new(wider)),
+            None => Self::Unsearchable(format!("the log may need ticks of {tick_ms} ms, which cannot be searched")),
+        }
+    }
+}
