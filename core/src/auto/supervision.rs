@@ -210,6 +210,7 @@ impl SubsystemSupervisor<'_, '_> {
             unreal: standing.proof.unreal.union(self.subsystem.in_check(proof.unreal)),
             stage: proof.stage,
             is_promising: proof.is_promising,
+            has_whole_graph: proof.has_whole_graph,
             represented_count: proof.represented_count,
             ..standing.proof.clone()
         };
@@ -284,5 +285,10 @@ impl Supervisor for SubsystemSupervisor<'_, '_> {
         standing.proof.cleared = standing.proof.cleared.union(self.subsystem.in_check(proved));
         self.run.task.show_proved(standing.proof.cleared);
         Ok(())
+    }
+
+    fn time_check(&self) -> Box<dyn Fn() -> bool + Sync + '_> {
+        let task = self.run.task;
+        Box::new(|| task.check_time().is_ok())
     }
 }

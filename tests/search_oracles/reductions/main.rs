@@ -9,6 +9,7 @@
 //! | `reduced`, `commuting`, `decoupled` | what that comparison is for each |
 //! | `ends` | the same for the deadlocks and liveness of the reduced search |
 //! | `resend`, `rare_resends` | the resend search against the full search with bounds on copies |
+//! | `interrupted` | a signal during the analysis of liveness costs no proof that has ended |
 //! | `lopsided` | an election whose symmetry has one small flaw |
 //! | `short` | random protocols in `protocol!`, whose symmetry and readings the macro derives |
 //! | `scenarios` | the search along a scenario against a plain one |
@@ -23,6 +24,7 @@ mod decoupled;
 mod ends;
 mod generators;
 mod inspected;
+mod interrupted;
 mod lopsided;
 mod manual;
 mod rare_resends;

@@ -26,6 +26,7 @@ use super::round::{REPLAYS_MAX, StarRound};
 use super::sets::MemberSets;
 use super::tables::{RoundStop, StarPlace};
 use super::tails::{Tail, TailFinder, TailState};
+use crate::proof::Stage;
 use crate::system::{FairClass, Fairness, FairnessOverride, Level, PropertyCard, PropertyKind, PropertySet, ShowsIn};
 
 /// The tails of all runs with one duty. Properties with the same fairness share them.
@@ -63,6 +64,7 @@ impl TailTest {
 ///
 /// Returns the open properties that the round has not proved: those with a suspect, and those with a finding of the
 /// search that has not replayed. If time may stall, these are all of them. The other open properties hold.
+/// What is proved before the last analysis is cleared already.
 pub(super) fn decide_deadlocks_and_liveness(
     round: &mut StarRound<'_, '_>,
     fairness: FairnessOverride,
@@ -75,10 +77,19 @@ pub(super) fn decide_deadlocks_and_liveness(
         return Ok(round.space.tables.open());
     }
 
+    let is_timed = round.space.tables.star().is_timed();
+    let duty_of = |property_ix: usize| duty_of(&system.properties()[property_ix], fairness, is_timed);
+    let mut pending = round.space.tables.open().without(unproved).filter(|ix| duty_of(ix).is_some());
+
     let mut known_tails = Vec::new();
-    for property_ix in round.space.tables.open().without(unproved).iter() {
+    for property_ix in pending.iter() {
         let card = &system.properties()[property_ix];
-        let Some(duty) = duty_of(card, fairness, round.space.tables.star().is_timed()) else { continue };
+        let Some(duty) = duty_of(property_ix) else { continue };
+
+        // The analysis can take long, and a limit in it must not cost the proofs that have ended.
+        round.clear_proved(unproved.union(pending))?;
+        round.space.tables.enter(Stage::Liveness);
+        pending = pending.filter(|ix| ix != property_ix);
 
         let tails = tails_with_duty(round, &mut known_tails, duty)?;
         let test = tail_test(round, property_ix)?;

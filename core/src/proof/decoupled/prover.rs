@@ -96,9 +96,10 @@ pub(super) fn prove(
         let star = next_star(ledger.system(), &mut guesses, disabled_guard);
         let mut star = star.map_err(|obstacle| ledger.obstruct(obstacle))?;
 
+        let cleared_before = ledger.cleared();
         match run_round(ledger, &mut *star, &guesses, disabled_guard, inspect) {
             Ok(RoundResult { unproved, doubted }) => {
-                let has_proof = !ledger.open().without(unproved).is_empty();
+                let has_proof = ledger.cleared() != cleared_before || !ledger.open().without(unproved).is_empty();
                 if has_proof || doubted.is_empty() {
                     // The properties in doubt stay open, so that a limit on their round does not cost these proofs.
                     ledger.give_up(unproved.without(doubted));
@@ -170,12 +171,13 @@ fn run_round(
     let fairness = ledger.fairness();
 
     ledger.enter(Stage::Searching);
+    ledger.note_whole_graph(false);
     let tables = StarTables::new(ledger, star, guesses.free_timeouts, disabled_guard, guesses.misdrawn);
     let mut round = StarRound::new(StarSpace::new(tables), &guesses.apart)?;
     round.search(guesses.doubted)?;
 
     // If a timeout is free after all, the graph lacks runs, and proves not even safety.
-    round.space.tables.enter(Stage::Liveness);
+    round.space.tables.note_whole_graph();
     if guesses.free_timeouts == FreeTimeouts::Never && has_endless_wait(&mut round)? {
         return Err(RoundStop::EndlessWait);
     }

@@ -101,6 +101,18 @@ impl<'r, 'a> StarRound<'r, 'a> {
         }
     }
 
+    /// Verifies the symmetry of a complete round, and clears the open properties that are neither `undecided` nor in
+    /// doubt.
+    pub(super) fn clear_proved(&mut self, undecided: PropertySet) -> Result<(), RoundStop> {
+        if self.space.tables.open().without(undecided).is_empty() {
+            return Ok(());
+        }
+        self.space.tables.verify_symmetry()?;
+
+        let unproved = undecided.union(self.unconfirmed()).union(self.doubted());
+        self.space.tables.clear(self.space.tables.open().without(unproved))
+    }
+
     /// Records an attempt to replay a finding. If the property stays open, it is [unconfirmed](Self::unconfirmed).
     pub(super) fn count_replay(&mut self, property_ix: usize) {
         self.replay_counts[property_ix] += 1;

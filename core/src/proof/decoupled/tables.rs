@@ -182,6 +182,11 @@ impl<'r, 'a> StarTables<'r, 'a> {
         self.ledger.enter(stage);
     }
 
+    /// Records that the round has expanded all its states.
+    pub(super) fn note_whole_graph(&mut self) {
+        self.ledger.note_whole_graph(true);
+    }
+
     // ---- Steps
 
     /// The steps of a part at a centre. For `None`, the steps of the centre that take no message of a leaf.

@@ -7,7 +7,7 @@
 
 use super::corridor::Corridor;
 use super::tables::Tables;
-use crate::engine::{Ending, Limits, Path, Paths, Settings, Silent, StopReason, StopWhen, decide};
+use crate::engine::{Ending, Limits, Path, Paths, Progress, Settings, Statistics, StopReason, StopWhen, decide};
 use crate::system::{
     self, ActionKind, EventSystem, Explain, FairInstances, Label, PropertyKind, PropertySet, ReportInternals,
     SearchInternals, SecondSearch, Successors, TimerClaims, TimerFairness, TransitionSystem, Word, forward,
@@ -71,7 +71,7 @@ impl BoundedSearches {
             fairness: tables.ledger.fairness(),
             remember_all: true,
         };
-        let decisions = decide(&bounded, &settings, &Silent);
+        let decisions = decide(&bounded, &settings, &InTime(tables.ledger.time_check()));
 
         for ix in doubted.iter() {
             tables.ledger.offer(ix, decisions.findings()[ix].as_ref().and_then(|finding| finding.path.clone()));
@@ -88,6 +88,17 @@ impl BoundedSearches {
             self.copies_max += 1;
         }
         tables.spend((state_count * STATE_WORK) as usize, 0)
+    }
+}
+
+/// Ends a search when this test says that the check has no time left.
+struct InTime<'a>(Box<dyn Fn() -> bool + Sync + 'a>);
+
+impl Progress for InTime<'_> {
+    fn tick(&self, _: &Statistics, _: u64) {}
+
+    fn interrupted(&self) -> bool {
+        !(self.0)()
     }
 }
 

@@ -32,6 +32,9 @@ const FIRST_TURN_WORK: u64 = 1 << 14;
 /// The graphs that are not favoured get a turn divided by this.
 const OTHERS_DIVISOR: u64 = 16;
 
+/// Takes properties that a graph has proved.
+type ProofTaker<'f> = &'f mut dyn FnMut(&mut Tables<'_, '_>, PropertySet) -> Result<(), StopReason>;
+
 /// Runs the search until each open property of the ledger is found, proved or given up.
 ///
 /// # Errors
@@ -83,11 +86,15 @@ pub(super) fn prove_with_each_precision(
         for &precision in precisions(system) {
             let mut graph = Graph::new(tables, precision, Bits::default());
             grow(tables, &mut graph, work_max)?;
-            proofs.push(if graph.is_complete() {
-                proved_by(tables, &graph, &mut Corridor::default())?
-            } else {
-                PropertySet::EMPTY
-            });
+
+            let mut all = PropertySet::EMPTY;
+            if graph.is_complete() {
+                prove_by(tables, &graph, &mut Corridor::default(), &mut |_, proved| {
+                    all = all.union(proved);
+                    Ok(())
+                })?;
+            }
+            proofs.push(all);
         }
         Ok(())
     });
@@ -137,12 +144,15 @@ fn take_turn(
         return Ok(graph.found());
     }
 
-    let proved = proved_by(tables, graph, corridor)?;
-    if !proved.is_empty() {
-        give_up_network_readers(tables, tables.states.len())?;
+    // The analysis of loops can take long, and a limit in it must not cost the proofs that have ended.
+    let mut has_tested_network = false;
+    prove_by(tables, graph, corridor, &mut |tables, proved| {
+        if !std::mem::replace(&mut has_tested_network, true) {
+            give_up_network_readers(tables, tables.states.len())?;
+        }
         give_up_untested(tables, proved)?;
-        tables.ledger.clear(proved)?;
-    }
+        tables.ledger.clear(proved)
+    })?;
     Ok(tables.ledger.open())
 }
 
@@ -157,20 +167,29 @@ fn grow(tables: &mut Tables<'_, '_>, graph: &mut Graph, work: u64) -> Result<(),
     Ok(())
 }
 
-/// The open properties that no path of a complete graph violates or witnesses.
-fn proved_by(tables: &mut Tables<'_, '_>, graph: &Graph, corridor: &mut Corridor) -> Result<PropertySet, StopReason> {
-    let mut proved = tables.open_where(|kind| !needs_loops(kind)).without(graph.found());
+/// Finds the open properties that no path of a complete graph violates or witnesses. `take` gets those of safety first,
+/// and then each other one.
+fn prove_by(
+    tables: &mut Tables<'_, '_>,
+    graph: &Graph,
+    corridor: &mut Corridor,
+    take: ProofTaker<'_>,
+) -> Result<(), StopReason> {
+    let of_safety = tables.open_where(|kind| !needs_loops(kind)).without(graph.found());
+    if !of_safety.is_empty() {
+        take(tables, of_safety)?;
+    }
 
     tables.ledger.enter(Stage::Liveness);
     for ix in tables.open_where(needs_loops).without(graph.found()).iter() {
         let parts = violating_parts(tables, graph, ix)?;
         corridor.add_loop(tables, graph, ix, &parts);
         if parts.is_empty() {
-            proved = proved.with(ix);
+            take(tables, PropertySet::EMPTY.with(ix))?;
         }
     }
     tables.ledger.enter(Stage::Searching);
-    Ok(proved)
+    Ok(())
 }
 
 /// Gives up the properties of an `ActorModel` that read the network in one of the first `state_count` bare states.

@@ -47,8 +47,14 @@ impl Prover<'_, '_> {
             return Ok(false);
         }
 
-        self.ledger.enter(Stage::Liveness);
+        // The analysis can take long, and a limit in it must not cost the proofs of safety.
         let about_ends = self.open_showing_in(ShowsIn::Deadlock).union(self.open_showing_in(ShowsIn::Graph));
+        if !about_ends.is_empty() {
+            self.report(round.graphs(), 0)?;
+            self.clear_all_but(round, about_ends.union(sighted))?;
+        }
+
+        self.ledger.enter(Stage::Liveness);
         let conclusions = self.decide_ends(round, about_ends)?;
 
         // That has evaluated further conditions, and the exchanges of members must preserve their results too.
@@ -73,10 +79,15 @@ impl Prover<'_, '_> {
         // The ledger ignores properties that are closed. So after giving up, all that is open and not watched is
         // proved.
         self.ledger.give_up(given_up);
-        self.ledger.note_skipped_facts(round.graphs().nodes().has_skipped_facts());
-        self.ledger.clear(self.ledger.open().without(newly_watched))?;
+        self.clear_all_but(round, newly_watched)?;
         self.watched = self.watched.union(newly_watched);
         Ok(true)
+    }
+
+    /// Clears the open properties other than the `unproved` ones, after a round that counts and a report.
+    fn clear_all_but(&mut self, round: &Round<'_, '_>, unproved: PropertySet) -> Result<(), StopReason> {
+        self.ledger.note_skipped_facts(round.graphs().nodes().has_skipped_facts());
+        self.ledger.clear(self.ledger.open().without(unproved))
     }
 
     /// Returns what the graph of a round says about each of these deadlock and liveness properties, with its index.
