@@ -139,6 +139,8 @@ struct SearchRecord {
     ended: Ended,
     answers: PropertySet,
     graph_cut: Option<Cut>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    proved_before_cut: Option<PropertySet>,
     unsound: Option<String>,
     statistics: Statistics,
     #[serde(default, skip_serializing_if = "Subtotals::is_empty")]
@@ -276,7 +278,17 @@ fn replayed(trace: &Trace, entry: &dyn Entry) -> Option<Trace> {
 impl SearchRecord {
     fn of(search: &SearchRun) -> Self {
         let SearchRun { method, ended, answers, graph_cut, unsound, statistics, subtotals, .. } = search.clone();
-        Self { method, ended, answers, graph_cut: graph_cut.map(Cut), unsound, statistics, subtotals }
+        let proved_before_cut = Some(search.proved_before_cut).filter(|proved| !proved.is_empty());
+        Self {
+            method,
+            ended,
+            answers,
+            graph_cut: graph_cut.map(Cut),
+            proved_before_cut,
+            unsound,
+            statistics,
+            subtotals,
+        }
     }
 
     fn restore(self, is_first: bool, entry: &dyn Entry, instance: &Instance) -> Result<SearchRun, String> {
@@ -291,6 +303,7 @@ impl SearchRecord {
         Ok(SearchRun {
             subtotals: self.subtotals,
             graph_cut: self.graph_cut.map(|Cut(reason)| reason),
+            proved_before_cut: self.proved_before_cut.unwrap_or_default(),
             unsound: self.unsound,
             system: system.map(Arc::from),
             ..SearchRun::new(self.method, self.ended, self.answers, self.statistics)
