@@ -226,7 +226,7 @@ fn assert_true_causes(name: &str, seeds: impl IntoIterator<Item = usize>) -> BTr
     let mut wrong = Vec::new();
 
     for seed in seeds {
-        let command = command(seed);
+        let command = command(seed, ENVIRONMENTS[seed % ENVIRONMENTS.len()]);
         let args: Vec<&str> = command.split_whitespace().chain(["--output=github", "--output=json=a.json"]).collect();
         let ran = project.run_of(CATALOGUE, &args);
         assert!([0, 1, 3].contains(&ran.exit.code()), "{command}\n{}{}", ran.out, ran.err);
@@ -235,7 +235,11 @@ fn assert_true_causes(name: &str, seeds: impl IntoIterator<Item = usize>) -> BTr
         let trace: &Json = &project.json("a.json")["checks"][0]["properties"][0]["trace"];
         let trace = Trace::parse(&trace.to_string(), "a.json").unwrap();
         for clause in cause.split_once(".%0A").unwrap().0.split("; ") {
-            let (kind, is_true) = verify(clause, &trace);
+            let (kind, is_true) = if clause.starts_with("the violation also occurs without") {
+                ("needless", is_violated_without_faults(&project, seed))
+            } else {
+                verify(clause, &trace)
+            };
             *seen.entry(kind).or_default() += 1;
             wrong.extend((!is_true).then(|| format!("{command}: {clause}")));
         }
@@ -245,11 +249,16 @@ fn assert_true_causes(name: &str, seeds: impl IntoIterator<Item = usize>) -> BTr
     seen
 }
 
-fn command(seed: usize) -> String {
+/// Each of the environments that has faults is the first one with these faults added.
+fn is_violated_without_faults(project: &Project, seed: usize) -> bool {
+    let command = command(seed, ENVIRONMENTS[0]);
+    project.run_of(CATALOGUE, &Vec::from_iter(command.split_whitespace())).exit.code() == 1
+}
+
+fn command(seed: usize, environment: &str) -> String {
     let deviation = ["", "rules", "rules", "rules", "start", "judge", "hurry"][draw((seed, "deviation"), 7)];
     let deviation = if deviation.is_empty() { String::new() } else { format!("--deviation {deviation}") };
     let property = ["stays-low", "stays-low", "ends-high", "gets-high"][draw((seed, "property"), 4)];
-    let environment = ENVIRONMENTS[seed % ENVIRONMENTS.len()];
     format!("check dice -p seed={seed} {deviation} {environment} --property {property} --threads 1")
 }
 
