@@ -9,7 +9,7 @@
 //! | `args/` | the command line, as clap reads it |
 //! | `session` | the environment in which a command line runs |
 //! | `commands/`, `added` | a file for each subcommand, which calls the library and prints; those of the program |
-//! | `terminal/` | the streams, the progress line and signals |
+//! | `terminal/`, `progress/` | the streams and signals; the progress line |
 //! | `output/` | reports and their destinations; artifacts |
 //! | `saved`, `stream`, `unpacking` | traces, reports and codes as input; logs and histories as input |
 //! | `models`, `loading`, `watch` | the models in files that a command names; running them; checking them again when they change |
@@ -40,6 +40,7 @@ mod launch;
 mod loading;
 mod models;
 mod output;
+mod progress;
 mod saved;
 mod session;
 mod stamps;

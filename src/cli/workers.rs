@@ -11,6 +11,7 @@ use super::{Error, Session, Streams, models};
 use crate::engine::{Allowance, Link};
 use crate::memory;
 use crate::network::{Dialer, Mesh, Secret, hosts};
+use crate::program::Launch;
 
 /// A worker prints this, and its address.
 pub(super) const LISTENING: &str = "listening on ";
@@ -91,7 +92,7 @@ impl Workers {
 /// Starts a worker on loopback, and returns it with its address.
 fn start(session: &Session<'_>, secret: &Secret, part: Allowance<'_>) -> io::Result<(LocalWorker, String)> {
     let mut command = Command::new(std::env::current_exe()?);
-    super::launch::keep_in_this_program(&mut command)?;
+    Launch::keep_in_this_program(&mut command)?;
     command.args(["worker", "--listen=127.0.0.1:0", "--wait=1m", &format!("--threads={}", part.threads)]);
     command.args(models::arguments(session)).current_dir(&session.folder);
     command.args(part.memory_bytes.map(|bytes| format!("--memory={}K", bytes.div_ceil(1024))));

@@ -60,6 +60,22 @@ impl Launch {
         RECEIVED.get_or_init(Self::read).as_ref()
     }
 
+    /// The message with which the command starts itself.
+    #[cfg(feature = "cli")]
+    pub(crate) fn of_this_program() -> std::io::Result<Self> {
+        let program = std::env::current_exe()?;
+        Ok(Self { command: program.clone(), program, folder: None, files: Vec::new(), naming: Naming::Implicit })
+    }
+
+    /// Marks a child of this program, such as a worker, so that it has the same protocols in any folder.
+    #[cfg(feature = "cli")]
+    pub(crate) fn keep_in_this_program(command: &mut std::process::Command) -> std::io::Result<()> {
+        if Self::received().is_none() {
+            command.env(Self::VARIABLE, serde_json::to_string(&Self::of_this_program()?)?);
+        }
+        Ok(())
+    }
+
     fn read() -> Option<Self> {
         let launch: Self = serde_json::from_str(&std::env::var(Self::VARIABLE).ok()?).ok()?;
         let this_program = std::env::current_exe().ok()?.canonicalize().ok()?;

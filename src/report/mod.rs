@@ -13,6 +13,7 @@
 //! | `traces/`, `comparison` | export formats of a trace; the difference of two traces |
 //! | `viewer/` | the page that shows a run |
 //! | `growth`, `simulation`, `variants`, `audit`, `incidents`, `logs`, `history` | the reports of other commands |
+//! | `families`, `invitation` | the protocols by family; the bug that a new user is shown |
 //! | `schema` | JSON Schemas of inputs and outputs |
 //! | `mistakes` | errors in a spec |
 //! | `catalogue/` | descriptions of protocols: on a terminal, as Markdown and as a site; a spec to start from |
@@ -21,6 +22,7 @@ mod assurance;
 pub mod audit;
 mod catalogue;
 mod comparison;
+mod families;
 pub(crate) mod followup;
 mod formats;
 mod grid;
@@ -30,6 +32,8 @@ pub(crate) mod growth;
 pub mod history;
 #[cfg(feature = "commands")]
 pub(crate) mod incidents;
+#[cfg(feature = "commands")]
+mod invitation;
 pub mod logs;
 mod mistakes;
 pub mod schema;
@@ -73,8 +77,9 @@ pub(crate) use {
     formats::format::REPORT_FORMATS,
     formats::html::{index_page, trace_page},
     formats::markdown::{Artifact, labelled_page, report_with_artifacts},
+    invitation::invitation,
     terminal::questions::{named_report, needing_fault, next_checks, see_also},
-    terminal::start::{families, invitation},
+    terminal::start::families,
     terminal::summary::{larger_note, summary},
 };
 

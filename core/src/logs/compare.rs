@@ -17,7 +17,8 @@ use serde::Serialize;
 use serde_json::{Value as Json, json};
 
 use super::coverage::Coverage;
-use super::line::{Event, Line, LogError};
+use super::error::LogError;
+use super::line::{Event, Line};
 use super::mapping::translate::Translator;
 use super::mismatch::Mismatch;
 use super::model::{Debts, Model, State, Successor};

@@ -7,7 +7,7 @@ use std::time::Duration;
 use rustc_hash::FxHashMap;
 use serde_json::Value as Json;
 
-use super::line::LogError;
+use super::error::LogError;
 use super::lines::{Head, Lines};
 use super::model::Model;
 use super::place::Place;

@@ -38,13 +38,14 @@
 //! | `mapping`, `line` | from the fields of a line to what it says; the rules that are unused or misspelt |
 //! | `spelling` | whether one name is a misspelling of another |
 //! | `pattern` | partial descriptions of values |
-//! | `text` | from bytes to fields |
+//! | `text`, `error` | from bytes to fields; why a log cannot be checked |
 
 mod advice;
 mod breach;
 mod compare;
 mod contents;
 mod coverage;
+mod error;
 #[cfg(feature = "histories")]
 pub mod history;
 mod line;
@@ -69,8 +70,8 @@ mod vocabulary;
 pub use advice::advice;
 pub use breach::Breach;
 pub use compare::{Comparison, PairedStep, compare};
+pub use error::LogError;
 pub use line::Event;
-pub use line::LogError;
 pub use log::Log;
 #[doc(inline)]
 pub use mapping::Mapping;

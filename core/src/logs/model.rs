@@ -7,7 +7,8 @@ use std::sync::Arc;
 
 use rustc_hash::FxHashMap;
 
-use super::line::{Event, Line, LogError};
+use super::error::LogError;
+use super::line::{Event, Line};
 use super::mapping::Mapping;
 use super::mapping::translate::Translator;
 use super::pattern::{Extent, Names, Pattern, name_of};

@@ -2,7 +2,7 @@
 
 use std::io::BufRead;
 
-use super::line::LogError;
+use super::error::LogError;
 use super::text::notation::JSON;
 use super::text::records::Records;
 

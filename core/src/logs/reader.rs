@@ -6,7 +6,7 @@ use std::ops::Range;
 
 use serde_json::Value as Json;
 
-use super::line::LogError;
+use super::error::LogError;
 use super::lines::Lines;
 use super::mapping::translate::{ADDED_FIELDS, Translator};
 use super::model::Model;

@@ -5,8 +5,8 @@
 //! start in five steps: the timeout, and four ticks.
 
 use crate::cluster::AnyCluster;
-use crate::engine::{Ending, Path};
-use crate::system::{Action, Explain, PortableStep, Successors, Word};
+use crate::engine::{Ending, Path, PortableStep};
+use crate::system::{Action, Explain, Successors, Word};
 
 /// The first steps of a run. They are plain data, so the system of a further search can take them too.
 #[derive(Clone, Debug)]

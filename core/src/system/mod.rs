@@ -85,7 +85,6 @@ pub use observation::Observation;
 pub(crate) use property::{KnownFindings, built_in_ix};
 pub use property::{PropertyCard, PropertyKind, PropertySet, ShowsIn};
 pub use snapshot::{InFlight, NodeSnapshot, Snapshot};
-pub(crate) use steps::PortableStep;
 pub use steps::{Action, ActionKind};
 #[doc(hidden)]
 pub use steps::{Cut, StepKind};

@@ -4,7 +4,6 @@ use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 use serde_json::Value as Json;
 
-use super::NoReturn;
 use crate::cluster::Instance;
 use crate::system::{Action, FairClass, Fairness, InFlight, Level, PropertyKind, Snapshot, Value, present};
 
@@ -53,6 +52,16 @@ pub struct Trace {
     /// computed.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub contrast: Option<Contrast>,
+}
+
+/// Where a violation becomes inevitable.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum NoReturn {
+    /// After this step, from 1; 0 if it is inevitable from the start.
+    Step(usize),
+    /// Not known: more states than this would have to be searched.
+    Unknown(usize),
 }
 
 /// How a run continues after the steps of a trace.

@@ -18,8 +18,8 @@
 //! | `code`, `confirm` | a short code to paste; a test that confirms it |
 //! | `causes` | dependencies between steps |
 //! | `whole` | mapping a path of a reduced system to the full one |
-//! | `labels/` | short texts for messages, timers, choices and steps |
-//! | `text/` | the numbered story, in full and in about ten lines; the instance in one sentence |
+//! | `labels/`, `own_captions` | short texts for messages, timers, choices and steps; those that the model has |
+//! | `text/`, `setting` | the numbered story, in full and in about ten lines; the instance in one sentence |
 //! | `analysis/` | minimisation, the canonical order, the point of no return, the contrast, the sequel of a trap, and runs with a fault |
 
 mod analysis;
@@ -31,11 +31,13 @@ mod endless;
 mod format;
 mod labels;
 mod lenient;
+mod own_captions;
 mod read;
 mod record;
 mod replay;
 #[cfg(test)]
 mod script;
+mod setting;
 mod text;
 mod whole;
 mod written;
@@ -43,7 +45,7 @@ mod written;
 pub use analysis::analyse::{NO_RETURN_STATES_MAX, analysed, analysed_after_search, analysed_within};
 pub use analysis::bounds::Bounds;
 pub use analysis::contrast::{contrast, contrast_of, contrast_within};
-pub use analysis::no_return::{NoReturn, no_return, no_return_within};
+pub use analysis::no_return::{no_return, no_return_within};
 pub use analysis::order::canonical;
 pub(crate) use analysis::shrink::minimise_for;
 pub use analysis::shrink::{minimise, minimise_within};
@@ -52,14 +54,16 @@ pub use code::{Astray, Code, CodeError, PREFIX as CODE_PREFIX};
 pub use confirm::{confirm, test_source};
 pub(crate) use endless::confirm_trap;
 pub use endless::{blocked_at_end, breakdown, settled};
-pub use format::{Change, Contrast, Ending, FORMAT, How, Kept, Outcome, Part, Step, Trace, VERSION, as_written};
+pub use format::{
+    Change, Contrast, Ending, FORMAT, How, Kept, NoReturn, Outcome, Part, Step, Trace, VERSION, as_written,
+};
 pub use labels::Labels;
 pub use lenient::{Detour, Lenient, lenient};
 pub use read::TraceError;
 pub use record::steps;
 pub use replay::{Replay, replay, retake};
+pub use setting::{circumstances, setting, time};
 pub use text::brief::{brief, brief_labelled, outline_labelled};
-pub use text::setting::{circumstances, setting, time};
 pub use text::story::{outcome, outline, story, story_labelled};
 pub use whole::{in_whole, until_stuck};
 pub use written::Written;

@@ -1,7 +1,7 @@
 //! Maps a path of a reduced system to the full system.
 
-use crate::engine::Path;
-use crate::system::{Explain, PortableStep, Successor, Successors, Word};
+use crate::engine::{Path, PortableStep};
+use crate::system::{Explain, Successor, Successors, Word};
 
 /// Limit on added steps, in case stale messages are resent forever.
 const STEPS_MAX: usize = 100;

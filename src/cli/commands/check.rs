@@ -1,19 +1,18 @@
 //! `quorate check`: decides the properties, and compares the verdicts with those expected.
 
-use std::path::{Path, PathBuf};
+use std::path::Path;
 use std::time::Instant;
 
 use super::grow::grow;
-use crate::account::{denied_so_far, unstarted};
+use crate::account::denied_so_far;
 use crate::cli::args::CheckArgs;
 use crate::cli::base::Bases;
 use crate::cli::hardware::Acquired;
-use crate::cli::models::Named;
 use crate::cli::output::early::EarlyFailures;
-use crate::cli::output::finish::{Report, print_failure};
-use crate::cli::output::{Destination, Outputs, artifacts};
+use crate::cli::output::finish::Report;
+use crate::cli::output::{Outputs, artifacts};
+use crate::cli::progress::shown;
 use crate::cli::saved::timings;
-use crate::cli::terminal::progress::shown;
 use crate::cli::{Session, Streams};
 use crate::engine::Paths;
 use crate::exit::Exit;
@@ -105,40 +104,6 @@ pub(super) fn check(session: &Session<'_>, args: &CheckArgs, streams: &mut Strea
         causes: causes::search(&jobs, &checked, args.followup.counterexamples.map_or(1, usize::from), explainer),
     };
     Ok(report.finish(checked, followup, &mut outputs, streams))
-}
-
-/// Prints an error of `check`. If it is a mistake in a file, each report has it too, in the place of an earlier run's.
-pub(in crate::cli) fn fail(
-    session: &Session<'_>,
-    args: &CheckArgs,
-    named: &Named,
-    error: &Error,
-    streams: &mut Streams<'_>,
-) -> Exit {
-    let exit = streams.error(error);
-    let checked = unstarted(error);
-    if checked.is_empty() || args.followup.grow.is_some() {
-        return exit;
-    }
-    let Ok((profile, mut inputs)) = args.selection().variables(session.variables.clone()).settings(session.workspace())
-    else {
-        return exit;
-    };
-    inputs.extend(named.files().cloned());
-    inputs.extend(checked.iter().filter_map(|checked| Some(PathBuf::from(&checked.check.place.as_ref()?.0))));
-    match Outputs::open(session, profile.outputs.as_deref().unwrap_or_default(), &[], &inputs) {
-        Ok(mut outputs) => {
-            // The terminal has the error already.
-            outputs.texts.iter_mut().for_each(Destination::silence_stream);
-            checked.iter().for_each(|checked| print_failure(session, checked, &mut outputs, streams));
-            checked.iter().for_each(|checked| outputs.row(streams, checked));
-            let artifacts = profile.artifacts.as_deref().map(Path::new);
-            let report = Report { session, args, artifacts, local: None, started: Instant::now(), earlier_us: 0 };
-            report.documents(checked, exit, &mut outputs, streams);
-            outputs.errors.report(exit, streams)
-        }
-        Err(error) => exit.and(streams.error(&error)),
-    }
 }
 
 /// Removes the checks of other runners. `None` without `--share`.

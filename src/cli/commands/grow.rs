@@ -5,7 +5,7 @@ use std::path::Path;
 use crate::account::growth::{GrowthAccount, standing};
 use crate::cli::args::CheckArgs;
 use crate::cli::output::{Destination, GrowthFormat, growth_outputs};
-use crate::cli::terminal::progress::Line;
+use crate::cli::progress::Line;
 use crate::cli::{Session, Streams};
 use crate::cluster::Entry;
 use crate::exit::Exit;

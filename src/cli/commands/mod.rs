@@ -20,12 +20,11 @@ mod simulate;
 mod trace;
 mod variants;
 
-#[cfg(feature = "cli")]
-pub(super) use self::check::fail;
 use crate::cli::args::{Cli, Command, ReportCommand};
 use crate::cli::hints::after_error;
 use crate::cli::loading::with_models;
 use crate::cli::models::Named;
+use crate::cli::output::unstarted::fail;
 use crate::cli::stamps::Stamps;
 use crate::cli::watch::{require_files, watch};
 use crate::cli::{Error, Session, Streams};
@@ -48,7 +47,7 @@ pub(super) fn run(
                     check::check(session, args, streams).inspect_err(|error| hints = after_error(session, error, words))
                 });
 
-                let exit = checked.unwrap_or_else(|error| check::fail(session, args, named, &error, streams));
+                let exit = checked.unwrap_or_else(|error| fail(session, args, named, &error, streams));
                 let _ = write!(streams.err, "{hints}");
                 exit
             };

@@ -1,7 +1,7 @@
 //! `quorate variants`: runs a protocol with and without each deviation, and prints which verdicts differ.
 
 use crate::cli::args::{FormatArg, UndecidedArg, VariantsArgs};
-use crate::cli::terminal::progress::shown;
+use crate::cli::progress::shown;
 use crate::cli::{Error, Session, Streams};
 use crate::engine::Limits;
 use crate::exit::Exit;

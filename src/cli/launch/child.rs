@@ -26,7 +26,7 @@ pub(super) struct Handover {
 
 impl Handover {
     pub(super) fn to_this_program(words: Words) -> io::Result<Self> {
-        Ok(Self { launch: launch_of_this_program()?, words })
+        Ok(Self { launch: Launch::of_this_program()?, words })
     }
 
     pub(super) fn to_code(
@@ -131,19 +131,6 @@ pub(super) fn run_in_turn(
         writeln!(streams.out, "\n{passed_count} of these {} commands have passed", exits.len())?;
     }
     Ok(exits.into_iter().reduce(Exit::and).unwrap_or(Exit::NothingSelected))
-}
-
-/// Marks a child of this program, such as a worker, so that it has the same protocols in any folder.
-pub(in crate::cli) fn keep_in_this_program(command: &mut Command) -> io::Result<()> {
-    if Launch::received().is_none() {
-        command.env(Launch::VARIABLE, serde_json::to_string(&launch_of_this_program()?)?);
-    }
-    Ok(())
-}
-
-fn launch_of_this_program() -> io::Result<Launch> {
-    let program = std::env::current_exe()?;
-    Ok(Launch { command: program.clone(), program, folder: None, files: Vec::new(), naming: Naming::Implicit })
 }
 
 /// Whether a word of the command line is a path of this code.

@@ -29,12 +29,11 @@ use std::ffi::OsString;
 
 use self::builder::Builder;
 use self::child::Handover;
-pub(super) use self::child::keep_in_this_program;
 use self::route::{Part, Router};
 use self::words::Words;
 use super::args::{CheckArgs, Cli, Command};
-use super::commands::fail;
 use super::models::Named;
+use super::output::unstarted::fail;
 use super::stamps::Stamps;
 use super::watch::watch;
 use super::{Error, Session, Streams};

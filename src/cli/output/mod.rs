@@ -9,6 +9,7 @@ pub(super) mod finish;
 pub(super) mod github;
 mod repository;
 mod switched_off;
+pub(super) mod unstarted;
 
 use std::fs::File;
 use std::io::{self, Write};

@@ -1,10 +1,8 @@
-//! The streams of the process, the progress line, and signals.
+//! The streams of the process, and signals.
 
-mod forecast;
 pub(super) mod guarded;
 pub(super) mod overflow;
 pub(super) mod plain;
-pub(super) mod progress;
 pub(super) mod signals;
 
 use std::cell::Cell;

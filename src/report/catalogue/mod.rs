@@ -1,6 +1,5 @@
 //! Descriptions of protocols.
 
-pub(super) mod families;
 #[cfg(feature = "commands")]
 pub(crate) mod outline;
 pub mod pages;

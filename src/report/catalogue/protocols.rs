@@ -2,11 +2,11 @@
 
 use serde::Serialize;
 
-use super::families::by_family;
 use super::pages::verdict;
 use crate::cluster::{Entry, Instance};
 pub use crate::compat::report::protocol_reports::*;
 use crate::model::{DeviationCard, Domain, Environment, NetworkKind, ParamValue, Parameter};
+use crate::report::families::by_family;
 use crate::report::numbers::count;
 use crate::report::style::{BAD, FAINT, NAME, STRONG, paint};
 use crate::spec::CheckRequest;

@@ -12,7 +12,7 @@ use crate::account::{Account, RunResult};
 use crate::caveats::Level;
 use crate::cluster::{Entry, find_entry};
 use crate::exit::Exit;
-use crate::report::catalogue::families::by_family;
+use crate::report::families::by_family;
 use crate::report::grid::sweeps_within;
 use crate::report::numbers::{counted, elapsed};
 use crate::report::style::{DOUBTFUL, FAINT, GOOD, paint};

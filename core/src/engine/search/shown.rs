@@ -11,7 +11,8 @@
 //! The two systems number their words and steps differently, so states and steps are matched by their content.
 
 use super::super::exploration::{Ending, Path};
-use crate::system::{Action, Explain, FairInstance, FairInstances, Fairness, Level, PortableStep, Successors, Word};
+use super::portable::PortableStep;
+use crate::system::{Action, Explain, FairInstance, FairInstances, Fairness, Level, Successors, Word};
 
 /// The same run in `shown`, or `None` if `shown` lacks one of its steps.
 pub(super) fn shown_path(searched: &dyn Explain, path: &Path, shown: &dyn Explain) -> Option<Path> {

@@ -9,7 +9,7 @@ use super::datum::Datum;
 use super::events::{Event, Phase};
 use super::object::{Effect, Function, Object, Value, Values};
 use super::pairs::{self, Pair, Placed, Skipped, error};
-use crate::logs::line::LogError;
+use crate::logs::error::LogError;
 use crate::logs::mapping::translate::word;
 
 /// The calls that clients made to an [`Object`].

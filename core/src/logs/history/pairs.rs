@@ -7,7 +7,7 @@ use rustc_hash::FxHashMap;
 use super::edn::NOTATION;
 use super::events::{Event, Phase, Problem, is_of_jepsen_logger};
 use super::object::Object;
-use crate::logs::line::LogError;
+use crate::logs::error::LogError;
 use crate::logs::spelling::is_same;
 use crate::logs::text::fields::unwrapped;
 use crate::logs::text::records::Records;

@@ -10,7 +10,8 @@
 use serde::{Deserialize, Serialize};
 use thiserror::Error;
 
-use crate::logs::line::{Line, LogError};
+use crate::logs::error::LogError;
+use crate::logs::line::Line;
 use crate::logs::log::Log;
 use crate::logs::model::Model;
 use crate::logs::reader::Skipped;

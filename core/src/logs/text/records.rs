@@ -10,7 +10,7 @@ use std::ops::Range;
 
 use super::notation::{Notation, Reach};
 use super::window::Window;
-use crate::logs::line::LogError;
+use crate::logs::error::LogError;
 
 /// The longest record. A longer one is probably no log, and would have to be held in memory.
 const RECORD_BYTES_MAX: usize = 16 << 20;

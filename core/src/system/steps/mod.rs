@@ -10,18 +10,15 @@
 //! | `action`, `action_kind` | a step and its kind, as trace files and other systems have them |
 //! | `encoding` | how an action holds what it has no variant or field for |
 //! | `text` | an action in one line |
-//! | `portable` | how a step is found again in another system |
 
 mod action;
 mod action_kind;
 mod cut;
 mod encoding;
 mod kind;
-mod portable;
 mod text;
 
 pub use action::Action;
 pub use action_kind::ActionKind;
 pub use cut::Cut;
 pub use kind::StepKind;
-pub(crate) use portable::PortableStep;

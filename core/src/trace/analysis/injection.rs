@@ -20,7 +20,8 @@ use crate::engine::{Ending, Path};
 use crate::model::{Environment, FAULTS};
 use crate::sort::Arrange;
 use crate::system::{Action, Explain, Meaning, PropertySet, ShowsIn, StepKind, Successors, Word};
-use crate::trace::{Labels, Written, settled};
+use crate::trace::own_captions::OwnCaptions;
+use crate::trace::{Written, settled};
 use crate::traversal::{Order, Traversal};
 
 /// The search for the end of a run is breadth first for this many states. A distant end is then found depth first.
@@ -121,12 +122,12 @@ impl<'a> Injector<'a> {
 
     /// Each way to put one fault before a step of `path`.
     fn injections(&self, path: &Path) -> Vec<Injected> {
-        let labels = Labels::of_values(self.system);
+        let captions = OwnCaptions::of(self.system);
         let taken = self.moves_along(path);
         let mut all = Vec::new();
 
         for position in 0..taken.len() {
-            let faults = self.moves(&path.states[position]).into_iter().filter(|step| self.is_fault(step, &labels));
+            let faults = self.moves(&path.states[position]).into_iter().filter(|step| self.is_fault(step, &captions));
             for fault in faults {
                 let mut injected = prefix(path, position);
                 push(&mut injected, fault);
@@ -153,9 +154,9 @@ impl<'a> Injector<'a> {
         let in_witness = ends.iter().find_map(|ix| self.extended(path, goals, PropertySet::EMPTY.with(*ix)));
         let finished = in_witness.filter(|it| it.steps.len() >= shortest.steps.len()).unwrap_or(shortest);
 
-        let labels = Labels::of_values(self.system);
+        let captions = OwnCaptions::of(self.system);
         let steps = self.moves_along(&finished);
-        let mut later = steps.iter().skip_while(|step| !self.is_fault(step, &labels));
+        let mut later = steps.iter().skip_while(|step| !self.is_fault(step, &captions));
         later
             .any(|step| matches!(step.kind, StepKind::Deliver | StepKind::Timeout | StepKind::Choose))
             .then_some(finished)
@@ -201,18 +202,18 @@ impl<'a> Injector<'a> {
 
     /// Whether the model offers a fault of its own, such as a forged message, in some state of a run.
     fn passes_own_fault(&self, path: &Path) -> bool {
-        let labels = Labels::of_values(self.system);
-        path.states.iter().flat_map(|state| self.moves(state)).any(|step| self.is_fault(&step, &labels))
+        let captions = OwnCaptions::of(self.system);
+        path.states.iter().flat_map(|state| self.moves(state)).any(|step| self.is_fault(&step, &captions))
     }
 
     fn has_fault(&self, path: &Path) -> bool {
-        let labels = Labels::of_values(self.system);
-        self.moves_along(path).iter().any(|step| self.is_fault(step, &labels))
+        let captions = OwnCaptions::of(self.system);
+        self.moves_along(path).iter().any(|step| self.is_fault(step, &captions))
     }
 
-    fn is_fault(&self, step: &Move, labels: &Labels) -> bool {
+    fn is_fault(&self, step: &Move, captions: &OwnCaptions) -> bool {
         if self.budgeted.is_empty() {
-            labels.meaning(&step.action).is_some_and(Meaning::is_fault)
+            captions.meaning(&step.action).is_some_and(Meaning::is_fault)
         } else {
             self.budgeted.contains(&step.kind)
         }

@@ -9,22 +9,11 @@
 
 use hashbrown::HashMap;
 use rustc_hash::FxBuildHasher;
-use serde::{Deserialize, Serialize};
 
 use super::cache::{State, is_at_rest, shows, shows_in_a_state};
 use crate::engine::Path;
 use crate::system::{Explain, Successors, Word};
-use crate::trace::Bounds;
-
-/// Where a violation becomes inevitable.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(rename_all = "kebab-case")]
-pub enum NoReturn {
-    /// After this step, from 1; 0 if it is inevitable from the start.
-    Step(usize),
-    /// Not known: more states than this would have to be searched.
-    Unknown(usize),
-}
+use crate::trace::{Bounds, NoReturn};
 
 /// The first step of `path` after which its violation is unavoidable. The search holds at most `states_max` states, or
 /// fewer if they are large or need many calls of the model's code. Returns `None` for witnesses, step properties and liveness properties.

@@ -3,16 +3,16 @@
 use indexmap::IndexMap;
 use rustc_hash::FxHashMap;
 
-use super::abbreviation::{Abbreviations, Use};
+use super::abbreviation::Abbreviations;
 use super::namesakes::distinctions;
 use crate::system::{Action, Caption, InFlight, Labelled, Labeller, Snapshot, StepKind, Value};
+use crate::trace::own_captions::{OwnCaptions, subject};
 use crate::trace::{Part, Step, Written};
 
 /// The model's captions, and abbreviations for the values that have no label.
 #[derive(Default)]
 pub(super) struct Captions {
-    /// By written value, and by the node that handles it. One without a node holds for all others.
-    own: FxHashMap<(Labelled, Option<String>, Value), Caption>,
+    own: OwnCaptions,
     abbreviations: Abbreviations,
     /// By label and message, if another message of the run has that label too: what distinguishes them.
     distinctions: FxHashMap<(String, Value), String>,
@@ -20,9 +20,7 @@ pub(super) struct Captions {
 
 impl Captions {
     pub(super) fn learn(&mut self, labeller: Option<&dyn Labeller>) {
-        let captions = labeller.into_iter().flat_map(Labeller::captions);
-        let captions = captions.filter(|(.., caption)| *caption != Caption::default());
-        self.own.extend(captions.map(|(what, node, value, caption)| ((what, node, value.written()), caption)));
+        self.own.learn(labeller);
     }
 
     /// Leaves out of other values what is constant in this run.
@@ -56,20 +54,20 @@ impl Captions {
 
     /// A message without the bookkeeping of a library, such as the number of a call. `None` if its label is all of that.
     fn content(&self, to: &str, message: &Value, has_internals: bool) -> Option<Value> {
-        match self.get(Labelled::Message, to, message).and_then(|caption| caption.full.clone()) {
+        match self.own.get(Labelled::Message, to, message).and_then(|caption| caption.full.clone()) {
             Some(full) => Some(Value::Name(full)),
             None => (!has_internals).then(|| message.clone()),
         }
     }
 
-    fn get(&self, what: Labelled, node: &str, value: &Value) -> Option<&Caption> {
-        [Some(node.to_owned()), None].into_iter().find_map(|node| self.own.get(&(what, node, value.clone())))
+    /// The captions that the model has given.
+    pub(super) fn own(&self) -> &OwnCaptions {
+        &self.own
     }
 
     /// The caption of the message, timer or option of an action.
     pub(super) fn of_action(&self, action: &Action) -> Option<&Caption> {
-        let (what, (_, node, value)) = subject(action)?;
-        self.get(what, node, value)
+        self.own.of_action(action)
     }
 
     /// The label of a value that `node` handles.
@@ -83,7 +81,7 @@ impl Captions {
 
     /// The model's label of a value, or else its abbreviation.
     fn bare_label(&self, what: Labelled, node: &str, value: &Value) -> String {
-        match self.get(what, node, value).and_then(|caption| caption.label.clone()) {
+        match self.own.get(what, node, value).and_then(|caption| caption.label.clone()) {
             Some(label) => label,
             None if what == Labelled::Timer && *value == Value::None => "timer".to_owned(),
             None => self.abbreviations.text(value),
@@ -172,16 +170,6 @@ fn messages<'a>(start: &'a Snapshot, steps: &'a [Step]) -> Vec<(&'a str, &'a Val
     all
 }
 
-/// The message, timer or choice of an action.
-fn subject(action: &Action) -> Option<(Labelled, Use<'_>)> {
-    match action {
-        Action::Timeout { node, timer } => Some((Labelled::Timer, (node, node, timer))),
-        Action::Choose { node, choice, .. } => Some((Labelled::Choice, (node, node, choice))),
-        Action::CrashWithin { step, .. } => subject(step),
-        _ => Some((Labelled::Message, action.message()?)),
-    }
-}
-
 #[cfg(test)]
 mod tests {
     use proptest::prelude::*;
@@ -216,7 +204,7 @@ mod tests {
                 let action = Action::Deliver { from, to, message: message.clone() };
                 steps.push(Step { action, changes: vec![], sent: vec![], lost: vec![] });
                 if has_own_label {
-                    captions.own.insert((Labelled::Message, None, message), Some("ok".to_owned()).into());
+                    captions.own.insert(Labelled::Message, None, message, Some("ok".to_owned()).into());
                 }
             }
 

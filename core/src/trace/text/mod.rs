@@ -2,5 +2,4 @@
 
 pub(super) mod brief;
 mod lines;
-pub(super) mod setting;
 pub(super) mod story;

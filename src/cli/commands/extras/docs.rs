@@ -2,7 +2,7 @@
 
 use crate::cli::args::extras::DocsArgs;
 use crate::cli::output::artifacts;
-use crate::cli::terminal::progress::shown;
+use crate::cli::progress::shown;
 use crate::cli::{Session, Streams};
 use crate::cluster::Entry;
 use crate::exit::Exit;

@@ -22,7 +22,7 @@ use crate::system::{
 use crate::trace::analysis::contrast::{Likeness, contrast_of, follow, path_of};
 use crate::trace::analysis::sequel::Sequel;
 use crate::trace::record::{part_changes, step_between};
-use crate::trace::text::setting::setting_with_forgery;
+use crate::trace::setting::setting_with_forgery;
 use crate::trace::{Bounds, Change, Contrast, Ending, Part, Step, Trace, Written, contrast_within, setting, steps};
 
 /// Short texts for the messages, timers, choices and steps of one run: the protocol's own, or else abbreviations.
@@ -457,8 +457,7 @@ impl Labels {
     /// What the model declares the timer or the option of this action to be.
     #[doc(hidden)]
     pub fn meaning(&self, action: &Action) -> Option<Meaning> {
-        let is_own_step = matches!(action, Action::Timeout { .. } | Action::Choose { .. });
-        self.captions.of_action(action).filter(|_| is_own_step)?.meaning
+        self.captions.own().meaning(action)
     }
 
     /// Whether the step with this index and action is a fault, of the environment or of the model.

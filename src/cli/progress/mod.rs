@@ -1,9 +1,11 @@
 //! The progress line: updated in place on a terminal, printed periodically elsewhere.
 
+mod forecast;
+
 use std::io::Write;
 use std::time::{Duration, Instant};
 
-use super::forecast::{Forecast, forecast};
+use self::forecast::{Forecast, forecast};
 use crate::cli::{Session, Streams};
 use crate::engine::{Activity, Method, Phase, Stage, Statistics};
 use crate::exit::Exit;

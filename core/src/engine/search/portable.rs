@@ -15,8 +15,7 @@
 //! Step 2 is "the second power failure with this action". If the other system has one more delivery before these three,
 //! that is its step 3.
 
-use super::{Action, StepKind};
-use crate::system::{Explain, Successors, Word};
+use crate::system::{Action, Explain, StepKind, Successors, Word};
 
 /// A step, with what distinguishes it from the others of its state.
 #[derive(Clone, Debug)]
