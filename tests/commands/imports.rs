@@ -1,4 +1,4 @@
-//! Checks that there are no import cycles between files, and that modules and layers keep their order.
+//! Checks that there are no import cycles between files or between folders, and that modules and layers keep their order.
 //!
 //! A file *imports* every item that it names by a path: in a `use`, in a type, in an expression, or in the arguments of
 //! a macro. The import counts against the file that defines the item, even through a `pub use`. So if `run/mod.rs` has
@@ -306,6 +306,59 @@ fn files_have_no_import_cycles() {
         mistakes.extend(cycles(&graph(files_of(folder))).iter().map(|cycle| format!("{folder}: {cycle}")));
     }
     assert!(mistakes.is_empty(), "these files import each other in a cycle:\n{}", mistakes.join("\n"));
+}
+
+/// The imports between the members of each folder. A folder inside it counts as one member, with all its files.
+///
+/// An import from `cli/launch/child` into `cli/args/check` becomes one from `cli/launch` into `cli/args`. The file
+/// `cli/mod.rs` is a member too, and has the name `cli/mod`.
+fn between_members(of_files: &Graph) -> Graph {
+    fn segments(file: &str) -> Vec<&str> {
+        file.split('/').filter(|segment| !segment.is_empty()).chain(["mod"]).collect()
+    }
+
+    let mut graph = Graph::new();
+    // Unit tests may use what is above their folder, in a file of their own as in an inline module.
+    for (file, sources) in of_files.iter().filter(|(file, _)| !file.ends_with("/tests")) {
+        for source in sources {
+            let (file, source) = (segments(file), segments(source));
+            let depth = file.iter().zip(&source).take_while(|(one, other)| one == other).count();
+            let [member, other] = [file, source].map(|path| path[..=depth].join("/"));
+            graph.entry(other.clone()).or_default();
+            graph.entry(member).or_default().insert(other);
+        }
+    }
+    graph
+}
+
+#[test]
+fn folders_have_no_import_cycles() {
+    let mut mistakes = Vec::new();
+    for folder in FOLDERS {
+        let found = cycles(&between_members(&graph(files_of(folder))));
+        mistakes.extend(found.iter().map(|cycle| format!("{folder}: {cycle}")));
+    }
+    assert!(mistakes.is_empty(), "these members of a folder import each other in a cycle:\n{}", mistakes.join("\n"));
+}
+
+#[test]
+fn a_cycle_between_folders_is_found_where_files_have_none() {
+    let cycles_of = |imports: &[(&str, &str)]| {
+        let mut of_files = Graph::new();
+        for (file, source) in imports {
+            of_files.entry((*source).to_owned()).or_default();
+            of_files.entry((*file).to_owned()).or_default().insert((*source).to_owned());
+        }
+        assert!(cycles(&of_files).is_empty());
+        Vec::from_iter(cycles(&between_members(&of_files)))
+    };
+
+    assert_eq!(cycles_of(&[("a/x", "b/x"), ("b/y", "a/y")]), ["a -> b, b -> a"]);
+    assert_eq!(cycles_of(&[("p/q/a/x", "p/q/b"), ("p/q/b/y", "p/q/a/r/y")]), ["p/q/a -> p/q/b, p/q/b -> p/q/a"]);
+    assert_eq!(cycles_of(&[("p/a/x", "p/file"), ("p/file", "p/a/y")]), ["p/a -> p/file, p/file -> p/a"]);
+    assert_eq!(cycles_of(&[("p/a/x", "p"), ("p", "p/a/y")]), ["p/a -> p/mod, p/mod -> p/a"]);
+    assert_eq!(cycles_of(&[("a/x", "b/x"), ("b/y", "c/x"), ("c/y", "a/y")]), ["a -> b, b -> c, c -> a"]);
+    assert!(cycles_of(&[("a/x", "b/x"), ("a/y", "b/y"), ("b/y", "b/x"), ("", "a")]).is_empty());
 }
 
 #[test]
