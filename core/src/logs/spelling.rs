@@ -12,9 +12,28 @@ pub(super) fn is_same(one: &str, other: &str) -> bool {
 }
 
 /// Whether the names differ only as two real names rarely do: in case or separators, by two swapped letters, or by a
-/// letter that is missing inside. `Prepare` and `Prepared`, or `Ping` and `Pong`, are no slips.
+/// missing letter. `Prepare` and `Prepared`, or `Ping` and `Pong`, are no slips.
 pub(super) fn is_slip(one: &str, other: &str) -> bool {
     difference(one, other).is_some_and(|difference| difference.is_slip())
+        || lacks_last_letter(one, other)
+        || lacks_last_letter(other, one)
+}
+
+/// Whether `short` is `long` without its last letter, as `Candidat` is, and that letter makes no second word.
+fn lacks_last_letter(short: &str, long: &str) -> bool {
+    /// As in `Prepared`, `Chosen`, `Proposer`, `Commits` and `Recovery`.
+    const ENDINGS: &[u8] = b"dnrsy";
+    /// A short word is often the start of another one, as `star` is of `start`.
+    const LETTERS_MIN: usize = 6;
+
+    // After a digit or a separator, or as a capital, a letter is a label: `Phase1a`, `quorum_b`, `ReplicaB`.
+    let ends_with_letter = short.ends_with(|letter: char| letter.is_ascii_lowercase());
+    match long.strip_prefix(short).map(str::as_bytes) {
+        Some([last]) if last.is_ascii_lowercase() && !ENDINGS.contains(last) => {
+            ends_with_letter && short.len() >= LETTERS_MIN
+        }
+        _ => false,
+    }
 }
 
 /// Whether the names differ by a slip, by one letter, or by two letters of a long name.
@@ -71,10 +90,23 @@ mod tests {
 
     #[test]
     fn typos_are_near_and_other_words_are_not() {
-        for [one, other] in [["mesg", "msg"], ["trem", "term"], ["Voted", "voted"], ["log_term", "logTerm"]] {
+        for [one, other] in [
+            ["mesg", "msg"],
+            ["trem", "term"],
+            ["Voted", "voted"],
+            ["log_term", "logTerm"],
+            ["Candidat", "Candidate"],
+            ["Heartbeat", "Heartbea"],
+        ] {
             assert!(is_slip(one, other) && is_near(other, one), "{one}");
         }
-        for [one, other] in [["Ping", "Pong"], ["Prepare", "Prepared"], ["campaining", "canpaigning"]] {
+        for [one, other] in [
+            ["Ping", "Pong"],
+            ["Prepare", "Prepared"],
+            ["Phase1", "Phase1a"],
+            ["Replica", "ReplicaB"],
+            ["campaining", "canpaigning"],
+        ] {
             assert!(!is_slip(one, other) && is_near(one, other), "{one}");
         }
         for [one, other] in [["to", "ts"], ["vote", "note"], ["node1", "node2"], ["lock", "unlock"], ["a", "a"]] {

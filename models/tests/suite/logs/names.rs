@@ -14,6 +14,12 @@ fn case_and_separators_do_not_matter() {
 }
 
 #[test]
+fn name_without_its_last_letter_ends_the_search_at_once() {
+    let (exit, text) = check("raft", r#"{"node": "server0", "timer": "Election", "state": {"role": "Candidat"}}"#, "");
+    assert!(exit == Exit::Usage && text.contains("did you mean `Candidate`?") && !text.contains("note:"), "{text}");
+}
+
+#[test]
 fn misspelt_name_is_an_error_with_the_nearest_one() {
     let cases = [
         (r#"{"state": {"comit": 0}}"#, "", "commit"),
