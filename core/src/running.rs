@@ -5,8 +5,8 @@
 use std::cell::{Cell, OnceCell};
 use std::collections::BTreeSet;
 use std::panic::{AssertUnwindSafe, catch_unwind};
-use std::sync::atomic::{AtomicU64, Ordering};
-use std::sync::{Arc, Weak};
+use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
+use std::sync::{Arc, OnceLock, Weak};
 
 use parking_lot::Mutex;
 
@@ -79,7 +79,30 @@ pub(crate) fn enter(protocol: u16, node: usize, handler: Handler) -> Running {
         let count = mine.load(Ordering::Relaxed) >> (HANDLER_BITS + NODE_BITS + PROTOCOL_BITS);
         mine.store(word(count), Ordering::Relaxed);
     });
-    Running(())
+    Running { is_announced: false }
+}
+
+/// Hears of calls before they run, so that it can name one that ends the process.
+#[derive(Clone, Copy)]
+pub struct Listener {
+    /// This thread begins a call, for the node with this name if it has one.
+    pub begin: fn(Handler, Option<&str>),
+    /// That call has ended.
+    pub end: fn(),
+}
+
+static LISTENER: OnceLock<Listener> = OnceLock::new();
+static IS_LISTENING: AtomicBool = AtomicBool::new(false);
+
+/// Tells a listener of each call from now on. A process has only one.
+pub fn listen(listener: Listener) {
+    LISTENER.get_or_init(|| listener);
+    IS_LISTENING.store(true, Ordering::Relaxed);
+}
+
+/// Makes calls cheap again. The listener still hears the end of those that have begun.
+pub fn stop_listening() {
+    IS_LISTENING.store(false, Ordering::Relaxed);
 }
 
 /// Runs `on_start`, and notes whether it follows a crash. Its arguments show that only if the node has saved something.
@@ -194,10 +217,31 @@ pub fn places_of_panic(message: &str) -> Vec<String> {
 }
 
 /// That a handler runs.
-pub(crate) struct Running(());
+pub(crate) struct Running {
+    is_announced: bool,
+}
+
+impl Running {
+    /// Tells the [`Listener`] of this call, if there is one.
+    #[inline]
+    pub(crate) fn announced<'n>(mut self, handler: Handler, node: impl FnOnce() -> Option<&'n str>) -> Self {
+        if IS_LISTENING.load(Ordering::Relaxed)
+            && let Some(listener) = LISTENER.get()
+        {
+            (listener.begin)(handler, node());
+            self.is_announced = true;
+        }
+        self
+    }
+}
 
 impl Drop for Running {
     fn drop(&mut self) {
+        if self.is_announced
+            && let Some(listener) = LISTENER.get()
+        {
+            (listener.end)();
+        }
         MINE.with(|mine| {
             let mine = mine.get().expect("it was made when the handler was entered");
             mine.store(mine.load(Ordering::Relaxed) >> HANDLER_BITS << HANDLER_BITS, Ordering::Relaxed);

@@ -147,6 +147,14 @@ impl Lookup<'_> {
     fn handler_of(&self, node: usize, reason: Reason, before: NodeView, state: Option<u32>) -> Option<Handler> {
         quietly(|| caught(|| self.behaviour.handler(node, reason, before, state))).ok()?
     }
+
+    /// Runs a handler exactly once.
+    fn repeat(&self, node: usize, reason: Reason, before: NodeView) {
+        // A model in another process runs the handler to trace it.
+        if !matches!(self.handler_of(node, reason, before, before.state), Some(Handler::Traced(_))) {
+            let _may_fail = quietly(|| caught(|| self.sent(node, reason, before)));
+        }
+    }
 }
 
 impl Labeller for Lookup<'_> {
@@ -190,6 +198,20 @@ impl Labeller for Lookup<'_> {
             self.handler_of(node, Reason::Start, nothing, (self.view_of)(state, node).and_then(|view| view.state))
         };
         (0..self.behaviour.outline().members.len()).map(handler).collect()
+    }
+
+    fn repetition(&self, action: &Action, before: &[Word], after: &[Word]) -> Option<Box<dyn Fn() + '_>> {
+        let action = if let Action::CrashWithin { step, .. } = action { step } else { action };
+        let node = self.node(action.place()?)?;
+        let before = (self.view_of)(before, node)?;
+        let reason = self.reason_of(node, &self.reasons(action)?, before, (self.view_of)(after, node))?;
+        Some(Box::new(move || self.repeat(node, reason, before)))
+    }
+
+    fn repeat_start(&self, node: &str) {
+        if let Some(node) = self.node(node) {
+            self.repeat(node, Reason::Start, NodeView::new(None, None));
+        }
     }
 
     fn reading(&self, property: &str, node: &NodeSnapshot) -> Option<u32> {

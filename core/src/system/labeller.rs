@@ -42,6 +42,13 @@ pub trait Labeller {
     /// The code that starts each node of the initial state `state`, indexed by node.
     fn start_handlers(&self, state: &[Word]) -> Vec<Option<Handler>>;
 
+    /// A function that runs the handler of the step `action` once more, so that its caller sees what the handler prints.
+    /// `None` if the step runs none.
+    fn repetition(&self, action: &Action, before: &[Word], after: &[Word]) -> Option<Box<dyn Fn() + '_>>;
+
+    /// Runs the code that starts this node once more, likewise.
+    fn repeat_start(&self, node: &str);
+
     /// A number for what `property` reads of a node: two states of the node with equal numbers are the same to the
     /// property. `None` if the property does not read the nodes one by one.
     fn reading(&self, property: &str, node: &NodeSnapshot) -> Option<u32>;

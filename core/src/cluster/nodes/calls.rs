@@ -101,7 +101,8 @@ impl NodeGraphs {
         crate::cancel::point();
         let interrupted = self.crash_within(call.node, call.event);
         let event = interrupted.map_or(call.event, |(begun, _)| begun);
-        let _running = running::enter(self.running_key, call.node, event.handler());
+        let name = || Some(self.behaviour.outline().members[call.node].name.as_str());
+        let _running = running::enter(self.running_key, call.node, event.handler()).announced(event.handler(), name);
 
         // For an interrupted step one run is enough: the handler has run twice for the whole step.
         let outcome = running::attempt(|| match interrupted {

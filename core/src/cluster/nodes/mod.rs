@@ -154,7 +154,7 @@ impl NodeGraphs {
 
     /// Notes that this thread runs a condition or the history, so that a limit can end a check in which that hangs.
     pub(crate) fn enter(&self, code: running::Handler) -> running::Running {
-        running::enter(self.running_key, 0, code)
+        running::enter(self.running_key, 0, code).announced(code, || None)
     }
 
     pub(crate) fn channels(&self) -> &Channels {

@@ -7,7 +7,7 @@ use super::abbreviation::Abbreviations;
 use super::namesakes::distinctions;
 use crate::system::{Action, Caption, InFlight, Labelled, Labeller, Snapshot, StepKind, Value};
 use crate::trace::own_captions::{OwnCaptions, subject};
-use crate::trace::{Part, Step, Written};
+use crate::trace::{Part, Step};
 
 /// The model's captions, and abbreviations for the values that have no label.
 #[derive(Default)]
