@@ -164,7 +164,7 @@ impl<'a, P: Roles> Context<'a, P> {
     /// node's open choice, so no options close it.
     ///
     /// # Panics
-    /// If this handler has called it before: the first options would be lost.
+    /// If this handler has opened the choice already, and this call has options too: the first ones would be lost.
     #[track_caller]
     pub fn choose(&mut self, options: impl IntoIterator<Item = P::Choice>) {
         self.choose_for("", options);
@@ -173,10 +173,17 @@ impl<'a, P: Roles> Context<'a, P> {
     /// Like [`choose`](Self::choose). A node can have one open choice for each key.
     #[track_caller]
     pub fn choose_for(&mut self, key: &str, options: impl IntoIterator<Item = P::Choice>) {
-        let is_again =
-            self.effects.iter().any(|effect| matches!(effect, Command::ChooseRandom(other, _) if other == key));
-        assert!(!is_again, "a second `choose` would replace the first: pass all options at once, or use `choose_for`");
-        self.effects.choose_random(key, options.into_iter().collect());
+        let options: Vec<P::Choice> = options.into_iter().collect();
+        let mut earlier = self.effects.iter().filter_map(|effect| match effect {
+            Command::ChooseRandom(other, earlier) if other == key => Some(earlier),
+            _ => None,
+        });
+        let would_lose_options = !options.is_empty() && earlier.next_back().is_some_and(|last| !last.is_empty());
+        assert!(
+            !would_lose_options,
+            "a second `choose` would replace the first: pass all options at once, or use `choose_for`"
+        );
+        self.effects.choose_random(key, options);
     }
 
     /// Records a fact in the history, for properties. Handlers cannot read it.

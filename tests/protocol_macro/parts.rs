@@ -13,7 +13,7 @@ mod relay {
         /// This paragraph is no part of the title.
         pub protocol Relay;
         params { nodes = 3 in 1..=70, first = 0 in 0..=9, trap = Trap::Nothing }
-        enum Trap { Nothing, ReplyAtStart, TimerWithoutHandler, SaveAtTick, ChooseTwice }
+        enum Trap { Nothing, ReplyAtStart, TimerWithoutHandler, SaveAtTick, ChooseTwice, WithdrawTwice }
         require params.first < params.nodes, "there is no node {}", params.first;
         let last: usize = params.nodes - 1;
 
@@ -46,6 +46,9 @@ mod relay {
                 Trap::ReplyAtStart => cx.reply(Msg::Token(0)),
                 Trap::TimerWithoutHandler => cx.set_timer(Timer::Unhandled),
                 Trap::ChooseTwice => (0..2).for_each(|option| cx.choose([option])),
+                Trap::WithdrawTwice => {
+                    [vec![], vec![], vec![1], vec![]].into_iter().for_each(|options| cx.choose(options))
+                }
                 _ if std::mem::take(&mut self.has_token) => cx.broadcast(cx.peers().first(), Msg::Token(1)),
                 _ => {}
             }
@@ -108,6 +111,11 @@ fn a_misused_handler_is_a_violation_with_advice() {
     assert_prints("-p trap=choose-twice", "a second `choose` would replace the first");
     let timed = r#"-p trap=save-at-tick --property handlers-behave --timing {mode="timed",delay=1}"#;
     assert_prints(timed, "`on_tick` changes a saved field");
+}
+
+#[test]
+fn a_choice_may_be_withdrawn_at_any_time() {
+    assert_prints("-p trap=withdraw-twice --property handlers-behave", "handlers-behave always holds");
 }
 
 #[test]
