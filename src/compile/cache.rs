@@ -69,10 +69,16 @@ impl BuildFolder {
         serde_json::from_slice(&std::fs::read(self.path.join(RECORD)).ok()?).ok()
     }
 
-    /// Empties the record before a build. Returns the present time by the file system, whose clock is coarse.
-    pub(super) fn begin_build(&self) -> Result<SystemTime, BuildError> {
+    /// Empties the record before a build.
+    pub(super) fn begin_build(&self) -> Result<(), BuildError> {
         let record = self.path.join(RECORD);
-        File::create(&record).and_then(|file| file.metadata()?.modified()).map_err(BuildError::at(&record))
+        File::create(&record).map(drop).map_err(BuildError::at(&record))
+    }
+
+    /// The present time by the file system, whose clock is coarse.
+    pub(super) fn now(&self) -> Result<SystemTime, BuildError> {
+        let file = tempfile::tempfile_in(&self.path);
+        file.and_then(|file| file.metadata()?.modified()).map_err(BuildError::at(&self.path))
     }
 
     pub(super) fn end_build(&self, record: &impl Serialize) -> Result<(), BuildError> {

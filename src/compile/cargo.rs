@@ -1,13 +1,34 @@
 //! Builds a crate through cargo, in the crate's own `target` folder.
+//!
+//! Cargo reuses a build if no source has a later time of modification. After `mv main.rs.orig main.rs` that is the wrong
+//! build. So quorate records the contents of the sources, and what cargo has made of them. If cargo reuses the build of a
+//! local package that this record does not confirm, quorate cleans that package, and builds again.
 
-use std::path::PathBuf;
+use std::collections::{BTreeMap, BTreeSet};
+use std::path::{Path, PathBuf};
+use std::time::SystemTime;
 
+use serde::{Deserialize, Serialize};
 use toml_edit::Item;
 
+use super::cache::{BuildFolder, MODELS, modified};
 use super::direct::Built;
 use super::error::BuildError;
+use super::inputs::{Before, Hashes, hash_of_file};
 use super::package::{MANIFEST, Package};
-use super::tools::Tools;
+use super::tools::{Artifact, Tools};
+use super::workspace::is_own_source;
+
+/// The last build of a crate that has succeeded.
+#[derive(Default, Serialize, Deserialize)]
+struct CargoRecord {
+    sources: Hashes,
+    /// When each file was written that cargo has built from them. Another call of cargo may have replaced it since.
+    outputs: BTreeMap<PathBuf, Option<SystemTime>>,
+}
+
+/// The packages of a build that are folders of this machine. Those from a registry or a commit never change.
+struct LocalPackages<'a>(BTreeMap<&'a Path, Vec<&'a Artifact>>);
 
 /// Builds the binary of a crate that starts quorate's command line.
 pub(super) fn build(package: &Package, tools: &mut Tools<'_>) -> Result<Built, BuildError> {
@@ -16,21 +37,113 @@ pub(super) fn build(package: &Package, tools: &mut Tools<'_>) -> Result<Built, B
         return Err(BuildError::NoSources(gone.into()));
     }
 
+    // Cargo needs no cache of quorate. Without one, no earlier build is confirmed.
+    let cache = match BuildFolder::lock(MODELS, &format!("{} by cargo", package.folder.display()), tools) {
+        Err(BuildError::Interrupted) => return Err(BuildError::Interrupted),
+        cache => cache.ok(),
+    };
+    let last: CargoRecord = cache.as_ref().and_then(BuildFolder::record).unwrap_or_default();
+    let started = cache.as_ref().and_then(|cache| cache.now().ok()).unwrap_or_else(SystemTime::now);
+    let before = Before::of(&package.folder, last.sources.keys().cloned().chain(package.likely_sources()), started);
+
     // Without such a binary, or without a valid manifest, the errors of the build say best what is wrong.
     let name = package.checker().map(|binary| binary.name).filter(|name| !name.is_empty());
+    let mut artifacts = run(package, name.as_deref(), tools)?;
+    let doubtful = LocalPackages::of(&artifacts).doubtful(&last);
+    if !doubtful.is_empty() {
+        tools.note("cargo has reused a build that may be of other sources, so it compiles your code again");
+        let mut clean = tools.cargo(&package.folder);
+        clean.args(["clean", "--release", "--quiet"]).args(doubtful.iter().map(|id| format!("--package={id}")));
+        tools.run(clean)?;
+        artifacts = run(package, name.as_deref(), tools)?;
+    }
+
+    let mut of_checker = artifacts.iter().filter(|artifact| Some(&artifact.target.name) == name.as_ref());
+    let program = of_checker.find_map(|artifact| artifact.executable.clone()).ok_or(BuildError::NoBinary)?;
+    let sources = prerequisites(&std::fs::read_to_string(program.with_extension("d")).unwrap_or_default());
+    if let Some(cache) = cache {
+        let all = sources.iter().cloned().chain(package.likely_sources());
+        cache.end_build(&LocalPackages::of(&artifacts).record(all, &before))?;
+    }
+    Ok(Built { program, sources, has_cli: package.has_cli(), variables: BTreeMap::new() })
+}
+
+fn run(package: &Package, binary: Option<&str>, tools: &mut Tools<'_>) -> Result<Vec<Artifact>, BuildError> {
     let mut cargo = tools.cargo_build(&package.folder);
-    cargo.args(name.iter().map(|name| format!("--bin={name}")));
+    cargo.args(binary.map(|name| format!("--bin={name}")));
+    tools.run(cargo).map_err(|error| error.or_full_disk(&package.folder))
+}
 
-    let artifacts = tools.run(cargo)?.into_iter();
-    let mut of_checker = artifacts.filter(|artifact| Some(&artifact.target.name) == name.as_ref());
-    let program = of_checker.find_map(|artifact| artifact.executable).ok_or(BuildError::NoBinary)?;
+impl<'a> LocalPackages<'a> {
+    fn of(artifacts: &'a [Artifact]) -> Self {
+        let mut packages: BTreeMap<_, Vec<_>> = BTreeMap::new();
+        for artifact in artifacts.iter().filter(|artifact| artifact.package_id.starts_with("path+")) {
+            packages.entry(artifact.manifest_path.parent().unwrap_or(Path::new(""))).or_default().push(artifact);
+        }
+        Self(packages)
+    }
 
-    let rule = std::fs::read_to_string(program.with_extension("d")).unwrap_or_default();
-    Ok(Built { program, sources: prerequisites(&rule) })
+    /// The folder of the package that has a file. `None` for a file that is included from outside.
+    fn owner(&self, file: &Path) -> Option<&'a Path> {
+        file.ancestors().find_map(|folder| Some(*self.0.get_key_value(folder)?.0))
+    }
+
+    /// The user's packages. Those of quorate are left to cargo, because they take minutes to compile.
+    fn of_user(&self) -> impl Iterator<Item = (&'a Path, &[&'a Artifact])> {
+        self.0.iter().filter(|(folder, _)| !is_own_source(folder)).map(|(folder, all)| (*folder, &all[..]))
+    }
+
+    /// The ids of the packages of which cargo has reused something that the `last` build does not confirm.
+    fn doubtful(&self, last: &CargoRecord) -> Vec<String> {
+        let hidden = Vec::from_iter(last.hidden_changes().map(|file| self.owner(file)));
+        let is_recorded = |output: &PathBuf| last.outputs.get(output) == Some(&modified(output));
+
+        let mut ids = Vec::new();
+        for (folder, artifacts) in self.of_user() {
+            let has_hidden_change = hidden.iter().any(|owner| owner.is_none_or(|owner| owner == folder));
+            let mut reused = artifacts.iter().filter(|artifact| artifact.fresh);
+            let doubtful = reused.find(|it| has_hidden_change || !it.filenames.iter().all(is_recorded));
+            ids.extend(doubtful.map(|artifact| artifact.package_id.clone()));
+        }
+        ids
+    }
+
+    fn record(&self, sources: impl Iterator<Item = PathBuf>, before: &Before) -> CargoRecord {
+        let of_user = BTreeSet::from_iter(self.of_user().map(|(folder, _)| folder));
+        let sources = sources.filter(|file| self.owner(file).is_none_or(|owner| of_user.contains(owner)));
+        let sources = sources.filter(|file| file.is_file() && !is_generated(file));
+        let outputs = self.of_user().flat_map(|(_, artifacts)| artifacts).flat_map(|artifact| &artifact.filenames);
+        CargoRecord {
+            sources: sources.map(|file| (file.clone(), before.hash_if_stable(&file))).collect(),
+            outputs: outputs.map(|file| (file.clone(), modified(file))).collect(),
+        }
+    }
+}
+
+impl CargoRecord {
+    /// The sources that may have other contents than this build has seen, and whose time does not tell cargo so.
+    fn hidden_changes(&self) -> impl Iterator<Item = &PathBuf> {
+        let ended = self.outputs.values().copied().max().flatten();
+        let is_hidden = move |(file, hash): &(&PathBuf, &Option<String>)| match hash_of_file(file) {
+            // Cargo notices that a file is gone.
+            None => false,
+            now => hash.is_none() || now != **hash && modified(file) <= ended,
+        };
+        self.sources.iter().filter(is_hidden).map(|(file, _)| file)
+    }
+}
+
+/// Whether a build script has written a file into cargo's own folder.
+fn is_generated(file: &Path) -> bool {
+    let is_out_dir =
+        |folder: &Path| folder.ends_with("out") && folder.ancestors().any(|it| it.ends_with("release/build"));
+    file.ancestors().any(is_out_dir)
 }
 
 /// The files in the rule `PROGRAM: FILE…` that cargo writes beside a program. It includes those of local dependencies.
 fn prerequisites(rule: &str) -> Vec<PathBuf> {
-    let files = rule.split_once(": ").and_then(|(_, files)| shlex::split(files));
-    files.into_iter().flatten().map(PathBuf::from).collect()
+    // No path has this character, so it can stand for an escaped space.
+    const SPACE: &str = "\0";
+    let files = rule.split_once(": ").map_or("", |(_, files)| files).replace("\\ ", SPACE);
+    files.split_whitespace().map(|file| file.replace(SPACE, " ").into()).collect()
 }

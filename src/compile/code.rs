@@ -5,13 +5,14 @@ use std::path::{Path, PathBuf};
 use serde::Deserialize;
 
 use super::cargo;
-use super::direct::{self, Built};
-use super::error::BuildError;
+use super::config::Configuration;
+use super::direct::{self, Built, Sources};
+use super::error::{BuildError, NeedsCargo};
 use super::package::{MANIFEST, Package};
 use super::recipe::Recipe;
 use super::tools::{Tools, command_in};
-use crate::project::files::sources_below;
 use crate::text::file_kind::is_rust;
+use crate::text::visible::visible;
 
 /// The sources of one program.
 #[derive(Clone)]
@@ -30,6 +31,12 @@ struct Listing {
 #[derive(Deserialize)]
 struct Listed {
     name: String,
+}
+
+impl PartialEq for Code {
+    fn eq(&self, other: &Self) -> bool {
+        self.path() == other.path()
+    }
 }
 
 impl Code {
@@ -62,37 +69,58 @@ impl Code {
 
     /// The files that it probably consists of. Only a build that succeeds lists them exactly.
     pub(crate) fn likely_sources(&self) -> Vec<PathBuf> {
-        let folder = self.folder();
         match self {
-            Self::Crate(_) => [sources_below(&folder.join("src"), "rs"), vec![folder.join(MANIFEST)]].concat(),
+            Self::Crate(package) => package.likely_sources(),
             Self::File(file) => vec![file.clone()],
         }
     }
 
     /// Compiles what has changed.
     pub(crate) fn build(&self, tools: &mut Tools<'_>) -> Result<Built, BuildError> {
-        let key = self.path().to_string_lossy();
-        match self {
-            Self::Crate(package) => {
-                self.build_without_cargo(&key, tools)?.map_or_else(|| cargo::build(package, tools), Ok)
-            }
-            Self::File(file) => direct::build(&Recipe::of_file(file)?, self.folder(), &key, tools),
-        }
+        let direct = self.build_directly(&self.path().to_string_lossy(), tools)?;
+        let Self::Crate(package) = self else { return Ok(direct.expect("a file needs no cargo")) };
+
+        let built = direct.or_else(|reason| {
+            let name = Some(package.name()).filter(|name| !name.is_empty()).unwrap_or("the crate");
+            tools.note(&visible(&format!("cargo builds {name}, because {reason}")));
+            cargo::build(package, tools)
+        })?;
+        Ok(Built { variables: Configuration::read(&package.folder, tools.variables).environment(), ..built })
     }
 
     /// Compiles into the cache's folder for `key`. `None` for a crate that needs cargo.
     pub(crate) fn build_without_cargo(&self, key: &str, tools: &mut Tools<'_>) -> Result<Option<Built>, BuildError> {
+        Ok(self.build_directly(key, tools)?.ok())
+    }
+
+    /// The inner error is no failure: it says why the crate needs cargo.
+    fn build_directly(&self, key: &str, tools: &mut Tools<'_>) -> Result<Result<Built, NeedsCargo>, BuildError> {
+        let compiler;
         let recipe = match self {
-            Self::Crate(package) => Recipe::of_package(package),
-            Self::File(file) => Some(Recipe::of_file(file)?),
+            Self::Crate(package) => {
+                compiler = tools.compiler_version(&package.folder)?;
+                let host = compiler.lines().find_map(|line| line.strip_prefix("host: ")).unwrap_or_default();
+                match Recipe::of_package(package, tools.variables, host) {
+                    Ok(recipe) => recipe,
+                    Err(reason) => return Ok(Err(reason)),
+                }
+            }
+            Self::File(file) => {
+                // The compiler cannot start in a folder that is missing, so that error comes first.
+                let recipe = Recipe::of_file(file)?;
+                compiler = tools.compiler_version(self.folder())?;
+                recipe
+            }
         };
-        let Some(recipe) = recipe else { return Ok(None) };
-        let built = direct::build(&recipe, self.folder(), key, tools)?;
+
+        let sources =
+            Sources { recipe: &recipe, folder: self.folder(), likely: self.likely_sources(), compiler: &compiler };
+        let built = direct::build(&sources, key, tools)?;
 
         // This comes after the build, so that a `main` with a slip gets the compiler's error.
         match self {
             Self::Crate(package) if package.checker().is_none() => Err(BuildError::NoBinary),
-            Self::Crate(_) | Self::File(_) => Ok(Some(built)),
+            Self::Crate(_) | Self::File(_) => Ok(Ok(built)),
         }
     }
 }
@@ -101,6 +129,7 @@ impl Built {
     /// Asks the program for the names of its protocols.
     pub(crate) fn protocols(&self, folder: &Path) -> Result<Vec<String>, BuildError> {
         let mut list = command_in(folder, &self.program);
+        list.envs(&self.variables);
         let output = list.args(["list", "--output", "json"]).output().map_err(BuildError::at(&self.program))?;
 
         let printed = String::from_utf8_lossy(&output.stdout);

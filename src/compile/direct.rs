@@ -1,28 +1,28 @@
 //! Builds a program with the compiler alone, unless the cache has it for the same inputs.
 
+use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 use std::time::SystemTime;
 
 use serde::{Deserialize, Serialize};
 
-use super::cache::{BuildFolder, MODELS, time_of_command};
+use super::cache::{BuildFolder, MODELS, digest, time_of_command};
 use super::engine::{Engine, assignment};
 use super::error::BuildError;
-use super::inputs::Inputs;
+use super::inputs::{Before, Inputs};
 use super::recipe::Recipe;
 use super::tools::Tools;
 use crate::text::style::{FAINT, paint};
 use crate::text::visible::visible;
 
 /// The options of every call: messages as JSON, and no work that a model does not need.
-const OPTIONS: [&str; 6] = [
+const OPTIONS: [&str; 5] = [
     "--error-format=json",
     "--json=diagnostic-rendered-ansi",
     "--emit=link,dep-info",
     "-Clto=off",
     "-Cembed-bitcode=no",
-    "-Cstrip=debuginfo",
 ];
 
 /// A compiled program of the user.
@@ -31,51 +31,73 @@ pub(crate) struct Built {
     pub(crate) program: PathBuf,
     /// The files that it was compiled from.
     pub(crate) sources: Vec<PathBuf>,
+    /// Whether it has quorate's feature `cli`.
+    pub(crate) has_cli: bool,
+    /// What cargo's configuration adds to the environment in which it runs.
+    pub(crate) variables: BTreeMap<String, String>,
 }
 
 #[derive(Serialize, Deserialize)]
 struct ModelRecord {
     time_of_command: Option<SystemTime>,
-    /// The recipe and the user's flags. The text is only compared.
+    /// A hash of the recipe, the compiler's version and the user's flags.
     settings: String,
     inputs: Inputs,
 }
 
-/// Builds the code in `folder`. Builds with one `key` replace each other, and reuse what an edit has not changed.
-pub(super) fn build(recipe: &Recipe, folder: &Path, key: &str, tools: &mut Tools<'_>) -> Result<Built, BuildError> {
+/// The code of one direct build.
+pub(super) struct Sources<'a> {
+    pub(super) recipe: &'a Recipe,
+    /// Where the compiler runs.
+    pub(super) folder: &'a Path,
+    /// The files that it will probably read.
+    pub(super) likely: Vec<PathBuf>,
+    /// Its version and its platform.
+    pub(super) compiler: &'a str,
+}
+
+/// Builds the code. Builds with one `key` replace each other, and reuse what an edit has not changed.
+pub(super) fn build(sources: &Sources<'_>, key: &str, tools: &mut Tools<'_>) -> Result<Built, BuildError> {
+    let Sources { recipe, folder, compiler, .. } = sources;
     let cache = BuildFolder::lock(MODELS, key, tools)?;
     let program = cache.path.join("program").with_extension(std::env::consts::EXE_EXTENSION);
-    let settings = format!("{recipe:?} {:?}", tools.variable("RUSTFLAGS"));
+    let settings = digest(format!("{recipe:?} {compiler} {:?}", tools.variable("RUSTFLAGS")).as_bytes());
 
-    let current = cache.record::<ModelRecord>().filter(|record| {
+    let is_current = |record: &ModelRecord| {
         record.time_of_command == time_of_command()
             && record.settings == settings
             && record.inputs.are_unchanged(folder, tools.variables)
             && program.is_file()
-    });
-    let record = match current {
-        Some(record) => record,
-        None => {
-            let inputs = compile(recipe, folder, &cache, &program, tools)?;
+    };
+    let record = match cache.record::<ModelRecord>() {
+        Some(record) if is_current(&record) => record,
+        last => {
+            let earlier = last.map(|last| last.inputs.files(folder)).unwrap_or_default();
+            let inputs =
+                compile(sources, earlier, &cache, &program, tools).map_err(|it| it.or_full_disk(&cache.path))?;
             let record = ModelRecord { time_of_command: time_of_command(), settings, inputs };
             cache.end_build(&record)?;
             record
         }
     };
 
-    Ok(Built { program, sources: record.inputs.files().map(|file| folder.join(file)).collect() })
+    Ok(Built { program, sources: record.inputs.files(folder), has_cli: true, variables: BTreeMap::new() })
 }
 
-/// Compiles the crate's library, if it has one, and then `program`. Returns what the compiler has read.
+/// Compiles the crate's library, if it has one, and then `program`. Returns what the compiler has read. `earlier` is
+/// what it read the last time.
 fn compile(
-    recipe: &Recipe,
-    folder: &Path,
+    sources: &Sources<'_>,
+    earlier: Vec<PathBuf>,
     cache: &BuildFolder,
     program: &Path,
     tools: &mut Tools<'_>,
 ) -> Result<Inputs, BuildError> {
-    let engine = Engine::find(recipe.origin.as_ref(), folder, tools)?;
-    let started = cache.begin_build()?;
+    let Sources { recipe, folder, compiler, likely } = sources;
+    let engine = Engine::find(recipe.origin.as_ref(), folder, compiler, tools)?;
+    cache.begin_build()?;
+    let before = Before::of(folder, earlier.into_iter().chain(likely.iter().cloned()), cache.now()?);
+
     let name = &recipe.crate_name;
     let out = cache.path.join("out");
     std::fs::create_dir_all(&out).map_err(BuildError::at(&out))?;
@@ -90,14 +112,14 @@ fn compile(
         calls.push(for_library);
         for_main.arg("--extern").arg(assignment(name, &out.join(format!("lib{name}.rlib"))));
     }
-    for_main.arg("--").arg(&recipe.main);
+    for_main.env("CARGO_BIN_NAME", &recipe.title).arg("--").arg(&recipe.main);
     calls.push(for_main);
 
     let mut inputs = Inputs::default();
     let list = out.join(name).with_extension("d");
     for rustc in calls {
         tools.run(rustc)?;
-        inputs.add(&std::fs::read_to_string(&list).map_err(BuildError::at(&list))?, folder, started, tools.variables);
+        inputs.add(&std::fs::read_to_string(&list).map_err(BuildError::at(&list))?, &before, tools.variables);
     }
 
     // Another command may start the program at any time, and must not find half of it.
@@ -109,11 +131,11 @@ fn compile(
 /// A call of the compiler that writes into `out`. It still lacks its source file.
 fn call(recipe: &Recipe, engine: &Engine, folder: &Path, out: &Path, tools: &Tools<'_>) -> Command {
     let mut rustc = tools.rustc(folder);
-    rustc.args(OPTIONS).args(&recipe.options).args(["--crate-name", &recipe.crate_name]);
+    rustc.args(OPTIONS).args(&recipe.options).args(["--crate-name", &recipe.crate_name, "--edition", &recipe.edition]);
     rustc.arg("--out-dir").arg(out).arg(assignment("-Cincremental", &out.with_file_name("incremental")));
     engine.offer(&recipe.dependencies, &mut rustc);
 
     rustc.args(tools.variable("RUSTFLAGS").unwrap_or_default().split_whitespace());
-    rustc.envs(recipe.variables.iter().cloned()).env("CARGO_MANIFEST_DIR", folder);
+    rustc.envs(&recipe.variables).env("CARGO_MANIFEST_DIR", folder);
     rustc
 }

@@ -1,6 +1,6 @@
 //! The compiled libraries that a model is linked with: those of the installation, or else a build in the user's cache.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 use std::ffi::OsString;
 use std::path::{Path, PathBuf};
 use std::process::Command;
@@ -18,11 +18,14 @@ use crate::project::scaffold::engine_manifest;
 /// The crates that a model can use without cargo.
 pub(super) const LIBRARIES: [&str; 4] = ["quorate", "quorate_stores", "serde", "stateright"];
 
+/// More than the compiler writes for an empty program.
+const PROBE_BYTES: usize = 64 << 10;
+
 /// One build of the [`LIBRARIES`].
 #[derive(Default, Serialize, Deserialize)]
 pub(super) struct Engine {
-    /// The `.rlib` of each, by the name of its crate.
-    libraries: BTreeMap<String, PathBuf>,
+    /// Each file with the name of its crate: an `.rlib`, and an `.rmeta` if cargo keeps the metadata out of that.
+    libraries: Vec<(String, PathBuf)>,
     /// Where their own dependencies are.
     folders: BTreeSet<PathBuf>,
 }
@@ -35,20 +38,23 @@ struct EngineRecord {
 
 impl Engine {
     /// The engine for the code in `folder`. `origin` is `None` for the sources of the running command.
-    pub(super) fn find(origin: Option<&Origin>, folder: &Path, tools: &mut Tools<'_>) -> Result<Self, BuildError> {
-        let compiler = tools.compiler_version(folder)?;
-
+    pub(super) fn find(
+        origin: Option<&Origin>,
+        folder: &Path,
+        compiler: &str,
+        tools: &mut Tools<'_>,
+    ) -> Result<Self, BuildError> {
         let installed = Self::of_installation(tools.linked);
-        if origin.is_none() && installed.is_readable(tools.rustc(folder)) {
+        if origin.is_none() && installed.is_usable(tools.rustc(folder))? {
             return Ok(installed);
         }
 
         let origin = origin.cloned().or_else(|| Origin::find(None, folder).ok());
         let origin = origin.ok_or_else(|| BuildError::NoSources(env!("CARGO_MANIFEST_DIR").into()))?;
-        let cache = BuildFolder::lock(ENGINES, &(compiler + &engine_manifest(&origin)), tools)?;
+        let cache = BuildFolder::lock(ENGINES, &format!("{compiler}{}", engine_manifest(&origin)), tools)?;
         if let Some(record) = cache.record::<EngineRecord>()
             && record.time_of_command == time_of_command()
-            && record.engine.is_readable(tools.rustc(folder))
+            && record.engine.is_usable(tools.rustc(folder))?
         {
             return Ok(record.engine);
         }
@@ -65,7 +71,9 @@ impl Engine {
         for (name, file) in self.libraries.iter().filter(|(name, _)| names.contains(&name.as_str())) {
             rustc.arg("--extern").arg(assignment(name, file));
         }
-        for folder in &self.folders {
+        // With a folder for each library, cargo lists none for the direct dependencies. But those need one another.
+        let of_libraries = self.libraries.iter().filter_map(|(_, file)| file.parent());
+        for folder in BTreeSet::from_iter(self.folders.iter().map(PathBuf::as_path).chain(of_libraries)) {
             rustc.arg("-L").arg(assignment("dependency", folder));
         }
     }
@@ -77,16 +85,19 @@ impl Engine {
         }
     }
 
-    /// Whether the compiler accepts a crate that only names the libraries. It refuses if a file is gone, is from
-    /// another compiler, or was compiled against another build of a dependency. So no list of such causes is needed.
-    fn is_readable(&self, mut rustc: Command) -> bool {
-        let Ok(scratch) = tempfile::tempdir() else { return false };
+    /// Whether the compiler generates the code of a program that only names the libraries. It refuses if a file is gone,
+    /// is from another compiler, lacks its code, or aborts at a panic. So no list of such causes is needed.
+    fn is_usable(&self, mut rustc: Command) -> Result<bool, BuildError> {
+        let scratch = tempfile::tempdir().map_err(BuildError::no_scratch)?;
         let probe = scratch.path().join("probe.rs");
-        let source = LIBRARIES.map(|name| format!("use {name} as _;\n")).concat();
+        let source = LIBRARIES.map(|name| format!("use {name} as _;\n")).concat() + "fn main() {}\n";
+        // The padding shows that there is room for the compiler's output, so that a full disk is not blamed on the engine.
+        std::fs::write(&probe, " ".repeat(PROBE_BYTES)).map_err(BuildError::no_scratch)?;
+        std::fs::write(&probe, source).map_err(BuildError::no_scratch)?;
 
         self.offer(&LIBRARIES, &mut rustc);
-        rustc.args(["--edition=2024", "--crate-type=lib", "--emit=metadata", "--out-dir"]).arg(scratch.path());
-        std::fs::write(&probe, source).and_then(|()| rustc.arg(&probe).output()).is_ok_and(|it| it.status.success())
+        rustc.args(["--edition=2024", "--emit=obj", "--out-dir"]).arg(scratch.path()).arg(&probe);
+        Ok(rustc.output().is_ok_and(|output| output.status.success()))
     }
 
     /// Lets cargo build an empty crate that depends on the libraries, with the toolchain of `folder`.
@@ -99,16 +110,16 @@ impl Engine {
         cache.write("Cargo.toml", engine_manifest(origin))?;
         cache.write("lib.rs", "")?;
         // These versions are tested, and the installation has downloaded them.
-        if let Some(versions) =
-            origin.folder_of("quorate").and_then(|sources| std::fs::read(sources.join("Cargo.lock")).ok())
-        {
+        if let Some(versions) = origin.versions() {
             cache.write("Cargo.lock", versions)?;
         }
 
         let mut cargo = tools.cargo_build(folder);
         cargo.arg("--manifest-path").arg(cache.path.join("Cargo.toml"));
         cargo.arg("--target-dir").arg(cache.path.join("target"));
-        match tools.run(cargo) {
+        // A search catches the panics of a model, whatever the user's configuration asks of other programs.
+        cargo.args(["--config", "profile.release.panic='unwind'"]);
+        match tools.run(cargo).map_err(|error| error.or_full_disk(&cache.path)) {
             Ok(artifacts) => Ok(Self::of_artifacts(artifacts)),
             Err(BuildError::Rejected(_)) => Err(BuildError::NoEngine(cache.path.clone())),
             Err(other) => Err(other),
@@ -120,8 +131,9 @@ impl Engine {
         for Artifact { target, filenames, .. } in artifacts {
             engine.folders.extend(filenames.iter().filter_map(|file| Some(file.parent()?.to_owned())));
 
-            let library = filenames.into_iter().find(|file| file.extension().is_some_and(|it| it == "rlib"));
-            engine.libraries.extend(library.map(|file| (target.name, file)));
+            let files =
+                filenames.into_iter().filter(|file| file.extension().is_some_and(|it| it == "rlib" || it == "rmeta"));
+            engine.libraries.extend(files.map(|file| (target.name.clone(), file)));
         }
         engine
     }

@@ -3,6 +3,9 @@
 use std::io;
 use std::path::{Path, PathBuf};
 
+/// How the system words it. The compiler has no code for such an error.
+const FULL_DISK: [&str; 2] = ["No space left on device", "quota exceeded"];
+
 /// A build that has failed. Each text follows the path of the crate or the file.
 #[derive(Debug, thiserror::Error)]
 pub(crate) enum BuildError {
@@ -41,8 +44,37 @@ pub(crate) enum BuildError {
     NoCommandLine { errors: String },
     #[error("cannot use {}: {error}", path.display())]
     File { path: PathBuf, error: io::Error },
+    #[error("the disk that has {} is full; free some space there", .0.display())]
+    FullDisk(PathBuf),
+    #[error("cannot write a temporary file in {}: {error}\n  set TMPDIR to a folder with free space", folder.display())]
+    NoScratch { folder: PathBuf, error: io::Error },
     #[error("the build was interrupted")]
     Interrupted,
+}
+
+/// What cargo would read for a crate, and the direct build does not. Each text follows "because".
+#[derive(Debug, thiserror::Error)]
+pub(super) enum NeedsCargo {
+    #[error("{0} is set")]
+    Variable(String),
+    #[error("{} has `{key}`", file.display())]
+    Setting { key: String, file: PathBuf },
+    #[error("{} is not valid TOML", .0.display())]
+    Invalid(PathBuf),
+    #[error("its Cargo.toml has `{0}`")]
+    Key(String),
+    #[error("quorate's engine lacks the dependency `{0}`, or has another version or other features of it")]
+    Dependency(String),
+    #[error("its Cargo.lock has stateright {0}, and quorate's engine has another version")]
+    Locked(String),
+    #[error("it takes quorate from another source than this command, and not from a fixed commit")]
+    OtherQuorate,
+    #[error("it is in a workspace")]
+    Member,
+    #[error("it has a build.rs")]
+    BuildScript,
+    #[error("its program is {}, and not src/main.rs", .0.display())]
+    Binary(PathBuf),
 }
 
 /// One error of the compiler, for the reports of CI.
@@ -54,8 +86,38 @@ pub(crate) struct CompileError {
 }
 
 impl BuildError {
+    /// Blames the disk of `folder`, if a build that writes there has failed without a mistake in the code.
+    pub(super) fn or_full_disk(self, folder: &Path) -> Self {
+        match self {
+            Self::Rejected(Some(CompileError { place: Some(_), .. })) => self,
+            Self::Rejected(ref first) => {
+                let says_so = first.as_ref().is_some_and(|first| FULL_DISK.iter().any(|it| first.message.contains(it)));
+                let scratch = std::env::temp_dir();
+                let full = [folder, &scratch].into_iter().find(|it| is_nearly_full(it)).or(says_so.then_some(folder));
+                full.map_or(self, |full| Self::FullDisk(full.to_owned()))
+            }
+            other => other,
+        }
+    }
+
+    pub(crate) fn no_scratch(error: io::Error) -> Self {
+        Self::NoScratch { folder: std::env::temp_dir(), error }
+    }
+
     /// Adds a path to an error of the file system, in `map_err`.
     pub(super) fn at(path: &Path) -> impl FnOnce(io::Error) -> Self {
         move |error| Self::File { path: path.to_owned(), error }
     }
+}
+
+/// Whether a disk lacks the room for one program. A linker that runs out of space may end by a signal, and say nothing.
+#[cfg(unix)]
+fn is_nearly_full(folder: &Path) -> bool {
+    const PROGRAM_BYTES: u64 = 64 << 20;
+    rustix::fs::statvfs(folder).is_ok_and(|disk| disk.f_blocks > 0 && disk.f_bavail * disk.f_frsize < PROGRAM_BYTES)
+}
+
+#[cfg(not(unix))]
+fn is_nearly_full(_: &Path) -> bool {
+    false
 }

@@ -10,7 +10,7 @@ use proc_macro2::{TokenStream, TokenTree};
 use crate::spec::named;
 
 /// The tokens of a file, in order and without brackets.
-pub(super) struct Outline(Vec<Word>);
+pub(crate) struct Outline(Vec<Word>);
 
 struct Word {
     text: String,
@@ -22,6 +22,21 @@ impl Outline {
     /// `None` if the file cannot be read, or has an open bracket, string or comment. The compiler explains those best.
     pub(super) fn of_file(file: &Path) -> Option<Self> {
         Self::of(&std::fs::read_to_string(file).ok()?)
+    }
+
+    /// The outline of a file that declares a protocol. Most other files are not parsed.
+    pub(crate) fn with_protocol(file: &Path) -> Option<Self> {
+        let source = std::fs::read_to_string(file).ok()?;
+        let has_word = ["protocol!", "Protocol for", "actor_entry"].iter().any(|word| source.contains(word));
+        // A slip in the file must not give its name back to the library.
+        has_word.then(|| Self::of(&source).unwrap_or_else(|| Self::of_broken(&source))).filter(Self::has_protocol)
+    }
+
+    /// The words and strings of a source with an open bracket, string or comment.
+    fn of_broken(source: &str) -> Self {
+        let spaced = source.replace('!', " ! ");
+        let texts = spaced.split(|letter: char| !letter.is_alphanumeric() && !"_-\"!".contains(letter));
+        Self(texts.filter(|text| !text.is_empty()).map(|text| Word { text: text.to_owned(), depth: 0 }).collect())
     }
 
     fn of(source: &str) -> Option<Self> {
@@ -63,10 +78,21 @@ impl Outline {
     }
 
     /// Whether the file declares a protocol, and has this name for it: as a string, or as the type in `protocol!`.
-    pub(super) fn may_declare(&self, name: &str) -> bool {
-        let has_protocol = ["protocol !", "Protocol for", "actor_entry"].into_iter().any(|phrase| self.has(phrase));
-        let mut types = self.occurrences("protocol").filter_map(|words| words.get(1));
-        has_protocol && (self.has(&format!("{name:?}")) || types.any(|it| named(&it.text, [name]).is_some()))
+    pub(crate) fn may_declare(&self, name: &str) -> bool {
+        let is_named = |own: &String| named(own, [name]).is_some();
+        self.has_protocol() && (self.has(&format!("{name:?}")) || self.protocol_names().iter().any(is_named))
+    }
+
+    /// The types and the names in each `protocol!`.
+    pub(crate) fn protocol_names(&self) -> Vec<String> {
+        let next = |keyword| self.occurrences(keyword).filter_map(|words| Some(words.get(1)?.text.as_str()));
+        let types = next("protocol").filter(|text| text.starts_with(char::is_uppercase));
+        let strings = next("name").filter_map(|text| text.strip_prefix('"')?.strip_suffix('"'));
+        types.chain(strings).map(str::to_owned).collect()
+    }
+
+    fn has_protocol(&self) -> bool {
+        ["protocol !", "Protocol for", "actor_entry"].into_iter().any(|phrase| self.has(phrase))
     }
 
     fn has(&self, phrase: &str) -> bool {

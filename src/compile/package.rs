@@ -15,6 +15,7 @@ use crate::text::shell::shell_word;
 pub(super) const MANIFEST: &str = "Cargo.toml";
 pub(super) const MAIN: &str = "src/main.rs";
 pub(super) const LIBRARY_ROOT: &str = "src/lib.rs";
+const SOURCE_FOLDERS: [&str; 3] = ["src", "tests", "examples"];
 /// The package of the protocol library. Its binary is the running command.
 const OWN_PACKAGE: &str = "quorate-models";
 
@@ -78,11 +79,23 @@ impl Package {
         checkers.min_by_key(|binary| Some(binary.name.as_str()) != default)
     }
 
+    /// Whether an absolute path is among the sources of the crate, and not a model beside them.
+    pub(crate) fn owns(&self, file: &Path) -> bool {
+        SOURCE_FOLDERS.iter().any(|folder| file.starts_with(self.folder.join(folder)))
+    }
+
+    /// Whether the crate asks for quorate's feature `cli`.
+    pub(super) fn has_cli(&self) -> bool {
+        let key = |key| self.get(&["dependencies", "quorate", key]);
+        let mut features = key("features").and_then(Item::as_array).into_iter().flatten();
+        key("default-features").and_then(Item::as_bool) != Some(false) || features.any(|it| it.as_str() == Some("cli"))
+    }
+
     /// The source file that seems to declare a protocol with this name, from the folder of the crate.
     pub(crate) fn file_declaring(&self, protocol: &str) -> Option<PathBuf> {
-        let mut files =
-            ["src", "tests", "examples"].into_iter().flat_map(|it| sources_below(&self.folder.join(it), "rs"));
-        let file = files.find(|file| Outline::of_file(file).is_some_and(|outline| outline.may_declare(protocol)))?;
+        let mut files = SOURCE_FOLDERS.into_iter().flat_map(|it| sources_below(&self.folder.join(it), "rs"));
+        let file =
+            files.find(|file| Outline::with_protocol(file).is_some_and(|outline| outline.may_declare(protocol)))?;
         Some(file.strip_prefix(&self.folder).ok()?.to_owned())
     }
 
@@ -104,6 +117,16 @@ impl Package {
     /// The item of the manifest at a path of keys.
     pub(super) fn get(&self, keys: &[&str]) -> Option<&Item> {
         keys.iter().try_fold(self.manifest.as_ref()?.as_item(), |item, key| item.get(key))
+    }
+
+    /// The keys of the table at a path of keys.
+    pub(super) fn keys(&self, table: &[&str]) -> impl Iterator<Item = &str> + use<'_> {
+        self.get(table).and_then(Item::as_table_like).into_iter().flat_map(|table| table.iter().map(|(key, _)| key))
+    }
+
+    /// The files that it probably consists of. Only a build that succeeds lists them exactly.
+    pub(super) fn likely_sources(&self) -> Vec<PathBuf> {
+        [sources_below(&self.folder.join("src"), "rs"), vec![self.folder.join(MANIFEST)]].concat()
     }
 
     fn has_main_of_checker(&self) -> bool {

@@ -59,6 +59,13 @@ pub(super) struct Artifact {
     pub(super) target: Target,
     pub(super) filenames: Vec<PathBuf>,
     pub(super) executable: Option<PathBuf>,
+    #[serde(default)]
+    pub(super) package_id: String,
+    #[serde(default)]
+    pub(super) manifest_path: PathBuf,
+    /// Whether cargo has reused it.
+    #[serde(default)]
+    pub(super) fresh: bool,
 }
 
 #[derive(Deserialize)]
@@ -91,9 +98,14 @@ impl Tools<'_> {
         command_in(folder, self.variable("RUSTC").unwrap_or("rustc"))
     }
 
-    /// The command that builds a package in the profile `release`, with the toolchain of `folder`.
+    /// Cargo with the toolchain and the configuration of `folder`.
+    pub(super) fn cargo(&self, folder: &Path) -> Command {
+        command_in(folder, self.variable("CARGO").unwrap_or("cargo"))
+    }
+
+    /// The command that builds a package in the profile `release`.
     pub(super) fn cargo_build(&self, folder: &Path) -> Command {
-        let mut cargo = command_in(folder, self.variable("CARGO").unwrap_or("cargo"));
+        let mut cargo = self.cargo(folder);
         cargo.args(["build", "--release", "--message-format=json-diagnostic-rendered-ansi"]);
         cargo
     }

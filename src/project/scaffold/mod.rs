@@ -111,7 +111,7 @@ fn check_command() -> String {
 
 /// The files of a crate, before they are written.
 ///
-/// It begins with a manifest and settings for a quick build, a workflow for CI and a `.gitignore`.
+/// It begins with a manifest, the versions of quorate's `Cargo.lock`, settings for a quick build, a workflow for CI and a `.gitignore`.
 #[derive(Debug)]
 pub struct NewCrate {
     folder: PathBuf,
@@ -192,6 +192,10 @@ impl NewCrate {
     pub fn write(mut self, base: &Path) -> Result<String, Error> {
         let manifest = manifest(&self.name, self.engine_level, &self.dependencies, &self.origin);
         self.files.insert("Cargo.toml".to_owned(), manifest);
+        // Cargo keeps these tested versions, and removes the packages that the crate does not need.
+        if let Some(versions) = self.origin.versions() {
+            self.files.entry("Cargo.lock".to_owned()).or_insert(versions);
+        }
         let workflow = Workflow::of_crate(&self.name, self.origin.is_local());
         let files = Vec::from_iter(self.files.iter().map(|(file, text)| (file.as_str(), text.as_str())));
         let mut advice = write_project(base, &self.folder, &files, &workflow)? + &format!("  {}\n", check_command());

@@ -70,6 +70,12 @@ impl Origin {
         }
     }
 
+    /// The text of quorate's own `Cargo.lock`: that of its folder, or else the one that this program was built with.
+    pub(crate) fn versions(&self) -> Option<String> {
+        let of_folder = self.folder_of("quorate").and_then(|it| std::fs::read_to_string(it.join("Cargo.lock")).ok());
+        of_folder.or_else(|| crate::program::versions().map(str::to_owned))
+    }
+
     /// The line of `[dependencies]` for `quorate` or `quorate-stores`. `more` follows the source.
     pub(super) fn dependency(&self, package: &str, more: &str) -> String {
         let source = match &self.0 {

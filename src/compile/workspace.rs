@@ -1,0 +1,44 @@
+//! The cargo workspace around a folder.
+
+use std::path::{Path, PathBuf};
+
+use toml_edit::{DocumentMut, Item};
+
+use super::package::MANIFEST;
+
+/// The root of the workspace around an absolute folder, and then the folders of its members that lie outside of that.
+/// Empty if there is none.
+pub(crate) fn workspace_folders(folder: &Path) -> Vec<PathBuf> {
+    let Some((root, manifest)) = folder.ancestors().find_map(root_named_in) else { return Vec::new() };
+
+    let members = manifest.get("workspace").and_then(|it| it.get("members")).and_then(Item::as_array);
+    let patterns = members.into_iter().flatten().filter_map(|member| member.as_str());
+    // The part before a wildcard has all that it matches.
+    let folders = patterns.filter_map(|it| root.join(it.split(['*', '?', '[']).next()?).canonicalize().ok());
+    let outside = Vec::from_iter(folders.filter(|member| !member.starts_with(&root)));
+    [vec![root], outside].concat()
+}
+
+/// The root of a workspace with its manifest, if the manifest in this folder is one, or points at one.
+fn root_named_in(folder: &Path) -> Option<(PathBuf, DocumentMut)> {
+    let manifest = manifest_in(folder)?;
+    if manifest.contains_key("workspace") {
+        return Some((folder.to_owned(), manifest));
+    }
+    let root = folder.join(manifest.get("package")?.get("workspace")?.as_str()?).canonicalize().ok()?;
+    manifest_in(&root).map(|manifest| (root, manifest))
+}
+
+/// Whether a folder has the sources of quorate or of its library.
+pub(crate) fn is_own_source(folder: &Path) -> bool {
+    let name = |manifest: &DocumentMut| Some(manifest.get("package")?.get("name")?.as_str()?.to_owned());
+    manifest_in(folder).as_ref().and_then(name).is_some_and(|name| OWN_PACKAGES.contains(&name.as_str()))
+}
+
+/// The packages that quorate itself consists of.
+const OWN_PACKAGES: [&str; 6] =
+    ["quorate", "quorate-core", "quorate-macros", "quorate-models", "quorate-stores", "quorate-tokio"];
+
+fn manifest_in(folder: &Path) -> Option<DocumentMut> {
+    std::fs::read_to_string(folder.join(MANIFEST)).ok()?.parse().ok()
+}
