@@ -7,7 +7,7 @@ use indexmap::IndexMap;
 use super::incident;
 use super::names::Names;
 use super::programs::{self, Programs};
-use super::reader::{Node, Reader, Section, Words};
+use super::reader::{Form, Node, Reader, Section, Words};
 use super::sweep::{self, Cell};
 use super::untested::{self, Rule};
 use super::{
@@ -17,7 +17,7 @@ use super::{
 use crate::cluster::{Entry, Instance, accepted_names, find_entry};
 use crate::engine::{Limits, Method};
 use crate::model::{ParamValue, Reductions};
-use crate::program::protocol_named;
+use crate::program::{checked_elsewhere, protocol_named};
 
 const MANIFEST_KEYS: &[&str] = &["protocol", "incident", "skip_properties", "not_tested", "deny", "allow", "check"];
 const CHECK_KEYS: &[&str] = &[
@@ -87,7 +87,9 @@ fn manifest(
             &[]
         }
     };
+    let division = Division::of(file, section.get("protocol"));
     let protocol = match section.get("protocol") {
+        Some(_) if division.skips_default() => None,
         Some(node) => protocol(reader, node, catalogue),
         // The top-level key is optional if every check names its protocol.
         None if !nodes.is_empty() && nodes.iter().all(has_protocol) => None,
@@ -98,7 +100,7 @@ fn manifest(
     let context = SpecContext { file, catalogue, protocol, rules: &rules, skipped };
     let mut seen = Seen::new();
     let mut checks: Vec<CheckRequest> = Vec::new();
-    for node in nodes {
+    for node in nodes.iter().filter(|node| !division.skips(node)) {
         let place = place_known.then(|| (file.to_owned(), reader.line_of(&node.span)));
         checks.extend(context.checks(reader, node, &mut seen, place));
     }
@@ -106,7 +108,7 @@ fn manifest(
     for check in &mut checks {
         check.levels = levels.clone().then(&check.levels);
     }
-    if !rules.is_empty() || skipped.is_some() {
+    if division.is_whole() && (!rules.is_empty() || skipped.is_some()) {
         let is_used = |entry: &&&dyn Entry| checks.iter().any(|check| check.instance.protocol == entry.card().name);
         let used: Vec<Names<'_>> = catalogue.iter().filter(is_used).map(|entry| Names::of(*entry)).collect();
         untested::reject_unused(reader, &rules, &used);
@@ -118,6 +120,41 @@ fn manifest(
     let incident =
         section.get("incident").and_then(|node| incident::read(reader, node, &|name| seen.contains_key(name)));
     Some(ParsedSpec { file: file.to_owned(), protocol, checks, incident })
+}
+
+/// Which checks of a spec another program runs, because it has their protocols.
+struct Division<'a> {
+    file: &'a str,
+    default_protocol: Option<&'a Node>,
+    elsewhere: &'a [String],
+}
+
+impl<'a> Division<'a> {
+    fn of(file: &'a str, default_protocol: Option<&'a Node>) -> Self {
+        Self { file, default_protocol, elsewhere: checked_elsewhere(file) }
+    }
+
+    fn is_whole(&self) -> bool {
+        self.elsewhere.is_empty()
+    }
+
+    fn skips_default(&self) -> bool {
+        self.default_protocol.is_some_and(|protocol| self.is_elsewhere(protocol))
+    }
+
+    /// A sweep over the protocols of several programs is skipped by none, and so is an error in each.
+    fn skips(&self, check: &Node) -> bool {
+        if runs_programs(check) {
+            return self.elsewhere.contains(&Programs::protocol(self.file.as_ref()));
+        }
+        let swept = check.entry("sweep").and_then(|sweep| sweep.entry("protocol"));
+        let protocols = swept.or(check.entry("protocol")).or(self.default_protocol).map_or(&[][..], Node::one_or_more);
+        !protocols.is_empty() && protocols.iter().all(|protocol| self.is_elsewhere(protocol))
+    }
+
+    fn is_elsewhere(&self, protocol: &Node) -> bool {
+        matches!(&protocol.form, Form::Text(name) if self.elsewhere.contains(name))
+    }
 }
 
 /// Whether a check names its protocol, or sweeps over several.
