@@ -379,6 +379,16 @@ impl Selection {
             Some(name) if self.purpose == Purpose::Locks => {
                 usage(format!("`{name}` is a protocol: --update-lock applies only to specs"))
             }
+            _ if (named.is_none() || self.is_filtered()) && self.model == ModelOptions::default().keep_going(true) => {
+                self.targets
+                    .iter()
+                    .filter(|_| named.is_none())
+                    .try_for_each(|it| find::locate(workspace, it).map(drop))?;
+                usage(
+                    "--keep-going is for a protocol without a spec; remove it\n  all selected checks of a spec run, also after one has failed"
+                        .to_owned(),
+                )
+            }
             Some(name) if self.is_filtered() && self.model.is_any_given() => usage(format!(
                 "--name, --size and --tag select checks of `{name}`, which have their own parameters and faults\n  run the check alone: it prints its options, which you can then change"
             )),
