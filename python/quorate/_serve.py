@@ -31,6 +31,7 @@ from ._load import Loader
 from ._mentions import mentions
 from ._nodes import parameters
 from ._order import orders
+from ._output import Discard, during_search
 from ._probes import reached
 from ._properties import conditions, read
 from ._tasks import CancelledError
@@ -131,11 +132,6 @@ class _Endless(ModelError):
         return "it does not return; end this endless loop, or let it wait for a message or a timer"
 
 
-class _Discard(io.TextIOBase):
-    def write(self, text: str) -> int:
-        return len(text)
-
-
 class _Server:
     def __init__(self, path: str, answers: BinaryIO) -> None:
         self.path, self.answers = path, answers
@@ -143,7 +139,7 @@ class _Server:
         self.globals: Any = None
         self.ticks_left: int | None = None
         self.ticks = CALL_TICKS
-        self.discard = _Discard()
+        self.discard, self.output = Discard(), during_search()
 
     def write(self, answer: Json) -> None:
         self.answers.write(_to_json(answer).encode() + b"\n")
@@ -191,6 +187,7 @@ class _Server:
             if request["op"] == "source":
                 return self.source(request)
             read.clear()
+            sys.stdout = self.output
             answer = self.call(request)
             if context.phase is HANDLER:
                 answer["reached"] = list(reached)
@@ -222,6 +219,7 @@ class _Server:
         traits["diagrams"] = True
         traits["store_actions"] = any(node._role._is_store for node in context.nodes)
         traits["partial_steps"] = True
+        traits["prints"] = bool({"print", "pprint"} & mentions.names)
         files = {"files": self.loader.texts, "inputs": self.loader.inputs}
         return {"version": VERSION, "model": model, **files, **traits}
 
@@ -248,7 +246,8 @@ class _Server:
         """Runs a step once more, and follows its lines. Its failure is one of them."""
         from ._excerpts import Recording
 
-        recording, sys.stdout = Recording(), self.discard
+        recording, printed = Recording(), io.StringIO()
+        sys.stdout = printed
         sys.settrace(recording.tracer)
         try:
             self.run({**request, "op": request["step"]}, _first_order)
@@ -257,7 +256,7 @@ class _Server:
         finally:
             sys.settrace(None)
         context.phase = OTHER
-        return {"source": recording.excerpts()}
+        return {"source": recording.excerpts(), "printed": printed.getvalue().encode(errors="replace").decode()}
 
     def call(self, request: Json) -> Json:
         """Runs a call at least twice, and in each order of the sets and dicts that it iterates over."""
@@ -366,6 +365,7 @@ class _Debugged(_Server):
         # Once the folder of the model is on the path, a file there could hide a module of the debugger.
         import pdb  # noqa: F401
 
+        self.output = sys.stderr
         answer = super().describe(request)
         if "breakpoint" not in mentions.called:
             print("note: the model has no `breakpoint()`; add one to a handler or a property")

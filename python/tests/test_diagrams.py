@@ -252,6 +252,7 @@ class Diagrams(Case):
             @eventually
             def all_know(): return all(c.phase != "asking" for c in clients)
         """)
+        self.env["QUORATE_PRINT"] = "all"
         process = self.start("check model.py --search decoupled --threads 1", stdout=-1, stderr=-1)
         self.assertLess(process.communicate(timeout=90)[1].count("called"), 20)
         self.assertEqual(process.returncode, 0)

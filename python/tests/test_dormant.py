@@ -30,6 +30,7 @@ loop.dormant_groups = groups
 class Dormant(Case):
     def search(self, source, options):
         self.model(source)
+        self.env["QUORATE_PRINT"] = "all"
         command = f"check model.py --search full --keep-going --threads 1 --max-depth 12 --output json {options}"
         out, err = self.start(command, stdout=subprocess.PIPE, stderr=subprocess.PIPE).communicate()
         self.assertIn('"widths"', out, err)

@@ -141,6 +141,7 @@ class Explanations(Case):
             @always
             def intact(): assert not fuse.is_blown
         """)
+        self.env["QUORATE_PRINT"] = "all"
         process = self.start("check model.py --threads 1", stdout=-1, stderr=-1)
         self.assertLess(process.communicate()[1].count("called"), 500)
         self.assertEqual(process.returncode, 1)

@@ -148,6 +148,7 @@ class LockOrder(Case):
                 print("outcome", [it.end for it in clients], [db.row("t", id)["n"] for id in range(3)])
                 return all(it.end for it in clients)
         """
+        self.env["QUORATE_PRINT"] = "all"
         found = set()
         pairs = [((0, 1), (0, 1)), ((0, 1), (1, 2)), ((0, 1, 2), (0, 2)), ((0, 1, 2), (0, 1, 2))]
         for sets, level in itertools.product(pairs, ["read committed", "repeatable read"]):

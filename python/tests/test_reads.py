@@ -132,6 +132,7 @@ class Reads(Case):
                 print("called")
                 assert not box.is_open or len(in_flight()) > sum(die.face for die in dice)
         """)
+        self.env["QUORATE_PRINT"] = "all"
         process = self.start("check model.py --threads 1", stdout=-1, stderr=-1)
         self.assertEqual((process.communicate()[1].count("called"), process.returncode), (1, 0))
 

@@ -155,6 +155,7 @@ class Compared(StoreCase):
     def check(self, model: str, options: str = "", patch: str = "") -> tuple[Any, int]:
         """All that a report says about the model, and the number of the store's steps that ran in Python."""
         self.model(f"{HEAD}{patch}\n{textwrap.dedent(model)}")
+        self.env["QUORATE_PRINT"] = "all"
         command = f"check model.py --search full --keep-going --threads 1 --max-states 4000 --output json {options}"
         out, err = self.start(command, stdout=subprocess.PIPE, stderr=subprocess.PIPE).communicate()
         self.assertTrue(out, err)

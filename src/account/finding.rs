@@ -14,6 +14,7 @@ use serde::Serialize;
 use super::cause::Cause;
 use crate::cluster::Entry;
 use crate::program;
+use crate::program::printing::Prints;
 use crate::system::Breakdown;
 use crate::trace::{Code, Labels, Outcome, Step, Trace, event_of};
 
@@ -37,6 +38,7 @@ pub(crate) struct Finding<'a> {
     pub(crate) cause: Option<Cause>,
     /// The code of the run; `None` if its protocol is not in the catalogue.
     pub(crate) code: Option<String>,
+    pub(crate) prints: Prints,
     /// The option that loads the model, ready to append to a command.
     load_option: String,
 }
@@ -53,6 +55,9 @@ pub(crate) struct StepAccount<'a> {
     pub(crate) text: String,
     /// The most important effect of the step.
     note: &'a str,
+    /// What its handler prints.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    printed: Option<&'a str>,
 }
 
 impl<'a> Finding<'a> {
@@ -61,7 +66,14 @@ impl<'a> Finding<'a> {
         let labels = Labels::of(trace, catalogue);
         let cause = Cause::of(trace, &labels, catalogue);
         let load_option = program::load_option(catalogue, &trace.instance.protocol);
-        Self { trace, labels, cause, code: Code::of_trace(trace, catalogue).ok(), load_option }
+        Self {
+            trace,
+            labels,
+            cause,
+            code: Code::of_trace(trace, catalogue).ok(),
+            prints: Prints::of(trace, catalogue),
+            load_option,
+        }
     }
 
     /// How the run ends. A panic or a refusal comes before the verdict of the trace, which cannot tell them apart.
@@ -76,7 +88,7 @@ impl<'a> Finding<'a> {
 
     /// The steps of the run, in the model's words.
     pub(crate) fn steps(&self) -> Vec<StepAccount<'_>> {
-        self.trace.steps.iter().enumerate().map(|(ix, step)| StepAccount::of(ix, step, &self.labels)).collect()
+        self.trace.steps.iter().enumerate().map(|(ix, step)| StepAccount::of(ix, step, self)).collect()
     }
 
     /// The command that opens the run in the explorer, if it has a code. `name` turns the code into the argument.
@@ -103,8 +115,8 @@ impl<'a> Finding<'a> {
 }
 
 impl<'a> StepAccount<'a> {
-    /// Describes the step at `step_ix`, counted from 0, of the run that has these labels.
-    fn of(step_ix: usize, step: &Step, labels: &'a Labels) -> Self {
+    /// Describes the step at `step_ix`, counted from 0, of a finding's run.
+    fn of(step_ix: usize, step: &Step, Finding { labels, prints, .. }: &'a Finding<'_>) -> Self {
         let action = labels.action(&step.action);
         Self {
             kind: event_of(step_ix, &step.action, labels).to_lowercase(),
@@ -112,6 +124,7 @@ impl<'a> StepAccount<'a> {
             lanes: action.nodes().into_iter().map(str::to_owned).collect(),
             text: action.subject(),
             note: labels.note(step_ix),
+            printed: prints.of_step(step_ix),
         }
     }
 }

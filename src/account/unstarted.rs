@@ -19,6 +19,9 @@ pub(crate) fn unstarted(error: &Error) -> Vec<CheckResult> {
             let place = place.clone().unwrap_or_else(|| (model.clone(), 1));
             vec![rejected_check(model, "the model does not load".to_owned(), place, reason.clone())]
         }
+        Error::Ended { model, reason, place, .. } => {
+            vec![rejected_check(model, "the model ends without a result".to_owned(), place.clone(), reason.clone())]
+        }
         Error::Mistakes(sources) => {
             let files = sources.iter().filter(|mistakes| !mistakes.source.from_options);
             files.flat_map(|file| file.mistakes.iter().map(|mistake| check_of_mistake(file, mistake))).collect()

@@ -20,6 +20,7 @@ use super::shared::{Shared, distinct, standing};
 use crate::caveats::{Kind, Level};
 use crate::cluster::{Entry, HANDLERS_BEHAVE, find_entry};
 use crate::exit::Exit;
+use crate::program::CodeOrigin;
 use crate::run::{CheckResult, Failure, Rank};
 use crate::sort::Arrange;
 use crate::trace::Trace;
@@ -35,6 +36,8 @@ pub(crate) struct Account<'a> {
     pub(crate) caveats: Vec<Shared<'a>>,
     /// The file of each protocol that is loaded from one.
     pub(crate) model_files: BTreeMap<&'a str, String>,
+    /// Where the code of each protocol comes from.
+    pub(crate) origins: BTreeMap<&'a str, CodeOrigin>,
 }
 
 /// What is known about one check.
@@ -101,6 +104,11 @@ fn model_files<'a>(run: &RunResult<'a>) -> BTreeMap<&'a str, String> {
     files
 }
 
+fn origins<'a>(run: &RunResult<'a>) -> BTreeMap<&'a str, CodeOrigin> {
+    let protocols = run.checks.iter().map(|checked| checked.check.instance.protocol.as_str());
+    protocols.filter_map(|name| Some((name, crate::program::origin(find_entry(run.catalogue, name)?)?))).collect()
+}
+
 fn count_warnings(levels: impl Iterator<Item = Level>) -> usize {
     levels.filter(|level| *level == Level::Warning).count()
 }
@@ -117,7 +125,8 @@ impl<'a> Account<'a> {
             checks.push(CheckAccount::of(&run, index, own_caveats, &changes));
         }
 
-        let mut account = Self { run, checks, changes, caveats, model_files: model_files(&run) };
+        let mut account =
+            Self { run, checks, changes, caveats, model_files: model_files(&run), origins: origins(&run) };
         account.mark_repetitions();
         account
     }

@@ -62,7 +62,6 @@ use std::ffi::OsString;
 use std::io::Write;
 use std::process::ExitCode;
 
-use anstream::AutoStream;
 use clap::FromArgMatches;
 
 #[cfg(not(feature = "cli"))]
@@ -73,6 +72,7 @@ pub use self::session::Session;
 pub(in crate::cli) use self::terminal::Streams;
 use self::terminal::guarded::{Guarded, escape_panics};
 use self::terminal::plain::Plain;
+use self::terminal::process::{Supervised, streams_of_process};
 use self::terminal::{overflow, signals, terminal_width};
 #[cfg(test)]
 pub(crate) use self::tests::CATALOGUE as CATALOGUE_OF_TESTS;
@@ -82,6 +82,7 @@ pub use crate::program::Program;
 #[doc(hidden)]
 pub use crate::program::{Chapter, Famous, LeftOut, Linked, Question, Story, Topic};
 pub(in crate::cli) use crate::project::Error;
+use crate::project::profile::PRINT;
 use crate::report;
 use crate::running::print_caught_panics_once;
 pub use crate::subcommand::{Invocation, Subcommand};
@@ -121,10 +122,11 @@ fn process(catalogue: &[&dyn Entry], args: impl IntoIterator<Item = OsString>) -
     if output::github::is_here(&session) {
         escape_panics();
     }
+    let _supervised = Supervised::begin();
+    let [mut out, mut err] =
+        streams_of_process(session.variable(PRINT) == Some("all"), output::github::is_here(&session));
     print_caught_panics_once();
     signals::listen(&session.interrupted);
-    let mut out = AutoStream::auto(std::io::stdout().lock());
-    let mut err = AutoStream::auto(std::io::stderr());
     if let Some(warning) = warning {
         let _ = writeln!(err, "{warning}");
     }
@@ -146,6 +148,15 @@ pub fn run<A: Into<OsString>>(
     err: &mut dyn Write,
 ) -> Exit {
     Session::new(catalogue).run(args, out, err)
+}
+
+/// The value of `--grow` is optional, so the parser takes the `5` of `--grow 5` for a target.
+fn refuse_detached_steps(session: &Session<'_>, words: &[String]) -> Result<(), Error> {
+    let is_steps = |word: &String| word.parse::<u32>().is_ok() && !session.folder.join(word).exists();
+    match words.windows(2).find(|pair| pair[0] == "--grow" && is_steps(&pair[1])) {
+        Some(pair) => Err(Error::Usage(format!("--grow takes its steps after `=`: write `--grow={}`", pair[1]))),
+        None => Ok(()),
+    }
 }
 
 impl Session<'_> {
@@ -178,12 +189,15 @@ impl Session<'_> {
                 Some((subcommand, args)) => Ok(added::run(self, subcommand, args, &mut streams)),
                 None => {
                     let cli = Cli::from_arg_matches(&matches)?.with_command_line(&command);
-                    let admitted = trust::admit(self, &cli, &mut streams);
+                    let admitted =
+                        refuse_detached_steps(self, &words).and_then(|()| trust::admit(self, &cli, &mut streams));
                     Ok(admitted.and_then(|session| {
                         #[cfg(feature = "cli")]
                         if let Some(exit) = launch::run_elsewhere(&session, &cli, &args, &mut streams) {
                             return Ok(exit);
                         }
+                        // A debugger needs the terminal.
+                        let _diverted = (!cli.is_debugged()).then(crate::program::printing::diversion::begin);
                         commands::run(&session, cli, command, &words[1..], &mut streams)
                     }))
                 }

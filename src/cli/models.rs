@@ -7,6 +7,7 @@ use std::time::Duration;
 use super::Session;
 use super::args::{Cli, Command, ReportCommand, TraceCommand};
 use super::saved::{self, is_run};
+use crate::program::LIBRARY_PREFIX;
 use crate::project::{Workspace, find, models};
 use crate::run::share;
 
@@ -165,7 +166,8 @@ impl Named {
         let scenario = if let Some(Command::Check(args)) = &cli.command { args.scenario.clone() } else { None };
         let mut named = Self { models: Vec::new(), specs: Vec::new(), scenario, limits: limits(cli.command.as_ref()) };
         let (files, others): (Vec<&str>, _) = targets.words.iter().partition(|word| models::is_model(workspace, word));
-        for file in files.into_iter().chain(cli.load.iter().map(String::as_str)) {
+        let loaded = cli.load.iter().map(String::as_str).filter(|word| !word.starts_with(LIBRARY_PREFIX));
+        for file in files.into_iter().chain(loaded) {
             named.add(workspace, file.to_owned(), file.as_ref(), Some(true));
         }
         let mut protocols = targets.scope.protocols(session);

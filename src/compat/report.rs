@@ -207,7 +207,7 @@ pub(crate) mod variant_reports {
 
     /// The report as JSON.
     pub fn json(variants: &[Variant<'_>]) -> String {
-        with_trials(&variants.iter().collect::<Vec<_>>(), as_json)
+        with_trials(&variants.iter().collect::<Vec<_>>(), |trials| as_json(trials, None))
     }
 }
 
@@ -225,7 +225,7 @@ pub(crate) mod simulation_reports {
 
     /// The report of a run that ends with `exit`.
     pub fn json(simulated: &[Simulated], settings: &Settings, exit: Exit) -> String {
-        as_json(&simulated.iter().map(Into::into).collect::<Vec<_>>(), &settings.into(), exit)
+        as_json(&simulated.iter().map(Into::into).collect::<Vec<_>>(), &settings.into(), exit, &[])
     }
 }
 

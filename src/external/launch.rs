@@ -54,6 +54,7 @@ pub(crate) const LIBRARY: &[(&str, &str)] = &modules![
     "_mistakes",
     "_nodes",
     "_order",
+    "_output",
     "_probes",
     "_properties",
     "_purity",

@@ -22,6 +22,7 @@ use crate::dynamic::{
     StoreSteps, Term,
 };
 use crate::model::{Edition, NetworkKind, ParamValue};
+use crate::program::printing;
 use crate::system::caveats::{DeclaredCaveat, DeclaredKind};
 use crate::system::{Caption, Caveat, Diagram, Excerpt, Grounds, Lines, Rejections, ShownNode, Value};
 use crate::text::visible::visible;
@@ -161,6 +162,9 @@ impl Program {
         let description =
             description.map_err(|error| format!("invalid model: {}", visible(without_position(&error))))?;
         let offers = |key: &str| answer[key] == true;
+        if offers("prints") {
+            printing::expect_from_python();
+        }
         Ok(Arc::new(Instance {
             pool,
             debugger,
@@ -324,6 +328,9 @@ impl Instance {
     fn source(&self, (step, fields): Request) -> Option<Vec<Excerpt>> {
         let fields = fields.into_iter().chain([("op", "source".into()), ("step", step.into())]);
         let answer = self.has_sources.then(|| self.repeat(&Term::record(fields)))??;
+        if let Some(printed) = parsed::<String>(&answer["printed"]) {
+            printing::record(&printed);
+        }
         parsed(&answer["source"])
     }
 

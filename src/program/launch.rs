@@ -3,10 +3,13 @@
 //! `quorate check lock.rs` runs a program whose only protocol is called `lock`. That program must take the word `lock.rs`
 //! for this protocol, and print it in the commands that it suggests: `quorate check lock` would not find it again.
 
+use std::collections::BTreeMap;
 use std::path::PathBuf;
 use std::sync::OnceLock;
 
 use serde::{Deserialize, Serialize};
+
+use super::origin::CodeOrigin;
 
 /// The libraries that a program was compiled against, from `linked_crates!`.
 #[doc(hidden)]
@@ -19,7 +22,7 @@ pub struct Linked {
 }
 
 /// The message from the command to the program that it starts.
-#[derive(Debug, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub(crate) struct Launch {
     /// The executable that the message is for. Its children inherit the variable, and some of them are other programs.
     pub(crate) program: PathBuf,
@@ -30,12 +33,32 @@ pub(crate) struct Launch {
     /// The user's file if it has no crate, and then its modules.
     pub(crate) files: Vec<PathBuf>,
     pub(crate) naming: Naming,
+    /// The protocols of the library that the user has asked for, although the user's own code has their names.
+    #[serde(default)]
+    pub(crate) of_library: Vec<String>,
+    /// For each spec that needs several programs, as the command line names it: the protocols that this one must skip.
+    #[serde(default)]
+    pub(crate) elsewhere: BTreeMap<String, Vec<String>>,
+    /// The user's crate or file, for reports.
+    #[serde(default)]
+    pub(crate) origin: Option<CodeOrigin>,
+    #[serde(default)]
+    pub(crate) supervisor: Option<Supervisor>,
+}
+
+/// The process of the command, which waits for the program.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+pub(crate) struct Supervisor {
+    pub(crate) process_id: u32,
+    /// Where the program leaves its notes.
+    pub(crate) folder: PathBuf,
 }
 
 /// How a command line reaches the user's code from the working directory.
-#[derive(Debug, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub(crate) enum Naming {
     /// It needs no word for that, because the working directory is in the crate.
+    #[default]
     Implicit,
     /// By `--load` with this path.
     Loaded(String),
@@ -64,7 +87,7 @@ impl Launch {
     #[cfg(feature = "cli")]
     pub(crate) fn of_this_program() -> std::io::Result<Self> {
         let program = std::env::current_exe()?;
-        Ok(Self { command: program.clone(), program, folder: None, files: Vec::new(), naming: Naming::Implicit })
+        Ok(Self { command: program.clone(), program, ..Self::default() })
     }
 
     /// Marks a child of this program, such as a worker, so that it has the same protocols in any folder.
@@ -89,6 +112,16 @@ pub(crate) fn loaded_path() -> Option<&'static str> {
         Naming::Loaded(path) => Some(path),
         Naming::Implicit | Naming::Target { .. } => None,
     }
+}
+
+/// The protocols of the library that each command must ask for, because their bare names mean the user's own code.
+pub(crate) fn chosen_of_library() -> &'static [String] {
+    Launch::received().map_or(&[], |launch| &launch.of_library)
+}
+
+/// The protocols of a spec whose checks another program runs.
+pub(crate) fn checked_elsewhere(spec: &str) -> &'static [String] {
+    Launch::received().and_then(|launch| launch.elsewhere.get(spec)).map_or(&[], Vec::as_slice)
 }
 
 /// The file in Rust that stands for the only compiled protocol of this program.

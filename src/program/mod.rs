@@ -3,7 +3,11 @@
 //! The program registers them once, when it starts. Every module may read them.
 
 mod launch;
+mod origin;
+pub(crate) mod printing;
 mod questions;
+#[cfg(all(unix, feature = "commands"))]
+pub(crate) mod supervision;
 
 use std::ffi::OsStr;
 use std::path::Path;
@@ -12,9 +16,10 @@ use std::sync::OnceLock;
 use quorate_core::nearest::named;
 
 pub use self::launch::Linked;
+pub(crate) use self::launch::{Launch, checked_elsewhere, chosen_of_library, is_target_file, loaded_path, target_file};
 #[cfg(feature = "cli")]
-pub(crate) use self::launch::Naming;
-pub(crate) use self::launch::{Launch, is_target_file, loaded_path, target_file};
+pub(crate) use self::launch::{Naming, Supervisor};
+pub(crate) use self::origin::CodeOrigin;
 pub use self::questions::{Chapter, Famous, Question, Story, Topic};
 use crate::cluster::{Entry, accepted_names, find_entry};
 use crate::model::Protocol;
@@ -22,6 +27,9 @@ use crate::sort::Arrange;
 #[cfg(feature = "commands")]
 use crate::subcommand::Subcommand;
 use crate::text::shell::shell_word;
+
+/// Before the name of a protocol, it asks for the library's, whatever the user's own code is called.
+pub(crate) const LIBRARY_PREFIX: &str = "library:";
 
 static PROGRAM: OnceLock<Program> = OnceLock::new();
 
@@ -36,6 +44,7 @@ pub struct Program {
     chapters: &'static [Chapter],
     famous: &'static [Famous],
     linked: Option<Linked>,
+    versions: &'static str,
     original: Option<fn() -> Box<dyn Entry>>,
     #[cfg(feature = "commands")]
     subcommands: Vec<Subcommand>,
@@ -133,6 +142,13 @@ impl Program {
         Self { linked: Some(linked), ..self }
     }
 
+    /// The text of the `Cargo.lock` that this program was built with. New crates and engines start from it.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn versions(self, versions: &'static str) -> Self {
+        Self { versions, ..self }
+    }
+
     /// Adds a subcommand. It also appears in the help, the completions and the man pages.
     #[cfg(feature = "commands")]
     #[must_use]
@@ -175,9 +191,12 @@ pub(crate) fn name() -> String {
     name + &load_of_program()
 }
 
-/// What must follow the word `quorate`, so that it starts this program: nothing, or `--load` with the user's code.
+/// What must follow the word `quorate`, so that it starts this program: nothing, or `--load` with the user's code or
+/// with the protocols of the library that the user's code hides.
 pub(crate) fn load_of_program() -> String {
-    loaded_path().map(|path| format!(" --load {}", shell_word(path))).unwrap_or_default()
+    let of_library = chosen_of_library().iter().map(|name| format!("{LIBRARY_PREFIX}{name}"));
+    let words = loaded_path().map(str::to_owned).into_iter().chain(of_library);
+    words.map(|word| format!(" --load {}", shell_word(&word))).collect()
 }
 
 /// The shell word that starts this program again, on this machine and in this folder.
@@ -199,9 +218,29 @@ pub(crate) fn model_file(entry: &dyn Entry) -> Option<&'static str> {
     entry.file().or_else(target_file)
 }
 
+/// Where the code of a protocol comes from. `None` in a test or a library, which has the code itself.
+pub(crate) fn origin(entry: &dyn Entry) -> Option<CodeOrigin> {
+    PROGRAM.get()?;
+    let of_launch = || Launch::received()?.origin.clone();
+    let of_file = entry.file().map(|path| CodeOrigin::File { path: path.to_owned() });
+    let of_program = || if has_own_rust() { CodeOrigin::Program { name: file_name() } } else { CodeOrigin::Library };
+    Some(of_file.or_else(of_launch).unwrap_or_else(of_program))
+}
+
+/// Whether this is the program of a user, with protocols in Rust that are not the library's.
+pub(crate) fn has_own_rust() -> bool {
+    PROGRAM.get().is_some_and(|program| program.linked.is_none())
+}
+
 /// The word for a protocol on a command line: its name, or the path of its file.
 pub(crate) fn target(entry: &dyn Entry) -> &'static str {
     model_file(entry).unwrap_or(entry.card().name)
+}
+
+/// The value of the key `protocol` for a compiled protocol.
+pub(crate) fn name_in_specs(entry: &dyn Entry) -> String {
+    let name = entry.card().name;
+    if chosen_of_library().iter().any(|it| it == name) { format!("{LIBRARY_PREFIX}{name}") } else { name.to_owned() }
 }
 
 /// What a command for a trace must add so that it finds the protocol: nothing, or `--load` with its file.
@@ -235,6 +274,11 @@ pub(crate) fn original() -> Option<Box<dyn Entry>> {
 /// See [`Program::linked`].
 pub(crate) fn linked() -> Option<Linked> {
     PROGRAM.get()?.linked
+}
+
+/// See [`Program::versions`].
+pub(crate) fn versions() -> Option<&'static str> {
+    Some(PROGRAM.get()?.versions).filter(|text| !text.is_empty())
 }
 
 /// The sources inside the program.
@@ -271,6 +315,8 @@ pub(crate) fn protocol_named<'c>(catalogue: &[&'c dyn Entry], name: &str) -> Opt
     if is_target_file(name) {
         return catalogue.iter().copied().find(|entry| entry.file().is_none());
     }
+    // Only the program with the library knows the prefix.
+    let name = name.strip_prefix(LIBRARY_PREFIX).filter(|_| linked().is_some()).unwrap_or(name);
     find_entry(catalogue, named(name, accepted_names(catalogue)).or_else(|| usually_called(name))?)
 }
 

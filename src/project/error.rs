@@ -30,6 +30,19 @@ pub enum Error {
         /// Whether a limit on time or memory has ended it.
         is_cut: bool,
     },
+    /// The program of a model in Rust has ended without a result.
+    #[error("{model}: {reason}")]
+    #[non_exhaustive]
+    Ended {
+        /// Its file or its crate.
+        model: String,
+        /// What has happened, and what to do.
+        reason: String,
+        /// The file and the line at which reports show it.
+        place: (String, usize),
+        /// Whether a limit on memory has ended it.
+        is_cut: bool,
+    },
     /// A trace is wrong.
     #[error(transparent)]
     Trace(#[from] TraceError),
@@ -65,8 +78,10 @@ impl Error {
     pub fn exit(&self) -> Exit {
         match self {
             Self::Usage(_) | Self::Mistakes(_) | Self::Trace(_) | Self::File { .. } => Exit::Usage,
-            Self::Undecided(_) | Self::NotLoaded { is_cut: true, .. } => Exit::Undecided,
-            Self::NotLoaded { .. } => Exit::Usage,
+            Self::Undecided(_) | Self::NotLoaded { is_cut: true, .. } | Self::Ended { is_cut: true, .. } => {
+                Exit::Undecided
+            }
+            Self::NotLoaded { .. } | Self::Ended { .. } => Exit::Usage,
             Self::Gone(_) => Exit::Differs,
             Self::Internal(_) => Exit::Internal,
             Self::NothingSelected(_) => Exit::NothingSelected,

@@ -100,6 +100,13 @@ pub(crate) fn foreign_root(workspace: Workspace<'_>) -> Option<Foreign> {
     workspace.target.is_none_or(|target| !foreign.is_named_by(&workspace.path(target))).then_some(foreign)
 }
 
+/// The folder of the project around a path, without links. `None` if there is none, or it may not be used.
+#[cfg(feature = "cli")]
+pub(crate) fn project_folder(workspace: Workspace<'_>, path: &Path) -> Option<PathBuf> {
+    let root = workspace.path(root_above(workspace, path)?).canonicalize().ok()?;
+    workspace.trust.foreign_part(&root, &[SPECS, PROJECT]).is_none().then_some(root)
+}
+
 /// The crate in a folder, if another user controls it.
 #[cfg(feature = "cli")]
 pub(crate) fn foreign_crate(workspace: Workspace<'_>, folder: &Path) -> Option<Foreign> {

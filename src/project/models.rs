@@ -10,7 +10,7 @@ use toml_edit::{DocumentMut, Item, TableLike};
 
 use super::workspace::Workspace;
 use crate::cluster::Entry;
-use crate::program::{self, Launch};
+use crate::program::{self, LIBRARY_PREFIX, Launch};
 use crate::spec::Programs;
 use crate::text::file_kind::{is_python, is_rust};
 
@@ -68,7 +68,8 @@ pub(crate) fn in_spec(workspace: Workspace<'_>, spec: &Path) -> Vec<(String, Pat
     let has_programs = checks_of(&document).any(|check| Programs::is_check(|key| check.get(key).is_some()));
     let programs = has_programs.then(|| (Programs::protocol(spec), spec.to_owned()));
     let names = protocols_of(&document).filter(|name| is_python(name) || is_rust(name) || name.contains('/'));
-    names.map(|name| (name.to_owned(), spec.with_file_name(name))).chain(programs).collect()
+    let all = names.map(|name| (name.to_owned(), spec.with_file_name(name))).chain(programs);
+    all.filter(|(name, _)| !program::checked_elsewhere(&spec.to_string_lossy()).contains(name)).collect()
 }
 
 /// The distinct values of the key `protocol` in a spec. A spec that cannot be read has none.
@@ -103,10 +104,14 @@ pub(super) fn is_for_other_program(workspace: Workspace<'_>, spec: &Path) -> boo
         return false;
     }
 
-    // Beside `raft.rs`, a spec that says `raft` is about the library.
+    // A spec names a file in Rust by its path. In the program of `raft.rs`, one that says `raft` is about other code.
     let protocols = protocols_in(workspace, spec);
     let lacks_file = program::target_file().is_some() && !protocols.iter().any(|name| program::is_target_file(name));
-    lacks_file || protocols.iter().any(|name| workspace.entry(name).is_none())
+    let is_of_other = |name: &String| match workspace.entry(name) {
+        Some(entry) => !name.starts_with(LIBRARY_PREFIX) && program::name_in_specs(entry) != entry.card().name,
+        None => true,
+    };
+    lacks_file || protocols.iter().any(is_of_other)
 }
 
 /// Whether all models of a spec are in the catalogue.
@@ -130,7 +135,7 @@ pub(crate) fn protocol_key(workspace: Workspace<'_>, spec: Option<&Path>, entry:
     let spec = spec.unwrap_or(Path::new("specs/new.toml"));
     Some(
         program::model_file(entry)
-            .map_or_else(|| entry.card().name.to_owned(), |file| seen_from(workspace, spec, file)),
+            .map_or_else(|| program::name_in_specs(entry), |file| seen_from(workspace, spec, file)),
     )
 }
 

@@ -21,6 +21,8 @@ pub(crate) const PYTHON: &str = "QUORATE_PYTHON";
 pub(crate) const PYTHON_CACHE: &str = "QUORATE_PYTHON_CACHE";
 /// How long a model in a child process may take for one answer.
 pub(crate) const MODEL_TIMEOUT: &str = "QUORATE_MODEL_TIMEOUT";
+/// With the value `all`, a search shows everything that a model prints.
+pub(crate) const PRINT: &str = "QUORATE_PRINT";
 /// Keys whose values are lists: in the environment with commas.
 const LISTS: [&str; 6] = ["size", "tag", "skip_tag", "output", "deny", "allow"];
 /// Keys whose values are numbers.
@@ -109,8 +111,17 @@ pub(super) fn environment(variables: &Variables) -> Result<Settings, Error> {
 pub(super) fn note_unknown(variables: &Variables, note: &mut dyn FnMut(&str)) {
     let known: Vec<String> =
         PROFILE_KEYS.iter().chain(LEVEL_KEYS).map(|key| format!("{PREFIX}{}", key.to_uppercase())).collect();
-    let known =
-        || known.iter().map(String::as_str).chain([PROFILE, SECRET, PYTHON, PYTHON_CACHE, MODEL_TIMEOUT, SAFE_ROOTS]);
+    let known = || {
+        known.iter().map(String::as_str).chain([
+            PROFILE,
+            SECRET,
+            PYTHON,
+            PYTHON_CACHE,
+            MODEL_TIMEOUT,
+            SAFE_ROOTS,
+            PRINT,
+        ])
+    };
     // The tests of quorate have variables of their own.
     let is_setting = |name: &str| name.strip_prefix(PREFIX).is_some_and(|key| !key.starts_with("TEST_"));
     for name in variables.keys().filter(|name| is_setting(name) && !known().any(|known| known == *name)) {

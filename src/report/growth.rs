@@ -7,11 +7,13 @@ use serde_json::json;
 use toml_edit::{InlineTable, Value};
 
 use super::formats::json::Ending;
+use super::origin;
 use super::terminal::caveats::own_caveats;
 use super::terminal::closing::result_line;
 use super::terminal::detail::Layout;
 use super::terminal::single::title;
 use crate::account::growth::{GrownInstance, GrowthAccount, PropertyExtent};
+use crate::cluster::Entry;
 use crate::text::document;
 use crate::text::numbers::counted;
 use crate::text::style::{BAD, DOUBTFUL, FAINT, GOOD, STRONG, paint};
@@ -87,8 +89,8 @@ fn row(label: &str, instances: &[GrownInstance], count_max: usize, layout: Layou
     format!("  {label} {}\n", lines.join(&format!("\n{:MARGIN$}", "")).trim_end_matches(';'))
 }
 
-pub(crate) fn as_json(account: &GrowthAccount) -> String {
-    let mut report = json!(account);
+pub(crate) fn as_json(account: &GrowthAccount, catalogue: &[&dyn Entry]) -> String {
+    let mut report = origin::added_to(json!(account), catalogue, &account.instance.protocol);
     report["format"] = json!("quorate-growth");
     report["version"] = json!(1);
     report["exit"] = json!(Ending::of(account.exit));

@@ -14,6 +14,7 @@
 //! | `viewer/` | the page that shows a run |
 //! | `growth`, `simulation`, `variants`, `audit`, `incidents`, `logs`, `history` | the reports of other commands |
 //! | `families`, `invitation` | the protocols by family; the bug that a new user is shown |
+//! | `origin` | where the checked code comes from |
 //! | `schema` | JSON Schemas of inputs and outputs |
 //! | `mistakes` | errors in a spec |
 //! | `catalogue/` | descriptions of protocols: on a terminal, as Markdown and as a site; a spec to start from |
@@ -36,6 +37,7 @@ pub(crate) mod incidents;
 mod invitation;
 pub mod logs;
 mod mistakes;
+pub(crate) mod origin;
 pub mod schema;
 mod searches;
 pub mod simulation;
@@ -55,6 +57,8 @@ pub(crate) use catalogue::starter::starter_from;
 pub use catalogue::{pages, protocols};
 pub use comparison::comparison;
 pub(crate) use formats::format::{ReportFormat, find_format};
+#[cfg(feature = "cli")]
+pub(crate) use formats::joined::{Whole, joined};
 pub use formats::json;
 pub use formats::markdown::page;
 pub(crate) use grid::sweeps_within;

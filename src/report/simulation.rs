@@ -8,6 +8,7 @@ use indexmap::IndexMap;
 use serde::Serialize;
 
 use super::numbers::{count, counted};
+use super::origin;
 use super::style::{BAD, DOUBTFUL, FAINT, GOOD, STRONG, paint};
 use super::terminal::caveats::own_caveats;
 use super::terminal::closing::closing_line;
@@ -16,10 +17,11 @@ use super::terminal::single::title;
 use super::text::document::text;
 use super::verdicts::kind_width;
 use crate::account::{Headline, ReportedCaveat, UnsupportedRow, WalkAccount, setting_of_instance};
-use crate::cluster::{HANDLERS_BEHAVE, Instance, find_entry};
+use crate::cluster::{Entry, HANDLERS_BEHAVE, Instance, find_entry};
 pub use crate::compat::report::simulation_reports::*;
 use crate::exit::Exit;
 use crate::program;
+use crate::program::CodeOrigin;
 use crate::run::{NotWalked, WalkFinding, WalkResult, Walked};
 use crate::simulate::{Bound, Covered, Estimate, Freshness, Simulation, Stopped, WalkSettings};
 use crate::system::caveats::{Caveat, Kind, Subject};
@@ -69,7 +71,8 @@ fn heading(simulated: &WalkResult, layout: Layout<'_>) -> String {
     let check = &simulated.check;
     let protocol = &check.instance.protocol;
     if check.place.is_some() || simulated.walked.is_err() {
-        return format!("{}  {}", paint(STRONG, protocol), check.telling_name());
+        return origin::line_above(layout.catalogue, protocol)
+            + &format!("{}  {}", paint(STRONG, protocol), check.telling_name());
     }
     title(protocol, &setting_of_instance(&check.instance, find_entry(layout.catalogue, protocol)), layout)
 }
@@ -304,6 +307,8 @@ struct Row<'a> {
     #[serde(skip_serializing_if = "Option::is_none")]
     file: Option<&'a str>,
     instance: &'a Instance,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    origin: Option<CodeOrigin>,
     exit: Exit,
     #[serde(skip_serializing_if = "Option::is_none")]
     result: Option<Headline>,
@@ -362,7 +367,12 @@ struct FindingRow<'a> {
 }
 
 /// The report of a run that ends with `exit`.
-pub(crate) fn as_json(simulated: &[WalkResult], settings: &WalkSettings, exit: Exit) -> String {
+pub(crate) fn as_json(
+    simulated: &[WalkResult],
+    settings: &WalkSettings,
+    exit: Exit,
+    catalogue: &[&dyn Entry],
+) -> String {
     text(&Report {
         format: FORMAT,
         version: VERSION,
@@ -371,16 +381,17 @@ pub(crate) fn as_json(simulated: &[WalkResult], settings: &WalkSettings, exit: E
         seed: settings.seed,
         strategy: settings.strategy.word(),
         steps_max: settings.steps_max,
-        checks: simulated.iter().map(row).collect(),
+        checks: simulated.iter().map(|one| row(one, catalogue)).collect(),
     })
 }
 
-fn row(simulated: &WalkResult) -> Row<'_> {
+fn row<'a>(simulated: &'a WalkResult, catalogue: &[&dyn Entry]) -> Row<'a> {
     let WalkAccount { caveats, headline, exit } = WalkAccount::of(simulated);
     Row {
         name: &simulated.check.name,
         file: simulated.check.place.as_ref().map(|(file, _)| file.as_str()),
         instance: &simulated.check.instance,
+        origin: origin::of(catalogue, &simulated.check.instance.protocol),
         exit,
         result: headline,
         caveats,

@@ -9,6 +9,7 @@ use super::text::wrap::wrapped;
 pub use crate::compat::report::variant_reports::*;
 use crate::engine::Verdict;
 use crate::exit::Exit;
+use crate::program::CodeOrigin;
 use crate::run::CheckOutcome;
 pub use crate::run::variants::Caught;
 use crate::run::variants::Trial;
@@ -95,6 +96,8 @@ struct Document<'a> {
     format: &'static str,
     version: u32,
     quorate: &'static str,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    origin: Option<CodeOrigin>,
     variants: Vec<Row<'a>>,
 }
 
@@ -112,11 +115,12 @@ struct Row<'a> {
 }
 
 /// The report as JSON.
-pub(crate) fn as_json(variants: &[Trial<'_>]) -> String {
+pub(crate) fn as_json(variants: &[Trial<'_>], origin: Option<CodeOrigin>) -> String {
     super::text::document::text(&Document {
         format: "quorate-variants",
         version: 1,
         quorate: env!("CARGO_PKG_VERSION"),
+        origin,
         variants: variants.iter().map(row).collect(),
     })
 }

@@ -53,12 +53,21 @@ Exit codes:
 pub(crate) struct Cli {
     #[command(subcommand)]
     pub(crate) command: Option<Command>,
-    /// Load the model that a trace or a worker needs: a file in Python or Rust, a crate, or an executable [repeatable]
+    /// Load the model that a trace or a worker needs: a file in Python or Rust, a crate, an executable, or `library:NAME` [repeatable]
     #[arg(long, global = true, value_name = "FILE", help_heading = "Models in files", hide_short_help = true)]
     pub(crate) load: Vec<String>,
 }
 
 impl Cli {
+    /// Whether the command starts a debugger.
+    pub(crate) fn is_debugged(&self) -> bool {
+        match &self.command {
+            #[cfg(feature = "cli")]
+            Some(Command::Replay(args)) => args.debug,
+            _ => false,
+        }
+    }
+
     /// Makes `check` the command if there is none, and gives it the whole command line, for its reports.
     pub(crate) fn with_command_line(mut self, line: &str) -> Self {
         if let Command::Check(args) = self.command.get_or_insert_with(|| Command::Check(Box::default())) {

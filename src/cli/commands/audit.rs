@@ -10,6 +10,7 @@ use crate::cli::{Error, Session, Streams};
 use crate::cluster::Entry;
 use crate::exit::Exit;
 use crate::report::audit::{json, safeguards, text};
+use crate::report::origin;
 use crate::run::audit::Audit;
 use crate::run::audit::safeguards::{STATES_DEFAULT, SafeguardAudit};
 use crate::text::file_kind::is_python;
@@ -70,7 +71,11 @@ fn audit(session: &Session<'_>, args: &AuditArgs, streams: &mut Streams<'_>) -> 
         match args.output {
             FormatArg::Text if !result.has_verdicts() => {}
             FormatArg::Text => write!(streams.out, "{}", safeguards::text(&result, file))?,
-            FormatArg::Json => documents.push(safeguards::json(&result, entry.card().name, file)),
+            FormatArg::Json => documents.push(origin::added_to(
+                safeguards::json(&result, entry.card().name, file),
+                &[entry],
+                entry.card().name,
+            )),
         }
         exit = exit.and(if result.has_verdicts() {
             result.exit()
@@ -98,8 +103,13 @@ fn by_deviations(
         session.runner(),
         &mut |name, result| {
             match args.output {
-                FormatArg::Text => write!(streams.out, "{}", text(result, name, args.verbose))?,
-                FormatArg::Json => documents.push(json(result, name)),
+                FormatArg::Text => write!(
+                    streams.out,
+                    "{}{}",
+                    origin::line_above(session.catalogue, name),
+                    text(result, name, args.verbose)
+                )?,
+                FormatArg::Json => documents.push(origin::added_to(json(result, name), session.catalogue, name)),
             }
             Ok(())
         },

@@ -61,7 +61,7 @@ pub(super) fn grow(
             GrowthFormat::Text => {
                 as_text(&account, session.layout(if args.verbose { Detail::Full } else { Detail::Brief }))
             }
-            GrowthFormat::Json => as_json(&account),
+            GrowthFormat::Json => as_json(&account, session.catalogue),
             GrowthFormat::Spec => as_spec(&account, &protocol_key(session, entry, &destination)),
         };
         destination.write(streams, &text)?;

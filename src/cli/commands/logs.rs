@@ -14,7 +14,7 @@ use crate::cluster::Entry;
 use crate::exit::Exit;
 use crate::logs::{self, Log, LogError, Mapping, Model, Place, Stall, Verdict};
 use crate::report::style::{DOUBTFUL, FAINT, paint};
-use crate::report::{self, cut, visible};
+use crate::report::{self, cut, origin, visible};
 use crate::spec::{Source, named, read_mapping};
 use crate::text::numbers::counted;
 
@@ -70,8 +70,15 @@ pub(super) fn check(
         bounded.search(|bounds| outcome.code_within(&model, bounds)).ok_or_else(|| Error::Undecided(advice.to_owned()))
     };
     match shared.output {
-        Output::Text => write!(streams.out, "{}", report::logs::checked_files(&outcome, &log, name, &quote))?,
-        Output::Json => writeln!(streams.out, "{:#}", report::logs::checked_json(&outcome, &log))?,
+        Output::Text => write!(
+            streams.out,
+            "{}{}",
+            origin::line_above(&[entry], name),
+            report::logs::checked_files(&outcome, &log, name, &quote)
+        )?,
+        Output::Json => {
+            writeln!(streams.out, "{:#}", origin::added_to(report::logs::checked_json(&outcome, &log), &[entry], name))?
+        }
         Output::Code => writeln!(streams.out, "{}", code()?)?,
     }
     let note = match outcome.verdict {
@@ -147,8 +154,20 @@ pub(super) fn compare(
     let names = entries.map(|entry| entry.card().name);
     let sides = if names[0] == names[1] { ["the implementation", "the model"] } else { names };
     match shared.output {
-        Output::Text => write!(streams.out, "{}", report::logs::compared(&comparison, sides))?,
-        Output::Json => writeln!(streams.out, "{:#}", report::logs::compared_json(&comparison))?,
+        Output::Text => {
+            let origins = entries.map(crate::program::origin);
+            write!(
+                streams.out,
+                "{}{}",
+                origin::line(origins.iter().flatten()),
+                report::logs::compared(&comparison, sides)
+            )?;
+        }
+        Output::Json => {
+            let mut json = origin::added_to(report::logs::compared_json(&comparison), &entries, names[0]);
+            origin::add(&mut json, "origin_of_model", &entries, names[1]);
+            writeln!(streams.out, "{json:#}")?;
+        }
         Output::Code => comparison.code.iter().try_for_each(|code| writeln!(streams.out, "{code}"))?,
     }
     let failure =

@@ -52,7 +52,7 @@ pub(super) fn merge(
         .map(|it| WalkAccount::of(it).exit)
         .fold(if is_complete { Exit::Expected } else { Exit::Interrupted }, Exit::and);
     for destination in &mut outputs.json {
-        destination.write(streams, &simulation::as_json(&all, &settings, exit))?;
+        destination.write(streams, &simulation::as_json(&all, &settings, exit, session.catalogue))?;
     }
     if let Some(folder) = &args.artifacts {
         artifacts::write_traces(session, folder, artifacts::traces_of_walks(&all), streams)?;

@@ -4,6 +4,7 @@ use crate::cli::args::ReplayArgs;
 use crate::cli::saved::{Found, check_steps, load, refused_start, system};
 use crate::cli::{Error, Session, Streams};
 use crate::exit::Exit;
+use crate::report::origin;
 use crate::report::style::{BAD, FAINT, GOOD, STRONG, paint};
 use crate::system::{Action, Explain};
 use crate::text::visible::visible;
@@ -32,6 +33,7 @@ pub(super) fn replay(session: &Session<'_>, args: &ReplayArgs, streams: &mut Str
             None => format!("{} {}", trace.property, trace.verdict.word()),
         };
         let title = paint(STRONG, format!("{}: {result}", trace.instance.protocol));
+        write!(streams.out, "{}", origin::line_above(session.catalogue, &trace.instance.protocol))?;
         writeln!(streams.out, "{title}  {}\n  {}", paint(FAINT, visible(place)), paint(style, visible(first)))?;
         for line in rest.lines() {
             writeln!(streams.out, "  {}", visible(line))?;

@@ -62,7 +62,7 @@ pub(super) fn simulate(session: &Session<'_>, args: &SimulateArgs, streams: &mut
     let results = Results::Walks(Walks { results, steps_max: settings.steps_max, reporting });
     let share = header.map(|header| Share { header, results });
     for destination in &mut outputs.json {
-        let json = simulation::as_json(&all, &settings, exit);
+        let json = simulation::as_json(&all, &settings, exit, session.catalogue);
         destination.write(streams, &share.as_ref().map(|share| share.add_to(&json)).unwrap_or(json))?;
     }
     if let Some(folder) = &args.trace_dir {

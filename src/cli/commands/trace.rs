@@ -11,6 +11,7 @@ use crate::cli::{Error, Session, Streams};
 use crate::cluster::{Entry, find_entry};
 use crate::exit::Exit;
 use crate::program;
+use crate::program::printing::Prints;
 use crate::project::ModelOptions;
 use crate::project::models::is_spec;
 use crate::report::labelled_comparison;
@@ -59,6 +60,10 @@ fn show(session: &Session<'_>, source: &str, states_max: usize, streams: &mut St
         Ok(replayed) => {
             let trace = in_full(session, &replayed, states_max);
             write!(streams.out, "{}", story_labelled(&trace, &Labels::in_system(&trace, &*replayed.system)))?;
+            Prints::of(&trace, session.catalogue)
+                .lines()
+                .iter()
+                .try_for_each(|line| writeln!(streams.out, "{line}"))?;
             let load = program::load_option(session.catalogue, &trace.instance.protocol);
             writeln!(streams.out, "{} {} replay {}{load}", paint(FAINT, "again:"), program::name(), code(&replayed))?;
             Ok(Exit::Expected)

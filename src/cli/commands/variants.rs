@@ -3,9 +3,12 @@
 use crate::cli::args::{FormatArg, UndecidedArg, VariantsArgs};
 use crate::cli::progress::shown;
 use crate::cli::{Error, Session, Streams};
+use crate::cluster::Entry;
 use crate::engine::Limits;
 use crate::exit::Exit;
+use crate::program;
 use crate::project::unknown_target;
+use crate::report::origin;
 use crate::report::variants::{as_json, as_text};
 use crate::run::variants::{Trials, try_each};
 use crate::run::{EventListener, RunEvent};
@@ -23,17 +26,17 @@ pub(super) fn variants(session: &Session<'_>, args: &VariantsArgs, streams: &mut
     let run = |listen: EventListener<'_>| try_each(workspace, &args.protocol, &model, limits, runner, listen);
     let found = shown(session, streams, run, |update, _, streams| {
         if let RunEvent::Abandoned(checked) = update {
-            let exit = print(&Trials::among(entry, checked), args, streams).unwrap_or_else(|error| error.exit());
+            let exit = print(&Trials::among(entry, checked), entry, args, streams).unwrap_or_else(|error| error.exit());
             streams.leave(exit);
         }
     });
-    print(&found?, args, streams)
+    print(&found?, entry, args, streams)
 }
 
-fn print(found: &Trials, args: &VariantsArgs, streams: &mut Streams<'_>) -> Result<Exit, Error> {
+fn print(found: &Trials, entry: &dyn Entry, args: &VariantsArgs, streams: &mut Streams<'_>) -> Result<Exit, Error> {
     match args.output {
-        FormatArg::Text => write!(streams.out, "{}", as_text(&found.list()))?,
-        FormatArg::Json => write!(streams.out, "{}", as_json(&found.list()))?,
+        FormatArg::Text => write!(streams.out, "{}{}", origin::line(&program::origin(entry)), as_text(&found.list()))?,
+        FormatArg::Json => write!(streams.out, "{}", as_json(&found.list(), program::origin(entry)))?,
     }
     Ok(found.exit(args.undecided.is_some_and(UndecidedArg::is_allowed)))
 }

@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 
 use crate::cli::stamps::Stamps;
 use crate::cli::{Error, Session, Streams};
-use crate::compile::{BuildError, Code, Tools};
+use crate::compile::{BuildError, Built, Code, Tools};
 use crate::program::Linked;
 use crate::project::files::relative;
 
@@ -15,6 +15,10 @@ pub(super) struct Compiled {
     pub(super) program: PathBuf,
     pub(super) sources: Vec<PathBuf>,
     pub(super) protocols: Vec<String>,
+    /// Whether it has the feature `cli`, with which it can load models in other languages.
+    pub(super) loads_models: bool,
+    /// What cargo's configuration adds to its environment.
+    pub(super) variables: BTreeMap<String, String>,
 }
 
 pub(super) struct Builder<'a> {
@@ -47,7 +51,8 @@ impl<'a> Builder<'a> {
         let protocols = built.protocols(&self.session.folder).map_err(|error| self.not_loaded(code, &error))?;
         self.follow(built.sources.clone());
 
-        let compiled = Compiled { program: built.program, sources: built.sources, protocols };
+        let Built { program, sources, has_cli, variables } = built;
+        let compiled = Compiled { program, sources, protocols, loads_models: has_cli, variables };
         self.compiled.insert(code.path().to_owned(), compiled.clone());
         Ok(compiled)
     }

@@ -1,98 +1,148 @@
 //! Starts the program that runs a command.
 
+use std::collections::BTreeMap;
 use std::io;
-use std::process::{Child, Command};
-use std::time::Duration;
+use std::process::{Command, ExitStatus};
 
 use super::builder::{Compiled, shown};
+use super::ending;
+use super::route::Part;
 use super::words::Words;
 use crate::cli::args::Cli;
 use crate::cli::models::{Named, targets};
-use crate::cli::{Error, Session, Streams};
-use crate::compile::{Code, Package};
+use crate::cli::{Error, Session};
+use crate::compile::{BuildError, Code, Package};
 use crate::exit::Exit;
-use crate::program::{self, Launch, Naming};
+use crate::program::{self, CodeOrigin, Launch, Naming, Supervisor};
 use crate::text::shell::shell_word;
-use crate::text::style::{STRONG, paint};
 use crate::text::visible::visible;
 
-const POLL_INTERVAL: Duration = Duration::from_millis(20);
-
 /// A program, and the command that it is to run.
+#[derive(Clone)]
 pub(super) struct Handover {
     launch: Launch,
-    words: Words,
+    pub(super) words: Words,
+    variables: BTreeMap<String, String>,
+    /// What errors call the program.
+    model: String,
+    /// The file at which reports show such an error.
+    file: String,
 }
 
 impl Handover {
-    pub(super) fn to_this_program(words: Words) -> io::Result<Self> {
-        Ok(Self { launch: Launch::of_this_program()?, words })
+    pub(super) fn to_this_program(part: &Part, words: Words) -> io::Result<Self> {
+        let of_library = part.chosen_of_library.iter().map(|name| (*name).to_owned()).collect();
+        let launch = Launch { of_library, elsewhere: part.elsewhere.clone(), ..Launch::of_this_program()? };
+        let file = part.targets.first().cloned().unwrap_or_default();
+        Ok(Self { launch, words, variables: BTreeMap::new(), model: program::file_name(), file })
     }
 
     pub(super) fn to_code(
         session: &Session<'_>,
         cli: &Cli,
+        part: &Part,
         code: &Code,
         compiled: &Compiled,
         words: &Words,
     ) -> Result<Self, Error> {
+        let path = shown(session, code.path());
+        let (origin, model, file, files) = match code {
+            Code::File(root) => {
+                let files = [root].into_iter().chain(compiled.sources.iter().filter(|it| *it != root)).cloned();
+                (CodeOrigin::File { path: path.clone() }, path.clone(), path, files.collect())
+            }
+            Code::Crate(package) => {
+                let name = package.name().to_owned();
+                let manifest = shown(session, &package.folder.join("Cargo.toml"));
+                (CodeOrigin::Crate { name: name.clone(), path }, name, manifest, Vec::new())
+            }
+        };
         let launch = Launch {
             program: compiled.program.clone(),
             command: std::env::current_exe()?,
             folder: Some(code.folder().to_owned()),
-            files: match code {
-                Code::File(root) => {
-                    [root].into_iter().chain(compiled.sources.iter().filter(|it| *it != root)).cloned().collect()
-                }
-                Code::Crate(_) => Vec::new(),
-            },
-            naming: naming(session, cli, code, compiled)?,
+            files,
+            naming: naming(session, cli, part, code, compiled)?,
+            elsewhere: part.elsewhere.clone(),
+            origin: Some(origin),
+            ..Launch::default()
         };
 
         // The program has this code inside it, and has nothing to load.
         let loaded = cli.load.iter().filter(|word| names(session, word, code));
-        Ok(Self { launch, words: loaded.fold(words.clone(), |words, word| words.without("--load", word)) })
+        let words = loaded.fold(words.clone(), |words, word| words.without("--load", word));
+        Ok(Self { launch, words, variables: compiled.variables.clone(), model, file })
     }
 
-    /// Lets the program take over the process, with its signals, its terminal and its exit code.
-    #[cfg(unix)]
-    pub(super) fn replace_this_process(self, session: &Session<'_>) -> Result<Exit, Error> {
+    /// The same program with another command line.
+    pub(super) fn with_words(&self, words: Words) -> Self {
+        Self { words, ..self.clone() }
+    }
+
+    /// Whether it checks a protocol of the library whose name the user's code has too.
+    pub(super) fn is_beside_fork(&self) -> bool {
+        !self.launch.of_library.is_empty()
+    }
+
+    /// Runs the only program of a command. This process gets its exit code, also one that quorate does not have.
+    pub(super) fn run_alone(&self, session: &Session<'_>) -> Result<Exit, Error> {
+        // The library needs no supervisor, so it takes over the process.
+        #[cfg(unix)]
+        if self.launch.origin.is_none() && !session.is_interrupted() {
+            let failure = std::os::unix::process::CommandExt::exec(&mut self.command(session, &self.launch)?);
+            return Err(self.cannot_start(failure));
+        }
+
+        let Some(status) = self.supervise(session)? else { return Ok(Exit::Interrupted) };
+        Ok(ending::exit_of(status).unwrap_or_else(|| std::process::exit(status.code().unwrap_or(1))))
+    }
+
+    /// Runs the program in a child process.
+    ///
+    /// # Errors
+    /// If it does not start, or ends without a result.
+    pub(super) fn run(&self, session: &Session<'_>) -> Result<Exit, Error> {
+        let status = self.supervise(session)?;
+        Ok(status.map_or(Exit::Interrupted, |status| ending::exit_of(status).unwrap_or(Exit::Internal)))
+    }
+
+    /// The error for a program that has ended with `exit`, and has not written the reports that it was asked for.
+    pub(super) fn without_reports(&self, exit: Exit) -> Error {
+        let reason = format!("its checks have ended with exit code {}, and without a report", exit.code());
+        Error::Ended {
+            model: self.model.clone(),
+            reason,
+            place: (self.file.clone(), 1),
+            is_cut: exit == Exit::Undecided,
+        }
+    }
+
+    /// `None` if an interruption has ended the program before it had a result.
+    fn supervise(&self, session: &Session<'_>) -> Result<Option<ExitStatus>, Error> {
         if session.is_interrupted() {
-            return Ok(Exit::Interrupted);
-        }
-        let failure = std::os::unix::process::CommandExt::exec(&mut self.command(session)?);
-        Err(self.cannot_start(failure))
-    }
-
-    #[cfg(not(unix))]
-    pub(super) fn replace_this_process(self, session: &Session<'_>) -> Result<Exit, Error> {
-        self.run(session)
-    }
-
-    /// Runs the program in a child process, and passes an interruption on to it.
-    fn run(&self, session: &Session<'_>) -> Result<Exit, Error> {
-        let mut child = self.command(session)?.spawn().map_err(|error| self.cannot_start(error))?;
-        while child.try_wait()?.is_none() {
-            if session.is_interrupted() {
-                ask_to_stop(&mut child);
-                break;
-            }
-            std::thread::park_timeout(POLL_INTERVAL);
+            return Ok(None);
         }
 
-        let code = child.wait()?.code();
-        let known =
-            [Exit::Expected, Exit::Differs, Exit::Usage, Exit::Undecided, Exit::NothingSelected, Exit::Interrupted];
-        Ok(known.into_iter().find(|exit| code == Some(exit.code().into())).unwrap_or(Exit::Internal))
+        let notes = scratch()?;
+        let supervisor = Supervisor { process_id: std::process::id(), folder: notes.path().to_owned() };
+        let launch = Launch { supervisor: Some(supervisor), ..self.launch.clone() };
+        let mut child = self.command(session, &launch)?.spawn().map_err(|error| self.cannot_start(error))?;
+        let status = ending::wait(&mut child, session)?;
+
+        match ending::failure(&self.model, (self.file.clone(), 1), status, notes.path()) {
+            None => Ok(Some(status)),
+            Some(_) if session.is_interrupted() => Ok(None),
+            Some(error) => Err(error),
+        }
     }
 
-    fn command(&self, session: &Session<'_>) -> Result<Command, Error> {
-        let message = serde_json::to_string(&self.launch).map_err(|error| self.cannot_start(error.into()))?;
-        let mut command = Command::new(&self.launch.program);
+    fn command(&self, session: &Session<'_>, launch: &Launch) -> Result<Command, Error> {
+        let message = serde_json::to_string(launch).map_err(|error| self.cannot_start(error.into()))?;
+        let mut command = Command::new(&launch.program);
         command.args(self.words.args()).current_dir(&session.folder).env(Launch::VARIABLE, message);
 
-        // As under `cargo run`. The explorer finds the sources by it.
-        command.envs(self.launch.folder.iter().map(|folder| ("CARGO_MANIFEST_DIR", folder)));
+        // As under `cargo run`. The explorer finds the sources by their folder.
+        command.envs(&self.variables).envs(launch.folder.iter().map(|folder| ("CARGO_MANIFEST_DIR", folder)));
         // Reports suggest commands by this name.
         #[cfg(unix)]
         if let Some(name) = std::env::args_os().next() {
@@ -106,31 +156,9 @@ impl Handover {
     }
 }
 
-/// Runs the programs one after the other, and returns the worst of their results.
-pub(super) fn run_in_turn(
-    session: &Session<'_>,
-    handovers: &[Handover],
-    streams: &mut Streams<'_>,
-) -> Result<Exit, Error> {
-    let mut exits = Vec::new();
-    for handover in handovers {
-        if session.is_interrupted() {
-            return Ok(Exit::Interrupted);
-        }
-        if handovers.len() > 1 {
-            writeln!(streams.out, "\n{}", paint(STRONG, format!("$ {}", handover.words.command())))?;
-        }
-        streams.out.flush()?;
-        exits.push(handover.run(session)?);
-    }
-
-    // A filter such as `--name` needs a match in only one of them.
-    exits.retain(|exit| *exit != Exit::NothingSelected);
-    if exits.len() > 1 {
-        let passed_count = exits.iter().filter(|exit| **exit == Exit::Expected).count();
-        writeln!(streams.out, "\n{passed_count} of these {} commands have passed", exits.len())?;
-    }
-    Ok(exits.into_iter().reduce(Exit::and).unwrap_or(Exit::NothingSelected))
+/// A temporary folder for what a program leaves to this command.
+pub(super) fn scratch() -> Result<tempfile::TempDir, Error> {
+    tempfile::tempdir().map_err(|error| Error::Usage(BuildError::no_scratch(error).to_string()))
 }
 
 /// Whether a word of the command line is a path of this code.
@@ -139,7 +167,7 @@ fn names(session: &Session<'_>, word: &str, code: &Code) -> bool {
 }
 
 /// How the commands in the program's reports reach its code.
-fn naming(session: &Session<'_>, cli: &Cli, code: &Code, compiled: &Compiled) -> Result<Naming, Error> {
+fn naming(session: &Session<'_>, cli: &Cli, part: &Part, code: &Code, compiled: &Compiled) -> Result<Naming, Error> {
     let path = shown(session, code.path());
     if let Code::Crate(package) = code {
         let is_here = Package::around(&session.folder).is_some_and(|here| here.folder == package.folder);
@@ -159,13 +187,6 @@ fn naming(session: &Session<'_>, cli: &Cli, code: &Code, compiled: &Compiled) ->
     }
     let named = Named::by(session, cli);
     let same = named.models().iter().filter(|model| names(session, &model.path.to_string_lossy(), code));
-    Ok(Naming::Target { path, spellings: same.flat_map(|model| model.spellings.clone()).collect() })
-}
-
-/// Sends SIGTERM, after which a check still writes its reports. The standard library can send only SIGKILL.
-fn ask_to_stop(child: &mut Child) {
-    let sent = Command::new("sh").args(["-c", "kill \"$0\"", &child.id().to_string()]).output();
-    if !sent.is_ok_and(|shell| shell.status.success()) {
-        let _ = child.kill();
-    }
+    let targets = part.targets.iter().filter(|word| names(session, word, code));
+    Ok(Naming::Target { path, spellings: same.flat_map(|model| &model.spellings).chain(targets).cloned().collect() })
 }

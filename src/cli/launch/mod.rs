@@ -6,23 +6,31 @@
 //! | command | runs in |
 //! |---|---|
 //! | `quorate check`, `quorate check raft`, `quorate replay raft.q1` | the fork |
-//! | `quorate check paxos`, `quorate check seats.py`, `quorate fork zab` | this program |
+//! | `quorate check paxos`, `quorate check library:raft`, `quorate check seats.py` | this program |
 //! | `quorate check ../lock.rs` | a program with only that file |
 //!
 //! Only the command with the protocol library does this. A user's program runs every command itself.
 //!
 //! | file | contains |
 //! |---|---|
-//! | `route` | the rules that choose the program for each target |
+//! | `meaning` | the rule for what the name of a protocol means |
+//! | `nearby`, `spelling` | the user's protocols in a project; whether one of them has a name |
+//! | `route` | dividing the targets among programs |
 //! | `builder` | building each program once, and the errors of that |
 //! | `words` | edits of the command line for that program |
 //! | `base` | an earlier version of the user's code, for `--against` |
-//! | `child` | starting the program |
+//! | `child`, `ending` | starting the program; waiting for it, and why it has ended |
+//! | `in_turn` | several programs with one report |
 
 mod base;
 mod builder;
 mod child;
+mod ending;
+mod in_turn;
+mod meaning;
+mod nearby;
 mod route;
+mod spelling;
 mod words;
 
 use std::ffi::OsString;
@@ -38,7 +46,7 @@ use super::stamps::Stamps;
 use super::watch::watch;
 use super::{Error, Session, Streams};
 use crate::exit::Exit;
-use crate::program::{self, Launch, Linked};
+use crate::program::{self, LIBRARY_PREFIX, Launch, Linked};
 
 /// One command, before it is known which program runs it.
 #[derive(Clone, Copy)]
@@ -59,20 +67,20 @@ pub(super) fn run_elsewhere(
     let request = Request { cli, words: &Words::new(&args[1..]), linked };
 
     // An edit can give a crate the protocol that the command names, so each round of a watch chooses again.
-    if request.check_args().is_some_and(|check| check.watch) && route::may_be_about_rust(session, cli) {
+    if request.check_args().is_some_and(|check| check.watch) && route::may_be_about_rust(session, cli, request.words) {
         return Some(request.watch(session, streams).unwrap_or_else(|error| streams.error(&error)));
     }
 
     let mut builder = Builder::new(session, linked, None);
-    let parts = Router::new(session, request.words, &mut builder, streams).parts(cli);
-    if parts.as_ref().is_ok_and(|parts| parts.iter().all(|part| part.code.is_none())) {
+    let parts = Router::new(session, cli, request.words, &mut builder, streams).parts();
+    if parts.as_ref().is_ok_and(|parts| parts.iter().all(Part::is_plain)) {
         return None;
     }
 
     let handovers = parts.and_then(|parts| request.prepare(session, &parts, &mut builder, streams));
     let ended = handovers.and_then(|handovers| match <[Handover; 1]>::try_from(handovers) {
-        Ok([only]) => only.replace_this_process(session),
-        Err(several) => child::run_in_turn(session, &several, streams),
+        Ok([only]) => only.run_alone(session),
+        Err(several) => request.run_in_turn(session, &several, streams),
     });
     Some(ended.unwrap_or_else(|error| request.fail(session, &error, streams)))
 }
@@ -101,9 +109,25 @@ impl Request<'_> {
         streams: &mut Streams<'_>,
     ) -> Result<Exit, Error> {
         let mut builder = Builder::new(session, self.linked, stamps);
-        let parts = Router::new(session, self.words, &mut builder, streams).parts(self.cli)?;
+        let parts = Router::new(session, self.cli, self.words, &mut builder, streams).parts()?;
         let handovers = self.prepare(session, &parts, &mut builder, streams)?;
-        child::run_in_turn(session, &handovers, streams)
+        streams.out.flush()?;
+        match &handovers[..] {
+            [only] => only.run(session),
+            several => self.run_in_turn(session, several, streams),
+        }
+    }
+
+    fn run_in_turn(
+        self,
+        session: &Session<'_>,
+        handovers: &[Handover],
+        streams: &mut Streams<'_>,
+    ) -> Result<Exit, Error> {
+        match self.check_args() {
+            Some(check) => in_turn::check(session, check, &Named::by(session, self.cli), handovers, streams),
+            None => in_turn::run(session, handovers, streams),
+        }
     }
 
     /// Builds the program of each part, and writes its command line.
@@ -117,7 +141,7 @@ impl Request<'_> {
         if parts.len() > 1 && !self.can_run_in_turn(session) {
             let commands = parts.iter().map(|part| format!("\n  {}", self.words.with_targets(&part.targets).command()));
             return Err(Error::Usage(format!(
-                "these targets are in {} programs, which cannot share one report or page; run a command for each:{}",
+                "these targets are in {} programs, and this command or its options need one; run a command for each:{}",
                 parts.len(),
                 commands.collect::<String>()
             )));
@@ -127,8 +151,11 @@ impl Request<'_> {
         for part in parts {
             let keeps_targets = parts.len() == 1 && !part.is_renamed;
             let mut words = if keeps_targets { self.words.clone() } else { self.words.with_targets(&part.targets) };
+            // The program learns of these from its launch.
+            let qualified = self.cli.load.iter().filter(|word| word.starts_with(LIBRARY_PREFIX));
+            words = qualified.fold(words, |words, word| words.without("--load", word));
             let Some(code) = &part.code else {
-                handovers.push(Handover::to_this_program(words)?);
+                handovers.push(Handover::to_this_program(part, words)?);
                 continue;
             };
 
@@ -136,19 +163,19 @@ impl Request<'_> {
             if let Some(check) = self.check_args() {
                 words = base::with_built_base(session, code, &check.followup.against, words, builder, streams)?;
             }
-            handovers.push(Handover::to_code(session, self.cli, code, &compiled, &words)?);
+            handovers.push(Handover::to_code(session, self.cli, part, code, &compiled, &words)?);
         }
         Ok(handovers)
     }
 
-    /// Whether several programs can run the command one after the other: it ends, and it only prints text.
+    /// Whether several programs can run the command one after the other: it ends, and what it writes can be joined.
     fn can_run_in_turn(self, session: &Session<'_>) -> bool {
         let Some(check) = self.check_args() else { return matches!(self.cli.command, Some(Command::Replay(_))) };
 
         let settings = check.selection().variables(session.variables.clone()).settings(session.workspace());
-        let writes_reports =
-            settings.is_ok_and(|(it, _)| it.artifacts.is_some() || it.outputs.is_some_and(|all| !all.is_empty()));
-        !writes_reports && check.report.stats.is_empty() && check.share.partition.is_none()
+        let has_outputs = settings.is_ok_and(|(it, _)| it.outputs.is_some_and(|all| !all.is_empty()));
+        let writes_growth = check.followup.grow.is_some() && has_outputs;
+        !writes_growth && check.report.stats.is_empty() && check.share.partition.is_none()
     }
 
     /// Prints an error. For `check`, the reports of CI get it too.

@@ -57,6 +57,26 @@ impl Words {
         Self(kept)
     }
 
+    /// The command without these options, each of which has one value.
+    pub(super) fn without_options(&self, options: &[&str]) -> Self {
+        let mut kept = Vec::new();
+        let mut words = self.0.iter();
+        while let Some(word) = words.next() {
+            let text = word.to_string_lossy();
+            if options.contains(&&*text) {
+                words.next();
+            } else if !text.split_once('=').is_some_and(|(option, _)| options.contains(&option)) {
+                kept.push(word.clone());
+            }
+        }
+        Self(kept)
+    }
+
+    /// `None` if an edit has made the command invalid.
+    pub(super) fn parsed(&self) -> Option<Cli> {
+        Cli::try_parse_from([OsString::from("quorate")].iter().chain(&self.0)).ok()
+    }
+
     /// The command with one more option.
     pub(super) fn with(mut self, option: &str, value: &OsStr) -> Self {
         let end = self.0.iter().position(|word| word == "--").unwrap_or(self.0.len());
@@ -88,13 +108,19 @@ impl Words {
         Self(words)
     }
 
+    /// The command with another word for one of its targets.
+    pub(super) fn with_target_renamed(&self, old: &str, new: &str) -> Self {
+        let Some(cli) = self.parsed() else { return self.clone() };
+        let all = targets(cli.command.as_ref()).words.into_iter();
+        self.with_targets(&Vec::from_iter(all.map(|word| if word == old { new } else { word }.to_owned())))
+    }
+
     /// Whether the [`MARK`] becomes a target if `marked` replaces the word at `ix`.
     fn is_target_with(&self, ix: usize, marked: &str) -> bool {
         let mut args = self.0.clone();
         args[ix] = marked.into();
-        args.insert(0, "quorate".into());
 
-        let Ok(cli) = Cli::try_parse_from(args) else { return false };
+        let Some(cli) = Self(args).parsed() else { return false };
         let targets = targets(cli.command.as_ref());
         targets.words.contains(&MARK) || matches!(targets.scope, Scope::Runs(runs) if runs.contains(&MARK))
     }

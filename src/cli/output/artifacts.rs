@@ -13,7 +13,7 @@ use crate::spec::CheckRequest;
 use crate::trace::{Outcome, Trace};
 
 /// The page of a folder of artifacts that a reader opens first.
-const INDEX: &str = "index.html";
+pub(crate) const INDEX: &str = "index.html";
 
 /// Writes a file for each trace that was made.
 pub(crate) fn write_traces<'t>(

@@ -198,7 +198,9 @@ impl Report<'_> {
         let has_stories = self.args.verbose || single.is_some();
         let text = report::followup::terminal::around(&text, account, layout, has_stories);
         let closing = single.and_then(|one| one.headline.as_ref()).map(report::closing_line).unwrap_or_default();
-        format!("{story}{text}{statistics}{closing}")
+        // The report of a single check has it in its heading.
+        let code = report::origin::line(account.origins.values().filter(|_| single.is_none()));
+        format!("{code}{story}{text}{statistics}{closing}")
     }
 
     /// The lines about the checks that could fail, if `checked` has no violation.

@@ -3,6 +3,7 @@
 pub(super) mod guarded;
 pub(super) mod overflow;
 pub(super) mod plain;
+pub(super) mod process;
 pub(super) mod signals;
 
 use std::cell::Cell;
@@ -47,6 +48,7 @@ impl Streams<'_> {
     pub(super) fn leave(&mut self, exit: Exit) -> ! {
         let _ = self.out.flush();
         let _ = self.err.flush();
+        process::Supervised::finish();
         std::process::exit(i32::from(exit.code()))
     }
 }

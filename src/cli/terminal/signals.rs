@@ -42,6 +42,10 @@ pub(crate) fn listen(interrupted: &Arc<AtomicBool>) {
     let hurry = Arc::clone(HURRY.get_or_init(Arc::default));
     let mut requests = Requests { interrupted: Arc::clone(interrupted), hurry, first: None };
     let hear = move || {
+        #[cfg(unix)]
+        if crate::program::supervision::takes_signal(&requests.interrupted) {
+            return;
+        }
         crate::cancel::signal();
         if !requests.hear(Instant::now()) {
             std::process::exit(i32::from(Exit::Interrupted.code()));

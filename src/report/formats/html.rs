@@ -9,7 +9,7 @@ use crate::exit::Exit;
 use crate::report::numbers::counted;
 use crate::report::traces::{ReplayedTrace, page_run};
 use crate::report::viewer::{Page, PageChange, PageCheck, PageLinks, PageRun, PageSummary};
-use crate::report::{plain, status_word, total_line, verdicts};
+use crate::report::{origin, plain, status_word, total_line, verdicts};
 use crate::run::CheckResult;
 use crate::sort::Arrange;
 use crate::trace::{Bounds, Code, NO_RETURN_STATES_MAX, Outcome, Trace, analysed_within, retake};
@@ -40,22 +40,27 @@ fn page(account: &Account<'_>, expected_max: usize) -> String {
     Page { title: "quorate check".to_owned(), runs: runs.pages, checks, summary }.html()
 }
 
-fn summary(account: &Account<'_>, changes: Vec<PageChange>) -> PageSummary {
-    let tone = Tone::of(account.run.exit, account.warning_count());
-    let result = match (account.run.exit, tone) {
+/// The heading of the page.
+pub(super) fn result(exit: Exit, tone: Tone) -> &'static str {
+    match (exit, tone) {
         (_, Tone::Good) => "Passed",
         (_, Tone::Bad) => "Failed",
         (Exit::Expected, _) => "Passed, with warnings",
         (Exit::Interrupted, _) => "Interrupted",
         _ => "Undecided",
-    };
+    }
+}
+
+fn summary(account: &Account<'_>, changes: Vec<PageChange>) -> PageSummary {
+    let tone = Tone::of(account.run.exit, account.warning_count());
     let caveats = account.notable().into_iter().map(|shared| {
         let mut caveat = shared.caveat.clone();
         caveat.sentence = shared.sentence();
         caveat
     });
-    let totals = plain(&total_line(account)).trim().to_owned();
-    PageSummary { tone, result, totals, changes, caveats: caveats.collect() }
+    let mut totals = plain(&total_line(account)).trim().to_owned();
+    totals.extend(origin::sentence(account.origins.values()).map(|code| format!("; code: {code}")));
+    PageSummary { tone, result: result(account.run.exit, tone), totals, changes, caveats: caveats.collect() }
 }
 
 /// The runs of a report, each once.

@@ -11,6 +11,7 @@
 //!   "checks": [{
 //!     "name": "three acceptors", "file": "specs/paxos.toml", "line": 3, "size": "small",
 //!     "instance": { "protocol": "paxos", "params": {}, "deviations": [], "environment": {} },
+//!     "origin": { "kind": "library" },
 //!     "exit": "differs",
 //!     "ended": "complete",
 //!     "failures": [{ "word": "violated", "property": "agreement", "sentence": "…" }],
@@ -39,6 +40,7 @@ use crate::caveats::Kind;
 use crate::cluster::Instance;
 use crate::engine::{Ended, Method, Statistics, Verdict};
 use crate::exit::Exit;
+use crate::program::CodeOrigin;
 use crate::report::assurance::Assurance;
 use crate::report::followup::json::{against, counterexamples};
 use crate::report::simulation;
@@ -86,6 +88,8 @@ pub(in crate::report) struct Row<'a> {
     size: Size,
     tags: &'a [String],
     instance: &'a Instance,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    origin: Option<&'a CodeOrigin>,
     #[serde(skip_serializing_if = "Option::is_none")]
     source: Option<&'a str>,
     exit: Exit,
@@ -196,6 +200,7 @@ impl Ending {
 pub(in crate::report) fn report(account: &Account<'_>) -> String {
     let run = &account.run;
     let checks = account.checks.iter().enumerate().map(|(ix, check)| Row {
+        origin: account.origins.get(check.result.check.instance.protocol.as_str()),
         result: check.headline.clone(),
         caveats: check.caveats.clone(),
         findings: check.findings().iter().map(finding).collect(),
@@ -257,6 +262,7 @@ pub(in crate::report) fn row(checked: &CheckResult) -> Row<'_> {
         size: check.size,
         tags: &check.tags,
         instance: &check.instance,
+        origin: None,
         source: check.source.as_deref(),
         exit: checked.exit(),
         result: None,

@@ -7,11 +7,14 @@
 //!
 //! A reader that finds no line of type `run` knows that the run did not finish.
 
+use std::collections::BTreeMap;
+
 use serde::Serialize;
 use serde_json::json;
 
 use super::json::{Ending, Row, row as whole};
 use crate::account::Account;
+use crate::program::CodeOrigin;
 use crate::report::followup::json::against;
 use crate::run::CheckResult;
 
@@ -33,6 +36,9 @@ enum Line<'a> {
         exit: Ending,
         elapsed_us: u64,
         checks: usize,
+        /// By protocol.
+        #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+        origins: &'a BTreeMap<&'a str, CodeOrigin>,
         /// Some denials are known only after the line of their check.
         #[serde(skip_serializing_if = "Vec::is_empty")]
         denied: Vec<serde_json::Value>,
@@ -57,6 +63,7 @@ pub(in crate::report) fn end(account: &Account<'_>) -> String {
         exit: Ending::of(run.exit),
         elapsed_us: run.elapsed_us,
         checks: run.checks.len(),
+        origins: &account.origins,
         denied: denied.collect(),
         against: against(account),
     })

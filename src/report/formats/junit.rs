@@ -27,18 +27,21 @@ pub(in crate::report) fn report(account: &Account<'_>) -> String {
         }
     }
     let (failures, errors) = counts(run.checks.iter());
-    let mut text = String::from("<?xml version=\"1.0\" encoding=\"UTF-8\"?>\n");
-    let _ = writeln!(
-        text,
-        "<testsuites name=\"quorate\" tests=\"{}\" failures=\"{failures}\" errors=\"{errors}\" time=\"{}\">",
-        run.checks.len(),
-        seconds(run.elapsed_us)
-    );
+    let mut suites = String::new();
     for protocol in protocols {
-        suite(account, protocol, &checks, &mut text);
+        suite(account, protocol, &checks, &mut suites);
     }
-    text += "</testsuites>\n";
-    text
+    document([run.checks.len(), failures, errors], run.elapsed_us, &suites)
+}
+
+/// The whole document around the elements of its suites.
+pub(super) fn document([tests, failures, errors]: [usize; 3], elapsed_us: u64, suites: &str) -> String {
+    let time = seconds(elapsed_us);
+    format!(
+        "<?xml version=\"1.0\" encoding=\"UTF-8\"?>\n\
+         <testsuites name=\"quorate\" tests=\"{tests}\" failures=\"{failures}\" errors=\"{errors}\" time=\"{time}\">\n\
+         {suites}</testsuites>\n"
+    )
 }
 
 fn suite<'a>(account: &Account<'a>, protocol: &str, checks: &[&CheckAccount<'a>], text: &mut String) {
@@ -52,6 +55,13 @@ fn suite<'a>(account: &Account<'a>, protocol: &str, checks: &[&CheckAccount<'a>]
         own().count(),
         seconds(elapsed_us)
     );
+    if let Some(origin) = account.origins.get(protocol) {
+        let _ = writeln!(
+            text,
+            "    <properties><property name=\"code\" value={}/></properties>",
+            quoted(&origin.to_string())
+        );
+    }
     own().for_each(|check| case(account, check, text));
     *text += "  </testsuite>\n";
 }

@@ -9,7 +9,7 @@ use crate::report::grid::{Grid, grids, words};
 use crate::report::numbers::{count, elapsed};
 use crate::report::terminal::table::{row_status, total_line};
 use crate::report::traces::mermaid;
-use crate::report::{plain, status_word, verdicts};
+use crate::report::{origin, plain, status_word, verdicts};
 use crate::text::markdown::{escaped, longest_run};
 use crate::text::visible::visible;
 use crate::trace::{Trace, story_labelled};
@@ -42,6 +42,7 @@ pub(crate) fn report_with_artifacts(account: &Account<'_>, artifacts: &[Artifact
     let warnings = with_warnings(if run.exit == Exit::Expected { account.warning_count() } else { 0 });
     let mut text = format!("# quorate: {}{warnings}\n", ending(run.exit));
     text += &plain(&total_line(account));
+    text.extend(origin::sentence(account.origins.values()).map(|code| format!("\nCode: {}\n", escaped(&code))));
     let (worse, milder) = account.changes_around_failures();
     text.extend(worse.iter().map(section));
     let failed = account.failures_first().into_iter().filter(|check| check.result.exit() != Exit::Expected);
@@ -73,7 +74,7 @@ pub(crate) fn labelled_page(trace: &Trace, check: &str, catalogue: &[&dyn Entry]
     )
 }
 
-fn ending(exit: Exit) -> &'static str {
+pub(super) fn ending(exit: Exit) -> &'static str {
     match exit {
         Exit::Expected => "every verdict is as expected",
         Exit::Differs => "a verdict or a count differs",
@@ -165,8 +166,9 @@ fn cause(cause: &Cause) -> String {
 
 /// The evidence, the cause, `links`, a diagram, and the folded steps.
 fn counterexample(finding: &Finding<'_>, links: &str) -> String {
-    let Finding { trace, labels, .. } = finding;
-    let story = plain(&story_labelled(trace, labels));
+    let Finding { trace, labels, prints, .. } = finding;
+    let story =
+        plain(&story_labelled(trace, labels)) + &String::from_iter(prints.lines().iter().map(|it| format!("{it}\n")));
     let fence = "`".repeat(longest_run(&story, '`').max(2) + 1);
     format!(
         "{}\n\n{}{links}```mermaid\n{}```\n\n<details><summary>Step by step</summary>\n\n{fence}text\n{story}{fence}\n\n</details>\n",

@@ -115,7 +115,7 @@ pub(in crate::report) fn report(account: &Account<'_>) -> String {
         all.arrange_by_key(|result| ["error", "warning", "note"].iter().position(|level| result["level"] == *level));
         all.truncate(RESULTS_MAX);
     }
-    let document = json!({
+    let mut document = json!({
         "$schema": SCHEMA,
         "version": "2.1.0",
         "runs": [{
@@ -125,15 +125,20 @@ pub(in crate::report) fn report(account: &Account<'_>) -> String {
                 "semanticVersion": env!("CARGO_PKG_VERSION"),
                 "rules": rules.rules,
             } },
-            "invocations": [{
-                "executionSuccessful": !matches!(run.exit, Exit::Usage | Exit::Internal | Exit::Interrupted),
-                "exitCode": run.exit.code(),
-            }],
+            "invocations": invocations(run.exit),
             "columnKind": "unicodeCodePoints",
             "results": all,
         }],
     });
+    if !account.origins.is_empty() {
+        document["runs"][0]["properties"] = json!({ "origins": account.origins });
+    }
     crate::text::document::text(&document)
+}
+
+pub(super) fn invocations(exit: Exit) -> Json {
+    let is_successful = !matches!(exit, Exit::Usage | Exit::Internal | Exit::Interrupted);
+    json!([{ "executionSuccessful": is_successful, "exitCode": exit.code() }])
 }
 
 fn results(site: &Site<'_>, of_check: &CheckAccount<'_>, rules: &mut Rules) -> Vec<Json> {

@@ -109,11 +109,12 @@ impl<'a> Layout<'a> {
     }
 
     pub(in crate::report) fn story(self, finding: &Finding<'_>) -> String {
-        let Finding { trace, labels, cause, .. } = finding;
+        let Finding { trace, labels, cause, prints, .. } = finding;
         let mut text = match self.detail {
             Detail::Brief => brief_labelled(trace, labels, self.width),
             Detail::Full => story_labelled(trace, labels),
         };
+        text.extend(prints.lines().iter().map(|line| format!("{line}\n")));
         let deviations = deviations(&trace.instance, find_entry(self.catalogue, &trace.instance.protocol));
         for (name, about) in deviations.into_iter().filter(|(_, about)| !about.is_empty()) {
             text += &self.paragraph("with:", &visible(&format!("{name}: {}", about.replace('\n', " "))));

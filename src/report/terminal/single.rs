@@ -9,6 +9,7 @@ use crate::caveats::Kind;
 use crate::cluster::{HANDLERS_BEHAVE, find_entry};
 use crate::engine::{StopReason, Verdict};
 use crate::report::numbers::counted;
+use crate::report::origin;
 use crate::report::searches::{brief_numbers, doubt_about_length, numbers, origin, other_searches};
 use crate::report::style::{BAD, DOUBTFUL, FAINT, GOOD, STRONG, paint};
 use crate::report::verdicts::kind_width;
@@ -71,10 +72,10 @@ fn heading(checked: &CheckResult, layout: Layout<'_>) -> String {
     title(protocol, &setting, layout)
 }
 
-/// The first line of a report.
+/// The heading of a report, below the origin of its code.
 pub(in crate::report) fn title(protocol: &str, setting: &str, layout: Layout<'_>) -> String {
     let heading = hanging(layout.width, 0, &format!("{protocol}  {}", visible(setting)));
-    heading.trim_end().replacen(protocol, &paint(STRONG, protocol), 1)
+    origin::line_above(layout.catalogue, protocol) + &heading.trim_end().replacen(protocol, &paint(STRONG, protocol), 1)
 }
 
 /// Whether it is a note that the heading or the row of its property has.

@@ -202,16 +202,17 @@ impl Page {
     }
 
     pub(crate) fn html(&self) -> String {
-        render(&self.title, &serde_json::to_string(self).expect("a page is valid JSON"))
+        render_page(&self.title, &serde_json::to_string(self).expect("a page is valid JSON"))
     }
 }
 
 /// Renders an offline page.
 pub fn html(offline: &Offline) -> String {
-    render(&offline.title, &serde_json::to_string(offline).expect("a page is valid JSON"))
+    render_page(&offline.title, &serde_json::to_string(offline).expect("a page is valid JSON"))
 }
 
-fn render(title: &str, json: &str) -> String {
+/// The page around its data.
+pub(crate) fn render_page(title: &str, json: &str) -> String {
     let data_url = |text: &str| format!("data:text/javascript;base64,{}", BASE64_STANDARD.encode(text));
     let map = import_map(|asset| data_url(asset.text));
     let main = "import \"quorate/app\";";

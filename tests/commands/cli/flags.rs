@@ -37,6 +37,20 @@ fn former_names_do_the_same_and_are_not_in_the_help() {
 }
 
 #[test]
+fn a_misplaced_option_gets_an_error_about_itself() {
+    let project = Project::with_spec("flags-misplaced", "[[check]]\nname = 'a'\n");
+    for (line, advice) in [
+        ("check turnstile --grow 5", "write `--grow=5`"),
+        ("check --grow 5", "write `--grow=5`"),
+        ("check --keep-going", "--keep-going is for a protocol without a spec"),
+        ("check turnstile --name a --keep-going", "--keep-going is for a protocol without a spec"),
+    ] {
+        let ran = project.run(&words(line));
+        assert!(ran.exit == Exit::Usage && ran.err.contains(advice), "{line}: {}", ran.err);
+    }
+}
+
+#[test]
 fn variables_have_the_names_of_options_and_keep_their_former_ones() {
     let project = Project::with_spec("flags-variables", "[[check]]\nname = 'a'\nparams = { clients = 1 }\n");
     for name in ["QUORATE_MAX_TIME", "QUORATE_TIME", "QUORATE_TOTAL_TIME", "QUORATE_TIME_IN_ALL"] {

@@ -1,9 +1,14 @@
 //! The command `quorate` checks the user's own Rust, and never the library's protocol of the same name.
 //!
 //! These tests call the real compiler. A script stands in for cargo, which would compile the engine for minutes.
-//! `.ci/install` and `.ci/forks` use the real one.
+//! One long test, `.ci/install` and `.ci/forks` use the real one for that.
 #![cfg(unix)]
 #![allow(clippy::unwrap_used, reason = "the helpers of tests")]
+
+mod builds;
+mod mixed;
+mod names;
+mod wild;
 
 use std::io::{BufRead, BufReader};
 use std::os::unix::fs::PermissionsExt;
@@ -52,6 +57,14 @@ impl Home {
         let file = format!("bin/{name}");
         self.write(&file, &format!("#!/bin/sh\n{text}\n"));
         std::fs::set_permissions(self.path(&file), PermissionsExt::from_mode(0o755)).unwrap();
+    }
+
+    /// Lets cargo's stand-in say that it has built the binary `name`, which is this script.
+    fn built_by_script(&self, name: &str, text: &str) {
+        let artifact =
+            json!({ "target": { "name": name }, "filenames": [], "executable": self.path("bin").join(name) });
+        self.script("cargo", &format!("echo \"cargo $*\"; echo '{artifact}'"));
+        self.script(name, text);
     }
 
     fn shell(&self, line: &str) -> Command {
@@ -138,7 +151,7 @@ fn a_crate_gets_its_own_names_and_the_library_the_others() {
     home.write("mine/specs/library.toml", OF_LIBRARY);
     home.run("cd mine && quorate check", 1, "1 of these 2 commands have passed");
     home.run("cd mine && quorate check --name 'of the library'", 0, "1 as expected");
-    home.run("cd mine && quorate check --output junit=j", 2, "quorate check --output junit=j specs/library.toml");
+    home.run("cd mine && quorate check --share 1/2", 2, "quorate check --share 1/2 specs/library.toml");
 
     home.edit("mine/src/main.rs", "name \"three-phase-commit\"", "name \"renamed\"");
     home.run("cd mine && quorate check specs/three-phase-commit.toml", 2, "unknown protocol");
@@ -264,9 +277,7 @@ fn a_further_dependency_goes_through_cargo() {
     home.run("quorate new mine", 0, "");
     home.edit("mine/Cargo.toml", "[dependencies]", "[dependencies]\nrand = '0.9'");
 
-    let artifact = json!({ "target": { "name": "mine" }, "filenames": [], "executable": home.path("bin/mine") });
-    home.script("cargo", &format!("echo \"cargo $*\"; echo '{artifact}'"));
-    home.script("mine", r#"echo "mine $*" '{"protocols": [{"name": "mine"}]}'; exit 3"#);
+    home.built_by_script("mine", r#"echo "mine $*" '{"protocols": [{"name": "mine"}]}'; exit 3"#);
     assert!(home.run("cd mine && quorate check --verbose", 3, "mine check --verbose").contains("--bin=mine"));
 
     home.run("cd mine && CARGO=no-such-cargo quorate check", 2, "install Rust");

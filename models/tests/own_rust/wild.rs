@@ -1,0 +1,104 @@
+//! Handlers that print, and handlers that end the process.
+
+use std::io::{BufRead, BufReader};
+use std::process::Stdio;
+
+use serde_json::Value as Json;
+
+use super::{Home, Running};
+
+const WILD: &str = r#"quorate::protocol! {
+    protocol Wild;
+    params { mode = Mode::Print, last = 300 in 0..=300 }
+    enum Mode { Print, Recurse, Exit, Allocate, Wait }
+    enum Msg { Go }
+    role node: Node { n: usize }
+    always small(node) { println!("a property"); node.n < 200 }
+}
+fn deep(n: usize) -> usize { if n == usize::MAX { 0 } else { std::hint::black_box(deep(n + 1)) + 1 } }
+impl Role for Node {
+    fn on_start(&mut self, cx: &mut Cx) { print!("started"); cx.send(cx.node, Msg::Go); }
+    fn on_msg(&mut self, _: Msg, cx: &mut Cx) {
+        println!("{{ n = {}", self.n);
+        match cx.params.mode {
+            Mode::Print => _ = dbg!(self.n),
+            Mode::Recurse => self.n = deep(0),
+            Mode::Exit => std::process::exit(0),
+            Mode::Allocate => _ = Vec::from_iter((0..1 << 15).map(|_| { std::thread::yield_now(); vec![1_u8; 1 << 16] })),
+            Mode::Wait => loop { std::thread::park() },
+        }
+        if self.n < cx.params.last { self.n += 1; cx.send(cx.node, Msg::Go); }
+    }
+}
+"#;
+
+fn json(home: &Home, file: &str) -> Json {
+    home.read(file).parse().unwrap()
+}
+
+/// One test, because each would compile the model.
+#[test]
+fn a_model_cannot_damage_its_report() {
+    let home = Home::new();
+    home.write("wild.rs", WILD);
+    prints_are_few_in_a_search_and_complete_in_a_counterexample(&home);
+    a_handler_that_ends_the_process_is_an_error_in_each_report(&home);
+    signals_reach_the_program(&home);
+}
+
+fn prints_are_few_in_a_search_and_complete_in_a_counterexample(home: &Home) {
+    let report = home.run("quorate check wild.rs -p last=1", 0, "a property");
+    assert_eq!(report.matches("self.n = 1\n").count(), 1, "{report}");
+    assert!(report.lines().last().unwrap().starts_with("result: "), "{report}");
+
+    let errors = home.run("quorate check wild.rs --output json --output text=text > json", 1, "the model prints more");
+    assert!(errors.lines().count() < 30, "{errors}");
+    let check = &json(home, "json")["checks"][0];
+    let printed = check["findings"][0]["steps"][150]["printed"].as_str().unwrap();
+    assert!(printed.starts_with("{ n = 150\n[wild.rs:") && printed.ends_with("] self.n = 150\n"), "{printed}");
+    assert_eq!([&check["origin"]["kind"], &check["origin"]["path"]], ["file", "wild.rs"]);
+    let text = home.read("text");
+    assert!(text.contains("the start prints: started\n") && text.contains("step 200 prints: { n = 199\n"), "{text}");
+
+    home.run("QUORATE_PRINT=all quorate check wild.rs -p last=150 --output json > json", 0, "self.n = 149");
+    assert_eq!(json(home, "json")["exit"]["code"], 0);
+}
+
+fn a_handler_that_ends_the_process_is_an_error_in_each_report(home: &Home) {
+    let mut cases = vec![
+        ("recurse", 2, "`on_msg` of node overflows its stack"),
+        ("exit", 2, "`on_msg` of node ends the process with exit code 0"),
+    ];
+    cases.extend(cfg!(target_os = "linux").then_some(("allocate --memory 32M", 3, "`on_msg` of node needs more than")));
+
+    for (mode, code, sentence) in cases {
+        home.run(
+            &format!("quorate check wild.rs -p mode={mode} --output junit=xml --output json=json"),
+            code,
+            sentence,
+        );
+        assert!(home.read("xml").contains(sentence));
+        assert_eq!(json(home, "json")["exit"]["code"], code);
+    }
+}
+
+fn signals_reach_the_program(home: &Home) {
+    let start = || {
+        let mut command = home.shell("exec quorate check wild.rs -p mode=wait --output json=json");
+        let mut running = Running(command.stdout(Stdio::piped()).spawn().unwrap());
+        let mut lines = BufReader::new(running.0.stdout.take().unwrap()).lines().map(Result::unwrap);
+        assert!(lines.any(|line| line.contains("n = 0")));
+        (running, lines)
+    };
+
+    let (mut running, lines) = start();
+    home.run(&format!("kill {}", running.0.id()), 0, "");
+    lines.for_each(drop);
+    assert_eq!(running.0.wait().unwrap().code(), Some(130));
+    assert_eq!(json(home, "json")["exit"]["code"], 130);
+
+    // The output ends only when the program has noticed that its supervisor is gone.
+    let (running, lines) = start();
+    drop(running);
+    lines.for_each(drop);
+}

@@ -1,0 +1,210 @@
+//! Runs the programs of one command in turn, and writes one report of each format for all of them.
+//!
+//! With `--output junit=j.xml`, each program gets `--output junit=SCRATCH/junit`. When all have ended, `j.xml` gets the
+//! [joined] document.
+
+use std::ffi::OsStr;
+use std::path::{Path, PathBuf};
+use std::time::{Duration, Instant};
+
+use super::child::Handover;
+use super::words::Words;
+use crate::cli::args::{CheckArgs, Command};
+use crate::cli::models::Named;
+use crate::cli::output::artifacts::INDEX;
+use crate::cli::output::unstarted::fail;
+use crate::cli::output::{Destination, Outputs};
+use crate::cli::{Error, Session, Streams};
+use crate::exit::Exit;
+use crate::report::{Whole, joined};
+use crate::text::style::{STRONG, paint};
+
+/// The options that each program gets with other values than the user's.
+const REPLACED: [&str; 4] = ["--output", "--artifacts", "--total-time", "--time-in-all"];
+const TEXT: &str = "text";
+
+/// Runs a command that only prints text, and returns the worst of the results.
+pub(super) fn run(session: &Session<'_>, handovers: &[Handover], streams: &mut Streams<'_>) -> Result<Exit, Error> {
+    let mut exits = Vec::new();
+    for handover in handovers.iter().take_while(|_| !session.is_interrupted()) {
+        write!(streams.out, "{}", heading(handover))?;
+        streams.out.flush()?;
+        exits.push(handover.run(session).unwrap_or_else(|error| streams.error(&error)));
+    }
+    write!(streams.out, "{}", total(&exits))?;
+    Ok(worst(session, &exits))
+}
+
+/// Runs a `check`, and returns the worst of the results.
+pub(super) fn check(
+    session: &Session<'_>,
+    args: &CheckArgs,
+    named: &Named,
+    handovers: &[Handover],
+    streams: &mut Streams<'_>,
+) -> Result<Exit, Error> {
+    let mut joint = JointReport::open(session, args, named)?;
+    let mut exits = Vec::new();
+    for handover in handovers.iter().take_while(|_| !session.is_interrupted()) {
+        joint.outputs.text(streams, &heading(handover));
+        exits.push(joint.run(handover, streams));
+    }
+
+    joint.outputs.text(streams, &total(&exits));
+    Ok(joint.finish(&args.command, worst(session, &exits), streams))
+}
+
+fn heading(handover: &Handover) -> String {
+    format!("\n{}\n", paint(STRONG, format!("$ {}", handover.words.command())))
+}
+
+/// The programs that have run some check. A filter such as `--name` needs a match in only one of them.
+fn with_checks(exits: &[Exit]) -> Vec<Exit> {
+    exits.iter().copied().filter(|exit| *exit != Exit::NothingSelected).collect()
+}
+
+fn total(exits: &[Exit]) -> String {
+    let exits = with_checks(exits);
+    let passed_count = exits.iter().filter(|exit| **exit == Exit::Expected).count();
+    if exits.len() > 1 {
+        format!("\n{passed_count} of these {} commands have passed\n", exits.len())
+    } else {
+        String::new()
+    }
+}
+
+fn worst(session: &Session<'_>, exits: &[Exit]) -> Exit {
+    let all = with_checks(exits).into_iter().chain(session.is_interrupted().then_some(Exit::Interrupted));
+    all.reduce(Exit::and).unwrap_or(Exit::NothingSelected)
+}
+
+/// The reports that the user has asked for, and what the programs have written for them so far.
+struct JointReport<'a> {
+    session: &'a Session<'a>,
+    outputs: Outputs,
+    artifacts: Option<PathBuf>,
+    total_time: Option<Duration>,
+    started: Instant,
+    scratch: tempfile::TempDir,
+    /// Each distinct format, with the document of each program.
+    documents: Vec<(&'static str, Vec<String>)>,
+    /// The first page of each program's artifacts.
+    indices: Vec<String>,
+}
+
+impl<'a> JointReport<'a> {
+    fn open(session: &'a Session<'a>, args: &CheckArgs, named: &Named) -> Result<Self, Error> {
+        let (profile, mut inputs) =
+            args.selection().variables(session.variables.clone()).settings(session.workspace())?;
+        inputs.extend(named.files().cloned());
+        let outputs = Outputs::open(session, profile.outputs.as_deref().unwrap_or_default(), &[], &inputs)?;
+
+        let mut formats = Vec::from_iter(outputs.formats.iter().map(|(format, _)| format.name));
+        formats.sort_unstable();
+        formats.dedup();
+        Ok(Self {
+            session,
+            outputs,
+            artifacts: profile.artifacts.map(PathBuf::from),
+            total_time: profile.time_in_all,
+            started: Instant::now(),
+            scratch: super::child::scratch()?,
+            documents: formats.into_iter().map(|format| (format, Vec::new())).collect(),
+            indices: Vec::new(),
+        })
+    }
+
+    /// Runs one program, and keeps its documents.
+    fn run(&mut self, handover: &Handover, streams: &mut Streams<'_>) -> Exit {
+        // A fork and its original have checks of the same names, and so files of the same names.
+        let artifacts =
+            self.artifacts.as_ref().map(|it| if handover.is_beside_fork() { it.join("library") } else { it.clone() });
+        let index = artifacts.as_ref().map(|folder| self.session.folder.join(folder).join(INDEX));
+        let _ = index.as_ref().map(std::fs::remove_file);
+        let handover = handover.with_words(self.words_for(&handover.words, artifacts.as_deref()));
+
+        // The reports must not look complete if a program has written none.
+        let exit = match handover.run(self.session) {
+            Ok(exit @ (Exit::NothingSelected | Exit::Interrupted)) => exit,
+            Ok(exit) if self.documents.iter().all(|(format, _)| self.file_of(format).exists()) => exit,
+            Ok(exit) => exit.and(self.fail(&handover, &handover.without_reports(exit), streams)),
+            Err(error) => self.fail(&handover, &error, streams),
+        };
+
+        if let Some(text) = take(&self.file_of(TEXT)) {
+            self.outputs.text(streams, &text);
+        }
+        for ix in 0..self.documents.len() {
+            let document = take(&self.file_of(self.documents[ix].0));
+            self.documents[ix].1.extend(document);
+        }
+        self.indices.extend(index.and_then(|index| std::fs::read_to_string(index).ok()));
+        exit
+    }
+
+    fn file_of(&self, format: &str) -> PathBuf {
+        self.scratch.path().join(format)
+    }
+
+    /// The command of one program. It writes its documents into the scratch folder, and gets the time that is left.
+    fn words_for(&self, words: &Words, artifacts: Option<&Path>) -> Words {
+        let into_file = |format: &str| format!("{format}={}", self.file_of(format).display());
+        let text = match &self.outputs.texts[..] {
+            [Destination::Out] => TEXT.to_owned(),
+            [Destination::Err] => format!("{TEXT}=/dev/stderr"),
+            _ => into_file(TEXT),
+        };
+
+        let mut words = words.without_options(&REPLACED);
+        for output in [text].into_iter().chain(self.documents.iter().map(|(format, _)| into_file(format))) {
+            words = words.with("--output", output.as_ref());
+        }
+        if let Some(folder) = artifacts {
+            words = words.with("--artifacts", Path::new(".").join(folder).as_os_str());
+        }
+        if let Some(time) = self.total_time {
+            let left_ms = time.saturating_sub(self.started.elapsed()).as_millis().max(1);
+            words = words.with("--total-time", OsStr::new(&format!("{left_ms}ms")));
+        }
+        words
+    }
+
+    /// Prints an error, and writes the documents that the program should have written.
+    fn fail(&self, handover: &Handover, error: &Error, streams: &mut Streams<'_>) -> Exit {
+        let Some(cli) = handover.words.parsed() else { return streams.error(error) };
+        match &cli.command {
+            Some(Command::Check(args)) => fail(self.session, args, &Named::by(self.session, &cli), error, streams),
+            _ => streams.error(error),
+        }
+    }
+
+    fn finish(mut self, command: &str, exit: Exit, streams: &mut Streams<'_>) -> Exit {
+        let whole = Whole { command, exit, elapsed_us: self.started.elapsed().as_micros() as u64 };
+        let join = |format: &str, parts: &[String]| {
+            let advice = "build all crates of the project with one release of quorate";
+            joined(format, parts, &whole)
+                .ok_or_else(|| Error::Usage(format!("cannot join the {format} reports; {advice}")))
+        };
+
+        let Outputs { formats, errors, .. } = &mut self.outputs;
+        for (name, parts) in self.documents.iter().filter(|(_, parts)| !parts.is_empty()) {
+            for (_, destination) in formats.iter_mut().filter(|(format, _)| format.name == *name) {
+                let mut write = |streams: &mut Streams<'_>| {
+                    errors.record(join(name, parts).and_then(|text| destination.write(streams, &text)));
+                };
+                if *name == "github" { streams.with_commands(write) } else { write(streams) }
+            }
+        }
+        if let Some(folder) = self.artifacts.filter(|_| !self.indices.is_empty()) {
+            let index = join("html", &self.indices);
+            errors.record(index.and_then(|page| self.session.workspace().write(&folder.join(INDEX), page)));
+        }
+        errors.report(exit, streams)
+    }
+}
+
+/// Reads a file, and removes it.
+fn take(file: &Path) -> Option<String> {
+    let text = std::fs::read_to_string(file).ok()?;
+    std::fs::remove_file(file).ok().map(|()| text)
+}

@@ -1,0 +1,204 @@
+//! Finds the user's own protocols in a project and its cargo workspace, by reading files. It runs and builds nothing.
+//!
+//! | file | has the name `raft` if |
+//! |---|---|
+//! | `raft.py` | it imports quorate |
+//! | `any.rs`, outside of a crate's sources | it declares a protocol, and has that name for it or for itself |
+//! | `Cargo.toml`, and the sources of its crate | the crate has that name, was forked from `raft`, or declares it |
+//! | a model in any language that a spec names | the file has that name |
+
+use std::collections::BTreeMap;
+use std::path::{Path, PathBuf};
+
+use super::spelling::{Likeness, Spellings};
+use crate::compile::{Outline, Package, is_own_source, workspace_folders};
+use crate::project::{Workspace, find, models};
+use crate::text::file_kind::{is_python, is_rust};
+
+/// Where a protocol of the user is. Paths are absolute.
+#[derive(Clone)]
+pub(super) enum Place {
+    Crate(Box<Package>),
+    /// A model in any language, or a spec of programs.
+    File(PathBuf),
+}
+
+/// A protocol of the user that a name may mean.
+pub(super) struct Candidate {
+    pub(super) place: Place,
+    pub(super) likeness: Likeness,
+    /// Whether a spec, the command line or the workspace lists it. Only then may quorate run it.
+    pub(super) is_listed: bool,
+}
+
+/// The files that may have protocols, for the working directory or for one spec or run.
+#[derive(Default)]
+pub(super) struct Surroundings {
+    /// The models that specs or `--load` name.
+    listed: Vec<PathBuf>,
+    /// The root of each cargo workspace.
+    workspaces: Vec<PathBuf>,
+    python: Vec<PathBuf>,
+    /// The files in Rust that declare a protocol.
+    rust: BTreeMap<PathBuf, Outline>,
+    checkers: Vec<Package>,
+}
+
+impl Place {
+    pub(super) fn path(&self) -> &Path {
+        match self {
+            Self::Crate(package) => &package.folder,
+            Self::File(file) => file,
+        }
+    }
+}
+
+impl Surroundings {
+    /// Reads the project and the workspace around an absolute folder. Without a project, it reads only the folder itself.
+    pub(super) fn of(workspace: Workspace<'_>, folder: &Path) -> Self {
+        let mut surroundings = Self::default();
+        for spec in find::project_specs(workspace.around(folder)) {
+            surroundings.list(workspace, models::in_spec(workspace, &spec).iter().map(|(_, model)| &**model));
+        }
+
+        let of_cargo = workspace_folders(folder);
+        surroundings.workspaces.extend(of_cargo.first().cloned());
+        let mut tops: Vec<PathBuf> = find::project_folder(workspace, folder).into_iter().chain(of_cargo).collect();
+        tops.retain(|top| !is_own_source(top));
+        tops.sort();
+        tops.dedup_by(|inner, outer| inner.starts_with(outer));
+
+        if !tops.iter().any(|top| folder.starts_with(top)) {
+            surroundings.read(folder);
+        }
+        while let Some(top) = tops.pop() {
+            tops.extend(surroundings.read(&top));
+        }
+        surroundings
+    }
+
+    /// Models that the user has named.
+    pub(super) fn of_models<'m>(workspace: Workspace<'_>, models: impl Iterator<Item = &'m Path>) -> Self {
+        let mut surroundings = Self::default();
+        surroundings.list(workspace, models);
+        surroundings
+    }
+
+    /// Whether no name can mean a protocol here.
+    pub(super) fn is_empty(&self) -> bool {
+        self.listed.is_empty() && self.python.is_empty() && self.rust.is_empty() && self.checkers.is_empty()
+    }
+
+    /// Whether a bare name can lead to a program in Rust.
+    pub(super) fn lists_rust(&self) -> bool {
+        let is_member = |package: &Package| self.lists(&Place::Crate(Box::new(package.clone())));
+        self.listed_rust().next().is_some() || self.checkers.iter().any(is_member)
+    }
+
+    /// The files in Rust that specs or `--load` name.
+    pub(super) fn listed_rust(&self) -> impl Iterator<Item = &PathBuf> {
+        self.listed.iter().filter(|file| is_rust(file))
+    }
+
+    /// The protocols that a name may mean. One may come twice, with different evidence.
+    pub(super) fn candidates(&self, workspace: Workspace<'_>, name: &Spellings) -> Vec<Candidate> {
+        let mut all = Vec::new();
+        let mut add = |place: Place, likeness: Option<Likeness>| {
+            let is_listed = self.lists(&place);
+            all.extend(likeness.map(|likeness| Candidate { place, likeness, is_listed }));
+        };
+
+        for file in &self.listed {
+            add(Place::File(file.clone()), name.of_file(file));
+        }
+        for file in self.python.iter().filter(|file| name.of_file(file).is_some() && imports_quorate(file)) {
+            add(Place::File(file.clone()), name.of_file(file));
+        }
+        for package in &self.checkers {
+            add(Place::Crate(Box::new(package.clone())), name.of_crate(workspace, package));
+        }
+        for (file, outline) in &self.rust {
+            let declared = name.of_outline(outline);
+            match Package::around(file).filter(|package| package.owns(file) && !self.listed.contains(file)) {
+                Some(package) => add(Place::Crate(Box::new(package)), declared),
+                None => add(Place::File(file.clone()), declared.or(name.of_file(file))),
+            }
+        }
+        all
+    }
+
+    /// Whether this file in Rust seems to declare a protocol of that name.
+    pub(super) fn declares(&self, file: &Path, name: &Spellings) -> bool {
+        self.rust.get(file).is_some_and(|outline| name.of_outline(outline).is_some())
+    }
+
+    fn lists(&self, place: &Place) -> bool {
+        match place {
+            Place::File(file) => self.listed.contains(file),
+            Place::Crate(package) => {
+                workspace_folders(&package.folder).first().is_some_and(|root| self.workspaces.contains(root))
+            }
+        }
+    }
+
+    fn list<'m>(&mut self, workspace: Workspace<'_>, models: impl Iterator<Item = &'m Path>) {
+        for model in models.map(|model| workspace.path(model)) {
+            // A model that is gone keeps its name, so that the name is an error.
+            let model = model.canonicalize().unwrap_or(model);
+            if !self.listed.contains(&model) {
+                self.add_file(&model);
+                self.listed.push(model);
+            }
+        }
+    }
+
+    /// Adds the files of a folder, and returns the folders in it. Links to folders may lead anywhere, and are left out.
+    fn read(&mut self, folder: &Path) -> Vec<PathBuf> {
+        let mut inner = Vec::new();
+        // The protocols in the sources of quorate are the library.
+        let members = folder.read_dir().ok().filter(|_| !is_own_source(folder));
+        for member in members.into_iter().flatten().flatten() {
+            let path = member.path();
+            if !member.file_type().is_ok_and(|kind| kind.is_dir()) {
+                self.add_file(&path);
+            } else if !is_of_tools(&path) {
+                inner.push(path);
+            }
+        }
+        inner
+    }
+
+    fn add_file(&mut self, file: &Path) {
+        // Reading a pipe would never end.
+        let is_wanted = (is_python(file) || is_rust(file) || file.ends_with("Cargo.toml")) && file.is_file();
+        if !is_wanted {
+            return;
+        }
+
+        if is_python(file) {
+            self.python.push(file.to_owned());
+        } else if is_rust(file) {
+            self.rust.extend(Outline::with_protocol(file).map(|outline| (file.to_owned(), outline)));
+        } else {
+            self.checkers.extend(Package::around(file).filter(Package::is_checker));
+        }
+    }
+}
+
+/// Whether a folder has only the files of tools: it is hidden, a cache, an environment, or a fork's copy of its original.
+fn is_of_tools(folder: &Path) -> bool {
+    let name = folder.file_name().unwrap_or_default().to_string_lossy();
+    name.starts_with('.')
+        || ["node_modules", "site-packages"].contains(&&*name)
+        || ["CACHEDIR.TAG", "pyvenv.cfg"].iter().any(|mark| folder.join(mark).exists())
+        || name == "original" && folder.with_file_name(find::ORIGINAL).exists()
+}
+
+/// Whether a file in Python is a model. The `raft.py` of a service that implements Raft is none.
+fn imports_quorate(file: &Path) -> bool {
+    let text = std::fs::read(file).unwrap_or_default();
+    String::from_utf8_lossy(&text).lines().any(|line| {
+        let words = Vec::from_iter(line.split(|letter: char| !letter.is_alphanumeric() && letter != '_'));
+        words.contains(&"import") && words.contains(&"quorate")
+    })
+}
