@@ -1,4 +1,4 @@
-"""Where `print` leads. A search calls a handler thousands of times, so it shows only the first few distinct messages."""
+"""Where `print` leads. A search calls a handler thousands of times, so it shows only a few distinct messages."""
 
 from __future__ import annotations
 

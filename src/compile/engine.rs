@@ -85,7 +85,7 @@ impl Engine {
         }
     }
 
-    /// Whether the compiler generates the code of a program that only names the libraries. It refuses if a file is gone,
+    /// Whether the compiler would link a program that only names the libraries. It refuses if a file is gone,
     /// is from another compiler, lacks its code, or aborts at a panic. So no list of such causes is needed.
     fn is_usable(&self, mut rustc: Command) -> Result<bool, BuildError> {
         let scratch = tempfile::tempdir().map_err(BuildError::no_scratch)?;
@@ -96,7 +96,9 @@ impl Engine {
         std::fs::write(&probe, source).map_err(BuildError::no_scratch)?;
 
         self.offer(&LIBRARIES, &mut rustc);
-        rustc.args(["--edition=2024", "--emit=obj", "--out-dir"]).arg(scratch.path()).arg(&probe);
+        // The compiler makes some of its tests only before it links. The linker itself would only take time.
+        rustc.args(cfg!(unix).then_some("-Clinker=true"));
+        rustc.args(["--edition=2024", "--out-dir"]).arg(scratch.path()).arg(&probe);
         Ok(rustc.output().is_ok_and(|output| output.status.success()))
     }
 
@@ -144,4 +146,38 @@ pub(super) fn assignment(key: &str, path: &Path) -> OsString {
     let mut argument = OsString::from(format!("{key}="));
     argument.push(path);
     argument
+}
+
+#[cfg(all(test, unix))]
+mod tests {
+    use super::*;
+
+    /// An engine of empty libraries, which the compiler has built with these options.
+    fn built_in(folder: &Path, options: &[&str]) -> Engine {
+        std::fs::write(folder.join("lib.rs"), "").unwrap();
+        let mut engine = Engine::default();
+        for name in LIBRARIES {
+            let mut rustc = Command::new("rustc");
+            rustc.args(["lib.rs", "--crate-type=lib", "--emit=metadata,link", "--crate-name", name]).args(options);
+            assert!(rustc.current_dir(folder).status().unwrap().success());
+            // In the order in which cargo passes them.
+            engine
+                .libraries
+                .extend(["rlib", "rmeta"].map(|it| (name.to_owned(), folder.join(format!("lib{name}.{it}")))));
+        }
+        engine
+    }
+
+    #[test]
+    fn an_engine_that_cannot_be_linked_is_not_usable() {
+        let scratch = tempfile::tempdir().unwrap();
+        let is_usable = |engine: &Engine| engine.is_usable(Command::new("rustc")).unwrap();
+
+        let mut engine = built_in(scratch.path(), &[]);
+        assert!(is_usable(&engine));
+        engine.libraries.retain(|(_, file)| file.extension().is_some_and(|it| it == "rmeta"));
+        assert!(!is_usable(&engine));
+
+        assert!(!is_usable(&built_in(scratch.path(), &["-Cpanic=abort"])));
+    }
 }

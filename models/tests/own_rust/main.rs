@@ -71,7 +71,7 @@ impl Home {
         let mut shell = Command::new("sh");
         shell.args(["-c", &format!("exec 2>&1; PATH=$PWD/bin:$PATH; {line}")]).current_dir(self.path(""));
         shell.env("XDG_CACHE_HOME", self.path(".cache")).env("RUSTFLAGS", "-Copt-level=0");
-        shell.env_remove("CARGO").env_remove("GITHUB_ACTIONS");
+        shell.env_remove("CARGO").env_remove("GITHUB_ACTIONS").env_remove("RUSTC_WRAPPER");
         shell
     }
 

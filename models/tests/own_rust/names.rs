@@ -40,7 +40,7 @@ fn the_library_is_checked_on_request_and_its_commands_stay_with_it() {
     broken_fork(&home, "py");
     home.run("cd py && quorate check library:2pc --property agreement", 0, OF_THE_LIBRARY);
 
-    let report = home.run("cd py && quorate check library:2pc --crashes '{total=1,permanent=true}'", 1, "violated");
+    let report = home.run("cd py && quorate check library:2pc --crashes 1,forever", 1, "violated");
     let open = printed(&report, "open:");
     assert!(open.contains("--load library:two-phase-commit"), "{open}");
     stand_in(&home, "py");
