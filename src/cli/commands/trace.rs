@@ -15,6 +15,7 @@ use crate::program::printing::Prints;
 use crate::project::ModelOptions;
 use crate::project::models::is_spec;
 use crate::report::labelled_comparison;
+use crate::report::origin;
 use crate::report::style::{FAINT, paint};
 use crate::report::traces::{
     ReplayedTrace, TraceFormat, page_run, python_regression_test, python_test, rust_regression_test,
@@ -59,6 +60,7 @@ fn show(session: &Session<'_>, source: &str, states_max: usize, streams: &mut St
     match replay_found(session, &recorded) {
         Ok(replayed) => {
             let trace = in_full(session, &replayed, states_max);
+            write!(streams.out, "{}", origin::line_above(session.catalogue, &trace.instance.protocol))?;
             write!(streams.out, "{}", story_labelled(&trace, &Labels::in_system(&trace, &*replayed.system)))?;
             Prints::of(&trace, session.catalogue)
                 .lines()

@@ -124,11 +124,6 @@ impl<'r> Resolver<'r> {
         Ok(around.into_iter().find(Package::is_checker))
     }
 
-    /// Whether each name there means the library, so that the names need not be read.
-    pub(super) fn has_only_library(&mut self, mention: Mention<'_>) -> bool {
-        self.crates_around(mention).is_empty() && self.surroundings(mention).iter().all(|it| it.is_empty())
-    }
-
     /// Whether a name there can lead to a program in Rust.
     pub(super) fn may_run_rust(&mut self, mention: Mention<'_>) -> bool {
         self.crates_around(mention).iter().any(Package::is_checker)

@@ -57,13 +57,17 @@ impl Surroundings {
     /// Reads the project and the workspace around an absolute folder. Without a project, it reads only the folder itself.
     pub(super) fn of(workspace: Workspace<'_>, folder: &Path) -> Self {
         let mut surroundings = Self::default();
+        let project = find::project_folder(workspace, folder);
+        if project.as_deref().is_some_and(is_own_source) {
+            return surroundings;
+        }
         for spec in find::project_specs(workspace.around(folder)) {
             surroundings.list(workspace, models::in_spec(workspace, &spec).iter().map(|(_, model)| &**model));
         }
 
         let of_cargo = workspace_folders(folder);
         surroundings.workspaces.extend(of_cargo.first().cloned());
-        let mut tops: Vec<PathBuf> = find::project_folder(workspace, folder).into_iter().chain(of_cargo).collect();
+        let mut tops: Vec<PathBuf> = project.into_iter().chain(of_cargo).collect();
         tops.retain(|top| !is_own_source(top));
         tops.sort();
         tops.dedup_by(|inner, outer| inner.starts_with(outer));
@@ -82,11 +86,6 @@ impl Surroundings {
         let mut surroundings = Self::default();
         surroundings.list(workspace, models);
         surroundings
-    }
-
-    /// Whether no name can mean a protocol here.
-    pub(super) fn is_empty(&self) -> bool {
-        self.listed.is_empty() && self.python.is_empty() && self.rust.is_empty() && self.checkers.is_empty()
     }
 
     /// Whether a bare name can lead to a program in Rust.

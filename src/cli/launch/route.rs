@@ -244,7 +244,7 @@ impl<'r, 'b, 'w> Router<'r, 'b, 'w> {
 
     /// Each protocol of a spec as the spec writes it, with the code of its program. Empty if this program has them all.
     fn owners_in(&mut self, spec: &Path, mention: Mention<'_>) -> Result<Vec<(String, Option<Code>)>, Error> {
-        if find::are_shipped(&[spec.to_owned()]) || self.resolver.has_only_library(mention) {
+        if find::are_shipped(&[spec.to_owned()]) {
             return Ok(Vec::new());
         }
 
