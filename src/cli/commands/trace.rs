@@ -11,9 +11,11 @@ use crate::cli::{Error, Session, Streams};
 use crate::cluster::{Entry, find_entry};
 use crate::exit::Exit;
 use crate::program;
+use crate::program::printing::Prints;
 use crate::project::ModelOptions;
 use crate::project::models::is_spec;
 use crate::report::labelled_comparison;
+use crate::report::origin;
 use crate::report::style::{FAINT, paint};
 use crate::report::traces::{
     ReplayedTrace, TraceFormat, page_run, python_regression_test, python_test, rust_regression_test,
@@ -58,7 +60,12 @@ fn show(session: &Session<'_>, source: &str, states_max: usize, streams: &mut St
     match replay_found(session, &recorded) {
         Ok(replayed) => {
             let trace = in_full(session, &replayed, states_max);
+            write!(streams.out, "{}", origin::line_above(session.catalogue, &trace.instance.protocol))?;
             write!(streams.out, "{}", story_labelled(&trace, &Labels::in_system(&trace, &*replayed.system)))?;
+            Prints::of(&trace, session.catalogue)
+                .lines()
+                .iter()
+                .try_for_each(|line| writeln!(streams.out, "{line}"))?;
             let load = program::load_option(session.catalogue, &trace.instance.protocol);
             writeln!(streams.out, "{} {} replay {}{load}", paint(FAINT, "again:"), program::name(), code(&replayed))?;
             Ok(Exit::Expected)
