@@ -69,7 +69,9 @@ pub fn explore_with(
     resources: Resources<'_>,
 ) -> Result<Exploration, String> {
     let question = Question::of_system(system, settings).with(checkpoints, resources);
-    Ok(answer(&question, progress)?.decided().decisions().into())
+    #[expect(clippy::disallowed_methods, reason = "the caller asks for this search")]
+    let answer = answer(&question, progress)?;
+    Ok(answer.decided().decisions().into())
 }
 
 /// The result of a search.

@@ -51,7 +51,7 @@ fn former_counts(search: &Search<'_>, edition: Edition, locked: Lock) -> Option<
 
     // A search with more states cannot match, and may be far larger than today's.
     let trial = Trial::new(Purpose::FormerCounts, &check.with_instance(former), entry, RunLimits::within(search));
-    let trial = trial.as_checked().states_max(Some(locked.states.saturating_add(1))).on(search.hardware);
+    let trial = trial.like_the_check().states_max(Some(locked.states.saturating_add(1))).on(search.hardware);
     let trial = options.stop_when.into_iter().fold(trial, Trial::stopping);
 
     let (_, answer) = trial.answer().ok()?;

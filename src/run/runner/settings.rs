@@ -211,7 +211,7 @@ impl<'a> Runner<'a> {
         let check = CheckRequest { limits: self.limits(job.check.limits), ..job.check.clone() };
         if let Some(work) = self.work_as_base {
             let trial = Trial::new(Purpose::Base, &check, job.entry, RunLimits { progress, ..self.for_trials() });
-            return trial.as_checked().with_work(work).decide_on_threads().checked;
+            return trial.like_the_check().with_work(work).decide_on_threads().checked;
         }
 
         let search = Search {

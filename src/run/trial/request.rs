@@ -93,7 +93,7 @@ impl<'a> Trial<'a> {
     }
 
     /// Searches as the check says: along its scenario or by its method, and until it has what it expects.
-    pub(in crate::run) fn as_checked(mut self) -> Self {
+    pub(in crate::run) fn like_the_check(mut self) -> Self {
         self.options.stop_when = None;
         Self { method: None, ..self }
     }

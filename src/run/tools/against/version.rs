@@ -216,7 +216,7 @@ fn in_model(entry: &dyn Entry, question: Question<'_>, with_expectations: bool) 
     check.method = Some(question.method());
 
     let mut trial = Trial::new(Purpose::Base, &check, entry, question.runner.for_trials());
-    trial = trial.as_checked().with_paths(question.paths);
+    trial = trial.like_the_check().with_paths(question.paths);
     trial = if check.limits.time.is_some() { trial.with_any_work() } else { trial.with_work(question.work) };
     if !question.has_all_properties() {
         let names = entry.properties().into_iter().map(|card| card.name);

@@ -91,7 +91,7 @@ impl Searcher<'_> {
         // The time of a spec is meant for one check, and the audit has a limit of its own.
         check.limits.time = None;
 
-        let trial = Trial::new(Purpose::Safeguards, &check, self.entry, self.run).as_checked().states_max(states);
+        let trial = Trial::new(Purpose::Safeguards, &check, self.entry, self.run).like_the_check().states_max(states);
         let tried = trial.with_work(work).stopping(stop).with_paths(Paths::Violations).decide();
         self.pool.spend(tried.work);
         tried
