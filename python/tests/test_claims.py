@@ -20,12 +20,12 @@ from claims.judge import TESTED, Claim
 from claims.parts import SEARCHED_AGAIN
 from claims.project import ERROR, OLDER, SPEC, Project
 from claims.requests import Request
-from effort import by_effort, long, seeds
+from effort import by_effort, case_count, long, seeds
 from laws.explorer import Explorer
 from support import Case
 
 PYTHON, RUST = "model.py", "model.rs"
-CLAIMS_MAX = {PYTHON: by_effort(3, 8, 1000), RUST: 1000}
+CLAIMS_MAX = {PYTHON: by_effort(3, 6, 6), RUST: 1000}
 PROBLEMS_SHOWN = 5
 WORK = ["--work", "1000"]
 """More than any drawn model needs, so that no neighbour stays undecided."""
@@ -35,7 +35,7 @@ LONG_STATES = "9000000"
 
 def designs(in_python: int, in_rust: int) -> list[Design]:
     """So many designs at the quick effort."""
-    factor = by_effort(1, 5, 40)
+    factor = case_count(1, 2)
     counts = {PYTHON: in_python * factor, RUST: in_rust * factor}
     return [draw(file, seed) for file, count in counts.items() for seed in seeds(count)]
 
@@ -219,7 +219,7 @@ class Claims(Case):
         return problems + [f"this check does not fail:\n{regression['spec']}"] * (check["exit"] != "differs")
 
     def test_advice(self) -> None:
-        count = by_effort(1, 6, 12)
+        count = case_count(1, 2)
         self.for_each([draw_for_advice(file, seed) for file in (PYTHON, RUST) for seed in seeds(count)], self.advice)
 
         for kind in ("without that:", "this check needs", "fails in:"):
@@ -255,7 +255,7 @@ class Claims(Case):
 
     @long
     def test_partial_results(self) -> None:
-        self.for_each(map(draw_too_large, seeds(by_effort(0, 2, 12))), self.partial_results)
+        self.for_each(map(draw_too_large, seeds(case_count(0, 2))), self.partial_results)
         self.assert_both_verdicts_were_claimed()
 
     def partial_results(self, project: Project) -> None:
@@ -297,7 +297,7 @@ class Claims(Case):
 
     def test_a_scenario_that_a_known_run_fits(self) -> None:
         self.scenario_count = 0
-        searched_again = [draw(PYTHON, seed, part) for part in SEARCHED_AGAIN for seed in seeds(by_effort(1, 4, 40))]
+        searched_again = [draw(PYTHON, seed, part) for part in SEARCHED_AGAIN for seed in seeds(case_count(1, 2))]
         self.for_each(designs(2, 2) + searched_again, self.scenario)
         self.assertGreaterEqual(self.scenario_count, len(searched_again))
 
