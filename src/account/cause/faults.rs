@@ -9,7 +9,7 @@
 //! | neither | `the violation also occurs without the 2 faults of this run` |
 //! | unknown | ``server crashes at step 2, `Ack` to client is lost at step 5 (the violation may not need that)`` |
 
-use super::quote;
+use super::quotes::quote;
 use crate::cluster::{Entry, find_entry};
 use crate::model::Budget;
 use crate::system::{Action, Explain, Meaning, StepKind};

@@ -9,7 +9,7 @@
 //!
 //! 1. the place at which the code panics;
 //! 2. the first step at which a *deviation*, a deliberate mistake in the protocol, makes a difference;
-//! 3. the [faults](mod@faults) that the violation needs, and the step at which stateright's tester rejects its history;
+//! 3. the faults that the violation needs, and the step at which stateright's tester rejects its history;
 //! 4. the step after which the violation is unavoidable.
 //!
 //! All are computed. The *labels* of a trace come from a replay: they have the model's words for each step, and the
@@ -17,23 +17,21 @@
 //! correct protocol has the violation too, so that claim needs another replay. Steps are numbered from 1.
 
 mod faults;
+mod quotes;
 
 use std::collections::BTreeSet;
 
 use serde::{Deserialize, Serialize};
 
 use self::faults::{Blame, FaultyRun};
+pub(super) use self::quotes::{effect, quote};
 use crate::cluster::{Entry, Instance, find_entry};
 use crate::model::{Environment, FAULTS, WithinSteps};
 use crate::running::places_of_panic;
 use crate::system::{Action, Breakdown, Explain};
-use crate::text::visible::{cut, visible};
-use crate::trace::{
-    Contrast, Ending, Labels, NoReturn, Outcome, Phrase, Replay, Step, Trace, invalidating_step, retake,
-};
+use crate::text::visible::visible;
+use crate::trace::{Contrast, Ending, Labels, NoReturn, Outcome, Replay, Step, Trace, invalidating_step, retake};
 
-/// The width at which a quote is cut.
-const QUOTE_WIDTH_MAX: usize = 100;
 /// A report's name for the correct protocol. That may be a fork with a bug of its own, so no report calls it correct.
 const PLAIN: &str = "the protocol without the deviation";
 
@@ -369,25 +367,4 @@ fn difference(actual: &Step, correct: &Step, labels: &Labels) -> String {
         [None, Some(missing)] => format!("{PLAIN} also {}", effect(&missing, None)),
         [None, None] => format!("{PLAIN} takes {} differently", quote(&labels.text(&actual.action))),
     }
-}
-
-/// Text of the model in backticks, cut to one width. Its own backticks become apostrophes, so that none ends the quote.
-pub(super) fn quote(text: &dyn std::fmt::Display) -> String {
-    format!("`{}`", cut(&visible(&text.to_string()).replace('`', "'"), QUOTE_WIDTH_MAX))
-}
-
-/// An effect with its object in quotes: ``sends `Vote` to server1``. If it is long, most of the start that it shares
-/// with `other` is left out, so that the difference is not cut off.
-pub(super) fn effect(Phrase { verb, object, tail }: &Phrase, other: Option<&Phrase>) -> String {
-    let words = Vec::from_iter(object.split(' '));
-    let other_words = other.into_iter().flat_map(|other| other.object.split(' '));
-    let shared_count = words.iter().zip(other_words).take_while(|(word, other)| *word == other).count();
-
-    let quoted = if object.len() <= QUOTE_WIDTH_MAX || shared_count <= 2 {
-        quote(&object)
-    } else {
-        // The first word names the field, and the last shared word leads up to the difference.
-        quote(&format!("{} … {}", words[0], words[shared_count - 1..].join(" ")))
-    };
-    format!("{verb} {quoted}{}", visible(tail).replace('`', "'"))
 }

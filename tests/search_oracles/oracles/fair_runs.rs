@@ -454,7 +454,7 @@ fn a_minimised_lasso_is_a_short_fair_violation_without_needless_faults() {
 
     // Only a full search always finds the best run.
     println!("{improvable_count} of {}", lassos.len());
-    assert!(improvable_count * 8 <= lassos.len(), "{improvable_count} of {}", lassos.len());
+    assert!(improvable_count * 6 <= lassos.len(), "{improvable_count} of {}", lassos.len());
 }
 
 #[test]

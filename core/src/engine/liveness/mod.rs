@@ -176,7 +176,7 @@ fn violation(
     end: &mut dyn FnMut(StateIx) -> bool,
 ) -> Result<Option<Finding>, StopReason> {
     let kind = graph.system.properties()[property_ix].kind;
-    watch.report_pass(graph);
+    watch.report_pass(graph.system, u64::from(graph.state_count()));
     let mut marks = Marks::new(graph, property_ix, watch)?;
 
     // Code that panics in a reachable state violates its property, whatever follows.

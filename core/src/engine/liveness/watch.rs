@@ -4,10 +4,10 @@
 
 use std::time::Instant;
 
-use super::graph::Graph;
 use crate::engine::exploration::{Limits, Statistics, StopReason};
 use crate::engine::progress::Progress;
 use crate::memory::Meter;
+use crate::system::Explain;
 
 /// Enforces the limits of the search during liveness checking.
 pub(in super::super) struct Watch<'a> {
@@ -29,10 +29,9 @@ impl Watch<'_> {
     }
 
     /// Reports the work of analysing one property, which computes the steps of all states again.
-    pub(super) fn report_pass(&self, graph: &Graph<'_>) {
+    pub(super) fn report_pass(&self, system: &dyn Explain, state_count: u64) {
         let steps_per_state = self.statistics.generated.div_ceil(self.statistics.distinct.max(1));
-        let step_count = u64::from(graph.state_count()) * steps_per_state;
-        self.progress.worked(step_count * graph.system.internals().work.step_work());
+        self.progress.worked(state_count * steps_per_state * system.internals().work.step_work());
     }
 
     /// Reports progress, and checks all limits.

@@ -14,7 +14,7 @@
 use super::cache::are_alike;
 use super::contrast::path_of;
 use super::follower::{Course, Follower};
-use super::shrink::MINIMISING_WORK;
+use super::passes::MINIMISING_WORK;
 use super::stuck::ADDED_STEPS_MAX;
 use crate::cluster::AnyCluster;
 use crate::engine::{Ending, Path};

@@ -22,6 +22,9 @@ use crate::sort::Arrange;
 use crate::system::{Action, ActionKind};
 use crate::traversal::{Order, Traversal};
 
+/// The work of minimising one run, in steps of the full search. It takes a second or two.
+pub(crate) const MINIMISING_WORK: u64 = 1 << 24;
+
 /// State limit of one search for a shortcut.
 const SHORTCUT_STATES_MAX: usize = 6_000;
 /// Limit on the work in the model's code of one pass of such searches, in steps. Each new state may be a call of Python.

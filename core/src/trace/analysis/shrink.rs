@@ -5,14 +5,11 @@
 
 use super::cache::{State, TransitionCache, shows_at_the_end};
 use super::order::canonical;
-use super::passes::{Shrinking, shrink};
+use super::passes::{MINIMISING_WORK, Shrinking, shrink};
 use crate::cluster::Instance;
 use crate::engine::Path;
 use crate::system::Explain;
 use crate::trace::Bounds;
-
-/// The work of minimising one run, in steps of the full search. It takes a second or two.
-pub(crate) const MINIMISING_WORK: u64 = 1 << 24;
 
 /// Shortens `path` while keeping a finding of the property, and puts it in [`canonical`] order. A liveness
 /// counterexample loses its needless faults first, even if it then has more steps.

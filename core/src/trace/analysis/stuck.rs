@@ -11,8 +11,7 @@
 
 use super::cache::{State, TransitionCache};
 use super::follower::{Course, Follower};
-use super::passes::{Shrinking, remove_groups, shrink};
-use super::shrink::MINIMISING_WORK;
+use super::passes::{MINIMISING_WORK, Shrinking, remove_groups, shrink};
 use crate::engine::{Ending, Path};
 use crate::running::{attempt, quietly};
 use crate::system::{Action, Explain, PropertyKind};
