@@ -222,9 +222,10 @@ impl Line {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::cluster::Instance;
     use crate::engine::{Frontier, Progress};
     use crate::run::Job;
-    use crate::spec::{Instance, Resolved};
+    use crate::spec::Resolved;
 
     #[expect(clippy::disallowed_methods, reason = "nothing is searched: only the name is shown")]
     fn job(protocol: &str, name: &str) -> Job<'static> {
