@@ -2,6 +2,8 @@
 
 import json
 import re
+import signal
+import subprocess
 
 from support import long
 from test_neighbours import AGAINST, ONE_MORE, SHOP, Shop
@@ -109,6 +111,18 @@ class Growth(Shop):
     def test_a_growth_names_the_limit_that_has_ended_its_searches(self) -> None:
         self.model(COUNTERS)
         self.assertNotIn("--work", self.quorate("check model.py --grow --search full --max-states 30", 0, "--max-states"))
+
+    def test_an_interrupted_growth_blames_no_limit(self) -> None:
+        self.model(MANY_PARAMETERS)
+        loads = self.folder / "loads.txt"
+        process = self.start("check model.py --grow=9 --work 100000", stdout=subprocess.PIPE, text=True)
+        self.wait_until(lambda: loads.exists() and len(set(loads.read_text().splitlines())) > 2)
+
+        process.send_signal(signal.SIGTERM)
+        printed, _ = process.communicate()
+        self.assertEqual(process.returncode, 130)
+        self.assertIn("it was interrupted", printed)
+        self.assertNotIn("--work", printed)
 
     def test_variables_apply_to_a_growth_as_their_options_do(self) -> None:
         self.versions(ONE_MORE)

@@ -50,7 +50,9 @@ pub(crate) fn as_text(account: &GrowthAccount, layout: Layout<'_>) -> String {
     text += &own_caveats(&account.caveats, layout);
 
     let GrowthAccount { decided, undecided, work, .. } = *account;
-    let next = if undecided > 0 {
+    let next = if undecided > 0 && account.limits.is_empty() {
+        "it was interrupted".to_owned()
+    } else if undecided > 0 {
         format!("raise {} to decide more", account.limits.join(" and "))
     } else {
         "--grow=STEPS sets how far it goes".to_owned()

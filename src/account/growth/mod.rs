@@ -40,7 +40,7 @@ pub(crate) struct GrowthAccount {
     /// The number of instances without an undecided property, and of the others.
     pub(crate) decided: usize,
     pub(crate) undecided: usize,
-    /// The options that would let the growth decide more.
+    /// The options that would let the growth decide more. Empty if a signal has ended it.
     #[serde(skip)]
     pub(crate) limits: Vec<&'static str>,
     /// In the units of `--work`.
@@ -133,6 +133,16 @@ impl GrowthAccount {
             work: (growth.work + WORK_UNIT / 2) / WORK_UNIT,
             result,
             exit,
+        }
+    }
+
+    /// Records that a signal or the user's time has ended the growth, and not its own limits.
+    pub(crate) fn note_cut(&mut self, reason: StopReason) {
+        if reason == StopReason::Interrupted {
+            self.limits.clear();
+            self.exit = self.exit.and(Exit::Interrupted);
+        } else {
+            self.limits = vec!["--max-time"];
         }
     }
 }

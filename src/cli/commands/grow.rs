@@ -8,6 +8,7 @@ use crate::cli::output::{Destination, GrowthFormat, growth_outputs};
 use crate::cli::progress::Line;
 use crate::cli::{Session, Streams};
 use crate::cluster::Entry;
+use crate::engine::StopReason;
 use crate::exit::Exit;
 use crate::memory::Ceiling;
 use crate::program;
@@ -48,14 +49,15 @@ pub(super) fn grow(
     if let Some(reason) = growth.obstacle(0) {
         return Err(Error::Usage(visible(&reason).into_owned()));
     }
-    if run.is_cut() && !session.is_interrupted() {
-        streams.note("the limit on time has ended the growth");
-    }
 
     let mut account = GrowthAccount::of(&growth);
     if session.is_interrupted() {
-        account.exit = account.exit.and(Exit::Interrupted);
-    } else if account.exit == Exit::Undecided && check.undecided_allowed {
+        account.note_cut(StopReason::Interrupted);
+    } else if run.is_cut() {
+        streams.note("the limit on time has ended the growth");
+        account.note_cut(StopReason::Time);
+    }
+    if account.exit == Exit::Undecided && check.undecided_allowed {
         account.exit = Exit::Expected;
     }
 

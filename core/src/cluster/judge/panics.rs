@@ -67,9 +67,20 @@ impl Judge {
         }
 
         if let Some(count) = &self.evaluation_count {
-            count.fetch_add(1, Ordering::Relaxed);
+            count.fetch_add(self.calls_for(state, condition_ix), Ordering::Relaxed);
         }
         self.found_or_panicked(condition_ix, self.try_evaluate_in(state, condition_ix))
+    }
+
+    /// What evaluating a condition in another process costs, in calls. One that reads the network gets every message.
+    fn calls_for(&self, state: &[Word], condition_ix: usize) -> u64 {
+        const MESSAGES_PER_CALL: usize = 16;
+
+        if self.conditions.reads(condition_ix) != Reads::World {
+            return 1;
+        }
+        let in_flight: usize = (0..self.nodes.len()).map(|node| self.words.inbox(node, state[node]).len()).sum();
+        1 + (in_flight / MESSAGES_PER_CALL) as u64
     }
 
     /// Calls a state condition with what it reads of `state`.

@@ -16,7 +16,8 @@ use crate::system::{ActionKind, Explain};
 
 const BATCHES_MAX: u64 = 8;
 const WALKS_PER_BATCH: u64 = 32;
-const WALK_STEPS_MAX: u32 = 500;
+/// For the full search too. A deeper one with so few states usually follows a pile of copies, which grows with each step.
+const STEPS_MAX: u32 = 500;
 
 /// The caveats about what no run of a proved check uses. `system` is the system of the full search, and `unused_by_proof`
 /// are the oversights that the reductions have reported.
@@ -65,7 +66,7 @@ fn after_proof(
     unused_by_proof: Vec<Caveat>,
 ) -> Vec<Caveat> {
     let run = RunLimits::within(search);
-    let trial = Trial::new(Purpose::Coverage, search.check, search.entry, run);
+    let trial = Trial::new(Purpose::Coverage, search.check, search.entry, run).depth_max(Some(STEPS_MAX));
 
     if decisions.first().method != Method::Full
         && !unconfirmed_lines(system, &unused_by_proof).is_empty()
@@ -103,7 +104,7 @@ fn batch_of_walks(batch_ix: u64) -> WalkSettings {
     WalkSettings {
         threads: 1,
         strategy: WalkStrategy::Mixed,
-        steps_max: WALK_STEPS_MAX,
+        steps_max: STEPS_MAX,
         first_walk: batch_ix * WALKS_PER_BATCH,
         walks_max: WALKS_PER_BATCH,
         stop_at_violation: false,
