@@ -115,7 +115,7 @@ class Growth(Shop):
     def test_an_interrupted_growth_blames_no_limit(self) -> None:
         self.model(MANY_PARAMETERS)
         loads = self.folder / "loads.txt"
-        process = self.start("check model.py --grow=9 --work 100000", stdout=subprocess.PIPE, text=True)
+        process = self.start("check model.py --grow=9 --work 100000", stdout=subprocess.PIPE)
         self.wait_until(lambda: loads.exists() and len(set(loads.read_text().splitlines())) > 2)
 
         process.send_signal(signal.SIGTERM)
