@@ -153,7 +153,7 @@ fn a_condition_stands_beside_the_verdict_only_where_the_faults_can_make_it_false
 fn the_heading_has_the_settings_that_are_on() {
     assert_check("master-slave --property read-your-writes", 0, &["mode=semi-synchronous, reading=log"]);
     let out = passing(&Empty::new("heading"), "raft -p terms=1 --property election-safety");
-    assert!(out.starts_with("raft  servers=3, terms=1, requests=1, batch=1;"), "{out}");
+    assert!(out.starts_with("code: quorate's library\nraft  servers=3, terms=1, requests=1, batch=1;"), "{out}");
 }
 
 #[test]
@@ -194,5 +194,5 @@ fn each_kind_of_fault_that_never_happens_gets_a_warning_and_a_spec_still_passes(
 #[test]
 fn a_check_that_passes_is_short_and_says_each_premise_once() {
     let out = passing(&Empty::new("short-green"), "2pc");
-    assert!(out.lines().count() <= 17 && out.matches("no node crashes").count() == 1, "{out}");
+    assert!(out.lines().count() <= 18 && out.matches("no node crashes").count() == 1, "{out}");
 }

@@ -52,5 +52,8 @@ fn contradicting_parameters_are_marked_at_the_one_to_blame() {
 #[test]
 fn walks_name_their_instance() {
     let (_, out, _) = Empty::new("walks-heading").run(&["simulate", "2pc", "--crashes", "1", "--walks", "5"]);
-    assert!(out.starts_with("two-phase-commit  participants=2") && out.contains("at most 1 crash"), "{out}");
+    assert!(
+        out.starts_with("code: quorate's library\ntwo-phase-commit  participants=2") && out.contains("at most 1 crash"),
+        "{out}"
+    );
 }

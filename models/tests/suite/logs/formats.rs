@@ -136,6 +136,7 @@ fn standard_input_is_read_and_quoted() {
     let mut child = command.stdout(Stdio::piped()).stderr(Stdio::null()).spawn().unwrap();
     child.stdin.take().unwrap().write_all(&gzip(b"timer=Election\nstate.commit=7")).unwrap();
     let text = String::from_utf8(child.wait_with_output().unwrap().stdout).unwrap();
+    let text = text.strip_prefix("code: quorate's library\n").expect(&text);
     assert!(text.starts_with("rejected: stdin:2: no run of raft explains this line\n  state.commit=7\n"), "{text}");
 }
 
