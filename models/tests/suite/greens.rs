@@ -194,5 +194,5 @@ fn each_kind_of_fault_that_never_happens_gets_a_warning_and_a_spec_still_passes(
 #[test]
 fn a_check_that_passes_is_short_and_says_each_premise_once() {
     let out = passing(&Empty::new("short-green"), "2pc");
-    assert!(out.lines().count() <= 18 && out.matches("no node crashes").count() == 1, "{out}");
+    assert!(out.lines().count() <= 17 && out.matches("no node crashes").count() == 1, "{out}");
 }
