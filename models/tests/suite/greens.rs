@@ -153,7 +153,7 @@ fn a_condition_stands_beside_the_verdict_only_where_the_faults_can_make_it_false
 fn the_heading_has_the_settings_that_are_on() {
     assert_check("master-slave --property read-your-writes", 0, &["mode=semi-synchronous, reading=log"]);
     let out = passing(&Empty::new("heading"), "raft -p terms=1 --property election-safety");
-    assert!(out.starts_with("raft  servers=3, terms=1, requests=1, batch=1;"), "{out}");
+    assert!(out.starts_with("code: quorate's library\nraft  servers=3, terms=1, requests=1, batch=1;"), "{out}");
 }
 
 #[test]
