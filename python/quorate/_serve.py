@@ -198,6 +198,7 @@ class _Server:
             self.ticks_left = None
             return self.explain(error)
         finally:
+            self.output.flush()
             sys.stdout = sys.stderr
             if request.get("trace"):
                 sys.settrace(None)
@@ -219,7 +220,7 @@ class _Server:
         traits["diagrams"] = True
         traits["store_actions"] = any(node._role._is_store for node in context.nodes)
         traits["partial_steps"] = True
-        traits["prints"] = bool({"print", "pprint"} & mentions.names)
+        traits["prints"] = bool({"print", "pprint", "stdout"} & mentions.names)
         files = {"files": self.loader.texts, "inputs": self.loader.inputs}
         return {"version": VERSION, "model": model, **files, **traits}
 

@@ -101,6 +101,16 @@ pub(crate) fn protocols(session: &Session<'_>, source: &str) -> Vec<String> {
     read(session, source).into_iter().flatten().filter_map(protocol).collect()
 }
 
+/// The distinct origins of the checks with a run, if `source` is a file with a JSON report.
+#[cfg(feature = "cli")]
+pub(crate) fn origins(session: &Session<'_>, source: &str) -> Vec<crate::program::CodeOrigin> {
+    let workspace = session.workspace();
+    // A pipe can be read only once.
+    let is_file = workspace.path(source).is_file() && !source.starts_with("/dev/stdin");
+    let file = is_file.then(|| workspace.read(source.as_ref()).ok()).flatten();
+    file.map(|file| json::origins_of_traces(&file.text)).unwrap_or_default()
+}
+
 fn parse(text: &str, place: String) -> Result<Saved, Error> {
     Ok(Saved::Trace(Box::new(Found { trace: Trace::parse(text, &place)?, place })))
 }

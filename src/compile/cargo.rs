@@ -5,19 +5,23 @@
 //! local package that this record does not confirm, quorate cleans that package, and builds again.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::io;
 use std::path::{Path, PathBuf};
 use std::time::SystemTime;
 
 use serde::{Deserialize, Serialize};
 use toml_edit::Item;
 
-use super::cache::{BuildFolder, MODELS, modified};
+use super::cache::{BuildFolder, MODELS, digest, modified};
 use super::direct::Built;
 use super::error::BuildError;
 use super::inputs::{Before, Hashes, hash_of_file};
 use super::package::{MANIFEST, Package};
 use super::tools::{Artifact, Tools};
 use super::workspace::is_own_source;
+
+/// The folder from which cargo lists the sources of a program.
+const ROOT: &str = "/";
 
 /// The last build of a crate that has succeeded.
 #[derive(Default, Serialize, Deserialize)]
@@ -65,11 +69,29 @@ pub(super) fn build(package: &Package, tools: &mut Tools<'_>) -> Result<Built, B
         let all = sources.iter().cloned().chain(package.likely_sources());
         cache.end_build(&LocalPackages::of(&artifacts).record(all, &before))?;
     }
+    let program = under_own_name(&program, package).map_err(BuildError::at(&program))?;
     Ok(Built { program, sources, has_cli: package.has_cli(), variables: BTreeMap::new() })
+}
+
+/// Gives a program a second name that no other crate has. Crates that share a target folder may each have a binary
+/// `check`, and cargo replaces one by the other without a word.
+fn under_own_name(program: &Path, package: &Package) -> io::Result<PathBuf> {
+    let of_crate = digest(package.folder.as_os_str().as_encoded_bytes());
+    let own = program.with_file_name(format!("quorate-{of_crate}")).with_extension(std::env::consts::EXE_EXTENSION);
+
+    // Another command may be about to start the old one, so the name is never missing.
+    let new = own.with_extension(std::process::id().to_string());
+    std::fs::hard_link(program, &new).or_else(|_| std::fs::copy(program, &new).map(drop))?;
+    let renamed = std::fs::rename(&new, &own);
+    // Renaming does nothing if both names are of one file.
+    let _ = std::fs::remove_file(new);
+    renamed.map(|()| own)
 }
 
 fn run(package: &Package, binary: Option<&str>, tools: &mut Tools<'_>) -> Result<Vec<Artifact>, BuildError> {
     let mut cargo = tools.cargo_build(&package.folder);
+    // The user's setting would make the paths of the sources relative to an unknown folder.
+    cargo.env("CARGO_BUILD_DEP_INFO_BASEDIR", ROOT);
     cargo.args(binary.map(|name| format!("--bin={name}")));
     tools.run(cargo).map_err(|error| error.or_full_disk(&package.folder))
 }
@@ -145,5 +167,5 @@ fn prerequisites(rule: &str) -> Vec<PathBuf> {
     // No path has this character, so it can stand for an escaped space.
     const SPACE: &str = "\0";
     let files = rule.split_once(": ").map_or("", |(_, files)| files).replace("\\ ", SPACE);
-    files.split_whitespace().map(|file| file.replace(SPACE, " ").into()).collect()
+    files.split_whitespace().map(|file| Path::new(ROOT).join(file.replace(SPACE, " "))).collect()
 }

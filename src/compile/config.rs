@@ -79,7 +79,9 @@ impl<'a> Configuration<'a> {
     /// # Errors
     /// The first setting that only cargo reads.
     pub(super) fn require_plain(&self, host: &str) -> Result<(), NeedsCargo> {
-        let set = self.variables.iter().filter(|(_, value)| !value.is_empty());
+        // Even if it is empty, this one hides `RUSTFLAGS`.
+        let hides_flags = |name: &str| name == "CARGO_ENCODED_RUSTFLAGS" && self.variables.contains_key("RUSTFLAGS");
+        let set = self.variables.iter().filter(|(name, value)| !value.is_empty() || hides_flags(name));
         if let Some(name) = set.map(|(name, _)| name).find(|name| is_only_for_cargo(name, host)) {
             return Err(NeedsCargo::Variable(name.clone()));
         }

@@ -91,6 +91,11 @@ impl Outline {
         types.chain(strings).map(str::to_owned).collect()
     }
 
+    /// Whether its protocol is one of quorate. A service may have a trait `Protocol` of its own.
+    pub(crate) fn is_of_quorate(&self) -> bool {
+        ["protocol !", "actor_entry", "quorate", "stateright"].into_iter().any(|phrase| self.has(phrase))
+    }
+
     fn has_protocol(&self) -> bool {
         ["protocol !", "Protocol for", "actor_entry"].into_iter().any(|phrase| self.has(phrase))
     }

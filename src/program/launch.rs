@@ -4,7 +4,7 @@
 //! for this protocol, and print it in the commands that it suggests: `quorate check lock` would not find it again.
 
 use std::collections::BTreeMap;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::sync::OnceLock;
 
 use serde::{Deserialize, Serialize};
@@ -36,6 +36,12 @@ pub(crate) struct Launch {
     /// The protocols of the library that the user has asked for, although the user's own code has their names.
     #[serde(default)]
     pub(crate) of_library: Vec<String>,
+    /// Those among them for which `--load` asks. Their bare names then mean the library in specs too.
+    #[serde(default)]
+    pub(crate) loaded_of_library: Vec<String>,
+    /// If the command has several programs: where this one says what `--property` has selected.
+    #[serde(default)]
+    pub(crate) property_names: Option<PathBuf>,
     /// For each spec that needs several programs, as the command line names it: the protocols that this one must skip.
     #[serde(default)]
     pub(crate) elsewhere: BTreeMap<String, Vec<String>>,
@@ -117,6 +123,16 @@ pub(crate) fn loaded_path() -> Option<&'static str> {
 /// The protocols of the library that each command must ask for, because their bare names mean the user's own code.
 pub(crate) fn chosen_of_library() -> &'static [String] {
     Launch::received().map_or(&[], |launch| &launch.of_library)
+}
+
+/// Whether `--load` has asked for this protocol of the library.
+pub(crate) fn is_loaded_of_library(name: &str) -> bool {
+    Launch::received().is_some_and(|launch| launch.loaded_of_library.iter().any(|it| it == name))
+}
+
+/// See [`Launch::property_names`].
+pub(crate) fn file_for_property_names() -> Option<&'static Path> {
+    Launch::received()?.property_names.as_deref()
 }
 
 /// The protocols of a spec whose checks another program runs.

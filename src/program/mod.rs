@@ -16,7 +16,10 @@ use std::sync::OnceLock;
 use quorate_core::nearest::named;
 
 pub use self::launch::Linked;
-pub(crate) use self::launch::{Launch, checked_elsewhere, chosen_of_library, is_target_file, loaded_path, target_file};
+pub(crate) use self::launch::{
+    Launch, checked_elsewhere, chosen_of_library, file_for_property_names, is_loaded_of_library, is_target_file,
+    loaded_path, target_file,
+};
 #[cfg(feature = "cli")]
 pub(crate) use self::launch::{Naming, Supervisor};
 pub(crate) use self::origin::CodeOrigin;

@@ -7,6 +7,8 @@ use std::path::{Path, PathBuf};
 
 use tempfile::NamedTempFile;
 
+use crate::program::printing::diversion;
+
 /// A longer chain of symlinks is treated as a cycle.
 const LINKS_MAX: usize = 40;
 
@@ -72,7 +74,8 @@ pub(crate) fn is_stream(path: &Path) -> bool {
 }
 
 pub(crate) fn open_stream(path: &Path) -> io::Result<File> {
-    OpenOptions::new().append(true).open(path)
+    // While a model in Rust runs, these paths lead to what it prints.
+    diversion::original_stream(path).unwrap_or_else(|| OpenOptions::new().append(true).open(path))
 }
 
 /// Like [`prepare`], for an output folder.

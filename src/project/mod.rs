@@ -22,6 +22,8 @@ mod workspace;
 
 pub use error::Error;
 pub use options::ModelOptions;
+#[cfg(feature = "cli")]
+pub(crate) use properties::PropertyNames;
 pub use properties::SelectedProperties;
 pub(crate) use properties::unknown_target;
 pub use scaffold::{NewCrate, Origin, project_settings, write_models};

@@ -108,6 +108,7 @@ pub(super) fn is_for_other_program(workspace: Workspace<'_>, spec: &Path) -> boo
     let protocols = protocols_in(workspace, spec);
     let lacks_file = program::target_file().is_some() && !protocols.iter().any(|name| program::is_target_file(name));
     let is_of_other = |name: &String| match workspace.entry(name) {
+        Some(entry) if program::is_loaded_of_library(entry.card().name) => false,
         Some(entry) => !name.starts_with(LIBRARY_PREFIX) && program::name_in_specs(entry) != entry.card().name,
         None => true,
     };

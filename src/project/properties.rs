@@ -1,11 +1,15 @@
 //! Restricts protocols to some of their properties. The others are neither checked nor reported.
 
 use std::collections::BTreeMap;
+use std::path::Path;
+
+use serde::{Deserialize, Serialize};
 
 use super::error::Error;
 use super::workspace::Workspace;
 use crate::cluster::{AnyCluster, AssumptionCard, Entry, EntryInternals, HANDLERS_BEHAVE, Instance, Roles};
 use crate::model::{DeviationCard, LogInvariant, NetworkKind, Parameter, ProtocolInfo, Reductions};
+use crate::program;
 use crate::spec::{CheckRequest, named, suggestion};
 use crate::system::{Explain, ObservableCard, PropertyCard};
 
@@ -66,15 +70,12 @@ impl<'s> Protocols<'s> {
             check.lock = None;
         }
         checks.retain(|check| !check.selected.is_empty());
-        let selected = || checks.iter().flat_map(|check| &check.selected).map(String::as_str);
-        match names.iter().find(|name| named(name, selected()).is_none()) {
-            None => Ok(()),
-            Some(name) if named(name, known.iter().map(String::as_str)).is_none() => {
-                Err(Error::Usage(unknown(name, &known)))
-            }
-            Some(name) => Err(Error::NothingSelected(format!(
-                "nothing selected: each check leaves out `{name}`, by its `properties` or `skip_properties`"
-            ))),
+
+        let selected = checks.iter().flat_map(|check| check.selected.clone()).collect();
+        let found = PropertyNames { known, selected };
+        match program::file_for_property_names() {
+            Some(file) => found.report_to(file),
+            None => found.require(names),
         }
     }
 
@@ -98,6 +99,50 @@ impl<'s> Protocols<'s> {
 
     fn whole(&self, check: &CheckRequest) -> &'s dyn Entry {
         self.workspace.entry(&check.instance.protocol).expect("the spec was read against the catalogue")
+    }
+}
+
+/// What the names of `--property` have found in one program, or in all programs of a command.
+#[derive(Default, Serialize, Deserialize)]
+pub(crate) struct PropertyNames {
+    /// All properties of the protocols of the checks.
+    known: Vec<String>,
+    /// Those that are named, and that some check includes.
+    selected: Vec<String>,
+}
+
+impl PropertyNames {
+    /// Requires that each of the user's names has selected a property.
+    pub(crate) fn require(&self, names: &[String]) -> Result<(), Error> {
+        match names.iter().find(|name| named(name, self.selected.iter().map(String::as_str)).is_none()) {
+            None => Ok(()),
+            Some(name) if named(name, self.known.iter().map(String::as_str)).is_none() => {
+                Err(Error::Usage(unknown(name, &self.known)))
+            }
+            Some(name) => Err(Error::NothingSelected(format!(
+                "nothing selected: each check leaves out `{name}`, by its `properties` or `skip_properties`"
+            ))),
+        }
+    }
+
+    /// Adds what another program has found.
+    #[cfg(feature = "cli")]
+    pub(crate) fn add(&mut self, other: Self) {
+        self.known.extend(other.known);
+        self.selected.extend(other.selected);
+    }
+
+    /// For one of several programs. A name that it lacks may be of another one, so the command judges the names.
+    fn report_to(&self, file: &Path) -> Result<(), Error> {
+        let text = serde_json::to_string(self).expect("names are text");
+        std::fs::write(file, text).map_err(|error| Error::File { verb: "write", path: file.to_owned(), error })?;
+
+        if self.selected.is_empty() {
+            return Err(Error::NothingSelected(
+                "nothing selected: no check here has one of these properties".to_owned(),
+            ));
+        }
+        Ok(())
     }
 }
 

@@ -100,7 +100,18 @@ fn manifest(
     let context = SpecContext { file, catalogue, protocol, rules: &rules, skipped };
     let mut seen = Seen::new();
     let mut checks: Vec<CheckRequest> = Vec::new();
-    for node in nodes.iter().filter(|node| !division.skips(node)) {
+    for node in nodes {
+        if division.skips(node) {
+            // Its name is taken all the same.
+            node.entry("name").and_then(|name| unique(reader, name, &mut seen));
+            continue;
+        }
+        if division.cuts_sweep(node) {
+            let expected = "a check for each crate or file in Rust";
+            reader.wrong(&node.span, "the protocols of this sweep are in several programs", expected);
+            continue;
+        }
+
         let place = place_known.then(|| (file.to_owned(), reader.line_of(&node.span)));
         checks.extend(context.checks(reader, node, &mut seen, place));
     }
@@ -142,7 +153,6 @@ impl<'a> Division<'a> {
         self.default_protocol.is_some_and(|protocol| self.is_elsewhere(protocol))
     }
 
-    /// A sweep over the protocols of several programs is skipped by none, and so is an error in each.
     fn skips(&self, check: &Node) -> bool {
         if runs_programs(check) {
             return self.elsewhere.contains(&Programs::protocol(self.file.as_ref()));
@@ -150,6 +160,12 @@ impl<'a> Division<'a> {
         let swept = check.entry("sweep").and_then(|sweep| sweep.entry("protocol"));
         let protocols = swept.or(check.entry("protocol")).or(self.default_protocol).map_or(&[][..], Node::one_or_more);
         !protocols.is_empty() && protocols.iter().all(|protocol| self.is_elsewhere(protocol))
+    }
+
+    /// Whether a check that this program does not skip sweeps over a protocol of another one.
+    fn cuts_sweep(&self, check: &Node) -> bool {
+        let swept = check.entry("sweep").and_then(|sweep| sweep.entry("protocol"));
+        swept.is_some_and(|swept| swept.one_or_more().iter().any(|protocol| self.is_elsewhere(protocol)))
     }
 
     fn is_elsewhere(&self, protocol: &Node) -> bool {

@@ -6,7 +6,7 @@ use quorate_test_support::root;
 
 use super::Home;
 
-const COUNTS: &str = "quorate::protocol! {
+pub(super) const COUNTS: &str = "quorate::protocol! {
     protocol Model;
     enum Msg { Go }
     role node: Peer { n: usize = 1 }
@@ -53,6 +53,21 @@ fn a_file_that_is_replaced_while_it_compiles_is_compiled_again() {
 
     home.run("RUSTC=swaps quorate check model.rs", 0, "code: model.rs");
     home.run("RUSTC=swaps quorate check model.rs", 1, "small is violated");
+}
+
+#[test]
+fn members_whose_binaries_have_one_name_each_run_their_own() {
+    let home = with_real_cargo();
+    home.write("Cargo.toml", "[workspace]\nmembers = ['one', 'two']\nresolver = '3'\n");
+    for name in ["one", "two"] {
+        let manifest = format!("# For quorate.\n[package]\nname = '{name}'\nedition = '2024'\n");
+        home.write(&format!("{name}/Cargo.toml"), &(manifest + "[[bin]]\nname = 'check'\npath = 'src/main.rs'\n"));
+        home.write(&format!("{name}/src/main.rs"), &STUB.replace("TEXT", &format!("{name:?}")));
+        home.write(&format!("{name}/specs/a.toml"), "protocol = 'stub'\n[[check]]\nname = 'a'\n");
+    }
+
+    let printed = home.run("unset CARGO_TARGET_DIR; quorate check one/specs two/specs", 0, "it says: one");
+    assert!(printed.contains("it says: two"), "{printed}");
 }
 
 #[test]

@@ -3,6 +3,7 @@
 use quorate_test_support::root;
 use serde_json::{Value as Json, json};
 
+use super::builds::COUNTS;
 use super::{Home, block_of_guide};
 
 const SPEC: &str = "protocol = '../counter.rs'
@@ -57,13 +58,37 @@ fn all_checks_are_in_one_report() {
         each_failure_opens_its_run(&home.read(page));
     }
 
+    // Each program checks the properties that it has.
+    home.run("quorate check --property agreement", 0, "agreement");
+    home.run("quorate check --property agreement --property no-lost-update", 1, "no-lost-update is violated");
+    home.run("quorate check --property agreement --property no-lost-updat3", 2, "did you mean `no-lost-update`");
+    home.run("quorate check --share 1/2", 2, "into a spec of their own");
+
     // A program that writes no report still fails the one of the command.
-    let line = "quorate check --output jsonl --output markdown=md --property agreement 2> errors > lines";
-    home.run(line, 2, "");
+    home.edit("specs/all.toml", "['no-lost-update']", "['no-such-property']");
+    home.run("quorate check --output jsonl --output markdown=md --property agreement 2> errors > lines", 2, "");
     let last: Json = home.read("lines").lines().last().unwrap().parse().unwrap();
     assert_eq!([&last["checks"], &last["exit"]["code"]], [2, 2]);
     assert!(home.read("md").starts_with("# quorate: a check could not be run"));
     assert!(home.read("md").contains("Code: quorate"), "{}", home.read("md"));
+
+    home.write("specs/all.toml", &SPEC.replace("in Python", "in Rust"));
+    home.run("quorate check", 2, "duplicate name `in Rust`");
+}
+
+#[test]
+fn two_files_with_one_protocol_keep_their_runs_apart() {
+    let home = Home::new();
+    for name in ["a", "b"] {
+        home.write(&format!("{name}.rs"), &COUNTS.replace("= 1", "= 2"));
+        home.write(&format!("specs/{name}.toml"), &format!("protocol = '../{name}.rs'\n[[check]]\nname = 'x'\n"));
+    }
+    home.run("quorate check --trace-dir runs --output json=report.json --output jsonl=lines", 1, "0 of these 2");
+    home.run("ls runs/*.json runs/program-2/*.json | wc -l", 0, "2");
+    assert!(!home.read("lines").lines().last().unwrap().contains("a.rs"));
+    home.run("quorate replay report.json", 2, "has runs of a.rs and of b.rs");
+
+    home.run("quorate trace minimise runs/*.json --load a.rs -o /dev/stdout 2> errors", 0, "\"steps\"");
 }
 
 fn each_result_has_its_rule(sarif: &Json) {

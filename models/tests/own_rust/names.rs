@@ -54,6 +54,7 @@ fn a_spec_beside_a_fork_must_say_that_it_means_the_library() {
     home.write("py/specs/library.toml", OF_LIBRARY);
     let refusal = home.run("cd py && quorate check --name 'of the library'", 2, AMBIGUOUS);
     home.run(&format!("cd py && {}", printed(&refusal, "for the library:")), 0, OF_THE_LIBRARY);
+    home.run("cd py && quorate check 2pc --name 'of the library' --load library:2pc", 0, OF_THE_LIBRARY);
 
     home.edit("py/specs/library.toml", "'two-phase-commit'", "'library:two-phase-commit'");
     home.run("cd py && quorate check --name 'of the library'", 0, OF_THE_LIBRARY);
@@ -82,11 +83,25 @@ fn a_model_that_nothing_lists_is_neither_run_nor_taken_for_the_library() {
 }
 
 #[test]
+fn a_model_is_found_through_its_modules_and_in_a_linked_folder() {
+    let home = Home::new();
+    home.write("project/specs/library.toml", OF_LIBRARY);
+    home.write("elsewhere/two_phase_commit.py", "from base import *");
+    home.write("elsewhere/base.py", "import os, quorate as q");
+    home.run("cd project && quorate check", 0, OF_THE_LIBRARY);
+    home.run("cd project && ln -s ../elsewhere models && quorate check", 2, AMBIGUOUS);
+}
+
+#[test]
 fn a_project_without_a_model_of_the_name_means_the_library() {
     let home = Home::new();
     home.write("specs/library.toml", OF_LIBRARY);
     home.write("service/two_phase_commit.py", "import socket");
     home.write("service/two_phase_commit.rs", "fn main() { let name = \"two-phase-commit\"; }");
+    home.write("scripts/2pc.py", "# So that quorate can import them.\nimport json");
+    home.write("service/wire.rs", "impl Protocol for Commit { const NAME: &str = \"two-phase-commit\"; }");
+    home.write("vendor/other/.cargo-checksum.json", "");
+    home.write("vendor/other/two_phase_commit.py", "import quorate");
     home.write("venv/pyvenv.cfg", "");
     home.write("venv/lib/two_phase_commit.py", "import quorate");
     home.write("models/paxos.py", "import quorate");

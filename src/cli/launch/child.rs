@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 use std::io;
+use std::path::PathBuf;
 use std::process::{Command, ExitStatus};
 
 use super::builder::{Compiled, shown};
@@ -27,14 +28,24 @@ pub(super) struct Handover {
     model: String,
     /// The file at which reports show such an error.
     file: String,
+    /// Where its files go within a folder that all programs share, if another one may have checks of the same names.
+    pub(super) subfolder: Option<String>,
 }
 
 impl Handover {
     pub(super) fn to_this_program(part: &Part, words: Words) -> io::Result<Self> {
-        let of_library = part.chosen_of_library.iter().map(|name| (*name).to_owned()).collect();
-        let launch = Launch { of_library, elsewhere: part.elsewhere.clone(), ..Launch::of_this_program()? };
+        let names = |all: &[&str]| all.iter().map(|name| (*name).to_owned()).collect();
+        let launch = Launch {
+            of_library: names(&part.chosen_of_library),
+            loaded_of_library: names(&part.loaded_of_library),
+            elsewhere: part.elsewhere.clone(),
+            ..Launch::of_this_program()?
+        };
+
         let file = part.targets.first().cloned().unwrap_or_default();
-        Ok(Self { launch, words, variables: BTreeMap::new(), model: program::file_name(), file })
+        // A fork and its original have checks of the same names.
+        let subfolder = (!part.chosen_of_library.is_empty()).then(|| "library".to_owned());
+        Ok(Self { launch, words, variables: BTreeMap::new(), model: program::file_name(), file, subfolder })
     }
 
     pub(super) fn to_code(
@@ -71,17 +82,12 @@ impl Handover {
         // The program has this code inside it, and has nothing to load.
         let loaded = cli.load.iter().filter(|word| names(session, word, code));
         let words = loaded.fold(words.clone(), |words, word| words.without("--load", word));
-        Ok(Self { launch, words, variables: compiled.variables.clone(), model, file })
+        Ok(Self { launch, words, variables: compiled.variables.clone(), model, file, subfolder: None })
     }
 
-    /// The same program with another command line.
-    pub(super) fn with_words(&self, words: Words) -> Self {
-        Self { words, ..self.clone() }
-    }
-
-    /// Whether it checks a protocol of the library whose name the user's code has too.
-    pub(super) fn is_beside_fork(&self) -> bool {
-        !self.launch.of_library.is_empty()
+    /// The same program as one of several: with another command line, and a file for the names of its properties.
+    pub(super) fn among_others(&self, words: Words, property_names: PathBuf) -> Self {
+        Self { words, launch: Launch { property_names: Some(property_names), ..self.launch.clone() }, ..self.clone() }
     }
 
     /// Runs the only program of a command. This process gets its exit code, also one that quorate does not have.

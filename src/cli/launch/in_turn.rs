@@ -9,19 +9,33 @@ use std::time::{Duration, Instant};
 
 use super::child::Handover;
 use super::words::Words;
-use crate::cli::args::{CheckArgs, Command};
+use crate::cli::args::{CheckArgs, Cli, Command};
 use crate::cli::models::Named;
 use crate::cli::output::artifacts::INDEX;
 use crate::cli::output::unstarted::fail;
 use crate::cli::output::{Destination, Outputs};
 use crate::cli::{Error, Session, Streams};
 use crate::exit::Exit;
+use crate::project::PropertyNames;
 use crate::report::{Whole, joined};
 use crate::text::style::{STRONG, paint};
 
 /// The options that each program gets with other values than the user's.
-const REPLACED: [&str; 4] = ["--output", "--artifacts", "--total-time", "--time-in-all"];
+const REPLACED: [&str; 7] =
+    ["--output", "--artifacts", "--trace-dir", "--checkpoint", "--resume", "--total-time", "--time-in-all"];
 const TEXT: &str = "text";
+/// The file in the scratch folder in which a program says what `--property` has selected.
+const PROPERTY_NAMES: &str = "properties";
+
+/// Whether several programs can run a command one after the other: it ends, and what it writes can be joined.
+pub(super) fn is_possible(session: &Session<'_>, cli: &Cli) -> bool {
+    let Some(Command::Check(check)) = &cli.command else { return matches!(cli.command, Some(Command::Replay(_))) };
+
+    let settings = check.selection().variables(session.variables.clone()).settings(session.workspace());
+    let has_outputs = settings.is_ok_and(|(it, _)| it.outputs.is_some_and(|all| !all.is_empty()));
+    let writes_growth = check.followup.grow.is_some() && has_outputs;
+    !writes_growth && check.report.stats.is_empty() && check.share.partition.is_none()
+}
 
 /// Runs a command that only prints text, and returns the worst of the results.
 pub(super) fn run(session: &Session<'_>, handovers: &[Handover], streams: &mut Streams<'_>) -> Result<Exit, Error> {
@@ -51,7 +65,16 @@ pub(super) fn check(
     }
 
     joint.outputs.text(streams, &total(&exits));
-    Ok(joint.finish(&args.command, worst(session, &exits), streams))
+    let mut exit = worst(session, &exits);
+
+    // A program that could not run its checks may have had the missing property.
+    let have_all_run = matches!(exit, Exit::Expected | Exit::Differs | Exit::Undecided | Exit::NothingSelected);
+    if let Some(Err(error)) =
+        joint.property_names.as_ref().filter(|_| have_all_run).map(|it| it.require(&args.properties))
+    {
+        exit = exit.and(streams.error(&error));
+    }
+    Ok(joint.finish(&args.command, exit, streams))
 }
 
 fn heading(handover: &Handover) -> String {
@@ -83,6 +106,10 @@ struct JointReport<'a> {
     session: &'a Session<'a>,
     outputs: Outputs,
     artifacts: Option<PathBuf>,
+    /// The other options that name a folder for the files of checks, with their values.
+    folders: Vec<(&'static str, PathBuf)>,
+    /// `None` until a program has looked for the names of `--property`.
+    property_names: Option<PropertyNames>,
     total_time: Option<Duration>,
     started: Instant,
     scratch: tempfile::TempDir,
@@ -102,10 +129,17 @@ impl<'a> JointReport<'a> {
         let mut formats = Vec::from_iter(outputs.formats.iter().map(|(format, _)| format.name));
         formats.sort_unstable();
         formats.dedup();
+        let folders = [
+            ("--trace-dir", &args.report.trace_dir),
+            ("--checkpoint", &args.search.checkpoint),
+            ("--resume", &args.search.resume),
+        ];
         Ok(Self {
             session,
             outputs,
             artifacts: profile.artifacts.map(PathBuf::from),
+            folders: folders.into_iter().filter_map(|(option, folder)| Some((option, folder.clone()?))).collect(),
+            property_names: None,
             total_time: profile.time_in_all,
             started: Instant::now(),
             scratch: super::child::scratch()?,
@@ -116,12 +150,10 @@ impl<'a> JointReport<'a> {
 
     /// Runs one program, and keeps its documents.
     fn run(&mut self, handover: &Handover, streams: &mut Streams<'_>) -> Exit {
-        // A fork and its original have checks of the same names, and so files of the same names.
-        let artifacts =
-            self.artifacts.as_ref().map(|it| if handover.is_beside_fork() { it.join("library") } else { it.clone() });
+        let artifacts = self.artifacts.as_ref().map(|folder| folder_of(handover, folder));
         let index = artifacts.as_ref().map(|folder| self.session.folder.join(folder).join(INDEX));
         let _ = index.as_ref().map(std::fs::remove_file);
-        let handover = handover.with_words(self.words_for(&handover.words, artifacts.as_deref()));
+        let handover = handover.among_others(self.words_for(handover), self.file_of(PROPERTY_NAMES));
 
         // The reports must not look complete if a program has written none.
         let exit = match handover.run(self.session) {
@@ -131,6 +163,9 @@ impl<'a> JointReport<'a> {
             Err(error) => self.fail(&handover, &error, streams),
         };
 
+        if let Some(names) = take(&self.file_of(PROPERTY_NAMES)).and_then(|text| serde_json::from_str(&text).ok()) {
+            self.property_names.get_or_insert_default().add(names);
+        }
         if let Some(text) = take(&self.file_of(TEXT)) {
             self.outputs.text(streams, &text);
         }
@@ -147,7 +182,7 @@ impl<'a> JointReport<'a> {
     }
 
     /// The command of one program. It writes its documents into the scratch folder, and gets the time that is left.
-    fn words_for(&self, words: &Words, artifacts: Option<&Path>) -> Words {
+    fn words_for(&self, handover: &Handover) -> Words {
         let into_file = |format: &str| format!("{format}={}", self.file_of(format).display());
         let text = match &self.outputs.texts[..] {
             [Destination::Out] => TEXT.to_owned(),
@@ -155,12 +190,13 @@ impl<'a> JointReport<'a> {
             _ => into_file(TEXT),
         };
 
-        let mut words = words.without_options(&REPLACED);
+        let mut words = handover.words.without_options(&REPLACED);
         for output in [text].into_iter().chain(self.documents.iter().map(|(format, _)| into_file(format))) {
             words = words.with("--output", output.as_ref());
         }
-        if let Some(folder) = artifacts {
-            words = words.with("--artifacts", Path::new(".").join(folder).as_os_str());
+        let artifacts = self.artifacts.iter().map(|folder| ("--artifacts", folder));
+        for (option, folder) in artifacts.chain(self.folders.iter().map(|(option, folder)| (*option, folder))) {
+            words = words.with(option, Path::new(".").join(folder_of(handover, folder)).as_os_str());
         }
         if let Some(time) = self.total_time {
             let left_ms = time.saturating_sub(self.started.elapsed()).as_millis().max(1);
@@ -201,6 +237,11 @@ impl<'a> JointReport<'a> {
         }
         errors.report(exit, streams)
     }
+}
+
+/// Where one program keeps its files, within a folder that the user has named.
+fn folder_of(handover: &Handover, shared: &Path) -> PathBuf {
+    handover.subfolder.as_ref().map_or_else(|| shared.to_owned(), |own| shared.join(own))
 }
 
 /// Reads a file, and removes it.

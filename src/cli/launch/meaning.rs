@@ -158,10 +158,13 @@ impl<'r> Resolver<'r> {
     }
 
     fn asks_for_library(&self, name: &Spellings<'_>) -> bool {
+        name.written.starts_with(LIBRARY_PREFIX) || name.of_library.is_some_and(|name| self.loads(name))
+    }
+
+    /// Whether `--load` asks for this protocol of the library.
+    pub(super) fn loads(&self, of_library: &str) -> bool {
         let mut qualified = self.loaded.iter().filter(|word| word.starts_with(LIBRARY_PREFIX));
-        name.written.starts_with(LIBRARY_PREFIX)
-            || name.of_library.is_some()
-                && qualified.any(|word| Spellings::new(word, self.session.catalogue).of_library == name.of_library)
+        qualified.any(|word| Spellings::new(word, self.session.catalogue).of_library == Some(of_library))
     }
 
     /// The commands that the report suggests must ask for the library too, where the bare name means other code.

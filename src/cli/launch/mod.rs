@@ -47,6 +47,7 @@ use super::watch::watch;
 use super::{Error, Session, Streams};
 use crate::exit::Exit;
 use crate::program::{self, LIBRARY_PREFIX, Launch, Linked};
+use crate::text::visible::visible;
 
 /// One command, before it is known which program runs it.
 #[derive(Clone, Copy)]
@@ -138,16 +139,12 @@ impl Request<'_> {
         builder: &mut Builder<'_>,
         streams: &mut Streams<'_>,
     ) -> Result<Vec<Handover>, Error> {
-        if parts.len() > 1 && !self.can_run_in_turn(session) {
-            let commands = parts.iter().map(|part| format!("\n  {}", self.words.with_targets(&part.targets).command()));
-            return Err(Error::Usage(format!(
-                "these targets are in {} programs, and this command or its options need one; run a command for each:{}",
-                parts.len(),
-                commands.collect::<String>()
-            )));
+        if parts.len() > 1 && !in_turn::is_possible(session, self.cli) {
+            return Err(self.needs_one_program(parts));
         }
 
         let mut handovers = Vec::new();
+        let mut earlier_protocols = Vec::new();
         for part in parts {
             let keeps_targets = parts.len() == 1 && !part.is_renamed;
             let mut words = if keeps_targets { self.words.clone() } else { self.words.with_targets(&part.targets) };
@@ -163,19 +160,33 @@ impl Request<'_> {
             if let Some(check) = self.check_args() {
                 words = base::with_built_base(session, code, &check.followup.against, words, builder, streams)?;
             }
-            handovers.push(Handover::to_code(session, self.cli, part, code, &compiled, &words)?);
+
+            let mut handover = Handover::to_code(session, self.cli, part, code, &compiled, &words)?;
+            if compiled.protocols.iter().any(|name| earlier_protocols.contains(name)) {
+                handover.subfolder = Some(format!("program-{}", handovers.len() + 1));
+            }
+            earlier_protocols.extend(compiled.protocols);
+            handovers.push(handover);
         }
         Ok(handovers)
     }
 
-    /// Whether several programs can run the command one after the other: it ends, and what it writes can be joined.
-    fn can_run_in_turn(self, session: &Session<'_>) -> bool {
-        let Some(check) = self.check_args() else { return matches!(self.cli.command, Some(Command::Replay(_))) };
+    /// The error for a command that cannot run its parts in turn.
+    fn needs_one_program(self, parts: &[Part]) -> Error {
+        if let Some(spec) = parts.iter().find_map(|part| part.elsewhere.keys().next()) {
+            return Error::Usage(format!(
+                "the checks of {} are in several programs, and this command or its options need one\n  \
+                 move the checks of each crate or file in Rust into a spec of their own",
+                visible(spec)
+            ));
+        }
 
-        let settings = check.selection().variables(session.variables.clone()).settings(session.workspace());
-        let has_outputs = settings.is_ok_and(|(it, _)| it.outputs.is_some_and(|all| !all.is_empty()));
-        let writes_growth = check.followup.grow.is_some() && has_outputs;
-        !writes_growth && check.report.stats.is_empty() && check.share.partition.is_none()
+        let commands = parts.iter().map(|part| format!("\n  {}", self.words.with_targets(&part.targets).command()));
+        Error::Usage(format!(
+            "these targets are in {} programs, and this command or its options need one; run a command for each:{}",
+            parts.len(),
+            commands.collect::<String>()
+        ))
     }
 
     /// Prints an error. For `check`, the reports of CI get it too.

@@ -2,7 +2,7 @@
 //!
 //! | file | has the name `raft` if |
 //! |---|---|
-//! | `raft.py` | it imports quorate |
+//! | `raft.py` | it imports quorate, itself or through modules beside it |
 //! | `any.rs`, outside of a crate's sources | it declares a protocol, and has that name for it or for itself |
 //! | `Cargo.toml`, and the sources of its crate | the crate has that name, was forked from `raft`, or declares it |
 //! | a model in any language that a spec names | the file has that name |
@@ -151,18 +151,21 @@ impl Surroundings {
         }
     }
 
-    /// Adds the files of a folder, and returns the folders in it. Links to folders may lead anywhere, and are left out.
+    /// Adds the files of a folder, and returns the folders in it. A link to a folder may lead anywhere, so only the files
+    /// directly in that one count.
     fn read(&mut self, folder: &Path) -> Vec<PathBuf> {
         let mut inner = Vec::new();
-        // The protocols in the sources of quorate are the library.
-        let members = folder.read_dir().ok().filter(|_| !is_own_source(folder));
-        for member in members.into_iter().flatten().flatten() {
-            let path = member.path();
-            if !member.file_type().is_ok_and(|kind| kind.is_dir()) {
-                self.add_file(&path);
-            } else if !is_of_tools(&path) {
-                inner.push(path);
+        for member in members(folder) {
+            if !member.is_dir() {
+                self.add_file(&member);
+            } else if !is_of_tools(&member) {
+                inner.push(member);
             }
+        }
+
+        let (links, inner): (Vec<_>, _) = inner.into_iter().partition(|folder| folder.is_symlink());
+        for target in links.iter().filter_map(|link| link.canonicalize().ok()) {
+            members(&target).for_each(|file| self.add_file(&file));
         }
         inner
     }
@@ -177,27 +180,62 @@ impl Surroundings {
         if is_python(file) {
             self.python.push(file.to_owned());
         } else if is_rust(file) {
-            self.rust.extend(Outline::with_protocol(file).map(|outline| (file.to_owned(), outline)));
+            let outline =
+                Outline::with_protocol(file).filter(|it| it.is_of_quorate() || Package::around(file).is_some());
+            self.rust.extend(outline.map(|outline| (file.to_owned(), outline)));
         } else {
             self.checkers.extend(Package::around(file).filter(Package::is_checker));
         }
     }
 }
 
-/// Whether a folder has only the files of tools: it is hidden, a cache, an environment, or a fork's copy of its original.
+/// What a folder contains. The protocols in the sources of quorate are the library, so those count as empty.
+fn members(folder: &Path) -> impl Iterator<Item = PathBuf> + use<> {
+    let members = folder.read_dir().ok().filter(|_| !is_own_source(folder));
+    members.into_iter().flatten().flatten().map(|member| member.path())
+}
+
+/// Whether a folder has only the files of tools: it is hidden, a cache, an environment, a vendored crate, or a fork's copy
+/// of its original.
 fn is_of_tools(folder: &Path) -> bool {
     let name = folder.file_name().unwrap_or_default().to_string_lossy();
     name.starts_with('.')
         || ["node_modules", "site-packages"].contains(&&*name)
-        || ["CACHEDIR.TAG", "pyvenv.cfg"].iter().any(|mark| folder.join(mark).exists())
+        || ["CACHEDIR.TAG", "pyvenv.cfg", ".cargo-checksum.json"].iter().any(|mark| folder.join(mark).exists())
         || name == "original" && folder.with_file_name(find::ORIGINAL).exists()
 }
 
-/// Whether a file in Python is a model. The `raft.py` of a service that implements Raft is none.
+/// Whether a file in Python is a model: it imports quorate, perhaps through modules beside it. The `raft.py` of a service
+/// that implements Raft is none.
 fn imports_quorate(file: &Path) -> bool {
-    let text = std::fs::read(file).unwrap_or_default();
-    String::from_utf8_lossy(&text).lines().any(|line| {
-        let words = Vec::from_iter(line.split(|letter: char| !letter.is_alphanumeric() && letter != '_'));
-        words.contains(&"import") && words.contains(&"quorate")
-    })
+    let mut files = vec![file.to_owned()];
+    let mut next = 0;
+    while let Some(file) = files.get(next).cloned() {
+        let text = std::fs::read(&file).unwrap_or_default();
+        for module in imported_modules(&String::from_utf8_lossy(&text)) {
+            if module.split('.').next() == Some("quorate") {
+                return true;
+            }
+            let path = file.with_file_name(module.trim_start_matches('.').replace('.', "/"));
+            let local = [path.with_extension("py"), path.join("__init__.py")].into_iter().find(|it| it.is_file());
+            files.extend(local.filter(|local| !files.contains(local)));
+        }
+        next += 1;
+    }
+    false
+}
+
+/// The modules in the statements `import a, b as c` and `from a import b`.
+fn imported_modules(source: &str) -> Vec<&str> {
+    let code = source.trim_start_matches('\u{feff}').split(['\n', '\r']).filter_map(|line| line.split('#').next());
+
+    let mut modules = Vec::new();
+    for statement in code.flat_map(|line| line.split([';', ':'])) {
+        match statement.trim_start().split_once(char::is_whitespace) {
+            Some(("import", list)) => modules.extend(list.split(',').filter_map(|it| it.split_whitespace().next())),
+            Some(("from", rest)) if rest.contains("import") => modules.extend(rest.split_whitespace().next()),
+            _ => {}
+        }
+    }
+    modules
 }

@@ -10,6 +10,7 @@ use std::collections::BTreeMap;
 use std::path::Path;
 
 use super::builder::{Builder, shown};
+use super::in_turn;
 use super::meaning::{Meaning, Mention, Resolver};
 use super::nearby::Place;
 use super::spelling::Spellings;
@@ -17,8 +18,9 @@ use super::words::Words;
 use crate::cli::args::extras::Extra;
 use crate::cli::args::{Cli, Command};
 use crate::cli::models::{Named, Scope, targets};
-use crate::cli::{Error, Session, Streams};
+use crate::cli::{Error, Session, Streams, saved};
 use crate::compile::Code;
+use crate::program::CodeOrigin;
 use crate::project::{Workspace, find, models};
 use crate::spec::named;
 use crate::text::file_kind::is_rust;
@@ -38,6 +40,8 @@ pub(super) struct Part {
     pub(super) elsewhere: BTreeMap<String, Vec<String>>,
     /// The protocols of the library that this part checks, although the user's code has their names.
     pub(super) chosen_of_library: Vec<&'static str>,
+    /// Those among them for which `--load` asks.
+    pub(super) loaded_of_library: Vec<&'static str>,
 }
 
 impl Part {
@@ -113,7 +117,9 @@ impl<'r, 'b, 'w> Router<'r, 'b, 'w> {
             self.part_of(None);
         }
         if let Some(of_this_program) = self.parts.iter_mut().find(|part| part.code.is_none()) {
-            of_this_program.chosen_of_library = self.resolver.chosen_of_library;
+            let chosen = self.resolver.chosen_of_library.clone();
+            of_this_program.loaded_of_library = chosen.iter().copied().filter(|it| self.resolver.loads(it)).collect();
+            of_this_program.chosen_of_library = chosen;
         }
         Ok(self.parts)
     }
@@ -265,8 +271,10 @@ impl<'r, 'b, 'w> Router<'r, 'b, 'w> {
             return Ok(vec![(String::new(), self.nearest_checker(mention)?)]);
         }
 
-        // A crate that can load the other models of its spec does so, because every command can run in one program.
+        // Only this program has the stores. But if the command needs one program, a crate loads the other models itself.
         if let [(_, Some(code)), rest @ ..] = &of_names[..]
+            && !of_files.is_empty()
+            && !in_turn::is_possible(self.session, self.cli)
             && rest.iter().all(|(_, other)| other.as_ref() == Some(code))
             && self.builder.build(code, self.streams)?.loads_models
         {
@@ -277,6 +285,7 @@ impl<'r, 'b, 'w> Router<'r, 'b, 'w> {
 
     /// Adds a trace, a code or a report. `scope` has that run, or all shares of which it is the first.
     fn add_run(&mut self, run: &str, scope: &Scope<'_>) -> Result<(), Error> {
+        self.require_one_program(run)?;
         let mention = Mention::Run(run.as_ref());
         let named = Named::by(self.session, self.cli);
         let loadable = Vec::from_iter(named.models().iter().map(|model| models::protocol_name(&model.path)));
@@ -290,6 +299,22 @@ impl<'r, 'b, 'w> Router<'r, 'b, 'w> {
         }
         self.part_of(code).targets.push(run.to_owned());
         Ok(())
+    }
+
+    /// Refuses a report with runs of several crates or files in Rust. Their protocols may have one name, so a program
+    /// would take the runs of the others for its own.
+    fn require_one_program(&self, report: &str) -> Result<(), Error> {
+        let mut origins = saved::origins(self.session, report);
+        origins.retain(|origin| match origin {
+            CodeOrigin::Crate { .. } => true,
+            CodeOrigin::File { path } => is_rust(path),
+            CodeOrigin::Library | CodeOrigin::Program { .. } => false,
+        });
+
+        let [first, second, ..] = &origins[..] else { return Ok(()) };
+        let sentence = format!("{report} has runs of {first} and of {second}, which are separate programs");
+        let advice = "`quorate check --trace-dir FOLDER` writes a file for each run, and `--load` names its code";
+        Err(Error::Usage(format!("{}\n  {advice}", visible(&sentence))))
     }
 }
 

@@ -44,7 +44,8 @@ impl<'a> Spellings<'a> {
     }
 
     pub(super) fn of_file(&self, file: &Path) -> Option<Likeness> {
-        self.of_name(&find::stem(file))
+        // The programs of `raft.toml` are the model `raft-clients`.
+        self.of_name(&if models::is_spec(file) { models::protocol_name(file) } else { find::stem(file) })
     }
 
     pub(super) fn of_outline(&self, outline: &Outline) -> Option<Likeness> {

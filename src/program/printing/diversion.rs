@@ -10,6 +10,7 @@ use std::fs::File;
 use std::io::{self, Write};
 use std::os::fd::AsFd;
 use std::os::unix::fs::FileExt;
+use std::path::Path;
 use std::sync::OnceLock;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
@@ -86,6 +87,16 @@ pub(crate) fn begin() -> Option<Diverted> {
     diversion.is_active.store(true, Ordering::Relaxed);
     diversion.point();
     Some(Diverted(diversion))
+}
+
+/// The stream that a path such as `/dev/stdout` meant when the process started. `None` if that is not diverted.
+pub(crate) fn original_stream(path: &Path) -> Option<io::Result<File>> {
+    let diversion = active()?;
+    match path.to_str()? {
+        "/dev/stdout" | "/dev/fd/1" | "/proc/self/fd/1" => Some(diversion.out.try_clone()),
+        "/dev/stderr" | "/dev/fd/2" | "/proc/self/fd/2" => Some(diversion.err.try_clone()),
+        _ => None,
+    }
 }
 
 /// False if the model certainly has printed nothing so far.

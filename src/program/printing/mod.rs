@@ -46,6 +46,10 @@ pub(crate) mod diversion {
         String::new()
     }
 
+    pub(crate) fn original_stream(_: &std::path::Path) -> Option<std::io::Result<std::fs::File>> {
+        None
+    }
+
     pub(crate) struct Diverted;
 
     pub(crate) fn begin() -> Option<Diverted> {

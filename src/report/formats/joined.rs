@@ -50,6 +50,8 @@ fn of_json(parts: &[String], whole: &Whole<'_>) -> Option<String> {
 fn of_lines(parts: &[String], whole: &Whole<'_>) -> Option<String> {
     let mut text = String::new();
     let mut run = json!({});
+    // The protocols that several programs have. No single origin is true of them.
+    let mut ambiguous = Vec::new();
     for line in parts.iter().flat_map(|part| part.lines()) {
         let mut json: Json = serde_json::from_str(line).ok()?;
         if json["type"] == "run" {
@@ -57,10 +59,17 @@ fn of_lines(parts: &[String], whole: &Whole<'_>) -> Option<String> {
             for member in ["denied", "against"] {
                 json.get_mut(member).into_iter().for_each(|value| renumber(value, earlier_count));
             }
+            let origins = json["origins"].as_object().into_iter().flatten();
+            let is_another = |name: &str, origin: &Json| run["origins"].get(name).is_some_and(|it| it != origin);
+            ambiguous.extend(origins.filter(|(name, origin)| is_another(name, origin)).map(|(name, _)| name.clone()));
             add_run(&mut run, json)?;
         } else {
             text += &format!("{line}\n");
         }
+    }
+
+    if let Some(origins) = run.get_mut("origins").and_then(Json::as_object_mut) {
+        origins.retain(|name, _| !ambiguous.contains(name));
     }
     Some(format!("{text}{}\n", ended(run, whole)))
 }

@@ -361,13 +361,32 @@ pub fn traces_in(text: &str) -> Option<Result<Vec<(String, String)>, String>> {
         }
         None => return Some(Err("a report without a version".to_owned())),
     }
-    let members = |json: &Json, key: &str| json.get(key).and_then(Json::as_array).cloned().unwrap_or_default();
+
     let mut traces = Vec::new();
     for check in members(&report, "checks") {
-        let name = check.get("name").and_then(Json::as_str).unwrap_or_default().to_owned();
-        let found = [members(&check, "properties"), members(&check, "counterexamples")].concat();
-        let found = found.iter().chain(check.get("cannot_be_checked")).filter_map(|property| property.get("trace"));
-        traces.extend(found.map(|trace| (name.clone(), trace.to_string())));
+        let name = check.get("name").and_then(Json::as_str).unwrap_or_default();
+        traces.extend(traces_of(check).map(|trace| (name.to_owned(), trace.to_string())));
     }
     Some(Ok(traces))
+}
+
+/// The distinct origins of the checks that have a trace. Empty if the text is no report.
+#[cfg(feature = "cli")]
+pub(crate) fn origins_of_traces(text: &str) -> Vec<CodeOrigin> {
+    let report: Json = serde_json::from_str(text).unwrap_or_default();
+    let mut origins = Vec::new();
+    for check in members(&report, "checks").iter().filter(|check| traces_of(check).next().is_some()) {
+        let origin = serde_json::from_value(check["origin"].clone()).ok();
+        origins.extend(origin.filter(|origin| !origins.contains(origin)));
+    }
+    origins
+}
+
+fn traces_of(check: &Json) -> impl Iterator<Item = &Json> {
+    let found = members(check, "properties").iter().chain(members(check, "counterexamples"));
+    found.chain(check.get("cannot_be_checked")).filter_map(|property| property.get("trace"))
+}
+
+fn members<'j>(json: &'j Json, key: &str) -> &'j [Json] {
+    json.get(key).and_then(Json::as_array).map_or(&[], Vec::as_slice)
 }
