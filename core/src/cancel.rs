@@ -33,7 +33,7 @@ pub enum Cancelled {
 #[derive(Clone, Copy)]
 pub(crate) enum Region {
     Outside,
-    Inside { deadline: Option<Instant>, heeds_signal: bool },
+    Inside { deadline: Option<Instant>, after_signal: Duration },
 }
 
 impl Region {
@@ -70,21 +70,25 @@ pub fn signal() {
 /// If the work was cancelled.
 pub fn within<T>(deadline: Option<Instant>, work: impl FnOnce() -> T) -> Result<T, Cancelled> {
     let region = match Region::current() {
-        Region::Outside => Region::Inside { deadline, heeds_signal: true },
-        Region::Inside { deadline: outer, heeds_signal } => {
-            Region::Inside { deadline: outer.into_iter().chain(deadline).min(), heeds_signal }
+        Region::Outside => Region::Inside { deadline, after_signal: GRACE },
+        Region::Inside { deadline: outer, after_signal } => {
+            Region::Inside { deadline: outer.into_iter().chain(deadline).min(), after_signal }
         }
     };
     cancellable(region, work)
 }
 
-/// Runs `work` until the deadline, although a [`signal`] has come. It is for the short work that explains the end.
+/// Like [`within`], for the short work that explains an end: it may continue for some time after a [`signal`].
 ///
 /// # Errors
 /// If the work was cancelled.
 #[doc(hidden)]
-pub fn despite_signal<T>(deadline: Instant, work: impl FnOnce() -> T) -> Result<T, Cancelled> {
-    cancellable(Region::Inside { deadline: Some(deadline), heeds_signal: false }, work)
+pub fn with_grace<T>(
+    after_signal: Duration,
+    deadline: Option<Instant>,
+    work: impl FnOnce() -> T,
+) -> Result<T, Cancelled> {
+    cancellable(Region::Inside { deadline, after_signal }, work)
 }
 
 fn cancellable<T>(region: Region, work: impl FnOnce() -> T) -> Result<T, Cancelled> {
@@ -95,11 +99,12 @@ fn cancellable<T>(region: Region, work: impl FnOnce() -> T) -> Result<T, Cancell
 /// Unwinds if the work of this thread is overdue.
 #[inline]
 pub fn point() {
-    let Region::Inside { deadline, heeds_signal } = Region::current() else { return };
-    let is_over = |since: Option<Instant>| cfg!(panic = "unwind") && since.is_some_and(|it| it.elapsed() > GRACE);
-    if heeds_signal && is_over(SIGNALLED.get().copied()) {
+    let Region::Inside { deadline, after_signal } = Region::current() else { return };
+    let is_over =
+        |since: Option<Instant>, grace| cfg!(panic = "unwind") && since.is_some_and(|it| it.elapsed() > grace);
+    if is_over(SIGNALLED.get().copied(), after_signal) {
         resume_unwind(Box::new(Cancelled::Signal));
-    } else if is_over(deadline) {
+    } else if is_over(deadline, GRACE) {
         resume_unwind(Box::new(Cancelled::Deadline));
     }
 }

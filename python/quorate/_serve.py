@@ -220,7 +220,7 @@ class _Server:
         traits["diagrams"] = True
         traits["store_actions"] = any(node._role._is_store for node in context.nodes)
         traits["partial_steps"] = True
-        traits["prints"] = bool({"print", "pprint", "stdout"} & mentions.names)
+        traits["prints"] = bool({"print", "pprint"} & mentions.names) or mentions.has_name("stdout")
         files = {"files": self.loader.texts, "inputs": self.loader.inputs}
         return {"version": VERSION, "model": model, **files, **traits}
 

@@ -112,6 +112,11 @@ class Growth(Shop):
         self.model(COUNTERS)
         self.assertNotIn("--work", self.quorate("check model.py --grow --search full --max-states 30", 0, "--max-states"))
 
+    def test_a_new_fault_is_named_with_the_options_that_the_model_gives_it(self) -> None:
+        self.model(RESTARTS + '\n    from quorate import faults\n    faults(crashes={"total": 0, "restart": False})\n')
+        self.quorate("check model.py --grow=1", 0, "a crash (crashes = { total = 1, restart = false })")
+        self.quorate("check model.py --crashes 1", 1)
+
     def test_an_interrupted_growth_blames_no_limit(self) -> None:
         self.model(MANY_PARAMETERS)
         loads = self.folder / "loads.txt"

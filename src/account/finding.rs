@@ -9,6 +9,8 @@
 //! Open: quorate explore q1:…
 //! ```
 
+use std::time::Duration;
+
 use serde::Serialize;
 
 use super::cause::Cause;
@@ -63,8 +65,13 @@ pub(crate) struct StepAccount<'a> {
 impl<'a> Finding<'a> {
     /// Replays a trace with its protocol from the catalogue, and derives its cause and its code.
     pub(crate) fn of(trace: &'a Trace, catalogue: &[&dyn Entry]) -> Self {
+        Self::within(trace, catalogue, None)
+    }
+
+    /// Like [`of`](Self::of), for a check with this limit on time.
+    pub(crate) fn within(trace: &'a Trace, catalogue: &[&dyn Entry], time: Option<Duration>) -> Self {
         let labels = Labels::of(trace, catalogue);
-        let cause = Cause::of(trace, &labels, catalogue);
+        let cause = Cause::within(trace, &labels, catalogue, time);
         let load_option = program::load_option(catalogue, &trace.instance.protocol);
         Self {
             trace,

@@ -229,7 +229,10 @@ impl<'a> CheckAccount<'a> {
     pub(crate) fn findings(&self) -> &[Finding<'a>] {
         self.findings.get_or_init(|| {
             let traces = failing_traces(self.result);
-            traces.into_iter().map(|trace| Finding::of(trace, self.catalogue)).collect()
+            traces
+                .into_iter()
+                .map(|trace| Finding::within(trace, self.catalogue, self.result.check.limits.time))
+                .collect()
         })
     }
 

@@ -22,6 +22,7 @@ mod workspace;
 
 pub use error::Error;
 pub use options::ModelOptions;
+pub(crate) use options::option_of_unusual;
 #[cfg(feature = "cli")]
 pub(crate) use properties::PropertyNames;
 pub use properties::SelectedProperties;

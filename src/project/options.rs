@@ -214,6 +214,16 @@ fn budget(fault: Fault, environment: &Environment, defaults: &Defaults) -> Optio
     })
 }
 
+/// The option that gives a fault as an environment has it, unless a number and the crashing roles say all about it.
+pub(crate) fn option_of_unusual(fault: Fault, environment: &Environment) -> Option<String> {
+    let mut of_any_role = environment.clone();
+    of_any_role.crashes.of_roles.clear();
+
+    let value = |environment: &Environment| budget(fault, environment, &Defaults::default());
+    value(&of_any_role).filter(|value| value.starts_with('{'))?;
+    Some(format!("{} = {}", fault.key, value(environment)?))
+}
+
 /// The value of `--crashes`.
 #[derive(Default, PartialEq, serde::Serialize)]
 struct CrashOption {

@@ -9,7 +9,10 @@
 //! | neither | `the violation also occurs without the 2 faults of this run` |
 //! | unknown | ``server crashes at step 2, `Ack` to client is lost at step 5 (the violation may not need that)`` |
 
+use std::time::{Duration, Instant};
+
 use super::quotes::quote;
+use crate::cancel;
 use crate::cluster::{Entry, find_entry};
 use crate::model::Budget;
 use crate::system::{Action, Explain, Meaning, StepKind};
@@ -21,6 +24,9 @@ const NAMED_MAX: usize = 3;
 /// Follows a clause about faults that could not be tested.
 const UNTESTED: &str = " (the violation may not need that)";
 
+/// For how long after a signal faults are still tested.
+const AFTER_SIGNAL: Duration = Duration::from_secs(3);
+
 /// A counterexample, with what can replay it.
 #[derive(Clone, Copy)]
 pub(super) struct FaultyRun<'a> {
@@ -29,6 +35,8 @@ pub(super) struct FaultyRun<'a> {
     pub(super) catalogue: &'a [&'a dyn Entry],
     /// The system of the trace, if the caller has it. Otherwise the catalogue builds one.
     pub(super) system: Option<&'a dyn Explain>,
+    /// The user's limit on the time of the check. The test of the faults gets as much again.
+    pub(super) time: Option<Duration>,
 }
 
 /// What a report says about some steps of a run.
@@ -122,7 +130,11 @@ impl FaultyRun<'_> {
         let built = self.entry().filter(|_| self.system.is_none()).and_then(|it| it.build(&self.trace.instance).ok());
         let Some(system) = self.system.or(built.as_deref()) else { return (suspects.to_vec(), UNTESTED) };
 
-        let needs = needs_of(system, self.trace, suspects, is_own_fault);
+        let deadline = cancel::deadline(Instant::now(), self.time);
+        let tested =
+            cancel::with_grace(AFTER_SIGNAL, deadline, || needs_of(system, self.trace, suspects, is_own_fault));
+        let Ok(needs) = tested else { return (suspects.to_vec(), UNTESTED) };
+
         let needed = suspects.iter().zip(&needs).filter(|(_, need)| **need != Need::Needless);
         (needed.map(|(ix, _)| *ix).collect(), if needs.contains(&Need::Unknown) { UNTESTED } else { "" })
     }

@@ -20,6 +20,7 @@ mod faults;
 mod quotes;
 
 use std::collections::BTreeSet;
+use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
 
@@ -68,7 +69,17 @@ impl Cause {
     /// The cause of a counterexample. It says less if its protocol is not in the catalogue. `None` for a witness, and for a
     /// refusal that declares a mistake in the model, since that explains itself.
     pub(crate) fn of(trace: &Trace, labels: &Labels, catalogue: &[&dyn Entry]) -> Option<Self> {
-        Self::of_run(FaultyRun { trace, labels, catalogue, system: None })
+        Self::within(trace, labels, catalogue, None)
+    }
+
+    /// Like [`of`](Self::of), for a check with this limit on time.
+    pub(super) fn within(
+        trace: &Trace,
+        labels: &Labels,
+        catalogue: &[&dyn Entry],
+        time: Option<Duration>,
+    ) -> Option<Self> {
+        Self::of_run(FaultyRun { trace, labels, catalogue, system: None, time })
     }
 
     /// Like [`of`](Self::of), for a caller that has the system of the trace.
@@ -78,7 +89,7 @@ impl Cause {
         catalogue: &[&dyn Entry],
         system: &dyn Explain,
     ) -> Option<Self> {
-        Self::of_run(FaultyRun { trace, labels, catalogue, system: Some(system) })
+        Self::of_run(FaultyRun { trace, labels, catalogue, system: Some(system), time: None })
     }
 
     fn of_run(run: FaultyRun<'_>) -> Option<Self> {
@@ -108,6 +119,10 @@ impl Cause {
         let is_schedule_only = clauses.is_empty();
         let mut brief_clauses = clauses.clone();
 
+        // A fault that the violation does not need decides nothing.
+        let is_fault = |step: usize| step.checked_sub(1).is_some_and(|ix| labels.is_fault(ix, &trace.steps[ix].action));
+        let unavoidable = unavoidable_after(trace).filter(|step| innocent.is_none() || !is_fault(*step));
+
         if let Some(clause) = innocent {
             brief_clauses.push(clause.clone());
             clauses.push(clause);
@@ -122,7 +137,6 @@ impl Cause {
             }
         }
 
-        let unavoidable = unavoidable_after(trace);
         if let Some(step) = unavoidable {
             let clause = unavoidable_clause(trace, labels, step, is_schedule_only);
             brief_clauses.push(clause.clone());

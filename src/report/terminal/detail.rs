@@ -1,5 +1,7 @@
 //! Counterexamples in short or in full.
 
+use std::time::Duration;
+
 use std::path::Path;
 
 use super::code_file::{save, set_cause};
@@ -70,11 +72,11 @@ impl<'a> Layout<'a> {
         Self { width: self.width - 2, ..self }
     }
 
-    /// The texts of these traces. In brief, traces with the same steps are printed once.
+    /// The texts of the traces of a check with this limit on time. In brief, traces with the same steps are printed once.
     ///
     /// A failure of the model's code comes first, and once. A run that continues after it shows only its consequences.
-    pub(in crate::report) fn stories(self, traces: &[&Trace]) -> Vec<String> {
-        let mut findings: Vec<_> = traces.iter().map(|trace| Finding::of(trace, self.catalogue)).collect();
+    pub(in crate::report) fn stories(self, traces: &[&Trace], time: Option<Duration>) -> Vec<String> {
+        let mut findings: Vec<_> = traces.iter().map(|trace| Finding::within(trace, self.catalogue, time)).collect();
         findings.arrange_by_key(|finding| finding.labels.breakdown().is_none());
         let mut distinct: Vec<(&Finding<'_>, String)> = Vec::new();
         for finding @ Finding { trace, labels, .. } in &findings {

@@ -86,7 +86,7 @@ fn report(checked: &CheckResult, layout: Layout<'_>, is_shown: &dyn Fn(&Trace) -
         CheckConclusion::Searched(outcome) if outcome.failures.is_empty() => String::new(),
         CheckConclusion::Searched(outcome) => {
             let traces = Vec::from_iter(failing_traces(checked).into_iter().filter(|trace| is_shown(trace)));
-            let stories = layout.indented().stories(&traces);
+            let stories = layout.indented().stories(&traces, checked.check.limits.time);
             let stories: String = stories.iter().map(|story| format!("\n{}", indented(story))).collect();
             let reasons = reasons(outcome, layout) + &super::census::after_limit(checked);
             format!("\n{}{reasons}{}{stories}{}", heading(checked), origin(checked, outcome), again(checked))

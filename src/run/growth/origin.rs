@@ -111,7 +111,7 @@ impl<'a> Reference<'a> {
             Some(instance) if point.values != self.point.values => self.point_with_parameters_of(instance),
             _ => self.point.clone(),
         };
-        point.differences(&usual.with_values_of(&self.point), &self.parameters)
+        point.differences(&usual.with_values_of(&self.point), &self.parameters, instance.map(|it| &it.environment))
     }
 
     /// The point that this request has with the parameters of an instance.

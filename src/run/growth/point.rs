@@ -6,7 +6,8 @@
 
 use super::neighbours::{Change, is_of_delivery, value};
 use crate::cluster::Instance;
-use crate::model::{FAULTS, NetworkKind, ParamValue, Parameter};
+use crate::model::{Environment, FAULTS, NetworkKind, ParamValue, Parameter};
+use crate::project::option_of_unusual;
 use crate::spec::{Budgets, InstanceRequest};
 use crate::system::StepKind;
 
@@ -125,11 +126,19 @@ impl Point {
     }
 
     pub(super) fn faults(&self) -> Vec<String> {
-        self.differences(&Self { budgets: [0; FAULTS.len()], ..self.clone() }, &[])
+        self.differences(&Self { budgets: [0; FAULTS.len()], ..self.clone() }, &[], None)
     }
 
     /// What it has in the place of the settings of `base`, such as `clients = 3` and `2 crashes of server`.
-    pub(super) fn differences(&self, base: &Self, parameters: &[Parameter]) -> Vec<String> {
+    ///
+    /// `environment` is that of this point. A heading says nothing about a fault without a budget. So if `base` lacks a
+    /// fault, and that has options, they are named: `a crash (crashes = { total = 1, restart = false })`.
+    pub(super) fn differences(
+        &self,
+        base: &Self,
+        parameters: &[Parameter],
+        environment: Option<&Environment>,
+    ) -> Vec<String> {
         let mut all = Vec::new();
         for (ix, parameter) in parameters.iter().enumerate().filter(|(ix, _)| self.values[*ix] != base.values[*ix]) {
             all.push(format!("{} = {}", parameter.name, self.values[ix]));
@@ -140,7 +149,10 @@ impl Point {
             if self.budgets[ix] != base.budgets[ix] || is_crash && self.crashing != base.crashing {
                 let roles = self.crashing.as_ref().filter(|roles| is_crash && !roles.is_empty());
                 let of_roles = roles.map(|roles| format!(" of {}", roles.join(" or "))).unwrap_or_default();
-                all.push(amount(self.budgets[ix], fault.nouns) + &of_roles);
+                let is_new = base.budgets[ix] == 0 && self.budgets[ix] > 0;
+                let option = environment.filter(|_| is_new).and_then(|it| option_of_unusual(*fault, it));
+                let option = option.map(|option| format!(" ({option})")).unwrap_or_default();
+                all.push(amount(self.budgets[ix], fault.nouns) + &of_roles + &option);
             }
         }
 

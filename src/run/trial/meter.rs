@@ -142,7 +142,7 @@ impl<'a> Meter<'a> {
         }
 
         let ended = match self.end_after_signal {
-            Some(end) => cancel::despite_signal(end, || contained(work)),
+            Some(end) => cancel::with_grace(Duration::MAX, Some(end), || contained(work)),
             None => cancel::within(self.run.deadline, || contained(work)),
         };
         ended.unwrap_or_else(|cancelled| {

@@ -73,6 +73,8 @@ pub(crate) struct Survey {
     pub(crate) open_count: usize,
     /// Those of the undecided ones in which only deadlocks and liveness are left.
     pub(crate) safe_count: usize,
+    /// Whether the user's time or a signal has ended the search, and not its work.
+    pub(crate) is_cut: bool,
     pub(crate) regression: Option<Regression>,
     /// All other violations that were found.
     pub(crate) uncounted: Vec<Uncounted>,
@@ -183,6 +185,7 @@ impl<'a> Surveyor<'a> {
         Survey {
             is_noticed,
             has_counts: false,
+            is_cut: run.is_cut(),
             places: places.unwrap_or_default(),
             cleared_count: neighbours.iter().filter(|candidates| is_cleared(candidates)).count(),
             open_count: neighbours.iter().filter(|candidates| is_open(candidates)).count(),

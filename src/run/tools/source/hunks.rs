@@ -35,8 +35,8 @@ pub(crate) fn hunks(old: &Texts, new: &Texts) -> Vec<Hunk> {
 }
 
 /// Whether two ranges of lines without comments have the same code.
-fn is_same_code(old: &[&str], new: &[&str]) -> bool {
-    old.iter().filter(|line| !line.is_empty()).eq(new.iter().filter(|line| !line.is_empty()))
+fn is_same_code(old: &[Option<&str>], new: &[Option<&str>]) -> bool {
+    old.iter().flatten().eq(new.iter().flatten())
 }
 
 fn between(file: &str, old: &str, new: &str) -> Vec<Hunk> {
