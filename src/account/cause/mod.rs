@@ -191,7 +191,7 @@ impl Suspects {
 
 /// The clause about the faults of a run. `None` if it has none.
 pub(super) fn faults(trace: &Trace, labels: &Labels, catalogue: &[&dyn Entry]) -> Option<String> {
-    FaultyRun { trace, labels, catalogue, system: None }.blame_faults().into_clause()
+    FaultyRun { trace, labels, catalogue, system: None, time: None }.blame_faults().into_clause()
 }
 
 /// The clause about a client of ZooKeeper that has no new session after its restart.

@@ -1,8 +1,7 @@
 //! Counterexamples in short or in full.
 
-use std::time::Duration;
-
 use std::path::Path;
+use std::time::Duration;
 
 use super::code_file::{save, set_cause};
 use crate::account::{Cause, Finding, deviations};
