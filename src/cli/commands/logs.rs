@@ -77,7 +77,11 @@ pub(super) fn check(
             report::logs::checked_files(&outcome, &log, name, &quote)
         )?,
         Output::Json => {
-            writeln!(streams.out, "{:#}", origin::added_to(report::logs::checked_json(&outcome, &log), &[entry], name))?
+            writeln!(
+                streams.out,
+                "{:#}",
+                origin::added_to(report::logs::checked_json(&outcome, &log), &[entry], name)
+            )?;
         }
         Output::Code => writeln!(streams.out, "{}", code()?)?,
     }

@@ -97,7 +97,7 @@ pub(super) fn failure(
     let subject = if notes.calls.is_empty() { "the model".to_owned() } else { notes.calls.join(" or ") };
     let mut reason = format!("{} {what}\n  {advice}", visible(&subject));
 
-    let is_of_model = |line: &&str| !line.trim().is_empty() && !(has_overflowed && line.contains("overflow"));
+    let is_of_model = |line: &&str| !(line.trim().is_empty() || has_overflowed && line.contains("overflow"));
     let lines = Vec::from_iter(notes.printed.lines().filter(is_of_model));
     for line in &lines[lines.len().saturating_sub(PRINTED_LINES_MAX)..] {
         reason += &format!("\n  it has printed: {}", visible(line));

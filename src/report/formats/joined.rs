@@ -89,7 +89,7 @@ fn add(all: &mut Json, part: Json) {
         }
         (Json::Array(all), Json::Array(part)) => all.extend(part),
         (Json::Number(all), Json::Number(part)) => {
-            *all = (all.as_u64().unwrap_or(0) + part.as_u64().unwrap_or(0)).into()
+            *all = (all.as_u64().unwrap_or(0) + part.as_u64().unwrap_or(0)).into();
         }
         (all @ Json::Null, part) => *all = part,
         _ => {}
