@@ -297,7 +297,7 @@ impl<'a> Walking<'a> {
             ..WalkSettings::default()
         };
         let own = subsystem.own(open);
-        #[expect(clippy::disallowed_methods, reason = "these walks are part of the search")]
+        #[allow(clippy::disallowed_methods, reason = "these walks are part of the search")]
         let mut walked = WalkPlan::new(&settings).judging(own, self.task.settings().fairness).take(system, &Silent);
 
         walked.meetings.arrange_by_key(|hit| hit.path.steps.len());

@@ -68,7 +68,7 @@ impl Searches<'_> {
         settings: &Settings,
         progress: &dyn Progress,
     ) -> Result<Searched, String> {
-        #[expect(clippy::disallowed_methods, reason = "the caller asks for this search")]
+        #[allow(clippy::disallowed_methods, reason = "the caller asks for this search")]
         let answer = answer(&Question::new(*self, system, settings), progress)?;
         Ok(Searched {
             exploration: answer.decided().decisions().into(),

@@ -69,7 +69,7 @@ pub fn explore_with(
     resources: Resources<'_>,
 ) -> Result<Exploration, String> {
     let question = Question::of_system(system, settings).with(checkpoints, resources);
-    #[expect(clippy::disallowed_methods, reason = "the caller asks for this search")]
+    #[allow(clippy::disallowed_methods, reason = "the caller asks for this search")]
     let answer = answer(&question, progress)?;
     Ok(answer.decided().decisions().into())
 }

@@ -194,7 +194,7 @@ impl<'a> Walks<'a> {
     ///
     /// # Panics
     /// If the threads cannot be started.
-    #[expect(clippy::disallowed_methods, reason = "the caller asks for this search")]
+    #[allow(clippy::disallowed_methods, reason = "the caller asks for this search")]
     pub fn take(self, system: &dyn Explain, progress: &dyn Progress) -> Simulation {
         let settings = WalkSettings::from(self.settings);
         WalkPlan::new(&settings).within(self.limits).judging(self.judged, self.fairness).take(system, progress)

@@ -212,6 +212,7 @@ fn cases(count: u32) -> impl Iterator<Item = Case> {
 }
 
 /// The result of a check with a scenario. `None` if no run of the instance fits.
+#[expect(clippy::disallowed_methods, reason = "this test is about a single search")]
 fn guided(case: &Case, properties: &[String], text: &str) -> Option<Decisions> {
     let Subject { entry, instance, .. } = &case.subject;
     let system = entry.build_for(properties, instance, Reductions::NONE).unwrap();
