@@ -110,7 +110,8 @@ class Growth(Shop):
 
     def test_a_growth_names_the_limit_that_has_ended_its_searches(self) -> None:
         self.model(COUNTERS)
-        self.assertNotIn("--work", self.quorate("check model.py --grow --search full --max-states 30", 0, "--max-states"))
+        printed = self.quorate("check model.py --grow --search full --max-states 30", 0, "--max-states")
+        self.assertNotIn("--work", printed)
 
     def test_a_new_fault_is_named_with_the_options_that_the_model_gives_it(self) -> None:
         self.model(RESTARTS + '\n    from quorate import faults\n    faults(crashes={"total": 0, "restart": False})\n')

@@ -47,7 +47,7 @@ mod relay {
                 Trap::TimerWithoutHandler => cx.set_timer(Timer::Unhandled),
                 Trap::ChooseTwice => (0..2).for_each(|option| cx.choose([option])),
                 Trap::WithdrawTwice => {
-                    [vec![], vec![], vec![1], vec![]].into_iter().for_each(|options| cx.choose(options))
+                    [vec![], vec![], vec![1], vec![]].into_iter().for_each(|options| cx.choose(options));
                 }
                 _ if std::mem::take(&mut self.has_token) => cx.broadcast(cx.peers().first(), Msg::Token(1)),
                 _ => {}
