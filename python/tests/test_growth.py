@@ -125,8 +125,8 @@ class Growth(Shop):
         self.wait_until(lambda: loads.exists() and len(set(loads.read_text().splitlines())) > 2)
 
         process.send_signal(signal.SIGTERM)
-        printed, _ = process.communicate()
-        self.assertEqual(process.returncode, 130)
+        printed = process.stdout.read()
+        self.assertEqual(process.wait(), 130)
         self.assertIn("it was interrupted", printed)
         self.assertNotIn("--work", printed)
 

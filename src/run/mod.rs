@@ -51,7 +51,9 @@ pub(crate) use runner::{Claims, EventListener, Hurry, Live, RunEvent, checkpoint
 pub use search::RunOptions;
 pub(crate) use search::walks::{NotWalked, PCT_DEPTH, WalkResult, take_walks, walk_check};
 pub use search::walks::{ReportOptions, WalkFinding, Walked};
-pub(crate) use search::{Hardware, Search, worker};
+#[cfg(feature = "cli")]
+pub(crate) use search::worker;
+pub(crate) use search::{Hardware, Search};
 pub(crate) use tools::against::Followup;
 pub(crate) use tools::{against, source};
 pub use tools::{audit, variants};
