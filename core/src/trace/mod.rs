@@ -71,10 +71,11 @@ pub use written::Written;
 #[doc(hidden)]
 pub use {
     analysis::injection::Injector,
-    analysis::needs::{Need, needs_of},
+    analysis::needs::Need,
     analysis::sequel::with_sequel,
     analysis::stuck::without_needless_faults,
     edition::{instance_of_code, instance_of_trace},
+    labels::faults::needs_of,
     labels::{Join, Moment, Phrase, StepTraits, calls as shown_calls, invalidating_step, shown_snapshot},
     text::brief::step_lines,
     text::story::{event_of, standstill, story_of_steps},

@@ -9,7 +9,7 @@ use std::time::{Duration, Instant};
 
 use super::child::Handover;
 use super::words::Words;
-use crate::cli::args::{CheckArgs, Cli, Command};
+use crate::cli::args::{CheckArgs, Command};
 use crate::cli::models::Named;
 use crate::cli::output::artifacts::INDEX;
 use crate::cli::output::unstarted::fail;
@@ -26,16 +26,6 @@ const REPLACED: [&str; 7] =
 const TEXT: &str = "text";
 /// The file in the scratch folder in which a program says what `--property` has selected.
 const PROPERTY_NAMES: &str = "properties";
-
-/// Whether several programs can run a command one after the other: it ends, and what it writes can be joined.
-pub(super) fn is_possible(session: &Session<'_>, cli: &Cli) -> bool {
-    let Some(Command::Check(check)) = &cli.command else { return matches!(cli.command, Some(Command::Replay(_))) };
-
-    let settings = check.selection().variables(session.variables.clone()).settings(session.workspace());
-    let has_outputs = settings.is_ok_and(|(it, _)| it.outputs.is_some_and(|all| !all.is_empty()));
-    let writes_growth = check.followup.grow.is_some() && has_outputs;
-    !writes_growth && check.report.stats.is_empty() && check.share.partition.is_none()
-}
 
 /// Runs a command that only prints text, and returns the worst of the results.
 pub(super) fn run(session: &Session<'_>, handovers: &[Handover], streams: &mut Streams<'_>) -> Result<Exit, Error> {

@@ -139,7 +139,7 @@ impl Request<'_> {
         builder: &mut Builder<'_>,
         streams: &mut Streams<'_>,
     ) -> Result<Vec<Handover>, Error> {
-        if parts.len() > 1 && !in_turn::is_possible(session, self.cli) {
+        if parts.len() > 1 && !route::can_run_in_turn(session, self.cli) {
             return Err(self.needs_one_program(parts));
         }
 

@@ -10,7 +10,6 @@ use std::collections::BTreeMap;
 use std::path::Path;
 
 use super::builder::{Builder, shown};
-use super::in_turn;
 use super::meaning::{Meaning, Mention, Resolver};
 use super::nearby::Place;
 use super::spelling::Spellings;
@@ -73,6 +72,16 @@ pub(super) fn may_be_about_rust(session: &Session<'_>, cli: &Cli, words: &Words)
     let named = Named::by(session, cli);
     let mut mentions = named.files().map(|file| Mention::Spec(file)).chain([Mention::CommandLine]);
     loads_rust || named.files().any(is_rust) || mentions.any(|mention| resolver.may_run_rust(mention))
+}
+
+/// Whether several programs can run a command one after the other: it ends, and what it writes can be joined.
+pub(super) fn can_run_in_turn(session: &Session<'_>, cli: &Cli) -> bool {
+    let Some(Command::Check(check)) = &cli.command else { return matches!(cli.command, Some(Command::Replay(_))) };
+
+    let settings = check.selection().variables(session.variables.clone()).settings(session.workspace());
+    let has_outputs = settings.is_ok_and(|(it, _)| it.outputs.is_some_and(|all| !all.is_empty()));
+    let writes_growth = check.followup.grow.is_some() && has_outputs;
+    !writes_growth && check.report.stats.is_empty() && check.share.partition.is_none()
 }
 
 impl<'r, 'b, 'w> Router<'r, 'b, 'w> {
@@ -274,7 +283,7 @@ impl<'r, 'b, 'w> Router<'r, 'b, 'w> {
         // Only this program has the stores. But if the command needs one program, a crate loads the other models itself.
         if let [(_, Some(code)), rest @ ..] = &of_names[..]
             && !of_files.is_empty()
-            && !in_turn::is_possible(self.session, self.cli)
+            && !can_run_in_turn(self.session, self.cli)
             && rest.iter().all(|(_, other)| other.as_ref() == Some(code))
             && self.builder.build(code, self.streams)?.loads_models
         {

@@ -19,8 +19,8 @@ use super::stuck::ADDED_STEPS_MAX;
 use crate::cluster::AnyCluster;
 use crate::engine::{Ending, Path};
 use crate::running::{attempt, quietly};
-use crate::system::{Action, Explain, Meaning, ShowsIn};
-use crate::trace::{Bounds, Labels, Trace, Written};
+use crate::system::{Action, Explain, ShowsIn};
+use crate::trace::{Bounds, Trace};
 use crate::traversal::{Order, Traversal};
 
 /// The work of the second step, in steps of the full search. It is spent for each fault that is needed, so it is small.
@@ -41,13 +41,16 @@ pub enum Need {
     Unknown,
 }
 
-/// The need for each of the `faults`, which are indices of steps of a counterexample. `system` is that of its instance.
-/// `is_own_fault` recognises the faults that are ordinary steps of the system.
-pub fn needs_of(
+/// Says for each of some actions whether the labels that a system has by now declare it to be a fault.
+pub(in crate::trace) type FaultsByLabel = fn(&dyn Explain, &[&Action]) -> Vec<bool>;
+
+/// See [`needs_of`](crate::trace::needs_of).
+pub(in crate::trace) fn test_needs(
     system: &dyn Explain,
     trace: &Trace,
     faults: &[usize],
     is_own_fault: &dyn Fn(&Action) -> bool,
+    faults_by_label: FaultsByLabel,
 ) -> Vec<Need> {
     let mut needs = vec![Need::Unknown; faults.len()];
 
@@ -65,7 +68,7 @@ pub fn needs_of(
             let mut follower = Follower::new(system, &path, property_ix, is_own_fault, &Bounds::NONE, MINIMISING_WORK);
             let schedule = follower.cache.numbers(&path);
             let shows_in = system.properties()[property_ix].kind.shows_in();
-            NeedTest { follower, path: &path, shows_in, schedule, faults, needs: &mut needs }.run();
+            NeedTest { follower, path: &path, shows_in, schedule, faults, faults_by_label, needs: &mut needs }.run();
             Some(())
         })
     });
@@ -79,6 +82,7 @@ struct NeedTest<'a> {
     /// The actions of `path`.
     schedule: Vec<u32>,
     faults: &'a [usize],
+    faults_by_label: FaultsByLabel,
     /// Indexed like `faults`.
     needs: &'a mut [Need],
 }
@@ -173,10 +177,9 @@ impl NeedTest<'_> {
         }
 
         // A model may also declare a fault by the label of a value that the original run does not have.
-        let labels = Labels::of_values(cache.system);
-        let is_declared =
-            |at: &usize| labels.meaning(&cache.action(numbers[*at]).clone().written()).is_some_and(Meaning::is_fault);
-        (0..numbers.len()).filter(|at| !faults.contains(at)).filter(is_declared).all(is_kept)
+        let actions = Vec::from_iter(numbers.iter().map(|number| cache.action(*number)));
+        let is_declared = (self.faults_by_label)(cache.system, &actions);
+        (0..numbers.len()).filter(|at| is_declared[*at] && !faults.contains(at)).all(is_kept)
     }
 
     /// Searches the runs without faults breadth first, for a finding that shows in a state or a step.

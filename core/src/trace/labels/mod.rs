@@ -24,6 +24,7 @@ mod captions;
 mod clock;
 mod effects;
 mod end;
+pub(super) mod faults;
 mod joins;
 mod namesakes;
 mod phrase;
