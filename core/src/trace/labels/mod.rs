@@ -8,6 +8,7 @@
 //! | `run` | the labels and notes of a run |
 //! | `abbreviation` | values without what is constant in the run |
 //! | `captions` | what the model says about its values, and actions in those words |
+//! | `faults` | the test of needed faults, for those that a label declares too |
 //! | `namesakes` | what distinguishes two messages with one label |
 //! | `reads` | which changes the property of the run reads |
 //! | `tester` | the histories of stateright's consistency testers |
