@@ -219,6 +219,7 @@ mod tests {
             ("home/config.toml", "[env]\nA = 'home'\nB = 'home'\nSET = 'home'"),
             ("outer/.cargo/config.toml", "[env]\nA = 'outer'\nFORCED = { value = 'x', force = true, relative = true }"),
         ];
+        #[expect(clippy::redundant_closure_for_method_calls, reason = "the method does not take every lifetime")]
         let mut all = read(&files, &[("SET", ""), ("FORCED", "own")], |it| it.environment());
         assert!(all.remove("FORCED").unwrap().ends_with("outer/x"));
         assert_eq!(all, BTreeMap::from([("A".into(), "outer".into()), ("B".into(), "home".into())]));

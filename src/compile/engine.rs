@@ -148,7 +148,8 @@ pub(super) fn assignment(key: &str, path: &Path) -> OsString {
     argument
 }
 
-#[cfg(all(test, unix))]
+#[cfg(test)]
+#[cfg(unix)]
 mod tests {
     use super::*;
 
