@@ -94,7 +94,7 @@ pub struct Listener {
 static LISTENER: OnceLock<Listener> = OnceLock::new();
 static IS_LISTENING: AtomicBool = AtomicBool::new(false);
 
-/// Tells a listener of each call from now on. A process has only one.
+/// Reports each call to a listener from now on. A process has only one.
 pub fn listen(listener: Listener) {
     LISTENER.get_or_init(|| listener);
     IS_LISTENING.store(true, Ordering::Relaxed);
@@ -222,7 +222,7 @@ pub(crate) struct Running {
 }
 
 impl Running {
-    /// Tells the [`Listener`] of this call, if there is one.
+    /// Reports this call to the [`Listener`], if there is one.
     #[inline]
     pub(crate) fn announced<'n>(mut self, handler: Handler, node: impl FnOnce() -> Option<&'n str>) -> Self {
         if IS_LISTENING.load(Ordering::Relaxed)

@@ -62,7 +62,7 @@ pub(crate) fn begin() {
     let _ = std::thread::Builder::new().spawn(move || watch(folder, supervisor));
 }
 
-/// Tells the supervisor that the command has ended as it should.
+/// Reports to the supervisor that the command has ended as it should.
 pub(crate) fn finish() {
     let _ = folder().map(|folder| std::fs::remove_file(folder.join(UNFINISHED)));
 }

@@ -119,7 +119,8 @@ pub(super) fn capture(run: &dyn Fn()) -> String {
     };
 
     // Other threads may still search. With both locks, what they print waits, and only this thread writes to the file.
-    let (mut out, _err) = (io::stdout().lock(), io::stderr().lock());
+    let mut out = io::stdout().lock();
+    let _err = io::stderr().lock();
     let _ = out.flush();
     let _ = dup2_stdout(&file).and_then(|()| dup2_stderr(&file));
     run();

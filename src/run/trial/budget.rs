@@ -87,7 +87,7 @@ pub(super) struct Budget {
 pub(super) enum Work {
     /// The states, or the caller, limit the search.
     AsNeeded,
-    /// For everything. The search gets one thread, so that it ends at the same state on every machine.
+    /// A limit on all work. The search runs on one thread, so that it ends at the same state on every machine.
     InAll(u64),
     /// For the model's own code. The full search then ends after a whole level, with any number of threads.
     InCode(u64),

@@ -79,7 +79,8 @@ impl Names {
     fn part<'a>(&self, value: &'a Value, key: &str) -> Option<&'a Value> {
         match value {
             Value::Map(entries) => {
-                let (matcher, key) = (Matcher::new(self, Extent::Part), Json::from(key));
+                let matcher = Matcher::new(self, Extent::Part);
+                let key = Json::from(key);
                 entries.iter().find(|(name, _)| matcher.matches(name, &key)).map(|(_, part)| part)
             }
             // A variant with named fields has them itself, so `Leader.term` continues in the same value.
