@@ -229,6 +229,10 @@ fn specs_in_the_manual_are_valid() {
                 assert!(read("examples/programs/seats.toml".as_ref()).contains(&source.text), "{}", source.text);
                 continue;
             }
+            // Only a command can load a model in a file. `.ci/manual` runs the specs of a lesson.
+            if text.starts_with("<!-- a lesson -->") {
+                continue;
+            }
             let mistakes = if source.text.contains("[[check]]") {
                 spec::read(source, &catalogue).err()
             } else if source.text.contains("[[rule]]") {
