@@ -1,5 +1,5 @@
 //! Every kind of property of random protocols, under every network, fault, fairness and timing, against a naive
-//! implementation of the definition in `docs/verdicts.md`.
+//! implementation of the definition in `docs/verdict-rules.md`.
 //!
 //! The [reference](super::reference) has the states and steps of a random protocol in a network that consumes what is
 //! ignored; here they become a graph, without the steps that an assumption blocks. A fair run that violates a
