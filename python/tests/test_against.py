@@ -58,7 +58,7 @@ class Repository(Case):
         self.temporary.mkdir()
         self.env = {name: value for name, value in self.env.items() if not name.startswith(("GIT_", "GITHUB_"))}
         self.env |= {"TMPDIR": str(self.temporary), "GIT_CONFIG_GLOBAL": os.devnull}
-        self.quorate("new --python demo --quorate https://example.invalid/quorate#1234", 0, "5 files")
+        self.quorate("new --python demo --quorate https://example.invalid/quorate#1234", 0, "6 files")
         self.folder = outer / "demo"
         spec = self.folder / "specs/demo.toml"
         if Repository.locked is None:
@@ -304,7 +304,7 @@ class Workflows(Repository):
     def test_a_fork_adds_its_workflow_to_the_repository_that_tracks_it(self):
         for command, name in ("fork --python", "one"), ("fork", "other"):
             self.quorate(f"{command} paxos verify/{name}", 0, f"demo/.github/workflows/check-verify-{name}.yml written")
-        self.quorate("fork --python paxos quorate-out/ignored", 0, "6 files")
+        self.quorate("fork --python paxos quorate-out/ignored", 0, "7 files")
         self.assertEqual(len(list(self.folder.glob(".github/workflows/*"))), 3)
 
     def test_the_action_never_checks_the_built_in_specs(self):
@@ -333,7 +333,7 @@ class Workflows(Repository):
     def test_a_fork_has_a_workflow_and_none_has_a_path_of_this_machine(self):
         self.write("../bin/cargo", '#!/bin/sh\necho "cargo $*"\n').chmod(0o755)
         self.env["PATH"] = f"{self.folder.parent / 'bin'}:{self.env['PATH']}"
-        self.quorate("fork --python raft ../named --quorate https://example.invalid/q", 0, "6 files")
+        self.quorate("fork --python raft ../named --quorate https://example.invalid/q", 0, "7 files")
         workflow = (self.folder / "../named/.github/workflows/check.yml").read_text()
         self.assertIn('SOURCE: "https://example.invalid/q"', workflow)
         for command in ("fork --python raft", "new --python"):

@@ -31,6 +31,9 @@ const RESERVED: &str = "abstract alloc as async await become box break build con
     proc-macro pub quorate quorate-core quorate-macros quorate-stores ref return self serde stateright static std struct \
     super test trait true try type typeof unsafe unsized use virtual where while yield";
 
+/// The `AGENTS.md` of a new project. The template has another name, so that no assistant applies it to this repository.
+const AGENTS: &str = include_str!("templates/agents.md.in");
+
 /// The `quorate.toml` of a new project.
 #[doc(hidden)]
 pub fn project_settings() -> String {
@@ -52,7 +55,8 @@ pub fn write_models(
 ) -> Result<String, Error> {
     let (workflow, note) = Origin::find_workflow(origin, base)?;
     let settings = project_settings();
-    let files = [files, &[(".gitignore", "/quorate-out\n/.quorate\n"), ("quorate.toml", &settings)]].concat();
+    let common = [(".gitignore", "/quorate-out\n/.quorate\n"), ("quorate.toml", &settings), ("AGENTS.md", AGENTS)];
+    let files = [files, &common].concat();
     Ok(write_project(base, folder, &files, &workflow)? + next + note)
 }
 
@@ -111,7 +115,8 @@ fn check_command() -> String {
 
 /// The files of a crate, before they are written.
 ///
-/// It begins with a manifest, the versions of quorate's `Cargo.lock`, settings for a quick build, a workflow for CI and a `.gitignore`.
+/// It begins with a manifest, the versions of quorate's `Cargo.lock`, settings for a quick build, a workflow for CI,
+/// instructions for coding assistants and a `.gitignore`.
 #[derive(Debug)]
 pub struct NewCrate {
     folder: PathBuf,
@@ -144,6 +149,7 @@ impl NewCrate {
         Ok(new
             .file(".cargo/config.toml", include_str!("templates/config.toml"))
             .file("quorate.toml", project_settings())
+            .file("AGENTS.md", AGENTS)
             .file(".gitignore", "/target\n/quorate-out\n/.quorate\n"))
     }
 
