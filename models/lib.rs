@@ -1,5 +1,8 @@
 //! The protocol library of quorate.
 //!
+//! To learn a protocol, start with its version in one file: `quorate fork --short paxos` writes a copy, and the folder
+//! `models/short` has all of them. The modules here are the complete versions, with recovery and many deviations.
+//!
 //! Each family of protocols is a module, and a Cargo feature of the same name. All are on by default. One family
 //! compiles much faster:
 //!

@@ -48,6 +48,7 @@ pub(super) type Effects<P> =
 ///
 /// It dereferences to the protocol, so a handler reads `cx.params`, `cx.has(deviation)`, the ids of each role and each
 /// `let` of the declaration, and calls the protocol's own methods.
+#[doc(alias = "Cx")]
 pub struct Context<'a, P: Roles> {
     protocol: &'a P,
     id: Id,

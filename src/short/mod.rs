@@ -1,7 +1,7 @@
 //! The short form of a protocol: [`protocol!`](crate::protocol), and what its handlers and conditions use.
 //!
 //! The macro has the declarations. It generates a [`Protocol`](crate::model::Protocol) and an ordinary stateright
-//! actor. Handlers are plain Rust after it.
+//! actor. Handlers are plain Rust after it. [`handlers`] describes the generated `Role` and `Cx` that they use.
 //!
 //! ```
 //! quorate::protocol! {
@@ -77,7 +77,7 @@
 //! `id` and its `index` in the role. A field that is `saved` survives a crash. When a handler changes one, the save
 //! comes before its messages.
 //!
-//! `impl Role` has any of `on_start`, `on_msg`, `on_timer` and `on_choice`, which get a [`Context`], and `on_tick` for a
+//! [`impl Role`](handlers) has any of `on_start`, `on_msg`, `on_timer` and `on_choice`, which get a [`Context`], and `on_tick` for a
 //! node that reads its clock in timed mode. A field that is a store [counts its times down](crate::model::CountDown)
 //! without that.
 //!
@@ -148,6 +148,8 @@ mod calls;
 mod context;
 mod countdown;
 mod found;
+#[doc(alias("Role", "on_start", "on_msg", "on_timer", "on_choice", "on_tick"))]
+pub mod handlers;
 mod member;
 mod outside;
 mod permuting;

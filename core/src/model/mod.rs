@@ -1,5 +1,8 @@
 //! The API for writing a protocol.
 //!
+//! Start with the macro `quorate::protocol!`, which implements most of this module for you. With the macro, you mainly
+//! need [`Ids`], [`History`] and [`Sequential`] from here. Without it, start at [`Protocol`].
+//!
 //! A [`Protocol`] has typed [`params!`](crate::params), named [`deviations!`](crate::deviations), a [`Roster`] of
 //! stateright actors, an observer that records facts in a [`History`], and [`Property`]s. It describes a model, and
 //! does not know how the model is explored.

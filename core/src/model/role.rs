@@ -42,6 +42,8 @@ where
 
 /// One role of a protocol: the handlers of an [`Actor`], on the state of this role alone.
 ///
+/// If you use `protocol!`, this is not your `Role`. The macro generates its own, which `quorate::short::handlers` describes.
+///
 /// A handler changes its state in place. A state that is equal afterwards counts as unchanged. Events without a handler
 /// are ignored. See [`roles!`](crate::roles) for an example.
 #[allow(unused_variables, reason = "the defaults ignore their arguments")]
