@@ -83,6 +83,17 @@ fn a_model_that_nothing_lists_is_neither_run_nor_taken_for_the_library() {
 }
 
 #[test]
+fn a_listed_model_with_a_synonym_leaves_the_specs_of_the_library_alone() {
+    let home = Home::new();
+    home.write("specs/library.toml", OF_LIBRARY);
+    home.write("specs/mine.toml", "protocol = '../2pc.py'\n[[check]]\nname = 'mine'\n");
+    home.write("2pc.py", "from quorate import *");
+
+    home.run("quorate check specs/library.toml", 0, OF_THE_LIBRARY);
+    home.run("quorate check two-phase-commit", 2, AMBIGUOUS);
+}
+
+#[test]
 fn a_model_is_found_through_its_modules_and_in_a_linked_folder() {
     let home = Home::new();
     home.write("project/specs/library.toml", OF_LIBRARY);

@@ -308,6 +308,10 @@ impl<'r> Resolver<'r> {
                 }
             }
         }
+
+        if matches!(mention, Mention::NamedSpec(_) | Mention::Spec(_)) {
+            distinct.retain(|candidate| !is_other_model_of_specs(candidate));
+        }
         distinct
     }
 
@@ -370,4 +374,10 @@ impl<'r> Resolver<'r> {
             (Place::Crate(_) | Place::File(_), _) => self.words.clone().with("--load", path.as_ref()).command(),
         }
     }
+}
+
+/// Whether the specs already name this file by its path, and its own name is only a synonym of the one that is asked for. If
+/// one spec has `redis.py` and another `redis-lock`, their author means two protocols.
+fn is_other_model_of_specs(candidate: &Candidate) -> bool {
+    candidate.is_listed && candidate.likeness == Likeness::Synonym && matches!(candidate.place, Place::File(_))
 }
