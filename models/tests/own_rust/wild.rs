@@ -51,12 +51,17 @@ fn prints_are_few_in_a_search_and_complete_in_a_counterexample(home: &Home) {
     assert_eq!(report.matches("self.n = 1\n").count(), 1, "{report}");
     assert!(report.lines().last().unwrap().starts_with("result: "), "{report}");
 
-    let errors = home.run("quorate check wild.rs --output json --output text=text > json", 1, "the model prints more");
+    let errors = home.run(
+        "quorate check wild.rs --output json --output text=text --output github=github > json",
+        1,
+        "the model prints more",
+    );
     assert!(errors.lines().count() < 30, "{errors}");
     let check = &json(home, "json")["checks"][0];
     let printed = check["findings"][0]["steps"][150]["printed"].as_str().unwrap();
     assert!(printed.starts_with("{ n = 150\n[wild.rs:") && printed.ends_with("] self.n = 150\n"), "{printed}");
     assert_eq!([&check["origin"]["kind"], &check["origin"]["path"]], ["file", "wild.rs"]);
+    assert!(home.read("github").contains("%0Acode: wild.rs%0A"));
     let text = home.read("text");
     assert!(text.contains("the start prints: started\n") && text.contains("step 200 prints: { n = 199\n"), "{text}");
 

@@ -7,7 +7,7 @@ use crate::account::{Account, ChangeAccount, CheckAccount, Finding, Topic};
 use crate::caveats::Level;
 use crate::exit::Exit;
 use crate::report::numbers::counted;
-use crate::report::plain;
+use crate::report::{origin, plain};
 use crate::run::{CheckConclusion, CheckResult};
 use crate::sort::Arrange;
 use crate::spec::CheckRequest;
@@ -44,7 +44,7 @@ pub(in crate::report) fn annotations(account: &Account<'_>) -> String {
     let is_worse = |change: &&ChangeAccount<'_>| worse.iter().any(|it| std::ptr::eq(it, *change));
     let (worse, milder): (Vec<_>, Vec<_>) = changes.into_iter().partition(is_worse);
     let mut text: String = worse.iter().map(|change| of_change(account, change)).collect();
-    text.extend(shown.iter().map(|check| annotation(check)));
+    text.extend(shown.iter().map(|check| annotation(account, check)));
     text.extend(milder.iter().map(|change| of_change(account, change)));
     if let Some(worst) = omitted.iter().min_by_key(|check| level(check.result) != "error") {
         let count = format!("{} did not pass:", counted(omitted.len() as u64, "more check"));
@@ -68,9 +68,11 @@ fn place(check: &CheckRequest) -> String {
     check.place.as_ref().map(|(file, line)| format!("file={},line={line},", property(file))).unwrap_or_default()
 }
 
-fn annotation(check: &CheckAccount<'_>) -> String {
+fn annotation(account: &Account<'_>, check: &CheckAccount<'_>) -> String {
     let checked = check.result;
     let mut lines: Vec<String> = check.reasons.iter().map(|reason| cut(&reason.text, 500).into_owned()).collect();
+    let code = origin::sentence(account.origins.get(checked.check.instance.protocol.as_str()));
+    lines.extend(code.map(|code| format!("code: {code}")));
     lines.extend(check.new_findings().flat_map(Finding::explanation));
     for Finding { trace, labels, .. } in check.new_findings() {
         lines.push(String::new());
