@@ -25,6 +25,8 @@ pub enum Handler {
     /// A property or an assumption. Like the next, it belongs to no node.
     Condition,
     Record,
+    /// The actions of a design, which has no nodes.
+    Action,
 }
 
 /// A call that has not returned yet.
@@ -127,6 +129,7 @@ pub(crate) fn is_restart() -> bool {
 ///
 /// # Errors
 /// The panic or the refusal.
+#[inline]
 pub fn attempt<T>(run: impl FnOnce() -> T) -> Result<T, Breakdown> {
     let before = IS_CAUGHT.replace(true);
     let outcome = catch_unwind(AssertUnwindSafe(run));
@@ -271,6 +274,7 @@ pub fn calls() -> Vec<Call> {
             5 => Handler::Other,
             6 => Handler::Condition,
             7 => Handler::Record,
+            8 => Handler::Action,
             _ => return None,
         };
         let word = word >> HANDLER_BITS;
@@ -297,6 +301,7 @@ impl Handler {
             Self::Other => "the protocol's code",
             Self::Condition => "a property or an assumption",
             Self::Record => "the history's `record`",
+            Self::Action => "`actions` or `next_state`",
         }
     }
 }

@@ -15,7 +15,7 @@ use crate::engine::{StopReason, Verdict};
 use crate::run::{CheckOutcome, CheckResult};
 use crate::spec::CheckRequest;
 use crate::system::caveats::{Caveat, Kind, Level, Subject};
-use crate::system::{self, FairClass, StepKind};
+use crate::system::{self, FairClass, Fairness, StepKind};
 use crate::text::numbers::counted;
 use crate::trace;
 
@@ -37,7 +37,7 @@ pub(crate) fn caveats(checked: &CheckResult) -> Vec<ReportedCaveat> {
     derived.extend(missing_faults(checked));
     derived.extend(outcome.observation().map(Caveat::from));
     derived.extend(setting_notes(checked, outcome));
-    derived.extend((0..outcome.properties.len()).filter_map(|ix| strong_fairness(checked, outcome, ix)));
+    derived.extend((0..outcome.properties.len()).filter_map(|ix| fairness_note(checked, outcome, ix)));
     derived.extend(outcome.not_explored().map(Caveat::unexplored));
 
     let warnings = outcome.warnings().map(ReportedCaveat::of_warning);
@@ -162,14 +162,35 @@ pub(super) fn notable_settings(check: &CheckRequest) -> Vec<NotableSetting> {
     settings
 }
 
-/// The note that a tested property holds with strong fairness of some steps. Less fairness than the default needs no note,
-/// because the verdict then covers more runs.
-fn strong_fairness(checked: &CheckResult, outcome: &CheckOutcome, property_ix: usize) -> Option<Caveat> {
+/// The note on the fairness with which a tested property holds.
+fn fairness_note(checked: &CheckResult, outcome: &CheckOutcome, property_ix: usize) -> Option<Caveat> {
     if outcome.verdict(property_ix) != Verdict::Holds || checked.not_tested(property_ix).is_some() {
         return None;
     }
 
     let fairness = checked.fairness(property_ix)?;
+    if checked.check.instance.environment.has_nodes() {
+        strong_fairness(outcome, property_ix, fairness)
+    } else {
+        fairness_of_each_action(outcome, fairness.choices)
+    }
+}
+
+/// The note that a design has one level for all actions. One that declares classes has named them itself.
+fn fairness_of_each_action(outcome: &CheckOutcome, level: system::Level) -> Option<Caveat> {
+    let has_classes = outcome.caveats.iter().any(|caveat| caveat.kind == Kind::DeclaredFairness);
+    let text = match level {
+        _ if has_classes => return None,
+        system::Level::Nothing => return None,
+        system::Level::Progress => "no run stops while an action is enabled".to_owned(),
+        system::Level::Weak | system::Level::Strong => format!("{} fairness of each action", level.word()),
+    };
+    Some(Caveat::new(Kind::DeclaredFairness, text))
+}
+
+/// The note that some steps of a cluster have strong fairness. Less fairness than the default needs no note, because the
+/// verdict then covers more runs.
+fn strong_fairness(outcome: &CheckOutcome, property_ix: usize, fairness: Fairness) -> Option<Caveat> {
     let strong = FairClass::ALL.into_iter().filter(|class| fairness.of(*class) == system::Level::Strong);
     let classes = Vec::from_iter(strong.map(FairClass::word));
     if classes.is_empty() {

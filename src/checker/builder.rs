@@ -10,11 +10,13 @@ use std::time::Duration;
 use stateright::actor::ActorModel;
 use stateright::{CheckerVisitor, HasDiscoveries, Model};
 
+use super::design::IntoDesign;
 use super::reductions;
 use super::spawned::{QuorateChecker, Visitor, named};
 use crate::cluster::Entry;
 use crate::foreign::{
-    ActorEntry, CheckOptions, Checkable, ClusteredModel, DeclaredReads, Helper, Route, SharedActor, SharedHistory,
+    ActorEntry, CheckOptions, Checkable, ClusteredModel, DeclaredReads, Design, DesignModel, Helper, Route,
+    SharedActor, SharedHistory,
 };
 use crate::model::{ParamValue, Params};
 use crate::system::Level;
@@ -268,11 +270,24 @@ pub fn actor_entry<P: Params, A: SharedActor, C: Send + Sync + 'static, H: Share
     )
 }
 
+/// Of the builder's options, only its fairness counts.
+impl<M: DesignModel> IntoDesign for QuorateBuilder<M> {
+    type Model = M;
+
+    fn into_design(self) -> Design<M> {
+        let design = Design::new(self.model);
+        match self.fairness {
+            Some(level) => design.with_level(level),
+            None => design,
+        }
+    }
+}
+
 /// Nothing implements it. It gives the compiler's error a remedy.
 #[diagnostic::on_unimplemented(
     message = "quorate does not support this option of stateright",
     label = "remove this call, or keep `.checker()` here",
-    note = "an `ActorModel` gets symmetry and walks from `reads_actors`"
+    note = "an `ActorModel` gets symmetry and walks from `reads_actors`, and any other model from `Design::new(model)` in `model_entry`"
 )]
 pub trait Unsupported {
     fn absurd(self) -> !;

@@ -35,8 +35,10 @@
 //!
 //! [`QuorateBuilder`] has the options, and [`QuorateChecker`] lists where a result can differ from stateright's.
 //! A large `ActorModel` needs [`reads_actors`](QuorateBuilder::reads_actors). [`actor_entry`] gives it the command line.
+//! [`model_entry`] does that for any other model.
 
 mod builder;
+mod design;
 mod messages;
 mod reductions;
 #[cfg(feature = "explorer")]
@@ -45,7 +47,9 @@ mod shown;
 mod spawned;
 
 pub use builder::{Quorate, QuorateBuilder, SpawnModel, actor_entry};
+pub use design::{BuildDesign, model_entry};
 pub use spawned::QuorateChecker;
 
+pub use crate::foreign::{Design, Fair};
 /// The argument of [`QuorateBuilder::fairness`].
 pub use crate::system::Level as FairnessLevel;

@@ -30,7 +30,8 @@ pub(crate) enum BuildError {
     NoCache,
     #[error(
         "expected `quorate::protocol!` at the top level, or a `main` that calls `quorate::cli`\n  \
-         for a protocol that is declared in another way, add the line `quorate::main!(MyProtocol);`"
+         for a protocol that is declared in another way, add the line `quorate::main!(MyProtocol);`\n  \
+         for a plain stateright model, end `main` with `quorate::cli::main(&[&model_entry(\"name\", |()| model.quorate())])`"
     )]
     NoModel,
     #[error(

@@ -27,7 +27,8 @@ impl Outline {
     /// The outline of a file that declares a protocol. Most other files are not parsed.
     pub(crate) fn with_protocol(file: &Path) -> Option<Self> {
         let source = std::fs::read_to_string(file).ok()?;
-        let has_word = ["protocol!", "Protocol for", "actor_entry"].iter().any(|word| source.contains(word));
+        let has_word =
+            ["protocol!", "Protocol for", "actor_entry", "model_entry"].iter().any(|word| source.contains(word));
         // A slip in the file must not give its name back to the library.
         has_word.then(|| Self::of(&source).unwrap_or_else(|| Self::of_broken(&source))).filter(Self::has_protocol)
     }
@@ -65,6 +66,11 @@ impl Outline {
         })
     }
 
+    /// Whether the file declares a design without nodes.
+    pub(super) fn has_design(&self) -> bool {
+        self.has("model_entry")
+    }
+
     pub(super) fn has_main(&self) -> bool {
         self.occurrences("fn main").chain(self.occurrences("main !")).any(|words| words[0].depth == 0)
     }
@@ -93,11 +99,11 @@ impl Outline {
 
     /// Whether its protocol is one of quorate. A service may have a trait `Protocol` of its own.
     pub(crate) fn is_of_quorate(&self) -> bool {
-        ["protocol !", "actor_entry", "quorate", "stateright"].into_iter().any(|phrase| self.has(phrase))
+        ["protocol !", "actor_entry", "model_entry", "quorate", "stateright"].into_iter().any(|phrase| self.has(phrase))
     }
 
     fn has_protocol(&self) -> bool {
-        ["protocol !", "Protocol for", "actor_entry"].into_iter().any(|phrase| self.has(phrase))
+        ["protocol !", "Protocol for", "actor_entry", "model_entry"].into_iter().any(|phrase| self.has(phrase))
     }
 
     fn has(&self, phrase: &str) -> bool {

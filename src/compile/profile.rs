@@ -13,7 +13,7 @@ const PASSED_ON: [(&str, &str, &str); 4] = [
     ("debug-assertions", "debug-assertions", "false"),
     ("debug", "debuginfo", "0"),
 ];
-/// The keys that change only the speed or the size of the program, or apply to its dependencies.
+/// The keys that change only the speed or the size of the program, or apply to its dependencies. Any value is right.
 const IGNORED: [&str; 8] =
     ["build-override", "codegen-units", "incremental", "lto", "package", "rpath", "split-debuginfo", "strip"];
 
@@ -23,9 +23,14 @@ pub(super) fn is_known(key: &str) -> bool {
 }
 
 /// The options for a single file, which are those of a crate from `new`.
-pub(super) fn options_of_file() -> Vec<String> {
-    let options = ["-Copt-level=1", "-Coverflow-checks=true", "-Cdebug-assertions=false", "-Cstrip=debuginfo"];
-    options.map(str::to_owned).to_vec()
+///
+/// A handler runs once for each state of its node, and is quicker to run than to optimise. The code of a design runs in
+/// every step of the search.
+pub(super) fn options_of_file(has_design: bool) -> Vec<String> {
+    // Without link-time optimisation, nothing is inlined from one unit into another.
+    let speed: &[&str] = if has_design { &["-Copt-level=3", "-Ccodegen-units=1"] } else { &["-Copt-level=1"] };
+    let others = ["-Coverflow-checks=true", "-Cdebug-assertions=false", "-Cstrip=debuginfo"];
+    speed.iter().chain(&others).map(|option| (*option).to_owned()).collect()
 }
 
 /// The options for a crate. A variable such as `CARGO_PROFILE_RELEASE_OPT_LEVEL` wins over the manifest.
@@ -56,6 +61,8 @@ pub(super) fn options(package: &Package, variables: &Variables) -> Result<Vec<St
         };
         options.push(format!("-C{option}={value}"));
     }
+    // Its default depends on whether the build is incremental, and a direct one always is.
+    options.extend(setting(package, variables, "codegen-units")?.map(|count| format!("-Ccodegen-units={count}")));
     if options.iter().any(|option| option == "-Cdebuginfo=0") {
         options.push("-Cstrip=debuginfo".to_owned());
     }

@@ -43,7 +43,8 @@ impl Recipe {
 
         // Without an outline the file is no valid Rust, and the compiler says why.
         let mut variables = BTreeMap::new();
-        if let Some(outline) = Outline::of_file(file) {
+        let outline = Outline::of_file(file);
+        if let Some(outline) = &outline {
             match outline.protocol_type() {
                 Some(protocol) if !outline.has_main() => _ = variables.insert(MAIN_FOR.to_owned(), protocol.to_owned()),
                 _ if outline.starts_command_line() => {}
@@ -57,7 +58,7 @@ impl Recipe {
             main: file.file_name().unwrap_or_default().into(),
             library: None,
             edition: "2024".to_owned(),
-            options: profile::options_of_file(),
+            options: profile::options_of_file(outline.is_some_and(|outline| outline.has_design())),
             variables,
             dependencies: LIBRARIES.to_vec(),
             origin: None,
@@ -116,7 +117,7 @@ mod tests {
     #[test]
     fn the_profile_and_the_lints_of_the_crate_reach_the_compiler() {
         let unchanged = after_edit("Cargo.toml", "", "\u{feff}").unwrap();
-        assert!(profile::options_of_file().iter().all(|option| unchanged.options.contains(option)));
+        assert!(profile::options_of_file(false).iter().all(|option| unchanged.options.contains(option)));
         assert_eq!((unchanged.dependencies, unchanged.origin), (vec!["quorate", "quorate_stores"], None));
 
         let edit = "debug-assertions = true\ndebug = true\n\

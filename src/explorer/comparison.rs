@@ -34,8 +34,11 @@ pub(super) fn compare(runs: &Runs<'_>, run: &Run, with: &str) -> Result<Comparis
 
 /// Replays the actions of `path` in `other`, up to the first that is disabled.
 pub(super) fn same_steps(system: &dyn Explain, path: &Path, other: &dyn Explain) -> Path {
-    let mut same =
-        Path { states: other.initial().into_iter().take(1).collect(), steps: Vec::new(), ending: Ending::Found };
+    // Of several initial states it takes the one that looks the same, and else the first.
+    let own_start = path.states.first().map(|state| system.snapshot(state));
+    let start = other.initial().into_iter().min_by_key(|state| Some(other.snapshot(state)) != own_start);
+
+    let mut same = Path { states: start.into_iter().collect(), steps: Vec::new(), ending: Ending::Found };
     for (here, index) in path.states.iter().zip(&path.steps) {
         if !take(other, &mut same, &system.action(here, *index).written()) {
             break;

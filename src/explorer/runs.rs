@@ -17,7 +17,7 @@ use crate::settle::Start;
 use crate::system::{Explain, PropertyKind, ShowsIn, Successors, Word};
 use crate::trace::{
     Astray, Bounds, Code, Labels, NO_RETURN_STATES_MAX, NoReturn, Trace, analysed_within, contrast_within,
-    instance_of_code, retake, settled, with_sequel,
+    instance_of_code, retake, settled, start_difference, with_sequel,
 };
 
 const RUNS_KEPT: usize = 64;
@@ -25,6 +25,8 @@ const RUNS_KEPT: usize = 64;
 const SYSTEMS_KEPT: usize = 6;
 /// The longest run. Every property is evaluated after each step.
 const STEPS_MAX: usize = 20_000;
+/// The most initial states that the page offers.
+const STARTS_MAX: usize = 20;
 /// Showing a run holds all its states several times. With logs of etcd that took up to this multiple of their JSON text.
 const BYTES_PER_JSON_BYTE: u64 = 24;
 
@@ -61,6 +63,17 @@ pub(super) struct RunReply<'c> {
     /// The property that the code names; may be empty.
     wanted: String,
     astray: Option<ImpossibleStep>,
+    /// The other states in which its model may start, or the first of them.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    other_starts: Vec<OtherStart>,
+}
+
+#[derive(Debug, Serialize)]
+struct OtherStart {
+    /// The code of the run without steps.
+    code: String,
+    /// What differs from the start of the run that is shown.
+    text: String,
 }
 
 #[derive(Debug, Serialize)]
@@ -94,6 +107,16 @@ impl Run {
 
     pub(super) fn view(&self, labels: &Labels) -> RunView {
         RunView::labelled(&*self.system, &self.path, &self.instance, self.code(), labels)
+    }
+
+    fn other_starts(&self) -> Vec<OtherStart> {
+        let Some(own) = self.path.states.first() else { return Vec::new() };
+        let describe = |state: Box<[Word]>| {
+            let text = start_difference(&*self.system, &state, own)?;
+            let path = Path { states: vec![state], steps: Vec::new(), ending: Ending::Found };
+            Some(OtherStart { code: Code::of(&*self.system, &path, &self.instance, &self.wanted).text(), text })
+        };
+        self.system.initial().into_iter().filter(|state| state != own).filter_map(describe).take(STARTS_MAX).collect()
     }
 
     /// The state after `at` steps.
@@ -161,7 +184,16 @@ impl<'c> Runs<'c> {
             words: format!("The protocol has changed: step {} of this run is no longer possible", astray.step),
             possible: astray.enabled.iter().map(|action| self.labels(run).text(action)).collect(),
         });
-        RunReply { view, explanation, sources, incidents, declared, wanted: run.wanted.clone(), astray }
+        RunReply {
+            view,
+            explanation,
+            sources,
+            incidents,
+            declared,
+            wanted: run.wanted.clone(),
+            astray,
+            other_starts: run.other_starts(),
+        }
     }
 
     pub(super) fn labels<'r>(&self, run: &'r Run) -> &'r Labels {

@@ -99,7 +99,7 @@ fn note_call(handler: Handler, node: Option<&str>) {
 
 fn described(handler: Handler, node: Option<&str>) -> String {
     match (handler, node) {
-        (Handler::Condition | Handler::Record | Handler::Other, _) => handler.word().to_owned(),
+        (Handler::Condition | Handler::Record | Handler::Action | Handler::Other, _) => handler.word().to_owned(),
         (_, Some(node)) => format!("`{}` of {node}", handler.word()),
         (_, None) => format!("`{}`", handler.word()),
     }

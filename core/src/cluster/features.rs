@@ -50,6 +50,8 @@ pub(super) fn of(steps: &Steps) -> Vec<Feature> {
         look_ahead: _,
         no_late_losses: _,
         edition: _,
+        // Only a design sets it, and that is no cluster.
+        no_nodes: _,
         // These only select among the partitions.
         one_way: _,
         links: _,

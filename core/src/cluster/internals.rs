@@ -145,6 +145,12 @@ impl SearchLog for AnyCluster {
         self.steps.words().largest_pile()
     }
 
+    fn largest_node(&self) -> Option<(&str, usize)> {
+        let graphs = self.steps.graphs();
+        let nodes = 0..graphs.behaviour().outline().members.len();
+        nodes.map(|node| (graphs.name(node), graphs.state_count(node))).max_by_key(|(_, count)| *count)
+    }
+
     fn shortcuts(&self) -> Shortcuts {
         let outline = self.steps.graphs().behaviour().outline();
         Shortcuts {

@@ -297,7 +297,7 @@ pub use dynamic::DynamicEntry;
 pub use entry::{AssumptionCard, Entry, Instance, Roles, entry};
 #[doc(hidden)]
 pub use entry::{CheckAdvice, CompiledCode, Editions, EntryInternals};
-pub(crate) use entry::{ClusterBuilder, values as parameter_values};
+pub(crate) use entry::{ClusterBuilder, places as deviation_places, values as parameter_values};
 pub(crate) use import::Import;
 pub use judge::{HANDLERS_BEHAVE, handlers_behave};
 pub use lookup::find_entry;

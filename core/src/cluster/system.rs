@@ -201,9 +201,9 @@ impl TransitionSystem for AnyCluster {
             views: self,
             verifiers: self,
             confirmation: self,
-            // A cluster restores its tables exactly, or fails.
-            restoration: SearchInternals::NONE.restoration,
             log: self,
+            // A cluster restores its tables exactly, or fails.
+            ..SearchInternals::NONE
         }
     }
 }

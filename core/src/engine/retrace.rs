@@ -75,6 +75,9 @@ fn leading_on(system: &dyn Explain, level: &Level, ways: &[Vec<States>], depth: 
 
 /// Follows the state sets in `way`, taking the smallest action each time. Under symmetry it follows concrete states, so
 /// each node keeps its name throughout.
+///
+/// The path ends early at a state that lacks a step of its representative. Only a symmetry that is tested and not verified
+/// can have such a flaw, and [confirming](crate::system::TransitionSystem::confirm_path) the path reports it.
 pub(super) fn walk(system: &dyn Explain, way: &[States]) -> Path {
     let is_on = |states: &States, state: &[Word]| {
         if !system.is_quotient() {
@@ -98,14 +101,14 @@ pub(super) fn walk(system: &dyn Explain, way: &[States]) -> Path {
         };
         let onward = (0..successors.len()).filter(|index| is_on(ahead, &after(*index)));
         let least = onward.min_by_key(|index| (system.action(here, *index), *index));
-        let step = least.expect("every state on a way has a step onto it");
+        let Some(step) = least else { break };
         states.push(after(step));
         steps.push(step);
     }
     Path { states, steps, ending: Ending::Found }
 }
 
-/// Extends the path by the smallest step that violates the property.
+/// Extends the path by the smallest step that violates the property. As in [`walk`], only a wrong symmetry leaves none.
 pub(super) fn with_step(system: &dyn Explain, mut path: Path, property_ix: usize) -> Path {
     let open = PropertySet::EMPTY.with(property_ix);
     let here = path.states.last().expect("a path has at least one state").clone();
@@ -117,7 +120,7 @@ pub(super) fn with_step(system: &dyn Explain, mut path: Path, property_ix: usize
         (!system.step_findings(&here, &after, open).is_empty()).then_some((index, after))
     });
     let least = after.min_by_key(|(index, _)| (system.action(&here, *index), *index));
-    let (index, after) = least.expect("the property finds something in a step from here");
+    let Some((index, after)) = least else { return path };
     path.states.push(after);
     path.steps.push(index);
     path

@@ -61,23 +61,28 @@
 //! model must give the same actions for the same state each time.
 //!
 //! A state is dropped once it is expanded, and rebuilt if a cycle or a path needs it. Properties of steps and of runs
-//! keep all states in memory, and a resumed search keeps those of its checkpoint.
+//! keep all states in memory.
 
 // A `Route` searches a model with `check`, in the state space of `actors` or of `plain`. These are made for speed, and
 // describe nothing. `replay` then repeats each run with the model's own `next_state`, as an `opaque` system, whose
 // states and steps a `presenter` turns into data. `clustered` gives an `ActorModel` the other searches.
+// `design` gives any model the command line. It and `opaque` number their `states` in any order.
 mod actors;
 #[doc(hidden)]
 pub mod adapted;
+mod cards;
 mod check;
 mod clustered;
+mod design;
 mod opaque;
 mod plain;
 mod presenter;
 mod replay;
 mod route;
+mod states;
 mod timers;
 
+pub use self::design::{Design, Fair};
 pub use self::opaque::StaterightModel;
 pub use crate::compat::foreign::*;
 #[doc(hidden)]
@@ -85,6 +90,7 @@ pub use {
     self::actors::{SharedActor, SharedHistory},
     self::check::{CheckFailure, CheckOptions, Checkable, Conclusion, Doubt, Help, Helper, ModelRun, Monitor},
     self::clustered::{ActorEntry, ClusteredModel, DeclaredReads},
+    self::design::{DesignEntry, DesignModel},
     self::replay::Replay,
     self::route::Route,
 };

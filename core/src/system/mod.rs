@@ -73,8 +73,9 @@ pub use fairness::{FairClass, FairInstance, FairInstances, Fairness, FairnessOve
 pub(crate) use forward::{forward, forward_group};
 #[doc(hidden)]
 pub use internals::{
-    BatchExpansion, CodeFailures, FormerTraces, ModelNotes, PartialConfirmation, ReductionViews, ReportInternals,
-    Restoration, SearchInternals, SearchLog, StepCache, TimerFairness, Verifiers, WorkMeter,
+    ActionClasses, BatchExpansion, CodeFailures, FormerTraces, ModelNotes, PartialConfirmation, ReductionViews,
+    ReportInternals, Representatives, Restoration, SearchInternals, SearchLog, StepCache, TimerFairness, Verifiers,
+    WorkMeter,
 };
 pub use label::Label;
 pub use labeller::{Labelled, Labeller};

@@ -28,8 +28,8 @@
 //!   It is *barred* if it cannot fire, because the budget of timeouts is spent.
 
 use super::{
-    ActionKind, FairInstance, FairInstances, Fairness, Level, Successors, TimerClaims, TimerFairness, TransitionSystem,
-    Word,
+    ActionClasses, ActionKind, FairInstance, FairInstances, Fairness, Level, Successors, TimerClaims, TimerFairness,
+    TransitionSystem, Word,
 };
 
 /// An instance that a fair run must not neglect.
@@ -45,7 +45,8 @@ pub(crate) struct Obligation {
 pub(crate) struct Obligations {
     instances: FairInstances,
     timers: TimerClaims,
-    fairness: Fairness,
+    /// Indexed by transition: the level of its instance.
+    levels: Vec<Level>,
     /// Ascending, and distinct.
     owed: Vec<Obligation>,
 }
@@ -62,7 +63,10 @@ impl Obligations {
     ) {
         system.fair_instances(state, &mut self.instances);
         self.timers = timers.timer_claims(state);
-        self.fairness = fairness;
+
+        let classes = system.internals().classes;
+        self.levels.clear();
+        self.levels.extend(self.instances.taken_by.iter().map(|instance| level_of(*instance, fairness, classes)));
 
         // A fault or an optional step does not enable its instance. A step beyond a bound of the model does, although
         // it has no transition.
@@ -70,7 +74,7 @@ impl Obligations {
         let onward = steps.filter(|(_, successor)| successor.is_onward()).map(|(instance, _)| instance);
         let enabled = onward
             .chain(&self.instances.ruled_out)
-            .map(|&instance| Obligation { instance, level: fairness.of_kind(instance.kind) });
+            .map(|&instance| Obligation { instance, level: level_of(instance, fairness, classes) });
 
         // A deadline is at most weak. Strong fairness would make one of an endless series of calls time out.
         let deadline_level = fairness.timers.min(Level::Weak);
@@ -111,7 +115,7 @@ impl Obligations {
     /// another state of the cycle demands. It also meets the weak obligations, if owed, of the timers that it renews.
     pub(crate) fn met_by(&self, index: usize) -> impl Iterator<Item = Obligation> {
         let instance = self.instances.taken_by[index];
-        let level = self.fairness.of_kind(instance.kind);
+        let level = self.levels[index];
         let own = (level >= Level::Weak).then_some(Obligation { instance, level });
 
         let renewed = self.timers.renewed.iter().filter(move |(by, _)| *by == index).map(|(_, timer)| *timer);
@@ -121,6 +125,13 @@ impl Obligations {
 
         weak.filter(|obligation| self.owed.contains(obligation)).chain(own)
     }
+}
+
+/// The level of an instance: that of its kind, unless a design gives its class less.
+#[inline]
+fn level_of(instance: FairInstance, fairness: Fairness, classes: Option<&dyn ActionClasses>) -> Level {
+    let of_kind = fairness.of_kind(instance.kind);
+    classes.map_or(of_kind, |classes| of_kind.min(classes.level_max(instance)))
 }
 
 /// Whether an enabled instance is owed at its level. Strong fairness demands even a postponed timer.
@@ -143,6 +154,13 @@ pub(crate) fn may_stop(
     successors: &Successors,
     fairness: Fairness,
 ) -> bool {
+    if let classes @ Some(_) = system.internals().classes {
+        let mut instances = FairInstances::default();
+        system.fair_instances(state, &mut instances);
+        let mut enabled = instances.taken_by.iter().chain(&instances.ruled_out);
+        return enabled.all(|instance| level_of(*instance, fairness, classes) == Level::Nothing);
+    }
+
     // Except for timers, the kind of a step decides. That is cheaper than computing instances.
     let mut other_kinds = ActionKind::ALL.into_iter().filter(|kind| *kind != ActionKind::Timeout);
     if other_kinds.any(|kind| forbids_stop(kind, successors, fairness)) {

@@ -8,6 +8,8 @@
 //! `turn` resolves collisions: it is the index among the enabled actions with that mark. So a code does not depend on
 //! the order of transitions, and a protocol change is detected at the first missing step, except for a collision once
 //! in several thousand cases. A code contains no states. Replay it to get them.
+//!
+//! If a model has several initial states, the JSON also has the mark and the turn of the one in which the run starts.
 
 use base64::Engine;
 use base64::alphabet::URL_SAFE;
@@ -52,6 +54,8 @@ pub struct Code {
     pub instance: Instance,
     /// The name of the property.
     pub property: String,
+    /// Mark and turn of the initial state. Without them it is the first one.
+    start: Option<(u16, u8)>,
     /// Mark and turn of each step.
     steps: Vec<(u16, u8)>,
 }
@@ -68,19 +72,19 @@ pub struct Astray {
 impl Code {
     /// The code of a path.
     pub fn of(system: &dyn Explain, path: &Path, instance: &Instance, property: &str) -> Self {
-        let step = |(state, index): (&[Word], usize)| {
-            let marks = marks(system, state);
-            let mark = marks[index];
-            (mark, marks[..index].iter().filter(|other| **other == mark).count() as u8)
-        };
+        let initial = system.initial();
+        let start_ix = initial.iter().position(|state| path.states.first() == Some(state));
+        let start = start_ix.filter(|_| initial.len() > 1).map(|ix| with_turn(&start_marks(system, &initial), ix));
+
+        let step = |(state, index): (&[Word], usize)| with_turn(&marks(system, state), index);
         let states = path.states.iter().map(AsRef::as_ref);
         let steps = states.zip(path.steps.iter().copied()).map(step).collect();
-        Self { instance: instance.clone(), property: property.to_owned(), steps }
+        Self { instance: instance.clone(), property: property.to_owned(), start, steps }
     }
 
     /// Encodes the initial state of an instance, without steps or a property.
     pub fn of_start(instance: &Instance) -> String {
-        Self { instance: instance.clone(), property: String::new(), steps: Vec::new() }.text()
+        Self { instance: instance.clone(), property: String::new(), start: None, steps: Vec::new() }.text()
     }
 
     /// Encodes a trace by replaying it as far as possible.
@@ -135,8 +139,18 @@ impl Code {
 
     /// Like [`follow_far`](Self::follow_far), but the path ends early once `should_continue` returns `false`.
     pub fn follow_while(&self, system: &dyn Explain, should_continue: &dyn Fn() -> bool) -> (Path, Option<Astray>) {
-        let start = system.initial().into_iter().next();
+        let initial = system.initial();
+        let start_ix = match self.start {
+            Some(start) => place_of(&start_marks(system, &initial), start),
+            None => Some(0),
+        };
+        let start = initial.into_iter().nth(start_ix.unwrap_or_default());
         let mut path = Path { states: start.into_iter().collect(), steps: Vec::new(), ending: Ending::Found };
+        if start_ix.is_none() {
+            // The same steps from another state would be another run.
+            return (path, Some(Astray { step: 1, enabled: Vec::new() }));
+        }
+
         for (ix, (mark, turn)) in self.steps.iter().enumerate().take_while(|_| should_continue()) {
             let Some(here) = path.states.last().cloned() else {
                 return (path, Some(Astray { step: ix + 1, enabled: Vec::new() }));
@@ -163,7 +177,11 @@ impl Code {
 
     /// The text that [`parse`](Self::parse) reads.
     pub fn text(&self) -> String {
-        let header = json!({ "i": overrides(&self.instance), "p": self.property }).to_string();
+        let mut header = json!({ "i": overrides(&self.instance), "p": self.property });
+        if let Some(start) = self.start {
+            header["s"] = json!(start);
+        }
+        let header = header.to_string();
         let mut bytes = (header.len() as u16).to_be_bytes().to_vec();
         bytes.extend(header.as_bytes());
         for (mark, turn) in &self.steps {
@@ -199,7 +217,8 @@ impl Code {
         }
         let instance =
             serde_json::from_str(&with_defaults(&header["i"]).to_string()).map_err(|error| wrong(&what(&error)))?;
-        Ok(Self { instance, property, steps: read })
+        let start = serde_json::from_value(header["s"].clone()).map_err(|_| wrong("its start is malformed"))?;
+        Ok(Self { instance, property, start, steps: read })
     }
 }
 
@@ -221,7 +240,26 @@ fn marks(system: &dyn Explain, state: &[Word]) -> Vec<u16> {
 }
 
 fn mark(action: &Action) -> u16 {
-    (crc32fast::hash(action.exact_text().as_bytes()) & 0xffff) as u16
+    mark_of_text(&action.exact_text())
+}
+
+fn start_marks(system: &dyn Explain, initial: &[Box<[Word]>]) -> Vec<u16> {
+    initial.iter().map(|state| mark_of_text(&super::format::json(&system.snapshot(state)).to_string())).collect()
+}
+
+fn mark_of_text(text: &str) -> u16 {
+    (crc32fast::hash(text.as_bytes()) & 0xffff) as u16
+}
+
+/// The mark with this index, and its turn among the equal ones.
+fn with_turn(marks: &[u16], index: usize) -> (u16, u8) {
+    let mark = marks[index];
+    (mark, marks[..index].iter().filter(|other| **other == mark).count() as u8)
+}
+
+/// The reverse of [`with_turn`].
+fn place_of(marks: &[u16], (mark, turn): (u16, u8)) -> Option<usize> {
+    (0..marks.len()).filter(|index| marks[*index] == mark).nth(turn.into())
 }
 
 /// The default instance.

@@ -242,10 +242,13 @@ fn kept(system: &dyn Explain, path: &Path, from: usize, fairness: Fairness) -> R
     let mut kept = Vec::new();
     for obligation @ Obligation { instance, level } in owed {
         let Some(class) = FairClass::of(instance.kind) else { continue };
-        let name = states.iter().find_map(|(at, obligations)| {
-            let index = obligations.taken_by().iter().position(|taken| *taken == instance)?;
-            Some(name(&for_readers(system, &path.states[*at], index)))
-        });
+        let by_action = || {
+            states.iter().find_map(|(at, obligations)| {
+                let index = obligations.taken_by().iter().position(|taken| *taken == instance)?;
+                Some(name(&for_readers(system, &path.states[*at], index)))
+            })
+        };
+        let name = system.internals().classes.map(|classes| classes.name(instance)).or_else(by_action);
         let what = name.unwrap_or_else(|| format!("a {} beyond what is explored", instance.kind.word()));
         let taken = states.iter().find(|(at, it)| it.taken_by()[path.steps[*at]] == instance);
         let renewed = states.iter().find(|(at, it)| it.met_by(path.steps[*at]).any(|met| met == obligation));
@@ -281,7 +284,7 @@ fn for_readers(system: &dyn Explain, state: &[Word], index: usize) -> Action {
 /// The name of an action's fairness instance.
 fn name(action: &Action) -> String {
     match action {
-        Action::Choose { node, key, .. } => format!("{} {node}: {key}", ActionKind::Choose.word()),
+        Action::Choose { node, key, .. } if !key.is_empty() => format!("{} {node}: {key}", ActionKind::Choose.word()),
         action => action.first_arrival().to_string(),
     }
 }

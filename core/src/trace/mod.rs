@@ -82,3 +82,5 @@ pub use {
 };
 
 pub use crate::compat::trace::*;
+#[doc(hidden)]
+pub use labels::starts::start_difference;

@@ -39,6 +39,10 @@ pub fn circumstances(instance: &Instance) -> Vec<String> {
         [deviation] => parts.push(format!("deviation {deviation}")),
         several => parts.push(format!("deviations {}", several.join(", "))),
     }
+    if !instance.environment.has_nodes() {
+        return parts;
+    }
+
     parts.push(network(&instance.environment));
     parts.extend(timing(&instance.environment));
     parts.extend(faults(&instance.environment));

@@ -372,7 +372,7 @@ pub(super) fn only_ignored_messages_wait(environment: &Environment) -> bool {
 
 /// What the `actual` step does that the `correct` one does not, or the reverse.
 fn difference(actual: &Step, correct: &Step, labels: &Labels) -> String {
-    let node = actual.action.place().unwrap_or("the network");
+    let node = if labels.is_without_nodes() { "the action" } else { actual.action.place().unwrap_or("the network") };
     match labels.differing_phrases(actual, correct) {
         [Some(extra), Some(missing)] => {
             format!("{node} {} and {PLAIN} {}", effect(&extra, Some(&missing)), effect(&missing, Some(&extra)))

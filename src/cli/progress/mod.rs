@@ -9,6 +9,7 @@ use self::forecast::{Forecast, forecast};
 use crate::cli::{Session, Streams};
 use crate::engine::{Activity, Method, Phase, Stage, Statistics};
 use crate::exit::Exit;
+use crate::memory::Resident;
 use crate::report::numbers::{bytes, count, counted};
 use crate::report::{cut, width as width_of};
 use crate::run::{Board, Claims, EventListener, Live, RunEvent};
@@ -76,7 +77,10 @@ pub(crate) fn shown<'w, T>(
 }
 
 /// One line, in at most `width` columns; `None` if nothing runs. `turn` selects among searches that run side by side.
-fn line(board: &Board<'_>, width: usize, seconds: u64, turn: u64) -> Option<String> {
+///
+/// The tables of a search do not include the heap behind a model's states, so the memory is at least `grown_bytes`, the
+/// growth of the process.
+fn line(board: &Board<'_>, width: usize, seconds: u64, turn: u64, grown_bytes: u64) -> Option<String> {
     let (done, total) = board.counts();
     board.with_live(|live| {
         let first = live.first()?;
@@ -87,7 +91,7 @@ fn line(board: &Board<'_>, width: usize, seconds: u64, turn: u64) -> Option<Stri
         };
         let distinct = count(sum(|live| live.statistics.distinct));
         let phase = first.phase.words();
-        let memory = bytes(sum(|live| live.frontier.memory_bytes));
+        let memory = bytes(sum(|live| live.frontier.memory_bytes).max(grown_bytes));
         let numbers = match (first.activity(turn), first.phase) {
             (Some(activity), _) => format!("{}, {seconds} s", described(activity)),
             (None, Phase::Search) => {
@@ -171,6 +175,8 @@ fn rate(live: &Live) -> u64 {
 pub(crate) struct Line {
     live_width: Option<usize>,
     started: Instant,
+    /// The memory of the process at that time.
+    resident: Resident,
     last: Option<Instant>,
     /// Columns that the line takes on the screen.
     on_screen: usize,
@@ -178,11 +184,18 @@ pub(crate) struct Line {
 
 impl Line {
     pub(crate) fn new(session: &Session<'_>) -> Self {
-        Self { live_width: session.live_width, started: Instant::now(), last: None, on_screen: 0 }
+        Self {
+            live_width: session.live_width,
+            started: Instant::now(),
+            resident: Resident::now(),
+            last: None,
+            on_screen: 0,
+        }
     }
 
     fn show(&mut self, board: &Board<'_>, err: &mut dyn Write) {
-        self.write(err, &|width, seconds, turn| line(board, width, seconds, turn));
+        let at_start = self.resident;
+        self.write(err, &|width, seconds, turn| line(board, width, seconds, turn, at_start.grown_bytes()));
     }
 
     /// Writes the line again if it is due. `text` gets the width, the seconds so far, and a number that changes from time to
@@ -239,7 +252,7 @@ mod tests {
     }
 
     fn reported(board: &Board<'_>, width: usize) -> String {
-        line(board, width, 7, 0).unwrap_or_default()
+        line(board, width, 7, 0, 0).unwrap_or_default()
     }
 
     #[test]
@@ -275,6 +288,7 @@ mod tests {
         assert_eq!(reported(&board, 106), format!("[0/2] paxos: three …: {numbers}"));
         assert_eq!(reported(&board, 93), format!("[0/2] {numbers}"));
         assert_eq!(reported(&board, 20).chars().count(), 19);
+        assert!(line(&board, 120, 7, 0, 3 << 20).unwrap().ends_with("left, 3.0 MiB"));
         first.phase(Phase::Liveness);
         assert_eq!(
             reported(&board, 120),
@@ -316,8 +330,11 @@ mod tests {
         {
             check.activity(Activity { method, stage, statistics: statistics.clone(), queued: 0 });
         }
-        assert_eq!(line(&board, 99, 70, 0).unwrap(), "raft: five: reduced search: 20 states, verifying symmetry, 70 s");
-        assert_eq!(line(&board, 99, 80, 1).unwrap(), "raft: five: walking: 90 steps, 80 s");
+        assert_eq!(
+            line(&board, 99, 70, 0, 0).unwrap(),
+            "raft: five: reduced search: 20 states, verifying symmetry, 70 s"
+        );
+        assert_eq!(line(&board, 99, 80, 1, 0).unwrap(), "raft: five: walking: 90 steps, 80 s");
     }
 
     #[test]

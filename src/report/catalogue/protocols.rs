@@ -163,7 +163,7 @@ fn shape(entry: &dyn Entry) -> Option<(NetworkKind, Vec<(&'static str, usize)>)>
         deviations: Vec::new(),
         environment: Environment::default(),
     };
-    entry.shape(&instance).ok()
+    entry.shape(&instance).ok().filter(|_| entry.internals().has_nodes)
 }
 
 fn network_word(network: NetworkKind) -> &'static str {

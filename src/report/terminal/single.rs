@@ -224,7 +224,9 @@ fn properties(checked: &CheckResult, outcome: &CheckOutcome, runs: Runs<'_>, lay
         let kind = card.kind.word();
         let is_news =
             |fairness: &Fairness| *fairness != Fairness::default() && !matches!(verdict, Verdict::Undecided(_));
-        let fairness = checked.fairness(ix).filter(|fairness| layout.is_full() || is_news(fairness));
+        // These are the classes of a cluster. A design has its fairness in a note.
+        let fairness = checked.fairness(ix).filter(|_| checked.check.instance.environment.has_nodes());
+        let fairness = fairness.filter(|fairness| layout.is_full() || is_news(fairness));
         let origin = match verdict {
             _ if layout.is_full() => origin(outcome, ix),
             Verdict::Violated => doubt_about_length(outcome, ix),

@@ -96,6 +96,8 @@ pub(crate) struct Explanation {
     has_internals: bool,
     /// Whether the model has faults of its own, so that the page can add none.
     has_own_faults: bool,
+    /// Whether the run is of a design. The page then lists its steps, and draws no diagram.
+    is_without_nodes: bool,
     /// The notes on the start.
     start: Vec<String>,
     /// The title of the protocol, and what its model contains.
@@ -122,6 +124,7 @@ impl Explanation {
             clock: labels.clock().to_vec(),
             has_internals: labels.has_internals(),
             has_own_faults: labels.has_own_faults(),
+            is_without_nodes: labels.is_without_nodes(),
             start: labels.start_notes(),
             deviations: deviations(&run.instance, entry),
             annotations: Annotations::of(run, labels),

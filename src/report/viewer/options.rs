@@ -7,7 +7,7 @@ use std::collections::BTreeSet;
 
 use serde::Serialize;
 
-use super::words::{cut, kind};
+use super::words::{cut, kind, subject};
 use crate::model::{Budget, ChoiceKey, Environment, NetworkKind};
 use crate::system::{Action, ActionKind, Cut, Explain, InFlight, Meaning, NodeSnapshot, Snapshot, Successors, Word};
 use crate::trace::{Labels, Written};
@@ -55,7 +55,7 @@ pub struct Impossible {
 /// The enabled and disabled actions of `state`.
 pub fn options(system: &dyn Explain, state: &[Word], environment: &Environment) -> Options {
     let mut options = labelled_options(system, state, environment, &Labels::default());
-    if !has_own_faults(system) {
+    if environment.has_nodes() && !has_own_faults(system) {
         options.impossible.extend(faults_that_are_off(environment));
     }
     options
@@ -90,11 +90,16 @@ pub(crate) fn labelled_options(
     system.successors(state, &mut successors);
     let possible = (0..successors.len()).map(|index| {
         let action = system.action(state, index).written();
-        let text = labels.action(&action).subject();
+        let text = subject(&action, labels);
         let fault = successors.kind(index).is_fault() || labels.meaning(&action).is_some_and(Meaning::is_fault);
         Possible { index, kind: kind(&action, labels), fault, action, text }
     });
     let possible: Vec<Possible> = possible.collect();
+    if !environment.has_nodes() {
+        // A design has no rules that disable an action.
+        return Options { possible, impossible: Vec::new() };
+    }
+
     let taken: BTreeSet<(&str, String)> =
         possible.iter().map(|one| (one.action.kind().word(), one.text.clone())).collect();
     let snapshot = system.snapshot(state).written();

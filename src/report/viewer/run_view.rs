@@ -11,7 +11,7 @@ use super::calls::{Call, add_calls};
 use super::diagram::Diagram;
 use super::findings::{OrderTold, PropertyTold, flags, orders, properties};
 use super::nodes::{NodeView, displayed};
-use super::words::{kind, sentence};
+use super::words::{kind, sentence, subject};
 use crate::cluster::Instance;
 use crate::engine::Path;
 use crate::system::words::for_display;
@@ -232,7 +232,7 @@ fn describe_step(step_ix: usize, step: Step, labels: &Labels) -> StepView {
     StepView {
         kind: kind(&step.action, labels),
         fault: labels.is_fault(step_ix, &step.action),
-        subject: labels.action(&step.action).subject(),
+        subject: subject(&step.action, labels),
         sentence: sentence(&step, labels),
         changes: step.changes.into_iter().map(describe_change).collect(),
         sent: step.sent,

@@ -15,14 +15,24 @@ pub(super) fn cut(text: &str, chars_max: usize) -> String {
 /// What a step is: what the model declares, or else the kind of its action.
 pub(super) fn kind(action: &Action, labels: &Labels) -> &'static str {
     match labels.meaning(action) {
+        _ if labels.is_without_nodes() => "action",
         Some(meaning) if meaning.is_fault() => "fault",
         Some(meaning) => meaning.word(),
         None => action.kind().word(),
     }
 }
 
+/// The nodes and values of an action.
+pub(super) fn subject(action: &Action, labels: &Labels) -> String {
+    labels.action_of_design(action).unwrap_or_else(|| labels.action(action).subject())
+}
+
 /// The step in one sentence.
 pub(super) fn sentence(step: &Step, labels: &Labels) -> String {
+    if let Some(action) = labels.action_of_design(&step.action) {
+        return action;
+    }
+
     let action = labels.action(&step.action);
     let is_declared = labels.meaning(&step.action).is_some_and(|meaning| meaning != Meaning::Timeout);
     let what = match &action {

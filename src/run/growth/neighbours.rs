@@ -143,6 +143,10 @@ pub(super) fn by_parameters(parameters: &[Parameter], values: &[ParamValue]) -> 
 
 /// The steps that allow one more fault or take a harder network, in a protocol with these roles.
 pub(super) fn by_environment(environment: &Environment, roles: &Roles) -> Vec<Change> {
+    if !environment.has_nodes() {
+        return Vec::new();
+    }
+
     let by_faults = FAULTS.into_iter().flat_map(|fault| by_fault(environment, roles, fault));
     by_faults.chain(by_network(environment)).collect()
 }

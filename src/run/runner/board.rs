@@ -168,6 +168,8 @@ impl<'s> Board<'s> {
                     format!(
                         "{code} has not returned for {waited}: if it ends in each reachable state, use `--search full`"
                     )
+                } else if !job.check.instance.environment.has_nodes() {
+                    format!("{} has not returned for {waited}: it may never end", call.handler.word())
                 } else {
                     let handler = call.handler.word();
                     let node = job.node_name(call.node);

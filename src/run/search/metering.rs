@@ -3,7 +3,7 @@
 //! Say that a state has 10 words, and that the search has taken 1,000 steps since its last report. Each counts twice, for
 //! the size of the states. If the model's code has done work for 600 steps meanwhile, the search has worked 2,600.
 
-use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 
 use crate::engine::{Activity, Frontier, Phase, Progress, Statistics, StopReason};
 use crate::system::Explain;
@@ -12,6 +12,11 @@ use crate::system::Explain;
 const WORDS_PER_STEP: usize = 5;
 /// The work of a report itself. A counter without a bound has millions of levels with one step each.
 const REPORT_WORK: u64 = 500;
+
+/// A search that takes less needs no advice on its speed.
+const SLOW_SEARCH_US: u64 = 3_000_000;
+/// In the first few states, every step is new to its node.
+const LARGE_NODE_STATES_MIN: u64 = 500;
 
 /// The work of one step of a system.
 pub(in crate::run) fn step_work(system: &dyn Explain) -> u64 {
@@ -30,11 +35,34 @@ pub(in crate::run) struct Metered<'a> {
     /// The counts at the last report.
     steps: AtomicU64,
     code_work: AtomicU64,
+    has_noted_large_node: AtomicBool,
 }
 
 impl<'a> Metered<'a> {
     pub(in crate::run) fn new(progress: &'a dyn Progress, system: &'a dyn Explain) -> Self {
-        Self { progress, system, steps: AtomicU64::new(0), code_work: AtomicU64::new(0) }
+        Self {
+            progress,
+            system,
+            steps: AtomicU64::new(0),
+            code_work: AtomicU64::new(0),
+            has_noted_large_node: AtomicBool::new(false),
+        }
+    }
+
+    /// Says once that a slow search gains nothing from having nodes, because nearly each state is new to one of them.
+    fn note_large_node(&self, statistics: &Statistics) {
+        if statistics.elapsed_us < SLOW_SEARCH_US || statistics.distinct < LARGE_NODE_STATES_MIN {
+            return;
+        }
+        let Some((name, state_count)) = self.system.internals().log.largest_node() else { return };
+
+        let holds_most = state_count as u64 >= statistics.distinct;
+        if holds_most && !self.has_noted_large_node.swap(true, Ordering::Relaxed) {
+            self.progress.note(format!(
+                "{name} holds nearly the whole state, so each step runs its code and keeps a copy of it\n  \
+                 one state with actions is much faster as a design without nodes, in Rust: see docs/designs.md"
+            ));
+        }
     }
 }
 
@@ -50,6 +78,7 @@ impl Progress for Metered<'_> {
         if self.system.internals().log.largest_pile().is_some() {
             self.found_pile();
         }
+        self.note_large_node(statistics);
         self.progress.tick(statistics, queued);
     }
 

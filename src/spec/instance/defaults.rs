@@ -9,7 +9,7 @@ use indexmap::IndexMap;
 
 use super::environment::given_faults;
 use super::given::GivenFaults;
-use crate::cluster::{Entry, Instance, Roles};
+use crate::cluster::{Entry, EntryInternals, Instance, Roles};
 use crate::model::{Defaults, Environment, NetworkKind, ParamValue, Time};
 use crate::spec::reader::{Node, Reader};
 use crate::spec::{Mistake, Source};
@@ -21,6 +21,7 @@ pub(crate) struct ModelDefaults {
     /// The time, and the budget of early timeouts.
     pub(crate) timing: Defaults,
     pub(crate) roles: Roles,
+    pub(super) has_nodes: bool,
     faults: GivenFaults,
 }
 
@@ -61,7 +62,8 @@ impl ModelDefaults {
             Some(json) => read_faults(&json, &roles).map_err(NoDefaults::WrongFaults)?,
             None => GivenFaults::default(),
         };
-        Ok(Self { network, timing: entry.internals().advice.defaults(&instance), roles, faults })
+        let EntryInternals { advice, has_nodes, .. } = entry.internals();
+        Ok(Self { network, timing: advice.defaults(&instance), roles, has_nodes, faults })
     }
 
     /// The environment of a check that says nothing about it.
@@ -72,6 +74,7 @@ impl ModelDefaults {
     /// The environment of a check that gives only its time. The default of early timeouts depends on that.
     pub(super) fn environment_in(&self, time: Time) -> Environment {
         let plain = Environment { network: self.network, ..Environment::default() };
+        let plain = plain.with_fault_options(|options| options.no_nodes = !self.has_nodes);
         self.faults.over(Defaults { time, ..self.timing.clone() }.applied_to(plain))
     }
 

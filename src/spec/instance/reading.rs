@@ -65,7 +65,8 @@ pub(in crate::spec) fn read(
     let mut request = with_choices(reader, check, names);
     let defaults = names.and_then(|names| defaults_for(reader, check, names, &request));
 
-    let roles = defaults.as_ref().map(ModelDefaults::role_names);
+    // Without nodes no fault is allowed, and that says more than the name of a role.
+    let roles = defaults.as_ref().filter(|defaults| defaults.has_nodes).map(ModelDefaults::role_names);
     request.time = check.get("time").map(|node| given_time(reader, node));
     request.network = check.get("network").and_then(|node| reader.word(node, "network", NETWORKS));
     request.no_op = check.get("no_op").and_then(|node| reader.word(node, "value of `no_op`:", NO_OPS));
@@ -82,6 +83,17 @@ pub(in crate::spec) fn read(
     // An unknown role was reported with its fault.
     if let (Err(Misfit::Tick(problem)), Some(time)) = (request.environment(&defaults), check.get("time")) {
         reader.wrong(&time.span, problem.to_string(), "a larger `tick_ms`, or a `delay`");
+    }
+    if !defaults.has_nodes
+        && request.environment(&defaults).is_err()
+        && let Some(setting) = ["faults", "network", "time", "no_op"].into_iter().find_map(|key| check.get(key))
+    {
+        let wrong = format!("`{}` has no nodes, so it has no network, faults or time to set", entry.card().name);
+        reader.wrong(
+            &setting.span,
+            wrong,
+            "a fault that is one of the model's actions, with a parameter as its budget",
+        );
     }
     Some((Resolved::of(entry.card().name, request, &Arc::new(defaults)), inherited))
 }

@@ -40,6 +40,8 @@ pub(super) enum Misfit {
     Tick(#[from] TickTooShort),
     #[error("there is no role `{0}`")]
     Role(String),
+    #[error("the model {}", Environment::WITHOUT_NODES)]
+    NoNodes,
 }
 
 impl Budgets {
@@ -100,6 +102,10 @@ impl InstanceRequest {
         environment.network = self.network.unwrap_or(environment.network);
         environment.no_op = self.no_op.unwrap_or(environment.no_op);
         environment.assume.splice(..0, self.assumptions.iter().cloned());
+
+        if !defaults.has_nodes && environment != defaults.environment() {
+            return Err(Misfit::NoNodes);
+        }
         Ok(environment)
     }
 

@@ -7,9 +7,14 @@
 #[path = "../../../examples/recipes/examples/chain.rs"]
 mod chain;
 mod declared;
+mod designs;
 #[allow(dead_code, reason = "it is a program")]
 #[path = "../../../examples/recipes/examples/election.rs"]
 mod election;
+mod graphs;
+#[allow(dead_code, reason = "it is a program")]
+#[path = "../../../benches/tlc/in_sync.rs"]
+mod in_sync;
 mod oracle;
 mod ordinary;
 mod random;

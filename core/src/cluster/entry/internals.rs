@@ -23,6 +23,8 @@ pub struct EntryInternals<'a> {
     pub advice: &'a dyn CheckAdvice,
     pub editions: &'a dyn Editions,
     pub compiled: &'a dyn CompiledCode,
+    /// Whether it has nodes, and so a network, faults and time. A design has one state and its actions.
+    pub has_nodes: bool,
 }
 
 /// What a protocol says about setting up its checks and reading their results.
@@ -59,7 +61,7 @@ pub trait CompiledCode: Sync {
 
 impl EntryInternals<'_> {
     /// The internals of an entry that has none.
-    pub const NONE: Self = Self { advice: &PlainEntry, editions: &PlainEntry, compiled: &PlainEntry };
+    pub const NONE: Self = Self { advice: &PlainEntry, editions: &PlainEntry, compiled: &PlainEntry, has_nodes: true };
 }
 
 /// The editions of a protocol in Rust. Only the rules of time and of resends have changed.

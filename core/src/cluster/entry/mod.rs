@@ -161,7 +161,7 @@ pub(crate) fn values(schema: &[Parameter], instance: &Instance) -> Result<Vec<Pa
 }
 
 /// The place of each deviation.
-pub(super) fn places(cards: &[DeviationCard], instance: &Instance) -> Result<Vec<usize>, String> {
+pub(crate) fn places(cards: &[DeviationCard], instance: &Instance) -> Result<Vec<usize>, String> {
     let place = |name: &String| {
         let known = cards.iter().position(|card| card.name == name);
         known.ok_or_else(|| format!("there is no deviation `{name}`"))
@@ -321,7 +321,7 @@ impl<P: Protocol> Entry for [P; 0] {
     }
 
     fn internals(&self) -> EntryInternals<'_> {
-        EntryInternals { advice: self, editions: &internals::CompiledEditions, compiled: self }
+        EntryInternals { advice: self, editions: &internals::CompiledEditions, compiled: self, has_nodes: true }
     }
 }
 

@@ -18,7 +18,7 @@ use super::notable::NotableStates;
 use super::tally::{Open, Tally};
 use crate::engine::dictionary::{Dictionary, UNKNOWN};
 use crate::engine::packing::Packing;
-use crate::system::{BATCH_STATES, Batch, Change, PropertySet, Successors, TransitionSystem, Word};
+use crate::system::{BATCH_STATES, Batch, Change, PropertySet, Representatives, Successors, TransitionSystem, Word};
 
 /// The buffers of one thread, and what it has counted and found.
 pub(in crate::engine) struct Expander<'a> {
@@ -26,6 +26,7 @@ pub(in crate::engine) struct Expander<'a> {
     open: Open,
     /// Whether each state stands for a class of states, as under symmetry. It saves a dynamic call for each state.
     is_quotient: bool,
+    representatives: Option<&'a dyn Representatives>,
     /// In a distributed search: translates between the shared words of a batch and those of `system`.
     dictionary: Option<&'a Dictionary>,
     /// The successors of the state that was last given to [`expand`](Self::expand). In a quotient these are their
@@ -50,6 +51,7 @@ impl<'a> Expander<'a> {
             system,
             open,
             is_quotient: system.is_quotient(),
+            representatives: system.internals().representatives,
             dictionary,
             successors: Successors::asking(open.all),
             spare: Successors::asking(open.all),
@@ -170,6 +172,10 @@ impl Expander<'_> {
     /// is in the words of this process.
     pub(in crate::engine) fn expand(&mut self, state: &[Word]) {
         debug_assert_eq!(state.len(), self.after.len(), "a state has all words of its system");
+        if self.expand_to_representatives(state) {
+            return;
+        }
+
         self.system.successors(state, &mut self.successors);
         self.tally.counts.add_state(&self.successors);
 
@@ -185,6 +191,24 @@ impl Expander<'_> {
         if self.is_quotient {
             self.replace_by_representatives(state);
         }
+    }
+
+    /// Expands a state straight to its representatives, if the system can do that, and returns whether it has.
+    ///
+    /// A state without such a step may still have one to an equivalent state. Only its real steps show whether it is
+    /// terminal, so it counts as not expanded.
+    fn expand_to_representatives(&mut self, state: &[Word]) -> bool {
+        let Some(representatives) = self.representatives else { return false };
+        let violated = representatives.expand(state, self.open.steps, &mut self.successors);
+        if !self.successors.goes_on() {
+            return false;
+        }
+
+        self.tally.counts.add_state(&self.successors);
+        if !violated.is_empty() {
+            self.tally.stepped.push((violated, state.into()));
+        }
+        true
     }
 
     /// Evaluates the open deadlock properties in a terminal state.

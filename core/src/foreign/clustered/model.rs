@@ -9,12 +9,12 @@ use stateright::actor::{Actor, ActorModel, Envelope};
 use super::code::{ModelCode, Reader, typed};
 use crate::behaviour::actors::{ErasedModel, Link, Shared};
 use crate::behaviour::{MemberInfo, Reads};
-use crate::cluster::HANDLERS_BEHAVE;
 use crate::foreign::actors::{SharedActor, SharedHistory, environment, in_flight, role_of};
+use crate::foreign::cards::cards;
 use crate::foreign::opaque::kind_of;
 use crate::model::Environment;
 use crate::store::static_name;
-use crate::system::{PropertyCard, PropertyKind, PropertySet};
+use crate::system::PropertySet;
 
 /// What the conditions of a model are declared to read.
 #[derive(Clone, Default)]
@@ -107,21 +107,4 @@ impl ClusteredModel {
 fn member(id: usize, name: &str) -> MemberInfo {
     let role = static_name(&role_of(name));
     MemberInfo { role, name: format!("{role}{id}") }
-}
-
-/// Each gets a name for command lines and specs: `election safety` becomes `election-safety`.
-fn cards(properties: Vec<(&str, PropertyKind)>) -> Result<Vec<PropertyCard>, String> {
-    if properties.len() >= PropertySet::CAPACITY {
-        return Err(format!("it has {} properties; check at most {}", properties.len(), PropertySet::CAPACITY - 1));
-    }
-    let mut cards: Vec<PropertyCard> = Vec::new();
-    for (text, kind) in properties {
-        let words = Vec::from_iter(text.split(|char: char| !char.is_alphanumeric()).filter(|word| !word.is_empty()));
-        let mut name = if words.is_empty() { "property".to_owned() } else { words.join("-").to_lowercase() };
-        while name == HANDLERS_BEHAVE || cards.iter().any(|card| card.name == name) {
-            name = format!("{name}-{}", cards.len() + 1);
-        }
-        cards.push(PropertyCard::new(name, kind, text));
-    }
-    Ok(cards)
 }

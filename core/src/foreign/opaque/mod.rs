@@ -1,22 +1,24 @@
 //! A model whose states are numbered as they are asked for, in any order.
 
 mod claim;
-mod saved;
-mod states;
+mod derivation;
 #[cfg(test)]
 mod tests;
 
 use std::fmt::{self, Debug};
 use std::hash::Hash;
+use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 
 use stateright::Model;
 
 use self::claim::Claim;
 pub(super) use self::claim::{finds, kind_of};
-use self::states::{INITIAL, States};
+use self::derivation::ByActions;
 use super::presenter::{OneNode, Presenter, Renewals};
+use super::states::{INITIAL, Keep, States, saved};
 use super::timers::timer_claims;
+use crate::store::table::Table;
 use crate::system::{
     Action, ActionKind, Evidence, Explain, FairInstance, FairInstances, Fairness, FormerTraces, Level, PropertyCard,
     PropertyKind, PropertySet, ReportInternals, Restoration, SearchInternals, ShowsIn, Snapshot, Successors,
@@ -44,7 +46,9 @@ pub struct StaterightModel<M: Model>
 where
     M::State: PartialEq + Hash,
 {
-    states: States<M>,
+    states: States<ByActions<M>>,
+    /// By number: the states of which a caller may have a reference.
+    lent: Table<Arc<M::State>>,
     claims: Vec<Claim<M>>,
     cards: Vec<PropertyCard>,
     fairness: Fairness,
@@ -80,7 +84,8 @@ where
             fairness: Fairness::all(Level::Progress),
             class: None,
             presenter: Box::new(OneNode),
-            states: States::new(model),
+            states: States::new(ByActions { model }, 0),
+            lent: Table::default(),
             calls: AtomicU64::new(0),
             is_restored_exactly: AtomicBool::new(true),
         };
@@ -114,8 +119,8 @@ where
     where
         M::Action: Clone,
     {
-        let state = self.states.get(number);
-        let actions = self.states.actions(state);
+        let state = self.state(&[number]);
+        let actions = self.states.derivation.actions(state);
         let steps = self.steps(number, state).within.into_iter();
         steps.map(|(action_ix, after)| (actions[action_ix as usize].clone(), after)).collect()
     }
@@ -159,18 +164,18 @@ where
 
     /// The model.
     pub fn model(&self) -> &M {
-        &self.states.model
+        &self.states.derivation.model
     }
 
-    /// The state behind a state vector.
+    /// The state behind a state vector. It stays in memory from now on.
     pub fn state(&self, words: &[Word]) -> &M::State {
-        self.states.get(words[0])
+        self.lent.get_or_set(words[0] as usize, || self.states.get(words[0]))
     }
 
     /// Steps are not cached: they would take more memory than the states, and a search needs most of them once.
     fn steps(&self, number: Word, state: &M::State) -> Steps {
         self.calls.fetch_add(1, Ordering::Relaxed);
-        let actions = self.states.actions(state);
+        let actions = self.states.derivation.actions(state);
         let kinds = actions.iter().map(|action| self.presenter.kind(action)).collect();
         let mut within = Vec::with_capacity(actions.len());
         let mut beyond = Vec::new();
@@ -181,8 +186,10 @@ where
                 None => {}
             }
         }
-        let mut within = self.states.number_all(number, within);
-        within.retain(|(_, after)| *after != number);
+
+        let action_ixs = Vec::from_iter(within.iter().map(|(action_ix, _)| *action_ix));
+        let numbers = self.states.number_all(number, within, Keep::UntilExpanded).into_iter().map(|it| it.number);
+        let within = action_ixs.into_iter().zip(numbers).filter(|(_, after)| *after != number).collect();
         Steps { within, beyond, kinds }
     }
 
@@ -212,13 +219,13 @@ where
     }
 
     fn initial(&self) -> Vec<Box<[Word]>> {
-        let numbers = self.states.number_all(INITIAL, self.initial_states().collect());
-        numbers.into_iter().map(|(_, number)| Box::from([number])).collect()
+        let numbers = self.states.number_all(INITIAL, self.initial_states().collect(), Keep::UntilExpanded);
+        numbers.into_iter().map(|initial| Box::from([initial.number])).collect()
     }
 
     fn successors(&self, state: &[Word], out: &mut Successors) {
         out.clear();
-        let steps = self.states.with(state[0], |whole| self.steps(state[0], whole));
+        let steps = self.steps(state[0], &self.states.get(state[0]));
         // Other kinds of properties need every state again.
         if self.cards.iter().all(|card| card.kind.shows_in() == ShowsIn::State) {
             self.states.release(state[0]);
@@ -235,7 +242,8 @@ where
     }
 
     fn findings(&self, state: &[Word], open: PropertySet) -> PropertySet {
-        self.states.with(state[0], |state| self.find(open, |claim| claim.finds(self.model(), state)))
+        let state = self.states.get(state[0]);
+        self.find(open, |claim| claim.finds(self.model(), &state))
     }
 
     fn step_findings(&self, before: &[Word], after: &[Word], open: PropertySet) -> PropertySet {
@@ -248,7 +256,7 @@ where
 
     fn fair_instances(&self, state: &[Word], out: &mut FairInstances) {
         let steps = self.steps(state[0], self.state(state));
-        let actions = self.states.actions(self.state(state));
+        let actions = self.states.derivation.actions(self.state(state));
         let instance = |action_ix: u32| self.instance_of(&actions[action_ix as usize]);
         out.taken_by = steps.within.iter().map(|(action_ix, _)| instance(*action_ix)).collect();
         out.ruled_out = steps.beyond.iter().map(|action_ix| instance(*action_ix)).collect();
@@ -268,7 +276,7 @@ where
     }
 
     fn table_bytes(&self) -> usize {
-        self.states.bytes()
+        self.states.bytes() + self.lent.bytes()
     }
 
     fn internals(&self) -> SearchInternals<'_> {
@@ -306,7 +314,7 @@ where
 {
     fn action(&self, state: &[Word], index: usize) -> Action {
         let (action_ix, _) = self.steps(state[0], self.state(state)).within[index];
-        let actions = self.states.actions(self.state(state));
+        let actions = self.states.derivation.actions(self.state(state));
         self.presenter.action(self.model(), &actions[action_ix as usize])
     }
 
@@ -339,7 +347,7 @@ where
 {
     fn former_action(&self, state: &[Word], index: usize) -> Option<Action> {
         let (action_ix, _) = self.steps(state[0], self.state(state)).within[index];
-        let action = &self.states.actions(self.state(state))[action_ix as usize];
+        let action = &self.states.derivation.actions(self.state(state))[action_ix as usize];
         Some(OneNode::choosing("", Value::Text(format!("{action:?}"))))
     }
 

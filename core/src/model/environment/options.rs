@@ -61,6 +61,10 @@ pub struct FaultOptions {
     #[doc(hidden)]
     #[serde(skip_serializing_if = "is_default")]
     pub edition: Edition,
+    /// It is set for a design without nodes, so that a stored run of one is shown as such.
+    #[doc(hidden)]
+    #[serde(skip_serializing_if = "is_default")]
+    pub no_nodes: bool,
 }
 
 /// How much of the earlier versions a check imitates. Those before 0.6 concern only the Python library.
@@ -140,6 +144,24 @@ impl Entries {
 }
 
 impl Environment {
+    /// Why a design takes no option for a network, a fault or time. It follows the name of the design.
+    #[doc(hidden)]
+    pub const WITHOUT_NODES: &str = "has no nodes, so it has no network, faults or time to set. \
+                                     Write a fault as one of its actions, and give its budget as a parameter";
+
+    /// Whether it is that of a protocol with nodes. A design without any has no network, faults or time.
+    #[doc(hidden)]
+    pub fn has_nodes(&self) -> bool {
+        !self.fault_options().no_nodes
+    }
+
+    /// Whether it asks for a network, a fault or time, none of which means anything without nodes.
+    #[doc(hidden)]
+    pub fn needs_nodes(&self) -> bool {
+        let has_budget = super::FAULTS.iter().any(|fault| fault.total(self).allows_any());
+        has_budget || self.timing().is_some() || self.network != super::NetworkKind::default()
+    }
+
     /// Whether a message can be lost: by a drop, or at a crash or a partition.
     #[doc(hidden)]
     pub fn can_lose_messages(&self) -> bool {

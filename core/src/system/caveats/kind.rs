@@ -212,6 +212,14 @@ kinds! {
         "A proof gave the conditions of an `ActorModel` an empty network",
         "make sure that they do not read `network`",
         only_tested: "that conditions ignore the network";
+    DeclaredSymmetry, "declared-symmetry", Note, Any,
+        "assumes: states with one representative behave alike (tested, not proved)",
+        "A design without nodes was searched under its symmetry",
+        "confirm a small instance with `--search full`",
+        only_tested: "the symmetry";
+    DeclaredFairness, "declared-fairness", Note, First, "liveness assumes: ",
+        "A design without nodes gives its actions some fairness",
+        "make sure that the real system takes those actions in the end";
     Code, "code", Note, First, "",
         "The verdicts assume something about real code",
         "make sure that it is true of the code";

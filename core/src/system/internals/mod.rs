@@ -25,6 +25,6 @@ mod search;
 
 pub use report::{CodeFailures, FormerTraces, ModelNotes, ReportInternals};
 pub use search::{
-    BatchExpansion, PartialConfirmation, ReductionViews, Restoration, SearchInternals, SearchLog, StepCache,
-    TimerFairness, Verifiers, WorkMeter,
+    ActionClasses, BatchExpansion, PartialConfirmation, ReductionViews, Representatives, Restoration, SearchInternals,
+    SearchLog, StepCache, TimerFairness, Verifiers, WorkMeter,
 };

@@ -7,8 +7,8 @@
 //! A state is a vector of [`Word`]s. The last part of the file defines [`SearchInternals::NONE`].
 
 use crate::system::{
-    BareSystem, Batch, ConditionVerifier, Conflict, Feature, NodeSystem, Oversight, Preserved, Shortcuts, StarSystem,
-    SymmetryVerifier, TimerClaims, Word,
+    BareSystem, Batch, ConditionVerifier, Conflict, FairInstance, Feature, Level, NodeSystem, Oversight, Preserved,
+    PropertySet, Shortcuts, StarSystem, Successors, SymmetryVerifier, TimerClaims, Word,
 };
 
 /// A system's implementation of each job that searches need.
@@ -23,6 +23,10 @@ pub struct SearchInternals<'a> {
     pub confirmation: &'a dyn PartialConfirmation,
     pub restoration: &'a dyn Restoration,
     pub log: &'a dyn SearchLog,
+    /// Without it, the kind of a step alone decides its fairness.
+    pub classes: Option<&'a dyn ActionClasses>,
+    /// Without it, a search represents each successor on its own.
+    pub representatives: Option<&'a dyn Representatives>,
 }
 
 /// Estimates the cost of a search without a clock, so that a limit on work ends it at the same point on every machine.
@@ -60,6 +64,22 @@ pub trait StepCache: Sync {
 pub trait TimerFairness: Sync {
     /// What the transitions of `state` do not show about its timers: which are set again, and which are deadlines.
     fn timer_claims(&self, state: &[Word]) -> TimerClaims;
+}
+
+/// The classes of actions to which a design gives their own fairness. Each is one instance.
+pub trait ActionClasses: Sync {
+    /// The declared level of a class. It has the lower of this and the level that the check gives to its kind of step.
+    fn level_max(&self, instance: FairInstance) -> Level;
+
+    /// What reports call a class.
+    fn name(&self, instance: FairInstance) -> String;
+}
+
+/// Computes the representatives of a state's successors, without numbering the successors themselves.
+pub trait Representatives: Sync {
+    /// Replaces `out` by the steps to the representatives that differ from `state`. Returns the properties among
+    /// `open_steps` that a real step violates.
+    fn expand(&self, state: &[Word], open_steps: PropertySet, out: &mut Successors) -> PropertySet;
 }
 
 /// Divides a system into nodes, for the reductions.
@@ -124,6 +144,9 @@ pub trait SearchLog: Sync {
 
     /// The most copies that a message has had in flight, if those are so many that they probably have no bound.
     fn largest_pile(&self) -> Option<usize>;
+
+    /// The name of the node with the most states so far, and their number.
+    fn largest_node(&self) -> Option<(&str, usize)>;
 }
 
 impl SearchInternals<'_> {
@@ -138,6 +161,8 @@ impl SearchInternals<'_> {
         confirmation: &NoInternals,
         restoration: &NoInternals,
         log: &NoInternals,
+        classes: None,
+        representatives: None,
     };
 }
 
@@ -230,6 +255,10 @@ impl Restoration for NoInternals {
 
 impl SearchLog for NoInternals {
     fn largest_pile(&self) -> Option<usize> {
+        None
+    }
+
+    fn largest_node(&self) -> Option<(&str, usize)> {
         None
     }
 

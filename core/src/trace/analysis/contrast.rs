@@ -153,12 +153,14 @@ pub(in crate::trace) fn path_of(system: &dyn Explain, trace: &Trace) -> Option<P
     quietly(|| property_ix.filter(is_missed).and_then(|ix| retake(system, trace, ix).1)).or(Some(path))
 }
 
-/// The initial state with these nodes and messages. What an observer records is no behaviour of the protocol.
+/// The initial state with these nodes and messages. What an observer records is no behaviour of the protocol, so the
+/// history only decides between several such states.
 fn initial(system: &dyn Explain, start: &Snapshot, likeness: Likeness) -> Option<Box<[Word]>> {
     let unobserved =
         |state: Snapshot| likeness.of(&Snapshot { history: Value::Unit, ..comparable_start(system, state) });
-    let start = unobserved(start.clone());
-    system.initial().into_iter().find(|state| unobserved(system.snapshot(state)) == start)
+    let wanted = unobserved(start.clone());
+    let alike = system.initial().into_iter().filter(|state| unobserved(system.snapshot(state)) == wanted);
+    alike.min_by_key(|state| json(&system.snapshot(state).history) != json(&start.history))
 }
 
 /// A step without its changes of the history.

@@ -1,8 +1,9 @@
 //! A counterexample in about ten lines: a line for each step, with its most important effect.
 
+use super::changes;
 use super::lines::{Lines, visible};
 use super::story::{commands, event_of, happening, standstill, when};
-use crate::system::{Action, Level, PropertyKind};
+use crate::system::{Action, ActionKind, Level, PropertyKind};
 use crate::trace::{Ending, Join, Labels, Step, Trace};
 
 /// The width of [`brief`].
@@ -48,13 +49,14 @@ pub fn outline_labelled(trace: &Trace, labels: &Labels, width: usize) -> String 
     commands(labels).for_each(|command| lines.paragraph(INDENT, "       client", &command));
     labels.own_setting().iter().for_each(|setting| lines.paragraph(INDENT, "       with", setting));
     labels.start_notes().iter().for_each(|note| lines.paragraph(INDENT, "       start", note));
-    write_rows(&rows(&trace.steps, 0, labels, loop_from, width), width, &mut lines);
+    changes::write_start(labels, &mut lines);
+    write_steps(&trace.steps, 0, labels, loop_from, width, &mut lines);
     match &trace.ending {
         Some(Ending::Loop { from, .. }) => {
             lines.line(&format!("       steps {} to {} repeat forever", from + 1, trace.steps.len()));
         }
         Some(Ending::Stop { fairness, possible })
-            if possible.iter().any(|it| fairness.of_kind(it.kind()) > Level::Nothing) =>
+            if fairness.timers > Level::Nothing && possible.iter().any(|it| it.kind() == ActionKind::Timeout) =>
         {
             lines.line("       from here the timers are set again forever, and nothing else changes");
         }
@@ -67,7 +69,7 @@ pub fn outline_labelled(trace: &Trace, labels: &Labels, width: usize) -> String 
     }
     if let Some(end) = labels.after_sequel() {
         let steps = [&trace.steps, labels.sequel()].concat();
-        write_rows(&rows(&steps, trace.steps.len(), labels, None, width), width, &mut lines);
+        write_steps(&steps, trace.steps.len(), labels, None, width, &mut lines);
         lines.line(&format!("       from here {end}"));
     }
     standstill(trace, labels).iter().for_each(|(word, text)| lines.paragraph(INDENT, &format!("       {word}"), text));
@@ -77,8 +79,24 @@ pub fn outline_labelled(trace: &Trace, labels: &Labels, width: usize) -> String 
 /// The numbered steps of the run that these labels are for.
 pub fn step_lines(labels: &Labels, width: usize) -> String {
     let mut lines = Lines::new(width);
-    write_rows(&rows(labels.steps(), 0, labels, None, width), width, &mut lines);
+    write_steps(labels.steps(), 0, labels, None, width, &mut lines);
     lines.finish()
+}
+
+/// Writes the steps from the index `first` on.
+fn write_steps(
+    steps: &[Step],
+    first: usize,
+    labels: &Labels,
+    loop_from: Option<usize>,
+    width: usize,
+    lines: &mut Lines,
+) {
+    if labels.is_without_nodes() {
+        changes::write_steps(&steps[first..], first, labels, lines);
+    } else {
+        write_rows(&rows(steps, first, labels, loop_from, width), width, lines);
+    }
 }
 
 /// One or several steps.

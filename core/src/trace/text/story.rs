@@ -4,6 +4,7 @@ use std::fmt;
 
 use indexmap::IndexMap;
 
+use super::changes;
 use super::lines::Lines;
 use crate::cluster::Instance;
 use crate::system::{Action, InFlight, NodeSnapshot, PropertyKind, Snapshot, StepKind, Value};
@@ -31,11 +32,13 @@ pub fn story_labelled(trace: &Trace, labels: &Labels) -> String {
     }
     lines.paragraph(INDENT, "  checked", &labels.setting(&trace.instance));
     commands(labels).for_each(|command| lines.paragraph(INDENT, "  client", &command));
-    if let Some(Ending::Loop { fairness, .. } | Ending::Stop { fairness, .. }) = &trace.ending {
+    if let Some(Ending::Loop { fairness, .. } | Ending::Stop { fairness, .. }) = &trace.ending
+        && !labels.is_without_nodes()
+    {
         lines.paragraph(INDENT, "  fairness", &fairness.to_string());
     }
     lines.gap();
-    start(&trace.start, &mut lines);
+    start(&trace.start, labels, &mut lines);
     write_steps(trace, labels, outcome, &mut lines);
     lines.gap();
     write_end(trace, labels, &mut lines);
@@ -59,7 +62,7 @@ pub fn story_of_steps(instance: &Instance, labels: &Labels) -> String {
     lines.gap();
 
     let (first, steps) = labels.run_in_full();
-    start(&first, &mut lines);
+    start(&first, labels, &mut lines);
     for (ix, step) in steps.iter().enumerate() {
         write_step(ix, step, labels, outcome(step), &mut lines);
     }
@@ -84,6 +87,10 @@ fn write_steps(trace: &Trace, labels: &Labels, outcome: impl Fn(&Step) -> Vec<St
 }
 
 fn write_step(ix: usize, step: &Step, labels: &Labels, outcome: Vec<String>, lines: &mut Lines) {
+    if labels.is_without_nodes() {
+        return changes::write_steps(std::slice::from_ref(step), ix, labels, lines);
+    }
+
     let label = format!("{:>3}  {}", ix + 1, event_of(ix, &step.action, labels));
     let whole = labels.in_full(&step.action);
     let full = if whole == Action::Tick { labels.ticks(ix, 1) } else { happening(&whole) };
@@ -145,7 +152,7 @@ fn write_end(trace: &Trace, labels: &Labels, lines: &mut Lines) {
         lines.paragraph(0, "", &format!("{}{rest} from here.", initial.to_uppercase()));
     }
     if let Some(ending) = &trace.ending {
-        write_ending(ending, trace.steps.len(), lines);
+        write_ending(ending, trace.steps.len(), labels, lines);
     }
 }
 
@@ -163,7 +170,7 @@ pub(in crate::trace) fn when(trace: &Trace) -> String {
 }
 
 /// How the run continues, and why fairness allows it.
-fn write_ending(ending: &Ending, step_count: usize, lines: &mut Lines) {
+fn write_ending(ending: &Ending, step_count: usize, labels: &Labels, lines: &mut Lines) {
     match ending {
         Ending::Loop { from, kept, .. } => {
             let again = format!("After step {step_count} the state is the same as before step {}.", from + 1);
@@ -182,8 +189,10 @@ fn write_ending(ending: &Ending, step_count: usize, lines: &mut Lines) {
         }
         Ending::Stop { possible, .. } => {
             lines.paragraph(0, "", "No step has to happen from here.");
-            let may = |action: &Action| format!("possible, but fairness does not require it: {action}");
-            possible.iter().for_each(|action| lines.paragraph(2, "  ", &may(action)));
+            for action in possible {
+                let action = labels.action_of_design(action).unwrap_or_else(|| action.to_string());
+                lines.paragraph(2, "  ", &format!("possible, but fairness does not require it: {action}"));
+            }
         }
         Ending::Trap => {
             lines.paragraph(0, "", "From here the goal is unreachable without a fault.");
@@ -239,7 +248,11 @@ impl fmt::Display for Contrast {
 }
 
 /// Writes the initial nodes and messages. Nodes in the same state share a line.
-fn start(snapshot: &Snapshot, lines: &mut Lines) {
+fn start(snapshot: &Snapshot, labels: &Labels, lines: &mut Lines) {
+    if labels.is_without_nodes() {
+        return snapshot.nodes.iter().for_each(|only| lines.paragraph(INDENT, "     start", &situation(only)));
+    }
+
     let nodes = snapshot.nodes.iter().map(|node| (situation(node), node.name.as_str()));
     let mut label = "     start";
     for (situation, names) in grouped(nodes) {
@@ -399,7 +412,7 @@ fn changed(change: &Change, all: &[Change]) -> Option<String> {
 }
 
 /// `place before -> after`, or `+ place: value` for an addition and `- place: value` for a removal.
-fn difference(change: &Change) -> String {
+pub(super) fn difference(change: &Change) -> String {
     let place = |end: &str| if change.path.is_empty() { String::new() } else { format!("{}{end} ", change.path) };
     match (&change.before, &change.after) {
         (Some(before), Some(after)) => format!("{}{before} -> {after}", place("")),

@@ -17,7 +17,7 @@ use serde::de::DeserializeOwned;
 use serde_json::Value as Json;
 use tempfile::TempDir;
 
-use super::walker::Walker;
+use super::walker::{SEVERAL_STARTS, Walker};
 use crate::cluster::Instance;
 use crate::project::profile::{MODEL_TIMEOUT, PYTHON, PYTHON_CACHE};
 use crate::run::runner::Interrupt;
@@ -156,6 +156,9 @@ impl Program {
             request_count: Cell::new(0),
         };
         let run: Run = remote.get(&format!("run?code={code}"))?;
+        if !run.other_starts.is_empty() {
+            return Err(SEVERAL_STARTS.to_owned());
+        }
         remote.start = run.snapshot().ok_or("its explorer shows no state")?;
         remote.number(run);
         Ok(remote)
@@ -181,6 +184,8 @@ struct Run {
     states: Vec<Json>,
     #[serde(default)]
     diagram: Json,
+    #[serde(default)]
+    other_starts: Vec<Json>,
 }
 
 impl Run {

@@ -8,10 +8,13 @@ use crate::run::explain::causes::essence;
 use crate::run::search::code_work;
 use crate::system::words::for_display;
 use crate::system::{Action, Explain, Snapshot, Successors, Word};
-use crate::trace::{Labels, Step, Written, shown_snapshot, steps};
+use crate::trace::{Labels, Step, Written, shown_snapshot, start_difference, steps};
 
 /// States have numbers, and this is that of the initial one. A transition is a state and an index of its actions.
 pub(super) const START: usize = 0;
+
+/// Why a design cannot be walked: the runs from one state say nothing about those from the others.
+pub(super) const SEVERAL_STARTS: &str = "it has several initial states";
 
 /// The work of listing or taking one transition in this process. Most of it goes into writing the action.
 const TRANSITION_WORK: u64 = 100;
@@ -81,7 +84,12 @@ pub(super) struct Local {
 impl Local {
     pub(super) fn new(entry: &dyn Entry, instance: &Instance) -> Result<Self, String> {
         let system = entry.build(instance)?;
-        let initial = system.initial().into_iter().next().ok_or("it has no initial state")?;
+        let mut all_initial = system.initial().into_iter();
+        let initial = all_initial.next().ok_or("it has no initial state")?;
+        if all_initial.any(|other| start_difference(&*system, &initial, &other).is_some()) {
+            return Err(SEVERAL_STARTS.to_owned());
+        }
+
         let start = shown_snapshot(&*system, &initial).written();
         let instance = instance.clone();
         let states = IndexSet::from_iter([initial]);

@@ -12,6 +12,7 @@ use super::end::{End, NOTHING_IS_FORCED};
 use super::joins::Join;
 use super::phrase::Phrase;
 use super::shown::shown_snapshot;
+use super::starts::chosen_start;
 use crate::cluster::{Entry, Instance, find_entry};
 use crate::engine::Path;
 use crate::refusal::{Breakdown, Refusal};
@@ -33,6 +34,10 @@ pub struct Labels {
     /// The model's own faults and bounds in words.
     setting: Option<String>,
     has_internals: bool,
+    /// Whether the run is of a design, which has one state and its actions.
+    is_without_nodes: bool,
+    /// What sets its initial state apart from the others of its model, if there are any and the run was replayed.
+    chosen_start: Option<String>,
     /// The first step in which a restarted client uses its session from before the crash, and that client.
     kept_session: Option<(usize, String)>,
     /// The run, with its stores as readers see them.
@@ -248,6 +253,17 @@ impl Labels {
         self.has_internals
     }
 
+    /// Whether the run is of a design, which has one state and its actions.
+    #[doc(hidden)]
+    pub fn is_without_nodes(&self) -> bool {
+        self.is_without_nodes
+    }
+
+    /// What sets the initial state of such a run apart, if its model has others too.
+    pub(in crate::trace) fn chosen_start(&self) -> Option<&str> {
+        self.chosen_start.as_deref()
+    }
+
     /// Whether the model has faults and bounds of its own, in the place of those of the environment.
     #[doc(hidden)]
     pub fn has_own_faults(&self) -> bool {
@@ -332,6 +348,7 @@ impl Labels {
         let Some((system, path)) = system.and_then(|system| Some((system, path_of(system, trace)?))) else {
             // The part of the run that still replays has produced values too.
             self.captions.learn(system.and_then(|system| system.report_internals().notes.labeller()).as_deref());
+            self.is_without_nodes = !trace.instance.environment.has_nodes();
             let keeps = trace.instance.environment.keeps_delivered();
             return self.with_steps(&trace.start, &trace.steps, keeps, Some(trace), None);
         };
@@ -345,6 +362,10 @@ impl Labels {
 
     fn with_path(mut self, system: &dyn Explain, path: &Path, instance: &Instance, trace: Option<&Trace>) -> Self {
         let (start, mut steps) = self.record(system, path, instance);
+        self.is_without_nodes = !instance.environment.has_nodes();
+        if self.is_without_nodes {
+            self.chosen_start = chosen_start(system, &path.states[0]);
+        }
         if let Some(declarations) = system.report_internals().declarations {
             self.lanes = declarations.lanes();
             self.setting = declarations.setting();
@@ -497,9 +518,20 @@ impl Labels {
         labelled
     }
 
+    /// The text of an action, if the run is of a design. Its one node is left out.
+    #[doc(hidden)]
+    pub fn action_of_design(&self, action: &Action) -> Option<String> {
+        let Action::Choose { choice, .. } = action else { return None };
+        self.is_without_nodes.then(|| choice.to_string())
+    }
+
     /// The action on one line, after the word for what it is.
     #[doc(hidden)]
     pub fn text(&self, action: &Action) -> String {
+        if let Some(name) = self.action_of_design(action) {
+            return name;
+        }
+
         let labelled = self.action(action);
         self.meaning(action).map_or_else(|| labelled.to_string(), |it| format!("{} {}", it.word(), labelled.subject()))
     }

@@ -1,0 +1,242 @@
+//! What a specification says besides its initial states and its actions.
+
+use std::fmt::{self, Debug};
+use std::hash::Hash;
+
+use stateright::Model;
+
+use super::properties::{Claim, Condition, OfState};
+use crate::foreign::opaque::kind_of;
+use crate::foreign::presenter::text_of;
+use crate::system::{Level, PropertyKind};
+
+/// The models that can be a [`Design`]. Their states and actions are shown by their `Debug` texts.
+pub trait DesignModel:
+    Model<State: Clone + Debug + PartialEq + Hash + Send + Sync, Action: Debug> + Send + Sync + 'static
+{
+}
+
+impl<M> DesignModel for M where
+    M: Model<State: Clone + Debug + PartialEq + Hash + Send + Sync, Action: Debug> + Send + Sync + 'static
+{
+}
+
+pub(super) type Representative<M> = Box<dyn Fn(&M, &<M as Model>::State) -> <M as Model>::State + Send + Sync>;
+pub(super) type FairnessOf<M> = Box<dyn Fn(&<M as Model>::Action) -> Fair + Send + Sync>;
+
+/// A stateright model, with the properties, the symmetry and the fairness that stateright cannot state.
+///
+/// ```
+/// use quorate::checker::{Design, Fair};
+/// use quorate::stateright::Model;
+///
+/// /// Two lamps, each of which can be switched on once.
+/// struct Lamps;
+///
+/// impl Model for Lamps {
+///     type State = [bool; 2];
+///     type Action = usize;
+///
+///     fn init_states(&self) -> Vec<[bool; 2]> {
+///         vec![[false; 2]]
+///     }
+///
+///     fn actions(&self, is_on: &[bool; 2], lamps: &mut Vec<usize>) {
+///         lamps.extend((0..2).filter(|lamp| !is_on[*lamp]));
+///     }
+///
+///     fn next_state(&self, is_on: &[bool; 2], lamp: usize) -> Option<[bool; 2]> {
+///         Some([is_on[0] || lamp == 0, is_on[1] || lamp == 1])
+///     }
+/// }
+///
+/// let design = Design::new(Lamps)
+///     .always_step("stays on", |_, before, after| (0..2).all(|lamp| after[lamp] || !before[lamp]))
+///     .for_each(0..2, |design, lamp| design.eventually("lit", move |_, is_on| is_on[lamp]))
+///     .fair(|lamp| Fair::weak(lamp));
+/// ```
+///
+/// The model's own properties come first. A name such as "stays on" becomes `stays-on` on the command line.
+#[must_use = "a design checks nothing until it is given to `model_entry`"]
+pub struct Design<M: Model> {
+    pub(super) model: M,
+    pub(super) claims: Vec<Claim<M>>,
+    pub(super) representative: Option<Representative<M>>,
+    pub(super) fairness: DeclaredFairness<M>,
+}
+
+/// What liveness properties assume.
+pub(super) enum DeclaredFairness<M: Model> {
+    /// This level for each action on its own.
+    OfEachAction(Level),
+    ByClass(FairnessOf<M>),
+}
+
+/// The fairness of an action, and the class of actions that share it. [`Design::fair`] has an example.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
+pub struct Fair {
+    pub(super) level: Level,
+    pub(super) class: String,
+}
+
+impl Fair {
+    /// The action need never happen, as an action without `WF` or `SF` in TLA+.
+    pub const NONE: Self = Self { level: Level::Nothing, class: String::new() };
+
+    /// A run does not stop while the action is enabled, but may take other actions forever. This is `WF(Next)`.
+    pub const PROGRESS: Self = Self { level: Level::Progress, class: String::new() };
+
+    /// If some action of the class is enabled from some point on, one of them happens. This is `WF`.
+    ///
+    /// Actions are in one class if `class` has the same `Debug` text for them.
+    pub fn weak(class: impl Debug) -> Self {
+        Self { level: Level::Weak, class: text_of(&class) }
+    }
+
+    /// If some action of the class is enabled again and again, one of them happens. This is `SF`.
+    pub fn strong(class: impl Debug) -> Self {
+        Self { level: Level::Strong, class: text_of(&class) }
+    }
+}
+
+impl<M: DesignModel> Design<M> {
+    /// The model with its own properties. They assume only that a run does not stop while an action is enabled.
+    pub fn new(model: M) -> Self {
+        let own = model.properties();
+        let fairness = DeclaredFairness::OfEachAction(Level::Progress);
+        let mut design = Self { model, claims: Vec::new(), representative: None, fairness };
+        for property in own {
+            design = design.about_states(property.name, kind_of(&property.expectation), Box::new(property.condition));
+        }
+        design
+    }
+
+    /// Adds an invariant: the condition is true in every state.
+    pub fn always(self, name: &str, condition: impl Fn(&M, &M::State) -> bool + Send + Sync + 'static) -> Self {
+        self.about_states(name, PropertyKind::Always, Box::new(condition))
+    }
+
+    /// Adds a witness: the condition is true in some state.
+    pub fn sometimes(self, name: &str, condition: impl Fn(&M, &M::State) -> bool + Send + Sync + 'static) -> Self {
+        self.about_states(name, PropertyKind::Sometimes, Box::new(condition))
+    }
+
+    /// Adds the property that `is_done` is true in every state in which no action changes anything.
+    pub fn no_deadlock(self, name: &str, is_done: impl Fn(&M, &M::State) -> bool + Send + Sync + 'static) -> Self {
+        self.about_states(name, PropertyKind::NoDeadlock, Box::new(is_done))
+    }
+
+    /// Adds the property that every fair run reaches a state in which the goal is true.
+    pub fn eventually(self, name: &str, goal: impl Fn(&M, &M::State) -> bool + Send + Sync + 'static) -> Self {
+        self.about_states(name, PropertyKind::Eventually, Box::new(goal))
+    }
+
+    /// Adds the property that in every fair run the goal is true from some point on.
+    pub fn eventually_always(self, name: &str, goal: impl Fn(&M, &M::State) -> bool + Send + Sync + 'static) -> Self {
+        self.about_states(name, PropertyKind::EventuallyAlways, Box::new(goal))
+    }
+
+    /// Adds the property that some run leads from every state to one in which the goal is true.
+    pub fn always_possible(self, name: &str, goal: impl Fn(&M, &M::State) -> bool + Send + Sync + 'static) -> Self {
+        self.about_states(name, PropertyKind::AlwaysPossible, Box::new(goal))
+    }
+
+    /// Adds a property of steps. The condition gets the states before and after each step that changes the state.
+    pub fn always_step(
+        self,
+        name: &str,
+        condition: impl Fn(&M, &M::State, &M::State) -> bool + Send + Sync + 'static,
+    ) -> Self {
+        self.with(name, PropertyKind::AlwaysStep, Condition::OfStep(Box::new(condition)))
+    }
+
+    /// Adds the property that in every fair run, wherever the trigger is true, the goal is true then or later.
+    pub fn leads_to(
+        self,
+        name: &str,
+        trigger: impl Fn(&M, &M::State) -> bool + Send + Sync + 'static,
+        goal: impl Fn(&M, &M::State) -> bool + Send + Sync + 'static,
+    ) -> Self {
+        self.with(name, PropertyKind::LeadsTo, Condition::LeadsTo { trigger: Box::new(trigger), goal: Box::new(goal) })
+    }
+
+    /// States properties for each member of a set. Those that `add` gives one name become one property, which holds if it
+    /// holds for every member. A counterexample names the member. A `sometimes` property cannot be stated in this way.
+    pub fn for_each<T: Debug>(mut self, members: impl IntoIterator<Item = T>, add: impl Fn(Self, T) -> Self) -> Self {
+        for member in members {
+            let name = text_of(&member);
+            let first_added = self.claims.len();
+            self = add(self, member);
+
+            for claim in self.claims.iter_mut().skip(first_added) {
+                claim.members.insert(0, name.clone());
+            }
+        }
+        self
+    }
+
+    /// Declares that states which differ only in the names of interchangeable members count as one.
+    ///
+    /// `representative` must return the same state for all renamings of a state, such as the least of them. A check tests
+    /// that, and that the actions and the properties treat the members alike. It is a test, and no proof.
+    pub fn symmetry(self, representative: impl Fn(&M, &M::State) -> M::State + Send + Sync + 'static) -> Self {
+        Self { representative: Some(Box::new(representative)), ..self }
+    }
+
+    /// Gives each action its fairness and its class.
+    ///
+    /// ```
+    /// # use quorate::checker::Fair;
+    /// # #[derive(Debug)]
+    /// # enum Action { Copy { to: usize, entry: usize }, Commit, Crash }
+    /// let fairness = |action: &Action| match action {
+    ///     // One class for each receiver: each of them gets some entry.
+    ///     Action::Copy { to, .. } => Fair::weak(("copy", to)),
+    ///     Action::Commit => Fair::strong("commit"),
+    ///     Action::Crash => Fair::NONE,
+    /// };
+    /// ```
+    pub fn fair(self, fairness: impl Fn(&M::Action) -> Fair + Send + Sync + 'static) -> Self {
+        Self { fairness: DeclaredFairness::ByClass(Box::new(fairness)), ..self }
+    }
+
+    /// Gives each action on its own this level, which a check can replace.
+    #[doc(hidden)]
+    pub fn with_level(self, level: Level) -> Self {
+        Self { fairness: DeclaredFairness::OfEachAction(level), ..self }
+    }
+
+    fn about_states(self, name: &str, kind: PropertyKind, condition: OfState<M>) -> Self {
+        self.with(name, kind, Condition::OfState(condition))
+    }
+
+    fn with(mut self, name: &str, kind: PropertyKind, condition: Condition<M>) -> Self {
+        self.claims.push(Claim { name: name.to_owned(), kind, members: Vec::new(), condition });
+        self
+    }
+}
+
+impl<M: Model> Debug for Design<M> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let names = Vec::from_iter(self.claims.iter().map(|claim| &claim.name));
+        f.debug_struct("Design").field("properties", &names).finish_non_exhaustive()
+    }
+}
+
+impl<M: Model<Action: Debug>> DeclaredFairness<M> {
+    /// The level that the cards of the properties have. The level of a class can only be lower.
+    pub(super) fn level_max(&self) -> Level {
+        match self {
+            Self::OfEachAction(level) => *level,
+            Self::ByClass(_) => Level::Strong,
+        }
+    }
+
+    /// The class of an action, with the highest level that a check can give it.
+    pub(super) fn of(&self, action: &M::Action) -> Fair {
+        match self {
+            Self::OfEachAction(_) => Fair::strong(action),
+            Self::ByClass(fairness) => fairness(action),
+        }
+    }
+}

@@ -1,0 +1,191 @@
+//! The states and steps of a design as data for reports. They are read from `Debug` texts.
+
+use std::collections::BTreeSet;
+use std::sync::atomic::Ordering;
+
+use super::declaration::{DeclaredFairness, DesignModel};
+use super::properties::Finding;
+use super::system::DesignSystem;
+use crate::foreign::presenter::{OneNode, value_of};
+use crate::foreign::states::Keep;
+use crate::refusal::{Breakdown, Refusal};
+use crate::system::caveats::{Caveat, Kind};
+use crate::system::{
+    Action, Caption, CodeFailures, Evidence, Explain, Handler, Labelled, Labeller, Level, ModelNotes, NodeSnapshot,
+    ReportInternals, Snapshot, TransitionSystem, Value, Word,
+};
+
+/// A note names at most so many classes of each level.
+const NAMED_CLASSES_MAX: usize = 6;
+
+impl<M: DesignModel> DesignSystem<M> {
+    fn finding(&self, state: &[Word], property_ix: usize) -> Option<Finding> {
+        self.properties.finding(self.model(), &self.states.get(state[0]), state[1] as usize, property_ix)
+    }
+
+    fn step_finding(&self, before: &[Word], after: &[Word], property_ix: usize) -> Option<Finding> {
+        let [old, new] = [before, after].map(|state| self.states.get(state[0]));
+        self.properties.step_finding(self.model(), [&old, &new], property_ix).filter(|_| before[1] == 0)
+    }
+
+    /// The declared fairness of the actions so far, in words. `None` if the model has no classes.
+    fn fairness_in_words(&self) -> Option<String> {
+        let DeclaredFairness::ByClass(_) = self.machine().fairness else { return None };
+        let class_count = self.class_count.load(Ordering::Relaxed) as u32;
+        let classes = BTreeSet::from_iter((0..class_count).map(|number| self.classes.get(number)));
+
+        let mut phrases = Vec::new();
+        for level in [Level::Strong, Level::Weak] {
+            let names = Vec::from_iter(classes.iter().filter(|it| it.level == level).map(|it| it.class.as_str()));
+            let (named, others) = names.split_at(names.len().min(NAMED_CLASSES_MAX));
+            let more = if others.is_empty() { String::new() } else { format!(" and {} more", others.len()) };
+            if !named.is_empty() {
+                phrases.push(format!("{} fairness of {}{more}", level.word(), named.join(", ")));
+            }
+        }
+        if classes.iter().any(|class| class.level == Level::Progress) {
+            phrases.push("no run stops while an action with `Fair::PROGRESS` is enabled".to_owned());
+        }
+        Some(if phrases.is_empty() { "no fairness".to_owned() } else { phrases.join("; ") })
+    }
+}
+
+/// An action as a value. A failure of `actions` has no action.
+fn value_of_action(action: Option<&impl std::fmt::Debug>) -> Value {
+    action.map_or_else(|| Value::Name("(listing the actions)".to_owned()), |action| value_of(action))
+}
+
+impl<M: DesignModel> Explain for DesignSystem<M> {
+    fn action(&self, state: &[Word], index: usize) -> Action {
+        // The class comes first, so that steps with one result have the order of their fairness instances.
+        let steps = self.steps(state[0], Keep::Cached, |action| (self.fairness_of(action), value_of_action(action)));
+        let step = steps.into_iter().filter(|step| step.to.is_some()).nth(index);
+        OneNode::choosing("", step.expect("the index is that of a successor").about.1)
+    }
+
+    /// The watched member is the history, because it belongs to the observer and not to the model.
+    fn snapshot(&self, state: &[Word]) -> Snapshot {
+        let history = match state[1] {
+            0 => Value::Unit,
+            watched => Value::Record {
+                name: String::new(),
+                fields: vec![("watched_member".to_owned(), Value::Int(watched.into()))],
+            },
+        };
+        Snapshot { history, ..OneNode::holding(value_of(self.states.get(state[0]).state())) }
+    }
+
+    fn evidence(&self, state: &[Word], property: usize) -> Option<Evidence> {
+        Some(self.finding(state, property)?.evidence)
+    }
+
+    fn step_evidence(&self, before: &[Word], after: &[Word], property: usize) -> Option<Evidence> {
+        Some(self.step_finding(before, after, property)?.evidence)
+    }
+
+    fn report_internals(&self) -> ReportInternals<'_> {
+        ReportInternals { failures: self, notes: self, ..ReportInternals::NONE }
+    }
+}
+
+impl<M: DesignModel> CodeFailures for DesignSystem<M> {
+    fn breakdown(&self, before: Option<&[Word]>, state: &[Word], property: usize) -> Option<Breakdown> {
+        let of_step = before.and_then(|before| self.step_finding(before, state, property));
+        of_step.or_else(|| self.finding(state, property))?.breakdown
+    }
+
+    fn has_failed_node(&self, state: &[Word]) -> bool {
+        self.states.get(state[0]).failure().is_some()
+    }
+
+    fn refusal(&self) -> Option<Refusal> {
+        None
+    }
+}
+
+impl<M: DesignModel> ModelNotes for DesignSystem<M> {
+    fn omissions(&self, is_complete: bool) -> Vec<Caveat> {
+        let mut caveats = Vec::new();
+        if self.machine().has_start_outside_boundary {
+            caveats.push(Caveat::new(Kind::BoundReached, "an initial state is outside the boundary of the model"));
+        }
+        if self.symmetry.as_ref().is_some_and(|test| !test.is_proof()) {
+            caveats.push(Caveat::new(Kind::DeclaredSymmetry, ""));
+        }
+        let assumes_fairness = self.properties().iter().any(|card| card.kind.assumes_fairness());
+        if assumes_fairness
+            && is_complete
+            && !self.is_quotient()
+            && let Some(fairness) = self.fairness_in_words()
+        {
+            caveats.push(Caveat::new(Kind::DeclaredFairness, fairness));
+        }
+        caveats
+    }
+
+    fn labeller(&self) -> Option<Box<dyn Labeller + '_>> {
+        Some(Box::new(Repeater(self)))
+    }
+}
+
+/// Runs the code of a step again, so that a report can show what it prints. A design has no labels of its own.
+struct Repeater<'a, M: DesignModel>(&'a DesignSystem<M>);
+
+impl<M: DesignModel> Labeller for Repeater<'_, M> {
+    fn repetition(&self, action: &Action, before: &[Word], _: &[Word]) -> Option<Box<dyn Fn() + '_>> {
+        let Action::Choose { choice, .. } = action else { return None };
+        let machine = self.0.machine();
+        let stage = self.0.states.get(before[0]);
+
+        // `next_state` consumes its action, and what `actions` prints belongs to no step.
+        let actions = machine.actions(stage.state()).ok()?;
+        let action = std::cell::Cell::new(actions.into_iter().find(|action| value_of(action) == *choice));
+        Some(Box::new(move || drop(action.take().and_then(|action| machine.after(stage.state(), action)))))
+    }
+
+    fn repeat_start(&self, _: &str) {}
+
+    fn captions(&self) -> Vec<(Labelled, Option<String>, Value, Caption)> {
+        Vec::new()
+    }
+
+    fn note(&self, _: &Action, _: &[Word], _: &[Word]) -> Option<String> {
+        None
+    }
+
+    fn start_note(&self, _: &NodeSnapshot) -> Option<String> {
+        None
+    }
+
+    fn handler(&self, _: &Action, _: &[Word], _: &[Word]) -> Option<Handler> {
+        None
+    }
+
+    fn start_handlers(&self, _: &[Word]) -> Vec<Option<Handler>> {
+        vec![None]
+    }
+
+    fn reading(&self, _: &str, _: &NodeSnapshot) -> Option<u32> {
+        None
+    }
+
+    fn fields_read(&self, _: &str) -> &'static [&'static str] {
+        &[]
+    }
+
+    fn is_record_read(&self, _: &str, _: &Action, _: &[Word], _: &[Word]) -> Option<bool> {
+        None
+    }
+
+    fn has_only_default_session(&self, _: &str, _: &str, _: &[Word]) -> bool {
+        false
+    }
+
+    fn forgers(&self, _: &Action, _: &[Word]) -> Vec<String> {
+        Vec::new()
+    }
+
+    fn is_ignored(&self, _: &Action, _: &[Word]) -> bool {
+        false
+    }
+}

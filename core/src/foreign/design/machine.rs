@@ -1,0 +1,233 @@
+//! What does the model's own code make of a state?
+//!
+//! That code may panic. If `next_state` does so for the action `Withdraw`, that action leads to a *failed* stage. The stage
+//! has no further steps, and violates the built-in property. So a panic gets a shortest run like any other violation.
+
+use stateright::Model;
+
+use super::declaration::{DeclaredFairness, DesignModel, Representative};
+use crate::foreign::states::Derivation;
+use crate::refusal::Breakdown;
+use crate::running::{Handler, Running, attempt, enter};
+use crate::store::long_hash_of;
+use crate::system::Evidence;
+
+/// Where a run is.
+#[derive(Clone, Debug, PartialEq, Hash)]
+pub(super) enum Stage<S> {
+    At(S),
+    Failed(Box<Failure<S>>),
+}
+
+/// A step that has not returned.
+#[derive(Clone, Debug, PartialEq, Hash)]
+pub(super) struct Failure<S> {
+    before: S,
+    /// The method of the model.
+    method: &'static str,
+    pub(super) breakdown: Breakdown,
+}
+
+impl<S> Stage<S> {
+    /// The state, which a failed step leaves as it was.
+    pub(super) fn state(&self) -> &S {
+        match self {
+            Self::At(state) => state,
+            Self::Failed(failure) => &failure.before,
+        }
+    }
+
+    pub(super) fn failure(&self) -> Option<&Failure<S>> {
+        if let Self::Failed(failure) = self { Some(failure) } else { None }
+    }
+}
+
+impl<S: Clone> Stage<S> {
+    #[cold]
+    fn failed(before: &S, method: &'static str, breakdown: Breakdown) -> Self {
+        Self::Failed(Box::new(Failure { before: before.clone(), method, breakdown }))
+    }
+}
+
+impl<S> Failure<S> {
+    pub(super) fn evidence(&self) -> Evidence {
+        Evidence::new(format!("`{}` {}", self.method, self.breakdown.predicate()))
+    }
+}
+
+/// How a stage was computed from another one. It is the step of an [origin](crate::foreign::states::Origin).
+#[derive(Clone, Copy, Debug)]
+pub(super) enum Derived {
+    /// By the action with this index. Without another stage, it is the initial state with this index.
+    Step(u32),
+    RepresentativeOfStep(u32),
+    Representative,
+}
+
+impl Derived {
+    /// The variant is in the lowest two bits. Checkpoints have these numbers.
+    pub(super) fn encode(self) -> u32 {
+        match self {
+            Self::Step(ix) => ix << 2,
+            Self::RepresentativeOfStep(ix) => ix << 2 | 1,
+            Self::Representative => 2,
+        }
+    }
+
+    fn decode(step: u32) -> Self {
+        match step & 3 {
+            0 => Self::Step(step >> 2),
+            1 => Self::RepresentativeOfStep(step >> 2),
+            _ => Self::Representative,
+        }
+    }
+}
+
+/// The result of an enabled action.
+pub(super) struct Outcome<S, T> {
+    pub(super) action_ix: u32,
+    /// What the caller has noted of the action, which `next_state` consumes.
+    pub(super) about: T,
+    /// `None` if it leaves the boundary.
+    pub(super) next: Option<Stage<S>>,
+}
+
+/// The code of a design, without its properties.
+pub(super) struct Machine<M: Model> {
+    pub(super) model: M,
+    /// The different initial states within the boundary, in an order that is the same in every process.
+    pub(super) initial: Vec<M::State>,
+    pub(super) has_start_outside_boundary: bool,
+    representative: Option<Representative<M>>,
+    pub(super) fairness: DeclaredFairness<M>,
+    /// The [key](crate::running::key) of the protocol's name.
+    key: u16,
+}
+
+impl<M: DesignModel> Machine<M> {
+    /// # Panics
+    /// If the model's code does so for the initial states.
+    pub(super) fn new(
+        model: M,
+        representative: Option<Representative<M>>,
+        fairness: DeclaredFairness<M>,
+        key: u16,
+    ) -> Self {
+        let mut initial = model.init_states();
+        let declared_count = initial.len();
+        initial.retain(|state| model.within_boundary(state));
+        let has_start_outside_boundary = initial.len() < declared_count;
+
+        initial.sort_by_cached_key(long_hash_of);
+        initial.dedup();
+        Self { model, initial, has_start_outside_boundary, representative, fairness, key }
+    }
+
+    /// Notes that this thread runs the model's code, so that a call which never returns can be reported.
+    pub(super) fn enter(&self, handler: Handler) -> Running {
+        enter(self.key, 0, handler).announced(handler, || None)
+    }
+
+    /// The outcomes of the actions that change the state, in the model's order.
+    ///
+    /// If `actions` itself panics, there is one outcome, for which `note` gets no action.
+    pub(super) fn outcomes<T>(
+        &self,
+        stage: &Stage<M::State>,
+        note: impl Fn(Option<&M::Action>) -> T,
+    ) -> Vec<Outcome<M::State, T>> {
+        let Stage::At(state) = stage else { return Vec::new() };
+        let _running = self.enter(Handler::Action);
+
+        let actions = match self.actions(state) {
+            Ok(actions) => actions,
+            Err(breakdown) => {
+                let next = Some(Stage::failed(state, "actions", breakdown));
+                return vec![Outcome { action_ix: 0, about: note(None), next }];
+            }
+        };
+
+        let mut outcomes = Vec::with_capacity(actions.len());
+        for (action_ix, action) in (0..).zip(actions) {
+            let about = note(Some(&action));
+            if let Some(next) = self.after(state, action) {
+                outcomes.push(Outcome { action_ix, about, next });
+            }
+        }
+        outcomes
+    }
+
+    pub(super) fn actions(&self, state: &M::State) -> Result<Vec<M::Action>, Breakdown> {
+        let mut actions = Vec::with_capacity(16);
+        attempt(|| self.model.actions(state, &mut actions))?;
+        Ok(actions)
+    }
+
+    /// The [next stage](Outcome::next) after an action, or `None` if the action is not enabled or changes nothing.
+    #[inline]
+    pub(super) fn after(&self, state: &M::State, action: M::Action) -> Option<Option<Stage<M::State>>> {
+        let mut method = "next_state";
+        let result = attempt(|| {
+            let next = self.model.next_state(state, action).filter(|next| next != state)?;
+            method = "within_boundary";
+            Some(self.model.within_boundary(&next).then_some(Stage::At(next)))
+        });
+        result.unwrap_or_else(|breakdown| Some(Some(Stage::failed(state, method, breakdown))))
+    }
+
+    /// Whether the model accepts a state, without panicking.
+    pub(super) fn is_within_boundary(&self, state: &M::State) -> bool {
+        attempt(|| self.model.within_boundary(state)).unwrap_or(false)
+    }
+
+    /// The representative of a stage, by the declared symmetry.
+    ///
+    /// That of a failed stage has no message, because a message may name a member.
+    pub(super) fn representative(&self, stage: &Stage<M::State>) -> Result<Stage<M::State>, Breakdown> {
+        let Some(representative) = &self.representative else { return Ok(stage.clone()) };
+        let state = attempt(|| representative(&self.model, stage.state()))?;
+
+        Ok(match stage.failure() {
+            None => Stage::At(state),
+            Some(failure) => Stage::failed(&state, failure.method, Breakdown::Panic(String::new())),
+        })
+    }
+
+    /// The stage after the action with this index, without computing the others.
+    fn nth_after(&self, stage: &Stage<M::State>, action_ix: u32) -> Option<Stage<M::State>> {
+        let state = stage.state();
+        let action = self.actions(state).ok()?.into_iter().nth(action_ix as usize)?;
+        self.after(state, action)?
+    }
+
+    /// What `then` makes of a successor, if that has the right hash. The action with this index is tried first.
+    fn fitting_successor(
+        &self,
+        before: &Stage<M::State>,
+        action_ix: u32,
+        then: impl Fn(Stage<M::State>) -> Option<Stage<M::State>>,
+        fits: impl Fn(&Stage<M::State>) -> bool,
+    ) -> Option<Stage<M::State>> {
+        let in_any_order = || self.outcomes(before, |_| ()).into_iter().filter_map(|it| then(it.next?)).find(&fits);
+        self.nth_after(before, action_ix).and_then(&then).filter(&fits).or_else(in_any_order)
+    }
+}
+
+impl<M: DesignModel> Derivation for Machine<M> {
+    type State = Stage<M::State>;
+
+    fn derive(&self, before: Option<&Self::State>, step: u32, fits: &dyn Fn(u64) -> bool) -> Option<Self::State> {
+        let fits = |stage: &Self::State| fits(long_hash_of(stage));
+        let Some(before) = before else {
+            let Derived::Step(ix) = Derived::decode(step) else { return None };
+            return self.initial.get(ix as usize).cloned().map(Stage::At).filter(fits);
+        };
+
+        let represented = |stage: Self::State| Some(self.representative(&stage).unwrap_or(stage));
+        match Derived::decode(step) {
+            Derived::Step(ix) => self.fitting_successor(before, ix, Some, fits),
+            Derived::RepresentativeOfStep(ix) => self.fitting_successor(before, ix, represented, fits),
+            Derived::Representative => self.representative(before).ok().filter(fits),
+        }
+    }
+}

@@ -1,0 +1,35 @@
+//! How is a design without nodes checked? It is any stateright model: one state, and actions that change it.
+//!
+//! Take a counter from 0 to 2 with the action `Add`, and the property "every client is served" for two clients. A state
+//! of its system has two words:
+//!
+//! | word | is | here |
+//! |--:|---|---|
+//! | 0 | the number of a state of the model | one for each of 0, 1 and 2 |
+//! | 1 | the *watched* member, which never changes in a run | 0 or 1 |
+//!
+//! A liveness property for each member of a set must hold for each on its own, so each member has its own copy of the
+//! states. Without such a property the second word is always 0.
+//!
+//! A step is a choice of the one node `model`, because traces have no other place for it.
+//!
+//! | file | contains |
+//! |---|---|
+//! | `declaration` | what the author says: properties, symmetry and fairness |
+//! | `properties` | the properties of one system, and their findings |
+//! | `machine` | calls of the model's own code, which may panic |
+//! | `system` | the transition system: numbered states and their steps |
+//! | `explain` | those states and steps as data for reports |
+//! | `symmetry` | the test of the declared symmetry |
+//! | `entry` | the line in a catalogue |
+
+mod declaration;
+mod entry;
+mod explain;
+mod machine;
+mod properties;
+mod symmetry;
+mod system;
+
+pub use self::declaration::{Design, DesignModel, Fair};
+pub use self::entry::DesignEntry;

@@ -1,0 +1,257 @@
+//! Which properties does the system of a design have, and what do they find in a state?
+//!
+//! A *claim* is one condition. A property has one claim, or one for each member of a set. "No client overdraws" is violated
+//! where the claim of any client is false. "Each client is served" is not so simple, because clients may take turns at
+//! waiting. So a run *watches* one member, and such a property has only the claim of that member there.
+//!
+//! Every other property has its claims in the runs that watch member 0, and none in the others.
+
+use stateright::Model;
+
+use super::machine::Stage;
+use crate::cluster::handlers_behave;
+use crate::foreign::cards::cards;
+use crate::refusal::Breakdown;
+use crate::running::attempt;
+use crate::system::{Evidence, Fairness, PropertyCard, PropertyKind, PropertySet, ShowsIn};
+
+pub(super) type OfState<M> = Box<dyn Fn(&M, &<M as Model>::State) -> bool + Send + Sync>;
+type OfStep<M> = Box<dyn Fn(&M, &<M as Model>::State, &<M as Model>::State) -> bool + Send + Sync>;
+
+pub(super) enum Condition<M: Model> {
+    OfState(OfState<M>),
+    OfStep(OfStep<M>),
+    LeadsTo { trigger: OfState<M>, goal: OfState<M> },
+}
+
+pub(super) struct Claim<M: Model> {
+    /// As its author has written it.
+    pub(super) name: String,
+    pub(super) kind: PropertyKind,
+    /// The member of each set that it is stated for, outermost first.
+    pub(super) members: Vec<String>,
+    pub(super) condition: Condition<M>,
+}
+
+/// What a claim says about one state.
+#[derive(Clone, Copy)]
+struct Reading {
+    /// Whether the state violates it, is its witness, or misses its goal.
+    has_finding: bool,
+    /// Whether the goal is due from here on. For every kind but `leads-to`, that is where it is missed.
+    asks: bool,
+}
+
+impl<M: Model> Claim<M> {
+    fn read(&self, model: &M, state: &M::State) -> Result<Reading, Breakdown> {
+        attempt(|| match &self.condition {
+            Condition::OfState(condition) => {
+                let has_finding = condition(model, state) == self.kind.is_witness();
+                Reading { has_finding, asks: has_finding }
+            }
+            Condition::LeadsTo { trigger, goal } => {
+                Reading { has_finding: !goal(model, state), asks: trigger(model, state) }
+            }
+            Condition::OfStep(_) => Reading { has_finding: false, asks: false },
+        })
+    }
+
+    /// Whether a step violates it.
+    fn read_step(&self, model: &M, before: &M::State, after: &M::State) -> Result<bool, Breakdown> {
+        let Condition::OfStep(condition) = &self.condition else { return Ok(false) };
+        attempt(|| !condition(model, before, after))
+    }
+
+    /// The sentence about a finding, or about the failure of the condition.
+    fn evidence(&self, failure: Option<&Breakdown>) -> Evidence {
+        let of_member =
+            if self.members.is_empty() { String::new() } else { format!(" for {}", self.members.join(", ")) };
+        Evidence::new(match (failure, self.kind) {
+            (Some(failure), _) => format!("the condition of `{}`{of_member} {}", self.name, failure.predicate()),
+            (None, PropertyKind::Sometimes) => "the condition is true".to_owned(),
+            (None, PropertyKind::Always) => format!("the condition{of_member} is false"),
+            (None, PropertyKind::AlwaysStep) => format!("the condition{of_member} is false of the last step"),
+            (None, PropertyKind::NoDeadlock) => format!("work remains{of_member}"),
+            (None, _) => format!("the goal{of_member} is false"),
+        })
+    }
+
+    fn is_of_same_property(&self, other: &Self) -> bool {
+        let are_for_members = !self.members.is_empty() && !other.members.is_empty();
+        are_for_members && (&self.name, self.kind) == (&other.name, other.kind)
+    }
+}
+
+/// What the properties say about one state.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub(super) struct Valuation {
+    pub(super) findings: PropertySet,
+    pub(super) asks: PropertySet,
+    /// The properties whose conditions panic.
+    pub(super) panics: PropertySet,
+}
+
+/// A finding in words, and the failure of the model's code that it consists in.
+pub(super) struct Finding {
+    pub(super) evidence: Evidence,
+    pub(super) breakdown: Option<Breakdown>,
+}
+
+/// The properties of one system. The built-in one is last, and has no claim.
+pub(super) struct Properties<M: Model> {
+    cards: Vec<PropertyCard>,
+    /// Indexed like the cards, without the built-in one.
+    claims: Vec<Vec<Claim<M>>>,
+}
+
+/// Whether a property of this kind can fail for a set although it holds for each member.
+fn needs_watching(kind: PropertyKind) -> bool {
+    matches!(kind, PropertyKind::Eventually | PropertyKind::LeadsTo | PropertyKind::AlwaysPossible)
+}
+
+impl<M: Model> Properties<M> {
+    /// # Errors
+    /// If there are too many, or a witness is stated for each member of a set.
+    pub(super) fn new(all: Vec<Claim<M>>, fairness: Fairness) -> Result<Self, String> {
+        let mut claims: Vec<Vec<Claim<M>>> = Vec::new();
+        for claim in all {
+            if claim.kind.is_witness() && !claim.members.is_empty() {
+                let name = claim.name;
+                return Err(format!("`{name}` is a `sometimes` property within `for_each`: state it once, outside"));
+            }
+            match claims.iter_mut().find(|others| others[0].is_of_same_property(&claim)) {
+                Some(others) => others.push(claim),
+                None => claims.push(vec![claim]),
+            }
+        }
+
+        let named = cards(claims.iter().map(|claims| (claims[0].name.as_str(), claims[0].kind)).collect())?;
+        let cards =
+            named.into_iter().map(|card| PropertyCard { fairness, ..card }).chain([handlers_behave()]).collect();
+        Ok(Self { cards, claims })
+    }
+
+    /// Only the properties with these names, and the built-in one.
+    pub(super) fn only(self, names: &[String]) -> Self {
+        let named = self.cards.into_iter().zip(self.claims).filter(|(card, _)| names.contains(&card.name));
+        let (mut cards, claims): (Vec<_>, Vec<_>) = named.unzip();
+        cards.push(handlers_behave());
+        Self { cards, claims }
+    }
+
+    pub(super) fn cards(&self) -> &[PropertyCard] {
+        &self.cards
+    }
+
+    /// The cards without the built-in one.
+    pub(super) fn own_cards(&self) -> &[PropertyCard] {
+        &self.cards[..self.built_in_ix()]
+    }
+
+    pub(super) fn built_in_ix(&self) -> usize {
+        self.claims.len()
+    }
+
+    pub(super) fn that_show_in(&self, place: ShowsIn) -> PropertySet {
+        PropertySet::of(self.cards.len(), |ix| self.cards[ix].kind.shows_in() == place)
+    }
+
+    /// How many members need runs that watch them. At least 1.
+    pub(super) fn watched_count(&self) -> usize {
+        self.claims.iter().filter(|claims| needs_watching(claims[0].kind)).map(Vec::len).max().unwrap_or(1)
+    }
+
+    /// The claims of a property in the runs that watch this member.
+    fn claims(&self, property_ix: usize, watched: usize) -> &[Claim<M>] {
+        let Some(claims) = self.claims.get(property_ix) else { return &[] };
+        if needs_watching(claims[0].kind) {
+            claims.get(watched..=watched).unwrap_or_default()
+        } else if watched == 0 {
+            claims
+        } else {
+            &[]
+        }
+    }
+
+    /// Evaluates the `wanted` properties in a state.
+    ///
+    /// A condition that panics violates its property, unless that is a witness. It violates the built-in property too,
+    /// because a goal that fails in one state may be reached in the next.
+    pub(super) fn evaluate(
+        &self,
+        model: &M,
+        stage: &Stage<M::State>,
+        watched: usize,
+        wanted: PropertySet,
+    ) -> Valuation {
+        let mut valuation = Valuation::default();
+
+        for (ix, card) in self.own_cards().iter().enumerate().filter(|(ix, _)| wanted.contains(*ix)) {
+            // A failed step leaves the state as it was. The run ends there, with its goals as open as before.
+            if stage.failure().is_some() && card.kind.shows_in() != ShowsIn::Graph {
+                continue;
+            }
+
+            for claim in self.claims(ix, watched) {
+                let reading = claim.read(model, stage.state()).unwrap_or_else(|_| {
+                    valuation.panics = valuation.panics.with(ix);
+                    Reading { has_finding: !card.kind.is_witness(), asks: true }
+                });
+                if reading.has_finding {
+                    valuation.findings = valuation.findings.with(ix);
+                }
+                if reading.asks {
+                    valuation.asks = valuation.asks.with(ix);
+                }
+            }
+        }
+
+        if stage.failure().is_some() || !valuation.panics.is_empty() {
+            valuation.findings = valuation.findings.with(self.built_in_ix());
+        }
+        valuation
+    }
+
+    /// The `open` properties that a step violates.
+    pub(super) fn violated_by(&self, model: &M, step: [&Stage<M::State>; 2], open: PropertySet) -> PropertySet {
+        PropertySet::of(self.claims.len(), |ix| open.contains(ix) && self.violating_claim(model, step, ix).is_some())
+    }
+
+    fn violating_claim(&self, model: &M, step: [&Stage<M::State>; 2], property_ix: usize) -> Option<&Claim<M>> {
+        let [Stage::At(before), Stage::At(after)] = step else { return None };
+        self.claims(property_ix, 0).iter().find(|claim| claim.read_step(model, before, after).unwrap_or(true))
+    }
+
+    /// Describes what a property finds in a step, if it finds anything.
+    pub(super) fn step_finding(&self, model: &M, step: [&Stage<M::State>; 2], property_ix: usize) -> Option<Finding> {
+        let claim = self.violating_claim(model, step, property_ix)?;
+        let breakdown = claim.read_step(model, step[0].state(), step[1].state()).err();
+        Some(Finding { evidence: claim.evidence(breakdown.as_ref()), breakdown })
+    }
+
+    /// Describes what a property finds in a state, if it finds anything.
+    pub(super) fn finding(
+        &self,
+        model: &M,
+        stage: &Stage<M::State>,
+        watched: usize,
+        property_ix: usize,
+    ) -> Option<Finding> {
+        if !self.evaluate(model, stage, watched, PropertySet::ALL).findings.contains(property_ix) {
+            return None;
+        }
+        if let Some(failure) = stage.failure() {
+            return Some(Finding { evidence: failure.evidence(), breakdown: Some(failure.breakdown.clone()) });
+        }
+
+        let is_built_in = property_ix == self.built_in_ix();
+        let causes = if is_built_in { 0..self.claims.len() } else { property_ix..property_ix + 1 };
+        causes.flat_map(|ix| self.claims(ix, watched)).find_map(|claim| match claim.read(model, stage.state()) {
+            Err(breakdown) => Some(Finding { evidence: claim.evidence(Some(&breakdown)), breakdown: Some(breakdown) }),
+            Ok(reading) if reading.has_finding && !is_built_in => {
+                Some(Finding { evidence: claim.evidence(None), breakdown: None })
+            }
+            Ok(_) => None,
+        })
+    }
+}

@@ -1,0 +1,304 @@
+//! Does a state behave like its representative? If not, a search that merges the two can miss a violation.
+//!
+//! Suppose that two servers are declared interchangeable, and that only server 0 may restart. The state "server 1 leads"
+//! has the representative "server 0 leads". Only in the second can the leader restart, so the two have successors with
+//! different representatives. That is a *flaw*, and the check ends with both states.
+//!
+//! A state is *compared* with its representative in three respects: the findings of the properties, whether a step leaves
+//! the boundary or none is left, and the representatives of its successors. If that succeeds in every reachable state, the
+//! two systems have the same verdicts. But those are the states that symmetry is meant to save, so only these are tested:
+//!
+//! | states | compared |
+//! |---|---|
+//! | the first ones of a search without symmetry | in full. For a small model that is a proof |
+//! | those of random walks without symmetry | in full. A larger search gets more walks |
+//! | those of each path that is reported | in full |
+//! | every successor that the search computes | only the findings |
+
+use std::sync::OnceLock;
+
+use hashbrown::HashTable;
+use parking_lot::Mutex;
+
+use super::declaration::DesignModel;
+use super::machine::{Machine, Stage};
+use super::properties::Properties;
+use crate::foreign::presenter::text_of;
+use crate::rng::WalkRng;
+use crate::store::long_hash_of;
+use crate::system::{PropertySet, ShowsIn};
+
+/// So many states near the start are compared.
+const FIRST_STATES: usize = 2_000;
+/// Walks compare one state for so many states of the search.
+const STATES_PER_WALKED: usize = 32;
+const WALKED_STATES_MIN: usize = 1_000;
+const WALK_STEPS_MAX: usize = 200;
+
+#[derive(Default)]
+pub(super) struct SymmetryTest {
+    /// The smallest flaw that the search has met. The first would depend on the threads.
+    flaw: Mutex<Option<String>>,
+    /// The result of the states near the start, once all are compared: whether the model has no others.
+    first_states: OnceLock<Result<bool, String>>,
+}
+
+/// A step, as far as a symmetry must keep it.
+struct ComparedStep<S> {
+    action: String,
+    /// The representative of its result, and the hash of that.
+    next: (u64, Stage<S>),
+    /// The properties of steps that it violates.
+    violated: PropertySet,
+}
+
+/// What can happen in one state.
+struct Future<S> {
+    steps: Vec<ComparedStep<S>>,
+    leaves_boundary: bool,
+}
+
+/// The test of one design.
+struct Comparison<'a, M: DesignModel> {
+    machine: &'a Machine<M>,
+    properties: &'a Properties<M>,
+}
+
+impl SymmetryTest {
+    pub(super) fn has_flaw(&self) -> bool {
+        self.flaw.lock().is_some()
+    }
+
+    /// Whether every reachable state has been compared.
+    pub(super) fn is_proof(&self) -> bool {
+        self.first_states.get() == Some(&Ok(true))
+    }
+
+    /// The representative of a stage. It records a flaw if the function panics, or if the stage has a finding that its
+    /// representative lacks. The reverse shows when the path to that finding is confirmed.
+    pub(super) fn representative<M: DesignModel>(
+        &self,
+        machine: &Machine<M>,
+        properties: &Properties<M>,
+        stage: &Stage<M::State>,
+    ) -> Stage<M::State> {
+        let comparison = Comparison { machine, properties };
+        let representative = match comparison.representative(stage) {
+            Ok(representative) => representative,
+            Err(flaw) => {
+                self.record(flaw);
+                return stage.clone();
+            }
+        };
+
+        if !comparison.findings(stage).is_empty()
+            && let Err(flaw) = comparison.compare_findings(stage, &representative)
+        {
+            self.record(flaw);
+        }
+        representative
+    }
+
+    fn record(&self, flaw: String) {
+        let mut smallest = self.flaw.lock();
+        if smallest.as_ref().is_none_or(|other| (flaw.len(), &flaw) < (other.len(), other)) {
+            *smallest = Some(flaw);
+        }
+    }
+
+    /// Compares one stage with its representative in full.
+    pub(super) fn compare<M: DesignModel>(
+        &self,
+        machine: &Machine<M>,
+        properties: &Properties<M>,
+        stage: &Stage<M::State>,
+    ) -> Result<(), String> {
+        Comparison { machine, properties }.compare(stage)
+    }
+
+    /// Tests the symmetry of a search with so many states. Returns `false` if `should_continue` has ended the test.
+    ///
+    /// # Errors
+    /// A flaw. One near the start comes first, because it has the simplest states.
+    pub(super) fn run<M: DesignModel>(
+        &self,
+        machine: &Machine<M>,
+        properties: &Properties<M>,
+        state_count: usize,
+        should_continue: &dyn Fn() -> bool,
+    ) -> Result<bool, String> {
+        let comparison = Comparison { machine, properties };
+        if self.first_states.get().is_none() {
+            let Some(result) = comparison.compare_first_states(should_continue).transpose() else { return Ok(false) };
+            self.first_states.get_or_init(|| result);
+        }
+        if let Some(Err(flaw)) = self.first_states.get() {
+            return Err(flaw.clone());
+        }
+        if let Some(flaw) = self.flaw.lock().clone() {
+            return Err(flaw);
+        }
+
+        if self.is_proof() || state_count == 0 {
+            return Ok(true);
+        }
+        comparison.compare_walks(WALKED_STATES_MIN.max(state_count / STATES_PER_WALKED), should_continue)
+    }
+}
+
+impl<M: DesignModel> Comparison<'_, M> {
+    /// Compares the states near the start. Returns whether those are all, or `None` if it was ended.
+    fn compare_first_states(&self, should_continue: &dyn Fn() -> bool) -> Result<Option<bool>, String> {
+        let mut queue = Vec::from_iter(self.machine.initial.iter().take(FIRST_STATES + 1).cloned().map(Stage::At));
+        let mut index = HashTable::new();
+
+        for ix in 0..FIRST_STATES {
+            let Some(stage) = queue.get(ix) else { break };
+            if !should_continue() {
+                return Ok(None);
+            }
+            self.compare(stage)?;
+
+            for next in self.successors(stage) {
+                for unindexed in index.len()..queue.len() {
+                    index.insert_unique(long_hash_of(&queue[unindexed]), unindexed, |ix| long_hash_of(&queue[*ix]));
+                }
+                if queue.len() <= FIRST_STATES && index.find(long_hash_of(&next), |ix| queue[*ix] == next).is_none() {
+                    queue.push(next);
+                }
+            }
+        }
+        Ok(Some(queue.len() <= FIRST_STATES))
+    }
+
+    /// Compares the states of seeded walks. Returns `false` if it was ended.
+    fn compare_walks(&self, state_count: usize, should_continue: &dyn Fn() -> bool) -> Result<bool, String> {
+        let mut rng = WalkRng::of(0, 0);
+        let mut choices = Vec::new();
+
+        for step in 0..state_count {
+            if !should_continue() {
+                return Ok(false);
+            }
+
+            let stage = if choices.is_empty() || step.is_multiple_of(WALK_STEPS_MAX) {
+                Stage::At(self.machine.initial[rng.below(self.machine.initial.len())].clone())
+            } else {
+                choices.swap_remove(rng.below(choices.len()))
+            };
+            self.compare(&stage)?;
+            choices = self.successors(&stage);
+        }
+        Ok(true)
+    }
+
+    /// The successors within the boundary, in an order that does not depend on that of the actions.
+    fn successors(&self, stage: &Stage<M::State>) -> Vec<Stage<M::State>> {
+        let outcomes = self.machine.outcomes(stage, |_| ());
+        let mut successors = Vec::from_iter(outcomes.into_iter().filter_map(|outcome| outcome.next));
+        successors.sort_by_cached_key(long_hash_of);
+        successors
+    }
+
+    fn compare(&self, stage: &Stage<M::State>) -> Result<(), String> {
+        let representative = self.representative(stage)?;
+        if stage.failure().is_some() || representative == *stage {
+            return Ok(());
+        }
+
+        let flaw = |difference: String| Err(flaw(stage, &representative, &difference));
+        if self.representative(&representative)? != representative {
+            return flaw(format!("the second has yet another representative. {NOT_CANONICAL}"));
+        }
+        if !self.machine.is_within_boundary(representative.state()) {
+            return flaw("only the first is within the boundary".to_owned());
+        }
+        self.compare_findings(stage, &representative)?;
+
+        let futures = [self.future(stage)?, self.future(&representative)?];
+        for (ordinal, [own, other]) in [("first", [&futures[0], &futures[1]]), ("second", [&futures[1], &futures[0]])] {
+            if let Some(difference) = self.only_in(own, other, &representative) {
+                return flaw(format!("only in the {ordinal} {difference}"));
+            }
+        }
+        Ok(())
+    }
+
+    /// Describes something that can happen in one future and not in the other. `here` is the representative of both states.
+    fn only_in(&self, own: &Future<M::State>, other: &Future<M::State>, here: &Stage<M::State>) -> Option<String> {
+        if own.leaves_boundary && !other.leaves_boundary {
+            return Some("can a step leave the boundary".to_owned());
+        }
+        if other.steps.is_empty() {
+            return own.steps.first().map(|step| format!("is a step possible, such as `{}`", step.action));
+        }
+
+        // A step between equivalent states matters only to a property of steps.
+        let mut relevant = own.steps.iter().filter(|step| step.next.1 != *here || !step.violated.is_empty());
+        relevant.find_map(|step| {
+            let mut alike = other.steps.iter().filter(|theirs| theirs.next == step.next).peekable();
+            if alike.peek().is_none() {
+                let next = text_of(step.next.1.state());
+                let action = &step.action;
+                return Some(format!("does a step, `{action}`, lead to the representative {next}. {NOT_CANONICAL}"));
+            }
+
+            let theirs = alike.fold(PropertySet::EMPTY, |all, theirs| all.union(theirs.violated));
+            let name = &self.properties.cards()[step.violated.without(theirs).iter().next()?].name;
+            Some(format!("does the step `{}` violate `{name}`", step.action))
+        })
+    }
+
+    fn future(&self, stage: &Stage<M::State>) -> Result<Future<M::State>, String> {
+        let of_steps = self.properties.that_show_in(ShowsIn::Step);
+        let mut future = Future { steps: Vec::new(), leaves_boundary: false };
+
+        for outcome in self.machine.outcomes(stage, |action| action.map(|action| format!("{action:?}"))) {
+            let Some(next) = outcome.next else {
+                future.leaves_boundary = true;
+                continue;
+            };
+
+            let violated = self.properties.violated_by(&self.machine.model, [stage, &next], of_steps);
+            let next = self.representative(&next)?;
+            let action = outcome.about.unwrap_or_default();
+            future.steps.push(ComparedStep { action, next: (long_hash_of(&next), next), violated });
+        }
+
+        future.steps.sort_by(|one, other| one.action.cmp(&other.action));
+        Ok(future)
+    }
+
+    /// What the properties that symmetry preserves find in a stage.
+    fn findings(&self, stage: &Stage<M::State>) -> PropertySet {
+        let preserved = PropertySet::ALL.without(self.properties.that_show_in(ShowsIn::Graph));
+        self.properties.evaluate(&self.machine.model, stage, 0, preserved).findings
+    }
+
+    fn compare_findings(&self, stage: &Stage<M::State>, representative: &Stage<M::State>) -> Result<(), String> {
+        let own = self.findings(stage);
+        let theirs = self.findings(representative);
+        let Some(ix) = own.without(theirs).union(theirs.without(own)).iter().next() else { return Ok(()) };
+
+        let card = &self.properties.cards()[ix];
+        let ordinal = if own.contains(ix) == card.kind.is_witness() { "first" } else { "second" };
+        Err(flaw(stage, representative, &format!("the condition of `{}` is true only in the {ordinal}", card.name)))
+    }
+
+    fn representative(&self, stage: &Stage<M::State>) -> Result<Stage<M::State>, String> {
+        self.machine.representative(stage).map_err(|breakdown| {
+            format!("the function of the symmetry {}\n  state: {}", breakdown.predicate(), text_of(stage.state()))
+        })
+    }
+}
+
+const NOT_CANONICAL: &str = "Either the model treats the members differently, \
+                             or the function does not return one state for all renamings of a state";
+
+fn flaw<S: std::fmt::Debug>(stage: &Stage<S>, representative: &Stage<S>, difference: &str) -> String {
+    let [state, representative] = [stage, representative].map(|stage| text_of(stage.state()));
+    format!(
+        "the symmetry is wrong: these two states count as one, but {difference}\n  \
+         state:          {state}\n  representative: {representative}"
+    )
+}

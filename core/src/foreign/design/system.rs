@@ -1,0 +1,460 @@
+//! The transition system of a design: numbered states, and the steps between them.
+//!
+//! A search for invariants needs each state once, so nothing is kept for a second time. Liveness visits the states again
+//! and again. With such a property the steps and the valuations are stored, and the states can be dropped all the same.
+//!
+//! Under symmetry [`successors`](TransitionSystem::successors) still gives the model's own steps, so every path is a run of
+//! the model. Only the full search asks for [`Representatives`].
+
+use std::borrow::Cow;
+use std::sync::atomic::{AtomicBool, AtomicU64, AtomicUsize, Ordering};
+
+use smallvec::SmallVec;
+
+use super::declaration::{DeclaredFairness, DesignModel, Fair};
+use super::machine::{Derived, Machine, Outcome, Stage};
+use super::properties::{Properties, Valuation};
+use super::symmetry::SymmetryTest;
+use crate::foreign::states::{INITIAL, Keep, Numbered, States, saved};
+use crate::running::Handler;
+use crate::store::table::Table;
+use crate::store::{Interner, Pages};
+use crate::system::{
+    ActionClasses, ActionKind, FairInstance, FairInstances, Label, Level, PartialConfirmation, PropertyCard,
+    PropertyKind, PropertySet, Representatives, Restoration, SearchInternals, ShowsIn, StepKind, Successors,
+    TransitionSystem, Vacuity, Word, WorkMeter,
+};
+
+/// A replay or a walk finds its last states among so many.
+const CACHED_STATES_MIN: usize = 256;
+/// The work of a step, in steps of a cluster, which mostly look up a result.
+const STEP_WORK: u64 = 16;
+/// The same for a state that owns heap memory, which each step copies.
+const HEAP_STEP_WORK: u64 = 96;
+
+/// A step out of a state.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) struct Step<T> {
+    /// The number of the next state. `None` if that is outside the boundary.
+    pub(super) to: Option<Word>,
+    pub(super) about: T,
+}
+
+/// What liveness needs of each state, once it is computed.
+#[derive(Default)]
+struct StoredGraph {
+    /// By state. Each step has the number of its class.
+    steps: Table<Box<[Step<u32>]>>,
+    step_count: AtomicUsize,
+    /// By state, and then by watched member.
+    valuations: Table<Valuation>,
+    /// The bits of a [`PropertySet`]: the properties that some state asks for while it misses their goal.
+    ever_pending: AtomicU64,
+}
+
+pub(super) struct DesignSystem<M: DesignModel> {
+    pub(super) states: States<Machine<M>>,
+    pub(super) properties: Properties<M>,
+    /// If states count as one with their representatives.
+    pub(super) symmetry: Option<SymmetryTest>,
+    /// If it decides a liveness property.
+    graph: Option<StoredGraph>,
+    /// The fairness of the actions so far.
+    pub(super) classes: Interner<Fair>,
+    pub(super) class_count: AtomicUsize,
+    /// How many members have runs that watch them.
+    watched_count: usize,
+    /// Such a property reads a state again after it is expanded.
+    has_step_properties: bool,
+    /// The `always` properties, with the built-in one.
+    invariants: PropertySet,
+    /// By state: whether it is known to violate none of them.
+    is_safe: Pages<AtomicBool>,
+    expansion_count: AtomicU64,
+    /// The steps among which walks have chosen.
+    walked_step_count: AtomicU64,
+    is_restored_exactly: AtomicBool,
+}
+
+impl<M: DesignModel> DesignSystem<M> {
+    pub(super) fn new(machine: Machine<M>, properties: Properties<M>, uses_symmetry: bool) -> Self {
+        let decides_liveness = !uses_symmetry && !properties.that_show_in(ShowsIn::Graph).is_empty();
+        Self {
+            states: States::new(machine, CACHED_STATES_MIN),
+            symmetry: uses_symmetry.then(SymmetryTest::default),
+            graph: decides_liveness.then(StoredGraph::default),
+            classes: Interner::default(),
+            class_count: AtomicUsize::new(0),
+            watched_count: if decides_liveness { properties.watched_count() } else { 1 },
+            has_step_properties: !properties.that_show_in(ShowsIn::Step).is_empty(),
+            invariants: properties.that_show_in(ShowsIn::State).filter(|ix| !properties.cards()[ix].kind.is_witness()),
+            is_safe: Pages::default(),
+            properties,
+            expansion_count: AtomicU64::new(0),
+            walked_step_count: AtomicU64::new(0),
+            is_restored_exactly: AtomicBool::new(true),
+        }
+    }
+
+    pub(super) fn machine(&self) -> &Machine<M> {
+        &self.states.derivation
+    }
+
+    pub(super) fn model(&self) -> &M {
+        &self.machine().model
+    }
+
+    /// The steps that change a state, each with what `note` makes of its action. Those within the boundary come last.
+    ///
+    /// They are sorted by their results, because a model may list its actions in another order each time. Steps with one
+    /// result are sorted by their notes. So an index means the same step for notes that begin alike.
+    pub(super) fn steps<T: Ord>(&self, from: Word, keep: Keep, note: impl Fn(Option<&M::Action>) -> T) -> Vec<Step<T>> {
+        let outcomes = self.machine().outcomes(&self.states.get(from), note);
+        let mut steps = SmallVec::<[(u64, Step<T>); 16]>::new();
+        let mut notes = SmallVec::<[T; 16]>::new();
+        let mut successors = Vec::with_capacity(outcomes.len());
+        for Outcome { action_ix, about, next } in outcomes {
+            if let Some(next) = next {
+                notes.push(about);
+                successors.push((Derived::Step(action_ix).encode(), next));
+            } else {
+                steps.push((0, Step { to: None, about }));
+            }
+        }
+
+        for (next, about) in self.number_all(from, successors, keep).into_iter().zip(notes) {
+            steps.push((next.hash, Step { to: Some(next.number), about }));
+        }
+
+        steps.sort_unstable();
+        steps.into_iter().map(|(_, step)| step).collect()
+    }
+
+    /// Numbers the successors of a state. A search will ask whether a new one violates an invariant, but only a level
+    /// later, when it has left the processor's cache. So that is evaluated now.
+    fn number_all(&self, from: Word, next: Vec<(u32, Stage<M::State>)>, keep: Keep) -> SmallVec<[Numbered; 16]> {
+        let numbered = self.states.number_all(from, next, keep);
+        if keep != Keep::UntilExpanded || self.graph.is_some() {
+            return numbered;
+        }
+
+        let _running = self.machine().enter(Handler::Condition);
+        for new in numbered.iter().filter(|next| next.is_new) {
+            let valuation = self.properties.evaluate(self.model(), &self.states.get(new.number), 0, PropertySet::ALL);
+            if valuation.findings.intersection(self.invariants).is_empty() {
+                self.is_safe.cell(new.number as usize).store(true, Ordering::Relaxed);
+            }
+        }
+        numbered
+    }
+
+    /// The fairness of an action. A run cannot get around the failure of `actions`.
+    pub(super) fn fairness_of(&self, action: Option<&M::Action>) -> Fair {
+        action.map_or(Fair::PROGRESS, |action| self.machine().fairness.of(action))
+    }
+
+    /// The steps of a state, each with the number of its class.
+    fn classified_steps(&self, from: Word, keep: Keep) -> Cow<'_, [Step<u32>]> {
+        let compute = || {
+            let steps = self.steps(from, keep, |action| self.fairness_of(action)).into_iter();
+            Vec::from_iter(steps.map(|Step { to, about }| Step { to, about: self.number_of_class(about) }))
+        };
+        let Some(graph) = &self.graph else { return Cow::Owned(compute()) };
+
+        Cow::Borrowed(graph.steps.get_or_set(from as usize, || {
+            let steps = compute();
+            graph.step_count.fetch_add(steps.len(), Ordering::Relaxed);
+            steps.into()
+        }))
+    }
+
+    fn number_of_class(&self, class: Fair) -> u32 {
+        let (number, is_new) = self.classes.intern_anew(class);
+        if is_new {
+            self.class_count.fetch_add(1, Ordering::Relaxed);
+        }
+        number
+    }
+
+    /// Replaces `out` by the steps of a state, which is then no longer kept.
+    fn expand(&self, from: Word, keep: Keep, out: &mut Successors) {
+        self.expansion_count.fetch_add(1, Ordering::Relaxed);
+        out.clear();
+        if self.graph.is_some() {
+            self.classified_steps(from, keep).iter().for_each(|step| add_step(out, step.to));
+        } else {
+            self.steps(from, keep, |_| ()).iter().for_each(|step| add_step(out, step.to));
+        }
+
+        if self.has_step_properties {
+            self.states.release_to_cache(from);
+        } else {
+            self.states.release(from);
+        }
+    }
+
+    /// What at least the `open` properties say about a state.
+    fn valuation(&self, state: &[Word], open: PropertySet) -> Valuation {
+        let watched = state[1] as usize;
+        let evaluate = |wanted| {
+            let stage = self.states.get(state[0]);
+            let _running = self.machine().enter(Handler::Condition);
+            self.properties.evaluate(self.model(), &stage, watched, wanted)
+        };
+
+        let Some(graph) = &self.graph else {
+            // The built-in property is violated if any condition panics.
+            return evaluate(if open.contains(self.properties.built_in_ix()) { PropertySet::ALL } else { open });
+        };
+        *graph.valuations.get_or_set(state[0] as usize * self.watched_count + watched, || {
+            let valuation = evaluate(PropertySet::ALL);
+            for property_ix in valuation.findings.intersection(valuation.asks).iter() {
+                graph.ever_pending.fetch_or(1 << property_ix, Ordering::Relaxed);
+            }
+            valuation
+        })
+    }
+
+    /// The representative of a stage that a search has reached. After a flaw of the symmetry it is the stage itself.
+    fn tested_representative(&self, stage: &Stage<M::State>) -> Stage<M::State> {
+        let test = self.symmetry.as_ref().expect("only a system with symmetry has representatives");
+        test.representative(self.machine(), &self.properties, stage)
+    }
+}
+
+fn add_step(out: &mut Successors, to: Option<Word>) {
+    match to {
+        Some(to) => out.push(0, to, StepKind::Choose, true),
+        None => out.rule_out(ActionKind::Choose),
+    }
+}
+
+impl<M: DesignModel> TransitionSystem for DesignSystem<M> {
+    fn word_count(&self) -> usize {
+        2
+    }
+
+    /// The runs that watch member 0 come first, so a system with fewer properties has the first of these states.
+    fn initial(&self) -> Vec<Box<[Word]>> {
+        let stages = (0..).zip(&self.machine().initial);
+        let stages = stages.map(|(ix, state)| (Derived::Step(ix).encode(), Stage::At(state.clone())));
+        let numbered = self.states.number_all(INITIAL, stages.collect(), Keep::Always);
+
+        let starts = |watched: Word| numbered.iter().map(move |initial| Box::from([initial.number, watched]));
+        (0..self.watched_count as Word).flat_map(starts).collect()
+    }
+
+    fn successors(&self, state: &[Word], out: &mut Successors) {
+        // Under symmetry no search expands these states.
+        let keep = if self.is_quotient() { Keep::Cached } else { Keep::UntilExpanded };
+        self.expand(state[0], keep, out);
+    }
+
+    fn properties(&self) -> &[PropertyCard] {
+        self.properties.cards()
+    }
+
+    fn findings(&self, state: &[Word], open: PropertySet) -> PropertySet {
+        let is_safe = self.is_safe.get(state[0] as usize).is_some_and(|is_safe| is_safe.load(Ordering::Relaxed));
+        let unknown = if is_safe { open.without(self.invariants) } else { open };
+        if unknown.is_empty() { unknown } else { self.valuation(state, unknown).findings.intersection(unknown) }
+    }
+
+    fn step_findings(&self, before: &[Word], after: &[Word], open: PropertySet) -> PropertySet {
+        if before[1] > 0 {
+            return PropertySet::EMPTY;
+        }
+
+        let [before, after] = [before, after].map(|state| self.states.get(state[0]));
+        let _running = self.machine().enter(Handler::Condition);
+        self.properties.violated_by(self.model(), [&before, &after], open)
+    }
+
+    fn table_bytes(&self) -> usize {
+        let of_graph = |graph: &StoredGraph| {
+            let steps = graph.step_count.load(Ordering::Relaxed) * size_of::<Step<u32>>();
+            graph.steps.bytes() + graph.valuations.bytes() + steps
+        };
+        self.states.bytes() + self.is_safe.bytes() + self.graph.as_ref().map_or(0, of_graph)
+    }
+
+    fn asks(&self, state: &[Word], open: PropertySet) -> PropertySet {
+        self.valuation(state, open).asks.intersection(open)
+    }
+
+    fn panics(&self, state: &[Word], property_ix: usize) -> bool {
+        self.valuation(state, PropertySet::EMPTY.with(property_ix)).panics.contains(property_ix)
+    }
+
+    fn fair_instances(&self, state: &[Word], out: &mut FairInstances) {
+        out.taken_by.clear();
+        out.ruled_out.clear();
+        for step in self.classified_steps(state[0], Keep::Cached).iter() {
+            let list = if step.to.is_some() { &mut out.taken_by } else { &mut out.ruled_out };
+            list.push(FairInstance { kind: ActionKind::Choose, node: 0, number: step.about });
+        }
+    }
+
+    /// A walk continues from only one successor, so it keeps none.
+    fn labelled(&self, state: &[Word], out: &mut Successors, labels: &mut Vec<Label>) {
+        self.expand(state[0], Keep::Cached, out);
+        self.walked_step_count.fetch_add(out.len() as u64, Ordering::Relaxed);
+
+        labels.clear();
+        labels.extend((0..out.len() as u32).map(|ix| Label { thread: 0, local: [0, state[0], ix], weight: 1.0 }));
+    }
+
+    fn is_quotient(&self) -> bool {
+        self.symmetry.is_some()
+    }
+
+    fn represent(&self, state: &mut [Word]) {
+        if self.is_quotient() {
+            let representative = self.tested_representative(&self.states.get(state[0]));
+            let origin = Derived::Representative.encode();
+            state[0] = self.states.number_all(state[0], vec![(origin, representative)], Keep::Cached)[0].number;
+        }
+    }
+
+    /// A loop of representatives need not be a loop of the model, and fairness is about single members.
+    fn preserves(&self, property_ix: usize) -> bool {
+        !self.is_quotient() || self.properties()[property_ix].kind.shows_in() != ShowsIn::Graph
+    }
+
+    fn confirm(&self, should_continue: &(dyn Fn() -> bool + Sync)) -> Result<bool, String> {
+        let Some(test) = &self.symmetry else { return Ok(true) };
+        test.run(self.machine(), &self.properties, self.states.len(), should_continue)
+    }
+
+    fn confirm_path(&self, states: &[Box<[Word]>], _: &[usize]) -> Result<(), String> {
+        let Some(test) = &self.symmetry else { return Ok(()) };
+        states.iter().try_for_each(|state| test.compare(self.machine(), &self.properties, &self.states.get(state[0])))
+    }
+
+    /// A checkpoint would forget a flaw of the symmetry.
+    fn save_tables(&self) -> Option<Vec<u32>> {
+        let has_flaw = self.symmetry.as_ref().is_some_and(SymmetryTest::has_flaw);
+        (!has_flaw).then(|| saved::save(&self.states))
+    }
+
+    fn restore_tables(&self, saved: &[u32]) -> Result<(), String> {
+        self.is_restored_exactly.store(saved::restore(&self.states, saved)?, Ordering::Relaxed);
+        Ok(())
+    }
+
+    /// Each process would number the states in its own way, and the leader would have to expand all of them too.
+    fn represents_by_content(&self) -> bool {
+        false
+    }
+
+    fn calls(&self) -> u64 {
+        self.expansion_count.load(Ordering::Relaxed)
+    }
+
+    fn vacuity(&self, property_ix: usize) -> Option<Vacuity> {
+        let property = PropertySet::EMPTY.with(property_ix);
+        let was_pending = self.graph.as_ref()?.ever_pending.load(Ordering::Relaxed) >> property_ix & 1 == 1;
+
+        match self.properties()[property_ix].kind {
+            PropertyKind::Eventually => {
+                let is_met = |state: &[Word]| self.findings(state, property).is_empty();
+                self.initial().iter().all(|state| is_met(state)).then_some(Vacuity::GoalAtStart)
+            }
+            PropertyKind::LeadsTo => (!was_pending).then_some(Vacuity::NeverTriggered),
+            PropertyKind::EventuallyAlways | PropertyKind::AlwaysPossible => {
+                (!was_pending).then_some(Vacuity::NothingPending)
+            }
+            _ => None,
+        }
+    }
+
+    fn internals(&self) -> SearchInternals<'_> {
+        let has_classes = matches!(self.machine().fairness, DeclaredFairness::ByClass(_));
+        SearchInternals {
+            work: self,
+            confirmation: self,
+            restoration: self,
+            classes: has_classes.then_some(self),
+            representatives: self.is_quotient().then_some(self),
+            ..SearchInternals::NONE
+        }
+    }
+}
+
+impl<M: DesignModel> Representatives for DesignSystem<M> {
+    fn expand(&self, state: &[Word], open_steps: PropertySet, out: &mut Successors) -> PropertySet {
+        self.expansion_count.fetch_add(1, Ordering::Relaxed);
+        out.clear();
+        let stage = self.states.get(state[0]);
+
+        let mut violated = PropertySet::EMPTY;
+        let mut representatives = Vec::new();
+        for Outcome { action_ix, next, .. } in self.machine().outcomes(&stage, |_| ()) {
+            let Some(next) = next else {
+                add_step(out, None);
+                continue;
+            };
+
+            let _running = self.machine().enter(Handler::Condition);
+            if !open_steps.is_empty() {
+                violated = violated.union(self.properties.violated_by(self.model(), [&stage, &next], open_steps));
+            }
+            representatives
+                .push((Derived::RepresentativeOfStep(action_ix).encode(), self.tested_representative(&next)));
+        }
+
+        for next in self.number_all(state[0], representatives, Keep::UntilExpanded) {
+            if next.number != state[0] {
+                add_step(out, Some(next.number));
+            }
+        }
+        self.states.release(state[0]);
+        violated
+    }
+}
+
+impl<M: DesignModel> ActionClasses for DesignSystem<M> {
+    fn level_max(&self, instance: FairInstance) -> Level {
+        self.classes.get(instance.number).level
+    }
+
+    fn name(&self, instance: FairInstance) -> String {
+        self.classes.get(instance.number).class.clone()
+    }
+}
+
+impl<M: DesignModel> WorkMeter for DesignSystem<M> {
+    /// A walk computes all steps of a state to take one of them.
+    fn code_work(&self) -> u64 {
+        self.walked_step_count.load(Ordering::Relaxed) * self.step_work()
+    }
+
+    fn condition_work(&self) -> u64 {
+        0
+    }
+
+    fn event_work(&self) -> u64 {
+        0
+    }
+
+    fn step_work(&self) -> u64 {
+        if std::mem::needs_drop::<M::State>() { HEAP_STEP_WORK } else { STEP_WORK }
+    }
+}
+
+impl<M: DesignModel> PartialConfirmation for DesignSystem<M> {
+    fn confirm_so_far(&self, should_continue: &(dyn Fn() -> bool + Sync)) -> bool {
+        self.symmetry.as_ref().is_none_or(|test| test.run(self.machine(), &self.properties, 0, should_continue).is_ok())
+    }
+
+    /// A path has the model's own steps, whatever the symmetry is.
+    fn has_sound_paths(&self, _: &(dyn Fn() -> bool + Sync)) -> bool {
+        true
+    }
+}
+
+impl<M: DesignModel> Restoration for DesignSystem<M> {
+    fn is_restored_exactly(&self) -> bool {
+        self.is_restored_exactly.load(Ordering::Relaxed)
+    }
+}
