@@ -29,6 +29,7 @@ import { Splitter } from "quorate/panels/splitter";
 import { Report } from "quorate/report";
 import { Library } from "quorate/start";
 import { StatePanel } from "quorate/panels/state";
+import { Steps } from "quorate/panels/steps";
 import { Tabs } from "quorate/panels/tabs";
 import { Timeline } from "quorate/panels/timeline";
 import { Why } from "quorate/panels/why";
@@ -163,21 +164,25 @@ function useKeys(keys) {
 }
 
 const toggled = (list, item) => (list.includes(item) ? list.filter((one) => one !== item) : [...list, item]);
+const byText = (one, other) => one.text.localeCompare(other.text, "en", { numeric: true });
 const focus = (selector) => () => document.querySelector(selector)?.focus();
 
 function RunPage({ navigation, searches, growths, alert, fail, edition, dialog, setDialog }) {
   const { run, row, move } = navigation;
-  const [view, setView] = useState({ auto: true, local: false, causes: false, changedOnly: true });
+  // The list of a design's steps has their changes, so its other panels show the whole state and what can follow.
+  const isDesign = Boolean(run.explanation?.is_without_nodes);
+  const [view, setView] = useState({ auto: true, local: false, causes: false, changedOnly: !isDesign });
   const [choice, setChoice] = useState({});
   const [hidden, setHidden] = useState([]);
   const [pins, setPins] = useState([]);
   const [forks, setForks] = useState([]);
   const [query, setQuery] = useState("");
   const [machineLane, setMachineLane] = useState(0);
-  const [tab, setTab] = useState(run.steps.length ? "Nodes" : "Next");
+  const [tab, setTab] = useState(run.steps.length && !isDesign ? "Nodes" : "Next");
   const [busy, setBusy] = useState(false);
   const key = `${edition} ${run.code}`;
-  const options = useFetched(() => source.options(run.code, row), `${key}@${row}`, fail, OPTIONS_DELAY_MS);
+  const inOrder = (listed) => (isDesign ? { ...listed, possible: listed.possible.toSorted(byText) } : listed);
+  const options = useFetched(() => source.options(run.code, row).then(inOrder), `${key}@${row}`, fail, OPTIONS_DELAY_MS);
   const cause = useFetched(() => source.insight(run.code), key, fail)?.cause ?? run.explanation?.cause;
   const origin = forks.find((fork) => fork.code === run.code);
   const original = useFetched(async () => origin && source.run(origin.parent), `${edition} ${origin?.parent}`, fail);
@@ -222,7 +227,7 @@ function RunPage({ navigation, searches, growths, alert, fail, edition, dialog, 
     await visitFork(source.inject(run.code, fault), fault.query.at, fault.title, fault.query.at + 1);
     setBusy(false);
   };
-  const inject = source.isLive && !isHistory(run) && !run.explanation?.has_own_faults ? addFault : undefined;
+  const inject = source.isLive && !isHistory(run) && !isDesign && !run.explanation?.has_own_faults ? addFault : undefined;
   const openFuture = (code, from) =>
     (code === run.code ? select(Infinity) : visitFork(source.run(code), from, `search from step ${from}`));
   const searchFromHere = async () => {
@@ -253,7 +258,7 @@ function RunPage({ navigation, searches, growths, alert, fail, edition, dialog, 
       move((at) => (violations.find((flag) => flag.row > at) ?? violations[0])?.row ?? (run.goal ? Infinity : at)),
     l: () => move((at) => run.diagram.loop_to ?? at),
     u: navigation.undo,
-    n: () => source.canCheck && searchFromHere(), m: () => drawMachine(run.diagram.events[row - 1]?.lane ?? 0),
+    n: () => source.canCheck && searchFromHere(), m: () => !isDesign && drawMachine(run.diagram.events[row - 1]?.lane ?? 0),
     f: focusIn("Next", ".next li button:enabled"), g: focus(".find input"), "/": focusIn("State", ".state .filter"),
     a: toggle("auto"), c: toggle("local"), p: toggle("causes"),
     d: () => {
@@ -270,13 +275,14 @@ function RunPage({ navigation, searches, growths, alert, fail, edition, dialog, 
   const code = run.sources?.excerpts.length > 0
     && html`<${Code} ...${step} diverges=${cause?.diverges} isShown=${isWide || tab === "Source"} />`;
   const panels = {
-    Nodes: html`<${Nodes} ...${step} draw=${drawMachine} isShown=${tab === "Nodes"} />`,
+    Nodes: !isDesign && html`<${Nodes} ...${step} draw=${drawMachine} isShown=${tab === "Nodes"} />`,
     Source: !isWide && code,
     State: html`<${StatePanel} ...${{ ...step, pins, togglePin }} changedOnly=${view.changedOnly}
       setChangedOnly=${(changedOnly) => setView({ ...view, changedOnly })} />`,
     Properties: html`<${Properties} ...${{ ...step, search, chosen }} choose=${(name) => setChoice({ run, name })} />`,
     Next: html`<${Next} ...${{ ...step, options, take, busy, searchFromHere, inject }} openSettings=${shows("check")} />`,
   };
+  const find = html`<${Find} ...${{ ...step, query, setQuery, matches }} />`;
   const viewButton = (name, text, pressed = view[name]) => html`
     <button type="button" class="quiet" aria-pressed=${pressed} onClick=${toggle(name)}>${text}</button>`;
   return html`
@@ -289,9 +295,11 @@ function RunPage({ navigation, searches, growths, alert, fail, edition, dialog, 
       <div class="middle">
         ${run.calls.length > 0 && html`<${Calls} ...${step} />`}
         <div class="runs">
-          <section class="panel diagram" aria-label="Space-time diagram">
+          ${isDesign ? html`<${Steps} ...${{ ...step, matches, find, open }} diverges=${cause?.diverges}>
+            <${Forks} run=${run} forks=${forks} open=${open} />
+          <//>` : html`<section class="panel diagram" aria-label="Space-time diagram">
             <header>
-              <${Find} ...${{ ...step, query, setQuery, matches }} />
+              ${find}
               <div class="tools">
                 ${hidden.map((lane) => html`
                   <button type="button" class="chip" onClick=${() => toggleLane(lane)}>+ ${run.nodes[lane]}</button>`)}
@@ -302,8 +310,8 @@ function RunPage({ navigation, searches, growths, alert, fail, edition, dialog, 
             <${Diagram} ...${{ ...step, cause, view, hidden, toggleLane, matches, inject }} />
             <${Forks} run=${run} forks=${forks} open=${open} />
             <${Legend} run=${run} />
-          </section>
-          ${original && html`<${Splitter} name="the fork" isVertical />
+          </section>`}
+          ${original && !isDesign && html`<${Splitter} name="the fork" isVertical />
             <${Original} run=${run} original=${original} at=${origin.at} open=${open} />`}
         </div>
         <${Timeline} ...${{ ...step, chosen, pins, togglePin }} />

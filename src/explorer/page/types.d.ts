@@ -14,7 +14,8 @@ interface NodeState {
   lane_label?: string; paused?: boolean; panic?: string; tasks?: Task[]; tables?: { title: string; columns: string[]; rows: string[][] }[];
 }
 interface Caveat { word: string; level: "error" | "warning" | "note"; sentence: string; run?: string[]; command?: string; only_tested?: string }
-interface Step { kind: string; action: { message?: Value; timer?: Value; choice?: Value } }
+interface Change { mark: "A" | "M" | "D"; path: string; before?: Value; after?: Value }
+interface Step { kind: string; subject: string; action: { message?: Value; timer?: Value; choice?: Value }; changes: Change[] }
 interface Call { client: string; turn: number; operation: Value; answer: Value; invoked: number; returned: number | null }
 interface Excerpt {
   file: string; name: string; line: number; text: string; ran: number[]; resumes: number[]; waits: number[]; fails: number[];
@@ -50,11 +51,13 @@ interface Run {
   diagram: {
     events: { kind: string; lane: number | null; label: string }[];
     arrows: Arrow[];
+    loop_to: number | null;
     flags: { row: number; property: string; witness: boolean }[];
   };
   sources?: { excerpts: Excerpt[]; rows: number[][]; is_traced: boolean; deviations: Excerpt[] };
   explanation?: { has_internals: boolean; clock?: Moment[]; refusal?: string; annotations: Annotations };
   incidents?: Incident[];
+  other_starts?: { code: string; text: string }[];
   declared?: Fields | null;
   astray?: unknown;
 }

@@ -84,6 +84,7 @@ pub static ASSETS: &[Asset] = &[
     module!("panels/panels"),
     module!("panels/splitter"),
     module!("panels/state"),
+    module!("panels/steps"),
     module!("panels/tabs"),
     module!("panels/tasks"),
     module!("panels/timeline"),

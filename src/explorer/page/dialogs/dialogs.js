@@ -89,6 +89,8 @@ const FORMATS = {
   png: "The diagram as a bitmap",
   code: "A short code for `quorate explore`",
 };
+/** Formats that draw nodes and messages. */
+const PICTURES = ["svg", "png", "mermaid", "shiviz"];
 /** Formats that need a counterexample or a witness. */
 const TRACE_FORMATS = {
   json: "The trace, for `quorate replay`",
@@ -104,7 +106,8 @@ export function Export({ run, search, diagram, close }) {
   const question = search?.status?.question;
   const draw = () => pictureOf(run, diagram, question ? `${question.text} ${question.answer}` : undefined);
   const [message, setMessage] = useState("");
-  const formats = Object.entries({ ...FORMATS, ...(run.goal && TRACE_FORMATS) });
+  const formats = Object.entries({ ...FORMATS, ...(run.goal && TRACE_FORMATS) })
+    .filter(([name]) => !(run.explanation?.is_without_nodes && PICTURES.includes(name)));
   return html`<${Dialog} title="Export" close=${close}>
     <ul class="forms">${formats.filter(([name]) => source.canExport(run.code, name)).map(([name, about]) => html`
       <li key=${name}>

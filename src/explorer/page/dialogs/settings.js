@@ -35,6 +35,7 @@ export function instanceOf(form, fields, instance) {
       { boolean: Boolean, number: Number, string: String }[typeof field.default](data.get(`param.${field.name}`));
     if (value !== field.default) params[field.name] = value;
   }
+  if (fields.fault_options.no_nodes) return { ...instance, params, deviations: data.getAll("deviation") };
   const crashes = { ...fields.faults.crashes, of: JSON.parse(data.get("crashing")), restart: !data.has("stays_down") };
   const environment = { ...instance.environment, crashes, network: data.get("network") };
   const total = (name) => [name, data.get(name) === "unlimited" ? "unlimited" : Number(data.get(name))];
@@ -68,10 +69,8 @@ export function Settings({ fields: { faults, fault_options: options, parameters,
   const rare = Object.keys(faults).filter((name) => name !== "crashes" && !(name in COMMON));
   const spaced = (name) => name.replace("_", " ");
   const summary = (title, inUse) => html`<summary>${title} <small>${inUse.join(", ")}</small></summary>`;
-  return html`
-    <${Crashes} faults=${faults} run=${run} />
-    <div class="common">${Object.entries(COMMON).map(([name, label]) => html`<${Budget} ...${{ label, name, faults }} />`)}</div>
-    ${parameters.length > 0 && html`<details class="parameters">
+  const choices = html`
+    ${parameters.length > 0 && html`<details class="parameters" open=${options.no_nodes}>
       ${summary("Parameters", Object.entries(instance.params).map(([name, value]) => `${name} = ${value}`))}
       <div class="fields">${parameters.map((field) => html`<${Parameter} field=${field} value=${instance.params[field.name]} />`)}</div>
     </details>`}
@@ -79,7 +78,12 @@ export function Settings({ fields: { faults, fault_options: options, parameters,
       ${summary("Deviations", instance.deviations)}
       <div class="fields">${deviations.map(({ name, about }) => html`
         <${Flag} label=${name} title=${about} name="deviation" value=${name} defaultChecked=${instance.deviations.includes(name)} />`)}</div>
-    </details>`}
+    </details>`}`;
+  if (options.no_nodes) return html`${choices}${children && html`<details>${summary("More", [])}${children}</details>`}`;
+  return html`
+    <${Crashes} faults=${faults} run=${run} />
+    <div class="common">${Object.entries(COMMON).map(([name, label]) => html`<${Budget} ...${{ label, name, faults }} />`)}</div>
+    ${choices}
     <details>
       ${summary("More", rare.filter((name) => faults[name].total).map((name) => `${spaced(name)} = ${faults[name].total}`))}
       <div class="fields">
