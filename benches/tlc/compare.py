@@ -56,6 +56,13 @@ CASES = [
         "CONSTANTS Acceptor = {nodes} Ballot = {{1, 2}} INVARIANT Agreement SYMMETRY Renamings",
     ),
     Case(
+        "Rust without nodes: in-sync replicas with symmetry, {n} entries",
+        4,
+        "in_sync.rs -p entries={n} --property in-sync-replicas-are-complete --reduce symmetry",
+        "InSync",
+        "CONSTANTS Name = {{a, b, c}} Epochs = 2 Entries = {n} INVARIANT InSyncReplicasAreComplete SYMMETRY Renamings",
+    ),
+    Case(
         "Python: Lamport's mutex, clocks up to {n}",
         6,
         "../models/lamport_mutex.py -p clock_max={n} --assume clocks-bounded",
