@@ -46,7 +46,8 @@ pub(crate) enum Storage<D, S> {
     Store(#[serde(skip)] S),
 }
 
-type StateOf<P> = State<Observed<Host<P>>, <P as Program>::Service>;
+pub(crate) type StateOf<P> = State<Observed<Host<P>>, <P as Program>::Service>;
+pub(crate) type StorageOf<P> = Storage<<P as Program>::Disk, <P as Program>::Service>;
 
 impl<P: Program> Member<P> {
     /// Runs a handler of a node.
@@ -100,7 +101,7 @@ impl<P: Program> Actor for Member<P> {
     type Msg = Msg<RequestOf<P>, ReplyOf<P>>;
     type Timer = Timer;
     type State = StateOf<P>;
-    type Storage = Storage<P::Disk, P::Service>;
+    type Storage = StorageOf<P>;
     type Random = u32;
 
     fn on_start(&self, me: Id, storage: &Option<Self::Storage>, out: &mut Out<Self>) -> StateOf<P> {

@@ -1,5 +1,6 @@
 //! A program as a protocol.
 
+use quorate::Id;
 use quorate::cluster::Entry;
 use quorate::machine::RealNode;
 use quorate::model::{
@@ -8,8 +9,8 @@ use quorate::model::{
 };
 use quorate::system::{Action, Caveat, Evidence, PropertyKind, Value};
 
-use crate::actor::{Member, State, Storage};
-use crate::message::{Msg, Timer};
+use crate::actor::{Member, State, StateOf, Storage, StorageOf};
+use crate::message::{Msg, Saved, Timer};
 use crate::node::{Host, omissions};
 use crate::program::{Nodes, Program, Property, ReplyOf, RequestOf};
 use crate::service::Service;
@@ -52,8 +53,13 @@ struct Async<P: Program> {
 type Reading<P> = State<(<P as Program>::Shown, <P as Program>::Disk), <P as Program>::Service>;
 
 impl<P: Program> Async<P> {
+    /// The index of a member among the stores. `None` if it runs the program.
+    fn store_ix(&self, id: Id) -> Option<usize> {
+        usize::from(id).checked_sub(self.hosts.len())
+    }
+
     fn read(&self, member: &model::Node<'_, Member<P>>) -> Reading<P> {
-        let store_ix = usize::from(member.id).checked_sub(self.hosts.len());
+        let store_ix = self.store_ix(member.id);
         match (store_ix, member.storage) {
             (Some(_), Some(Storage::Store(store))) => State::Store(store.clone()),
             (Some(ix), _) => State::Store(self.stores[ix].clone()),
@@ -156,6 +162,36 @@ impl<P: Program> Protocol for Async<P> {
 
     fn is_fault(action: &Action) -> bool {
         matches!(action, Action::Timeout { timer: Value::Variant { name, .. }, .. } if name == "Fail")
+    }
+
+    const HAS_TASKS: bool = true;
+
+    /// Its inputs, its calls and its checkpoint only say where the tasks of a node are, and what their variables hold.
+    fn are_equal_apart_from_tasks(&self, one: &StateOf<P>, other: &StateOf<P>) -> bool {
+        match (one, other) {
+            (State::Node(one), State::Node(other)) => one.view.shown == other.view.shown,
+            (State::Store(one), State::Store(other)) => one.has_same_contents(other),
+            _ => false,
+        }
+    }
+
+    /// A member that has saved nothing has its initial contents.
+    fn are_storages_equal_apart_from_tasks(
+        &self,
+        id: Id,
+        one: Option<&StorageOf<P>>,
+        other: Option<&StorageOf<P>>,
+    ) -> bool {
+        let initial = match self.store_ix(id) {
+            Some(ix) => Storage::Store(self.stores[ix].clone()),
+            None => Storage::Node(Saved::default()),
+        };
+
+        match (one.unwrap_or(&initial), other.unwrap_or(&initial)) {
+            (Storage::Node(one), Storage::Node(other)) => one.disk == other.disk,
+            (Storage::Store(one), Storage::Store(other)) => one.has_same_contents(other),
+            _ => false,
+        }
     }
 
     fn history(&self) {}

@@ -56,6 +56,13 @@ pub trait Service: Datum + Default {
         Vec::new()
     }
 
+    /// Whether two states differ only in what the store keeps for the tasks of its clients: connections, open
+    /// transactions, calls that wait, and the time that something has left. A step between them is no way out of a
+    /// deadlock.
+    fn has_same_contents(&self, other: &Self) -> bool {
+        self == other
+    }
+
     /// A request as reports show it.
     fn request_label(request: &Self::Request) -> String {
         Value::of(request).to_string()

@@ -8,7 +8,7 @@ use std::fmt::Display;
 
 use quorate::model::Datum;
 pub use quorate_stores as models;
-use quorate_stores::server::etcd::Etcd;
+use quorate_stores::server::etcd::{Etcd, Range};
 use quorate_stores::server::queue::Queue;
 use quorate_stores::server::{Calls, Effects, Expiry, Session, Store};
 use quorate_stores::sql::Database;
@@ -21,18 +21,36 @@ use crate::service::Service;
 pub trait Servable: Store<Request: Datum + Ord, Reply: Datum + Ord> + Datum + Default {
     /// Its role in reports.
     const ROLE: &'static str;
+
+    /// See [`Service::has_same_contents`].
+    fn has_same_contents(&self, other: &Self) -> bool {
+        self == other
+    }
 }
 
 impl Servable for Database {
     const ROLE: &'static str = "database";
+
+    fn has_same_contents(&self, other: &Self) -> bool {
+        self.durable() == other.durable()
+    }
 }
 
 impl Servable for Etcd {
     const ROLE: &'static str = "etcd";
+
+    fn has_same_contents(&self, other: &Self) -> bool {
+        let all = Range::Prefix("".into());
+        self.range(&all).eq(other.range(&all))
+    }
 }
 
 impl Servable for Queue {
     const ROLE: &'static str = "queue";
+
+    fn has_same_contents(&self, other: &Self) -> bool {
+        self.messages().eq(other.messages())
+    }
 }
 
 /// A call to a store. A node numbers its sessions as it likes.
@@ -150,6 +168,10 @@ impl<T: Servable> Service for Served<T> {
 
     fn take_replies(&mut self) -> Vec<(Caller, Self::Reply)> {
         std::mem::take(&mut self.due)
+    }
+
+    fn has_same_contents(&self, other: &Self) -> bool {
+        self.store.has_same_contents(&other.store)
     }
 
     fn request_label(ask: &Self::Request) -> String {

@@ -35,6 +35,17 @@ pub(crate) trait Handlers {
         self.tick_clock(node, state)
     }
 
+    /// Whether two states differ at most in the [tasks](super::Outline::has_tasks) of the node, or in what it keeps for
+    /// the tasks of its clients.
+    fn are_equal_apart_from_tasks(&self, _node: usize, one: u32, other: u32) -> bool {
+        one == other
+    }
+
+    /// The same for two storages. `None` if the node has saved nothing.
+    fn are_storages_equal_apart_from_tasks(&self, _node: usize, one: Option<u32>, other: Option<u32>) -> bool {
+        one == other
+    }
+
     /// The state after its times are [counted down](crate::model::CountDown) by `ms`.
     fn count_down_state(&self, _node: usize, state: u32, _ms: u32) -> u32 {
         state

@@ -70,6 +70,8 @@ pub(crate) struct Outline {
     pub(crate) ordered: Vec<(usize, usize)>,
     /// The pairs of nodes whose messages keep no order, the lower id first.
     pub(crate) pools: Vec<(usize, usize)>,
+    /// Whether states may have the positions and the variables of tasks, which are no progress.
+    pub(crate) has_tasks: bool,
     /// Whether timers may wait for answers.
     pub(crate) awaits_answers: bool,
     /// Whether the protocol has a [notice](crate::model::Protocol::crash_notice) of crashes.
@@ -150,6 +152,7 @@ pub(crate) enum Declaration<'a> {
     Connection(usize, usize),
     Pool(usize, usize),
     Countdown(usize, Countdown),
+    Tasks,
     AwaitsAnswers,
     CrashNotices,
     #[cfg(feature = "dynamic")]
@@ -218,6 +221,7 @@ impl Outline {
                 Declaration::Connection(one, other) => outline.connections.push((one, other)),
                 Declaration::Pool(one, other) => outline.pools.push((one, other)),
                 Declaration::Countdown(node, countdown) => outline.countdowns.push((node, countdown)),
+                Declaration::Tasks => outline.has_tasks = true,
                 Declaration::AwaitsAnswers => outline.awaits_answers = true,
                 Declaration::CrashNotices => outline.has_crash_notices = true,
                 #[cfg(feature = "dynamic")]

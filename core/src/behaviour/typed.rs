@@ -410,6 +410,9 @@ impl<P: Protocol> Behaviour for Typed<P> {
         if self.0.crash_notice().is_some() {
             add(Declaration::CrashNotices);
         }
+        if P::HAS_TASKS {
+            add(Declaration::Tasks);
+        }
         if const { P::AWAITED.is_some() } {
             add(Declaration::AwaitsAnswers);
         }
@@ -460,6 +463,16 @@ impl<P: Protocol> Handlers for Typed<P> {
         let mut next = self.state(state).clone();
         self.0.tick_clock(Id::from(node), &mut next);
         self.data().number(Kind::State, &next)
+    }
+
+    fn are_equal_apart_from_tasks(&self, _: usize, one: u32, other: u32) -> bool {
+        one == other || P::HAS_TASKS && self.0.are_equal_apart_from_tasks(self.state(one), self.state(other))
+    }
+
+    fn are_storages_equal_apart_from_tasks(&self, node: usize, one: Option<u32>, other: Option<u32>) -> bool {
+        let saved = |storage: Option<u32>| storage.map(|storage| self.storage(storage));
+        one == other
+            || P::HAS_TASKS && self.0.are_storages_equal_apart_from_tasks(node.into(), saved(one), saved(other))
     }
 
     fn count_down_state(&self, _: usize, state: u32, ms: u32) -> u32 {

@@ -62,7 +62,7 @@
 //! duplicate that needs no budget, and fairness applies to it only while the sender
 //! [retransmits](crate::model::Retransmission) the message. A [deadlock](crate::system::is_deadlock) is a state from
 //! which no step but a fault can change the state or storage of a node, or the history. A change that waiting would
-//! erase does not count: it is one of countdowns or of the readings of a clock.
+//! erase does not count: it is one of countdowns or of the readings of a clock. Neither does a change of tasks.
 //!
 //! Under weak fairness, a timer that is set again forever need not fire, even if the event that sets it changes nothing
 //! else and so is no step.

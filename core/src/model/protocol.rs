@@ -185,6 +185,32 @@ pub trait Protocol: Sized + Send + Sync + 'static {
         false
     }
 
+    /// Whether states have the positions of tasks. A step that only moves a task is no way out of a deadlock.
+    #[doc(hidden)]
+    const HAS_TASKS: bool = false;
+
+    /// With [`HAS_TASKS`](Self::HAS_TASKS): whether two states of a node differ only in its tasks, or in what it keeps for
+    /// the tasks of its clients. This must be an equivalence.
+    #[doc(hidden)]
+    fn are_equal_apart_from_tasks(
+        &self,
+        one: &<Self::Actor as Actor>::State,
+        other: &<Self::Actor as Actor>::State,
+    ) -> bool {
+        false
+    }
+
+    /// The same for what the node `id` has saved.
+    #[doc(hidden)]
+    fn are_storages_equal_apart_from_tasks(
+        &self,
+        id: Id,
+        one: Option<&<Self::Actor as Actor>::Storage>,
+        other: Option<&<Self::Actor as Actor>::Storage>,
+    ) -> bool {
+        false
+    }
+
     /// When the next two methods are called for the node `id`, in timed mode.
     fn countdown(&self, id: Id) -> Countdown {
         Countdown::Never

@@ -112,7 +112,7 @@ pub trait TransitionSystem: Send + Sync {
     }
 
     /// Whether two states have the same nodes, storage and history. A step between such states is *idle*: it only
-    /// moves messages, timers, choices or clocks. Idle steps are no way out of a [deadlock](super::is_deadlock).
+    /// moves messages, timers, choices, clocks or tasks. Idle steps are no way out of a [deadlock](super::is_deadlock).
     fn is_idle(&self, before: &[Word], after: &[Word]) -> bool {
         false
     }

@@ -140,7 +140,8 @@ impl<P: Program> Property<P> {
         Self { kind: PropertyKind::Sometimes, name, about, condition }
     }
 
-    /// No work remains when no step is possible. The condition returns the work that remains.
+    /// No work remains when nothing can change any more: no store, and nothing that a node shows or saves. Tasks may
+    /// still poll. The condition returns the work that remains.
     pub fn no_deadlock(name: &'static str, about: &'static str, condition: Condition<P>) -> Self {
         Self { kind: PropertyKind::NoDeadlock, name, about, condition }
     }

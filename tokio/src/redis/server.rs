@@ -76,6 +76,16 @@ impl Redis {
         redis
     }
 
+    /// The server without its watches, when all times to live have run down.
+    fn keys_at_end(&self) -> Server {
+        let mut server = self.server.clone();
+        for id in self.connections.keys() {
+            server.unwatch(id);
+        }
+        server.count_down(u32::MAX);
+        server
+    }
+
     fn connection(&mut self, id: ConnectionId) -> &mut Connection {
         self.connections.entry(id).or_default()
     }
@@ -173,6 +183,10 @@ impl Service for Redis {
         let Some(key) = self.server.expiring().find(|key| key.to_string() == name).cloned() else { return };
         self.expired.insert((key.clone(), self.server.get(key.clone()).cloned()));
         _ = self.server.expire_key(&key);
+    }
+
+    fn has_same_contents(&self, other: &Self) -> bool {
+        self.keys_at_end() == other.keys_at_end() && self.expired == other.expired
     }
 
     fn request_label(request: &Request) -> String {

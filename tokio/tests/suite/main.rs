@@ -1,6 +1,7 @@
 //! Runs small programs through the command line.
 
 mod objects;
+mod polling;
 mod programs;
 mod races;
 mod redis;

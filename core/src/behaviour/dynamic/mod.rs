@@ -36,6 +36,10 @@ use crate::system::{Caption, Caveat, Diagram, Evidence, Handler, Linearization, 
 
 /// The field of a state in which the Python library keeps the tasks, the calls and the clock.
 const TASKS: &str = "~tasks";
+/// The field in which a store keeps what ends with its clients' connections: sessions, locks and waiting calls.
+const LIVE: &str = "live";
+/// The field with the waiting calls behind which further ones of the same loop wait.
+const BEHIND: &str = "~behind";
 /// A save that changes more fields can be torn in too many ways.
 const TORN_FIELDS_MAX: usize = 10;
 
@@ -281,6 +285,7 @@ impl Behaviour for Dynamic {
         }
         let declared = &self.code.code.description().0;
         declared.marks.iter().for_each(|mark| add(Declaration::Mark(*mark)));
+        add(Declaration::Tasks);
         if declared.timeouts.is_some() {
             add(Declaration::AwaitsAnswers);
         }
@@ -359,6 +364,15 @@ impl Handlers for Dynamic {
             return fields;
         }
         self.without_tasks(&self.handled(node, fields, None).state)
+    }
+
+    fn are_equal_apart_from_tasks(&self, node: usize, one: u32, other: u32) -> bool {
+        let is_store = self.code.code.description().0.node_roles().nth(node).is_some_and(|role| role.store.is_some());
+        let of_tasks: &[&str] = if is_store { &[TASKS, BEHIND, LIVE] } else { &[TASKS, BEHIND] };
+
+        let [one, other] = [one, other]
+            .map(|state| self.get::<Term>(Kind::State, state).fields().iter().filter(|it| !of_tasks.contains(&it.0)));
+        one.eq(other)
     }
 
     fn count_down_state(&self, node: usize, state: u32, ms: u32) -> u32 {

@@ -1,4 +1,4 @@
-//! Has a node made progress between two of its states, or has only time passed?
+//! Has a node made progress between two of its states, or has it only waited?
 //!
 //! A worker waits for a result that never comes, and renews its lease every two seconds:
 //!
@@ -8,10 +8,13 @@
 //! | two ticks | 1 | 1 s left |
 //! | the next renewal | 3 | 3 s left |
 //!
-//! Each step changes a state, and still the worker is deadlocked. So there is one rule: two states differ only in
-//! time if waiting makes them equal. Here both columns would end at 0.
+//! Each step changes a state, and still the worker is deadlocked. So there are two rules, in timed and in untimed checks:
 //!
-//! Times that are [counted down](crate::model::CountDown) run out in one call. A node's own clock is followed tick by tick.
+//! 1. Two states differ only in time if waiting makes them equal. Here both columns would end at 0. Times that are
+//!    [counted down](crate::model::CountDown) run out in one call. A node's own clock is followed tick by tick.
+//! 2. The position of a task is no progress. A worker that polls for a lock moves between its call and its sleep
+//!    forever. Written with handlers, it would keep one state, and only a message and a timer would move. The same is
+//!    true of what a store keeps for a task, such as an open transaction or a call that waits.
 
 use indexmap::IndexSet;
 
@@ -22,7 +25,7 @@ use crate::running;
 /// How far a node's own clock is followed, because its readings may grow forever.
 const TICKS_MAX: usize = 256;
 
-/// Whether two states of a node differ in more than timers, choices, pauses and the times that the node keeps.
+/// Whether two states of a node differ in more than timers, choices, pauses, tasks and the times that it keeps.
 pub(crate) fn is_progress(graphs: &NodeGraphs, node: usize, one: u32, other: u32) -> bool {
     let [first, second] = [one, other].map(|state| graphs.state(node, state));
     if (first.life, first.storage) == (second.life, second.storage) {
@@ -30,12 +33,12 @@ pub(crate) fn is_progress(graphs: &NodeGraphs, node: usize, one: u32, other: u32
     }
 
     let waiting = Waiting { graphs, node };
-    if !waiting.has_ticks() && !waiting.has_deadlines() {
+    if !waiting.has_ticks() && !waiting.has_deadlines() && !graphs.behaviour.outline().has_tasks {
         return true;
     }
 
     let is_progress = graphs.nodes[node].progress.get_or_compute(one, other, || {
-        let is_same_storage = waiting.storage_at_end(first.storage) == waiting.storage_at_end(second.storage);
+        let is_same_storage = waiting.storages_become_equal(first.storage, second.storage);
         u32::from(!(is_same_storage && waiting.become_equal(first.life, second.life)))
     });
     is_progress == 1
@@ -57,27 +60,42 @@ impl Waiting<'_> {
         self.graphs.behaviour.outline().keeps_deadlines(self.node)
     }
 
-    /// A storage when all its deadlines have run out.
-    fn storage_at_end(&self, storage: Option<u32>) -> Option<u32> {
-        let Some(saved) = storage.filter(|_| self.has_deadlines()) else { return storage };
+    fn storages_become_equal(&self, one: Option<u32>, other: Option<u32>) -> bool {
+        if one == other {
+            return true;
+        }
 
-        self.attempt(|| self.graphs.behaviour.count_down_storage(self.node, saved, FOREVER_MS)).or(storage)
+        let [one, other] = [one, other].map(|storage| storage.map(|saved| self.storage_at_end(saved)));
+        one == other || self.graphs.behaviour.are_storages_equal_apart_from_tasks(self.node, one, other)
     }
 
     fn become_equal(&self, one: Life, other: Life) -> bool {
-        match (one, other) {
-            (Life::Up(one), Life::Up(other)) => !self.later_states(one).is_disjoint(&self.later_states(other)),
-            _ => one == other,
-        }
+        let (Life::Up(one), Life::Up(other)) = (one, other) else { return one == other };
+
+        let [one, other] = [one, other].map(|state| self.state_at_end(state));
+        self.graphs.behaviour.are_equal_apart_from_tasks(self.node, one, other)
+            || !self.later_states(one).is_disjoint(&self.later_states(other))
     }
 
-    /// The states that an actor passes through as its clock ticks, with all deadlines run out.
+    /// A storage when all its deadlines have run out.
+    fn storage_at_end(&self, storage: u32) -> u32 {
+        if !self.has_deadlines() {
+            return storage;
+        }
+        self.attempt(|| self.graphs.behaviour.count_down_storage(self.node, storage, FOREVER_MS)).unwrap_or(storage)
+    }
+
+    /// An actor's state when all its deadlines have run out.
+    fn state_at_end(&self, state: u32) -> u32 {
+        if !self.has_deadlines() {
+            return state;
+        }
+        self.attempt(|| self.graphs.behaviour.count_down_state(self.node, state, FOREVER_MS)).unwrap_or(state)
+    }
+
+    /// The states that an actor passes through as its clock ticks.
     fn later_states(&self, mut state: u32) -> IndexSet<u32> {
         let behaviour = &self.graphs.behaviour;
-        if self.has_deadlines() {
-            state = self.attempt(|| behaviour.count_down_state(self.node, state, FOREVER_MS)).unwrap_or(state);
-        }
-
         let mut states = IndexSet::new();
         while states.insert(state) && self.has_ticks() && states.len() <= TICKS_MAX {
             state = self.attempt(|| behaviour.wait_one_tick(self.node, state)).unwrap_or(state);

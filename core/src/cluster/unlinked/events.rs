@@ -94,6 +94,19 @@ impl EventSystem for Unlinked<'_> {
         !self.words.differs(node, one, other)
     }
 
+    fn has_tasks(&self) -> bool {
+        self.graphs.behaviour().outline().has_tasks
+    }
+
+    fn stands_still_between(&self, node: usize, one: Word, other: Word) -> bool {
+        if !self.has_tasks() {
+            return self.is_idle_between(node, one, other);
+        }
+
+        let [one, other] = [one, other].map(|word| self.words.state(node, word));
+        (one.life, one.storage) == (other.life, other.storage)
+    }
+
     fn readings(&self, property_ix: usize, node: usize, word: Word) -> [u32; 2] {
         self.judge.readings_of(property_ix, node, self.words.state_number(node, word))
     }

@@ -301,7 +301,7 @@ impl Words {
             && !(0..self.rules().node_count()).any(|node| self.differs(node, before[node], after[node]))
     }
 
-    /// Whether two words of a node differ in more than time, choices, pauses and messages.
+    /// Whether two words of a node differ in more than time, tasks, choices, pauses and messages.
     pub(crate) fn differs(&self, node: usize, one: Word, other: Word) -> bool {
         one != other && is_progress(&self.graphs, node, self.state_number(node, one), self.state_number(node, other))
     }

@@ -17,6 +17,7 @@ use super::super::retrace::Target;
 use super::Search;
 use super::idle_limit::IdleLimit;
 use super::paths::paths_to;
+use super::standstill::is_standstill;
 use crate::system::{Explain, GaveUp, PropertySet, SecondSearch, Successors, Word, deadlocked, try_deadlocked};
 use crate::{cancel, parallel};
 
@@ -66,6 +67,8 @@ impl Search<'_> {
             if let Some(second) = second {
                 suspected = suspected.union(self.keep_real(&mut found, second, idle_max, &watch)?);
             }
+
+            found.retain(|(properties, state)| !properties.is_empty() && is_standstill(self.system, state));
 
             let violated = found.iter().fold(PropertySet::EMPTY, |all, (properties, _)| all.union(*properties));
             for property_ix in violated.iter() {

@@ -42,6 +42,9 @@
 //! 8. One pair stands for all its images under the round's exchanges of nodes (`pairs`). The round has verified that
 //!    these preserve the steps. `quiet` and `retransmission` do the same for what must happen.
 //!
+//! These rules count a step that moves a task as a change. So for a deadlock, the tasks must come to a stop: no node can
+//! poll (`polling`), or rule 9 applies.
+//!
 //! For liveness, two more rules are needed:
 //!
 //! 9. Every fair run *comes to rest*: from some point on, no node leaves its slot (`rest`). Nothing must change a node
@@ -62,6 +65,7 @@ mod losses;
 mod owed;
 mod pairs;
 mod panics;
+mod polling;
 mod quiet;
 mod reach;
 mod rest;
@@ -159,9 +163,12 @@ fn analyse(
     let quiet = &mut QuietSlots::new(cx.node_count());
 
     let liveness = properties.filter(|ix| system.properties()[ix].kind.shows_in() == ShowsIn::Graph);
-    let mut open = properties.without(liveness);
-    if !liveness.is_empty() && rest::all_runs_rest(cx, graphs, quiet)? {
-        open = open.union(panics::never_panicking(cx, &reach, goals, liveness)?);
+    let deadlocks = properties.without(liveness);
+    let may_poll = !deadlocks.is_empty() && polling::may_poll(cx, graphs)?;
+
+    let mut open = if may_poll { PropertySet::EMPTY } else { deadlocks };
+    if (may_poll || !liveness.is_empty()) && rest::all_runs_rest(cx, graphs, quiet)? {
+        open = deadlocks.union(panics::never_panicking(cx, &reach, goals, liveness)?);
     }
     if open.is_empty() {
         return Ok(());

@@ -78,7 +78,7 @@ impl QuietSlots {
         let mut done_count = 0;
         while let Some(&here) = slots.get_index(done_count) {
             for (_, step) in self.required_steps(cx, node, here)? {
-                if !cx.events.is_idle_between(node, here, step.word) || cx.lacks(Guard::IdleSteps) {
+                if !cx.events.stands_still_between(node, here, step.word) || cx.lacks(Guard::IdleSteps) {
                     return Ok(Quietness::Busy);
                 }
                 messages.extend(step.sends.iter().map(|receipt| cx.message_id(*receipt)));

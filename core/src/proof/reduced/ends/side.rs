@@ -180,7 +180,7 @@ impl Side {
         for edge in &self.edges[index] {
             let Some(place) = edge.input else { continue };
             let after = self.graph.slots[edge.to as usize];
-            let is_idle = is_quiet && cx.events.is_idle_between(self.node(), slot, after);
+            let is_idle = is_quiet && cx.events.stands_still_between(self.node(), slot, after);
             let stays_quiet = is_idle && quiet.is_quiet(cx, self.node(), after)? && !cx.lacks(Guard::IdleDeliveries);
             fates[place as usize] = if stays_quiet { Fate::Answered(edge.output) } else { Fate::Changes };
         }
