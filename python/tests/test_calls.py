@@ -46,8 +46,9 @@ class Calls(Case):
             self.assertNotIn(BOUND, self.check(name, HOLDS))
 
     def test_the_bound_cuts_the_search_and_is_named(self) -> None:
-        self.check("retry.py --crashes '{total=1,in_flight=\"lost\"}'", UNDECIDED, BOUND)
-        self.check("retry.py --crashes 1", UNDECIDED, BOUND)
+        # On this network the resend search cannot take the place of the bound.
+        self.check("retry.py --network fifo --crashes '{total=1,in_flight=\"lost\"}'", UNDECIDED, BOUND)
+        self.check("retry.py --network fifo --crashes 1", UNDECIDED, BOUND)
         loop = {"for n in range(5):": "n = -1\n        while (n := n + 1) < 5:"}
         self.check("quorum_gap.py", HOLDS, BOUND, edits=loop)
 

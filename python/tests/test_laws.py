@@ -41,6 +41,8 @@ class Result:
     verdicts: dict[str, str]
     states: int
     warnings: list[dict]
+    unbounded: set[str]
+    """The properties that the resend search has decided."""
 
     def named(self, *verdicts: str) -> set[str]:
         return {name for name, verdict in self.verdicts.items() if verdict in verdicts}
@@ -76,7 +78,8 @@ class Comparison(Case):
         self.assertIn(process.returncode, (0, 1, 3), errors + self.context)
         (check,) = json.loads(printed)["checks"]
         verdicts = {it["name"]: it["verdict"] for it in check["properties"]}
-        result = Result(verdicts, check["statistics"]["distinct"], check.get("warnings", []))
+        unbounded = {it["name"] for it in check["properties"] if it.get("search") == "resend"}
+        result = Result(verdicts, check["statistics"]["distinct"], check.get("warnings", []), unbounded)
         if search == "full":
             if result.states >= STATES_MAX:
                 self.skipTest("the service is too large")
@@ -145,7 +148,8 @@ class Laws(Comparison):
         low, high = (self.check(services.model(timing=f"late={it}"), fault) for it in (late, late + 1))
         self.assert_kept(low, high)
         self.assert_not_hidden(high, low)
-        if not low.warned("bound-reached"):
+        self.assertEqual(low.unbounded & high.named("violated", "reachable"), set(), self.context)
+        if not low.warned("bound-reached") and not low.unbounded:
             self.assertEqual((low.verdicts, low.states), (high.verdicts, high.states), self.context)
 
     @law

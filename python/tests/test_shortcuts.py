@@ -218,12 +218,10 @@ etcd = Server.one()"""
         edits = self.on(self.SERVER.replace("self.data.get(key)", sly), self.READ)
         self.check("poller.py -p followers=1 --crashes 1", UNDECIDED, "looks like a read", edits=edits)
 
-    def test_the_advice_for_a_repeated_write_gives_a_verdict(self) -> None:
-        edits = {self.READ: 'etcd.put("k", 1)', self.WRITE: "pass"}
-        self.check("poller.py -p followers=1 --crashes 1", UNDECIDED, "a last attempt", edits=edits)
-        edits["while not self.knows"] = "for _ in range(2)"
-        edits["await sleep(1)"] = 'await sleep(1)\n        self.knows = await etcd.put("k", 1)'
-        self.check(f"{self.COMMAND} --crashes 1", HOLDS, edits=edits)
+    def test_a_repeated_write_needs_the_bound_only_if_each_copy_makes_a_revision(self) -> None:
+        command = "poller.py -p followers=1 --crashes 1"
+        self.check(command, UNDECIDED, "abandoned ones", edits={self.READ: 'etcd.put("k", 1)', self.WRITE: "pass"})
+        self.check(command, HOLDS, edits={self.READ: 'etcd.put_if_not_exists("k", 1)', "bool(": "None is not ("})
 
 
 class StoredFiles(ShortcutCase):

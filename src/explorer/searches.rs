@@ -185,6 +185,7 @@ impl Status {
             Ended::Complete if caveats.iter().any(|caveat| caveat.kind == Kind::BoundReached) => {
                 "every state up to the bound was seen".to_owned()
             }
+            _ if decisions.has_proof_beyond_bound() => "the search is complete".to_owned(),
             Ended::Complete => "every reachable state was seen".to_owned(),
             Ended::Stopped => "stopped at the first violation".to_owned(),
             Ended::Cut(reason) => format!("incomplete: {reason}"),

@@ -48,6 +48,7 @@ pub(super) fn extent(outcome: &CheckOutcome) -> String {
         }
         (Ended::Complete, _) if is_further_search_cut => "a further search was incomplete".to_owned(),
         (Ended::Complete, _) if outcome.has_reached_bound() => "every state up to the bound was seen".to_owned(),
+        _ if outcome.decisions.has_proof_beyond_bound() => "the search is complete".to_owned(),
         (Ended::Complete, _) => "every reachable state was seen".to_owned(),
         (Ended::Stopped, _)
             if !is_any_violated(outcome) && open().any(|ix| outcome.decisions.cuts().leaves_open(ix)) =>

@@ -30,8 +30,8 @@ pub(crate) trait TaggedCalls {
     /// The state that lists no abandoned call to any of the `peers`.
     fn without_abandoned(&self, state: u32, peers: &[usize]) -> u32;
 
-    /// The request as an *orphan*: with a tag that no node ever awaits.
-    fn orphaned(&self, request: u32) -> u32;
+    /// The request or the answer as an *orphan*: with a tag that no node ever awaits.
+    fn orphaned(&self, message: u32) -> u32;
 }
 
 /// A request or an answer.

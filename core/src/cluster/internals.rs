@@ -10,7 +10,7 @@
 use super::any::AnyCluster;
 use super::declarations::former_action;
 use super::star::Star;
-use super::steps::{BareSteps, Shortcut};
+use super::steps::{BareSteps, HeldCalls, Shortcut};
 use super::unlinked::Unlinked;
 use super::verify::{Verifier, confirm_reductions};
 use crate::behaviour::NodeView;
@@ -91,6 +91,11 @@ impl ReductionViews for AnyCluster {
     fn bare(&self) -> Option<Box<dyn BareSystem + '_>> {
         let is_covered = ReductionViews::features(self).into_iter().all(Feature::has_bare_steps);
         is_covered.then(|| Box::new(BareSteps::new(&self.steps)) as _)
+    }
+
+    fn bare_with_calls(&self) -> Option<Box<dyn BareSystem + '_>> {
+        self.bare()?;
+        Some(Box::new(HeldCalls::new(&self.steps)?))
     }
 
     fn most_copies(&self, state: &[Word]) -> usize {

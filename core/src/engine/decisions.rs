@@ -214,6 +214,13 @@ impl Decisions {
         }
     }
 
+    /// Whether the resend search has decided properties after a first search that has ended. That has then seen only the
+    /// states up to a bound.
+    #[doc(hidden)]
+    pub fn has_proof_beyond_bound(&self) -> bool {
+        self.first().ended == Ended::Complete && self.searches[1..].iter().any(|search| search.method == Method::Resend)
+    }
+
     /// The runs that were cut.
     pub fn cuts(&self) -> &Cuts {
         &self.cuts

@@ -12,6 +12,7 @@ use std::collections::BTreeSet;
 
 use super::assumptions::proved_without_assumptions;
 use super::inquiry::{Inquiry, bound};
+use super::unbounded;
 use crate::cluster::actors_of;
 use crate::system::PropertySet;
 use crate::system::caveats::{Caveat, Certainty};
@@ -31,6 +32,11 @@ pub(super) fn judge(inquiry: &mut Inquiry<'_>) {
 
     let bounds = reached_bounds(inquiry);
     if bounds.is_empty() {
+        return;
+    }
+
+    let proved = proved.without(unbounded::prove(inquiry, proved));
+    if proved.is_empty() {
         return;
     }
 

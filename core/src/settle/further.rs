@@ -191,6 +191,11 @@ impl<'a> Searcher<'a> {
         }
     }
 
+    /// Reports the work of a search that has no levels, in steps of the full search.
+    pub(super) fn report_work(&self, work: u64) {
+        self.progress.worked(work);
+    }
+
     /// Whether a bound of the model may cut a run of the question while that run waits for the goal of a property.
     ///
     /// In doubt the result is `true`, which can only leave the property undecided. That is so if the traversal of

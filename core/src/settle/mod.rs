@@ -21,6 +21,7 @@
 //! | `timeouts` | in which a timeout is free that the search has charged to the budget |
 //! | `ticks` | in which a clock is read between two ticks |
 //! | `bounds` | beyond a bound of the model |
+//! | `unbounded` | beyond the bound on the calls that a loop abandons. `bounds` asks it first |
 //!
 //! Then `raised` finds the caveats that only the runs of these searches have.
 
@@ -39,6 +40,7 @@ mod scenario;
 mod start;
 mod ticks;
 mod timeouts;
+mod unbounded;
 mod verdicts;
 
 use self::further::Searcher;

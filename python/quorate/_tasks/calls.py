@@ -5,7 +5,8 @@ is in use. A call that is abandoned keeps its tag in use until the answer has co
 a retry loop infinite, and reusing a tag at once would give a later call the answer to an earlier one. Only a
 read can do that: see `repeats`.
 
-The decoupled search edits these tags and the abandoned calls of a state: see `core/src/behaviour/tagged_calls.rs`.
+The decoupled and the resend search edit these tags and the abandoned calls of a state: see
+`core/src/behaviour/tagged_calls.rs`.
 """
 
 from __future__ import annotations
@@ -261,7 +262,7 @@ class Calls:
 def bound_reached() -> list[str]:
     """The effect that names the bound on abandoned calls in the report."""
     bound = f"a loop repeats a call to a node that has over {settings.late} abandoned ones (`timing(late=)`)"
-    return ["caveat", "bound-reached", f"{bound}; give it a last attempt, without a timeout if it must succeed"]
+    return ["caveat", "bound-reached", bound]
 
 
 def reply_to(sender: Any, name: str, fields: dict[str, Any]) -> tuple[Any, ...] | None:

@@ -17,6 +17,7 @@ const ANSWER: &str = "Return";
 const RESTARTS_OF_CALL: &str = "~id";
 const RESTARTS: &str = "restarts";
 const ABANDONED: &str = "abandoned";
+const SLOT: &str = "~slot";
 const ORPHAN_TAG: &str = "-";
 
 impl TaggedCalls for Dynamic {
@@ -55,11 +56,13 @@ impl TaggedCalls for Dynamic {
         self.data.number(Kind::State, &after)
     }
 
-    fn orphaned(&self, request: u32) -> u32 {
-        let envelope = self.message(request);
-        let variant = envelope.msg.fields().iter();
-        let orphan =
-            Term::record(variant.map(|(name, fields)| (*name, with_value(fields, CALL_TAG, Some(ORPHAN_TAG.into())))));
+    fn orphaned(&self, message: u32) -> u32 {
+        let envelope = self.message(message);
+        let orphan = Term::record(envelope.msg.fields().iter().map(|(name, fields)| {
+            // The slot has the tag too. With it, the answer to an orphan would replace a later call.
+            let renamed = with_value(fields, CALL_TAG, Some(ORPHAN_TAG.into()));
+            (*name, with_value(&renamed, SLOT, None))
+        }));
 
         self.number_message(envelope.src.into(), envelope.dst.into(), &orphan)
     }

@@ -212,6 +212,20 @@ impl Rules {
         self.has_timeouts
     }
 
+    /// Whether a search may give abandoned calls another tag. The environment must be one for which
+    /// [`TaggedCalls`](crate::behaviour::TaggedCalls) makes its promises, with finitely many losses and crashes. An answer
+    /// must also be able to arrive at once. Otherwise that search would pass a bound that cuts every real run.
+    pub(crate) fn may_rename_calls(&self) -> bool {
+        let environment = self.environment();
+
+        environment.network == NetworkKind::Unordered
+            && !environment.duplicates.total.allows_any()
+            && !environment.corruptions.total.allows_any()
+            && environment.loss.total.bound().is_some()
+            && environment.crashes.total.bound().is_some()
+            && environment.timing().is_none_or(|timing| timing.delay.at_least == 0)
+    }
+
     /// Whether messages may be [beyond a bound](Mark::Excess).
     pub(crate) fn has_excess(&self) -> bool {
         self.has_excess

@@ -39,7 +39,6 @@ use crate::behaviour::{AbandonedCalls, CallMessage, Input, Mark, TaggedCalls};
 use crate::cluster::rules::{Rules, left_of, message_of, with_message};
 use crate::cluster::steps::Move;
 use crate::cluster::words::Words;
-use crate::model::NetworkKind;
 use crate::system::{Forgetting, ForgettingRule};
 
 /// More orphans between two nodes suggest an endless loop. Only the tags let the model bound that.
@@ -82,7 +81,7 @@ impl<'a> Pruner<'a> {
         let crashes = &rules.environment().crashes;
         let are_crashes_lasting = !crashes.restart || disabled_rule == Some(ForgettingRule::LastingCrashes);
         let drops_dead_letters = crashes.total.allows_any() && are_crashes_lasting;
-        let calls = words.graphs().behaviour().tagged_calls().filter(|_| may_prune_calls(rules));
+        let calls = words.graphs().behaviour().tagged_calls().filter(|_| rules.may_rename_calls());
 
         (drops_dead_letters || calls.is_some()).then(|| Self {
             words,
@@ -265,17 +264,4 @@ impl<'a> Pruner<'a> {
 /// resets the others. Under a budget of timeouts, its loss frees the timers between its two nodes.
 fn is_loss_noticed(rules: &Rules) -> bool {
     rules.has_connections() || rules.has_timeouts() && rules.environment().loss.total.allows_any()
-}
-
-/// Whether the environment is one for which [`TaggedCalls`] makes its promises, with finitely many losses and crashes.
-/// An answer must also be able to arrive at once. Otherwise pruning would pass a bound that cuts every real run.
-fn may_prune_calls(rules: &Rules) -> bool {
-    let environment = rules.environment();
-
-    environment.network == NetworkKind::Unordered
-        && !environment.duplicates.total.allows_any()
-        && !environment.corruptions.total.allows_any()
-        && environment.loss.total.bound().is_some()
-        && environment.crashes.total.bound().is_some()
-        && environment.timing().is_none_or(|timing| timing.delay.at_least == 0)
 }

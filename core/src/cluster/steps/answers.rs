@@ -22,6 +22,7 @@
 //! records that [`Shortcut`], and a further search may then look at the [whole](LookAhead::Whole) graph ahead. With
 //! [`LookAhead::Loops`], the timeout is also free on a fair loop on which the timer stays set.
 
+use std::collections::VecDeque;
 use std::ops::ControlFlow::{self, Break, Continue};
 
 use rustc_hash::FxHashSet;
@@ -78,6 +79,33 @@ impl<'a> Wait<'a> {
         successors.note_ahead(self.ahead_count);
         self.steps.known_waits.insert(&key, LookAheadResult { is_possible, ahead_count: self.ahead_count as u32 });
         is_possible
+    }
+
+    /// Whether it finds ordinary steps that end the wait. Unlike the rule itself, it presumes nothing: the result is
+    /// `false` at the limit, and at a step that is cut.
+    pub(super) fn can_surely_end(mut self, state: &[Word]) -> bool {
+        self.seek_end(state).is_break() && !self.out.escapes()
+    }
+
+    /// Finishes the exchange, and then visits the nearest states, until a step breaks.
+    fn seek_end(&mut self, state: &[Word]) -> ControlFlow<()> {
+        let mut start = State::from_slice(state);
+        for _ in 0..EXCHANGED_MAX {
+            let Some(next) = self.exchange(&start)? else { break };
+            start = next;
+        }
+
+        let mut seen = FxHashSet::from_iter([self.key(&start)]);
+        let mut open = VecDeque::from([start]);
+        while let Some(here) = open.pop_front().filter(|_| seen.len() <= AHEAD_STATES_MAX) {
+            for node in 0..self.steps.rules().node_count() {
+                for step in read_moves(self.steps.moves(node, here[node])) {
+                    let next = self.take(node, &step, &here)?;
+                    open.extend(next.filter(|next| seen.insert(self.key(next))));
+                }
+            }
+        }
+        Continue(())
     }
 
     /// The quick test for the usual case: a request or its answer is in flight. It delivers only such messages, and

@@ -97,7 +97,7 @@ impl<'a> BareSteps<'a> {
     }
 
     /// Describes a move from `word`, without its sends.
-    fn describe(
+    pub(super) fn describe(
         &self,
         node: usize,
         word: Word,
@@ -108,31 +108,22 @@ impl<'a> BareSteps<'a> {
         let loses_inbox = self.steps.rules().environment().crashes.in_flight == InFlightAtCrash::Lost;
         let renewed = self.steps.renewed_by(node, step, word);
         BareStep {
-            instance: taken,
             is_voluntary: step.delivery == Delivery::Voluntary,
             message: message.map(|message| (node as u32, message)),
             is_duplicate: step.begun().0 == StepKind::Duplicate,
             wipe: (loses_inbox && step.kind.is_crash()).then_some(Wipe::Inbox(node as u32)),
-            sends: SmallVec::new(),
             renewed: renewed.map(|timer| instance(StepKind::Timeout, node, timer)).collect(),
+            ..BareStep::plain(taken)
         }
     }
 
-    fn describe_global(&self, step: GlobalStep) -> BareStep {
+    pub(super) fn describe_global(&self, step: GlobalStep) -> BareStep {
         let rules = self.steps.rules();
         let wipe = match (step, rules.environment().partitions.in_flight) {
             (GlobalStep::Partition(split), InFlightAcrossSides::Lost) => Some(Wipe::Partition(split)),
             _ => None,
         };
-        BareStep {
-            instance: instance(step.kind(), rules.node_count(), 0),
-            is_voluntary: false,
-            message: None,
-            is_duplicate: false,
-            wipe,
-            sends: SmallVec::new(),
-            renewed: SmallVec::new(),
-        }
+        BareStep { wipe, ..BareStep::plain(instance(step.kind(), rules.node_count(), 0)) }
     }
 
     fn steps_of_node(

@@ -32,6 +32,7 @@ mod bare;
 mod batch;
 mod connections;
 mod global;
+mod held;
 mod known_waits;
 mod labels;
 mod liveness;
@@ -46,6 +47,7 @@ mod wait_outcomes;
 
 pub(crate) use self::bare::BareSteps;
 pub(crate) use self::global::GlobalStep;
+pub(crate) use self::held::HeldCalls;
 use self::known_waits::KnownWaits;
 pub(crate) use self::moves::{Delivery, Move, corrupted, read_moves};
 pub(crate) use self::shortcuts::{Shortcut, TakenShortcuts};

@@ -139,7 +139,19 @@ impl Steps {
         if self.is_timeout_free(node, step.begun().1, state, out) {
             return self.pay_and_apply(node, &step.begun_as(StepKind::Timeout), split, state, out);
         }
-        self.rules().targets().timing_out[node] && self.pay_and_apply(node, step, split, state, out)
+        self.apply_early_timeout(node, step, state, out)
+    }
+
+    /// Applies such a move as a fault, whether or not the answer can come.
+    pub(super) fn apply_early_timeout(
+        &self,
+        node: usize,
+        step: &Move<'_>,
+        state: &[Word],
+        out: &mut Successors,
+    ) -> bool {
+        self.rules().targets().timing_out[node]
+            && self.pay_and_apply(node, step, self.layout().split_of(state), state, out)
     }
 
     /// Charges a possible move to its budgets, and applies it unless one of them is spent.

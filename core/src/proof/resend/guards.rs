@@ -47,4 +47,14 @@ pub enum Guard {
     NeedlessFaults,
     /// A goal that panics violates its property.
     GoalPanics,
+    /// The messages of an abandoned call stay in flight.
+    Orphans,
+    /// No callee keeps the tag of a request.
+    PromptAnswers,
+    /// A timeout may be free, unless the held messages can end its wait.
+    FreeTimeouts,
+    /// No run relies on a timeout that may be early.
+    WaitingTimers,
+    /// A held message may arrive as an orphan, so its delivery is only weakly fair.
+    RenamedCalls,
 }

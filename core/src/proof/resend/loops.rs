@@ -16,7 +16,8 @@
 //!
 //! 1. **Timers, choices and restarts.** The bare state decides whether one is enabled, so fairness applies as in the
 //!    full search. If no edge takes it, weak fairness rules out a component in which it is always enabled, and strong
-//!    fairness each vertex in which it is. A timer that is set again satisfies weak fairness.
+//!    fairness each vertex in which it is. A timer that is set again satisfies weak fairness. The same
+//!    rule applies to a message that the bare state holds, but at most weakly: it may also arrive as an orphan.
 //! 2. **What is taken is sent.** A real network has finitely many copies. So an edge that uses one up needs an edge
 //!    that sends one.
 //! 3. **What is in flight arrives.** Suppose that no edge delivers or loses a message, and that no vertex blocks its
@@ -29,8 +30,8 @@
 //! # Deadlocks and traps
 //!
 //! These do not depend on fairness. From such a state, take random steps forever, but no faults. From a deadlock, also
-//! leave out the optional timers; all its steps are then idle. That run misses the goal, and with probability 1 it
-//! keeps the rules 2 and 3, and one in the place of the first:
+//! leave out the optional timers; all its steps are then idle. Leave out each timeout that may be early, too. That run
+//! misses the goal, and with probability 1 it keeps the rules 2 and 3, and one in the place of the first:
 //!
 //! 4. **Each way is tried.** In a vertex that it keeps visiting, the run takes each step that needs no message, and a
 //!    delivery from each lane that has a certain message and is not blocked. So these edges stay in the component.
@@ -166,8 +167,8 @@ impl LoopSearch<'_, '_, '_> {
     fn may_take(&self, label: &Label) -> bool {
         let is_fault = label.kind.is_fault() && self.tables.has(Guard::NeedlessFaults);
         match self.kind {
-            PropertyKind::NoDeadlock => !is_fault && !label.is_voluntary,
-            PropertyKind::AlwaysPossible => !is_fault,
+            PropertyKind::NoDeadlock => !is_fault && !label.is_uncertain && !label.is_voluntary,
+            PropertyKind::AlwaysPossible => !is_fault && !label.is_uncertain,
             _ => true,
         }
     }
@@ -247,11 +248,21 @@ impl LoopSearch<'_, '_, '_> {
     fn demanded(&self, vertex: VertexIx, level: Level) -> Bits {
         let labels = self.graph.edges(vertex).iter().map(|edge| self.tables.label(edge.label));
         labels
-            .filter(|label| {
-                label.message.is_none() && !label.is_voluntary && self.fairness.of_kind(label.kind) == level
-            })
+            .filter(|label| label.message.is_none() && self.level_of(label) == level)
             .map(|label| label.instance)
             .collect()
+    }
+
+    /// The fairness that applies to a step which needs no offered message.
+    fn level_of(&self, label: &Label) -> Level {
+        let declared = self.fairness.of_kind(label.kind);
+        if label.is_voluntary || label.is_uncertain {
+            Level::Nothing
+        } else if label.kind == ActionKind::Deliver && self.tables.has(Guard::RenamedCalls) {
+            declared.min(Level::Weak)
+        } else {
+            declared
+        }
     }
 
     /// Rule 1, for weak fairness.

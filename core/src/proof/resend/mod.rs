@@ -33,6 +33,28 @@
 //! None of this depends on which messages count as repeated. That choice, and the `Precision`, decide only whether
 //! the graph is finite, and how many paths it has that no run has. Each [`Guard`] names one precondition of the rules.
 //!
+//! # Calls that time out
+//!
+//! A loop repeats a call until it is answered. Its attempts differ in their tags, and whether a timeout is free depends on
+//! the network, so point 1 fails. The search then takes a second view. Its bare state *holds* the request or the answer of
+//! each open call. The messages of an abandoned call become *orphans*, which all have one tag, and are repeated messages
+//! like any other. The graph is finite if further copies of a request change nothing more.
+//!
+//! Each run without a bound on abandoned calls is still a path, up to the tags:
+//!
+//! 4. The caller's list of abandoned calls decides only the tags of later calls, and the answer to such a call only
+//!    shortens that list. A callee that answers at once only repeats the tag. The protocol promises both (`TaggedCalls`),
+//!    and each delivery verifies that the callee answers at once.
+//! 5. No later call gets an old answer, because the step that abandons a call renames all its messages. They stay in
+//!    flight: the request may take effect, and the loss of either frees a timeout.
+//! 6. A timeout is free if its peer is unreachable. Otherwise the graph has it as an early timeout, which spends budget.
+//!    It also has it as a free one, unless steps of the bare state alone end the wait. The real state has those steps
+//!    too, so its answer can come.
+//! 7. Fairness demands neither of these two timeouts, and no way out of a deadlock or a trap uses them. So a run in which
+//!    the spent budget keeps a timer from firing prevents a proof.
+//! 8. A held message that stays in flight throughout a component is one real message, so weak fairness delivers it.
+//!    Strong fairness adds nothing, because each attempt may arrive only after it was abandoned.
+//!
 //! # Why a finding is real
 //!
 //! A path of the graph is no counterexample. Findings come from a full search of the real system, which leaves out the
@@ -63,5 +85,5 @@ mod unread;
 
 pub use bounded::FewCopies;
 pub use guards::Guard;
-pub(crate) use scope::Resend;
 pub use scope::inspect;
+pub(crate) use scope::{Resend, prove_retries};

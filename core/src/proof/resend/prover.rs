@@ -22,8 +22,8 @@ use super::unread::network_readers;
 use crate::engine::StopReason;
 use crate::proof::bits::Bits;
 use crate::proof::vacuity::tested_only_in_proof;
-use crate::proof::{Ledger, Stage, WorkLimit};
-use crate::system::{Explain, FairnessOverride, Feature, PropertyKind, PropertySet, ShowsIn};
+use crate::proof::{Ledger, Obstacle, Stage, WorkLimit};
+use crate::system::{Explain, FairnessOverride, Feature, PropertyKind, PropertySet, ShowsIn, Uncovered};
 
 /// From coarse to fine. Without order a message has one run, so the last would repeat the one before it.
 const PRECISIONS: [Precision; 3] = [Precision::Loose, Precision::Runs(1), Precision::Runs(3)];
@@ -35,12 +35,42 @@ const OTHERS_DIVISOR: u64 = 16;
 /// Takes properties that a graph has proved.
 type ProofTaker<'f> = &'f mut dyn FnMut(&mut Tables<'_, '_>, PropertySet) -> Result<(), StopReason>;
 
+/// What the caller wants of the search.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Aim {
+    AnyVerdict,
+    /// It has looked for findings itself.
+    Proofs,
+}
+
 /// Runs the search until each open property of the ledger is found, proved or given up.
 ///
 /// # Errors
 /// At a limit or an obstacle.
 pub(super) fn prove(ledger: &mut Ledger<'_>) -> Result<(), StopReason> {
-    let tables = &mut Tables::new(ledger, None);
+    let views = ledger.system().internals().views;
+    let plain = views.bare().expect("the search applies");
+    let ended = take_turns(&mut Tables::new(ledger, plain, None), Aim::AnyVerdict);
+
+    // The view that holds calls comes second, because it needs every request answered at once.
+    match views.bare_with_calls() {
+        Some(view) if ledger.withdraw(&Obstacle::Uncovered(Uncovered::TimedCall)) => {
+            take_turns(&mut Tables::new(ledger, view, None), Aim::AnyVerdict)
+        }
+        _ => ended,
+    }
+}
+
+/// Runs only the graphs of the view that holds calls, if the system has it.
+///
+/// # Errors
+/// At a limit or an obstacle.
+pub(super) fn prove_by_graphs(ledger: &mut Ledger<'_>) -> Result<(), StopReason> {
+    let Some(view) = ledger.system().internals().views.bare_with_calls() else { return Ok(()) };
+    take_turns(&mut Tables::new(ledger, view, None), Aim::Proofs)
+}
+
+fn take_turns(tables: &mut Tables<'_, '_>, aim: Aim) -> Result<(), StopReason> {
     let precisions = precisions(tables.system);
     let mut graphs: Vec<Graph> = precisions.iter().map(|it| Graph::new(tables, *it, Bits::default())).collect();
     let mut bounded: Vec<BoundedSearches> = Vec::new();
@@ -63,9 +93,11 @@ pub(super) fn prove(ledger: &mut Ledger<'_>) -> Result<(), StopReason> {
         // A model that bounds its network shows that early.
         give_up_network_readers(tables, 1)?;
 
-        bounded.push(BoundedSearches::within(corridor));
-        bounded.push(BoundedSearches::everywhere(doubted.without(doubted_before)));
-        seek_findings(tables, &mut bounded, turn_work)?;
+        if aim == Aim::AnyVerdict {
+            bounded.push(BoundedSearches::within(corridor));
+            bounded.push(BoundedSearches::everywhere(doubted.without(doubted_before)));
+            seek_findings(tables, &mut bounded, turn_work)?;
+        }
         turn_work = turn_work.saturating_mul(2);
     }
 
@@ -82,7 +114,9 @@ pub(super) fn prove_with_each_precision(
 ) -> Vec<PropertySet> {
     let mut proofs = Vec::new();
     Ledger::new(system, open, FairnessOverride::default(), &mut WorkLimit::new(u64::MAX)).run(|ledger| {
-        let tables = &mut Tables::new(ledger, without);
+        let views = system.internals().views;
+        let view = views.bare_with_calls().or_else(|| views.bare()).expect("the search applies");
+        let tables = &mut Tables::new(ledger, view, without);
         for &precision in precisions(system) {
             let mut graph = Graph::new(tables, precision, Bits::default());
             grow(tables, &mut graph, work_max)?;

@@ -4,9 +4,9 @@
 //! Timed mode is not, because a copy that is overdue forbids a tick. Neither is "at most three messages are in flight".
 
 use super::guards::Guard;
-use super::prover::{prove, prove_with_each_precision};
-use crate::engine::{Method, StopReason};
-use crate::proof::{Ledger, Obstacle, Reduction, ReductionCard, decidable};
+use super::prover::{prove, prove_by_graphs, prove_with_each_precision};
+use crate::engine::{Method, Path, StopReason};
+use crate::proof::{Ledger, Obstacle, Proof, Reduction, ReductionCard, Supervisor, decidable};
 use crate::system::{Explain, FairnessOverride, Feature, PropertySet};
 
 /// The resend search, as one of the reductions.
@@ -34,6 +34,35 @@ impl Reduction for Resend {
 
     fn prove(&self, ledger: &mut Ledger<'_>) -> Result<(), StopReason> {
         prove(ledger)
+    }
+}
+
+/// Tries to prove the `wanted` properties of a system whose loops repeat calls. It looks for no findings. `spend` takes the
+/// work, and ends the search by an error.
+pub(crate) fn prove_retries(
+    system: &dyn Explain,
+    wanted: PropertySet,
+    fairness: FairnessOverride,
+    spend: &mut dyn FnMut(u64) -> Result<(), StopReason>,
+) -> Proof {
+    let open = decidable(&Resend, system, fairness).unwrap_or_default().intersection(wanted);
+    Ledger::new(system, open, fairness, &mut Spending(spend)).run(prove_by_graphs)
+}
+
+/// A supervisor that only passes on the work.
+struct Spending<'a>(&'a mut dyn FnMut(u64) -> Result<(), StopReason>);
+
+impl Supervisor for Spending<'_> {
+    fn report(&mut self, work: u64, _: &Proof, _: u64) -> Result<PropertySet, StopReason> {
+        (self.0)(work).map(|()| PropertySet::ALL)
+    }
+
+    fn found(&mut self, _: usize, _: Path) -> bool {
+        false
+    }
+
+    fn cleared(&mut self, _: PropertySet, _: &Proof) -> Result<(), StopReason> {
+        Ok(())
     }
 }
 

@@ -23,6 +23,8 @@ pub(super) type BareIx = u32;
 pub(super) type LabelIx = u32;
 pub(super) type MessageIx = u32;
 
+const LATE_ANSWER: &str = "a call has a timeout, and a handler does not answer in the step that takes the request";
+
 /// The work of computing one step, in steps of the full search.
 const STEP_WORK: u64 = 2;
 /// About what a bare state takes beside its words and its rows.
@@ -34,7 +36,9 @@ pub(super) struct Label {
     /// The number of its instance of fairness.
     pub(super) instance: u32,
     pub(super) is_voluntary: bool,
-    /// The message that arrives or is lost.
+    /// Whether the real step may be a fault, or not have to happen.
+    pub(super) is_uncertain: bool,
+    /// The message that arrives or is lost, unless the bare state holds it.
     pub(super) message: Option<MessageIx>,
     /// The same message, unless its copy stays in flight.
     pub(super) taken: Option<MessageIx>,
@@ -94,12 +98,12 @@ pub(super) struct Tables<'l, 'a> {
 }
 
 impl<'l, 'a> Tables<'l, 'a> {
-    pub(super) fn new(ledger: &'l mut Ledger<'a>, without: Option<Guard>) -> Self {
+    pub(super) fn new(ledger: &'l mut Ledger<'a>, view: Box<dyn BareSystem + 'a>, without: Option<Guard>) -> Self {
         let system = ledger.system();
         Self {
             ledger,
             system,
-            view: system.internals().views.bare().expect("the search applies"),
+            view,
             states: Numbered::default(),
             messages: Numbered::default(),
             instances: Numbered::default(),
@@ -175,14 +179,24 @@ impl<'l, 'a> Tables<'l, 'a> {
         let receipt = message.map(|message| self.messages[message as usize]);
         let first = self.edges.len() as u32;
 
+        let has_free_timeouts = self.has(Guard::FreeTimeouts);
+        let mut keeps_request = false;
         let Self { view, states, steps, edges, .. } = self;
         let visited = view.steps(&state, receipt, &mut |step, after| {
+            if step.is_presumed_free && !has_free_timeouts {
+                return;
+            }
+            keeps_request |= step.keeps_request;
+
             let label = steps.get_index_of(step).unwrap_or_else(|| steps.insert_full(step.clone()).0);
             let known = if *after == *state { Some(bare as usize) } else { states.get_index_of(after) };
             let to = known.unwrap_or_else(|| states.insert_full(after.into()).0);
             edges.push(Edge { label: label as LabelIx, to: to as BareIx });
         });
         visited.map_err(|step| self.ledger.obstruct(Obstacle::Uncovered(step)))?;
+        if keeps_request && self.has(Guard::PromptAnswers) {
+            return Err(self.ledger.obstruct(Obstacle::Handler(LATE_ANSWER.to_owned())));
+        }
         self.describe_new_values();
 
         let range = first..self.edges.len() as u32;
@@ -198,14 +212,16 @@ impl<'l, 'a> Tables<'l, 'a> {
     fn describe_new_values(&mut self) {
         while let Some(step) = self.steps.get_index(self.labels.len()).cloned() {
             let message = step.message.map(|message| self.number_message(message));
+            let orphans = if self.has(Guard::Orphans) { &step.orphans[..] } else { &[] };
             let label = Label {
                 kind: step.instance.kind,
                 instance: self.instances.insert_full(step.instance).0 as u32,
                 is_voluntary: step.is_voluntary && self.has(Guard::OptionalTimers),
+                is_uncertain: step.is_uncertain && self.has(Guard::WaitingTimers),
                 message,
                 taken: message.filter(|_| !step.is_duplicate),
                 has_wipe: step.wipe.is_some(),
-                sends: step.sends.iter().map(|message| self.number_message(*message)).collect(),
+                sends: step.sends.iter().chain(orphans).map(|message| self.number_message(*message)).collect(),
                 renewed: step.renewed.iter().map(|timer| self.instances.insert_full(*timer).0 as u32).collect(),
             };
             self.labels.push(label);

@@ -119,7 +119,7 @@ kinds! {
         "fix the model or the property, or add a deviation that breaks it";
     BoundReached, "bound-reached", Warning, Any, "a bound was reached: ",
         "A bound of the model has cut some runs",
-        "raise the bound, let the model end before it, or allow `bound-reached`";
+        "raise the bound, or allow `bound-reached`";
     NeverRan, "never-ran", Warning, Unrefuted, "",
         "No step of any check has reached some lines of the model",
         "allow more faults or use a larger instance, or remove the code";

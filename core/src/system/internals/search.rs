@@ -78,6 +78,10 @@ pub trait ReductionViews: Sync {
     /// The system with one message at a time. `None` if its steps can depend on the others.
     fn bare(&self) -> Option<Box<dyn BareSystem + '_>>;
 
+    /// The same, with the messages of the open calls in the bare state, so that calls may time out. `None` if the
+    /// system has no such calls, or may tell their tags apart.
+    fn bare_with_calls(&self) -> Option<Box<dyn BareSystem + '_>>;
+
     /// The largest number of copies that one message has in flight.
     fn most_copies(&self, state: &[Word]) -> usize;
 }
@@ -192,6 +196,10 @@ impl ReductionViews for NoInternals {
     }
 
     fn bare(&self) -> Option<Box<dyn BareSystem + '_>> {
+        None
+    }
+
+    fn bare_with_calls(&self) -> Option<Box<dyn BareSystem + '_>> {
         None
     }
 

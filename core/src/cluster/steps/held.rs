@@ -1,0 +1,253 @@
+//! The steps of a cluster in a bare state that *holds* the messages of its open calls.
+//!
+//! A client repeats `write` after each timeout. Each attempt has a new tag, and the client lists those that it has
+//! abandoned, so the real states have no end. After each step, this view forgets the list, and gives the messages of those
+//! calls one tag that no node awaits. They are then *orphans*, and equal attempts are copies of one message:
+//!
+//! | step | the real state | the bare state holds | the step sends |
+//! |---|---|---|---|
+//! | the call | `write` 0 is in flight | `write` 0 | |
+//! | a timeout | lists 0; `write` 0 and 1 | `write` 1 | an orphan of `write` |
+//! | a timeout | lists 0 and 1; `write` 0, 1 and 2 | `write` 0 | an orphan of `write` |
+//!
+//! The [resend search](crate::proof::resend#calls-that-time-out) has the argument why no run is lost.
+
+use smallvec::SmallVec;
+
+use super::answers::Wait;
+use super::bare::BareSteps;
+use super::{Delivery, Move, Steps};
+use crate::behaviour::{AbandonedCalls, CallMessage, TaggedCalls};
+use crate::cluster::rules::{message_of, with_message};
+use crate::system::{
+    BareStep, BareSystem, FairInstance, PropertySet, Receipt, StepKind, Successors, Uncovered, Wipe, Word,
+};
+
+type State = SmallVec<[Word; 16]>;
+type Visitor<'v> = &'v mut dyn FnMut(&BareStep, &[Word]);
+
+/// A cluster with [`TaggedCalls`] as a [`BareSystem`].
+pub(crate) struct HeldCalls<'a> {
+    steps: &'a Steps,
+    calls: &'a dyn TaggedCalls,
+    /// It answers all that does not depend on calls.
+    plain: BareSteps<'a>,
+    /// The number of each node.
+    nodes: Vec<usize>,
+}
+
+/// A state without the messages that a bare state does not hold.
+#[derive(Default)]
+struct Divided {
+    bare: State,
+    /// The one-way messages, and those that were orphans already.
+    sends: SmallVec<[Receipt; 4]>,
+    /// The messages that have just become orphans.
+    orphans: SmallVec<[Receipt; 2]>,
+}
+
+impl<'a> HeldCalls<'a> {
+    /// Returns `None` unless the protocol has tagged calls, and keeps their promises in this environment.
+    pub(crate) fn new(steps: &'a Steps) -> Option<Self> {
+        let calls = steps.graphs().behaviour().tagged_calls().filter(|_| steps.rules().may_rename_calls())?;
+        Some(Self { steps, calls, plain: BareSteps::new(steps), nodes: (0..steps.rules().node_count()).collect() })
+    }
+
+    /// Visits the steps of a node that take the `offered` message, which `state` has. Without one, it visits all.
+    fn steps_of_node(
+        &self,
+        state: &[Word],
+        node: usize,
+        offered: Option<u32>,
+        visit: Visitor<'_>,
+    ) -> Result<(), Uncovered> {
+        let word = state[node];
+        let mut applied = Successors::default();
+
+        for (step, instance) in self.steps.moves_with_instances(node, word) {
+            let place = if step.kind == StepKind::Drop { Some(step.number as usize) } else { step.place() };
+            let taken = place.map(|place| self.steps.words().message_at(node, word, place));
+            if offered.is_some() && taken != offered {
+                continue;
+            }
+            if step.is_cut || self.sent_by(&step).any(|(to, message)| self.steps.graphs().is_excess(to, message)) {
+                return Err(Uncovered::Bound);
+            }
+
+            let mut described = self.plain.describe(node, word, &step, instance, offered);
+            described.keeps_request = taken.is_some_and(|message| self.keeps_request(node, message, &step));
+            // Fairness does not demand the delivery of a message that is ignored.
+            described.is_uncertain = offered.is_none() && step.delivery == Delivery::Ignored;
+
+            if step.begun().0 == StepKind::EarlyTimeout {
+                self.timeouts(state, node, &step, described, visit);
+            } else if self.steps.apply(node, &step, state, &mut applied) {
+                self.visit_applied(state, &mut applied, described, visit);
+            }
+            applied.clear();
+        }
+        Ok(())
+    }
+
+    /// Visits the ways in which a timer may fire that waits for an answer.
+    ///
+    /// Whether that is free depends on messages that `state` lacks. But it is free if the peer is unreachable, and it is
+    /// not if steps of `state` alone end the wait, because the real state has those steps too.
+    fn timeouts(&self, state: &[Word], node: usize, step: &Move<'_>, mut described: BareStep, visit: Visitor<'_>) {
+        let steps = self.steps;
+        let place = step.begun().1;
+        let timer = steps.graphs().lists().timers(steps.words().state(node, state[node]))[place as usize].timer;
+        let is_free = steps.awaits_unreachable(node, place, state);
+        described.is_uncertain = !is_free;
+
+        let mut applied = Successors::default();
+        if !is_free && steps.apply_early_timeout(node, step, state, &mut applied) {
+            self.visit_applied(state, &mut applied, described.clone(), visit);
+        }
+
+        applied.clear();
+        let may_be_free = is_free || !Wait::new(steps, node, timer).can_surely_end(state);
+        if may_be_free && steps.apply(node, &step.begun_as(StepKind::Timeout), state, &mut applied) {
+            described.is_presumed_free = !is_free;
+            self.visit_applied(state, &mut applied, described, visit);
+        }
+    }
+
+    /// Visits the one step in `applied`, and clears that.
+    fn visit_applied(&self, state: &[Word], applied: &mut Successors, described: BareStep, visit: Visitor<'_>) {
+        let mut after = State::from_slice(state);
+        applied.iter().for_each(|successor| successor.apply(&mut after));
+        applied.clear();
+
+        let Divided { bare, sends, orphans } = self.divided(&after);
+        visit(&BareStep { sends, orphans, ..described }, &bare);
+    }
+
+    /// Keeps the messages of the open calls, and forgets the abandoned calls.
+    fn divided(&self, state: &[Word]) -> Divided {
+        let words = self.steps.words();
+        let graphs = self.steps.graphs();
+        let mut divided = Divided { bare: State::from_slice(state), ..Divided::default() };
+
+        for &node in &self.nodes {
+            let mut held = Vec::new();
+            for &flight in words.inbox(node, state[node]) {
+                let message = message_of(flight);
+                match self.call_of(node, message).filter(|call| call.tag.is_some()) {
+                    None => divided.sends.push((node as u32, message)),
+                    Some(call) if self.is_abandoned(state, node, message, call) => {
+                        let orphan = self.calls.orphaned(graphs.message(node, message).message);
+                        divided.orphans.push((node as u32, graphs.with_payload(node, message, orphan)));
+                    }
+                    Some(_) => held.push(flight),
+                }
+            }
+            divided.bare[node] = words.intern(node, self.without_abandoned(node, state[node]), held.into());
+        }
+        divided
+    }
+
+    /// The number of a node's state without its list of abandoned calls.
+    fn without_abandoned(&self, node: usize, word: Word) -> u32 {
+        let words = self.steps.words();
+        let number = words.state_number(node, word);
+        let Some(listing) = words.state(node, word).actor_state() else { return number };
+
+        self.steps.graphs().with_actor_state(node, number, self.calls.without_abandoned(listing, &self.nodes))
+    }
+
+    fn call_of(&self, receiver: usize, message: u32) -> Option<CallMessage<'a>> {
+        self.calls.call_of(self.steps.graphs().message(receiver, message).message)
+    }
+
+    /// Whether the caller no longer awaits the call of a message to `receiver`.
+    fn is_abandoned(&self, state: &[Word], receiver: usize, message: u32, call: CallMessage<'_>) -> bool {
+        let sender = self.steps.graphs().sender(receiver, message);
+        let (caller, callee) = if call.is_answer { (receiver, sender) } else { (sender, receiver) };
+        let of_caller = self.steps.words().state(caller, state[caller]);
+
+        let abandoned = match of_caller.actor_state() {
+            Some(actor_state) => self.calls.abandoned(actor_state, callee),
+            None if of_caller.is_down() => AbandonedCalls::All,
+            None => AbandonedCalls::Nothing,
+        };
+        abandoned.contains(call)
+    }
+
+    /// Whether a step takes a request and does not answer it, so that the callee may keep the tag in its state.
+    fn keeps_request(&self, callee: usize, message: u32, step: &Move<'_>) -> bool {
+        let Some(request) = self.call_of(callee, message).filter(|call| !call.is_answer) else { return false };
+        let caller = self.steps.graphs().sender(callee, message);
+
+        let answer = Some(CallMessage { is_answer: true, ..request });
+        let is_answered = self.sent_by(step).any(|(to, sent)| to == caller && self.call_of(to, sent) == answer);
+        !is_answered && step.kind != StepKind::Drop && !step.kind.is_crash()
+    }
+
+    /// The receiver and the message of each send of a move.
+    fn sent_by(&self, step: &Move<'_>) -> impl Iterator<Item = (usize, u32)> {
+        let graphs = self.steps.graphs();
+        step.sends().flat_map(move |(to, bundle)| graphs.bundle(to, bundle).iter().map(move |message| (to, *message)))
+    }
+
+    /// A node's word with one more message in flight.
+    fn with_flight(&self, node: usize, word: Word, message: u32) -> Word {
+        let words = self.steps.words();
+        let flights = [words.inbox(node, word), &[with_message(message, 0)]].concat();
+        let inbox = words.rules().inbox().in_order(flights, |message| words.graphs().channel(node, message));
+        words.intern(node, words.state_number(node, word), inbox)
+    }
+}
+
+impl BareSystem for HeldCalls<'_> {
+    fn divide(&self, state: &[Word]) -> (Box<[Word]>, Vec<Receipt>) {
+        let Divided { bare, sends, orphans } = self.divided(state);
+        (bare[..].into(), sends.into_iter().chain(orphans).collect())
+    }
+
+    fn steps(&mut self, bare: &[Word], message: Option<Receipt>, visit: Visitor<'_>) -> Result<(), Uncovered> {
+        if let Some((node, message)) = message {
+            let node = node as usize;
+            let mut state = State::from_slice(bare);
+            state[node] = self.with_flight(node, bare[node], message);
+            return self.steps_of_node(&state, node, Some(message), visit);
+        }
+
+        for &node in &self.nodes {
+            self.steps_of_node(bare, node, None, visit)?;
+        }
+
+        let mut applied = Successors::default();
+        for step in self.steps.global_steps(bare) {
+            if self.steps.apply_global(step, bare, &mut applied) {
+                self.visit_applied(bare, &mut applied, self.plain.describe_global(step), visit);
+            }
+            applied.clear();
+        }
+        Ok(())
+    }
+
+    fn postponed(&self, bare: &[Word], message: Option<Receipt>) -> Vec<FairInstance> {
+        self.plain.postponed(bare, message)
+    }
+
+    fn is_ordered(&self) -> bool {
+        self.plain.is_ordered()
+    }
+
+    fn sender(&self, message: Receipt) -> usize {
+        self.plain.sender(message)
+    }
+
+    fn is_wiped(&self, message: Receipt, wipe: Wipe) -> bool {
+        self.plain.is_wiped(message, wipe)
+    }
+
+    fn reads_world(&self, property_ix: usize) -> bool {
+        self.plain.reads_world(property_ix)
+    }
+
+    fn changed_by(&self, bare: &[Word], messages: &[Receipt]) -> PropertySet {
+        self.plain.changed_by(bare, messages)
+    }
+}
