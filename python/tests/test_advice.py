@@ -49,6 +49,26 @@ UNREACHED = """
     def few():
         assert server.count < 9
 """
+SELDOM = """
+    class Climber(Node):
+        height = 0
+
+        async def run(self):
+            while await self.is_lucky():
+                self.height += 1
+
+        async def is_lucky(self):
+            for _ in range(8):
+                if await choose(True, False):
+                    return False
+            return True
+
+    climber = Climber.one()
+
+    @always
+    def above_ground():
+        assert climber.height >= 0
+"""
 KINDS_OF_CAVEAT = PYTHON.parent / "core/src/system/caveats/kind.rs"
 LIMIT = "--max-states 15000"
 TIMED = '{mode="timed",tick_ms=%d,delay=1}'
@@ -99,7 +119,22 @@ class Advice(Case):
         self.model(BEATS.replace("while True:", "while now() < 50:") + clock)
         self.quorate(f"check model.py --timing '{TIMED % 200}'", 2, "its own tick")
         self.assertNotIn("--timing", self.followed({"--pauses": "1"}))
-        self.quorate(f"check model.py --pauses 1 {LIMIT}", 3, "may help a tick of 200 ms in the model")
+
+    def test_a_setting_that_would_not_decide_the_check_is_not_advised(self) -> None:
+        counting = BEATS.replace("is_odd = False", "is_odd = False\n        count = 0")
+        self.model(counting.replace("def beat(self):", "def beat(self):\n            self.count += 1"))
+        self.assertNotIn("may help", self.quorate(f"check model.py {LIMIT}", 3, "in flight, and growing"))
+
+    def test_a_setting_that_would_violate_a_property_is_not_advised(self) -> None:
+        members = "is_odd = False\n        greetings = 0\n        def greet(self): self.greetings += 1"
+        once = BEATS.replace("is_odd = False", members)
+        greeting = once.replace("while True:", "followers[0].greet()\n            while True:")
+        self.model(greeting.replace("assert sum(", "assert followers[0].greetings < 2 and sum("))
+        self.assertNotIn("may help", self.quorate(f"check model.py {LIMIT}", 3, "in flight, and growing"))
+
+    def test_a_field_that_only_one_schedule_raises_is_named(self) -> None:
+        self.model(SELDOM)
+        self.quorate("check model.py --max-states 1500", 3, "still growing climber.height up to")
 
     def test_a_spec_gets_a_key_because_it_takes_no_options(self) -> None:
         self.model(BEATS)

@@ -212,12 +212,12 @@ class Runs(Case):
                 async def run(self):
                     await sleep(0.1)
                     await sleep(0.1)
-            clocks = Clock.many(5)
+            clocks = Clock.many(3)
             @always
             def anything():
                 return True
         """)
-        options = """--timing '{mode="timed",tick_ms=1,skew=9}' --search full --max-states 40000"""
+        options = """--timing '{mode="timed",tick_ms=1,skew=2}' --search full --max-states 40000"""
         self.quorate(f"check model.py {options}", 3, "may help `--timing", "tick_ms = 10,")
 
     def test_a_liveness_violation_lasts_forever_and_names_the_reader(self):

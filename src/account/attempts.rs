@@ -54,29 +54,22 @@ fn advice_on_timed_copies(outcome: &CheckOutcome) -> Option<Caveat> {
     Some(Caveat::new(Kind::Remedy, sentence))
 }
 
-/// The settings that would make a large check smaller, each with its reason and with the runs that it adds.
+/// The settings with which a short search has decided a large check, each with its reason and with the runs that it adds.
 pub(crate) fn advice_on_size(outcome: &CheckOutcome, census: &Census, network: NetworkKind) -> Vec<String> {
-    // No other setting ends such a pile.
-    if let Some(role) = &census.crashed_receiver {
-        return Vec::from_iter(outcome.remedy(Change::LossAtCrash).map(|setting| {
+    let of_crash =
+        outcome.tried_remedy(Change::LossAtCrash).zip(census.crashed_receiver.as_ref()).map(|(setting, role)| {
             format!("`{setting}`: messages pile up while {role} is down. That adds runs in which a crash loses them")
-        }));
-    }
-
-    let by_option = outcome.remedy(Change::LongerTick).map(|setting| format!("`{setting}`"));
-    let in_model = outcome.remedy(Change::LongerTickInModel).map(|tick| format!("a tick of {tick} in the model"));
-    let of_tick = by_option.or(in_model).map(|setting| {
+        });
+    let of_tick = outcome.tried_remedy(Change::LongerTick).map(|setting| {
         format!(
-            "{setting}: each tick that a timer or message has left is another state. That adds runs, because times are \
+            "`{setting}`: each tick that a timer or message has left is another state. That adds runs, because times are \
              rounded to the longer tick"
         )
     });
-    let has_copies = census.copies.as_ref().is_some_and(|copies| copies.is_growing);
     let of_copies = outcome
-        .remedy(Change::DuplicatingNetwork)
-        .filter(|_| has_copies)
+        .tried_remedy(Change::DuplicatingNetwork)
         .map(|setting| format!("`{setting}` counts equal messages once. {}", runs_added_to(network)));
-    of_tick.into_iter().chain(of_copies).collect()
+    of_crash.into_iter().chain(of_tick).chain(of_copies).collect()
 }
 
 /// What a duplicating network allows beyond another one.

@@ -149,8 +149,8 @@ fn a_call_has_its_verdict_and_its_result_is_the_evidence() {
 #[test]
 fn a_stalled_check_names_what_reads_whole_nodes_and_advises_no_edit_of_a_field() {
     let printed = check("-p voters=14 --max-states 14000");
-    assert_has(&printed, "may help by-iterator, by-variable read every field of chair");
-    assert_has(&printed, "may help by-network reads the whole state");
+    assert_has(&printed, "wide reads by-iterator, by-variable read every field of chair");
+    assert_has(&printed, "wide reads by-network reads the whole state");
     assert_has(&printed, "field values chair.votes");
     assert!(!printed.contains("clear it"), "{printed}");
     assert!(!printed.contains("still growing"), "{printed}");

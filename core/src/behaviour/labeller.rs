@@ -5,7 +5,7 @@
 
 use rustc_hash::FxHashMap;
 
-use super::{Behaviour, Boot, Command, Input, Kind, NodeView, Reads, Reason, StepView};
+use super::{Behaviour, Boot, Command, Input, Kind, NodeView, Reaction, Reads, Reason, StepView};
 use crate::running::{caught, quietly};
 use crate::system::{Action, Caption, Evidence, Handler, Labelled, Labeller, NodeSnapshot, Value, Word};
 
@@ -157,6 +157,19 @@ impl Lookup<'_> {
     }
 }
 
+impl Lookup<'_> {
+    /// Runs the handler of an event. Returns the actor's state before it, and what it does. `None` if the node is down,
+    /// the event is ambiguous, or the handler fails.
+    fn reaction(&self, event: &Action, state: &[Word]) -> Option<(u32, Reaction)> {
+        let node = self.node(event.place()?)?;
+        let before = (self.view_of)(state, node)?.state?;
+        let &[Reason::Input(input)] = &self.reasons(event)?[..] else { return None };
+
+        let reaction = quietly(|| caught(|| self.behaviour.react(node, before, input))).ok()?;
+        Some((before, reaction))
+    }
+}
+
 impl Labeller for Lookup<'_> {
     fn captions(&self) -> Vec<(Labelled, Option<String>, Value, Caption)> {
         let mut captions = Vec::new();
@@ -257,13 +270,22 @@ impl Labeller for Lookup<'_> {
     }
 
     fn is_ignored(&self, delivery: &Action, state: &[Word]) -> bool {
-        if let Some(node) = delivery.place().and_then(|name| self.node(name))
-            && let Some(before) = (self.view_of)(state, node).and_then(|view| view.state)
-            && let Some(&[Reason::Input(input)]) = self.reasons(delivery).as_deref()
-            && let Ok(reaction) = quietly(|| caught(|| self.behaviour.react(node, before, input)))
-        {
-            return reaction.state == before && reaction.commands.is_empty();
-        }
-        false
+        self.reaction(delivery, state).is_some_and(|(before, it)| it.state == before && it.commands.is_empty())
+    }
+
+    fn keeps_state(&self, event: &Action, state: &[Word]) -> bool {
+        self.reaction(event, state).is_some_and(|(before, reaction)| reaction.state == before)
+    }
+
+    fn timers_set(&self, event: &Action, state: &[Word]) -> Vec<Value> {
+        let commands = self.reaction(event, state).into_iter().flat_map(|(_, reaction)| reaction.commands);
+        commands
+            .filter_map(|command| match command {
+                Command::SetTimer { timer, .. } => {
+                    Some(self.behaviour.value(Kind::Timer, timer).with_names(&|id| self.name(id)))
+                }
+                _ => None,
+            })
+            .collect()
     }
 }

@@ -32,9 +32,12 @@ pub struct Census {
     pub fields: Vec<Variety>,
     /// The kinds of message.
     pub messages: Vec<Variety>,
-    /// The fields and kinds of message that got new values in the last quarter of the levels, and that walks can
-    /// make larger many times. Numbers come first.
+    /// The fields and kinds of message that got new values in the last quarter of the levels, and that the search or
+    /// walks make larger many times. Numbers come first.
     pub growing: Vec<Variety>,
+    /// The names of those that the search itself has made larger in many levels.
+    #[serde(skip)]
+    pub(crate) rising: Vec<String>,
     /// The counters that grew in the last quarter of the levels, and that no field shows: the calls of
     /// `unique_token()`, or a variable of a task.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]

@@ -68,4 +68,10 @@ pub trait Labeller {
 
     /// Whether the receiver of a delivery is up in `state`, and its handler does nothing.
     fn is_ignored(&self, delivery: &Action, state: &[Word]) -> bool;
+
+    /// Whether the node of a delivery or a timeout is up in `state`, and its handler leaves its fields as they are.
+    fn keeps_state(&self, event: &Action, state: &[Word]) -> bool;
+
+    /// The timers that the handler of an event sets in `state`.
+    fn timers_set(&self, event: &Action, state: &[Word]) -> Vec<Value>;
 }

@@ -16,14 +16,16 @@ pub(super) fn after_limit(checked: &CheckResult) -> String {
     let Some((outcome, census)) = checked.outcome().filter(|it| it.has_stalled()).zip(checked.census()) else {
         return String::new();
     };
-    let remedies =
-        edits(census, outcome).chain(advice_on_size(outcome, census, checked.check.instance.environment.network));
-    let remedies = remedies.filter(|_| census.states >= ADVISED_STATES);
-    lines(census) + &remedies.map(|remedy| row("may help", &visible(&remedy))).collect::<String>()
+    let readers = wide_readers(census, outcome).filter(|_| census.states >= ADVISED_STATES);
+    let remedies = advice_on_size(outcome, census, checked.check.instance.environment.network);
+
+    let readers = readers.map(|text| row("wide reads", &visible(&text)));
+    let remedies = remedies.iter().map(|text| row("may help", &visible(text)));
+    lines(census) + &readers.chain(remedies).collect::<String>()
 }
 
-/// The changes of the model that would make a large check smaller.
-fn edits(census: &Census, outcome: &CheckOutcome) -> impl Iterator<Item = String> {
+/// The undecided properties that read so much that the reductions can skip little.
+fn wide_readers(census: &Census, outcome: &CheckOutcome) -> impl Iterator<Item = String> {
     let is_open = |name: &str| {
         let ix = outcome.properties.iter().position(|card| card.name == name);
         ix.is_some_and(|ix| matches!(outcome.verdict(ix), Verdict::Undecided(_)))
@@ -35,10 +37,8 @@ fn edits(census: &Census, outcome: &CheckOutcome) -> impl Iterator<Item = String
     by_role.into_iter().map(|(role, names)| {
         let subject = format!("{} {}", names.join(", "), if names.len() == 1 { "reads" } else { "read" });
         match role {
-            Some(role) => {
-                format!("{subject} every field of {role}: pass single fields to functions, and compare those")
-            }
-            None => format!("{subject} the whole state, which no reduction supports: read nodes or the history"),
+            Some(role) => format!("{subject} every field of {role}"),
+            None => format!("{subject} the whole state, which no reduction supports"),
         }
     })
 }

@@ -4,6 +4,8 @@
 //! connections refuses that network, and so does a check with a budget of duplicates. No list of such rules is kept
 //! here. Instead the changed check is written as a user would write it, parsed, built and run for a few states. Only
 //! a setting that passes becomes a [`Remedy`].
+//!
+//! A report lists a setting under "may help" only if a short search with it has also decided the check.
 
 use crate::auto::Searches;
 use crate::cluster::Entry;
@@ -14,6 +16,7 @@ use crate::run::result::CheckOutcome;
 use crate::run::result::remedy::{Change, Remedy};
 use crate::run::trial::{Purpose, RunLimits, Trial, supervised};
 use crate::spec::CheckRequest;
+use crate::system::Census;
 
 /// With fewer states it is the limit that is small, and not the model that is large.
 pub(crate) const ADVISED_STATES: u64 = 10_000;
@@ -29,33 +32,60 @@ pub(in crate::run) fn remedies(
     outcome: &CheckOutcome,
     run: RunLimits<'_>,
 ) -> Vec<Remedy> {
-    let lacks_verdict = (0..outcome.properties.len())
-        .any(|ix| matches!(outcome.verdict(ix), Verdict::Undecided(reason) if reason != StopReason::Stopped));
+    let is_open = |ix: &usize| matches!(outcome.verdict(*ix), Verdict::Undecided(it) if it != StopReason::Stopped);
+    let open = (0..outcome.properties.len()).filter(is_open);
+    let open = Vec::from_iter(open.map(|ix| outcome.properties[ix].name.as_str()));
     // Programs have no environment to change, and no setting lets a scenario prove anything.
-    if !lacks_verdict || check.programs.is_some() || check.scenario.is_some() {
+    if open.is_empty() || check.programs.is_some() || check.scenario.is_some() {
         return Vec::new();
     }
 
     let mut remedies: Vec<Remedy> = Vec::new();
-    let candidates = candidates(&check.instance.environment, outcome);
-    for (change, environment) in &candidates {
-        if remedies.iter().any(|earlier| earlier.change == *change) {
+    for (change, environment) in candidates(&check.instance.environment, outcome) {
+        if remedies.iter().any(|earlier| earlier.change == change) {
             continue;
         }
 
-        let changed = check.instance.edit_environment(entry, |own| apply(*change, environment, own));
-        if let Some(setting) = accepted_setting(&check.with_instance(changed), entry, *change, run) {
-            remedies.push(Remedy { change: *change, setting });
+        let changed =
+            check.with_instance(check.instance.edit_environment(entry, |own| apply(change, &environment, own)));
+        if let Some(setting) = accepted_setting(&changed, entry, change, run) {
+            let has_helped = is_advice_on_size(change, outcome) && decides(&changed, entry, &open, run);
+            remedies.push(Remedy { change, setting, has_helped });
         }
     }
-
-    if remedies.iter().all(|remedy| remedy.change != Change::LongerTick)
-        && let Some((_, coarser)) = candidates.iter().find(|(change, _)| *change == Change::LongerTick)
-        && let Some(timing) = coarser.timing()
-    {
-        remedies.push(Remedy { change: Change::LongerTickInModel, setting: format!("{} ms", timing.tick_ms) });
-    }
     remedies
+}
+
+/// Whether a report would list a change under "may help". The others are named in notes, for reasons of their own.
+fn is_advice_on_size(change: Change, outcome: &CheckOutcome) -> bool {
+    // A pile for a node that is down has its own remedy, which adds fewer runs than the others.
+    let has_backlog = large_census(outcome).is_some_and(|census| census.crashed_receiver.is_some());
+
+    match change {
+        Change::LossAtCrash => true,
+        Change::DuplicatingNetwork => !has_backlog && has_growing_copies(outcome),
+        Change::LongerTick => !has_backlog,
+        Change::UnorderedNetwork => false,
+    }
+}
+
+/// Whether a short search of a `changed` check, within the limits of that check, decides each `open` property. A
+/// violation does not count, because the change may have added its run.
+fn decides(changed: &CheckRequest, entry: &dyn Entry, open: &[&str], run: RunLimits<'_>) -> bool {
+    let result = Trial::new(Purpose::TriedRemedy, changed, entry, run).like_the_check().decide();
+
+    open.iter().all(|name| {
+        matches!(result.checked.verdict_of(name), Some(Verdict::Holds | Verdict::Reachable | Verdict::Unreachable))
+    })
+}
+
+/// The census, if the check was large enough for advice.
+fn large_census(outcome: &CheckOutcome) -> Option<&Census> {
+    outcome.census.as_ref().filter(|census| census.states >= ADVISED_STATES)
+}
+
+fn has_growing_copies(outcome: &CheckOutcome) -> bool {
+    large_census(outcome).and_then(|census| census.copies.as_ref()).is_some_and(|copies| copies.is_growing)
 }
 
 /// Makes a change in an environment, by taking that one setting from a `candidate`.
@@ -63,27 +93,25 @@ fn apply(change: Change, candidate: &Environment, own: &mut Environment) {
     match change {
         Change::DuplicatingNetwork | Change::UnorderedNetwork => own.network = candidate.network,
         Change::LossAtCrash => own.crashes.in_flight = candidate.crashes.in_flight,
-        Change::LongerTick | Change::LongerTickInModel => own.time = candidate.time.clone(),
+        Change::LongerTick => own.time = candidate.time.clone(),
     }
 }
 
 /// The changes for which an outcome gives a reason, each with the new environment.
 fn candidates(own: &Environment, outcome: &CheckOutcome) -> Vec<(Change, Environment)> {
-    let census = outcome.census.as_ref().filter(|census| census.states >= ADVISED_STATES);
-    let has_copies = census.and_then(|census| census.copies.as_ref()).is_some_and(|copies| copies.is_growing);
     let mut attempts = outcome.decisions.attempts().iter();
     let has_relaxed_run =
         attempts.any(|attempt| matches!(attempt, Attempt::Unconfirmed { search: Method::Reduced, .. }));
 
     let mut candidates = Vec::new();
-    if own.network != NetworkKind::Duplicating && (has_copies || has_relaxed_run) {
+    if own.network != NetworkKind::Duplicating && (has_growing_copies(outcome) || has_relaxed_run) {
         candidates.push((Change::DuplicatingNetwork, Environment { network: NetworkKind::Duplicating, ..own.clone() }));
     }
     if own.network == NetworkKind::Duplicating && own.timing().is_some() {
         candidates.push((Change::UnorderedNetwork, Environment { network: NetworkKind::Unordered, ..own.clone() }));
     }
 
-    let Some(census) = census else { return candidates };
+    let Some(census) = large_census(outcome) else { return candidates };
     if census.crashed_receiver.is_some() {
         let mut losing = own.clone();
         losing.crashes.in_flight = InFlightAtCrash::Lost;
@@ -132,7 +160,7 @@ fn accepted_setting(changed: &CheckRequest, entry: &dyn Entry, change: Change, r
     let key = match change {
         Change::DuplicatingNetwork | Change::UnorderedNetwork => "network",
         Change::LossAtCrash => "faults.crashes",
-        Change::LongerTick | Change::LongerTickInModel => "time",
+        Change::LongerTick => "time",
     };
     options.setting(key, changed)
 }

@@ -342,6 +342,12 @@ impl CheckOutcome {
         self.remedies.iter().find(|remedy| remedy.change == change).map(|remedy| remedy.setting.as_str())
     }
 
+    /// The same setting, if a short search with it has decided the check.
+    pub(crate) fn tried_remedy(&self, change: Change) -> Option<&str> {
+        let tried = self.remedies.iter().find(|remedy| remedy.change == change && remedy.has_helped);
+        tried.map(|remedy| remedy.setting.as_str())
+    }
+
     /// Whether the check has a scenario, and has found no run that fits it.
     pub(crate) fn has_unmatched_line(&self) -> bool {
         self.decisions.attempts().iter().any(|attempt| matches!(attempt, Attempt::Unmatched { .. }))

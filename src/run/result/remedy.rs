@@ -8,6 +8,9 @@ pub(crate) struct Remedy {
     pub(crate) change: Change,
     /// As the user would write it: `--network duplicating`, or in a spec `network = "duplicating"`.
     pub(crate) setting: String,
+    /// Whether a short search with it has decided all that the check has left undecided, and has found no violation.
+    #[serde(default)]
+    pub(crate) has_helped: bool,
 }
 
 /// What a remedy changes.
@@ -17,7 +20,7 @@ pub(crate) enum Change {
     UnorderedNetwork,
     /// A crash loses the messages to its node.
     LossAtCrash,
+    /// Shares of version 0.8 have the alias, for advice that was not tried.
+    #[serde(alias = "LongerTickInModel")]
     LongerTick,
-    /// No option can change the tick, but the model can. The setting is a duration.
-    LongerTickInModel,
 }

@@ -57,6 +57,8 @@ pub(crate) enum Purpose {
     GrowingFields,
     /// Does the model accept a setting? Some refuse one only when their code runs.
     Remedy,
+    /// Does a setting decide the check? Each setting gets the work.
+    TriedRemedy,
     /// One instance of a growth, which divides its own work.
     Growth,
     /// All smaller instances of a check that stays undecided.
@@ -122,6 +124,7 @@ impl Purpose {
             Self::BriefCensus => (Some(100_000), InAll(UNIT / 2)),
             Self::GrowingFields => (None, InAll(by_kind(3 * UNIT, UNIT))),
             Self::Remedy => (Some(100), InAll(UNIT)),
+            Self::TriedRemedy => (None, InAll(2 * UNIT)),
             Self::PartialResults => (None, InAll(8 * UNIT)),
             Self::Safeguards | Self::Base => (None, InAll(60 * UNIT)),
             Self::Locating => (None, InAll(40 * UNIT)),
@@ -147,7 +150,7 @@ impl Purpose {
     /// Whether it still gets a second after a signal or the end of the time. These are the short searches that say why a check was
     /// too large, which a user wants to know most at that moment.
     pub(super) fn is_parting_advice(self) -> bool {
-        matches!(self, Self::BriefCensus | Self::GrowingFields | Self::Remedy)
+        matches!(self, Self::BriefCensus | Self::GrowingFields | Self::Remedy | Self::TriedRemedy)
     }
 }
 

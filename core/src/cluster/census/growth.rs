@@ -2,16 +2,21 @@
 //!
 //! In the first levels of a large search, most fields still get new values. So walks try to make each candidate larger,
 //! again and again, from the states in which it was largest. A set of votes soon stops, and a term without a bound does not.
+//!
+//! A walk may miss the one schedule that raises a field, such as a timeout in each round. So a field also keeps growing if
+//! the search itself has raised it in many levels.
 
 use std::collections::BTreeMap;
 
-use rustc_hash::FxHashMap;
+use rustc_hash::{FxHashMap, FxHashSet};
 
+use super::levels::Levels;
 use super::size::magnitudes;
 use crate::behaviour::Kind;
+use crate::cluster::nodes::NodeGraphs;
 use crate::cluster::words::Words;
 use crate::rng::WalkRng;
-use crate::system::{Census, Successors, TransitionSystem, Word};
+use crate::system::{Census, Successors, TransitionSystem, Variety, Word};
 
 /// A field that has grown so often has no bound that a search could reach.
 const RISES_MAX: usize = 20;
@@ -19,6 +24,38 @@ const RISES_MAX: usize = 20;
 const FAILURES_MAX: usize = 40;
 const WALK_STEPS: usize = 60;
 const SUMMIT_WALKS: usize = 4;
+
+/// The names of the `growing` fields of nodes that were larger than ever before in more than [`RISES_MAX`] levels.
+pub(super) fn rising_fields(graphs: &NodeGraphs, levels: &Levels, growing: &[Variety]) -> Vec<String> {
+    let levels = levels.all();
+    let candidates = growing.iter().filter(|field| field.values > RISES_MAX as u64 && levels.len() > RISES_MAX);
+    // By field: each magnitude that was the largest after some level.
+    let mut records = BTreeMap::from_iter(candidates.map(|field| (&field.name, vec![0])));
+    if records.is_empty() {
+        return Vec::new();
+    }
+
+    let mut seen = FxHashSet::default();
+    for pair in levels.windows(2) {
+        let mut of_level = Vec::new();
+        for (node, (before, after)) in pair[0].nodes.iter().zip(&pair[1].nodes).enumerate() {
+            for state in before.states..after.states {
+                let view = graphs.state(node, state as u32).view();
+                let values = [view.state.map(|it| (Kind::State, it)), view.storage.map(|it| (Kind::Storage, it))];
+                let new = values.into_iter().flatten().filter(|value| seen.insert((node, *value)));
+                of_level.extend(new.map(|(kind, number)| magnitudes(graphs, node, kind, number)));
+            }
+        }
+
+        for (name, records) in &mut records {
+            let largest = of_level.iter().filter_map(|fields| fields.get(*name)).max();
+            if largest > records.last() {
+                records.extend(largest);
+            }
+        }
+    }
+    records.into_iter().filter(|(_, records)| records.len() > RISES_MAX).map(|(name, _)| name.clone()).collect()
+}
 
 /// Removes the bounded fields and messages from those that are growing. What it has no time for stays.
 pub(crate) fn drop_bounded(
@@ -28,7 +65,9 @@ pub(crate) fn drop_bounded(
     has_time: &dyn Fn() -> bool,
 ) {
     let mut climber = Climber { system, words, has_time, summit: None, known: FxHashMap::default() };
-    let bounded = Vec::from_iter(census.growing.extract_if(.., |it| climber.is_bounded(&it.name)));
+    let Census { growing, rising, .. } = census;
+    let bounded =
+        Vec::from_iter(growing.extract_if(.., |it| !rising.contains(&it.name) && climber.is_bounded(&it.name)));
     for variety in census.fields.iter_mut().chain(&mut census.messages) {
         variety.is_growing &= bounded.iter().all(|it| it.name != variety.name);
     }

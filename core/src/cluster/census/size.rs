@@ -4,6 +4,7 @@ use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::backlog::crashed_receiver;
+use super::growth::rising_fields;
 use super::levels::{Levels, Sizes};
 use super::tally::{Tally, kind_of};
 use crate::behaviour::{Kind, Reads};
@@ -41,6 +42,7 @@ pub(crate) fn census(words: &Words, levels: &Levels, complete: Option<u64>) -> O
         roles: largest(roles(graphs, &last, &earlier)),
         fields: largest(fields.into_iter().filter(|field| field.values > 1).collect()),
         messages: largest(messages),
+        rising: rising_fields(graphs, levels, &growing),
         growing,
         counters: largest(counters(graphs, &last, &earlier)),
         copies: copies(words, &last, &earlier),

@@ -12,7 +12,8 @@
 use super::cache::{State, TransitionCache};
 use super::follower::{Course, Follower};
 use super::passes::{MINIMISING_WORK, Shrinking, remove_groups, shrink};
-use crate::engine::{Ending, Path};
+use super::sequel::Sequel;
+use crate::engine::{Ending, Path, is_standstill};
 use crate::running::{attempt, quietly};
 use crate::system::{Action, Explain, PropertyKind};
 use crate::trace::Bounds;
@@ -45,7 +46,17 @@ pub fn without_needless_faults(
             shrink(run);
         }
     });
+    let best = until_standstill(system, best, property_ix);
     (best != *path).then_some(best)
+}
+
+/// Continues the path to a deadlock until its tasks have come to a stop. Removing steps may have left them on their way.
+fn until_standstill(system: &dyn Explain, path: Path, property_ix: usize) -> Path {
+    let is_deadlock = system.properties()[property_ix].kind == PropertyKind::NoDeadlock;
+    let is_early = is_deadlock && path.states.last().is_some_and(|state| !is_standstill(system, state));
+    let sequel = if is_early { Sequel::of(system, &path) } else { None };
+
+    sequel.map_or(path, |sequel| sequel.path)
 }
 
 /// Removes needless faults and steps, with at most this much work. Also returns the work that it has done.

@@ -1,5 +1,6 @@
 //! What a model declares about the end of a run.
 
+use super::restarts::{RestartedTimer, restarted_timers};
 use crate::engine::Path;
 use crate::refusal::Breakdown;
 use crate::running::quietly;
@@ -28,6 +29,7 @@ pub(super) struct End {
     pub(super) blocked: Vec<BlockedStep>,
     /// The messages that stay in flight forever, because their receivers ignore them.
     pub(super) ignored: Vec<InFlight>,
+    pub(super) restarted: Vec<RestartedTimer>,
     pub(super) sequel: Option<Sequel>,
     /// The evidence at the standstill. Where a trap begins, it may name a node that still finishes.
     pub(super) evidence: Option<String>,
@@ -58,18 +60,31 @@ impl End {
             None => (is_endless && !is_trap && breakdown.is_none()).then(|| &path.states[first..]),
         };
         let waits = match standstill {
-            // In timed mode, idle steps may still move a task.
+            // Idle steps may still move a task.
             Some(states) if trace.kind == PropertyKind::NoDeadlock => waits(system, &with_idle_steps(system, states)),
             Some(states) => waits(system, states),
             None => Vec::new(),
         };
         let ignored = standstill.map(|states| ignored(system, states)).unwrap_or_default();
+        let relies_on_fairness = matches!(trace.ending, Some(Ending::Loop { .. } | Ending::Stop { .. }));
+        let restarted = if relies_on_fairness { restarted_timers(system, path, first) } else { Vec::new() };
         let blocked = if is_endless && breakdown.is_none() { blocked_at_end(system, path) } else { Vec::new() };
         let evidence =
             sequel.as_ref().and_then(|it| Some(system.evidence(it.path.states.last()?, property_ix)?.sentence));
         let after_deadlock =
             (trace.kind == PropertyKind::NoDeadlock).then(|| after_deadlock(system, &path.states[last]));
-        Self { breakdown, has_failed_node, after_deadlock, grounds, waits, blocked, ignored, sequel, evidence }
+        Self {
+            breakdown,
+            has_failed_node,
+            after_deadlock,
+            grounds,
+            waits,
+            blocked,
+            ignored,
+            restarted,
+            sequel,
+            evidence,
+        }
     }
 }
 

@@ -13,6 +13,7 @@
 //! | `reads` | which changes the property of the run reads |
 //! | `tester` | the histories of stateright's consistency testers |
 //! | `shown`, `end` | states as readers see them; what the model declares about the end of a run |
+//! | `restarts` | the timers that an event restarts forever |
 //! | `effects`, `phrase` | the effects of a step in words, by importance |
 //! | `records`, `clock` | what a step records in the history; the time, and what is left of each timer |
 //! | `arrivals` | copies of messages, and messages that were overtaken |
@@ -31,6 +32,7 @@ mod namesakes;
 mod phrase;
 mod reads;
 mod records;
+mod restarts;
 mod run;
 mod shown;
 mod table;

@@ -104,8 +104,8 @@ pub(super) fn commands(labels: &Labels) -> impl Iterator<Item = String> {
     labels.lanes().iter().filter_map(|lane| Some(format!("{}: {}", lane.name, lane.command.as_ref()?)))
 }
 
-/// For a run that never reaches its goal: the ignored messages, what the goal has read, and where tasks wait.
-/// Each text has a word before it.
+/// For a run that never reaches its goal: the timers that never fire, the ignored messages, what the goal has read, and
+/// where tasks wait. Each text has a word before it.
 pub fn standstill(trace: &Trace, labels: &Labels) -> Vec<(&'static str, String)> {
     // The evidence of a finite run has its values.
     let read = labels.finding().filter(|_| trace.ending.is_some()).into_iter().flat_map(|grounds| &grounds.read);
@@ -120,7 +120,8 @@ pub fn standstill(trace: &Trace, labels: &Labels) -> Vec<(&'static str, String)>
         labels.blocked().iter().map(|it| ("blocked", format!("{}, by the assumption {}", it.step, it.assumption)));
     let values = (!read.is_empty()).then(|| ("values", read.join(", ")));
     let ignored = ignored_lines(labels).into_iter().map(|line| ("ignored", line));
-    ignored.chain(values).chain(waits).chain(blocked).collect()
+    let restarted = labels.restarted_timers().map(|line| ("timer", line));
+    restarted.chain(ignored).chain(values).chain(waits).chain(blocked).collect()
 }
 
 /// A line for each ignored message and its receiver, with all its senders.

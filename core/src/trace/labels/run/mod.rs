@@ -21,6 +21,7 @@ use crate::system::{
 };
 use crate::trace::analysis::contrast::{Likeness, contrast_of, follow, path_of};
 use crate::trace::analysis::sequel::Sequel;
+use crate::trace::labels::restarts::RestartedTimer;
 use crate::trace::record::{part_changes, step_between};
 use crate::trace::setting::setting_with_forgery;
 use crate::trace::{Bounds, Change, Contrast, Ending, Part, Step, Trace, Written, contrast_within, setting, steps};
@@ -218,6 +219,18 @@ impl Labels {
     #[doc(hidden)]
     pub fn blocked(&self) -> &[BlockedStep] {
         &self.end.blocked
+    }
+
+    /// In such a run: a sentence for each timer that an event restarts forever.
+    pub(in crate::trace) fn restarted_timers(&self) -> impl Iterator<Item = String> {
+        self.end.restarted.iter().map(|RestartedTimer { node, timer, by }| {
+            let timer = self.captions.label(Labelled::Timer, node, timer);
+            let event = match by.message() {
+                Some((from, to, message)) => format!("{} from {from}", self.message_to(to, message)),
+                None => self.text(by),
+            };
+            format!("{node}: the timer {timer} never fires, because {event} restarts it again and again")
+        })
     }
 
     /// In such a run: the messages that no step delivers, because their receivers ignore them. The newest comes first.
