@@ -14,6 +14,7 @@
 //! | `tester` | the histories of stateright's consistency testers |
 //! | `shown`, `end` | states as readers see them; what the model declares about the end of a run |
 //! | `starts` | which of several initial states a run has |
+//! | `restarts` | the timers that an event restarts forever |
 //! | `effects`, `phrase` | the effects of a step in words, by importance |
 //! | `records`, `clock` | what a step records in the history; the time, and what is left of each timer |
 //! | `arrivals` | copies of messages, and messages that were overtaken |
@@ -32,6 +33,7 @@ mod namesakes;
 mod phrase;
 mod reads;
 mod records;
+mod restarts;
 mod run;
 mod shown;
 pub(super) mod starts;
