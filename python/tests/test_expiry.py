@@ -30,6 +30,65 @@ HOLDER = """
     def has_node():
         assert not holder.holds or "/lock" in zk.nodes
 """
+BUSY_HOLDER = """
+    from contextlib import suppress
+    from quorate import stores
+    timing(delay=0, tick=1)
+
+    class Holder(Node):
+        holds = has_stopped = False
+
+        async def on_state(self, state):
+            if {work}:
+                await sleep({work})
+            self.has_stopped = True
+
+        async def run(self):
+            zk.add_listener(self.on_state)
+            with suppress(stores.ZookeeperError):
+                self.holds = bool(await zk.create("/lock", ephemeral=True))
+                for _ in range({calls}):
+                    await sleep(1)
+                    send(zk.exists("/lock"))
+
+    zk, holder = stores.ZooKeeper.one(timeout=6), Holder.one()
+
+    @always
+    def has_node():
+        assert not holder.holds or holder.has_stopped or "/lock" in zk.nodes
+"""
+OVERTAKEN_HOLDER = """
+    from contextlib import suppress
+    from quorate import stores
+    timing(delay=0, tick=1)
+
+    class Holder(Node):
+        holds = False
+
+        async def on_state(self, state):
+            await sleep(1)
+            self.holds = False
+
+        async def run(self):
+            zk.add_listener(self.on_state)
+            with suppress(stores.ZookeeperError):
+                self.holds = bool(await zk.create("/lock", ephemeral=True))
+                await sleep(1)
+                {request}
+                witness.hear()
+
+    class Witness(Node):
+        has_heard = False
+
+        def hear(self):
+            self.has_heard = True
+
+    zk, holder, witness = stores.ZooKeeper.one(timeout=6), Holder.one(), Witness.one()
+
+    @always
+    def has_node():
+        assert not (witness.has_heard and holder.holds) or "/lock" in zk.nodes
+"""
 
 
 class Sessions(StoreCase):
@@ -43,6 +102,18 @@ class Sessions(StoreCase):
             self.model(HOLDER.format(after_notice=seconds, after_request=7))
             self.quorate("check model.py --partitions 1", code)
             self.quorate("""check model.py --partitions '{total=1,cut=["holder -> zookeeper"]}'""", code)
+
+    def test_a_request_in_a_partition_postpones_the_warning(self) -> None:
+        """With 6 s, kazoo gives up 4 s after its last request. So one after 1 s leaves 1 s of the lead of 2."""
+        for work, calls, code in ((1, 0, 0), (1, 1, 1), (0, 1, 0), (0, 2, 1)):
+            self.model(BUSY_HOLDER.format(work=work, calls=calls))
+            self.quorate("check model.py --partitions 1", code)
+
+    def test_a_request_that_the_partition_overtakes_postpones_it_too(self) -> None:
+        """The witness gets a message that was sent after the request, so the partition cannot have begun earlier."""
+        for request, code in (("pass", 0), ('send(zk.exists("/lock"))', 1)):
+            self.model(OVERTAKEN_HOLDER.format(request=request))
+            self.quorate("""check model.py --partitions '{total=1,cut=["holder <-> zookeeper, witness"]}'""", code)
 
     @long
     def test_a_session_has_its_whole_timeout_after_a_request(self) -> None:

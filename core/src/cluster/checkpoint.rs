@@ -8,7 +8,7 @@ use crate::model::{Countdown, InFlightAcrossSides, InFlightAtCrash};
 use crate::system::LaneKind;
 
 /// The version of the transition rules, saved with the number of nodes. It is 0 in checkpoints that predate it.
-const RULES: u32 = 7;
+const RULES: u32 = 8;
 /// Up to this version, the representative of an orbit was chosen by number. A resumed search keeps doing so.
 const RULES_BY_NUMBER: u32 = 2;
 const RULES_SHIFT: u32 = 24;
@@ -47,6 +47,7 @@ pub(super) fn restore(steps: &Steps, saved: &[u32]) -> Result<(), String> {
 /// between tasks, and the deadlocks that assumptions made. Version 5 gave databases a clock, and let calls fail to any
 /// server that is down. It also changed the sessions of ZooKeeper, which alone has ordered connections. Version 6 counts
 /// the deadlines of stores down. Version 7 corrected those after a pause, the end of sessions, and the assumption about resends.
+/// Since version 8 a request postpones the notice of a session across a partition.
 pub(super) fn follows_rules_of(words: &Words, saved: &[u32]) -> bool {
     let rules = words.rules();
     let outline = words.graphs().behaviour().outline();
@@ -67,10 +68,12 @@ pub(super) fn follows_rules_of(words: &Words, saved: &[u32]) -> bool {
         || environment.partitions.in_flight == InFlightAcrossSides::Lost;
     let has_other_times = !as_before_6 && (has_sessions || environment.pauses.total.allows_any());
     let as_before_7 = !(has_other_times || assumes_resends && loses_at_once);
+    let as_before_8 = as_before_6 || !(has_sessions && environment.partitions.total.allows_any());
     (version >= 1 || as_before_1)
         && (version >= 2 || as_before_2)
         && (version >= 4 || as_before_4)
         && (version >= 5 || as_before_5 && outline.ordered.is_empty())
         && (version >= 6 || as_before_6)
         && (version >= 7 || as_before_7)
+        && (version >= 8 || as_before_8)
 }

@@ -155,6 +155,8 @@
 //! - A notice whose delivery leaves such a timer set for its sender is overdue like any message.
 //! - The client, unless it is paused, gets its notice before the timer fires. Its lead is a third of the timer's longest
 //!   time, rounded up to ticks, less the longest delay.
+//! - A request that the partition swallows postpones the notice, as in kazoo. For two thirds of that time the notice is not
+//!   overdue, and the timer does not wait for it.
 //!
 //! # Timeouts
 //!

@@ -194,6 +194,23 @@ class Kazoo(Case):
         seconds = min(math.ceil(since_request - 2.4), 9)
         self.quorate(f"check session_end.py -p seconds={seconds}", 1, "has-node is violated")
 
+    def test_a_busy_client_gets_no_warning_before_its_session_ends(self):
+        """Only a machine that stalls for two thirds of the timeout could make kazoo give up here."""
+        observer = self.connect(self.address[1])
+        relay = Relay(self.address)
+        self.addCleanup(relay.listener.close)
+        owner = self.connect(relay.listener.getsockname()[1], timeout=12)
+        self.addCleanup(relay.passes.set)
+        owner.create("/busy", ephemeral=True)
+
+        relay.passes.clear()
+        state = owner.state
+        while observer.exists("/busy"):
+            state = owner.state
+            owner.exists_async("/busy")
+            time.sleep(1)
+        self.assertEqual(state, "CONNECTED")
+
     def test_errors_and_constants_are_those_of_kazoo(self):
         errors = [it for it in vars(_zookeeper).values() if inspect.isclass(it) and issubclass(it, Exception)]
         self.assertIn(_zookeeper.ConnectionLoss, errors)

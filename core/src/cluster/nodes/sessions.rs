@@ -3,6 +3,9 @@
 //! Take a session of 9 s, whose client pings every 3 s, and gives up after 6 s without an answer. Both ends count from
 //! the last ping. The server ends the session 9 s after it, so the client knows at least 3 s earlier. That is its *lead*.
 //!
+//! In kazoo each request counts as a ping, whether or not it arrives. So a client that sends one into the silence may
+//! wait for another 6 s. That is its *patience*.
+//!
 //! A third of a timeout is seldom a whole number of ticks, and it is rounded up. Work of 3 ticks ends within a lead of
 //! 3.3 ticks, and work of 4 does not. A lead of 4 gives the same two answers, because events at one tick have any order.
 
@@ -31,9 +34,16 @@ impl SetTimer {
 
         // The answer to the last ping may have been slow, and the client counts from its arrival.
         let delay_ticks = timing.delay.at_most.map_or(u32::MAX, u32::from);
-        let lead_ticks = ticks_rounded_up(range.end / 3, timing).saturating_sub(delay_ticks);
+        let third = range.end / 3;
+        let lead_ticks = ticks_rounded_up(third, timing).saturating_sub(delay_ticks);
+        let session = SessionEnd { client, lead_ticks, patience_ticks: ticks_rounded_up(third * 2, timing) };
 
-        Self { span: Span { earliest, ..timeout }, session: Some(SessionEnd { client, lead_ticks }), ..self }
+        Self { span: Span { earliest, ..timeout }, session: Some(session), ..self }
+    }
+
+    /// The patience of `client`, if this timer ends one of its sessions.
+    pub(crate) fn patience_of(&self, client: usize) -> Option<u32> {
+        Some(self.session.filter(|session| session.client == client)?.patience_ticks)
     }
 
     /// The lead of `client`, if this timer ends one of its sessions.

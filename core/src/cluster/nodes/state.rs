@@ -187,6 +187,8 @@ pub(crate) struct SessionEnd {
     pub(crate) client: usize,
     /// How long before the timer fires its client has noticed the silence, at least.
     pub(crate) lead_ticks: u32,
+    /// How long after a request its client may still wait for the server.
+    pub(crate) patience_ticks: u32,
 }
 
 /// A choice that is open.

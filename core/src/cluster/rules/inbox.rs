@@ -42,6 +42,10 @@ const LEFT_BITS: u32 = u8::BITS;
 /// If arrivals are tracked, a flight that still has to arrive has this much left besides its ticks.
 const OWED: u8 = 1;
 
+/// A flight that is [postponed](InboxRules::postponed) for more ticks than it has room for has this much left. It
+/// does not count down.
+const INDEFINITE: u8 = u8::MAX;
+
 /// The message of a flight.
 pub(crate) fn message_of(flight: u32) -> u32 {
     flight >> LEFT_BITS
@@ -159,9 +163,20 @@ impl InboxRules {
         left_of(flight) < self.last_left()
     }
 
-    /// Whether a flight has lasted long enough to arrive.
+    /// Whether a flight has lasted long enough to arrive. Only a postponed one has more left than a new one.
     pub(crate) fn may_arrive(self, flight: u32) -> bool {
-        left_of(flight) <= self.first_left() - self.delay.at_least
+        left_of(flight) <= self.first_left() - self.delay.at_least || left_of(flight) > self.first_left()
+    }
+
+    /// A flight that need not arrive for so many ticks, on a network that does not duplicate.
+    pub(crate) fn postponed(flight: u32, ticks: u32) -> u32 {
+        let left = u8::try_from(ticks).unwrap_or(INDEFINITE);
+        with_message(message_of(flight), left.max(left_of(flight)))
+    }
+
+    /// Whether a tick brings a flight closer to its deadline.
+    fn counts_down(self, flight: u32) -> bool {
+        self.ticks(flight) > 0 && (left_of(flight) != INDEFINITE || self.first_left() == INDEFINITE)
     }
 
     /// Adds a message that is sent now, and keeps the inbox canonical. `channel` gives the channel of a message.
@@ -283,7 +298,7 @@ impl InboxRules {
 
     /// The inbox after a tick of true time.
     pub(crate) fn aged(self, inbox: &[u32]) -> Inbox {
-        let older = inbox.iter().map(|&flight| if self.ticks(flight) == 0 { flight } else { flight - 1 });
+        let older = inbox.iter().map(|&flight| if self.counts_down(flight) { flight - 1 } else { flight });
         // The order is preserved, even if two flights become equal.
         self.without_repeats(older.collect())
     }

@@ -21,7 +21,7 @@ use super::moves::Move;
 use super::repeats::remove_replaced;
 use crate::cluster::nodes::NodeGraphs;
 use crate::cluster::rules::{Flights, message_of};
-use crate::cluster::words::Words;
+use crate::cluster::words::{Words, after_swallowed_request};
 use crate::system::{StepKind, Word};
 
 /// The connections of a cluster. Its methods edit the words of all nodes, indexed by node.
@@ -39,7 +39,7 @@ impl<'a> Connections<'a> {
     ///
     /// A request to a server that is down has two fates, so it waits for the server while a notice waits for the client.
     /// Whichever comes first, the restart or the delivery of the notice, removes the other's part.
-    pub(super) fn carry(&self, node: usize, word: Word, step: &Move<'_>, nodes: &mut [Word]) {
+    pub(super) fn carry(&self, node: usize, word: Word, step: &Move<'_>, split: Word, nodes: &mut [Word]) {
         if let Some(place) = step.place() {
             self.take_notice(node, self.words.inbox(node, word), place, nodes);
         } else if step.kind == StepKind::Restart {
@@ -47,7 +47,11 @@ impl<'a> Connections<'a> {
         }
 
         for (peer, bundle) in step.sends().filter(|(peer, _)| self.graphs.channels().are_connected(node, *peer)) {
-            self.send(node, peer, bundle, self.is_closed(node, word, step, peer), nodes);
+            let is_closed = self.is_closed(node, word, step, peer);
+            self.send(node, peer, bundle, is_closed, nodes);
+            if is_closed && self.words.rules().splits().separates(split, node, peer) {
+                nodes[node] = after_swallowed_request(self.words, peer, node, nodes);
+            }
         }
     }
 
@@ -129,6 +133,12 @@ impl<'a> Connections<'a> {
         self.words.inbox(node, word).iter().any(|flight| self.sender(node, *flight) == peer)
     }
 
+    /// Whether the inbox has a message of `peer` other than its notice.
+    fn has_request_of(&self, node: usize, word: Word, peer: usize) -> bool {
+        let mut of_peer = self.words.inbox(node, word).iter().filter(|flight| self.sender(node, **flight) == peer);
+        of_peer.any(|flight| !self.graphs.is_notice(node, message_of(*flight)))
+    }
+
     /// Closes the connections that a step of `node` from this word breaks.
     pub(super) fn after_step(&self, node: usize, word: Word, step: &Move<'_>, nodes: &mut [Word]) {
         let channels = self.graphs.channels();
@@ -150,8 +160,15 @@ impl<'a> Connections<'a> {
     /// Resets the connections of which a new partition cuts a direction.
     pub(super) fn after_split(&self, split: Word, nodes: &mut [Word]) {
         for &(one, other) in &self.graphs.behaviour().outline().connections {
-            if self.words.rules().splits().separates(split, one, other) {
-                self.reset(one, other, nodes);
+            if !self.words.rules().splits().separates(split, one, other) {
+                continue;
+            }
+
+            let directions = [(one, other), (other, one)];
+            let requests = directions.map(|(to, from)| self.has_request_of(to, nodes[to], from).then_some((to, from)));
+            self.reset(one, other, nodes);
+            for (to, from) in requests.into_iter().flatten() {
+                nodes[from] = after_swallowed_request(self.words, to, from, nodes);
             }
         }
     }

@@ -172,7 +172,7 @@ impl Steps {
 
         // Messages on a connection have their own rules for crashes and partitions. Any other message replaces the
         // earlier ones with its slot, even if it is lost itself.
-        connections.carry(node, state[node], step, &mut next);
+        connections.carry(node, state[node], step, split, &mut next);
         for (receiver, bundle) in step.sends().filter(|(to, _)| !self.graphs().channels().are_connected(node, *to)) {
             remove_replaced(words, node, receiver, bundle, &mut next);
             if split == WHOLE || !self.is_lost_between(split, node, receiver) {

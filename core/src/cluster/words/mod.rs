@@ -28,7 +28,7 @@ use parking_lot::Mutex;
 
 pub(crate) use self::cache::Row;
 use self::cache::WordCache;
-pub(crate) use self::sessions::{is_silent_session, with_sessions_in_time};
+pub(crate) use self::sessions::{after_swallowed_request, is_silent_session, with_sessions_in_time};
 use super::nodes::{NodeGraphs, NodeState, Reader, is_progress, restore_lists, restore_pairs, save_lists, save_pairs};
 use super::rules::{Inbox, Rules, message_of, most_copies};
 use crate::behaviour::{Pending, WorldView};

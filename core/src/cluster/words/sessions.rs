@@ -9,11 +9,14 @@
 //! | 6 s | the session may end | the notice is overdue |
 //! | 9 s | the session must end | the session may end, and must |
 //!
+//! That is so for an idle client. If it sends a request at 2 s, its notice is not overdue before 8 s, and the session may
+//! still end at 6 s. A client that keeps sending need not notice anything until the partition heals.
+//!
 //! A client that is paused notices nothing, and its session ends all the same.
 
 use super::Words;
 use crate::cluster::nodes::{NodeEvent, NodeState};
-use crate::cluster::rules::{WHOLE, message_of};
+use crate::cluster::rules::{Flights, InboxRules, WHOLE, message_of};
 use crate::system::Word;
 
 /// The word of `server` from which the next tick of its clock starts. `None` if a notice must arrive before that tick.
@@ -43,6 +46,39 @@ pub(crate) fn is_silent_session(words: &Words, server: usize, client: usize, sta
     words.rules().splits().separates(split, server, client)
         && ticks_to_notice(words, words.state(server, state[server]), client).is_some()
         && waiting_notice(words, client, server, state).is_some()
+}
+
+/// The word of `client` after a partition has swallowed its request to `server`. If the two have a session, the notice of
+/// the client waits for its patience. `nodes` has the words of all nodes.
+pub(crate) fn after_swallowed_request(words: &Words, server: usize, client: usize, nodes: &[Word]) -> Word {
+    let word = nodes[client];
+    if !words.rules().environment().bounds_delays() {
+        return word;
+    }
+    let Some(patience_ticks) = patience(words, server, nodes[server], client) else { return word };
+
+    let notice = words.graphs().channels().notice(client, server);
+    let mut flights = Flights::from_slice(words.inbox(client, word));
+    for flight in flights.iter_mut().filter(|flight| Some(message_of(**flight)) == notice) {
+        *flight = InboxRules::postponed(*flight, patience_ticks);
+    }
+    words.intern(client, words.state_number(client, word), flights[..].into())
+}
+
+/// The patience of `client`. `None` if it has no session at the server with this word.
+///
+/// Only the timer of a session says that there is one. If the server has yet to take its notice, that sets the timer.
+fn patience(words: &Words, server: usize, word: Word, client: usize) -> Option<u32> {
+    let graphs = words.graphs();
+    if !words.state(server, word).is_up() {
+        return None;
+    }
+
+    let mut state = words.state_number(server, word);
+    if let Some(notice) = next_notice(words, server, word, client) {
+        state = graphs.effect(server, state, NodeEvent::Deliver(notice)).state;
+    }
+    graphs.lists().timers(graphs.state(server, state)).iter().filter_map(|set| set.patience_of(client)).max()
 }
 
 /// Whether a notice waits that starts the timer of a session. A real server counts from the start of the silence.
@@ -77,9 +113,13 @@ fn ticks_to_notice(words: &Words, server: &NodeState, client: usize) -> Option<u
 
 /// The notice from `peer` to `node`, if it would be overdue without a partition.
 fn waiting_notice(words: &Words, node: usize, peer: usize, state: &[Word]) -> Option<u32> {
-    let notice = words.graphs().channels().notice(node, peer)?;
-    let mut messages = words.inbox(node, state[node]).iter().map(|flight| message_of(*flight));
-    let is_next = messages.find(|message| words.graphs().sender(node, *message) == peer) == Some(notice);
+    next_notice(words, node, state[node], peer).filter(|_| words.overdue(node, state[node]).senders.contains(&peer))
+}
 
-    (is_next && words.overdue(node, state[node]).senders.contains(&peer)).then_some(notice)
+/// The notice from `peer`, if it is the first message of that node in the inbox behind a word.
+fn next_notice(words: &Words, node: usize, word: Word, peer: usize) -> Option<u32> {
+    let notice = words.graphs().channels().notice(node, peer)?;
+    let mut messages = words.inbox(node, word).iter().map(|flight| message_of(*flight));
+
+    messages.find(|message| words.graphs().sender(node, *message) == peer).filter(|first| *first == notice)
 }
