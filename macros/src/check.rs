@@ -166,6 +166,23 @@ fn unread(property: &Property, name: &str) -> Option<Ident> {
     (!is_argument && words.only_dereferences(name)).then(|| Ident::new(name, property.ident.span()))
 }
 
+/// Where a step property takes `before` or `after` of a role, although that is a slice: the role, and the advice.
+fn end_of_several(property: &Property, several: &[Ident]) -> Option<(Ident, String)> {
+    let words = Words::of(property.body.stream());
+    let takes_end = |role: &&Ident| {
+        let name = role.to_string();
+        let has_end = words.members_of(&name).iter().any(|member| member == "before" || member == "after");
+        several.contains(role) && has_end && words.only_dereferences(&name)
+    };
+
+    let role = property.arguments.iter().find(takes_end).filter(|_| property.kind == "always_step")?;
+    let example = format!("{role}.iter().all(|node| node.after.field >= node.before.field)");
+    Some((
+        role.clone(),
+        format!("`{role}` has several nodes, each with its own `before` and `after`: write `{example}`"),
+    ))
+}
+
 fn names(declaration: &mut Declaration, report: &mut Report<'_>) {
     let roles: Vec<String> = declaration.roles().map(|role| role.ident.to_string()).collect();
     let mut is_role = |role: &Ident| {
@@ -193,7 +210,14 @@ fn names(declaration: &mut Declaration, report: &mut Report<'_>) {
     if declaration.calls.is_some() {
         readable.push("calls".to_owned());
     }
+    let several =
+        Vec::from_iter(declaration.roles().filter(|role| role.count.is_some()).map(|role| role.ident.clone()));
     declaration.properties.retain(|property| {
+        if let Some((role, advice)) = end_of_several(property, &several) {
+            report(&role, advice);
+            return false;
+        }
+
         let unknown = property.arguments.iter().find(|argument| !readable.contains(&argument.to_string()));
         let history = property.arguments.iter().find(|argument| *argument == "history" && !has_history);
         let is_live = ["eventually", "eventually_always", "leads_to"].iter().any(|kind| property.kind == kind);

@@ -17,8 +17,6 @@
 //! quorate check lease-lock --pauses '{total=1,of=["client"]}'  # violates no-late-write
 //! ```
 
-use quorate::short::pairs;
-
 /// How long a client waits after a refusal.
 const RETRY_MS: u64 = 2_000;
 /// The longest time from a client's look at its clock to its write, unless it pauses.

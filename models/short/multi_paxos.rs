@@ -23,7 +23,6 @@
 //! ```
 
 use quorate::model::{Environment, Hints};
-use quorate::short::pairs;
 
 quorate::protocol! {
     /// Multi-Paxos, with a log of commands.

@@ -14,8 +14,6 @@
 //! quorate check paxos --deviation ignore-accepted  # violates agreement
 //! ```
 
-use quorate::short::pairs;
-
 quorate::protocol! {
     /// Single-decree Paxos.
     pub protocol Paxos;

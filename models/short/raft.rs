@@ -19,7 +19,6 @@
 //! ```
 
 use quorate::model::{Environment, Hints};
-use quorate::short::pairs;
 
 quorate::protocol! {
     /// Raft, with elections and log replication.

@@ -14,7 +14,6 @@
 //! ```
 
 use Outcome::{Abort, Commit};
-use quorate::short::pairs;
 
 /// A real participant asks until it gets an answer. A check that needs more reports `enough-resends`.
 const INQUIRIES_MAX: usize = 2;

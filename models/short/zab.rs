@@ -22,8 +22,6 @@
 //! quorate check zab --deviation own-history --property agreement  # violates agreement
 //! ```
 
-use quorate::short::pairs;
-
 quorate::protocol! {
     /// Zab, with discovery, synchronisation and broadcast.
     pub protocol Zab;

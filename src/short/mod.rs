@@ -91,6 +91,7 @@
 //! The arguments say what the body reads: roles, `history`, `calls`, `in_flight`, `params` and `protocol`. A role is a
 //! [`Seen`] node, or a slice of them. If the protocol has only `calls`, they are also its `history`. In `always_step` a node,
 //! the history, the calls and the messages are each a [`Change`], and the body is evaluated for the steps that change one of them.
+//! A role with several nodes is a slice of changes there: `server.iter().all(|n| n.after.term >= n.before.term)`.
 //!
 //! The evidence is the fields that the body names. For a sentence of your own, write `-> Option<Evidence>` before the
 //! body, and return what a [long property](crate::model::Property) returns.
@@ -166,6 +167,7 @@ pub use setup::{NoChoice, NoTimer};
 pub mod prelude {
     pub use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
+    pub use super::pairs;
     pub use crate::Id;
     pub use crate::model::{Ids, Sequential};
     pub use crate::system::{Evidence, Fairness, Level};

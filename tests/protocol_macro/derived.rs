@@ -26,6 +26,7 @@ mod poll {
 
         always bounded(chair, voter) { voter.iter().filter(|v| v.is_counted).count() <= chair.votes.len() }
         always alike(voter) { voter[0].never == 0 && voter[0] == voter[1] }
+        always paired(voter) { pairs(voter).all(|(a, b)| a.is_counted == b.is_counted || a.is_unusual()) }
         always uncounted(voter) { voter.iter().all(|v| v.is_up() || !v.is_counted) }
         always_step grows(voter) { voter.iter().any(|v| v.after.never > v.before.never) }
         always_step stays(voter) { voter.iter().all(|v| v.after.never == v.before.never) }
@@ -37,6 +38,12 @@ mod poll {
     impl Rename for Receipt {
         fn rename(&self, names: &Renaming<'_>) -> Self {
             Self(names.id(self.0))
+        }
+    }
+
+    impl Voter {
+        fn is_unusual(&self) -> bool {
+            self.never > 0
         }
     }
 
@@ -87,6 +94,12 @@ fn the_full_search_does_not_take_the_guess_for_a_declaration() {
 #[test]
 fn two_nodes_are_compared_in_all_their_fields() {
     assert_has(&check("--property alike"), "alike is violated after 2 steps");
+}
+
+/// The evidence has the result of a call only if the macro has followed the nodes up to that call.
+#[test]
+fn a_condition_on_pairs_reads_only_what_it_takes_from_them() {
+    assert_has(&check("--property paired"), "is_unusual() = false");
 }
 
 #[test]

@@ -1,6 +1,6 @@
 //! Follows the nodes through a condition, and collects the fields that it takes from them.
 //!
-//! A node may pass through variables, patterns, tuples and the adapters of iterators. It may end in a [`Call`].
+//! A node may pass through variables, patterns, tuples, `pairs` and the adapters of iterators. It may end in a [`Call`].
 //! Anywhere else it *escapes*, for example into a comparison, and the methods here return `None`.
 
 use quote::ToTokens;
@@ -8,6 +8,7 @@ use syn::parse::{ParseStream, Parser};
 use syn::punctuated::Punctuated;
 use syn::{Block, Expr, ExprCall, ExprMethodCall, Ident, Macro, Member, Pat, Stmt, Token};
 
+use super::pairs::is_pairs;
 use super::{Call, Words, is_in, matched};
 
 /// Methods that return some of their receiver's items.
@@ -202,6 +203,14 @@ impl Fields {
     }
 
     fn function(&mut self, call: &ExprCall) -> Option<Shape> {
+        if let [items] = Vec::from_iter(&call.args)[..]
+            && !self.variables.iter().any(|(name, _)| name == "pairs")
+            && is_pairs(&call.func)
+        {
+            let item = self.expression(items)?.item()?;
+            return Some(Shape::tuple(vec![item.clone(), item]).many());
+        }
+
         self.plain([&*call.func])?;
         let mut role = None;
         let mut arguments = Vec::new();

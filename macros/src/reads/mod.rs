@@ -9,6 +9,7 @@
 
 mod calls;
 mod fields;
+mod pairs;
 mod stutter;
 
 use proc_macro2::{Delimiter, TokenStream, TokenTree};
@@ -112,6 +113,7 @@ mod tests {
             "node.iter().filter_map(|n| n.x).all(|n| node.iter().any(|a| a.x.is_some_and(|(_, w)| w == n.y)))",
             "node.iter().enumerate().all(|(i, a)| node[..i].iter().zip(0..).all(|(b, j)| i == j || agree(&a.x, &b.x)))",
             "let up: Vec<_> = node.iter().filter(|n| n.is_up()).collect(); up.windows(2).all(|w| w[0].x.fits(w[1].x))",
+            "quorate::short::pairs(node.iter().filter(|n| n.x > 0)).all(|(a, b)| a.x != b.x)",
             "for n in node { if let Some(y) = n.x { return y.is_good(); } } true",
             r#"let n = node.iter().find(|n| n.x > 1)?; Some(Evidence::new(format!("{name} {:?}", n.id())))"#,
         ] {
@@ -146,6 +148,7 @@ mod tests {
             "fn leads(_: &Node) -> bool { true } leads(&node[0])",
             "node.iter().any(|n| n.clone().x)",
             "agree(node)",
+            "quorate::short::pairs(node).all(|(a, b)| a == b)",
             "let rest = 1..; agree(&node[rest])",
             "node[0].term > 1 || node[0] == node[1]",
             "node.iter().all(|a| node.iter().all(|b| a.term > 1 || a != b))",
