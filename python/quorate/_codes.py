@@ -55,6 +55,14 @@ _ADDED_SINCE_0_7 = {
     },
 }
 """The functions that 0.7 lacks too."""
+_ADDED_SINCE_0_8 = {
+    "<quorate.stores._key_budget>": {"<module>"},
+    "<quorate.stores._node>": {"<module>.Store._update_timer", "<module>.Store._with_budget"},
+    "<quorate.stores._redis>": {
+        f"<module>.Redis.{it}" for it in ("_name_assumptions.<genexpr>", "_omissions", "disconnected")
+    },
+}
+"""The functions that 0.8 lacks too."""
 _RESERVED = {
     "<quorate.stores._node>": 2 if sys.version_info >= (3, 12) else 4,
     "<quorate.stores._released>": 19 if sys.version_info >= (3, 12) else 27,
@@ -65,6 +73,7 @@ _added_numbers = count(-1, -1)
 _later_numbers = count(-10_000, -1)
 _numbers_since_0_6 = count(-20_000, -1)
 _numbers_since_0_7 = count(-30_000, -1)
+_numbers_since_0_8 = count(-40_000, -1)
 
 
 def register(module: CodeType, scope: dict[str, Any]) -> None:
@@ -80,6 +89,8 @@ def register(module: CodeType, scope: dict[str, Any]) -> None:
             numbers = _numbers_since_0_6
         elif name in _ADDED_SINCE_0_7.get(module.co_filename, ()):
             numbers = _numbers_since_0_7
+        elif name in _ADDED_SINCE_0_8.get(module.co_filename, ()):
+            numbers = _numbers_since_0_8
         number = code_numbers[id(code)] = next(numbers)
         codes[number] = (code, scope)
         for inner in code.co_consts:

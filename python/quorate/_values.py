@@ -4,10 +4,11 @@ from __future__ import annotations
 
 import builtins
 import sys
+from functools import cache
 from types import BuiltinFunctionType, CellType, FunctionType, ModuleType
 
 from ._codes import code_numbers, codes
-from ._context import context, refuse, suggestion
+from ._context import LOADING, context, refuse, suggestion
 from ._frames import Awaitable
 from ._order import Dict, FrozenSet, Set, items_of
 
@@ -34,6 +35,8 @@ constant_numbers: dict[int, int] = {}
 tokens: dict[str, str] = {}
 """The pairs that the model's stores hand out as opaque values, by their first member: the words before the second."""
 _names: dict[Any, str | None] = {}
+_classes_by_name: dict[str, type] = {}
+"""What `find` has found since the model has loaded, which can then bind no name again."""
 
 
 class NodeId:
@@ -62,7 +65,7 @@ class Opaque:
         return type(self), (self.json,)
 
     def __eq__(self, other: object) -> bool:
-        return isinstance(other, Opaque) and _same(self.json, other.json)
+        return isinstance(other, Opaque) and is_same(self.json, other.json)
 
     def __hash__(self) -> int:
         return 0
@@ -84,12 +87,12 @@ class Token(tuple):  # type: ignore[type-arg]
         return f"<{tokens[self[0]]} {self[1]!r}>"
 
 
-def _same(one: Any, other: Any) -> bool:
+def is_same(one: Any, other: Any) -> bool:
     """Equality of JSON, in which true is not 1."""
     if type(one) is not type(other) or one != other:
         return False
     keys = one if type(one) is dict else range(len(one)) if type(one) is list else ()
-    return all(_same(one[key], other[key]) for key in keys)
+    return all(is_same(one[key], other[key]) for key in keys)
 
 
 class Handle:
@@ -123,12 +126,16 @@ def name_of(value: Any) -> str | None:
 
 
 def find(name: str) -> Any:
+    if name in _classes_by_name:
+        return _classes_by_name[name]
     module, _, path = name.partition(":")
     if module.startswith("quorate."):
         __import__(module)
     found: Any = sys.modules.get(module)
     for part in filter(None, path.split(".")):
         found = getattr(found, part, None)
+    if isinstance(found, type) and context.phase is not LOADING:
+        _classes_by_name[name] = found
     return found
 
 
@@ -187,6 +194,7 @@ def note_constants(modules: list[dict[str, Any]]) -> None:
             constants.append((name, value))
 
 
+@cache
 def is_value_class(kind: type) -> bool:
     is_named_tuple = issubclass(kind, tuple) and hasattr(kind, "_fields")
     return is_named_tuple or hasattr(kind, "__dataclass_fields__") or hasattr(kind, "__members__")

@@ -1,4 +1,4 @@
-"""The option `on_change` of etcd and ZooKeeper."""
+"""The option `on_change` of Redis, etcd and ZooKeeper."""
 
 from support import StoreCase
 
@@ -50,6 +50,31 @@ class OnChange(StoreCase):
         body = 'await fails(store.create("/k", 1, ephemeral=True), stores.ZookeeperError)'
         store = "stores.ZooKeeper.one(expiries=1, on_change=changes.add)"
         self.assert_changes(store, body, '(client, "/k", None, 1), (None, "/k", 1, None)')
+
+    def test_equal_values_of_other_types_are_a_change(self) -> None:
+        for store, write in (
+            ('Redis.one(data={"/k": (1,)}', "set"),
+            ('Etcd.one(keys={"/k": (1,)}', "put"),
+            ('ZooKeeper.one(nodes={"/k": (1,)}', "set"),
+        ):
+            body = f'await store.{write}("/k", (True,))'
+            self.assert_changes(f"stores.{store}, on_change=changes.add)", body, '((client, "/k", (1,), (True,)),)')
+
+    def test_redis_reports_each_command_of_a_transaction(self) -> None:
+        body = 'await store.multi(None, ("set", "k", 1), ("incr", "k"), ("delete", "k"))'
+        expected = '(client, "k", None, 1), (client, "k", 1, 2), (client, "k", 2, None)'
+        self.assert_changes("stores.Redis.one(on_change=changes.add)", body, expected)
+
+    def test_redis_reports_an_item_that_a_waiting_client_pops_at_once(self) -> None:
+        body = 'await gather(store.blpop("k"), store.rpush("k", 1))'
+        tail = "@no_deadlock\ndef complete(): return [it[2:] for it in changes.all] == [(None, [1]), ([1], None)]"
+        self.script(
+            "stores.Redis.one(on_change=changes.add)",
+            body,
+            HISTORY.replace("old, new),", "old and [*old], new and [*new]),"),
+            tail,
+        )
+        self.quorate("check model.py", 0)
 
     def test_an_observer_that_is_no_method_is_refused(self) -> None:
         for kind in ("Etcd", "ZooKeeper"):

@@ -89,6 +89,7 @@ pub(crate) const LIBRARY: &[(&str, &str)] = &modules![
     "stores/__init__",
     "stores/_bucket",
     "stores/_etcd",
+    "stores/_key_budget",
     "stores/_node",
     "stores/_queue",
     "stores/_redis",

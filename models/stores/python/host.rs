@@ -39,7 +39,8 @@ pub(super) fn act<T: Hosted>(request: &Term) -> Option<Term> {
         _ = before.catch_up();
     }
     let calls = or_default(&request["live"][1])?;
-    let mut host = Host { store: before.clone(), calls, replies: vec![], timers: vec![], caveats: vec![] };
+    let mut host =
+        Host { store: before.clone(), calls, replies: vec![], timers: vec![], caveats: vec![], stages: vec![] };
     let client = Id::read(&request["client"]);
     match action.as_str() {
         "call" => host.call(client?, request, T::serve)?,
@@ -47,7 +48,12 @@ pub(super) fn act<T: Hosted>(request: &Term) -> Option<Term> {
         "catch_up" => host.apply(None, T::catch_up),
         "end_script" => host.apply(None, T::end_script),
         "withdraw" => host.withdraw(&request["reply"]),
-        "close" => host.close(client?, Option::read(&request["session"])?.as_ref()),
+        "close" => {
+            if request["is_timed"] == Term::Bool(true) {
+                host.name_prompt_end_of_waits(client?);
+            }
+            host.close(client?, Option::read(&request["session"])?.as_ref());
+        }
         "expire" => {
             let timer = Expiry::read(&request["timer"])?;
             host.apply(None, |store| store.expire(&timer));
@@ -99,6 +105,8 @@ struct Host<T> {
     /// Each is a timer, and the bounds of its time unless it is cancelled.
     timers: Vec<Term>,
     caveats: Vec<Caveat>,
+    /// For an observer: the [stages](Hosted::stages) of the command.
+    stages: Vec<Term>,
 }
 
 impl<T: Hosted> Host<T> {
@@ -131,6 +139,9 @@ impl<T: Hosted> Host<T> {
             self.apply(None, |_| Effects::default());
         } else {
             let command = T::request(&request["command"])?;
+            if request["observed"] != Term::Null {
+                self.stages = self.store.stages(session, &command);
+            }
             self.apply(Some(&command), |store| serve(store, session, &command));
         }
         Some(())
@@ -156,6 +167,16 @@ impl<T: Hosted> Host<T> {
             self.calls.withdraw(|caller| items(caller).and_then(<[_]>::first) == Some(reply))
         {
             self.apply(None, |store| store.disconnect(session));
+        }
+    }
+
+    /// A backend of PostgreSQL does not read its connection while it waits for a lock. An untimed check covers that,
+    /// because the notice may come at any later moment. In a timed check it comes within the delay.
+    fn name_prompt_end_of_waits(&mut self, client: Id) {
+        if self.store.waits().iter().any(|(waiter, _)| waiter.client() == client) {
+            self.caveats.push(Caveat::Kinder(
+                "a statement that waits for a lock ends with its connection; in PostgreSQL it keeps its locks, and still runs",
+            ));
         }
     }
 
@@ -214,8 +235,11 @@ impl<T: Hosted> Host<T> {
 
     fn into_answer(self, request: &Term, before: &T) -> Term {
         let (stored, live) = self.store.save();
-        let observed = String::read(&request["observed"])
-            .map(|part| ("observed", differences([item(&request["stored"], &part), item(&stored, &part)])));
+        let observed = String::read(&request["observed"]).map(|part| {
+            let versions = [&request["stored"]].into_iter().chain(&self.stages).chain([&stored]);
+            let parts = Vec::from_iter(versions.map(|version| item(version, &part)));
+            ("observed", list(parts.windows(2).map(|pair| differences([pair[0], pair[1]]))))
+        });
 
         let state = [("stored", stored), ("live", tuple([live, self.calls.term()]))];
         Term::record(state.into_iter().filter(|(key, part)| request[*key] != *part).chain(observed).chain([

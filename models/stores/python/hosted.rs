@@ -32,6 +32,11 @@ pub(super) trait Hosted: Store {
         Effects::default()
     }
 
+    /// What `stored` would be after each part of a request that may change one key several times.
+    fn stages(&self, session: Session, request: &Self::Request) -> Vec<Term> {
+        Vec::new()
+    }
+
     /// Handles the deadlines that have passed in a pause, if the server does that before a command.
     fn catch_up(&mut self) -> Effects<Self::Reply> {
         Effects::default()

@@ -12,7 +12,7 @@
 //! | `end_script` | | follows the last of these in a step |
 //! | `read` | as `script` | the same for a property; the answer has only `replies` |
 //! | `withdraw` | `reply` | forgets the waiting call whose caller begins with this |
-//! | `close` | `client`, `session` | closes that session, or without one all sessions of the client |
+//! | `close` | `client`, `session`, `is_timed` | closes that session, or without one all sessions of the client |
 //! | `expire` | `timer` | handles a timer |
 //! | `catch_up` | | expires the keys whose deadlines have passed in a pause, as each command does first |
 //! | `choose` | `option` | takes an option from the `choices` of the last answer |
@@ -23,7 +23,8 @@
 //! | `label` | `command`, `timer` or `option` | returns its `label` |
 //!
 //! With `is_former`, an action follows the rules of version 0.4. With `observed`, the name of a part of `stored`, the
-//! answer has `observed` too: each key of that part whose entry has changed, with the old entry and the new one.
+//! answer has `observed` too. It has a list for each stage of the action, such as a command of a transaction: each key of
+//! that part whose entry has changed, with the old entry and the new one.
 //!
 //! The answer has `stored` and `live` if they have changed, and `events`, `replies`, `choices`, `timers`, `changes` and
 //! `caveats`; or else a `refusal`. A statement of SQL may have functions of rows. Then the answer may be what it `needs`,

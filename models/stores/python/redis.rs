@@ -102,6 +102,22 @@ impl Hosted for Redis {
         expiries.followed_by(self.announce(vec![(session, reply)].into()))
     }
 
+    /// A transaction has several commands. After the last one, a client that waits may pop what was just pushed.
+    fn stages(&self, session: Session, request: &Request) -> Vec<Term> {
+        let mut stages = Vec::new();
+        // `run` lacks this command, which changes no key.
+        if matches!(request, Request::Command(words) if words.first().is_some_and(|it| it.upper() == "SUBSCRIBE")) {
+            return stages;
+        }
+
+        self.clone().run(&session, request, &mut |redis, command| {
+            let executed = redis.call_without_waiting(command);
+            stages.push(redis.save().0);
+            executed
+        });
+        stages
+    }
+
     fn catch_up(&mut self) -> Effects<Reply> {
         self.expire_overdue()
     }

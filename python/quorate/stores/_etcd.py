@@ -167,21 +167,12 @@ class Etcd(Store):
 
     _kind = "etcd"
     _shown_as = {"stored": "keys"}
-    _has_budget = False
 
     @classmethod
     def _configure(cls, keys: Any = None, expiries: int | None = None, on_change: Any = None) -> dict[str, Any]:
         first = [_txn([], [("put", key, value)]) for key, value in dict.items(keys or {})]
-        given = {"_first_commands": first, **observed_by(on_change)}
-        if expiries is None:
-            return given
-        # A subclass may have a field of this name.
-        if "expiries" in cls._fields:
-            return {**given, "expiries": cls._with_firsts({"expiries": expiries})._fields["expiries"]}
-        if type(expiries) is not int or expiries < 0:
-            refuse(f"`expiries` is a whole number from 0, not {expiries!r}")
         budget = {"expiries_left": durable(expiries), "miss_renewal": _Budget.miss_renewal}
-        return {**given, **budget, "_has_budget": True, "_is_connected": True}
+        return {"_first_commands": first, **observed_by(on_change), **cls._with_budget(expiries, budget)}
 
     @classmethod
     def _omissions(cls) -> list[str]:

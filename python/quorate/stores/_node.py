@@ -16,7 +16,7 @@ from .._environment import settings
 from .._nodes import Node, Ref, durable, replace_choices
 from .._tasks import answer, defer
 from .._tasks.names import task_of
-from .._values import BYTES_KEY, Encoded, Opaque, decode, encode, known_classes
+from .._values import BYTES_KEY, Encoded, Opaque, decode, encode, is_same, known_classes
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
@@ -198,6 +198,8 @@ class Store(Node):
     _first_commands: ClassVar[Any] = ()
     _durability: ClassVar[str] = "always"
     _change_observer: ClassVar[Callable[[Any, Any, Any, Any], object] | None] = None
+    _has_budget: ClassVar[bool] = False
+    """Whether it has the option `expiries` of etcd and Redis."""
     _expires_on_access: ClassVar[bool] = False
     """Whether each command tests deadlines, so that the store needs a clock if it can pause."""
 
@@ -257,6 +259,18 @@ class Store(Node):
         given = cls._configure(**{key: firsts.pop(key) for key in options if key in firsts})
         kind: Any = type(cls.__name__, (cls,), {**given, "__module__": cls.__module__})
         return super(Store, kind).many(count, symmetric, name=name, **firsts)  # type: ignore[return-value]
+
+    @classmethod
+    def _with_budget(cls, expiries: Any, budget: Json) -> Json:
+        """The class attributes for the option `expiries`, with those in `budget`. Each client gets a connection."""
+        if expiries is None:
+            return {}
+        # A subclass may have a field of this name.
+        if "expiries" in cls._fields:
+            return {"expiries": cls._with_firsts({"expiries": expiries})._fields["expiries"]}
+        if type(expiries) is not int or expiries < 0:
+            refuse(f"`expiries` is a whole number from 0, not {expiries!r}")
+        return {**budget, "_has_budget": True, "_is_connected": True}
 
     @classmethod
     def _omissions(cls) -> list[str]:
@@ -362,7 +376,7 @@ class Store(Node):
         self._act("close", {"client": encode(self.sender), "session": encode(session)})
 
     def disconnected(self) -> None:
-        self._act("close", {"client": encode(self.sender)})
+        self._act("close", {"client": encode(self.sender), "is_timed": settings.is_timed()})
 
     def expiry(self, timer: Any) -> None:
         self._act("expire", {"timer": encode(timer)})
@@ -416,14 +430,8 @@ class Store(Node):
         if done["changes"] or all(effect[:1] != ["note"] for effect in context.effects):
             context.effects[:] = [effect for effect in context.effects if effect != ["note", ""]]
             emit("note", done["changes"])
-        for encoded, *ms in done["timers"]:
-            timer = decode(encoded)
-            if ms:
-                self.set_timer(self.expiry, timer, ms=(ms[0], ms[1]))
-                if timer[0] == "Session":
-                    emit("ends_session", timer[1][0]._id)
-            else:
-                self.cancel_timer(self.expiry, timer)
+        for timer, *ms in done["timers"]:
+            self._update_timer(decode(timer), ms)
         replace_choices(self, self.continue_command, decode(done["choices"]))
         for kind, text in done["caveats"]:
             caveat(kind, text)
@@ -434,15 +442,24 @@ class Store(Node):
             if caller[0] != "here":
                 self._pass_on(caller, outcome)
         if "observed" in done:
-            self._report_changes(None if action in ("expire", "catch_up") else self.sender, decode(done["observed"]))
+            for changes in decode(done["observed"]):
+                self._report_changes(None if action in ("expire", "catch_up") else self.sender, changes)
         return [reply for reply in replies if reply[0][0] == "here"]
 
+    def _update_timer(self, timer: Any, ms: list[int]) -> None:
+        """`ms` has the bounds of its time, and is empty to cancel it."""
+        if not ms:
+            return self.cancel_timer(self.expiry, timer)
+        self.set_timer(self.expiry, timer, ms=(ms[0], ms[1]))
+        if timer[0] == "Session":
+            emit("ends_session", timer[1][0]._id)
+
     def _report_changes(self, client: Any, changes: list[Any]) -> None:
-        """Each change is a key, with its entries before and after an action. A missing one is None."""
+        """Each change is a key, with its entries before and after a command. A missing one is None."""
         observer: Any = type(self)._change_observer
         for key, *entries in sorted(changes, key=lambda change: repr(change[0])):
             old, new = (None if entry is None else self._value_of_entry(entry) for entry in entries)
-            if old != new or None in entries:
+            if None in entries or not is_same(encode(old), encode(new)):
                 observer(client, key, old, new)
 
     @classmethod

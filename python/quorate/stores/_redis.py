@@ -3,13 +3,14 @@
 from __future__ import annotations
 
 from .._clock import deadline_commands
-from .._context import Lacking, refuse, suggestion
-from .._environment import milliseconds, note_duration
+from .._context import Lacking, context, refuse, suggestion
+from .._environment import milliseconds, note_duration, settings
 from .._nodes import Local, label, local
 from .._order import items_of
 from .._tasks.waits import running
 from .._values import known
 from ._comparisons import BYTES, FLAG, NOT_SET, expects_none, warn_of
+from ._key_budget import key_budget, release_keys
 from ._node import Queued, Store, as_is, as_list, caveat, command, flag, form, forms, number, observed_by, only_remote
 from ._released import formerly, with_nx_third
 from ._session import Session, ignored, open_stream
@@ -28,6 +29,7 @@ if TYPE_CHECKING:
 _DURABILITIES = ("none", "everysec", "always")
 _CONVERTED = ("HGETALL", "LRANGE", "MGET", "MSET", "PING", "PSETEX", "SET", "SETEX")
 """The commands whose plain reply is not equal to what redis-py makes of it."""
+_REPEATS = "a command that runs twice, because redis-py repeats it after a lost connection"
 _INSTEAD = {
     "eval": "write the script as a method of a subclass",
     "lock": "use `set(name, unique_token(), nx=True, ex=...)` and `compare_and_delete`",
@@ -151,7 +153,10 @@ class Redis(Store):
     In `data`, a dict becomes a hash, and lists and sets become those of Redis. `ttl` is in milliseconds.
 
     `on_change` is a method of the history. It gets `client, key, old, new` for each value that a command or an expiry
-    changes. A missing value is None, and so is the client of an expiry. A restart reports nothing.
+    changes, also within `multi`. A missing value is None, and so is the client of an expiry. A restart reports nothing.
+
+    Without timed mode a key with a time to live may expire at any moment. With `expiries`, that happens only so often.
+    Otherwise a key then lasts until the client that has set its time loses the connection.
     """
 
     _kind = "redis"
@@ -167,7 +172,12 @@ class Redis(Store):
 
     @classmethod
     def _configure(
-        cls, data: Any = None, ttl: Any = None, durability: str = "none", on_change: Any = None
+        cls,
+        data: Any = None,
+        ttl: Any = None,
+        durability: str = "none",
+        on_change: Any = None,
+        expiries: int | None = None,
     ) -> dict[str, Any]:
         if durability not in _DURABILITIES:
             refuse(f"`durability` is one of {', '.join(_DURABILITIES)}{suggestion(str(durability), _DURABILITIES)}")
@@ -177,7 +187,13 @@ class Redis(Store):
                 refuse("`ttl` gives keys of `data` their time to live, in whole milliseconds")
             note_duration(ms)
             first.append(("PEXPIRE", key, ms))
-        return {"_first_commands": first, "_durability": durability, **observed_by(on_change)}
+        budget = cls._with_budget(expiries, key_budget(expiries))
+        return {"_first_commands": first, "_durability": durability, **observed_by(on_change), **budget}
+
+    @classmethod
+    def _omissions(cls) -> list[str]:
+        is_limited = cls._has_budget and not settings.is_timed()
+        return ["keys that expire while their client is connected, beyond `Redis.one(expiries=)`"] * is_limited
 
     @classmethod
     def _countdown(cls) -> str:
@@ -195,6 +211,14 @@ class Redis(Store):
     def _name_assumptions(self, has_crashed: bool) -> None:
         super()._name_assumptions(has_crashed)
         warn_of(BYTES)
+        if has_crashed and any(settings.is_connected(self.me, node) for node in context.nodes):
+            caveat("not-explored", _REPEATS)
+
+    def disconnected(self) -> None:
+        super().disconnected()
+        caveat("not-explored", _REPEATS)
+        if self._has_budget:
+            release_keys(self)
 
     @property
     def data(self) -> dict[Any, Any]:
@@ -552,6 +576,8 @@ class Redis(Store):
 
         That is like `CLIENT TRACKING ON BCAST`.
         """
+        if channel == "__keyspace__" and settings.is_timed():
+            caveat("not-explored", "the notice of an expiry that comes late, as it does from a Redis with many keys")
         return open_stream(only_remote(self, "subscribe"), ("SUBSCRIBE", channel), _payload)
 
     @local

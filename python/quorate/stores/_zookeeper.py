@@ -266,6 +266,7 @@ def _read(store: Any, part: str, name: str, path: str, watch: Watcher) -> Reply[
     if watch is None:
         return _request(store, part, (name, _path(path), False))
     only_remote(store, "watch")
+    caveat("not-explored", "a watch whose callback runs after later answers, as it can in kazoo's thread for callbacks")
     return _request(store, part, (name, _path(path), True), (_path(path), name == "Children", _callback(watch)))
 
 
