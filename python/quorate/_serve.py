@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import gc
 import io
 import json
 import signal
@@ -34,6 +35,7 @@ from ._order import orders
 from ._output import Discard, during_search
 from ._probes import reached
 from ._properties import conditions, read
+from ._reruns import is_rerun_due
 from ._tasks import CancelledError
 from ._tasks.dormant import addressee
 from ._values import decode, encode, fields_of, restore
@@ -51,6 +53,8 @@ TICK_SECONDS = 0.25
 CALL_TICKS, LOAD_TICKS = 8, 60
 LINES_MAX = 50_000
 """An endless loop is reported at this line of its execution, which is the same in every run."""
+GARBAGE_MAX = 20_000
+"""The objects after which Python looks for cycles. With its default, the collector runs within most calls."""
 
 _to_json = json.JSONEncoder(check_circular=False, separators=(",", ":")).encode
 _from_json = json.JSONDecoder().raw_decode
@@ -215,6 +219,9 @@ class _Server:
         self.ticks_left = None
         if context.mistake:
             raise context.mistake
+        # The code and the syntax trees stay to the end, and each collection would visit them again.
+        gc.freeze()
+        gc.set_threshold(GARBAGE_MAX)
         traits = {"repeats": True, "labels": True, "probes": True, "compares": True, "interpreter": sys.executable}
         traits |= {"sources": True, "explains": True, "shows": True, "forgets": True, "falsifies": True}
         traits["diagrams"] = True
@@ -260,7 +267,7 @@ class _Server:
         return {"source": recording.excerpts(), "printed": printed.getvalue().encode(errors="replace").decode()}
 
     def call(self, request: Json) -> Json:
-        """Runs a call at least twice, and in each order of the sets and dicts that it iterates over."""
+        """Runs a call in each order of the sets and dicts that it iterates over, or else perhaps twice."""
         try:
             first = self.run(request, _first_order)
         except Cut as bound:
@@ -271,10 +278,10 @@ class _Server:
         except _Endless:
             self.locate(request)
             raise
-        if request["op"] in ("label", "show"):
+        has_orders = bool(orders.counts)
+        if request["op"] in ("label", "show") or not (has_orders or is_rerun_due(request)):
             return first
         sys.stdout = self.discard
-        has_orders = bool(orders.counts)
         for pick in orders.others() if has_orders else (_first_order,):
             other = self.run(request, pick)
             if other != first and _essence(other) != _essence(first):

@@ -18,6 +18,7 @@ from ._tasks.reader import Reader
 from ._tasks.repeats import verified
 from ._tasks.sessions import rename_apart
 from ._tasks.task import Task, key_of
+from ._tasks.unawaited import loop_after_unawaited
 from ._tasks.waits import Wait, running
 from ._tasks.writer import Writer
 from ._values import Seen, encode, encode_named, fields_of, has_mutable_part, members, restore
@@ -42,6 +43,8 @@ def step(request: Json) -> Json:
     has_clock = settings.last_tick() and (me._role._has_own_code() or calls_functions)
     if op == "tick" and me._role.on_tick is Node.on_tick and not has_clock:
         return {"state": state, "effects": [], **({QUESTIONS: []} if me._role._is_store else {})}
+    if op == "message" and not me._role._is_store and (outcome := _outcome_of_unawaited(request)):
+        return outcome
     running.node = node = restore(me._role, state)
     object.__setattr__(node, "me", me)
     object.__setattr__(node, "sender", context.nodes[request["from"]] if op == "message" else None)
@@ -83,6 +86,18 @@ def step(request: Json) -> Json:
     if "partial" in request and loop.touched is not None and not (loop.clients or is_bounded(request)):
         outcome["touched"] = [encode(key) for key in loop.touched]
     return bounded(request, outcome, (TASKS,))
+
+
+def _outcome_of_unawaited(request: Json) -> Json | None:
+    state = request["state"]
+    if (tasks := loop_after_unawaited(request, state.get(TASKS, {}))) is None:
+        return None
+    return {"state": _with_tasks(state, tasks), "effects": [], **({"touched": []} if "partial" in request else {})}
+
+
+def _with_tasks(state: Json, tasks: Json | None) -> Json:
+    fields = {name: value for name, value in state.items() if name != TASKS}
+    return {**fields, TASKS: tasks} if tasks else fields
 
 
 def _outcome_of_store(request: Json, node: Any, loop: Loop) -> Json:
@@ -274,8 +289,7 @@ def forget_call(request: Json) -> Json:
     if not (left := forget(tasks, request["peer"], request["received"], request["value"])):
         return {}
     tasks, message = left
-    fields = {name: value for name, value in (state or {}).items() if name != TASKS}
-    return {"state": {**fields, TASKS: tasks} if tasks else fields, "value": message}
+    return {"state": _with_tasks(state or {}, tasks), "value": message}
 
 
 def corrupt(request: Json) -> Json:

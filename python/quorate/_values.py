@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import builtins
 import sys
-from functools import cache
 from types import BuiltinFunctionType, CellType, FunctionType, ModuleType
 
 from ._codes import code_numbers, codes
@@ -194,7 +193,6 @@ def note_constants(modules: list[dict[str, Any]]) -> None:
             constants.append((name, value))
 
 
-@cache
 def is_value_class(kind: type) -> bool:
     is_named_tuple = issubclass(kind, tuple) and hasattr(kind, "_fields")
     return is_named_tuple or hasattr(kind, "__dataclass_fields__") or hasattr(kind, "__members__")

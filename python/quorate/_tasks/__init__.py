@@ -10,6 +10,7 @@ that can continue does so in a step of its own, so that every message, timer and
 | `calls` | calls to other nodes, and their answers |
 | `identity`, `excess` | calls where the network makes copies; calls of a loop beyond its bound |
 | `reads`, `repeats` | which calls only read; how a retry replaces one |
+| `unawaited` | answers that a node takes without decoding its tasks |
 | `sessions` | keeps the names of sessions apart |
 | `task` | a task, with its cancellation and its timeouts |
 | `loop` | the scheduler of one node |

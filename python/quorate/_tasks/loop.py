@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from functools import cache
+
 from .._context import context, emit, refuse
 from .._environment import settings
 from .._frames import Frame, loose, resumable
@@ -67,6 +69,9 @@ class Loop:
         state = {name: encode(getattr(self, name)) for name in COUNTS if getattr(self, name)}
         if self.closed_sessions.keys() == {MAIN}:
             state["closed_sessions"] = self.closed_sessions[MAIN]
+        if not (self.tasks or self.calls.open or writer.of_fields.handles):
+            return state
+
         tasks = []
         for task in self.ordered():
             writer.owner = task.key
@@ -218,7 +223,7 @@ class Loop:
     def _can_be_seen(self, asking: Asking | None) -> bool:
         """Whether other code can learn that a call is done before the task that awaits it has continued."""
         # With `shield`, the task itself can look at the call after its deadline.
-        is_at_hand = id(asking) in self.in_fields or mentions.uses("shield")
+        is_at_hand = id(asking) in self.in_fields or _uses_shield()
         return is_at_hand and any(map(mentions.may_read, ("cancel", "done", "result")))
 
     def _can_be_overtaken(self, sender: Any) -> bool:
@@ -290,6 +295,11 @@ class Loop:
                 yield None if part.is_blocking else (part, self.calls.peers(part))
             elif isinstance(part, Task) and not part.is_done and id(part) not in seen:
                 yield from self._leaves(part, seen)
+
+
+@cache
+def _uses_shield() -> bool:
+    return mentions.uses("shield")
 
 
 def _maps(**maps: list[Any]) -> dict[str, Any]:

@@ -42,14 +42,14 @@ def forget(tasks: Json | None, peer: int, is_received: bool, message: Json) -> t
         return None
     rest = [it for it in abandoned if it != key or is_stale]
     if is_received:
-        return _abandoning(tasks, rest), None
+        return abandoning(tasks, rest), None
     # A hang-up finds its blocking call by the tag, and a retry its read.
     role = context.nodes[peer]._role
     needs_tag = name == HANG_UP or name in role._blocking or EXCESS in fields or SLOT in fields
     if needs_tag or _may_be_held(role, name, fields) or key == orphan or not is_stale and orphan in abandoned:
         return None
     untagged = {field: value for field, value in fields.items() if field != "~id"}
-    return _abandoning(tasks, rest if is_stale else [*rest, orphan]), {name: {**untagged, "await": ORPHAN}}
+    return abandoning(tasks, rest if is_stale else [*rest, orphan]), {name: {**untagged, "await": ORPHAN}}
 
 
 def _may_be_held(role: Any, name: str, fields: Json) -> bool:
@@ -64,7 +64,8 @@ def _do_open_calls_matter() -> bool:
     return has_events or settings.network() == "fifo"
 
 
-def _abandoning(tasks: Json | None, keys: list[Json]) -> Json | None:
+def abandoning(tasks: Json | None, keys: list[Json]) -> Json | None:
+    """The encoded loop with these abandoned calls in the place of its own."""
     if tasks is None:
         return None
     others = {name: value for name, value in tasks.items() if name != "abandoned"}

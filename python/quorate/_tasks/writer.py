@@ -7,6 +7,7 @@ object with several references is in a table, under a name that does not depend 
 from __future__ import annotations
 
 import gc
+from functools import cache
 from types import BuiltinFunctionType, CellType, FunctionType, MethodType
 
 from .._codes import code_numbers
@@ -95,7 +96,7 @@ class Writer:
         return type(value) is Task and value.key is not None
 
     def value(self, value: Any) -> Any:
-        kind = type(value)
+        kind: Any = type(value)
         if kind in _SCALARS or kind is int and -(2**63) <= value < 2**63:
             return value
         if kind is tuple or kind is Token:
@@ -114,7 +115,8 @@ class Writer:
             _, first_place, first_owner = self.seen[id(value)]
             self.ties.append((self.owner, first_owner))
             return self.share(first_place)
-        if (fixed := self.immutable(value, kind)) is not None:
+        may_be_fixed = not _is_always_mutable(kind) or id(value) in constant_numbers
+        if may_be_fixed and (fixed := self.immutable(value, kind)) is not None:
             return fixed
         # A cycle may move the contents to the table before they are complete, so they are filled in place.
         contents: Json = {}
@@ -249,6 +251,13 @@ class Writer:
         advice = "define its class at the top level" if "<locals>" in kind.__qualname__ else "use plain values"
         advice = "take its items first, with `list(...)`" if hasattr(kind, "__next__") else advice
         refuse(f"a task cannot keep a {kind.__name__} across an `await`; {advice}")
+
+
+@cache
+def _is_always_mutable(kind: type) -> bool:
+    """Whether `Writer.immutable` has no case for this class. Most values of a task are frames, futures and the like."""
+    is_special = kind is Opaque or issubclass(kind, type | tuple | frozenset) or is_value_class(kind)
+    return not is_special and kind.__module__ != "builtins"
 
 
 def _cell(cell: Any) -> list[Any]:
