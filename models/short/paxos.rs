@@ -47,9 +47,9 @@ quorate::protocol! {
     enum Timer { NextBallot }
 
     role proposer: [Proposer; params.proposers] {
-        /// The last that it has used. A ballot must never have two values, even across a crash.
+        /// The last ballot that it has used. It is saved, so that no ballot is used again after a crash.
         saved ballot: Ballot,
-        /// It wants another value after each restart. Otherwise a ballot that it uses twice would do no harm.
+        /// The value that it wants to propose. This changes at each restart, so that a reused ballot shows as a bug.
         saved wanted: Value = index + params.proposers - 1,
         /// During phase 1: the acceptors that have promised, each with its latest vote.
         promises: Option<BTreeMap<Id, Option<Proposal>>>,
