@@ -164,23 +164,30 @@ pub(super) fn notable_settings(check: &CheckRequest) -> Vec<NotableSetting> {
 
 /// The note on the fairness with which a tested property holds.
 fn fairness_note(checked: &CheckResult, outcome: &CheckOutcome, property_ix: usize) -> Option<Caveat> {
+    let fairness = checked.fairness(property_ix)?;
+    if outcome.caveats.iter().any(|caveat| caveat.kind == Kind::DeclaredFairness) {
+        return lowered_classes(fairness.choices);
+    }
     if outcome.verdict(property_ix) != Verdict::Holds || checked.not_tested(property_ix).is_some() {
         return None;
     }
 
-    let fairness = checked.fairness(property_ix)?;
     if checked.check.instance.environment.has_nodes() {
         strong_fairness(outcome, property_ix, fairness)
     } else {
-        fairness_of_each_action(outcome, fairness.choices)
+        fairness_of_each_action(fairness.choices)
     }
 }
 
-/// The note that a design has one level for all actions. One that declares classes has named them itself.
-fn fairness_of_each_action(outcome: &CheckOutcome, level: system::Level) -> Option<Caveat> {
-    let has_classes = outcome.caveats.iter().any(|caveat| caveat.kind == Kind::DeclaredFairness);
+/// A design with classes names their levels itself. This is the note that the check has lowered them.
+fn lowered_classes(level: system::Level) -> Option<Caveat> {
+    let text = format!("no class has more than `{}` in this check, whatever the model declares", level.word());
+    (level < system::Level::Strong).then(|| Caveat::new(Kind::DeclaredFairness, text))
+}
+
+/// The note that a design has one level for all actions.
+fn fairness_of_each_action(level: system::Level) -> Option<Caveat> {
     let text = match level {
-        _ if has_classes => return None,
         system::Level::Nothing => return None,
         system::Level::Progress => "no run stops while an action is enabled".to_owned(),
         system::Level::Weak | system::Level::Strong => format!("{} fairness of each action", level.word()),

@@ -8,6 +8,7 @@ use stateright::Model;
 use super::properties::{Claim, Condition, OfState};
 use crate::foreign::opaque::kind_of;
 use crate::foreign::presenter::text_of;
+use crate::running::attempt;
 use crate::system::{Level, PropertyKind};
 
 /// The models that can be a [`Design`]. Their states and actions are shown by their `Debug` texts.
@@ -77,25 +78,27 @@ pub(super) enum DeclaredFairness<M: Model> {
 pub struct Fair {
     pub(super) level: Level,
     pub(super) class: String,
+    /// What the model's function did instead of returning a value.
+    pub(super) failure: Option<String>,
 }
 
 impl Fair {
     /// The action need never happen, as an action without `WF` or `SF` in TLA+.
-    pub const NONE: Self = Self { level: Level::Nothing, class: String::new() };
+    pub const NONE: Self = Self { level: Level::Nothing, class: String::new(), failure: None };
 
     /// A run does not stop while the action is enabled, but may take other actions forever. This is `WF(Next)`.
-    pub const PROGRESS: Self = Self { level: Level::Progress, class: String::new() };
+    pub const PROGRESS: Self = Self { level: Level::Progress, class: String::new(), failure: None };
 
     /// If some action of the class is enabled from some point on, one of them happens. This is `WF`.
     ///
-    /// Actions are in one class if `class` has the same `Debug` text for them.
+    /// Actions are in one class if `class` has the same `Debug` text for them. They must all have the same level.
     pub fn weak(class: impl Debug) -> Self {
-        Self { level: Level::Weak, class: text_of(&class) }
+        Self { level: Level::Weak, class: text_of(&class), failure: None }
     }
 
     /// If some action of the class is enabled again and again, one of them happens. This is `SF`.
     pub fn strong(class: impl Debug) -> Self {
-        Self { level: Level::Strong, class: text_of(&class) }
+        Self { level: Level::Strong, class: text_of(&class), failure: None }
     }
 }
 
@@ -236,7 +239,8 @@ impl<M: Model<Action: Debug>> DeclaredFairness<M> {
     pub(super) fn of(&self, action: &M::Action) -> Fair {
         match self {
             Self::OfEachAction(_) => Fair::strong(action),
-            Self::ByClass(fairness) => fairness(action),
+            Self::ByClass(fairness) => attempt(|| fairness(action))
+                .unwrap_or_else(|breakdown| Fair { failure: Some(breakdown.predicate().to_string()), ..Fair::NONE }),
         }
     }
 }

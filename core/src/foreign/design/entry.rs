@@ -3,6 +3,7 @@
 use std::sync::OnceLock;
 
 use super::declaration::{Design, DesignModel};
+use super::flaws::require_determinism;
 use super::machine::Machine;
 use super::properties::Properties;
 use super::system::DesignSystem;
@@ -82,6 +83,11 @@ impl<M: DesignModel> DesignEntry<M> {
 
         let machine = caught(|| Machine::new(model, representative, fairness, key(self.name)));
         let machine = machine.map_err(|panic| format!("computing the initial states panicked: {panic}"))?;
+        if machine.initial.is_empty() {
+            return Err(format!("`{}` has no initial state within its boundary, so nothing can be checked", self.name));
+        }
+        require_determinism(&machine)?;
+
         Ok(Box::new(DesignSystem::new(machine, properties, reductions.symmetry)))
     }
 
@@ -113,8 +119,9 @@ impl<M: DesignModel> Entry for DesignEntry<M> {
         self.parameters.clone()
     }
 
+    /// Without its properties a design has no deviations either, so that a check reports why they are missing.
     fn deviations(&self) -> &'static [DeviationCard] {
-        self.deviations
+        if self.default_cards().is_ok() { self.deviations } else { &[] }
     }
 
     fn properties(&self) -> Vec<PropertyCard> {

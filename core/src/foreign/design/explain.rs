@@ -1,7 +1,6 @@
 //! The states and steps of a design as data for reports. They are read from `Debug` texts.
 
 use std::collections::BTreeSet;
-use std::sync::atomic::Ordering;
 
 use super::declaration::{DeclaredFairness, DesignModel};
 use super::properties::Finding;
@@ -31,8 +30,7 @@ impl<M: DesignModel> DesignSystem<M> {
     /// The declared fairness of the actions so far, in words. `None` if the model has no classes.
     fn fairness_in_words(&self) -> Option<String> {
         let DeclaredFairness::ByClass(_) = self.machine().fairness else { return None };
-        let class_count = self.class_count.load(Ordering::Relaxed) as u32;
-        let classes = BTreeSet::from_iter((0..class_count).map(|number| self.classes.get(number)));
+        let classes = BTreeSet::from_iter(self.known_classes());
 
         let mut phrases = Vec::new();
         for level in [Level::Strong, Level::Weak] {
@@ -182,6 +180,14 @@ impl<M: DesignModel> Labeller for Repeater<'_, M> {
     }
 
     fn forgers(&self, _: &Action, _: &[Word]) -> Vec<String> {
+        Vec::new()
+    }
+
+    fn keeps_state(&self, _: &Action, _: &[Word]) -> bool {
+        false
+    }
+
+    fn timers_set(&self, _: &Action, _: &[Word]) -> Vec<Value> {
         Vec::new()
     }
 

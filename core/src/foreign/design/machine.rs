@@ -92,6 +92,16 @@ pub(super) struct Outcome<S, T> {
     pub(super) next: Option<Stage<S>>,
 }
 
+/// Whether no action changes a state. One that panics does.
+pub(super) fn is_final<M: Model<State: PartialEq>>(model: &M, state: &M::State) -> bool {
+    let has_no_step = || {
+        let mut actions = Vec::new();
+        model.actions(state, &mut actions);
+        actions.into_iter().all(|action| model.next_state(state, action).is_none_or(|next| next == *state))
+    };
+    attempt(has_no_step).unwrap_or(false)
+}
+
 /// The code of a design, without its properties.
 pub(super) struct Machine<M: Model> {
     pub(super) model: M,

@@ -20,12 +20,13 @@
 //! | `machine` | calls of the model's own code, which may panic |
 //! | `system` | the transition system: numbered states and their steps |
 //! | `explain` | those states and steps as data for reports |
-//! | `symmetry` | the test of the declared symmetry |
+//! | `symmetry`, `flaws` | the test of the declared symmetry; the tests of determinism and of the fairness |
 //! | `entry` | the line in a catalogue |
 
 mod declaration;
 mod entry;
 mod explain;
+mod flaws;
 mod machine;
 mod properties;
 mod symmetry;

@@ -8,7 +8,7 @@
 
 use stateright::Model;
 
-use super::machine::Stage;
+use super::machine::{Stage, is_final};
 use crate::cluster::handlers_behave;
 use crate::foreign::cards::cards;
 use crate::refusal::Breakdown;
@@ -109,7 +109,7 @@ fn needs_watching(kind: PropertyKind) -> bool {
     matches!(kind, PropertyKind::Eventually | PropertyKind::LeadsTo | PropertyKind::AlwaysPossible)
 }
 
-impl<M: Model> Properties<M> {
+impl<M: Model<State: PartialEq>> Properties<M> {
     /// # Errors
     /// If there are too many, or a witness is stated for each member of a set.
     pub(super) fn new(all: Vec<Claim<M>>, fairness: Fairness) -> Result<Self, String> {
@@ -176,7 +176,8 @@ impl<M: Model> Properties<M> {
     /// Evaluates the `wanted` properties in a state.
     ///
     /// A condition that panics violates its property, unless that is a witness. It violates the built-in property too,
-    /// because a goal that fails in one state may be reached in the next.
+    /// because a goal that fails in one state may be reached in the next. But the condition of a deadlock is only about
+    /// final states, and may panic elsewhere.
     pub(super) fn evaluate(
         &self,
         model: &M,
@@ -194,7 +195,9 @@ impl<M: Model> Properties<M> {
 
             for claim in self.claims(ix, watched) {
                 let reading = claim.read(model, stage.state()).unwrap_or_else(|_| {
-                    valuation.panics = valuation.panics.with(ix);
+                    if card.kind != PropertyKind::NoDeadlock || is_final(model, stage.state()) {
+                        valuation.panics = valuation.panics.with(ix);
+                    }
                     Reading { has_finding: !card.kind.is_witness(), asks: true }
                 });
                 if reading.has_finding {

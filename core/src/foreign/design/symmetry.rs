@@ -21,12 +21,12 @@ use hashbrown::HashTable;
 use parking_lot::Mutex;
 
 use super::declaration::DesignModel;
-use super::machine::{Machine, Stage};
+use super::machine::{Machine, Stage, is_final};
 use super::properties::Properties;
 use crate::foreign::presenter::text_of;
 use crate::rng::WalkRng;
 use crate::store::long_hash_of;
-use crate::system::{PropertySet, ShowsIn};
+use crate::system::{PropertyKind, PropertySet, ShowsIn};
 
 /// So many states near the start are compared.
 const FIRST_STATES: usize = 2_000;
@@ -272,7 +272,12 @@ impl<M: DesignModel> Comparison<'_, M> {
     /// What the properties that symmetry preserves find in a stage.
     fn findings(&self, stage: &Stage<M::State>) -> PropertySet {
         let preserved = PropertySet::ALL.without(self.properties.that_show_in(ShowsIn::Graph));
-        self.properties.evaluate(&self.machine.model, stage, 0, preserved).findings
+        let findings = self.properties.evaluate(&self.machine.model, stage, 0, preserved).findings;
+
+        // The condition of a deadlock is only about final states.
+        let of_deadlocks = findings.filter(|ix| self.properties.cards()[ix].kind == PropertyKind::NoDeadlock);
+        let are_relevant = of_deadlocks.is_empty() || is_final(&self.machine.model, stage.state());
+        if are_relevant { findings } else { findings.without(of_deadlocks) }
     }
 
     fn compare_findings(&self, stage: &Stage<M::State>, representative: &Stage<M::State>) -> Result<(), String> {

@@ -12,6 +12,7 @@ use std::sync::atomic::{AtomicBool, AtomicU64, AtomicUsize, Ordering};
 use smallvec::SmallVec;
 
 use super::declaration::{DeclaredFairness, DesignModel, Fair};
+use super::flaws::require_consistent_fairness;
 use super::machine::{Derived, Machine, Outcome, Stage};
 use super::properties::{Properties, Valuation};
 use super::symmetry::SymmetryTest;
@@ -60,8 +61,8 @@ pub(super) struct DesignSystem<M: DesignModel> {
     /// If it decides a liveness property.
     graph: Option<StoredGraph>,
     /// The fairness of the actions so far.
-    pub(super) classes: Interner<Fair>,
-    pub(super) class_count: AtomicUsize,
+    classes: Interner<Fair>,
+    class_count: AtomicUsize,
     /// How many members have runs that watch them.
     watched_count: usize,
     /// Such a property reads a state again after it is expanded.
@@ -166,6 +167,11 @@ impl<M: DesignModel> DesignSystem<M> {
             graph.step_count.fetch_add(steps.len(), Ordering::Relaxed);
             steps.into()
         }))
+    }
+
+    /// The fairness of each action so far.
+    pub(super) fn known_classes(&self) -> impl Iterator<Item = &Fair> {
+        (0..self.class_count.load(Ordering::Relaxed) as u32).map(|number| self.classes.get(number))
     }
 
     fn number_of_class(&self, class: Fair) -> u32 {
@@ -322,6 +328,8 @@ impl<M: DesignModel> TransitionSystem for DesignSystem<M> {
     }
 
     fn confirm(&self, should_continue: &(dyn Fn() -> bool + Sync)) -> Result<bool, String> {
+        require_consistent_fairness(self.known_classes())?;
+
         let Some(test) = &self.symmetry else { return Ok(true) };
         test.run(self.machine(), &self.properties, self.states.len(), should_continue)
     }

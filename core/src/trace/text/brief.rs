@@ -61,6 +61,7 @@ pub fn outline_labelled(trace: &Trace, labels: &Labels, width: usize) -> String 
             lines.line("       from here the timers are set again forever, and nothing else changes");
         }
         Some(Ending::Stop { .. }) => lines.line("       no step has to happen from here"),
+        Some(Ending::Trap) if labels.is_without_nodes() => lines.line("       from here the goal is unreachable"),
         Some(Ending::Trap) => lines.line("       from here the goal is unreachable without a fault"),
         None if trace.kind == PropertyKind::NoDeadlock => {
             lines.line(&format!("       {} from here", labels.after_deadlock()));

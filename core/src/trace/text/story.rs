@@ -195,6 +195,7 @@ fn write_ending(ending: &Ending, step_count: usize, labels: &Labels, lines: &mut
                 lines.paragraph(2, "  ", &format!("possible, but fairness does not require it: {action}"));
             }
         }
+        Ending::Trap if labels.is_without_nodes() => lines.paragraph(0, "", "From here the goal is unreachable."),
         Ending::Trap => {
             lines.paragraph(0, "", "From here the goal is unreachable without a fault.");
         }

@@ -135,7 +135,10 @@ impl Labels {
                 *there = shown;
             }
             labels.contrast = contrast;
-            labels.correct_start = correct.initial().first().map(|state| shown_snapshot(&*correct, state).written());
+            // Among several initial states, none is the counterpart of the run's.
+            if let [start] = &correct.initial()[..] {
+                labels.correct_start = Some(shown_snapshot(&*correct, start).written());
+            }
             labels.captions.learn(correct.report_internals().notes.labeller().as_deref());
         }
         labels.with_trace(trace, system.as_deref())
