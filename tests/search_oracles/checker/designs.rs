@@ -325,3 +325,84 @@ fn the_example_has_the_counts_of_tlc_and_catches_its_deviations() {
     let (code, text) = printed(&entry, &format!("check in-sync -p replicas=2 {safety} --grow --work 1"));
     assert!(code == 0 && text.contains("entries") && !text.contains("crash"), "{text}");
 }
+
+#[test]
+fn a_flaw_of_the_fairness_is_an_error_and_no_proof() {
+    let with = |fair: fn(&usize) -> Fair| {
+        model_entry("model", move |()| counters(2, true).eventually("moves", |_, it| it.0[1] == 2).fair(fair))
+    };
+
+    let two_levels = with(|counter| if *counter == 1 { Fair::weak("both") } else { Fair::strong("both") });
+    let (code, text) = printed(&two_levels, "check model");
+    assert_has(&text, "the class \"both\" is both weakly and strongly fair");
+    assert_eq!(code, 2, "{text}");
+
+    let panics = with(|counter| if *counter == 1 { Fair::weak("second") } else { unreachable!() });
+    let (code, text) = printed(&panics, "check model");
+    assert_has(&text, "the function given to `fair` panicked");
+    assert_eq!(code, 2, "{text}");
+
+    let (_, text) = printed(&with(|counter| Fair::strong(counter)), "check model --fairness weak");
+    assert_has(&text, "no class has more than `weak` in this check");
+}
+
+#[test]
+fn the_condition_of_a_deadlock_counts_only_in_final_states() {
+    let entry = model_entry("model", |()| {
+        counters(2, false).no_deadlock("ends", |_, it| 4 / it.0[0] == 2).symmetry(|_, counts| sorted(counts))
+    });
+    for search in ["auto", "full"] {
+        let (code, text) = printed(&entry, &format!("check model --search {search}"));
+        assert_eq!(code, 0, "{text}");
+    }
+}
+
+#[test]
+fn a_lock_that_a_design_has_written_passes() {
+    let entry = model_entry("model", |()| counters(3, false).symmetry(|_, counts| sorted(counts)));
+    let folder = tempfile::tempdir().unwrap();
+    let spec = folder.path().join("model.toml");
+    std::fs::write(&spec, "protocol = \"model\"\n\n[[check]]\nname = \"small\"\n").unwrap();
+
+    for options in ["--update-lock", ""] {
+        let (code, text) = printed(&entry, &format!("check {} {options}", spec.display()));
+        assert_eq!(code, 0, "{text}");
+    }
+}
+
+/// It starts at `starts`, and each step gives another number than the one before.
+struct Tickets {
+    starts: Vec<usize>,
+    next: std::sync::atomic::AtomicUsize,
+}
+
+impl Model for Tickets {
+    type State = usize;
+    type Action = ();
+
+    fn init_states(&self) -> Vec<usize> {
+        self.starts.clone()
+    }
+
+    fn actions(&self, _: &usize, actions: &mut Vec<()>) {
+        actions.push(());
+    }
+
+    fn next_state(&self, _: &usize, (): ()) -> Option<usize> {
+        Some(self.next.fetch_add(1, std::sync::atomic::Ordering::Relaxed) % 3)
+    }
+}
+
+#[test]
+fn a_model_without_a_start_or_with_hidden_state_is_refused() {
+    for (starts, reason) in [(vec![], "has no initial state"), (vec![7], "gives two results for one state")] {
+        let entry = model_entry("model", move |()| {
+            Design::new(Tickets { starts: starts.clone(), next: 0.into() }).always("any", |_, _| true)
+        });
+
+        for command in ["check", "simulate"] {
+            let (code, text) = printed(&entry, &format!("{command} model"));
+            assert!(code == 2 && text.contains(reason), "{command}: {code}, {text}");
+        }
+    }
+}

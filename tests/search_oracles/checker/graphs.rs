@@ -77,12 +77,12 @@ impl Drawn {
     /// The level of an action, and its class. A class may have one action, those of one member, or one move of all.
     fn fairness(&self, (member, turn): Action) -> (Level, (Option<usize>, Option<u8>)) {
         let levels = [Level::Nothing, Level::Progress, Level::Weak, Level::Weak, Level::Strong, Level::Strong];
-        let level = levels[usize::from(Dice::of((self.seed, "level", turn)).below(6))];
-        match self.seed % 4 {
-            0 => (level, (Some(member), None)),
-            1 => (level, (None, Some(turn))),
-            _ => (level, (Some(member), Some(turn))),
-        }
+        let class = match self.seed % 4 {
+            0 => (Some(member), None),
+            1 => (None, Some(turn)),
+            _ => (Some(member), Some(turn)),
+        };
+        (levels[usize::from(Dice::of((self.seed, "level", class.1)).below(6))], class)
     }
 
     pub fn design(self) -> Design<Self> {
