@@ -100,7 +100,8 @@ class Advice(Case):
         self.model(BEATS)
         self.assertEqual(self.followed({}), ["--network"])
         self.assertEqual(self.followed({"--timing": TIMED % 1000, "--crashes": "1"}), ["--crashes"])
-        self.assertIn("--timing", self.followed({"--timing": TIMED % 100, "--pauses": "1"}))
+        slow = '{mode="timed",tick_ms=10,delay=150}'
+        self.assertEqual(self.followed({"--timing": slow, "--loss": "3"}), ["--timing"])
 
         duplicating = {"--timing": TIMED % 100, "--pauses": "3", "--network": "duplicating"}
         self.assertIn("--network", self.followed(duplicating))

@@ -343,7 +343,7 @@ mod tests {
         let board = Board::new(&jobs, Default::default());
         let search = board.watch(0, None);
         let started = Instant::now() - 2 * SILENCE;
-        let mut line = Line { live_width: Some(120), started, last: None, on_screen: 0 };
+        let mut line = Line { live_width: Some(120), started, last: None, on_screen: 0, resident: Resident::now() };
         let mut screen = Vec::new();
         let statistics = |distinct| Statistics { distinct, ..Statistics::default() };
         search.tick(&statistics(1_000_000), 0);

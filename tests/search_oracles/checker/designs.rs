@@ -207,7 +207,7 @@ impl Model for Counters {
     }
 
     fn properties(&self) -> Vec<Property<Self>> {
-        vec![Property::always("in range", |model, counts| counts.0.iter().all(|count| *count <= model.last))]
+        vec![Property::<Self>::always("in range", |model, counts| counts.0.iter().all(|count| *count <= model.last))]
     }
 }
 

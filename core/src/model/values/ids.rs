@@ -133,7 +133,7 @@ mod tests {
         let ids: Ids = [3, 1, 63, 3].map(Id::from).into_iter().collect();
         assert_eq!((ids.len(), ids.contains(Id::from(3)), ids.contains(Id::from(2))), (3, true, false));
         assert_eq!(ids.iter().map(usize::from).collect::<Vec<_>>(), [1, 3, 63]);
-        assert!(ids.iter().eq(ids) && ids.iter().eq(&ids));
+        assert!(ids.iter().eq(ids) && (&ids).into_iter().eq(ids));
         assert_eq!(ids.rename(&Renaming::new(&[0, 3, 2, 1])), ids);
         assert!(!ids.contains(Id::from(64)) && Ids::EMPTY.is_empty());
         assert_eq!(ids.union(Ids::EMPTY.with(Id::from(0))).len(), 4);
