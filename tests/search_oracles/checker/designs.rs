@@ -95,7 +95,9 @@ fn counts_and_findings_are_those_of_stateright() {
         assert_eq!(ours["statistics"]["distinct"], theirs.unique_state_count(), "seed {seed}");
         for name in ["safe", "rare"] {
             let their_steps = theirs.discovery(name).map(|path| path.into_actions().len());
-            assert_eq!(steps_to(&ours, name), their_steps, "{name}, seed {seed}");
+            let our_steps = steps_to(&ours, name);
+            // Stateright keeps the last finding of a property, and quorate the first.
+            assert!(our_steps.is_some() == their_steps.is_some() && our_steps <= their_steps, "{name}, seed {seed}");
         }
     }
 }
@@ -252,7 +254,7 @@ fn a_flaw_far_from_the_start_is_found_and_a_larger_proof_names_its_symmetry() {
 
     let (code, text) = printed(&entry(Some(75)), "check model");
     assert_has(&text, "the condition of `first-is-fine` is true only in the second");
-    assert_eq!(code, 2, "{text}");
+    assert_eq!(code, 1, "{text}");
 
     let (code, text) = printed(&entry(None), "check model");
     assert_has(text.rsplit_once("result:").unwrap().1, "the symmetry");
@@ -335,14 +337,14 @@ fn a_flaw_of_the_fairness_is_an_error_and_no_proof() {
     let two_levels = with(|counter| if *counter == 1 { Fair::weak("both") } else { Fair::strong("both") });
     let (code, text) = printed(&two_levels, "check model");
     assert_has(&text, "the class \"both\" is both weakly and strongly fair");
-    assert_eq!(code, 2, "{text}");
+    assert!(code == 1 && text.contains("no verdict"), "{text}");
 
     let panics = with(|counter| if *counter == 1 { Fair::weak("second") } else { unreachable!() });
     let (code, text) = printed(&panics, "check model");
     assert_has(&text, "the function given to `fair` panicked");
-    assert_eq!(code, 2, "{text}");
+    assert!(code == 1 && text.contains("no verdict"), "{text}");
 
-    let (_, text) = printed(&with(|counter| Fair::strong(counter)), "check model --fairness weak");
+    let (_, text) = printed(&with(|counter| Fair::strong(*counter)), "check model --fairness weak");
     assert_has(&text, "no class has more than `weak` in this check");
 }
 

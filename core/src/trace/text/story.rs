@@ -221,7 +221,8 @@ fn write_analysis(trace: &Trace, labels: &Labels, lines: &mut Lines) {
     // Only the labels know whether the deviation acts in the sequel.
     let in_sequel = labels.contrast_in_full().filter(|_| trace.contrast == Some(Contrast::Never));
     if let Some(contrast) = in_sequel.as_ref().or(trace.contrast.as_ref()) {
-        let text = contrast.to_string();
+        let name = |action: &Action| labels.action_of_design(action).unwrap_or_else(|| action.to_string());
+        let text = contrast_text(contrast, &name);
         let mut text_lines = text.lines();
         let first = text_lines.next().unwrap_or_default();
         lines.paragraph(0, "", &format!("{}{}", first[..1].to_uppercase(), &first[1..]));
@@ -231,22 +232,25 @@ fn write_analysis(trace: &Trace, labels: &Labels, lines: &mut Lines) {
 
 impl fmt::Display for Contrast {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            Self::AtStart => f.write_str("without the deviation, the run starts in another state"),
-            Self::Otherwise { step, there } => {
-                write!(f, "without the deviation, the run diverges at step {step}: {}", there.action)?;
-                outcome(there).iter().try_for_each(|line| write!(f, "\n  {line}"))
-            }
-            Self::NotPossible { step, action, nearest } => {
-                write!(f, "without the deviation, step {step} is not possible: {action}")?;
-                nearest.iter().try_for_each(|nearest| write!(f, "\n  possible instead: {nearest}"))
-            }
-            Self::StillPossible { action } => {
-                write!(f, "without the deviation, the run could continue: {action}")
-            }
-            Self::Never => f.write_str("without the deviation, every step has the same effect"),
-        }
+        f.write_str(&contrast_text(self, &Action::to_string))
     }
+}
+
+/// One sentence, with its details on further lines. `name` gives the text of an action.
+fn contrast_text(contrast: &Contrast, name: &dyn Fn(&Action) -> String) -> String {
+    let (sentence, details) = match contrast {
+        Contrast::AtStart => ("the run starts in another state".to_owned(), Vec::new()),
+        Contrast::Otherwise { step, there } => {
+            (format!("the run diverges at step {step}: {}", name(&there.action)), outcome(there))
+        }
+        Contrast::NotPossible { step, action, nearest } => {
+            let instead = nearest.iter().map(|nearest| format!("possible instead: {}", name(nearest)));
+            (format!("step {step} is not possible: {}", name(action)), instead.collect())
+        }
+        Contrast::StillPossible { action } => (format!("the run could continue: {}", name(action)), Vec::new()),
+        Contrast::Never => ("every step has the same effect".to_owned(), Vec::new()),
+    };
+    details.iter().fold(format!("without the deviation, {sentence}"), |text, line| text + "\n  " + line)
 }
 
 /// Writes the initial nodes and messages. Nodes in the same state share a line.
