@@ -75,7 +75,7 @@ OVERTAKEN_HOLDER = """
                 self.holds = bool(await zk.create("/lock", ephemeral=True))
                 await sleep(1)
                 {request}
-                witness.hear()
+                send(witness.hear())
 
     class Witness(Node):
         has_heard = False
