@@ -83,6 +83,8 @@ def _twins() -> list[tuple[Any, CodeType, CodeType]]:
         for code in codes:
             codes += [it for it in code.co_consts if type(it) is CodeType]
             by_place.setdefault(_place(code), []).append(code)
+    # The list leaves out frozen objects, and all are frozen once the model has loaded.
+    gc.unfreeze()
     functions = [it for it in gc.get_objects() if type(it) is FunctionType]
     found = [(it, by_place.get(_place(it.__code__), [])) for it in functions]
     return [(it, it.__code__, twins[0]) for it, twins in found if len(twins) == 1]
