@@ -2,8 +2,8 @@
 //!
 //! A client repeats a write until it is answered. While the server is down, its abandoned requests pile up, so the model
 //! cuts the run after a few of them. That leaves "the write is answered" undecided. The
-//! [resend search](crate::proof::resend#calls-that-time-out) does not count those requests, and never comes to that
-//! bound. So its proofs need none.
+//! [resend search](crate::proof::resend#calls-that-time-out) does not count those requests, so its proofs need no bound.
+//! It gives up if one step alone passes the bound.
 //!
 //! Its graph has no end if each copy changes the server, as a write that adds does. So its work is limited.
 
