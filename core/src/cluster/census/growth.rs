@@ -10,8 +10,8 @@ use std::collections::BTreeMap;
 
 use rustc_hash::{FxHashMap, FxHashSet};
 
+use super::fields::magnitudes;
 use super::levels::Levels;
-use super::size::magnitudes;
 use crate::behaviour::Kind;
 use crate::cluster::nodes::NodeGraphs;
 use crate::cluster::words::Words;

@@ -7,12 +7,14 @@
 //! |---|---|
 //! | `levels` | the sizes of the tables after each level |
 //! | `tally` | distinct values by name |
+//! | `fields` | the names and magnitudes of fields |
 //! | `size` | the census |
 //! | `backlog` | whether messages pile up for a node that is down |
 //! | `growth` | which fields have no bound |
 //! | `oversights` | unknown receivers, ignored messages and idle timers |
 
 mod backlog;
+mod fields;
 mod growth;
 mod levels;
 mod oversights;

@@ -4,6 +4,7 @@ use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::backlog::crashed_receiver;
+use super::fields::{for_readers, role, saved_name};
 use super::growth::rising_fields;
 use super::levels::{Levels, Sizes};
 use super::tally::{Tally, kind_of};
@@ -92,23 +93,6 @@ fn whole_readers(graphs: &NodeGraphs, last: &Sizes) -> Vec<WholeReader> {
     (0..outline.properties.len()).filter_map(reader).collect()
 }
 
-/// The magnitude of each field of a value, under its name in the census.
-pub(super) fn magnitudes(graphs: &NodeGraphs, node: usize, kind: Kind, number: u32) -> BTreeMap<String, u64> {
-    let value = graphs.behaviour().value(kind, number);
-    let mut tally = Tally::default();
-    match kind {
-        Kind::Message => tally.add(&graphs.behaviour().name_for_readers(node, &kind_of(&value)), &value, false),
-        Kind::History => tally.add_fields("history", &value, false),
-        Kind::Storage => tally.add_fields(&saved_name(role(graphs, node)), &for_readers(graphs, node, value), false),
-        _ => tally.add_fields(role(graphs, node), &for_readers(graphs, node, value), false),
-    }
-    tally.into_magnitudes().collect()
-}
-
-fn saved_name(name: &str) -> String {
-    format!("saved {name}")
-}
-
 fn largest(mut all: Vec<Variety>) -> Vec<Variety> {
     all.arrange_by_key(|it| Reverse(it.values));
     all.truncate(LISTED_MAX);
@@ -117,10 +101,6 @@ fn largest(mut all: Vec<Variety>) -> Vec<Variety> {
 
 fn variety(name: String, values: usize, earlier: usize) -> Variety {
     Variety { name, values: values as u64, is_growing: values > earlier, largest: None }
-}
-
-fn role(graphs: &NodeGraphs, node: usize) -> &'static str {
-    graphs.behaviour().outline().members[node].role
 }
 
 fn roles(graphs: &NodeGraphs, last: &Sizes, earlier: &Sizes) -> Vec<Variety> {
@@ -183,19 +163,6 @@ fn counters(graphs: &NodeGraphs, last: &Sizes, earlier: &Sizes) -> Vec<Variety> 
         }
     }
     tally.into_varieties().filter(|it| it.is_growing && it.values >= COUNTED_MIN).collect()
-}
-
-/// A state in which each internal field has its name for readers, and counts as a whole.
-fn for_readers(graphs: &NodeGraphs, node: usize, mut state: Value) -> Value {
-    if let (Some(declaring), Value::Record { fields, .. }) = (graphs.behaviour().declaring(), &mut state) {
-        for (name, value) in fields {
-            if let Some(shown) = declaring.name_for_readers(node, name) {
-                shown.clone_into(name);
-                *value = Value::Tuple(vec![std::mem::take(value)]);
-            }
-        }
-    }
-    state
 }
 
 fn messages(graphs: &NodeGraphs, last: &Sizes, earlier: &Sizes) -> Vec<Variety> {

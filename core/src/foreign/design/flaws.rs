@@ -3,7 +3,8 @@
 use rustc_hash::{FxHashMap, FxHashSet};
 
 use super::declaration::{DesignModel, Fair};
-use super::machine::{Machine, Stage};
+use super::machine::Machine;
+use super::stage::Stage;
 use crate::foreign::presenter::text_of;
 use crate::running::quietly;
 use crate::store::long_hash_of;

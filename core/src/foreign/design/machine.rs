@@ -6,54 +6,11 @@
 use stateright::Model;
 
 use super::declaration::{DeclaredFairness, DesignModel, Representative};
+use super::stage::Stage;
 use crate::foreign::states::Derivation;
 use crate::refusal::Breakdown;
 use crate::running::{Handler, Running, attempt, enter};
 use crate::store::long_hash_of;
-use crate::system::Evidence;
-
-/// Where a run is.
-#[derive(Clone, Debug, PartialEq, Hash)]
-pub(super) enum Stage<S> {
-    At(S),
-    Failed(Box<Failure<S>>),
-}
-
-/// A step that has not returned.
-#[derive(Clone, Debug, PartialEq, Hash)]
-pub(super) struct Failure<S> {
-    before: S,
-    /// The method of the model.
-    method: &'static str,
-    pub(super) breakdown: Breakdown,
-}
-
-impl<S> Stage<S> {
-    /// The state, which a failed step leaves as it was.
-    pub(super) fn state(&self) -> &S {
-        match self {
-            Self::At(state) => state,
-            Self::Failed(failure) => &failure.before,
-        }
-    }
-
-    pub(super) fn failure(&self) -> Option<&Failure<S>> {
-        if let Self::Failed(failure) = self { Some(failure) } else { None }
-    }
-}
-
-impl<S: Clone> Stage<S> {
-    #[cold]
-    fn failed(before: &S, method: &'static str, breakdown: Breakdown) -> Self {
-        Self::Failed(Box::new(Failure { before: before.clone(), method, breakdown }))
-    }
-}
-
-impl<S> Failure<S> {
-    pub(super) fn evidence(&self) -> Evidence {
-        Evidence::new(format!("`{}` {}", self.method, self.breakdown.predicate()))
-    }
-}
 
 /// How a stage was computed from another one. It is the step of an [origin](crate::foreign::states::Origin).
 #[derive(Clone, Copy, Debug)]
@@ -90,16 +47,6 @@ pub(super) struct Outcome<S, T> {
     pub(super) about: T,
     /// `None` if it leaves the boundary.
     pub(super) next: Option<Stage<S>>,
-}
-
-/// Whether no action changes a state. One that panics does.
-pub(super) fn is_final<M: Model<State: PartialEq>>(model: &M, state: &M::State) -> bool {
-    let has_no_step = || {
-        let mut actions = Vec::new();
-        model.actions(state, &mut actions);
-        actions.into_iter().all(|action| model.next_state(state, action).is_none_or(|next| next == *state))
-    };
-    attempt(has_no_step).unwrap_or(false)
 }
 
 /// The code of a design, without its properties.

@@ -17,6 +17,7 @@
 //! |---|---|
 //! | `declaration` | what the author says: properties, symmetry and fairness |
 //! | `properties` | the properties of one system, and their findings |
+//! | `stage` | a state, or a step that has failed |
 //! | `machine` | calls of the model's own code, which may panic |
 //! | `system` | the transition system: numbered states and their steps |
 //! | `explain` | those states and steps as data for reports |
@@ -29,6 +30,7 @@ mod explain;
 mod flaws;
 mod machine;
 mod properties;
+mod stage;
 mod symmetry;
 mod system;
 

@@ -8,7 +8,7 @@
 
 use stateright::Model;
 
-use super::machine::{Stage, is_final};
+use super::stage::{Stage, is_final};
 use crate::cluster::handlers_behave;
 use crate::foreign::cards::cards;
 use crate::refusal::Breakdown;

@@ -21,8 +21,9 @@ use hashbrown::HashTable;
 use parking_lot::Mutex;
 
 use super::declaration::DesignModel;
-use super::machine::{Machine, Stage, is_final};
+use super::machine::Machine;
 use super::properties::Properties;
+use super::stage::{Stage, is_final};
 use crate::foreign::presenter::text_of;
 use crate::rng::WalkRng;
 use crate::store::long_hash_of;

@@ -13,8 +13,9 @@ use smallvec::SmallVec;
 
 use super::declaration::{DeclaredFairness, DesignModel, Fair};
 use super::flaws::require_consistent_fairness;
-use super::machine::{Derived, Machine, Outcome, Stage};
+use super::machine::{Derived, Machine, Outcome};
 use super::properties::{Properties, Valuation};
+use super::stage::Stage;
 use super::symmetry::SymmetryTest;
 use crate::foreign::states::{INITIAL, Keep, Numbered, States, saved};
 use crate::running::Handler;

@@ -9,13 +9,22 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 
 use parking_lot::{Mutex, MutexGuard};
 
-use super::Keep;
 use crate::store::Chunks;
 use crate::system::Word;
 
 const PAGE_STATES: usize = 16;
 /// The cache grows unless there are at least this many lookups for each rebuilt state.
 const LOOKUPS_PER_REBUILD: usize = 4;
+
+/// For how long a new state stays in memory.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(in crate::foreign) enum Keep {
+    /// While the cache has room for it.
+    Cached,
+    /// Until it is [released](super::States::release).
+    UntilExpanded,
+    Always,
+}
 
 struct Held<S> {
     state: Arc<S>,

@@ -20,6 +20,7 @@ use hashbrown::HashTable;
 use parking_lot::Mutex;
 use smallvec::SmallVec;
 
+pub(super) use self::memory::Keep;
 use self::memory::Memory;
 use crate::store::{Pages, long_hash_of};
 use crate::system::Word;
@@ -39,16 +40,6 @@ pub(super) struct Origin {
     pub(super) from: Word,
     /// Which of its successors, or which initial state. Only the [`Derivation`] knows the meaning.
     pub(super) step: u32,
-}
-
-/// For how long a new state stays in memory.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Keep {
-    /// While the cache has room for it.
-    Cached,
-    /// Until it is [released](States::release).
-    UntilExpanded,
-    Always,
 }
 
 /// Computes a state again from its origin.

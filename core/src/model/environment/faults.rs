@@ -2,7 +2,7 @@
 
 use serde::Serialize;
 
-use super::{Budget, Crashes, Environment, FaultOptions, Losses, Partitions, Pauses};
+use super::{Budget, Crashes, Environment, FaultOptions, Losses, NetworkKind, Partitions, Pauses};
 use crate::system::StepKind::{self, Corrupt, Crash, Drop, Duplicate, FailSave, LoseSave, Partition, Pause, TearSave};
 
 /// A kind of fault that has a budget.
@@ -183,5 +183,14 @@ impl<'a> FaultSetting<'a> {
             | Self::Pauses(Pauses { total, .. })
             | Self::Partitions(Partitions { total, .. }) => total,
         }
+    }
+}
+
+impl Environment {
+    /// Whether it asks for a network, a fault or time, none of which means anything without nodes.
+    #[doc(hidden)]
+    pub fn needs_nodes(&self) -> bool {
+        let has_budget = FAULTS.iter().any(|fault| fault.total(self).allows_any());
+        has_budget || self.timing().is_some() || self.network != NetworkKind::default()
     }
 }

@@ -155,13 +155,6 @@ impl Environment {
         !self.fault_options().no_nodes
     }
 
-    /// Whether it asks for a network, a fault or time, none of which means anything without nodes.
-    #[doc(hidden)]
-    pub fn needs_nodes(&self) -> bool {
-        let has_budget = super::FAULTS.iter().any(|fault| fault.total(self).allows_any());
-        has_budget || self.timing().is_some() || self.network != super::NetworkKind::default()
-    }
-
     /// Whether a message can be lost: by a drop, or at a crash or a partition.
     #[doc(hidden)]
     pub fn can_lose_messages(&self) -> bool {

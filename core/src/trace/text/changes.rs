@@ -7,8 +7,7 @@
 //! ```
 
 use super::lines::Lines;
-use super::story::difference;
-use crate::trace::{Labels, Step};
+use crate::trace::{Change, Labels, Step};
 
 /// Where an action starts, after its number.
 const INDENT: usize = 7;
@@ -27,5 +26,16 @@ pub(super) fn write_steps(steps: &[Step], first_ix: usize, labels: &Labels, line
         for change in &step.changes {
             lines.paragraph(INDENT + 2, "", &difference(change));
         }
+    }
+}
+
+/// `place before -> after`, or `+ place: value` for an addition and `- place: value` for a removal.
+pub(super) fn difference(change: &Change) -> String {
+    let place = |end: &str| if change.path.is_empty() { String::new() } else { format!("{}{end} ", change.path) };
+    match (&change.before, &change.after) {
+        (Some(before), Some(after)) => format!("{}{before} -> {after}", place("")),
+        (Some(before), None) => format!("- {}{before}", place(":")),
+        (None, Some(after)) => format!("+ {}{after}", place(":")),
+        (None, None) => change.path.clone(),
     }
 }

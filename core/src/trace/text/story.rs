@@ -4,7 +4,7 @@ use std::fmt;
 
 use indexmap::IndexMap;
 
-use super::changes;
+use super::changes::{self, difference};
 use super::lines::Lines;
 use crate::cluster::Instance;
 use crate::system::{Action, InFlight, NodeSnapshot, PropertyKind, Snapshot, StepKind, Value};
@@ -415,17 +415,6 @@ fn changed(change: &Change, all: &[Change]) -> Option<String> {
         Part::Choices => format!("{node} choices: {what}"),
         Part::History => format!("history: {what}"),
     })
-}
-
-/// `place before -> after`, or `+ place: value` for an addition and `- place: value` for a removal.
-pub(super) fn difference(change: &Change) -> String {
-    let place = |end: &str| if change.path.is_empty() { String::new() } else { format!("{}{end} ", change.path) };
-    match (&change.before, &change.after) {
-        (Some(before), Some(after)) => format!("{}{before} -> {after}", place("")),
-        (Some(before), None) => format!("- {}{before}", place(":")),
-        (None, Some(after)) => format!("+ {}{after}", place(":")),
-        (None, None) => change.path.clone(),
-    }
 }
 
 /// Formats messages, with one line for each sender and payload.
