@@ -181,9 +181,14 @@ fn in_flight_is_advised_only_where_it_ends_the_pile() {
 }
 
 #[test]
-fn a_longer_tick_is_advised_only_for_waits_of_many_ticks() {
-    for (tick_ms, is_advised) in [(200, true), (1_000, false)] {
-        let options = format!(r#"--max-states 15000 --timing {{mode="timed",tick_ms={tick_ms},delay=1}} --pauses 1"#);
+fn a_longer_tick_is_advised_only_where_it_decides_the_check() {
+    // In a pause the copies pile up with any tick.
+    for (timing, fault, is_advised) in [
+        ("tick_ms=10,delay=150", "--loss 3", true),
+        ("tick_ms=200,delay=1", "--pauses 1", false),
+        ("tick_ms=1000,delay=1", "--pauses 1", false),
+    ] {
+        let options = format!(r#"--max-states 15000 --timing {{mode="timed",{timing}}} {fault}"#);
         let printed = run(entry::<beats::Beats>(), &format!("check beats --network unordered {options}"));
         assert_has(&printed, "may help");
         assert_eq!(printed.contains("`--timing"), is_advised, "{printed}");
