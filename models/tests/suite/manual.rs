@@ -262,6 +262,7 @@ fn rust_in_the_manual_is_from_the_example() {
         "../../recipes/examples/election.rs",
         "../../../tokio/examples/object-store/src/main.rs",
         "../../../tokio/examples/redis/src/main.rs",
+        "../../../benches/tlc/in_sync.rs",
         "../../../models/fork/main.rs.in",
         "../../../models/short/paxos.rs",
         "../../../models/short/redis_lock.rs",
