@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from functools import partial
+from functools import cache, partial
 
 from ._context import HANDLER, PROPERTY, context, emit, only_while_loading, refuse, suggestion
 from ._declare import declared
@@ -117,11 +117,12 @@ class Action:
             return []
         if self.over is None:
             return [{}]
+        if len(self.names) == 1:
+            return [encode_named({self.names[0]: item}) for item in self.over(node)]
         calls = []
-        for item in self.over(node):
-            values = (item,) if len(self.names) == 1 else item
+        for values in self.over(node):
             if not isinstance(values, tuple | list) or len(values) != len(self.names):
-                refuse(f"`over` gives {item!r}; expected a tuple with `{'`, `'.join(self.names)}`")
+                refuse(f"`over` gives {values!r}; expected a tuple with `{'`, `'.join(self.names)}`")
             calls.append(encode_named(dict(zip(self.names, values, strict=True))))
         return calls
 
@@ -166,6 +167,7 @@ def action(
     return method
 
 
+@cache
 def message_name(method: str) -> str:
     return "".join(word[:1].upper() + word[1:] for word in method.split("_"))
 

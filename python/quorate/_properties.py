@@ -146,7 +146,10 @@ class Condition:
 
 
 class Scene:
-    """What one call of a condition reads. Each access decodes the value again, so changing it has no effect."""
+    """What one call of a condition reads. Each access decodes a mutable value again, so changing it has no effect."""
+
+    has_fixed_values = True
+    """Whether a field has one value in the whole call, so that it need be read only once."""
 
     def __init__(self, condition: Condition, request: dict[str, Any]) -> None:
         self.condition, self.request = condition, request
@@ -157,6 +160,8 @@ class Scene:
         """By each path into a scene that this run has read: the value if the scene lacks it."""
         self._paths: dict[tuple[Any, ...], None] = {}
         self._is_incomplete = False
+        self._immutables: dict[tuple[Any, ...], Any] = {}
+        """The fields that this run has read and that it cannot change."""
 
     def values(self) -> list[tuple[str, str, str]]:
         """The fields that this run has read, as the model would write them, with their values."""
@@ -199,9 +204,13 @@ class Scene:
 
     def attribute(self, subject: Any, view: Any, name: str) -> Any:
         """An attribute of a node or of the history. `view` is the subject, or a `View` of it."""
-        kind = kinds["history"] if type(subject) is Recorder else subject._role
         is_view = type(view) is View
         end = "before" if is_view and view._is_earlier else self.end
+        key = end, None if type(subject) is Recorder else subject._id, is_view and view._is_disk, name
+        if key in self._immutables:
+            return self._immutables[key]
+
+        kind = kinds["history"] if type(subject) is Recorder else subject._role
         if name not in kind._fields and (name != "up" or type(subject) is Recorder):
             if name in ("me", "index") and type(subject) is Ref:
                 return subject if name == "me" else subject.index
@@ -220,13 +229,21 @@ class Scene:
         if part == "disk" and type(kind._fields[name]) is not Durable:
             refuse(f"`{name}` is not durable, so it is never saved; declare it as `durable(first_value)`")
         self.require(part in self.request[end]["nodes"][subject._id], "saved")
-        return decode_field(kind, name, self.get(end, ("nodes", subject._id, part, name), kind._first[name]))
+        value = decode_field(kind, name, self.get(end, ("nodes", subject._id, part, name), kind._first[name]))
+        if self.has_fixed_values and _is_immutable(value):
+            self._immutables[key] = value
+        return value
 
     def require(self, is_given: bool, name: str) -> None:
         if not is_given:
             self._is_incomplete = True
             advice = f'add `reads=["{name}"]` to its decorator'
             refuse(f"the code of the property does not show that it reads `{name}`; {advice}")
+
+
+def _is_immutable(value: Any) -> bool:
+    kind = type(value)
+    return value is None or kind in (int, bool, str) or kind is tuple and all(map(_is_immutable, value))
 
 
 class View:

@@ -217,9 +217,9 @@ class Agenda:
 
     def enabled_actions(self) -> dict[tuple[str, str], Json]:
         enabled, counts = {}, self.loop.action_counts
+        running_names = {task.name for task in self.loop.tasks.values()} if self.node._actions else ()
         for name, action in self.node._actions.items():
-            is_running = any(task.name == name for task in self.loop.tasks.values())
-            if not is_running and (action.times is None or counts.get(name, 0) < action.times):
+            if name not in running_names and (action.times is None or counts.get(name, 0) < action.times):
                 context.function = self.node._methods[name]
                 marks = {"~action": name, **({} if action.is_fair else {"~optional": True})}
                 for arguments in action.arguments(self.node):

@@ -69,6 +69,8 @@ def diagram(request: Json, end_run: Callable[[], None]) -> Json:
 class _Scenes(Scene):
     """All scenes of a request. Reading a field of a client is a decision of the run."""
 
+    has_fixed_values = False
+
     def __init__(self, condition: Condition, request: Json, runs: Runs) -> None:
         super().__init__(condition, request)
         self._runs = runs
