@@ -86,32 +86,43 @@ impl<M: DesignModel> Machine<M> {
     }
 
     /// The outcomes of the actions that change the state, in the model's order.
-    ///
-    /// If `actions` itself panics, there is one outcome, for which `note` gets no action.
     pub(super) fn outcomes<T>(
         &self,
         stage: &Stage<M::State>,
         note: impl Fn(Option<&M::Action>) -> T,
     ) -> Vec<Outcome<M::State, T>> {
-        let Stage::At(state) = stage else { return Vec::new() };
+        let mut outcomes = Vec::new();
+        self.for_each_outcome(stage, note, |outcome| outcomes.push(outcome));
+        outcomes
+    }
+
+    /// Gives each of the [outcomes](Self::outcomes) to `take`.
+    ///
+    /// If `actions` itself panics, there is one outcome, for which `note` gets no action.
+    #[inline]
+    pub(super) fn for_each_outcome<T>(
+        &self,
+        stage: &Stage<M::State>,
+        note: impl Fn(Option<&M::Action>) -> T,
+        mut take: impl FnMut(Outcome<M::State, T>),
+    ) {
+        let Stage::At(state) = stage else { return };
         let _running = self.enter(Handler::Action);
 
         let actions = match self.actions(state) {
             Ok(actions) => actions,
             Err(breakdown) => {
                 let next = Some(Stage::failed(state, "actions", breakdown));
-                return vec![Outcome { action_ix: 0, about: note(None), next }];
+                return take(Outcome { action_ix: 0, about: note(None), next });
             }
         };
 
-        let mut outcomes = Vec::with_capacity(actions.len());
         for (action_ix, action) in (0..).zip(actions) {
             let about = note(Some(&action));
             if let Some(next) = self.after(state, action) {
-                outcomes.push(Outcome { action_ix, about, next });
+                take(Outcome { action_ix, about, next });
             }
         }
-        outcomes
     }
 
     pub(super) fn actions(&self, state: &M::State) -> Result<Vec<M::Action>, Breakdown> {
@@ -172,6 +183,9 @@ impl<M: DesignModel> Machine<M> {
 
 impl<M: DesignModel> Derivation for Machine<M> {
     type State = Stage<M::State>;
+
+    /// A failed stage owns heap memory, but those are rare.
+    const IS_FLAT: bool = !std::mem::needs_drop::<M::State>();
 
     fn derive(&self, before: Option<&Self::State>, step: u32, fits: &dyn Fn(u64) -> bool) -> Option<Self::State> {
         let fits = |stage: &Self::State| fits(long_hash_of(stage));

@@ -29,6 +29,8 @@ use crate::system::{
 
 /// A replay or a walk finds its last states among so many.
 const CACHED_STATES_MIN: usize = 256;
+/// Most states have no more steps than this.
+const USUAL_STEPS: usize = 8;
 /// The work of a step, in steps of a cluster, which mostly look up a result.
 const STEP_WORK: u64 = 16;
 /// The same for a state that owns heap memory, which each step copies.
@@ -66,8 +68,6 @@ pub(super) struct DesignSystem<M: DesignModel> {
     class_count: AtomicUsize,
     /// How many members have runs that watch them.
     watched_count: usize,
-    /// Such a property reads a state again after it is expanded.
-    has_step_properties: bool,
     /// The `always` properties, with the built-in one.
     invariants: PropertySet,
     /// By state: whether it is known to violate none of them.
@@ -88,7 +88,6 @@ impl<M: DesignModel> DesignSystem<M> {
             classes: Interner::default(),
             class_count: AtomicUsize::new(0),
             watched_count: if decides_liveness { properties.watched_count() } else { 1 },
-            has_step_properties: !properties.that_show_in(ShowsIn::Step).is_empty(),
             invariants: properties.that_show_in(ShowsIn::State).filter(|ix| !properties.cards()[ix].kind.is_witness()),
             is_safe: Pages::default(),
             properties,
@@ -111,18 +110,17 @@ impl<M: DesignModel> DesignSystem<M> {
     /// They are sorted by their results, because a model may list its actions in another order each time. Steps with one
     /// result are sorted by their notes. So an index means the same step for notes that begin alike.
     pub(super) fn steps<T: Ord>(&self, from: Word, keep: Keep, note: impl Fn(Option<&M::Action>) -> T) -> Vec<Step<T>> {
-        let outcomes = self.machine().outcomes(&self.states.get(from), note);
         let mut steps = SmallVec::<[(u64, Step<T>); 16]>::new();
         let mut notes = SmallVec::<[T; 16]>::new();
-        let mut successors = Vec::with_capacity(outcomes.len());
-        for Outcome { action_ix, about, next } in outcomes {
+        let mut successors = Vec::with_capacity(USUAL_STEPS);
+        self.machine().for_each_outcome(&self.states.get(from), note, |Outcome { action_ix, about, next }| {
             if let Some(next) = next {
                 notes.push(about);
                 successors.push((Derived::Step(action_ix).encode(), next));
             } else {
                 steps.push((0, Step { to: None, about }));
             }
-        }
+        });
 
         for (next, about) in self.number_all(from, successors, keep).into_iter().zip(notes) {
             steps.push((next.hash, Step { to: Some(next.number), about }));
@@ -193,11 +191,7 @@ impl<M: DesignModel> DesignSystem<M> {
             self.steps(from, keep, |_| ()).iter().for_each(|step| add_step(out, step.to));
         }
 
-        if self.has_step_properties {
-            self.states.release_to_cache(from);
-        } else {
-            self.states.release(from);
-        }
+        self.states.release_soon(from);
     }
 
     /// What at least the `open` properties say about a state.
@@ -417,7 +411,7 @@ impl<M: DesignModel> Representatives for DesignSystem<M> {
                 add_step(out, Some(next.number));
             }
         }
-        self.states.release(state[0]);
+        self.states.release_soon(state[0]);
         violated
     }
 }

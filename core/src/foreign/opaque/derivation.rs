@@ -30,6 +30,8 @@ impl<M: Model> ByActions<M> {
 impl<M: Model<State: PartialEq + Hash>> Derivation for ByActions<M> {
     type State = M::State;
 
+    const IS_FLAT: bool = !std::mem::needs_drop::<M::State>();
+
     fn derive(&self, before: Option<&M::State>, ix: u32, fits: &dyn Fn(u64) -> bool) -> Option<M::State> {
         let is_it = |state: &M::State| self.model.within_boundary(state) && fits(long_hash_of(state));
         let in_any_order = || match before {

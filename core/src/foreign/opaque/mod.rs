@@ -7,7 +7,6 @@ mod tests;
 
 use std::fmt::{self, Debug};
 use std::hash::Hash;
-use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 
 use stateright::Model;
@@ -16,7 +15,7 @@ use self::claim::Claim;
 pub(super) use self::claim::{finds, kind_of};
 use self::derivation::ByActions;
 use super::presenter::{OneNode, Presenter, Renewals};
-use super::states::{INITIAL, Keep, States, saved};
+use super::states::{Handle, INITIAL, Keep, States, saved};
 use super::timers::timer_claims;
 use crate::store::table::Table;
 use crate::system::{
@@ -48,7 +47,7 @@ where
 {
     states: States<ByActions<M>>,
     /// By number: the states of which a caller may have a reference.
-    lent: Table<Arc<M::State>>,
+    lent: Table<Handle<M::State>>,
     claims: Vec<Claim<M>>,
     cards: Vec<PropertyCard>,
     fairness: Fairness,

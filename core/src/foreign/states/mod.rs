@@ -8,43 +8,58 @@
 //! 3. `==` decides whether the new state is state 7. So a hash alone never merges two states.
 //!
 //! Rebuilt states stay in a cache, which grows while rebuilding is a large part of the work.
+//!
+//! | file | contains |
+//! |---|---|
+//! | `records` | what stays of every state |
+//! | `window` | the states that wait to be expanded, or were expanded a short time ago |
+//! | `cache` | the other states in memory |
+//! | `saved` | the states in a checkpoint |
 
-mod memory;
+mod cache;
+mod handle;
+mod records;
 pub(super) mod saved;
+#[cfg(test)]
+mod tests;
+mod window;
 
 use std::hash::Hash;
 use std::sync::Arc;
-use std::sync::atomic::{AtomicU32, AtomicU64, AtomicUsize, Ordering};
 
 use hashbrown::HashTable;
-use parking_lot::Mutex;
+use parking_lot::{Mutex, MutexGuard};
 use smallvec::SmallVec;
 
-pub(super) use self::memory::Keep;
-use self::memory::Memory;
-use crate::store::{Pages, long_hash_of};
+use self::cache::Cache;
+pub(super) use self::handle::Handle;
+use self::records::Records;
+pub(super) use self::records::{INITIAL, Origin};
+use self::window::Window;
+use crate::store::long_hash_of;
 use crate::system::Word;
-
-/// The predecessor that marks an initial state.
-pub(super) const INITIAL: Word = Word::MAX;
 
 /// Threads rarely need the same one of so many locks.
 const SHARD_COUNT: usize = 64;
-/// The shard of a state is in the bits of its hash from this one on. A hash table uses the highest and the lowest bits.
+/// The shard of a state is in the bits of its hash from this one on.
 const SHARD_SHIFT: u32 = 50;
 
-/// How a state was first computed.
-#[derive(Clone, Copy, Debug)]
-pub(super) struct Origin {
-    /// A state with a lower number, or [`INITIAL`].
-    pub(super) from: Word,
-    /// Which of its successors, or which initial state. Only the [`Derivation`] knows the meaning.
-    pub(super) step: u32,
+/// For how long a new state stays in memory.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Keep {
+    /// While the cache has room for it.
+    Cached,
+    /// Until it is [released](States::release).
+    UntilExpanded,
+    Always,
 }
 
 /// Computes a state again from its origin.
 pub(super) trait Derivation {
     type State: PartialEq + Hash;
+
+    /// Whether a state owns no heap memory, so that a copy is cheaper than a shared pointer.
+    const IS_FLAT: bool;
 
     /// The successor of `before`, or else the initial state, whose hash `fits`.
     ///
@@ -53,44 +68,17 @@ pub(super) trait Derivation {
     fn derive(&self, before: Option<&Self::State>, step: u32, fits: &dyn Fn(u64) -> bool) -> Option<Self::State>;
 }
 
-/// What stays of every state. It is written once, before any other thread can know the number.
-#[derive(Default)]
-struct Record {
-    hash: AtomicU64,
-    from: AtomicU32,
-    step: AtomicU32,
+/// A state in the index. With a part of its hash here, most lookups and the growth of the index read no record.
+#[derive(Clone, Copy)]
+struct Indexed {
+    number: Word,
+    short_hash: u32,
 }
 
-/// The records, indexed by number.
-#[derive(Default)]
-struct Records {
-    pages: Pages<Record>,
-    count: AtomicU32,
-}
-
-impl Records {
-    /// Returns the next number.
-    fn add(&self, hash: u64, origin: Origin) -> Word {
-        let number = self.count.fetch_add(1, Ordering::Relaxed);
-        assert!(number < INITIAL, "fewer than 2^32 - 1 states");
-
-        let record = self.pages.cell(number as usize);
-        record.hash.store(hash, Ordering::Relaxed);
-        record.from.store(origin.from, Ordering::Relaxed);
-        record.step.store(origin.step, Ordering::Relaxed);
-        number
-    }
-
-    #[inline]
-    fn hash(&self, number: Word) -> u64 {
-        self.pages.cell(number as usize).hash.load(Ordering::Relaxed)
-    }
-
-    #[inline]
-    fn origin(&self, number: Word) -> Origin {
-        let record = self.pages.cell(number as usize);
-        Origin { from: record.from.load(Ordering::Relaxed), step: record.step.load(Ordering::Relaxed) }
-    }
+/// The states whose hashes have some bits in common.
+struct Shard<S> {
+    index: HashTable<Indexed>,
+    cache: Cache<S>,
 }
 
 /// A state that has been [numbered](States::number_all) with its siblings.
@@ -105,21 +93,21 @@ pub(super) struct Numbered {
 pub(super) struct States<D: Derivation> {
     pub(super) derivation: D,
     records: Records,
-    /// The numbers by hash. The lock of a shard comes before those of the memory.
-    shards: Box<[Mutex<HashTable<Word>>]>,
-    memory: Memory<D::State>,
-    lookup_count: AtomicUsize,
+    /// The lock of a shard comes before those of the window.
+    shards: Box<[Mutex<Shard<D::State>>]>,
+    window: Window<D::State>,
 }
 
-impl<D: Derivation> States<D> {
+impl<D: Derivation<State: Clone>> States<D> {
     /// No states yet. The cache has room for `cached_min` from the start.
     pub(super) fn new(derivation: D, cached_min: usize) -> Self {
+        let shard =
+            |_| Mutex::new(Shard { index: HashTable::new(), cache: Cache::new(cached_min.div_ceil(SHARD_COUNT)) });
         Self {
             derivation,
             records: Records::default(),
-            shards: (0..SHARD_COUNT).map(|_| Mutex::default()).collect(),
-            memory: Memory::new(cached_min),
-            lookup_count: AtomicUsize::new(0),
+            shards: (0..SHARD_COUNT).map(shard).collect(),
+            window: Window::default(),
         }
     }
 
@@ -133,7 +121,6 @@ impl<D: Derivation> States<D> {
         let hashes: SmallVec<[u64; 16]> = siblings.iter().map(|(_, state)| long_hash_of(state)).collect();
         let ambiguous = ambiguous_hashes(&hashes, |one, other| siblings[one].1 == siblings[other].1);
 
-        self.lookup_count.fetch_add(hashes.len(), Ordering::Relaxed);
         let mut numbered = SmallVec::with_capacity(hashes.len());
         for ((step, state), hash) in siblings.into_iter().zip(hashes) {
             // Rebuilding could confuse it with a sibling.
@@ -146,48 +133,75 @@ impl<D: Derivation> States<D> {
     /// Gives a state the next number, unless it has one.
     #[inline]
     fn number(&self, state: D::State, hash: u64, origin: Origin, keep: Keep) -> Numbered {
+        let short_hash = (hash ^ hash >> u32::BITS) as u32;
         loop {
-            let mut shard = self.shard(hash).lock();
+            let mut shard = self.shard(hash);
+            let Shard { index, cache } = &mut *shard;
+            cache.count_lookup();
+
             let mut dropped = None;
-            for &number in shard.iter_hash(spread(hash)).filter(|number| self.records.hash(**number) == hash) {
-                match self.memory.with(number, |known| **known == state) {
+            for &Indexed { number, .. } in index.iter_hash(spread(short_hash)).filter(|it| it.short_hash == short_hash)
+            {
+                let is_it = |known: &Handle<D::State>| **known == state;
+                match self.window.with(number, is_it).or_else(|| cache.get(number).map(is_it)) {
                     Some(true) => return Numbered { number, hash, is_new: false },
-                    Some(false) => {}
-                    None => dropped = Some(number),
+                    None if self.records.hash(number) == hash => dropped = Some(number),
+                    Some(false) | None => {}
                 }
             }
 
             let Some(dropped) = dropped else {
                 let number = self.records.add(hash, origin);
-                self.memory.hold(number, Arc::new(state), keep);
-                shard.insert_unique(spread(hash), number, |other| spread(self.records.hash(*other)));
+                match keep {
+                    Keep::Cached => cache.add(number, Self::handle(state)),
+                    Keep::UntilExpanded => self.window.add(number, Self::handle(state)),
+                    Keep::Always => cache.pin(number, Self::handle(state)),
+                }
+                index.insert_unique(spread(short_hash), Indexed { number, short_hash }, |it| spread(it.short_hash));
                 return Numbered { number, hash, is_new: true };
             };
 
             // Rebuilding runs the model, which takes too long for a lock.
             drop(shard);
-            let rebuilt = self.get(dropped);
+            let rebuilt = self.rebuild(dropped);
             if *rebuilt == state {
                 return Numbered { number: dropped, hash, is_new: false };
             }
 
             // Two states have one hash. The next lookup must not find the old one dropped again.
-            self.memory.hold(dropped, rebuilt, Keep::Always);
+            self.shard(hash).cache.pin(dropped, rebuilt);
         }
+    }
+
+    #[inline]
+    fn handle(state: D::State) -> Handle<D::State> {
+        if D::IS_FLAT { Handle::Flat(state) } else { Handle::Shared(Arc::new(state)) }
     }
 
     /// Any state.
     ///
     /// # Panics
     /// If it was dropped, and the model no longer gives it.
-    pub(super) fn get(&self, number: Word) -> Arc<D::State> {
+    #[inline]
+    pub(super) fn get(&self, number: Word) -> Handle<D::State> {
+        self.in_memory(number).unwrap_or_else(|| self.rebuild(number))
+    }
+
+    #[inline]
+    fn in_memory(&self, number: Word) -> Option<Handle<D::State>> {
+        let cached = || self.shard(self.records.hash(number)).cache.get(number).cloned();
+        self.window.with(number, Handle::clone).or_else(cached)
+    }
+
+    /// Computes a state from its nearest ancestor in memory.
+    fn rebuild(&self, number: Word) -> Handle<D::State> {
         // A loop, because a chain of origins can have millions of states.
         let mut missing = SmallVec::<[Word; 8]>::new();
-        let mut at = number;
-        let mut state = None;
+        let mut at = self.records.origin(number).from;
+        let mut before = None;
         while at != INITIAL {
-            state = self.memory.with(at, Arc::clone);
-            if state.is_some() {
+            before = self.in_memory(at);
+            if before.is_some() {
                 break;
             }
             missing.push(at);
@@ -195,51 +209,53 @@ impl<D: Derivation> States<D> {
         }
 
         while let Some(at) = missing.pop() {
-            state = Some(self.rebuild(at, state.as_deref()));
+            before = Some(self.rebuild_from(before.as_deref(), at));
         }
-        state.expect("numbers come from this table")
+        self.rebuild_from(before.as_deref(), number)
     }
 
-    fn rebuild(&self, number: Word, before: Option<&D::State>) -> Arc<D::State> {
+    fn rebuild_from(&self, before: Option<&D::State>, number: Word) -> Handle<D::State> {
         // No sibling has the same hash, or the state would have been kept.
         let hash = self.records.hash(number);
         let state = self.derivation.derive(before, self.records.origin(number).step, &|other| other == hash);
-        let state = Arc::new(state.expect("the model must give the same successors for the same state each time"));
+        let state = Self::handle(state.expect("the model must give the same successors for the same state each time"));
 
-        self.memory.hold_rebuilt(number, Arc::clone(&state), self.lookup_count.load(Ordering::Relaxed));
+        self.shard(hash).cache.add_rebuilt(number, state.clone());
         state
     }
 
     /// Drops a state, if it is kept until it is expanded.
     pub(super) fn release(&self, number: Word) {
-        self.memory.release(number);
+        self.window.remove(number);
     }
 
-    /// Like [`release`](Self::release), for a state that is needed once more.
-    pub(super) fn release_to_cache(&self, number: Word) {
-        self.memory.release_to_cache(number);
+    /// Like [`release`](Self::release), but the state stays for a while, since other steps are likely to lead to it.
+    pub(super) fn release_soon(&self, number: Word) {
+        self.window.mark_expanded(number);
     }
 
-    fn shard(&self, hash: u64) -> &Mutex<HashTable<Word>> {
-        &self.shards[(hash >> SHARD_SHIFT) as usize % SHARD_COUNT]
+    #[inline]
+    fn shard(&self, hash: u64) -> MutexGuard<'_, Shard<D::State>> {
+        self.shards[(hash >> SHARD_SHIFT) as usize % SHARD_COUNT].lock()
     }
 
     /// How many states have a number.
     pub(super) fn len(&self) -> usize {
-        self.records.count.load(Ordering::Relaxed) as usize
+        self.records.len()
     }
 
     /// The size of the tables in bytes, without the heap memory that states own.
     pub(super) fn bytes(&self) -> usize {
-        let index_bytes: usize = self.shards.iter().map(|shard| shard.lock().allocation_size()).sum();
-        self.records.pages.bytes() + index_bytes + self.memory.bytes()
+        let shards = self.shards.iter().map(Mutex::lock);
+        let shard_bytes: usize = shards.map(|shard| shard.index.allocation_size() + shard.cache.bytes()).sum();
+        self.records.bytes() + self.window.bytes() + shard_bytes
     }
 }
 
 /// A hash with good bits at both ends, as a table needs.
 #[inline]
-fn spread(hash: u64) -> u64 {
-    hash ^ hash >> u32::BITS
+fn spread(short_hash: u32) -> u64 {
+    u64::from(short_hash) << u32::BITS | u64::from(short_hash)
 }
 
 /// The hashes that several different states have, ascending. `are_equal` compares two states by their indices.

@@ -18,7 +18,7 @@ struct SavedState {
     low_hash: Option<u32>,
 }
 
-pub(in crate::foreign) fn save<D: Derivation>(states: &States<D>) -> Vec<u32> {
+pub(in crate::foreign) fn save<D: Derivation<State: Clone>>(states: &States<D>) -> Vec<u32> {
     let record = |number| {
         let Origin { from, step } = states.records.origin(number);
         [from, step, states.records.hash(number) as u32]
@@ -27,7 +27,10 @@ pub(in crate::foreign) fn save<D: Derivation>(states: &States<D>) -> Vec<u32> {
 }
 
 /// Rebuilds each state once, under its old number. Returns whether their hashes identified them.
-pub(in crate::foreign) fn restore<D: Derivation>(states: &States<D>, saved: &[u32]) -> Result<bool, String> {
+pub(in crate::foreign) fn restore<D: Derivation<State: Clone>>(
+    states: &States<D>,
+    saved: &[u32],
+) -> Result<bool, String> {
     let all = read(saved);
     let mut child_counts = child_counts(&all).ok_or(CHANGED)?;
     let ambiguous = ambiguous(&all);
