@@ -172,7 +172,7 @@ fn end_of_several(property: &Property, several: &[Ident]) -> Option<(Ident, Stri
     let takes_end = |role: &&Ident| {
         let name = role.to_string();
         let has_end = words.members_of(&name).iter().any(|member| member == "before" || member == "after");
-        several.contains(role) && has_end && words.only_dereferences(&name)
+        several.contains(role) && property.each.as_ref() != Some(role) && has_end && words.only_dereferences(&name)
     };
 
     let role = property.arguments.iter().find(takes_end).filter(|_| property.kind == "always_step")?;
@@ -181,6 +181,19 @@ fn end_of_several(property: &Property, several: &[Ident]) -> Option<(Ident, Stri
         role.clone(),
         format!("`{role}` has several nodes, each with its own `before` and `after`: write `{example}`"),
     ))
+}
+
+/// Where `each` cannot stand: the argument, and the advice.
+fn wrong_each(property: &Property, several: &[Ident]) -> Option<(Ident, String)> {
+    let role = property.each.clone()?;
+    let advice = if !several.contains(&role) {
+        format!("`each` needs a role with several nodes, and `{role}` is none")
+    } else if property.kind == "sometimes" || property.kind == "refines" {
+        format!("`{}` has no `each`: iterate over `{role}` in the body", property.kind)
+    } else {
+        return None;
+    };
+    Some((role, advice))
 }
 
 fn names(declaration: &mut Declaration, report: &mut Report<'_>) {
@@ -213,7 +226,7 @@ fn names(declaration: &mut Declaration, report: &mut Report<'_>) {
     let several =
         Vec::from_iter(declaration.roles().filter(|role| role.count.is_some()).map(|role| role.ident.clone()));
     declaration.properties.retain(|property| {
-        if let Some((role, advice)) = end_of_several(property, &several) {
+        if let Some((role, advice)) = wrong_each(property, &several).or_else(|| end_of_several(property, &several)) {
             report(&role, advice);
             return false;
         }

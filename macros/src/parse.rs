@@ -350,6 +350,21 @@ fn field(input: ParseStream<'_>) -> Result<Field> {
     Ok(Field { attrs, is_saved, ident, ty, initial: assigned(input)? })
 }
 
+/// What a property reads, and which of these has `each`.
+fn arguments(input: ParseStream<'_>) -> Result<(Vec<Ident>, Option<Ident>)> {
+    // A role may have the name `each`.
+    let argument =
+        |input: ParseStream<'_>| Ok((input.peek2(Ident) && take_word(input, "each"), input.parse::<Ident>()?));
+    let all = input.parse_terminated(argument, Token![,])?;
+
+    let mut marked = all.iter().filter(|(has_each, _)| *has_each).map(|(_, name)| name.clone());
+    let each = marked.next();
+    if let Some(second) = marked.next() {
+        return Err(Error::new(second.span(), "only one role of a property can have `each`"));
+    }
+    Ok((all.into_iter().map(|(_, name)| name).collect(), each))
+}
+
 fn property(input: ParseStream<'_>, attrs: Vec<Attribute>, kind: Ident) -> Result<Property> {
     if !input.peek(Ident) || !input.peek2(token::Paren) {
         return Err(input.error(format!("expected a name and what it reads, as in `{kind} agreed(server) {{ ... }}`")));
@@ -357,7 +372,7 @@ fn property(input: ParseStream<'_>, attrs: Vec<Attribute>, kind: Ident) -> Resul
     let ident = input.parse()?;
     let inner;
     parenthesized!(inner in input);
-    let arguments = inner.parse_terminated(Ident::parse, Token![,])?.into_iter().collect();
+    let (arguments, each) = arguments(&inner)?;
     let fairness = take_word(input, "under").then(|| input.call(Expr::parse_without_eager_brace)).transpose()?;
     let returns = input.parse::<Option<Token![->]>>()?.map(|_| input.parse()).transpose()?;
     if kind == "refines" && returns.is_none() {
@@ -371,5 +386,5 @@ fn property(input: ParseStream<'_>, attrs: Vec<Attribute>, kind: Ident) -> Resul
         }
         request = Some(std::mem::replace(&mut body, block(input)?));
     }
-    Ok(Property { attrs, kind, ident, arguments, fairness, returns, request, body })
+    Ok(Property { attrs, kind, ident, arguments, each, fairness, returns, request, body })
 }

@@ -113,6 +113,8 @@ pub(crate) struct Property {
     pub(crate) kind: Ident,
     pub(crate) ident: Ident,
     pub(crate) arguments: Vec<Ident>,
+    /// The role among the arguments that has `each` before it. The body gets one of its nodes at a time.
+    pub(crate) each: Option<Ident>,
     pub(crate) fairness: Option<Expr>,
     /// `None` for `bool`.
     pub(crate) returns: Option<Type>,
@@ -199,6 +201,23 @@ impl Declaration {
 
     pub(crate) fn declares(&self, name: &str) -> bool {
         self.data.iter().filter_map(item_ident).any(|ident| ident == name)
+    }
+}
+
+impl Property {
+    /// Whether the body gets a slice for this role.
+    pub(crate) fn takes_slice_of(&self, role: &Role) -> bool {
+        role.count.is_some() && !self.is_for_each(role)
+    }
+
+    pub(crate) fn is_for_each(&self, role: &Role) -> bool {
+        self.each.as_ref() == Some(&role.ident)
+    }
+
+    /// Whether it needs a condition for each node, because it can hold for each and not for all at once.
+    pub(crate) fn has_subjects(&self) -> bool {
+        let kinds = ["always_step", "eventually", "leads_to", "always_possible"];
+        self.each.is_some() && kinds.iter().any(|kind| self.kind == kind)
     }
 }
 

@@ -169,7 +169,7 @@ class Loader:
         for kind in (*roles, *_history.kinds.values()):
             prepare(kind)
         title, _, about = (model.__doc__ or "").strip().partition("\n")
-        described = [(it.kind, it.describe()) for it in conditions.values() if it.kind != "when"]
+        described = [(it.kind, it.describe()) for it in conditions.values() if not it.is_part]
         members = iter(context.nodes)
         for card in declared["roles"]:
             for role in {ref._role for ref in islice(members, card["count"])}:

@@ -17,15 +17,19 @@ from ._values import decode, decode_field
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
-    from collections.abc import Callable, Iterable
+    from collections.abc import Callable, Iterable, Sequence
     from typing import Any, TypeVar, overload
 
     from ._nodes import Node
 
     Function = TypeVar("Function", bound=Callable[[], Any])
+    OfNode = TypeVar("OfNode", bound=Callable[[Any], Any])
     Value = TypeVar("Value")
 
 _FAIR_CLASSES = ("deliveries", "timers", "choices", "restarts")
+
+_ONE_BY_ONE = ("always-step", "eventually", "leads-to", "always-possible")
+"""The kinds that can hold for each node, and not for all at once. With `each`, they have a condition for each node."""
 
 _SHOWN_MAX, _SHOWN_CHARS = 8, 80
 """How many of the last values that a call has read are shown, and how much of each."""
@@ -37,9 +41,16 @@ read: dict[tuple[Any, ...], None] = {}
 
 
 class Condition:
-    """A function without arguments, and what it reads."""
+    """A function, and what it reads. It has no arguments, or else is called with each of the `subjects`."""
 
-    def __init__(self, kind: str, function: Any, reads: Iterable[str], card: dict[str, Any]) -> None:
+    def __init__(
+        self, kind: str, function: Any, reads: Iterable[str], card: dict[str, Any], subjects: list[Ref] | None = None
+    ) -> None:
+        self.subjects = subjects
+        self.further_subjects: list[Condition] = []
+        """The same property for the other nodes of `each`."""
+        self.is_part = kind == "when"
+        """Whether another condition describes it."""
         self.kind, self.function, self.named, self.card = kind, function, set(reads), card
         self.is_witness = kind in ("sometimes", "when")
         self.fields: set[str] = set()
@@ -54,7 +65,7 @@ class Condition:
         """Finds what it reads, once the model has loaded."""
         context.function = function = self.function
         roles = {ref._role for ref in context.nodes}
-        reach = Reach(function, is_told=bool(self.named))
+        reach = Reach((function, *(self.subjects or ())), is_told=bool(self.named))
         self.calls_library = reach.calls_library
         codes = [place(value.__code__) for value in reach.values.values() if type(value) is FunctionType]
         self.returns = function.__code__.co_name == "<lambda>" or place(function.__code__) in returning
@@ -73,6 +84,10 @@ class Condition:
             "reads_history": reach.has_history() or bool(self.named & history_fields),
             "reads_in_flight": "in_flight" in self.named or id(in_flight) in reach.values,
         }
+        if self.subjects == []:
+            card["lacks_subjects"] = True
+        if self.further_subjects:
+            card["further_subjects"] = [it.describe() for it in self.further_subjects]
         trigger = conditions.get(f"{self.card.get('name')}:when")
         return {**card, "when": trigger.describe()} if trigger else card
 
@@ -106,9 +121,17 @@ class Condition:
         return {**finding, "fields": [name for _, name, _ in values], **(places[0] if places else {})}
 
     def _call(self) -> str | None:
+        if self.subjects is None:
+            return self._call_with()
+        for node in self.subjects:
+            if (found := self._call_with(node)) is not None:
+                return f"for {node}, {found}"
+        return None
+
+    def _call_with(self, *arguments: Ref) -> str | None:
         name = self.function.__name__
         try:
-            result = self.function()
+            result = self.function(*arguments)
         except AssertionError as failed:
             if self.is_witness:
                 raise
@@ -290,10 +313,13 @@ def in_flight() -> list[Message]:
     return messages
 
 
-def new_name(function: Any, name: str) -> str:
+def new_name(function: Any, name: str, has_subject: bool = False) -> str:
     """The name for a further condition: `name`, or else that of its function."""
     only_while_loading("a property")
-    if type(function) is not FunctionType or function.__code__.co_argcount > len(function.__defaults__ or ()):
+    is_function = type(function) is FunctionType
+    if not is_function or function.__code__.co_argcount - len(function.__defaults__ or ()) != has_subject:
+        if has_subject:
+            refuse("with `each`, a property and its `when` are functions with one argument, the node")
         refuse("a property is a function without arguments, outside of any class")
     name = name or function.__name__.replace("_", "-")
     if name in conditions:
@@ -301,8 +327,19 @@ def new_name(function: Any, name: str) -> str:
     return name
 
 
+def _subject_groups(kind: str, each: Any) -> list[list[Ref] | None]:
+    """The subjects of each condition of a property."""
+    if each is None:
+        return [None]
+    if not isinstance(each, list | tuple) or any(type(node) is not Ref for node in each):
+        refuse("`each` is a list of nodes, such as the result of `Role.many(count)`")
+    if kind == "sometimes":
+        refuse("`sometimes` has no `each`; use `any(...)` or `all(...)` over the nodes")
+    return [[node] for node in each] if each and kind in _ONE_BY_ONE else [list(each)]
+
+
 class _Decorator:
-    """Declares a function without arguments as a condition. Its name, with `-` for `_`, is that of the function."""
+    """Declares a function as a condition. Its name, with `-` for `_`, is that of the function."""
 
     def __init__(self, kind: str) -> None:
         self._kind = kind
@@ -324,6 +361,19 @@ class _Decorator:
             guard: bool = ...,
         ) -> Callable[[Function], Function]: ...
 
+        @overload
+        def __call__(
+            self,
+            /,
+            *,
+            each: Sequence[Any],
+            name: str = ...,
+            reads: Iterable[str] = ...,
+            fairness: str | dict[str, str] = ...,
+            when: Callable[[Any], Any] = ...,
+            guard: bool = ...,
+        ) -> Callable[[OfNode], OfNode]: ...
+
     def __call__(self, function: Any = None, /, **options: Any) -> Any:
         if function is None:
             return lambda function: self._declare(function, **options)
@@ -337,10 +387,11 @@ class _Decorator:
         fairness: Any = None,
         when: Any = None,
         guard: bool = False,
+        each: Any = None,
     ) -> Any:
-        name = new_name(function, name)
+        name = new_name(function, name, has_subject=each is not None)
         if when is not None:
-            new_name(when, f"{name}:when")
+            new_name(when, f"{name}:when", has_subject=each is not None)
             if self._kind != "leads-to":
                 refuse("only `leads_to` has a `when`")
         card: dict[str, Any] = {"name": name, "about": " ".join((function.__doc__ or "").split())}
@@ -354,9 +405,15 @@ class _Decorator:
             if self._kind not in ("eventually", "leads-to", "eventually-always"):
                 refuse("only `eventually`, `leads_to` and `eventually_always` have a fairness")
             card["fairness"] = dict.fromkeys(_FAIR_CLASSES, fairness) if isinstance(fairness, str) else fairness
-        conditions[name] = Condition(self._kind, function, reads, card)
-        if when is not None:
-            conditions[f"{name}:when"] = Condition("when", when, reads, {})
+
+        for index, subjects in enumerate(_subject_groups(self._kind, each)):
+            own = f"{name}:{index}" if index else name
+            conditions[own] = condition = Condition(self._kind, function, reads, {**card, "name": own}, subjects)
+            if when is not None:
+                conditions[f"{own}:when"] = Condition("when", when, reads, {}, subjects)
+            if index:
+                condition.is_part = True
+                conditions[name].further_subjects.append(condition)
         return function
 
 

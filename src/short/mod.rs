@@ -93,6 +93,9 @@
 //! the history, the calls and the messages are each a [`Change`], and the body is evaluated for the steps that change one of them.
 //! A role with several nodes is a slice of changes there: `server.iter().all(|n| n.after.term >= n.before.term)`.
 //!
+//! With `each` before a role, as in `leads_to served(each client) { client.waits } => { client.holds }`, the property is a
+//! claim about each of its nodes. The body gets one node, and the evidence names it. `sometimes` and `refines` have no `each`.
+//!
 //! The evidence is the fields that the body names. For a sentence of your own, write `-> Option<Evidence>` before the
 //! body, and return what a [long property](crate::model::Property) returns.
 //!
@@ -169,7 +172,6 @@ pub use setup::{NoChoice, NoTimer};
 pub mod prelude {
     pub use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
-    pub use super::pairs;
     pub use crate::Id;
     pub use crate::model::{Ids, Sequential};
     pub use crate::system::{Evidence, Fairness, Level};
@@ -185,7 +187,7 @@ pub mod generated {
     pub use super::member::{current, facts, tick};
     pub use super::outside::{Checked, OutsideTypes, Same, is_data, is_parameter};
     pub use super::permuting::{ByClone, ByPermute, ByRename, Permuting};
-    pub use super::seen::{change, each_change, seen};
+    pub use super::seen::{change, each_change, for_each, seen, subjects};
     pub use super::setup::{Initial, NextIds};
     pub use super::with_calls::{FactOrCall, WithCalls};
 

@@ -4,6 +4,8 @@ use std::ops::Deref;
 
 use stateright::actor::Id;
 
+use crate::system::Evidence;
+
 /// A node as a condition sees it. It dereferences to the node's fields.
 ///
 /// A node that is down shows its saved fields, and the initial values of the others. Two nodes are equal if their fields
@@ -78,6 +80,21 @@ pub fn seen<T>(ids: &[Id], view: impl Fn(usize) -> (bool, T)) -> Vec<Seen<T>> {
         Seen { id: *id, is_up, fields }
     };
     ids.iter().map(node).collect()
+}
+
+/// The first evidence that `judge` finds for one of the `ids` of a role, or for the one with the index `subject`.
+#[doc(hidden)]
+pub fn for_each(ids: &[Id], subject: Option<usize>, judge: impl Fn(&[Id]) -> Option<Evidence>) -> Option<Evidence> {
+    subjects(ids, subject).chunks(1).find_map(|one| {
+        let found = judge(one)?;
+        Some(Evidence::lazily(|| Evidence::new(format!("for {:?}, {}", one[0], found.sentence))))
+    })
+}
+
+/// The ids of a role, or only the one with the index `subject`.
+#[doc(hidden)]
+pub fn subjects(ids: &[Id], subject: Option<usize>) -> &[Id] {
+    subject.map_or(ids, |ix| ids.get(ix..=ix).unwrap_or_default())
 }
 
 #[doc(hidden)]

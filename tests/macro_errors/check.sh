@@ -71,6 +71,7 @@ mistake no-calls 's/bounded(leader,/bounded(calls, leader,/' 'always' 'as in `ca
 mistake timed-without-tick 's/enum Timer/timed { delay = 1 } &/' 'timed {' 'as in `timed { tick_ms = 1000, delay = 1 }`'
 mistake struct-twice 's/always bounded/role spare: Voter { idle: bool } &/' 'role spare' 'the role `voter` defines `Voter`'
 mistake step-of-several 's/always bounded/always_step kept(voter) { voter.after.voted >= voter.before.voted } &/' 'always_step' '`voter` has several nodes, each with its own `before` and `after`'
+mistake each-of-one 's/bounded(leader,/bounded(each leader,/' 'always' '`each` needs a role with several nodes'
 mistake several-as-one 's/cx.send(cx.leader/cx.send(cx.voter/' 'cx.send(' 'expected `Id`, found `&[Id]`'
 
 cargo check --quiet --bins --keep-going --message-format short 2> errors.txt || true

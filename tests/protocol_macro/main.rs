@@ -9,6 +9,7 @@ mod architecture;
 #[path = "../../examples/counter/src/lib.rs"]
 mod counter;
 mod derived;
+mod each;
 #[allow(dead_code, reason = "its `main`")]
 #[path = "../../examples/counter/src/bin/first.rs"]
 mod first_counter;
@@ -17,6 +18,7 @@ mod kafka;
 mod names;
 mod notes;
 mod outside;
+mod own_pairs;
 mod parts;
 mod python;
 mod refinement;

@@ -67,6 +67,7 @@ pub(crate) use self::typed::Erase;
 #[cfg(feature = "dynamic")]
 pub(crate) use self::views::LeafOptions;
 pub(crate) use self::views::{NodeView, Pending, StepView, View, WorldView};
+use crate::model::Environment;
 pub(crate) use crate::system::Mark;
 use crate::system::Value;
 
@@ -167,7 +168,21 @@ impl Erased {
         assumed: &[String],
         properties: Option<&[String]>,
     ) -> Result<Arc<dyn Behaviour>, String> {
-        *self.0.outline_mut() = self.outline(assumed, properties)?;
+        *self.0.outline_mut() = self.outline(assumed, properties, 0)?;
+        Ok(self.0.into())
+    }
+
+    /// Like [`select`](Self::select), with the assumptions and the subject of an environment.
+    ///
+    /// # Errors
+    /// As [`select`](Self::select).
+    pub(crate) fn select_for(
+        mut self,
+        environment: &Environment,
+        properties: Option<&[String]>,
+    ) -> Result<Arc<dyn Behaviour>, String> {
+        let subject = environment.fault_options().subject;
+        *self.0.outline_mut() = self.outline(&environment.protocol_assumptions(), properties, subject)?;
         Ok(self.0.into())
     }
 
@@ -176,15 +191,15 @@ impl Erased {
     /// # Errors
     /// As [`select`](Self::select).
     pub(crate) fn steps_only(mut self, assumed: &[String]) -> Result<Arc<dyn Behaviour>, String> {
-        *self.0.outline_mut() = Outline { skips_observer: assumed.is_empty(), ..self.outline(assumed, Some(&[]))? };
+        *self.0.outline_mut() = Outline { skips_observer: assumed.is_empty(), ..self.outline(assumed, Some(&[]), 0)? };
         Ok(self.0.into())
     }
 
     /// Builds the outline from the declarations of the protocol, with only the named assumptions and properties.
-    fn outline(&self, assumed: &[String], properties: Option<&[String]>) -> Result<Outline, String> {
+    fn outline(&self, assumed: &[String], properties: Option<&[String]>, subject: usize) -> Result<Outline, String> {
         let mut declarations = Vec::new();
         self.0.declare(&mut |declaration| declarations.push(declaration));
 
-        Outline::new(&declarations, assumed, properties)
+        Outline::new(&declarations, assumed, properties, subject)
     }
 }

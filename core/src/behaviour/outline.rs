@@ -44,6 +44,9 @@ pub(crate) struct Outline {
     pub(crate) members: Vec<MemberInfo>,
     /// The properties.
     pub(crate) properties: Vec<PropertyCard>,
+    /// By property: how many *subjects* it has. A property for each node of a role may have a condition for each.
+    /// The outline has only one of these.
+    pub(crate) subject_counts: Vec<usize>,
     /// The index of each property's `leads_to` trigger, if it has one.
     pub(crate) triggers: Vec<Option<usize>>,
     /// The names of the properties that do not [apply](crate::model::Protocol::applies) to the instance.
@@ -137,6 +140,8 @@ pub(crate) enum Declaration<'a> {
         condition: ConditionInfo,
         trigger: Option<ConditionInfo>,
     },
+    /// The properties that follow are no new ones. Each is the next subject of the earlier one with its name.
+    FurtherSubjects,
     Inapplicable(&'a str),
     Assumption {
         name: &'static str,
@@ -190,7 +195,8 @@ impl Outline {
             || self.countdowns.iter().any(|(other, countdown)| *other == node && *countdown != Countdown::Never)
     }
 
-    /// The outline with the named assumptions and properties. `None` selects all properties.
+    /// The outline with the named assumptions and properties. `None` selects all properties. Of a property with several
+    /// subjects it has the one with the index `subject`, or else the last.
     ///
     /// # Errors
     /// If there is no assumption with one of the names.
@@ -198,9 +204,11 @@ impl Outline {
         declarations: &[Declaration<'_>],
         assumed: &[String],
         wanted: Option<&[String]>,
+        subject: usize,
     ) -> Result<Self, String> {
         let mut outline = Self::default();
         let mut properties = Vec::new();
+        let mut first_subject_count = None;
         let mut assumptions = Vec::new();
         for declaration in declarations {
             match *declaration {
@@ -211,6 +219,7 @@ impl Outline {
                 Declaration::Property { card, condition, trigger } => {
                     properties.push((properties.len(), card, condition, trigger));
                 }
+                Declaration::FurtherSubjects => first_subject_count = Some(properties.len()),
                 Declaration::Inapplicable(name) => outline.inapplicable.push(name.to_owned()),
                 Declaration::Assumption { name, condition, is_guard } => assumptions.push((name, condition, is_guard)),
                 Declaration::Observable { card, counts_steps } => {
@@ -252,7 +261,16 @@ impl Outline {
                 }
             }
         }
+
+        let further = properties.split_off(first_subject_count.unwrap_or(properties.len()));
         properties.retain(|(_, card, ..)| wanted.is_none_or(|wanted| wanted.contains(&card.name)));
+        for property in &mut properties {
+            let card = property.1;
+            let others = further.iter().filter(|(_, other, ..)| other.name == card.name);
+            outline.subject_counts.push(1 + others.clone().count());
+            *property = others.take(subject).last().copied().unwrap_or(*property);
+        }
+
         for &(ix, card, condition, _) in &properties {
             outline.properties.push(card.clone());
             outline.add_condition(Source::Property(ix), condition);

@@ -56,7 +56,9 @@ fn breakdown_of(run: &mut dyn FnMut()) -> Option<Breakdown> {
 struct Tables<P: Protocol> {
     untyped: Box<(Outline, Data)>,
     roster: Roster<P::Actor>,
+    /// The protocol's own, and then their further subjects.
     properties: Vec<Property<P>>,
+    own_property_count: usize,
     assumptions: Vec<Assumption<P>>,
     observables: Vec<Observable<P>>,
     symmetry: Option<Symmetry<P>>,
@@ -86,10 +88,15 @@ fn info<P: Protocol>(condition: &Condition<P>) -> ConditionInfo {
 pub(crate) trait Erase: Protocol {
     #[inline(never)]
     fn erased(self) -> Erased {
+        let mut properties = Self::properties();
+        let own_property_count = properties.len();
+        properties.append(&mut self.further_subjects());
+
         let tables = Tables {
             untyped: untyped(<Typed<Self>>::datum),
             roster: self.roster(),
-            properties: Self::properties(),
+            properties,
+            own_property_count,
             assumptions: Self::assumptions(),
             observables: Self::observables(),
             symmetry: if const { Self::REDUCTIONS.symmetry } {
@@ -371,9 +378,12 @@ impl<P: Protocol> Behaviour for Typed<P> {
         for member in self.1.roster.members() {
             add(Declaration::Member { role: member.role, name: &member.name });
         }
-        for Property { card, condition, asked } in &self.1.properties {
+        for (ix, Property { card, condition, asked }) in self.1.properties.iter().enumerate() {
+            if ix == self.1.own_property_count {
+                add(Declaration::FurtherSubjects);
+            }
             add(Declaration::Property { card, condition: info(condition), trigger: asked.as_ref().map(info) });
-            if !self.0.applies(&card.name) {
+            if ix < self.1.own_property_count && (!self.0.applies(&card.name) || self.0.lacks_subjects(&card.name)) {
                 add(Declaration::Inapplicable(&card.name));
             }
         }

@@ -125,6 +125,12 @@ impl AnyCluster {
         Edition::OF_RELEASES.into_iter().filter_map(|edition| self.editions.as_ref()?(edition)).collect()
     }
 
+    /// For each property of a system's protocol: for how many nodes it has a condition of its own. A system has only
+    /// the one for the `subject` of its environment. The list is empty if the system is no cluster.
+    pub fn subject_counts(system: &dyn Explain) -> &[usize] {
+        Self::of(system).map_or(&[], |cluster| &cluster.behaviour().outline().subject_counts)
+    }
+
     pub(crate) fn environment(&self) -> &Environment {
         self.steps.rules().environment()
     }

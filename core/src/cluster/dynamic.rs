@@ -128,10 +128,11 @@ impl DynamicEntry {
             })),
         };
         if code.code.description().0.shared() != self.declared.shared() {
-            return Err(
-                "all instances must declare the same parameters, defaults, deviations, properties and assumptions"
-                    .into(),
-            );
+            let rule =
+                "all instances must declare the same parameters, defaults, deviations, properties and assumptions";
+            let has_other_count = code.code.description().0.properties.len() != self.declared.properties.len();
+            let advice = "; for each node of a role, declare one property with `each=nodes`";
+            return Err(format!("{rule}{}", if has_other_count { advice } else { "" }));
         }
         instances.push_front((settings, Arc::clone(&code)));
         instances.truncate(INSTANCES_MAX);
@@ -145,8 +146,7 @@ impl DynamicEntry {
         with: Reductions,
     ) -> Result<AnyCluster, String> {
         let environment = &instance.environment;
-        let behaviour = erased(self.name, self.checked_instance(instance)?)
-            .select(&environment.protocol_assumptions(), properties)?;
+        let behaviour = erased(self.name, self.checked_instance(instance)?).select_for(environment, properties)?;
         let cluster = AnyCluster::new(behaviour, environment, with, None)?;
         let recipe = (self.clone(), properties.map(<[_]>::to_vec), instance.clone());
         let (entry, properties, instance) = recipe.clone();

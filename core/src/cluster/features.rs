@@ -52,6 +52,8 @@ pub(super) fn of(steps: &Steps) -> Vec<Feature> {
         edition: _,
         // Only a design sets it, and that is no cluster.
         no_nodes: _,
+        // It only selects among the conditions of a property.
+        subject: _,
         // These only select among the partitions.
         one_way: _,
         links: _,

@@ -39,7 +39,7 @@ impl<P: Protocol> Cluster<P> {
     /// # Errors
     /// As [`new`](Self::new), and if a reduction is not possible here.
     pub fn reduced(protocol: P, environment: &Environment, reductions: Reductions) -> Result<Self, String> {
-        let behaviour = protocol.erased().select(&environment.protocol_assumptions(), None)?;
+        let behaviour = protocol.erased().select_for(environment, None)?;
         Ok(Self { any: AnyCluster::new(behaviour, environment, reductions, None)?, of: PhantomData })
     }
 }

@@ -143,6 +143,10 @@ pub(crate) struct Condition {
     pub(crate) linearizable: bool,
     /// Whether it is an assumption that [disables steps](crate::model::Protocol::GUARDS).
     pub(crate) guard: bool,
+    /// If a property is stated for each node of a role, and is about the first: the same for each of the others.
+    pub(crate) further_subjects: Vec<Condition>,
+    /// Whether a property is stated for each node of a role that has none.
+    pub(crate) lacks_subjects: bool,
 }
 
 impl Description {
@@ -154,9 +158,7 @@ impl Description {
         let mut declared: Declared = serde_json::from_str(text).map_err(|error| error.to_string())?;
         declared.check()?;
         declared.roles.retain(|role| role.count() > 0);
-        for property in &mut declared.properties {
-            property.when.iter_mut().for_each(|trigger| trigger.name = format!("{}:when", property.name));
-        }
+        declared.properties.iter_mut().for_each(Condition::name_parts);
         Ok(Self(declared))
     }
 
@@ -177,6 +179,15 @@ impl Role {
 }
 
 impl Condition {
+    /// Gives its trigger and its further subjects the names that requests have for them.
+    fn name_parts(&mut self) {
+        self.when.iter_mut().for_each(|trigger| trigger.name = format!("{}:when", self.name));
+        for (ix, further) in self.further_subjects.iter_mut().enumerate() {
+            further.name = format!("{}:{}", self.name, ix + 1);
+            further.name_parts();
+        }
+    }
+
     pub(crate) fn card(&self) -> PropertyCard {
         let fairness = self.fairness.iter().fold(Fairness::default(), |all, (class, level)| all.with(*class, *level));
         PropertyCard {
@@ -356,6 +367,14 @@ impl Declared {
                 when.is_some() && !matches!(kind, Some(PropertyKind::LeadsTo | PropertyKind::AlwaysStep)),
                 "only `leads-to` and `always-step` have a `when`",
             ),
+            (
+                condition.further_subjects.iter().any(|it| it.kind != *kind || !it.further_subjects.is_empty()),
+                "each of the `further_subjects` has the `kind` of its property, and no further subjects",
+            ),
+            (
+                !condition.further_subjects.is_empty() && kind.is_none_or(PropertyKind::is_witness),
+                "only a property other than `sometimes` has `further_subjects`",
+            ),
             (*reads_disk && reads.is_none(), "`reads_disk` needs the fields in `reads`"),
             (*reads_history && self.history.is_none(), "it reads the history, and there is none"),
             (*linearizable && self.object.is_none(), "`linearizable` needs an `object`"),
@@ -365,7 +384,8 @@ impl Declared {
             ),
         ];
         let own = mistakes.into_iter().find(|(is_made, _)| *is_made).map(|(_, mistake)| mistake);
-        own.or_else(|| self.mistake(when.as_ref()?, false))
+        let of_subjects = || condition.further_subjects.iter().find_map(|it| self.mistake(it, true));
+        own.or_else(of_subjects).or_else(|| self.mistake(when.as_ref()?, false))
     }
 }
 

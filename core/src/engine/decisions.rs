@@ -75,6 +75,13 @@ pub struct Cuts {
     open: PropertySet,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     resolution_ms: Option<u32>,
+    /// The properties that are proved without the bounds.
+    #[serde(default, skip_serializing_if = "is_empty")]
+    exempt: PropertySet,
+}
+
+fn is_empty(properties: &PropertySet) -> bool {
+    properties.is_empty()
 }
 
 impl Cuts {
@@ -91,6 +98,30 @@ impl Cuts {
     pub fn add(&mut self, bound: impl Into<String>, open: PropertySet) {
         self.bounds.push(bound.into());
         self.open = self.open.union(open);
+    }
+
+    pub(crate) fn exempt(&mut self, properties: PropertySet) {
+        self.exempt = self.exempt.union(properties);
+    }
+
+    /// Whether a property is proved also for the runs beyond the bounds.
+    #[doc(hidden)]
+    pub fn is_exempt(&self, property_ix: usize) -> bool {
+        self.exempt.contains(property_ix)
+    }
+
+    /// Adds the cuts of another answer on which the verdicts of these `properties` rest too.
+    pub(crate) fn cover(&mut self, other: &Self, properties: PropertySet) {
+        for bound in &other.bounds {
+            if !self.bounds.contains(bound) {
+                self.bounds.push(bound.clone());
+            }
+        }
+        if !other.is_empty() {
+            self.exempt = self.exempt.without(properties.without(other.exempt));
+        }
+        self.open = self.open.union(other.open.intersection(properties));
+        self.resolution_ms = self.resolution_ms.max(other.resolution_ms);
     }
 
     /// Whether no run was cut.
@@ -145,6 +176,8 @@ pub struct Decisions {
     attempts: Vec<Attempt>,
     /// The properties whose runs are shown with more steps than were found.
     lengthened: PropertySet,
+    /// The properties for each node of a role that have had something to judge for a further node.
+    tested_further: PropertySet,
     shared_work: u64,
 }
 
@@ -156,6 +189,7 @@ impl Decisions {
             findings,
             attempts: Vec::new(),
             lengthened: PropertySet::EMPTY,
+            tested_further: PropertySet::EMPTY,
             shared_work: 0,
             cuts: Cuts::default(),
         }
@@ -219,6 +253,16 @@ impl Decisions {
     #[doc(hidden)]
     pub fn has_proof_beyond_bound(&self) -> bool {
         self.first().ended == Ended::Complete && self.searches[1..].iter().any(|search| search.method == Method::Resend)
+    }
+
+    pub(crate) fn note_tested_further(&mut self, properties: PropertySet) {
+        self.tested_further = self.tested_further.union(properties);
+    }
+
+    /// Whether a property for each node of a role has had something to judge for another node than the first.
+    #[doc(hidden)]
+    pub fn is_tested_further(&self, property_ix: usize) -> bool {
+        self.tested_further.contains(property_ix)
     }
 
     /// The runs that were cut.

@@ -276,6 +276,20 @@ pub trait Protocol: Sized + Send + Sync + 'static {
         true
     }
 
+    /// For the properties that `protocol!` states for each node of a role: their forms for all nodes but the first, in
+    /// the order of the role. Each has the name of one of the [`properties`](Self::properties).
+    #[doc(hidden)]
+    fn further_subjects(&self) -> Vec<Property<Self>> {
+        Vec::new()
+    }
+
+    /// Whether `protocol!` states the property with this name for each node of a role that has none.
+    #[doc(hidden)]
+    fn lacks_subjects(&self, property: &str) -> bool {
+        let _ = property;
+        false
+    }
+
     /// Whether each change of this node tests the `always_step` property with this name, even if its reading stays.
     #[doc(hidden)]
     fn is_tested_by(&self, property: &str, node: Id) -> bool {

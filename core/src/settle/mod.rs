@@ -23,7 +23,8 @@
 //! | `bounds` | beyond a bound of the model |
 //! | `unbounded` | beyond the bound on the calls that a loop abandons. `bounds` asks it first |
 //!
-//! Then `raised` finds the caveats that only the runs of these searches have.
+//! Then `raised` finds the caveats that only the runs of these searches have. `subjects` repeats all of this for
+//! a property that is stated for each node of a role.
 
 mod assumptions;
 mod bounds;
@@ -38,6 +39,7 @@ mod raised;
 mod retries;
 mod scenario;
 mod start;
+mod subjects;
 mod ticks;
 mod timeouts;
 mod unbounded;
@@ -69,6 +71,18 @@ pub fn answer(question: &Question<'_>, progress: &dyn Progress) -> Result<Answer
 
 /// Runs the caller's own first `search` of the question's system, and settles its verdicts. Only that search can fail.
 pub(crate) fn answer_after<E>(
+    question: &Question<'_>,
+    progress: &dyn Progress,
+    search: impl FnOnce() -> Result<Decided, E>,
+) -> Result<Answer, E> {
+    let started = std::time::Instant::now();
+    let mut answer = settle_after(question, progress, search)?;
+    subjects::judge(question, progress, started, &mut answer);
+    Ok(answer)
+}
+
+/// Like [`answer_after`], only for the subject that the question's system has.
+fn settle_after<E>(
     question: &Question<'_>,
     progress: &dyn Progress,
     search: impl FnOnce() -> Result<Decided, E>,

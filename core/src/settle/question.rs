@@ -96,6 +96,12 @@ impl<'a> Question<'a> {
         Self { checkpoints, resources, ..self }
     }
 
+    /// The same question about another system and its instance. Checkpoints and workers stay with this one.
+    pub(super) fn about(self, system: &'a dyn Explain, instance: Option<&'a Instance>, settings: &'a Settings) -> Self {
+        let searches = self.searches.zip(instance).map(|(searches, instance)| searches.of(instance));
+        Self { system, settings, searches, ..self }.with(None, Resources::default())
+    }
+
     /// The instance to which the system belongs, if it is known.
     pub(super) fn instance(&self) -> Option<&'a Instance> {
         self.searches.as_ref().map(Searches::instance)

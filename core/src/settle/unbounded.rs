@@ -43,6 +43,7 @@ pub(super) fn prove(inquiry: &mut Inquiry<'_>, wanted: PropertySet) -> PropertyS
     let search = SearchRun::new(Method::Resend, Ended::Complete, proof.cleared, proof.statistics);
     let decisions = Decisions::new(search, vec![None; system.properties().len()]);
     inquiry.decisions.adopt(&decisions, proof.cleared, &system);
+    inquiry.decisions.cuts_mut().exempt(proof.cleared);
 
     // The graph of a proof has every step, also those that only runs beyond the bound take.
     let oversights = [system.internals().log.unused(), system.oversights(false)].concat();

@@ -133,6 +133,9 @@ impl Answer {
             properties.filter(|ix| theirs.findings()[ix].is_some() && other.environments.environment_of(ix).is_none());
 
         self.decided.decisions_mut().adopt(theirs, found, system);
+        for (changed, _) in &mut self.environments.0 {
+            *changed = changed.without(found);
+        }
     }
 
     /// The verdicts, and the environments to which their findings belong.

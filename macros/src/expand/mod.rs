@@ -41,6 +41,7 @@ pub(crate) fn protocol(declaration: &Declaration) -> TokenStream {
     let items = items.map(|(_, item)| item);
     let labels = labels.iter();
     let outside = outside::check(declaration);
+    let subject_functions = conditions::subject_functions(declaration);
     quote! {
         #outside
         #data
@@ -61,6 +62,8 @@ pub(crate) fn protocol(declaration: &Declaration) -> TokenStream {
             pub(crate) fn has(&self, deviation: #deviation) -> bool {
                 self.deviations.has(deviation)
             }
+
+            #(#subject_functions)*
         }
 
         impl ::quorate::model::Protocol for #ident {
@@ -106,6 +109,8 @@ fn items(declaration: &Declaration) -> Vec<(&'static str, TokenStream)> {
     }
     items.extend(guessed_symmetry(declaration).map(|item| ("GUESSED_SYMMETRY", item)));
     items.extend(conditions::is_tested_by(declaration).map(|item| ("is_tested_by", item)));
+    items.extend(conditions::further_subjects(declaration).map(|item| ("further_subjects", item)));
+    items.extend(conditions::lacks_subjects(declaration).map(|item| ("lacks_subjects", item)));
     items.push(("fields_read", conditions::fields_read(declaration)));
     items.extend(declaration.timed.as_ref().map(|timed| ("TIME", time(timed))));
     let is_connected = !declaration.connections.is_empty();

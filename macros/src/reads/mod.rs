@@ -18,6 +18,7 @@ use syn::{Expr, Ident, Macro, Pat, Token};
 
 pub(crate) use self::calls::Call;
 pub(crate) use self::fields::{Fields, Shape};
+pub(crate) use self::pairs::with_pairs;
 pub(crate) use self::stutter::accepts_equal_ends;
 
 fn is_in(list: &str, word: &str) -> bool {

@@ -4,7 +4,7 @@ use std::time::Instant;
 
 use serde::{Deserialize, Serialize};
 
-use crate::cluster::{Entry, Instance};
+use crate::cluster::{AnyCluster, Entry, Instance};
 use crate::engine::Path;
 use crate::exit::Exit;
 use crate::run::result::Unsupported;
@@ -233,7 +233,9 @@ fn missing_runs(system: &dyn Explain, instance: &Instance) -> impl Iterator<Item
     let environment = &instance.environment;
     let has_few_resends = shortcuts.retry_bound.is_some_and(|name| environment.assume.iter().all(|it| it != name))
         && environment.can_lose_messages();
+    let has_subjects = AnyCluster::subject_counts(system).iter().any(|count| *count > 1);
     let runs = [
+        (has_subjects, "a property with `each` for other nodes than the first"),
         (!shortcuts.finer_ticks_ms.is_empty(), "times between two ticks"),
         (shortcuts.has_presumed_answer || is_fair && has_budget, "some timeouts whose answer never comes"),
         (is_fair && has_few_resends, "whether a stuck run only lacks another resend"),

@@ -50,7 +50,7 @@ struct Dynamic {
     data: Data,
     members: Vec<(&'static str, String)>,
     groups: Vec<Vec<Id>>,
-    /// Each property with its condition and its trigger.
+    /// Each property with its condition and its trigger: the declared ones, and then their further subjects.
     properties: Vec<(PropertyCard, Reader, Option<Reader>)>,
     assumptions: Vec<Reader>,
     /// The fields that need a sync in some role.
@@ -66,7 +66,8 @@ pub(crate) fn erased(protocol: &'static str, code: Arc<Memoised>) -> Erased {
     let members = declared.members();
     let groups = declared.roles.iter().filter(|role| role.symmetric && role.count() > 1);
     let ids = |role: &str| (0..members.len()).filter(|ix| members[*ix].0 == role).map(Id::from).collect();
-    let properties = declared.properties.iter();
+    let further = declared.properties.iter().flat_map(|own| own.further_subjects.iter().map(move |it| (own, it)));
+    let properties = declared.properties.iter().map(|it| (it, it)).chain(further);
     let reader = |condition| Reader::new(condition, &code);
     let buffered = declared.buffered.iter().chain(declared.roles.iter().flat_map(|role| &role.buffered));
     Erased(Box::new(Dynamic {
@@ -74,7 +75,7 @@ pub(crate) fn erased(protocol: &'static str, code: Arc<Memoised>) -> Erased {
         outline: Outline::default(),
         data: Data::new(datum),
         groups: groups.map(|role| ids(&role.name)).collect(),
-        properties: properties.map(|it| (it.card(), reader(it), it.when.as_deref().map(reader))).collect(),
+        properties: properties.map(|(own, it)| (own.card(), reader(it), it.when.as_deref().map(reader))).collect(),
         assumptions: declared.assumptions.iter().map(reader).collect(),
         buffered: buffered.map(|field| name(field)).collect::<IndexSet<_>>().into_iter().collect(),
         usage: Usage::default(),
@@ -262,7 +263,14 @@ impl Behaviour for Dynamic {
         let reductions = if is_symmetric { Reductions::SYMMETRY } else { Reductions::NONE };
         add(Declaration::Protocol { name: self.name, reductions });
         self.members.iter().for_each(|(role, name)| add(Declaration::Member { role, name }));
-        for (card, condition, trigger) in &self.properties {
+        let own_properties = &self.code.code.description().0.properties;
+        for property in own_properties.iter().filter(|it| it.lacks_subjects) {
+            add(Declaration::Inapplicable(&property.name));
+        }
+        for (ix, (card, condition, trigger)) in self.properties.iter().enumerate() {
+            if ix == own_properties.len() {
+                add(Declaration::FurtherSubjects);
+            }
             add(Declaration::Property {
                 card,
                 condition: condition.info(),

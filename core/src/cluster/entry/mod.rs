@@ -190,7 +190,7 @@ fn cluster(
     instance: &Instance,
     reductions: Reductions,
 ) -> Result<AnyCluster, String> {
-    let behaviour = build(instance)?.select(&instance.environment.protocol_assumptions(), properties)?;
+    let behaviour = build(instance)?.select_for(&instance.environment, properties)?;
     let built = AnyCluster::new(behaviour, &instance.environment, reductions, None)?;
     let properties = properties.map(<[_]>::to_vec);
     let instance = instance.clone();

@@ -57,6 +57,11 @@ pub struct FaultOptions {
     #[doc(hidden)]
     #[serde(skip_serializing_if = "is_default")]
     pub no_late_losses: bool,
+    /// The index in its role of the node that each property for several nodes is about. A check tries each, and the
+    /// trace keeps it for the replay.
+    #[doc(hidden)]
+    #[serde(skip_serializing_if = "is_default")]
+    pub subject: usize,
     /// It is set where a stored file fits only a former edition. What is derived from that file keeps it.
     #[doc(hidden)]
     #[serde(skip_serializing_if = "is_default")]

@@ -1,0 +1,149 @@
+//! Does a property that is stated for each node of a role hold for all of them?
+//!
+//! "A client that waits is served" is a claim about each client. One condition on states cannot say that, because a run
+//! may serve the clients in turn, and never all at once. So a system has the condition for one node, its *subject*, and
+//! the environment says which.
+//!
+//! Suppose that there are three clients. The question is first answered for `client0`. Unless that violates the property,
+//! the whole question is answered again for `client1`, and then for `client2`. The worst verdict counts, and its
+//! environment keeps the subject for the replay. The property is tested if it is tested for some subject.
+
+use std::sync::Arc;
+use std::time::Instant;
+
+use super::inquiry::{bound, with_verdict};
+use super::question::Question;
+use super::settle_after;
+use super::verdicts::Answer;
+use crate::cluster::{AnyCluster, Instance};
+use crate::engine::{Limits, Method, Progress, Settings, StopReason, StopWhen, Verdict};
+use crate::model::Environment;
+use crate::system::caveats::{Covering, Subject, merge};
+use crate::system::{Explain, PropertySet};
+
+const UNSEARCHED: &str = "a property for each node of a role could not be searched for all of them";
+
+/// The answer for a further subject.
+struct FurtherSubject {
+    environment: Environment,
+    system: Arc<dyn Explain>,
+    answer: Answer,
+}
+
+/// Extends the `answer` for one subject to all. The question's limit on time counts from `started`.
+pub(super) fn judge(question: &Question<'_>, progress: &dyn Progress, started: Instant, answer: &mut Answer) {
+    let Some(cluster) = AnyCluster::of(question.system) else { return };
+    if answer.misfit.is_some() || answer.decided.decisions().first().unsound.is_some() {
+        return;
+    }
+
+    // A question about the instance of a stored trace may begin with any subject.
+    let first = cluster.environment().fault_options().subject;
+    let counts = &cluster.behaviour().outline().subject_counts;
+    let answered_at = Instant::now();
+
+    for subject in 0..counts.iter().copied().max().unwrap_or(0) {
+        let is_new =
+            |ix| counts.get(ix).is_some_and(|&count: &usize| subject < count && subject != first.min(count - 1));
+        let doubted = with_verdict(question.system, answer.decided.decisions(), may_become_worse).filter(is_new);
+        if doubted.is_empty() {
+            continue;
+        }
+
+        let time = question.settings.limits.time.map(|time| time.saturating_sub(started.elapsed()));
+        let limits = Limits { time, ..question.settings.limits };
+        let settings =
+            Settings { limits, stop_when: stop_when(question, answer, doubted), ..question.settings.clone() };
+
+        match answer_for(subject, cluster, question, &settings, progress) {
+            Some(further) => adopt(answer, further, doubted),
+            None => {
+                answer.decided.decisions_mut().cuts_mut().add(UNSEARCHED, doubted);
+                answer.caveats.push(bound(UNSEARCHED));
+                break;
+            }
+        }
+    }
+
+    let statistics = &mut answer.decided.decisions_mut().first_mut().statistics;
+    statistics.elapsed_us += answered_at.elapsed().as_micros() as u64;
+}
+
+/// Whether a further subject may change a verdict. Its search gets the states and the depth again, but no more time or
+/// memory.
+fn may_become_worse(verdict: Verdict) -> bool {
+    matches!(verdict, Verdict::Holds | Verdict::Undecided(StopReason::States | StopReason::Depth | StopReason::Refused))
+}
+
+/// When the search for a further subject may stop. A known violation of another property must not end it, unless that
+/// has ended the first search too: what was left undecided there may have no end.
+fn stop_when(question: &Question<'_>, answer: &Answer, doubted: PropertySet) -> StopWhen {
+    let is_stopped = |verdict| verdict == Verdict::Undecided(StopReason::Stopped);
+    if with_verdict(question.system, answer.decided.decisions(), is_stopped).is_empty() {
+        StopWhen::AllFound(doubted)
+    } else {
+        question.settings.stop_when
+    }
+}
+
+/// Answers the question for one subject. Returns `None` if the system cannot be built again, or its search fails.
+fn answer_for(
+    subject: usize,
+    cluster: &AnyCluster,
+    question: &Question<'_>,
+    settings: &Settings,
+    progress: &dyn Progress,
+) -> Option<FurtherSubject> {
+    let environment = cluster.environment().clone().with_fault_options(|options| options.subject = subject);
+    let system: Arc<dyn Explain> = Arc::new(cluster.in_environment(&environment)?);
+    let instance = question.instance().map(|own| Instance { environment: environment.clone(), ..own.clone() });
+
+    let further = question.about(&*system, instance.as_ref(), settings);
+    let answer = settle_after(&further, progress, || further.search(progress)).ok()?;
+    Some(FurtherSubject { environment, system, answer })
+}
+
+/// Takes the verdicts of those `doubted` properties that are worse for a further subject, and what the others rest on.
+fn adopt(answer: &mut Answer, further: FurtherSubject, doubted: PropertySet) {
+    let FurtherSubject { environment, system, answer: other } = &further;
+    let theirs = other.decided.decisions();
+    let their = |wanted: Verdict| with_verdict(&**system, theirs, |it| it == wanted).intersection(doubted);
+
+    let own = answer.decided.decisions_mut();
+    let held = with_verdict(&**system, own, |it| it == Verdict::Holds).intersection(doubted);
+    let changed = held.without(their(Verdict::Holds)).union(their(Verdict::Violated));
+    own.adopt(theirs, changed, system);
+    own.note_tested_further(their(Verdict::Holds).filter(|ix| !further.is_vacuous(ix)));
+
+    // What a cut leaves open is recorded beside the searches, so it does not come with them.
+    own.cuts_mut().cover(theirs.cuts(), doubted);
+    let open = their(Verdict::Undecided(StopReason::Refused)).filter(|ix| !own.cuts().leaves_open(ix));
+    if !open.intersection(changed).is_empty() {
+        own.cuts_mut().add(UNSEARCHED, open.intersection(changed));
+        answer.caveats.push(bound(UNSEARCHED));
+    }
+
+    for property_ix in changed.iter() {
+        let found_in = other.environments.environment_of(property_ix).unwrap_or(environment);
+        answer.environments.push(PropertySet::EMPTY.with(property_ix), found_in.clone());
+    }
+
+    let mut caveats = further.answer.caveats;
+    caveats.retain(|caveat| !matches!(caveat.subject, Subject::Vacuous { .. }));
+    merge(&mut answer.caveats, caveats, Covering::SameRuns);
+}
+
+impl FurtherSubject {
+    /// Whether a property that holds has had nothing to judge. A reduction says that in a caveat, since it has a system of
+    /// its own.
+    fn is_vacuous(&self, property_ix: usize) -> bool {
+        let decisions = self.answer.decided.decisions();
+        if decisions.deciding(property_ix).method == Method::Full || decisions.has_seen_all() {
+            return self.system.vacuity(property_ix).is_some();
+        }
+
+        let name = &self.system.properties()[property_ix].name;
+        let mut subjects = self.answer.caveats.iter().map(|caveat| &caveat.subject);
+        subjects.any(|subject| matches!(subject, Subject::Vacuous { property, .. } if property == name))
+    }
+}
