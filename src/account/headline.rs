@@ -164,10 +164,10 @@ impl VerdictSummary {
                 return Self::complete(format!("{} reachable{warnings}", subject(&reached)));
             }
 
-            let holding_count = holding_count(checked, outcome);
-            if holding_count > 0 || is_decided && !checked.tests_nothing() {
+            let holding = holding(checked, outcome);
+            if !holding.is_empty() || is_decided && !checked.tests_nothing() {
                 let others = if is_decided { "" } else { "; the others are undecided" };
-                let sentence = format!("{}{others}{warnings}", proof(holding_count, outcome, caveats, wording));
+                let sentence = format!("{}{others}{warnings}", proof(&holding, outcome, caveats, wording));
                 return Self { sentence, is_complete: is_decided };
             }
         }
@@ -197,10 +197,10 @@ fn first_stop_reason(outcome: &CheckOutcome) -> Option<StopReason> {
     })
 }
 
-/// How many of the model's own properties hold and are tested. Every protocol has `handlers-behave`, so it is not counted.
-fn holding_count(checked: &CheckResult, outcome: &CheckOutcome) -> usize {
+/// The model's own properties that hold and are tested. Every protocol has `handlers-behave`, so it is left out.
+fn holding(checked: &CheckResult, outcome: &CheckOutcome) -> Vec<usize> {
     let holding = (0..outcome.properties.len()).filter(|ix| outcome.verdict(*ix) == Verdict::Holds);
-    holding.filter(|ix| checked.not_tested(*ix).is_none() && outcome.properties[*ix].name != HANDLERS_BEHAVE).count()
+    holding.filter(|ix| checked.not_tested(*ix).is_none() && outcome.properties[*ix].name != HANDLERS_BEHAVE).collect()
 }
 
 /// Why a check has no answer: a search has stopped, the witnesses `unreached` are missing, or else nothing was tested.
@@ -219,11 +219,14 @@ fn violation(names: &[&str], exit: Exit) -> String {
 }
 
 /// The sentence about a proof: how many properties hold, in which runs, and what that rests on.
-fn proof(holding_count: usize, outcome: &CheckOutcome, caveats: &[ReportedCaveat], wording: Wording) -> String {
-    let scope = match holding_count {
-        _ if outcome.has_reached_bound() => "up to a bound",
-        0 => "in any run",
-        _ => "in every run",
+fn proof(holding: &[usize], outcome: &CheckOutcome, caveats: &[ReportedCaveat], wording: Wording) -> String {
+    let holding_count = holding.len();
+    let unbounded_count = holding.iter().filter(|ix| !outcome.is_bounded(**ix)).count();
+    let scope = match unbounded_count {
+        0 if outcome.has_reached_bound() => "up to a bound".to_owned(),
+        0 => "in any run".to_owned(),
+        _ if unbounded_count == holding_count => "in every run".to_owned(),
+        _ => format!("({unbounded_count} in every run, {} up to a bound)", holding_count - unbounded_count),
     };
     let mut sentence = match holding_count {
         0 => format!("nothing fails {scope}"),

@@ -11,11 +11,12 @@ use crate::system::PropertyCard;
 struct Words {
     violated: Vec<(String, Option<u32>)>,
     holding: usize,
+    /// The properties that hold only up to a bound. They are not among the `holding` ones.
+    bounded: usize,
     not_tested: usize,
     reachable: usize,
     unreachable: usize,
     undecided: usize,
-    is_bounded: bool,
 }
 
 /// The verdicts: `agreement violated in 12 (+1)`, `4 hold, 2 reachable`.
@@ -23,14 +24,15 @@ struct Words {
 /// Properties without an expectation, and `handlers-behave`, appear only if they are violated or undecidable.
 pub(super) fn found(checked: &CheckResult) -> String {
     let Some(outcome) = checked.outcome() else { return String::new() };
-    let mut words =
-        Words { undecided: checked.undecidable().len(), is_bounded: outcome.has_reached_bound(), ..Words::default() };
+    let mut words = Words { undecided: checked.undecidable().len(), ..Words::default() };
     for (ix, card) in outcome.properties.iter().enumerate() {
         let verdict = outcome.verdict(ix);
         let expected = outcome.expected[ix];
         let judged = !matches!(expected, Expected::Anything | Expected::NotSeen) && card.name != HANDLERS_BEHAVE;
         if judged && (checked.not_tested(ix).is_some() || checked.options_for(ix).is_some()) {
             words.not_tested += 1;
+        } else if judged && verdict == Verdict::Holds && outcome.is_bounded(ix) {
+            words.bounded += 1;
         } else if judged || verdict == Verdict::Violated {
             words.add(card, verdict, outcome.steps(ix));
         }
@@ -82,11 +84,10 @@ impl Words {
             let more = if self.violated.len() > 1 { format!(" (+{})", self.violated.len() - 1) } else { String::new() };
             parts.push(format!("{name} violated{steps}{more}"));
         }
-        let scope = if self.is_bounded { " up to a bound" } else { "" };
-        let holding = format!("{}{scope}", if self.holding == 1 { "holds" } else { "hold" });
         let counts = [
             (self.undecided, "undecided"),
-            (self.holding, holding.as_str()),
+            (self.holding, if self.holding == 1 { "holds" } else { "hold" }),
+            (self.bounded, if self.bounded == 1 { "holds up to a bound" } else { "hold up to a bound" }),
             (self.not_tested, "not tested"),
             (self.reachable, "reachable"),
             (self.unreachable, "unreachable"),

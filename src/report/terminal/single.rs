@@ -161,14 +161,18 @@ fn reachable_line(outcome: &CheckOutcome, property_ixs: &[usize], width: usize) 
     format!("  {}: {}\n", paint(GOOD, count), names.join(", "))
 }
 
-/// One line for the properties that [hold plainly](holds_plainly).
-fn holding_line(outcome: &CheckOutcome, property_ixs: &[usize], width: usize) -> String {
+/// The properties that [hold plainly](holds_plainly): a line for those without a bound, and one for the others.
+fn holding_lines(outcome: &CheckOutcome, property_ixs: &[usize], width: usize) -> String {
+    let (bounded, unbounded): (Vec<_>, Vec<_>) = property_ixs.iter().partition(|ix| outcome.is_bounded(**ix));
+    holding_line(outcome, &unbounded, "", width) + &holding_line(outcome, &bounded, " up to a bound", width)
+}
+
+fn holding_line(outcome: &CheckOutcome, property_ixs: &[usize], scope: &str, width: usize) -> String {
     let count = match property_ixs.len() {
         0 => return String::new(),
         1 => "1 holds".to_owned(),
         count => format!("{count} hold"),
     };
-    let scope = if outcome.has_reached_bound() { " up to a bound" } else { "" };
     let names = Vec::from_iter(property_ixs.iter().map(|ix| outcome.properties[*ix].name.as_str()));
     hanging(width, 2, &format!("{count}{scope}: {}", names.join(", "))).replacen(&count, &paint(GOOD, &count), 1)
 }
@@ -212,7 +216,7 @@ fn properties(checked: &CheckResult, outcome: &CheckOutcome, runs: Runs<'_>, lay
         let more = match (verdict, outcome.steps(ix)) {
             (Verdict::Undecided(cut), _) => format!(": {}{}", undecided(outcome, cut), clear(outcome, ix)),
             (_, Some(steps)) => format!(" in {}", counted(u64::from(steps), "step")),
-            (Verdict::Holds | Verdict::Unreachable, None) if !is_untested && outcome.has_reached_bound() => {
+            (Verdict::Holds | Verdict::Unreachable, None) if !is_untested && outcome.is_bounded(ix) => {
                 " up to a bound".to_owned()
             }
             (Verdict::Unreachable, None) if !is_untested => ": other properties may hold vacuously".to_owned(),
@@ -250,7 +254,7 @@ fn properties(checked: &CheckResult, outcome: &CheckOutcome, runs: Runs<'_>, lay
         )
     };
     rows.into_iter().zip(&cards).map(line).collect::<String>()
-        + &holding_line(outcome, &holding, layout.width)
+        + &holding_lines(outcome, &holding, layout.width)
         + &reachable_line(outcome, &reached, layout.width)
         + &super::undecided::lines(outcome, &counted_ixs)
         + &off_line(checked, outcome, &off_ixs, layout.width)

@@ -337,6 +337,11 @@ impl CheckOutcome {
         !self.decisions.cuts().is_empty() || self.caveats.iter().any(|caveat| caveat.kind == Kind::BoundReached)
     }
 
+    /// Whether a property without a finding is proved only up to a bound.
+    pub(crate) fn is_bounded(&self, property_ix: usize) -> bool {
+        self.has_reached_bound() && !self.decisions.cuts().is_exempt(property_ix)
+    }
+
     /// The setting that makes this change, if that may help and the check accepts it.
     pub(crate) fn remedy(&self, change: Change) -> Option<&str> {
         self.remedies.iter().find(|remedy| remedy.change == change).map(|remedy| remedy.setting.as_str())
