@@ -20,13 +20,25 @@ class Server(Node):
         {save}
         return self.value
     def read(self): return self.value
-    def set(self, value): return self._store(value)
+    def put(self, value): return self._store(value)
     def add(self): return self._store(self.value + 1)
     def compare_and_set(self, old, new): return self._store(new) if self.value == old else self.value
     async def add_later(self):
         await sleep(1)
         return self._store(self.value + 1)
 """
+_STORE = """
+from quorate import stores
+class Server(stores.Redis):
+    def _value(self): return self.get("value") or 0
+    def _store(self, value):
+        self.set("value", min(value, {cap}))
+        return self._value()
+    def put(self, value): return self._store(value)
+    def add(self): return self._store(self._value() + 1)
+    def compare_and_set(self, old, new): return self._store(new) if self._value() == old else self._value()
+"""
+"""The same server as scripts of Redis, whose steps quorate takes itself."""
 _CLIENT = """
 class Client{k}(Node):
     done = False
@@ -71,12 +83,19 @@ _READ = "seen = await wait_for(server.read(), 5)"
 _ATTEMPTS = (
     _ADD,
     _ADD,
-    "answer = await wait_for(server.set({own}), 5)",
+    "answer = await wait_for(server.put({own}), 5)",
     "answer = await wait_for(server.compare_and_set(0, {own}), 5)",
     "answer = await wait_for(server.add_later(), 5)",
     f"{_READ}\nanswer = await wait_for(server.compare_and_set(seen, seen + 1), 5)",
     f"{_READ}\nanswer = seen or await wait_for(server.add(), 5)",
 )
+_OF_STORE = (
+    ("server.add_later()", 'server.setnx("value", 1)'),
+    ("server.read()", 'server.incr("value", 0)'),
+    ("server.value", 'server.data.get("value", 0)'),
+    ("before(server).value", 'before(server).data.get("value", 0)'),
+)
+"""What clients and properties write instead, if the server is a store. Two calls become plain commands."""
 _COUNT = f"self.timeouts = min(self.timeouts + 1, {TIMEOUTS_MAX})"
 _AFTER_TIMEOUT = ("pass", "await sleep(1)", _COUNT, f"{_COUNT}\nawait sleep(1)")
 _AFTER_ANSWER = (
@@ -117,19 +136,28 @@ def _client(random: Random, k: int) -> str:
     )
 
 
-def retriers(random: Random) -> str:
+def retriers(random: Random, has_store: bool) -> str:
     """A whole file, without its import. Its parameter `late` is the bound on abandoned calls."""
     client_count = random.choice([1, 1, 1, 2])
     faults, timeouts = random.choice(_FAULTS_OF_ONE if client_count == 1 else _FAULTS_OF_TWO)
     clients = ", ".join(f"Client{k}.one(name='client{'ab'[k]}')" for k in range(client_count))
 
+    is_saved = random.choice([True, True, False])
+    if has_store:
+        server, options = _STORE.format(cap=CAP), f"durability={'always' if is_saved else 'none'!r}"
+    else:
+        server, options = _SERVER.format(save="self.save()" if is_saved else "pass", cap=CAP), ""
+
     parts = [
         f'timing(late=param("late", 1), timeouts={timeouts!r})',
-        _SERVER.format(save=random.choice(["self.save()", "self.save()", "pass"]), cap=CAP),
+        server,
         *(_client(random, k) for k in range(client_count)),
-        f"server, clients = Server.one(), [{clients}]",
+        f"server, clients = Server.one({options}), [{clients}]",
         f"faults({faults.format(crashes=random.choice(_CRASHES))})",
         _PROPERTIES.format(cap=CAP),
         *(_LIMITS.format(limit=limit) for limit in range(2, CAP + 1)),
     ]
-    return "\n".join(parts)
+    source = "\n".join(parts)
+    for own, of_store in _OF_STORE if has_store else ():
+        source = source.replace(own, of_store)
+    return source
