@@ -160,3 +160,4 @@ class Growth(Shop):
         self.model(COUNTERS)
         printed = self.quorate("check model.py -p counters=14 --max-states 9000000 --output json", 3)
         self.assertRegex(printed, r"partial result: bounded holds with counters = \d+; the deviation eager is")
+        self.assertRegex(printed, r"first \d+ steps are multiplied by \d+ with counters = 14 instead of 13")

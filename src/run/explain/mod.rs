@@ -13,7 +13,7 @@
 //! | `confirm` | Which caveats do real runs support? |
 //! | `untested`, `repetition` | What has a check not tested? Is it the same without a deviation or an assumption? |
 //! | `hints`, `restrictions` | What does the protocol say about a check? What limits it, before any search? |
-//! | `census`, `remedies` | Why is a check large, and which settings may help? |
+//! | `census`, `multipliers`, `remedies` | Why is a check large, and which settings may help? |
 //! | `editions` | Does a lock differ only because an earlier version wrote it? |
 
 pub(super) mod analysis;
@@ -25,6 +25,7 @@ pub(super) mod editions;
 #[cfg(feature = "explorer")]
 pub(crate) mod faults;
 pub(super) mod hints;
+pub(super) mod multipliers;
 pub(super) mod remedies;
 pub(super) mod repetition;
 pub(super) mod restrictions;

@@ -15,6 +15,7 @@ use super::board::Watcher;
 use super::job::Job;
 use crate::cluster::HANDLERS_BEHAVE;
 use crate::engine::{Progress, Statistics, StopReason, Verdict};
+use crate::run::explain::multipliers::note_on_multipliers;
 use crate::run::growth::partial::PartialResults;
 use crate::run::result::{CheckConclusion, CheckOutcome, CheckResult};
 use crate::run::trial::{RunLimits, WORK_UNIT};
@@ -50,7 +51,7 @@ pub(super) fn with_partial_results(
             let open = early_claims.lock().insert(watcher.open_claims()).clone();
             let results = PartialResults::of(&job.check, job.entry, &open, run);
             watcher.show_partial(results.sentences(&open).into_iter().next());
-            Some((open, results))
+            Some((open, results, note_on_multipliers(&job.check, job.entry, run)))
         });
 
         let mut checked = check();
@@ -60,13 +61,15 @@ pub(super) fn with_partial_results(
         // The check may have proved more since the thread has started, which then spends its work on the wrong properties.
         let is_outdated = early_claims.lock().as_ref().is_some_and(|early| *early != open);
         unwanted.is_set.store(open.is_empty() || is_outdated, Ordering::Relaxed);
-        let Ok(Some((early, mut results))) = beside.join() else { return checked };
+        let Ok(Some((early, mut results, mut multipliers))) = beside.join() else { return checked };
 
         unwanted.is_set.store(false, Ordering::Relaxed);
         if early != open && !open.is_empty() && !run.is_cut() {
             results = PartialResults::of(&job.check, job.entry, &open, run);
+            multipliers = multipliers.or_else(|| note_on_multipliers(&job.check, job.entry, run));
         }
         if let CheckConclusion::Searched(outcome) = &mut checked.conclusion {
+            outcome.caveats.extend(multipliers.filter(|_| !open.is_empty()));
             outcome.caveats.extend(results.sentences(&open).into_iter().map(|it| Caveat::new(Kind::Partial, it)));
         }
         checked

@@ -55,6 +55,8 @@ pub(crate) enum Purpose {
     BriefCensus,
     /// Which of the fields that have grown are bounded?
     GrowingFields,
+    /// Which faults and sizes multiply the states? The work is for all of them.
+    Multipliers,
     /// Does the model accept a setting? Some refuse one only when their code runs.
     Remedy,
     /// Does a setting decide the check? Each setting gets the work.
@@ -123,6 +125,7 @@ impl Purpose {
             Self::Census => (Some(100_000), InAll(by_kind(20 * UNIT, UNIT / 2))),
             Self::BriefCensus => (Some(100_000), InAll(UNIT / 2)),
             Self::GrowingFields => (None, InAll(by_kind(3 * UNIT, UNIT))),
+            Self::Multipliers => (Some(200_000), InAll(8 * UNIT)),
             Self::Remedy => (Some(100), InAll(UNIT)),
             Self::TriedRemedy => (None, InAll(2 * UNIT)),
             Self::PartialResults => (None, InAll(8 * UNIT)),
