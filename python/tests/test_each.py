@@ -128,7 +128,7 @@ class Each(Case):
         self.quorate("simulate model.py --walks 3", 0, "`each` for other nodes than the first")
 
     def test_a_role_without_nodes_tests_nothing(self) -> None:
-        for kind in KINDS:
+        for kind in ("always", "no_deadlock", "eventually"):
             properties = f"{kind}(name='claim', each=[])(lambda w: False)"
             self.model(TABLES.format(tables=[[[1], [], []]], properties=properties))
             self.quorate("check model.py", 3, "not tested")

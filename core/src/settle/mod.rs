@@ -77,7 +77,9 @@ pub(crate) fn answer_after<E>(
 ) -> Result<Answer, E> {
     let started = std::time::Instant::now();
     let mut answer = settle_after(question, progress, search)?;
-    subjects::judge(question, progress, started, &mut answer);
+
+    let settle = |further: &Question<'_>| settle_after(further, progress, || further.search(progress)).ok();
+    subjects::judge(question, &settle, started, &mut answer);
     Ok(answer)
 }
 

@@ -13,15 +13,17 @@ use std::time::Instant;
 
 use super::inquiry::{bound, with_verdict};
 use super::question::Question;
-use super::settle_after;
 use super::verdicts::Answer;
 use crate::cluster::{AnyCluster, Instance};
-use crate::engine::{Limits, Method, Progress, Settings, StopReason, StopWhen, Verdict};
+use crate::engine::{Limits, Method, Settings, StopReason, StopWhen, Verdict};
 use crate::model::Environment;
 use crate::system::caveats::{Covering, Subject, merge};
 use crate::system::{Explain, PropertySet};
 
 const UNSEARCHED: &str = "a property for each node of a role could not be searched for all of them";
+
+/// Answers a question for the subject that its system has. Returns `None` if the search fails.
+type Settler<'s> = &'s dyn Fn(&Question<'_>) -> Option<Answer>;
 
 /// The answer for a further subject.
 struct FurtherSubject {
@@ -31,7 +33,7 @@ struct FurtherSubject {
 }
 
 /// Extends the `answer` for one subject to all. The question's limit on time counts from `started`.
-pub(super) fn judge(question: &Question<'_>, progress: &dyn Progress, started: Instant, answer: &mut Answer) {
+pub(super) fn judge(question: &Question<'_>, settle: Settler<'_>, started: Instant, answer: &mut Answer) {
     let Some(cluster) = AnyCluster::of(question.system) else { return };
     if answer.misfit.is_some() || answer.decided.decisions().first().unsound.is_some() {
         return;
@@ -55,7 +57,7 @@ pub(super) fn judge(question: &Question<'_>, progress: &dyn Progress, started: I
         let settings =
             Settings { limits, stop_when: stop_when(question, answer, doubted), ..question.settings.clone() };
 
-        match answer_for(subject, cluster, question, &settings, progress) {
+        match answer_for(subject, cluster, question, &settings, settle) {
             Some(further) => adopt(answer, further, doubted),
             None => {
                 answer.decided.decisions_mut().cuts_mut().add(UNSEARCHED, doubted);
@@ -92,14 +94,13 @@ fn answer_for(
     cluster: &AnyCluster,
     question: &Question<'_>,
     settings: &Settings,
-    progress: &dyn Progress,
+    settle: Settler<'_>,
 ) -> Option<FurtherSubject> {
     let environment = cluster.environment().clone().with_fault_options(|options| options.subject = subject);
     let system: Arc<dyn Explain> = Arc::new(cluster.in_environment(&environment)?);
     let instance = question.instance().map(|own| Instance { environment: environment.clone(), ..own.clone() });
 
-    let further = question.about(&*system, instance.as_ref(), settings);
-    let answer = settle_after(&further, progress, || further.search(progress)).ok()?;
+    let answer = settle(&question.about(&*system, instance.as_ref(), settings))?;
     Some(FurtherSubject { environment, system, answer })
 }
 
