@@ -20,7 +20,7 @@ check:
   parallel: 8
   script:
     - if [ -f timings.json ]; then timings=--balance-by=timings.json; fi
-    - ./checker check --share "$CI_NODE_INDEX/$CI_NODE_TOTAL" $timings --output "json=shares/$CI_NODE_INDEX.json"
+    - ./checker check --share auto $timings
   artifacts:
     when: always
     paths: [shares]
@@ -30,7 +30,7 @@ merge:
   when: always
   cache: { key: quorate-timings, paths: [report.json], policy: push }
   script:
-    - ./checker report merge shares/*.json --output json=report.json --output junit=report.xml --output html=report.html
+    - ./checker report merge shares --output json=report.json --output junit=report.xml --output html=report.html
   artifacts:
     when: always
     paths: [report.html]

@@ -68,6 +68,7 @@ class Claims(Case):
         super().setUp()
         self.judged: list[Claim] = []
         self.has_failed = False
+        self.share_count = 1
 
     def project(self, design: Design) -> Project:
         if repr(design) not in self.projects:
@@ -78,6 +79,13 @@ class Claims(Case):
         for design in designs:
             with self.subTest(file=design.file, seed=design.seed, part=design.knobs[0].part.name):
                 law(self.project(design))
+
+    def report(self, project: Project, command: list[str], *outputs: str) -> str:
+        """What a command prints, or the merge of its shares."""
+        options = [word for output in outputs for word in ("--output", output)]
+        if self.share_count == 1:
+            return project.output(*command, *options)
+        return project.merged(command, self.share_count, options)
 
     def problems(self, project: Project, claims: Iterable[Claim]) -> list[str]:
         claims = list(claims)
@@ -121,8 +129,8 @@ class Claims(Case):
     def growth(self, project: Project) -> None:
         given = project.design.request
         command = ["check", *project.given(), "--grow=2", *WORK, "--verbose"]
-        command += ["--output", "json=grown.json", "--output", "spec=grown.toml"]
-        text = project.output(*command)
+        (project.folder / "grown.toml").unlink(missing_ok=True)
+        text = self.report(project, command, "json=grown.json", "spec=grown.toml")
 
         in_given, *claims = reports.of_growth(project.read_json("grown.json"), given)
         problems = self.problems(project, [in_given]) + self.sampled_problems(project, claims)
@@ -145,8 +153,8 @@ class Claims(Case):
         self.assert_both_verdicts_were_claimed()
 
     def audit(self, project: Project) -> None:
-        command = ["audit", SPEC, "--output", "json"]
-        [audit] = json.loads(project.output(*command))
+        command = ["audit", SPEC]
+        [audit] = json.loads(self.report(project, command, "json"))
         [check] = audit["checks"]
         self.assert_none(project, command, self.problems(project, reports.of_audited(check, project.design.request)))
 
@@ -157,8 +165,8 @@ class Claims(Case):
 
     def audit_of_safeguards(self, project: Project) -> None:
         given = project.design.request
-        command = ["audit", PYTHON, *given.as_options(), "--max-time", "60m", "--output", "json"]
-        [audit] = json.loads(project.output(*command))
+        command = ["audit", PYTHON, *given.as_options(), "--max-time", "60m"]
+        [audit] = json.loads(self.report(project, command, "json"))
 
         # Without options it also tries some faults, and names each such setting as an option: `crashes=1`.
         def request(name: str) -> Request:
@@ -177,8 +185,8 @@ class Claims(Case):
 
     def audit_beyond(self, project: Project) -> None:
         design = project.design
-        command = ["audit", *project.given(), "--beyond", "--output", "json"]
-        [audit] = json.loads(project.output(*command))
+        command = ["audit", *project.given(), "--beyond"]
+        [audit] = json.loads(self.report(project, command, "json"))
 
         origin = project.check(design.request).report["instance"]["environment"]
         claims = list(reports.of_beyond(audit, design.request, origin, {it.part.claim for it in design.knobs}))
@@ -195,14 +203,14 @@ class Claims(Case):
     def comparison(self, project: Project) -> None:
         design = project.design
         command = ["check", *project.given(), "--against", f"{OLDER}/{project.older.design.file}", *WORK]
-        report = json.loads(project.output(*command, "--output", "json"))
+        report = json.loads(self.report(project, command, "json"))
         self.assertEqual(report["against"]["not_compared"], [], project.describe(command, []))
 
         problems = self.sampled_problems(project, reports.of_comparison(report, design.request))
         for edit in report["against"]["edits"]:
             if "regression" in edit:
                 problems += self.problems_of_advised_check(project, edit["regression"])
-            else:
+            elif "The work was divided" not in edit["sentence"]:
                 self.assertEqual(edit["neighbours"]["undecided"], 0, project.describe(command, [edit["sentence"]]))
                 problems += [f"the report says: {edit['sentence']}\n  {it}" for it in judge.missed_regressions(project)]
         self.assert_none(project, command, problems)
@@ -217,6 +225,21 @@ class Claims(Case):
         request = project.design.request.changed_by(regression["difference"])
         problems = self.problems(project, [Claim(regression["spec"], request=request, instance=check["instance"])])
         return problems + [f"this check does not fail:\n{regression['spec']}"] * (check["exit"] != "differs")
+
+    def test_a_merged_growth(self) -> None:
+        self.share_count = 3
+        self.for_each([draw(PYTHON, seed) for seed in seeds(case_count(1, 2))], self.growth)
+        self.assert_both_verdicts_were_claimed()
+
+    @long
+    def test_merged_reports(self) -> None:
+        self.share_count = 3
+        count = case_count(1, 1)
+        for law in (self.audit, self.audit_beyond, self.comparison):
+            self.for_each([draw(file, seed) for file in (PYTHON, RUST) for seed in seeds(count)], law)
+        self.for_each([draw(RUST, seed) for seed in seeds(count)], self.growth)
+        self.for_each([draw(PYTHON, seed) for seed in seeds(1)], self.audit_of_safeguards)
+        self.assert_both_verdicts_were_claimed()
 
     def test_advice(self) -> None:
         count = case_count(1, 2)

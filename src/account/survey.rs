@@ -201,7 +201,7 @@ fn coverage(survey: &Survey) -> String {
     let safe = if safe_count > 0 { format!(", {safe_count} of them only in liveness") } else { String::new() };
     let all = counted((cleared_count + open_count) as u64, "neighbouring instance");
     let advice = if survey.is_cut { "allow more time" } else { "raise --work" };
-    match (cleared_count, open_count) {
+    let sentence = match (cleared_count, open_count) {
         (0, 0) if !survey.uncounted.is_empty() => "No neighbouring instance has a violation that counts.".to_owned(),
         (0, 0) => "There is no neighbouring instance of a check in which a property holds.".to_owned(),
         (_, 0) => format!("The edit breaks no property in {all}, with other parameters or more faults."),
@@ -210,6 +210,10 @@ fn coverage(survey: &Survey) -> String {
             "Of {all}, with other parameters or more faults, the edit breaks no property in {cleared_count}, and \
              {open_count} stayed undecided{safe}; {advice} to decide more."
         ),
+    };
+    match super::growth::division_note(survey.share_count, open_count) {
+        Some(note) => format!("{sentence} The work was divided: {note}."),
+        None => sentence,
     }
 }
 

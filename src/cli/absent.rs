@@ -55,10 +55,29 @@ pub(super) mod workers {
 
     use crate::cli::{Error, Session, Streams};
     use crate::engine::{Allowance, Link};
+    use crate::exit::Exit;
+    use crate::spec::Profile;
+
+    pub(in crate::cli) fn work_for_first_task(
+        _: &Session<'_>,
+        _: Option<&Path>,
+        _: &Profile,
+        _: &mut Streams<'_>,
+    ) -> Result<Option<Exit>, Error> {
+        Err(Error::Usage(super::needs_cli("workers")))
+    }
 
     pub(in crate::cli) enum Workers {}
 
     impl Workers {
+        pub(in crate::cli) fn of_tasks(
+            _: &Session<'_>,
+            _: Option<Instant>,
+            _: &mut Streams<'_>,
+        ) -> Result<Option<Self>, Error> {
+            Err(Error::Usage(super::needs_cli("workers")))
+        }
+
         pub(in crate::cli) fn of_hosts(
             _: &Session<'_>,
             _: &Path,

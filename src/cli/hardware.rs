@@ -25,6 +25,7 @@ impl Acquired {
     ) -> Result<Self, Error> {
         let disk = args.disk.as_deref().map(|folder| disk_folder(session, folder)).transpose()?;
         let workers = match (&args.hosts, args.workers) {
+            _ if args.has_auto_hosts(&session.folder) => Workers::of_tasks(session, runner.deadline(), streams)?,
             (Some(file), _) => Workers::of_hosts(session, file, runner.deadline(), streams)?,
             (None, Some(count @ 2..)) => {
                 *runner = runner.threads(Some(runner.allowance().threads / usize::from(count)));

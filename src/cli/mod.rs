@@ -19,6 +19,7 @@
 //! | `trust` | projects of other users |
 //! | `bounded` | the limits of the commands that read them |
 //! | `hardware`, `workers`, `walkers` | the disk and the workers of a search; random walks in child processes |
+//! | `shares/` | a command as one share of a scheduler's job, or as the merge of all |
 //! | `assert` | a spec as a test |
 //! | `absent` | errors in the place of what needs the feature `cli` |
 
@@ -43,6 +44,7 @@ mod output;
 mod progress;
 mod saved;
 mod session;
+mod shares;
 mod stamps;
 mod start;
 mod stream;
@@ -188,10 +190,14 @@ impl Session<'_> {
             match added::find(&matches) {
                 Some((subcommand, args)) => Ok(added::run(self, subcommand, args, &mut streams)),
                 None => {
-                    let cli = Cli::from_arg_matches(&matches)?.with_command_line(&command);
-                    let admitted =
-                        refuse_detached_steps(self, &words).and_then(|()| trust::admit(self, &cli, &mut streams));
+                    let mut cli = Cli::from_arg_matches(&matches)?.with_command_line(&command);
+                    let admitted = refuse_detached_steps(self, &words)
+                        .and_then(|()| shares::complete(self, &mut cli, &words[1..]))
+                        .and_then(|()| trust::admit(self, &cli, &mut streams));
                     Ok(admitted.and_then(|session| {
+                        if let Some(merging) = shares::merging_command(&session, &cli, &words[1..])? {
+                            return Ok(self.run_styled(merging, streams.out, streams.err));
+                        }
                         #[cfg(feature = "cli")]
                         if let Some(exit) = launch::run_elsewhere(&session, &cli, &args, &mut streams) {
                             return Ok(exit);

@@ -24,6 +24,7 @@ use crate::engine::{
 use crate::exit::Exit;
 use crate::model::Reductions;
 use crate::project::SelectedProperties;
+use crate::run::Division;
 use crate::run::growth::{Origin, STEPS_DEFAULT, grow_outward};
 use crate::run::{CheckConclusion, Claims, Job, RunLimits, Runner, WORK_DEFAULT, by_importance};
 use crate::settle::{Start, Verdicts, answer};
@@ -350,10 +351,16 @@ impl Search {
             }
             let runner = Runner::default().total_time(check.limits.time);
             let run = RunLimits { progress: &Reporter { search: self, stopping }, ..runner.for_trials() };
-            let growth =
-                grow_outward(&Origin::of(check, entry), STEPS_DEFAULT, WORK_DEFAULT, run, &mut |growth, candidate| {
+            let growth = grow_outward(
+                &Origin::of(check, entry),
+                STEPS_DEFAULT,
+                WORK_DEFAULT,
+                run,
+                Division::Whole,
+                &mut |growth, candidate| {
                     self.status.lock().activity = Some(standing(growth, candidate, WORK_DEFAULT));
-                });
+                },
+            );
             if let Some(reason) = growth.obstacle(0) {
                 return Status::failed(&reason);
             }

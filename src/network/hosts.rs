@@ -5,7 +5,7 @@ use std::net::Ipv6Addr;
 use crate::engine::PROCESSES_MAX;
 
 /// The port of a worker, unless another is given.
-const PORT: u16 = 7411;
+pub(crate) const PORT: u16 = 7411;
 
 /// The addresses in a file, each with its port.
 ///

@@ -48,6 +48,9 @@ pub(crate) struct Launch {
     /// The user's crate or file, for reports.
     #[serde(default)]
     pub(crate) origin: Option<CodeOrigin>,
+    /// The arguments of the command, as the user has written them.
+    #[serde(default)]
+    pub(crate) typed: Vec<String>,
     #[serde(default)]
     pub(crate) supervisor: Option<Supervisor>,
 }

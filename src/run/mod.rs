@@ -42,6 +42,7 @@ pub(crate) use explain::{
     restrictions_of,
 };
 pub use result::Failure;
+pub(crate) use result::record::Record;
 pub(crate) use result::{
     CheckConclusion, CheckOutcome, CheckResult, Denial, Rank, Unsupported, by_importance, failures_of, is_proved,
     lockable_counts, remedy,
@@ -57,7 +58,7 @@ pub(crate) use search::{Hardware, Search};
 pub(crate) use tools::against::Followup;
 pub(crate) use tools::{against, source};
 pub use tools::{audit, variants};
-pub(crate) use trial::{Purpose, RunLimits, Trial, WORK_DEFAULT, WORK_UNIT};
+pub(crate) use trial::{Division, Key, Ledger, Purpose, RunLimits, Trial, WORK_DEFAULT, WORK_UNIT, digest_of};
 
 pub use crate::compat::results::{Checked, Conclusion, Outcome, Simulated};
 pub use crate::compat::run::*;

@@ -88,6 +88,14 @@ class Project:
             raise AssertionError(self.describe(words, [f"it exits with {ran.returncode}\n{ran.stdout}{ran.stderr}"]))
         return ran.stdout
 
+    def merged(self, command: list[str], share_count: int, options: list[str]) -> str:
+        """What the merge of a command's shares prints."""
+        for number in range(1, share_count + 1):
+            self.output(*command, "--share", f"{number}/{share_count}", "--share-dir", "shares")
+
+        code = [self.design.file, *[it for it in command if it.startswith(f"{OLDER}/")]]
+        return self.output("report", "merge", "shares", *[f"--load={it}" for it in code], *options)
+
     def check_printed(self, command: str) -> Result:
         """Runs a command as a report prints it."""
         return self._check(tuple(shlex.split(command)[1:]))

@@ -108,17 +108,19 @@ impl GrowthAccount {
         caveats.extend(of_given.filter(|caveat| caveat.kind == Kind::Intended).cloned());
         caveats.extend(obstacles(growth));
 
+        let mut instances = growth.by_instance();
+        instances.retain(|all| all.iter().flat_map(|it| it.claims.values()).any(|known| *known != Knowledge::Skipped));
+        let undecided = instances.iter().filter(|all| all.iter().any(|it| !it.open().is_empty())).count();
+        let decided = instances.len() - undecided;
+        caveats
+            .extend(division_note(growth.division.merged_count(), undecided).map(|it| Caveat::new(Kind::Remedy, it)));
+
         let mut distinct: Vec<ReportedCaveat> = Vec::new();
         for caveat in caveats.iter().map(|caveat| ReportedCaveat::of(caveat).under(&check.levels)) {
             if distinct.iter().all(|earlier| earlier.sentence != caveat.sentence) {
                 distinct.push(caveat);
             }
         }
-
-        let mut instances = growth.by_instance();
-        instances.retain(|all| all.iter().flat_map(|it| it.claims.values()).any(|known| *known != Knowledge::Skipped));
-        let undecided = instances.iter().filter(|all| all.iter().any(|it| !it.open().is_empty())).count();
-        let decided = instances.len() - undecided;
 
         let (exit, result) = headline(&properties, &distinct, decided, undecided);
         Self {
@@ -145,6 +147,14 @@ impl GrowthAccount {
             self.limits = vec!["--max-time"];
         }
     }
+}
+
+/// What a merged report says if some instances are undecided. Each share has spent its own part of the work, on its own
+/// instances, so one run would have left others.
+pub(super) fn division_note(share_count: Option<usize>, undecided_count: usize) -> Option<String> {
+    let share_count = share_count.filter(|count| *count > 1 && undecided_count > 0)?;
+    let undecided = counted(undecided_count as u64, "instance");
+    Some(format!("the {share_count} shares have left {undecided} undecided, where one run may find a violation"))
 }
 
 /// The options for the limits that have left instances undecided, each once. `--work` stands for the growth's own.

@@ -1,6 +1,6 @@
 //! The arguments of the commands that search: `check`, `worker`, `variants` and `audit`.
 
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use clap::{Args, ValueEnum};
@@ -8,7 +8,7 @@ use clap::{Args, ValueEnum};
 use super::followup::FollowupArgs;
 use super::levels::LevelArgs;
 use super::model::InstanceArgs;
-use super::share::CheckShareArgs;
+use super::share::{CheckShareArgs, ShareArgs};
 use super::values::{FormatArg, expected};
 use crate::engine::{Method, PROCESSES_MAX};
 use crate::project::{Purpose, Selection};
@@ -38,7 +38,7 @@ pub(crate) struct CheckArgs {
     #[command(flatten)]
     pub(crate) share: CheckShareArgs,
     /// Write the number of states and the depth of each check into its spec, as `lock`
-    #[arg(long, help_heading = "Selecting checks", conflicts_with_all = ["max_depth", "method"])]
+    #[arg(long, help_heading = "Selecting checks", conflicts_with_all = ["max_depth", "method", "partition"])]
     pub(crate) update_lock: bool,
     /// Check again whenever a model in a file or a spec is saved
     #[arg(long, help_heading = "Search", conflicts_with_all = ["update_lock", "hosts"])]
@@ -250,11 +250,20 @@ pub(crate) struct HardwareArgs {
     #[arg(long, value_name = "FOLDER")]
     pub(crate) disk: Option<PathBuf>,
     /// Divide each search among this machine and the workers in this file, one HOST[:PORT] on each line
+    ///
+    /// With `auto`, the first task of `srun` leads, and the others are its workers.
     #[arg(long, value_name = "FILE", conflicts_with = "workers")]
     pub(crate) hosts: Option<PathBuf>,
     /// Divide each search among this many processes on this machine
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u8).range(1..=PROCESSES_MAX as i64))]
     pub(crate) workers: Option<u8>,
+}
+
+impl HardwareArgs {
+    /// Whether the tasks of `srun` are the hosts. A file of that name in the working directory is a list like any other.
+    pub(crate) fn has_auto_hosts(&self, folder: &Path) -> bool {
+        self.hosts.as_deref().is_some_and(|file| file.as_os_str() == "auto" && !folder.join(file).is_file())
+    }
 }
 
 #[derive(Args, Debug, Default)]
@@ -307,6 +316,8 @@ pub(crate) struct VariantsArgs {
     /// Output format
     #[arg(long, value_name = "FORMAT", default_value = "text")]
     pub(crate) output: FormatArg,
+    #[command(flatten, next_help_heading = "Several runners")]
+    pub(crate) share: ShareArgs,
 }
 
 #[derive(Args, Debug)]
@@ -325,6 +336,9 @@ pub(crate) struct AuditArgs {
     /// Memory limit for all runs together: `512M`, `2G` [default: three quarters of the free memory]
     #[arg(long, value_name = "SIZE", value_parser = expected(spec::size))]
     pub(crate) memory: Option<u64>,
+    /// Number of threads [default: one for each core]
+    #[arg(long, value_name = "N", value_parser = clap::value_parser!(u16).range(1..))]
+    pub(crate) threads: Option<u16>,
     /// Audit only checks whose name contains this text; `*` and `?` are wildcards [repeatable]
     #[arg(long = "name", value_name = "PATTERN")]
     pub(crate) names: Vec<String>,
@@ -353,6 +367,8 @@ pub(crate) struct AuditArgs {
     pub(crate) output: FormatArg,
     #[command(flatten)]
     pub(crate) instance: InstanceArgs,
+    #[command(flatten, next_help_heading = "Several runners")]
+    pub(crate) share: ShareArgs,
 }
 
 fn size(word: &str) -> Result<Size, String> {

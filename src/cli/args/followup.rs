@@ -31,7 +31,7 @@ pub(crate) struct FollowupArgs {
         long, value_name = "STEPS", num_args = 0..=1, require_equals = true, group = "growing",
         value_parser = clap::value_parser!(u8).range(1..=20),
         conflicts_with_all = [
-            "counterexamples", "update_lock", "partition", "checkpoint", "resume", "disk", "hosts", "workers", "audit",
+            "counterexamples", "update_lock", "timings", "checkpoint", "resume", "disk", "hosts", "workers", "audit",
             "stats", "artifacts", "trace_dir",
         ]
     )]

@@ -18,7 +18,7 @@ pub(crate) use self::check::{AuditArgs, CheckArgs, HardwareArgs, UndecidedArg, V
 pub(crate) use self::groups::with_groups;
 pub(crate) use self::help::{with_option_table, with_short_help};
 pub(crate) use self::model::{InstanceArgs, WithInstance};
-pub(crate) use self::share::{MergeArgs, ReportCommand};
+pub(crate) use self::share::{MergeArgs, ReportCommand, ShareArg, ShareArgs};
 pub(crate) use self::simulate::SimulateArgs;
 pub(crate) use self::trace::TraceCommand;
 pub(crate) use self::values::FormatArg;

@@ -6,12 +6,55 @@ use clap::{Args, Subcommand};
 
 use crate::run::share::Partition;
 
+/// The value of `--share`.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum ShareArg {
+    Auto,
+    Given(Partition),
+}
+
+fn share(word: &str) -> Result<ShareArg, String> {
+    if word == "auto" { Ok(ShareArg::Auto) } else { word.parse().map(ShareArg::Given) }
+}
+
+#[derive(Args, Debug, Default)]
+pub(crate) struct ShareArgs {
+    /// Do share K of N of the work: `2/8`, or `auto` under a scheduler; `quorate report merge` combines the shares
+    ///
+    /// `auto` is the task or the array job of Slurm, the pod of an indexed job of Kubernetes, or the parallel job of GitLab.
+    /// See docs/clusters.md.
+    #[arg(id = "partition", long = "share", alias = "partition", value_name = "K/N", value_parser = share)]
+    pub(crate) share: Option<ShareArg>,
+    /// Write the share into this folder, and exit with 0 once it is there [default: shares]
+    ///
+    /// Without this option, `--share K/N` of the checks of specs, or of walks, adds the share to its JSON report instead.
+    #[arg(long, value_name = "FOLDER", requires = "partition")]
+    pub(crate) share_dir: Option<PathBuf>,
+    /// Take the results from these shares. `report merge` runs their command with this option.
+    #[arg(long, value_name = "FILE", hide = true, conflicts_with = "partition")]
+    pub(crate) from_share: Vec<PathBuf>,
+    /// The arguments of a share, without those that name it and its file.
+    #[arg(skip)]
+    pub(crate) words: Vec<String>,
+}
+
+impl ShareArgs {
+    /// The share. `auto` is replaced before a command runs.
+    pub(crate) fn partition(&self) -> Option<Partition> {
+        if let Some(ShareArg::Given(partition)) = self.share { Some(partition) } else { None }
+    }
+
+    /// Whether the command is a share with a file of its own, or the merge of such files.
+    pub(crate) fn has_ledger(&self) -> bool {
+        self.share_dir.is_some() || !self.from_share.is_empty()
+    }
+}
+
 #[derive(Args, Debug, Default)]
 #[command(next_help_heading = "Several runners")]
 pub(crate) struct CheckShareArgs {
-    /// Run share K of N of the checks: `2/8`; `quorate report merge` combines the JSON reports
-    #[arg(long = "share", alias = "partition", value_name = "K/N", conflicts_with = "update_lock")]
-    pub(crate) partition: Option<Partition>,
+    #[command(flatten)]
+    pub(crate) own: ShareArgs,
     /// Balance the shares by the times in this JSON report [default: by locked state counts]
     #[arg(long = "balance-by", alias = "timings", value_name = "FILE", requires = "partition")]
     pub(crate) timings: Option<PathBuf>,
@@ -20,9 +63,8 @@ pub(crate) struct CheckShareArgs {
 #[derive(Args, Debug, Default)]
 #[command(next_help_heading = "Several processes and runners")]
 pub(crate) struct WalkShareArgs {
-    /// Take share K of N of the walks of each check: `2/8`; `quorate report merge` combines the JSON reports
-    #[arg(long = "share", alias = "partition", value_name = "K/N", conflicts_with = "estimate")]
-    pub(crate) partition: Option<Partition>,
+    #[command(flatten)]
+    pub(crate) own: ShareArgs,
     /// Divide the walks, the threads and the memory among this many processes
     ///
     /// As with `--share`, each process takes a consecutive range of walks, and exchanges no states. Without `--all` the
@@ -39,19 +81,21 @@ pub(crate) struct WalkShareArgs {
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum ReportCommand {
-    /// Combine the JSON reports of all shares of `check --share` or `simulate --share`
+    /// Combine all shares of `check`, `simulate`, `audit` or `variants`
     ///
-    /// The exit code is that of the whole run. It is 2 if a share is missing, given twice, or from a different run.
+    /// The exit code is that of the whole run. It is 2 if a share is missing, given twice, or from a different run. The
+    /// error then has the command for each share that must run again.
     ///
-    /// All shares need the same specs, options and version of quorate, and must together have each check once. Their
-    /// threads, time and memory may differ. Merge shares of `simulate` with the version that wrote them, and use the
-    /// exit code of the merge: a share ends with 3 if only other shares find an expected violation or witness.
+    /// All shares need the same code, specs, options and version of quorate. Their threads and memory may differ. Merge a
+    /// folder from `--share-dir` with the same executable, and in the same project. Merge shares of `simulate` with the
+    /// version that wrote them, and use the exit code of the merge: a share ends with 3 if only other shares find an
+    /// expected violation or witness.
     Merge(MergeArgs),
 }
 
 #[derive(Args, Debug)]
 pub(crate) struct MergeArgs {
-    /// The JSON report of each share, in any order
+    /// The folder of the shares, or the file of each, in any order
     #[arg(required = true, value_name = "FILE")]
     pub(crate) files: Vec<PathBuf>,
     /// Write a report to standard output or to a file: `junit=report.xml` [repeatable]

@@ -59,7 +59,7 @@ impl SimulateArgs {
 
     pub(crate) fn settings(&self, profile: &Profile) -> Result<WalkSettings, Error> {
         let WalkArgs { seed, walks, max_steps, all, .. } = &self.walk;
-        let is_divided = self.share.partition.is_some() || self.share.workers.is_some();
+        let is_divided = self.share.own.share.is_some() || self.share.workers.is_some();
         if is_divided && self.walk.strategy == Some(StrategyArg::Coverage) {
             let message = "--strategy coverage learns from all earlier walks, so only --threads can divide them";
             return Err(Error::Usage(message.to_owned()));
@@ -139,7 +139,7 @@ pub(crate) struct WalkArgs {
 #[command(next_help_heading = "Estimates")]
 pub(crate) struct EstimateArgs {
     /// Estimate an observable, a property, a kind of step, or `steps`, the length of a run [repeatable]
-    #[arg(long, value_name = "NAME")]
+    #[arg(long, value_name = "NAME", conflicts_with = "partition")]
     pub(crate) estimate: Vec<String>,
     /// Stop when each confidence interval is at most this wide on either side: `0.01`, or `5%` of the mean
     #[arg(long, value_name = "WIDTH", requires = "estimate")]

@@ -26,6 +26,7 @@ use crate::project::files::{relative, sources_below};
 use crate::run::against::{Base, Edits, Program, Version};
 use crate::run::source::hunks::{former, hunks, old_text};
 use crate::run::source::{ModelSource, Texts};
+use crate::spec::CheckRequest;
 use crate::text::file_kind::is_python;
 use crate::text::visible::visible;
 
@@ -66,6 +67,17 @@ pub(super) fn is_revision(session: &Session<'_>, word: &str) -> bool {
 }
 
 impl Bases {
+    /// A text that is different for other bases of these checks.
+    pub(super) fn identity(&self, checks: &[CheckRequest]) -> String {
+        let mut identity = String::new();
+        for (protocol, base) in &self.by_protocol {
+            if let (Ok(base), Some(check)) = (base, checks.iter().find(|check| check.instance.protocol == *protocol)) {
+                identity += &base.identity(check);
+            }
+        }
+        identity
+    }
+
     /// `None` without words.
     pub(super) fn find(session: &Session<'_>, words: &[String], plan: &CheckPlan<'_>) -> Result<Option<Self>, Error> {
         // An earlier version of a program would need its own dependencies and migrations.

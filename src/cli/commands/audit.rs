@@ -6,13 +6,15 @@ use crate::cli::args::{AuditArgs, FormatArg};
 use crate::cli::base::source;
 use crate::cli::loading::with_models;
 use crate::cli::models::Named;
+use crate::cli::shares::Sharing;
 use crate::cli::{Error, Session, Streams};
 use crate::cluster::Entry;
 use crate::exit::Exit;
 use crate::report::audit::{json, safeguards, text};
 use crate::report::origin;
-use crate::run::audit::Audit;
+use crate::run::Runner;
 use crate::run::audit::safeguards::{STATES_DEFAULT, SafeguardAudit};
+use crate::run::audit::{Audit, checks};
 use crate::text::file_kind::is_python;
 
 /// Audits the targets. If a limit ends the loading of a model, a reader of JSON gets a list without audits.
@@ -50,10 +52,23 @@ fn audit(session: &Session<'_>, args: &AuditArgs, streams: &mut Streams<'_>) -> 
                 .to_owned(),
         ));
     }
+
+    let origin = args.instance.options();
+    let is_ad_hoc = args.beyond || !models.is_empty();
+    let given =
+        args.share.has_ledger().then(|| checks(session.workspace(), &args.targets, is_ad_hoc.then_some(&origin)));
+    let sharing = Sharing::begin(session, &args.share, &given.transpose()?.unwrap_or_default(), "")?;
+    let division = sharing.division();
+    let runner = session.runner().threads(args.threads).dividing(division);
+    if let Some(threads) = args.threads {
+        // An audit runs its searches on the pool of the process. That can be set only once, so tests within one may keep it.
+        let _ = rayon::ThreadPoolBuilder::new().num_threads(threads.into()).build_global();
+    }
+
     let mut documents = Vec::new();
     let mut exit = Exit::Expected;
     if has_specs {
-        exit = by_deviations(session, args, others, &mut documents, streams)?;
+        exit = by_deviations(session, args, runner, others, &mut documents, streams)?;
     }
     for (entry, file) in models {
         let source = source(session, &session.folder.join(file), args.memory);
@@ -67,7 +82,17 @@ fn audit(session: &Session<'_>, args: &AuditArgs, streams: &mut Streams<'_>) -> 
             time: args.time,
             memory_bytes: args.memory,
         };
-        let Some(result) = audit.run(session.workspace(), session.runner())? else { return Ok(Exit::Interrupted) };
+        let Some(result) = audit.run(session.workspace(), runner)? else {
+            return sharing.end(session, Exit::Interrupted, streams);
+        };
+        if division.is_share() {
+            continue;
+        }
+        if let Some(count @ 2..) = division.merged_count().filter(|_| result.is_partly_undecided()) {
+            streams.note(&format!(
+                "each of the {count} shares had a part of the work, so one run may decide what is undecided here"
+            ));
+        }
         match args.output {
             FormatArg::Text if !result.has_verdicts() => {}
             FormatArg::Text => write!(streams.out, "{}", safeguards::text(&result, file))?,
@@ -90,12 +115,13 @@ fn audit(session: &Session<'_>, args: &AuditArgs, streams: &mut Streams<'_>) -> 
     if args.output == FormatArg::Json {
         writeln!(streams.out, "{:#}", Json::from(documents))?;
     }
-    Ok(exit)
+    sharing.end(session, exit, streams)
 }
 
 fn by_deviations(
     session: &Session<'_>,
     args: &AuditArgs,
+    runner: Runner<'_>,
     targets: Vec<String>,
     documents: &mut Vec<Json>,
     streams: &mut Streams<'_>,
@@ -104,9 +130,10 @@ fn by_deviations(
     let audit = audit.only(args.sizes.clone(), args.names.clone()).starting_from(args.instance.options());
     audit.memory(args.memory).beyond(args.beyond.then_some(args.walks)).run(
         session.workspace(),
-        session.runner(),
+        runner,
         &mut |name, result| {
             match args.output {
+                _ if runner.division().is_share() => {}
                 FormatArg::Text => write!(
                     streams.out,
                     "{}{}",

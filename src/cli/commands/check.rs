@@ -7,22 +7,24 @@ use super::grow::grow;
 use crate::account::denied_so_far;
 use crate::cli::args::CheckArgs;
 use crate::cli::base::Bases;
-use crate::cli::hardware::Acquired;
+use crate::cli::hardware::{Acquired, disk_folder};
 use crate::cli::output::early::EarlyFailures;
 use crate::cli::output::finish::Report;
 use crate::cli::output::{Outputs, artifacts};
 use crate::cli::progress::shown;
 use crate::cli::saved::timings;
-use crate::cli::{Session, Streams};
-use crate::engine::Paths;
+use crate::cli::shares::{Sharing, provenance};
+use crate::cli::{Session, Streams, workers};
+use crate::engine::{Paths, Verdict};
 use crate::exit::Exit;
 use crate::project::{CheckPlan, Error};
-use crate::report::Table;
 use crate::report::numbers::counted;
-use crate::run::share::Assignment;
+use crate::report::{Table, visible};
+use crate::run::growth::Split;
+use crate::run::share::{Assignment, cost_us};
 use crate::run::{
-    EventListener, Followup, Job, RunEvent, Runner, against, causes, checkpoints, name_revealing_instances,
-    note_on_size, note_on_time, restrictions_of,
+    CheckResult, Division, EventListener, Followup, Job, Key, Record, RunEvent, Runner, against, causes, checkpoints,
+    digest_of, name_revealing_instances, note_on_size, note_on_time, restrictions_of,
 };
 
 pub(super) fn check(session: &Session<'_>, args: &CheckArgs, streams: &mut Streams<'_>) -> Result<Exit, Error> {
@@ -30,8 +32,20 @@ pub(super) fn check(session: &Session<'_>, args: &CheckArgs, streams: &mut Strea
     if args.followup.grow.is_some() {
         return grow(session, args, &selected, streams);
     }
+    if args.hardware.has_auto_hosts(&session.folder) {
+        let disk = args.hardware.disk.as_deref().map(|folder| disk_folder(session, folder)).transpose()?;
+        if let Some(exit) = workers::work_for_first_task(session, disk.as_deref(), &selected.profile, streams)? {
+            return Ok(exit);
+        }
+    }
+
     let mut bases = Bases::find(session, &args.followup.against, &selected)?;
-    let assignment = take_share(session, args, &mut selected, streams)?;
+    let base = bases.as_ref().filter(|_| args.share.own.has_ledger()).map(|bases| bases.identity(&selected.checks));
+    let sharing = Sharing::begin(session, &args.share.own, &selected.checks, &base.unwrap_or_default())?;
+    let division = sharing.division();
+    let split = split_of(args, &selected, division);
+    let assignment = take_share(session, args, &mut selected, (division, split), streams)?;
+    selected.inputs.extend_from_slice(&args.share.own.from_share);
     let CheckPlan { profile, inputs, .. } = &selected;
     let mut outputs =
         Outputs::open(session, profile.outputs.as_deref().unwrap_or_default(), &args.report.stats, inputs)?;
@@ -46,7 +60,7 @@ pub(super) fn check(session: &Session<'_>, args: &CheckArgs, streams: &mut Strea
         if args.report.trace_dir.is_some() || selected.shows_witnesses() { Paths::All } else { Paths::Violations };
     let mut runner = session.attach(Runner::for_plan(&selected)).paths(paths).audit(args.search.audit);
     runner = runner.continuing(args.continues(&selected)).as_base(args.followup.as_base);
-    let explainer = session.runner().threads(profile.threads).total_time(profile.time_in_all);
+    let explainer = session.runner().threads(profile.threads).total_time(profile.time_in_all).dividing(division);
     if !args.report.stats.is_empty() {
         runner = runner.census_of_all();
     }
@@ -66,9 +80,16 @@ pub(super) fn check(session: &Session<'_>, args: &CheckArgs, streams: &mut Strea
         let cards: Vec<_> = selected.checks.iter().map(|check| selected.entry(check).properties()).collect();
         Table::for_checks(report.width(), selected.checks.iter().zip(cards.iter().map(Vec::as_slice)))
     });
-    let run = |listen: EventListener<'_>| runner.hardware(acquired.hardware()).check_all(&jobs, listen);
+    let kept = kept_results(division, &selected)?;
+    for checked in kept.iter().map(denied_so_far) {
+        table.iter_mut().for_each(|table| outputs.text(streams, &table.row_of(&checked)));
+        outputs.row(streams, &checked);
+    }
+
+    let unchecked = &jobs[kept.len()..];
+    let run = |listen: EventListener<'_>| runner.hardware(acquired.hardware()).check_all(unchecked, listen);
     let mut early = EarlyFailures::new(&report);
-    let mut checked = shown(session, streams, run, |update, board, streams| match update {
+    let searched = shown(session, streams, run, |update, board, streams| match update {
         RunEvent::Violated(checked) => early.show_violation(checked, streams),
         RunEvent::Ended(checked) => {
             early.add(denied_so_far(checked), board, streams);
@@ -87,11 +108,15 @@ pub(super) fn check(session: &Session<'_>, args: &CheckArgs, streams: &mut Strea
         RunEvent::Abandoned(checked) => {
             // Leaving would keep their folders.
             bases = None;
+            keep_results(division, &selected, checked);
             let exit = report.finish(checked.to_vec(), Followup::NONE, &mut outputs, streams);
+            let exit = sharing.end(session, exit, streams).unwrap_or_else(|error| streams.error(&error));
             streams.leave(exit);
         }
         RunEvent::Note(_) => {}
     });
+    keep_results(division, &selected, &searched);
+    let mut checked = Vec::from_iter(kept.into_iter().chain(searched));
     for checked in &mut checked {
         name_revealing_instances(checked, session.workspace());
     }
@@ -99,36 +124,95 @@ pub(super) fn check(session: &Session<'_>, args: &CheckArgs, streams: &mut Strea
         early.log(streams);
     }
 
-    let count = args.followup.counterexamples.map_or(1, usize::from);
+    // The merge looks for the other causes.
+    let count = args.followup.counterexamples.filter(|_| !division.is_share()).map_or(1, usize::from);
     let base = args.followup.against.join(" and ");
     let followup = Followup {
         comparison: bases.map(|bases| {
-            let limit = against::SurveyLimit { work: args.followup.work(), time: args.followup.neighbour_time };
+            let limit = against::SurveyLimit { work: args.followup.work(), time: args.followup.neighbour_time, split };
             against::compare(&base, &bases.by_protocol, &jobs, &checked, explainer, session.workspace(), limit)
         }),
         causes: (checked.iter().enumerate().zip(&jobs))
             .flat_map(|(checked, job)| causes::search(checked, job.entry, count, explainer.for_trials()))
             .collect(),
     };
-    Ok(report.finish(checked, followup, &mut outputs, streams))
+    let exit = report.finish(checked, followup, &mut outputs, streams);
+    sharing.end(session, exit, streams)
 }
 
-/// Removes the checks of other runners. `None` without `--share`.
+/// What the shares of a comparison divide. If some would get no check, all run every check, and divide its neighbours.
+fn split_of(args: &CheckArgs, selected: &CheckPlan<'_>, division: Division<'_>) -> Split {
+    let has_few_checks = selected.model.is_some() || (selected.checks.len() as u64) < division.divisor();
+    if has_few_checks && division.is_share() && !args.followup.against.is_empty() {
+        Split::Steps
+    } else {
+        Split::Origins
+    }
+}
+
+/// Removes the checks of other shares. Returns what a JSON report needs, if that is to have the share.
 fn take_share(
     session: &Session<'_>,
     args: &CheckArgs,
     selected: &mut CheckPlan<'_>,
+    (division, split): (Division<'_>, Split),
     streams: &mut Streams<'_>,
 ) -> Result<Option<Assignment>, Error> {
-    let Some(partition) = args.share.partition else { return Ok(None) };
+    let Some(partition) = args.share.own.partition().filter(|_| split == Split::Origins) else { return Ok(None) };
     if selected.model.is_some() {
-        return Err(Error::Usage("--share divides the checks of specs; name specs, not a protocol".to_owned()));
+        let message = "--share divides the checks of specs; name specs, not a protocol, or add --grow or --against";
+        return Err(Error::Usage(message.to_owned()));
     }
     let timings = args.share.timings.as_ref().map(|file| timings(session.workspace(), file)).transpose()?;
+    let timings = timings.unwrap_or_default();
     selected.inputs.extend(args.share.timings.clone());
     let all = selected.checks.len() as u64;
-    let options = format!("check {:?} {}", args.properties, args.search.audit);
-    let assignment = Assignment::retain(&mut selected.checks, partition, &timings.unwrap_or_default(), &options);
+
+    let assignment = if division.is_share() {
+        let costs = Vec::from_iter(selected.checks.iter().map(|check| cost_us(check, &timings)));
+        selected.checks = division.own_by_cost(&costs).into_iter().map(|ix| selected.checks[ix].clone()).collect();
+        None
+    } else {
+        let provenance = provenance(session, &args.share.own, &selected.checks, "");
+        let options = format!("check {:?} {}", args.properties, args.search.audit);
+        let mut assignment = Assignment::retain(&mut selected.checks, partition, &timings, &options);
+        assignment.header.provenance = Some(provenance);
+        Some(assignment)
+    };
     let _ = writeln!(streams.err, "share {partition}: {} of {}", selected.checks.len(), counted(all, "check"));
-    Ok(Some(assignment))
+    Ok(assignment)
+}
+
+/// Keeps the results of the plan's checks, if this is a share.
+fn keep_results(division: Division<'_>, plan: &CheckPlan<'_>, results: &[CheckResult]) {
+    for (check, checked) in plan.checks.iter().zip(results).filter(|_| division.is_share()) {
+        division.keep(&Key::Check(&digest_of(check)), || Record::of(checked));
+    }
+}
+
+/// The results of all checks of the plan, if this is a merge. Otherwise there are none.
+fn kept_results(division: Division<'_>, plan: &CheckPlan<'_>) -> Result<Vec<CheckResult>, Error> {
+    let mut results = Vec::new();
+    for check in plan.checks.iter().filter(|_| division.merged_count().is_some()) {
+        let records = division.kept::<Record>(&Key::Check(&digest_of(check)));
+        let restored = records.into_iter().map(|record| record.restore_as(check, plan.entry(check)));
+        let restored: Vec<CheckResult> = restored.collect::<Result<_, _>>().map_err(Error::Usage)?;
+
+        // If several shares have run it, the time or the memory may have been enough for only some.
+        let Some(checked) = restored.into_iter().rev().max_by_key(finding_and_proof_counts) else {
+            let name = visible(&check.name);
+            return Err(Error::Usage(format!(
+                "no share has run `{name}`; give every share the same `--balance-by` file"
+            )));
+        };
+        results.push(checked);
+    }
+    Ok(results)
+}
+
+/// How many properties a check has found violated, and how many it has decided.
+fn finding_and_proof_counts(checked: &CheckResult) -> Option<(usize, usize)> {
+    let outcome = checked.outcome()?;
+    let decided = (0..outcome.properties.len()).filter(|ix| !matches!(outcome.verdict(*ix), Verdict::Undecided(_)));
+    Some((outcome.violated().count(), decided.count()))
 }

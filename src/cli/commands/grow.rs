@@ -6,6 +6,7 @@ use crate::account::growth::{GrowthAccount, standing};
 use crate::cli::args::CheckArgs;
 use crate::cli::output::{Destination, GrowthFormat, growth_outputs};
 use crate::cli::progress::Line;
+use crate::cli::shares::Sharing;
 use crate::cli::{Session, Streams};
 use crate::cluster::Entry;
 use crate::engine::StopReason;
@@ -28,7 +29,10 @@ pub(super) fn grow(
 ) -> Result<Exit, Error> {
     let check = given_check(args, plan, streams)?;
     let entry = session.workspace().protocol(&check.instance.protocol)?;
-    let outputs = growth_outputs(session, &wanted_outputs(session, args, plan, streams)?, &plan.inputs)?;
+    let sharing = Sharing::begin(session, &args.share.own, std::slice::from_ref(&check), "")?;
+    let division = sharing.division();
+    let wanted = if division.is_share() { Vec::new() } else { wanted_outputs(session, args, plan, streams)? };
+    let outputs = growth_outputs(session, &wanted, &[&plan.inputs[..], &args.share.own.from_share].concat())?;
 
     // To its user a growth is one check, so `--max-time` limits all of it.
     let profile = &plan.profile;
@@ -40,7 +44,7 @@ pub(super) fn grow(
 
     let mut line = Line::new(session);
     let steps_max = args.followup.grow.flatten().unwrap_or(STEPS_DEFAULT);
-    let growth = grow_outward(&Origin::of(&check, entry), steps_max, work, run, &mut |growth, candidate| {
+    let growth = grow_outward(&Origin::of(&check, entry), steps_max, work, run, division, &mut |growth, candidate| {
         line.write(streams.err, &|width, _, _| {
             Some(cut(&visible(&standing(growth, candidate, work)), width.saturating_sub(1)).into_owned())
         });
@@ -48,6 +52,9 @@ pub(super) fn grow(
     line.clear(streams.err);
     if let Some(reason) = growth.obstacle(0) {
         return Err(Error::Usage(visible(&reason).into_owned()));
+    }
+    if division.is_share() {
+        return sharing.end(session, Exit::Expected, streams);
     }
 
     let mut account = GrowthAccount::of(&growth);

@@ -3,6 +3,7 @@
 use crate::account::WalkAccount;
 use crate::cli::args::SimulateArgs;
 use crate::cli::output::{Documents, artifacts};
+use crate::cli::shares::{provenance, write_share};
 use crate::cli::{Error, Session, Streams, walkers};
 use crate::exit::Exit;
 use crate::report::{Detail, simulation};
@@ -30,11 +31,12 @@ pub(super) fn simulate(session: &Session<'_>, args: &SimulateArgs, streams: &mut
     let mut settings = args.settings(&selected.profile)?;
     let runner = Runner::for_plan(&selected);
     let reporting = ReportOptions { minimise: !args.walk.no_minimise, all: args.walk.all };
-    let header = args.share.partition.map(|partition| {
+    let header = args.share.own.partition().map(|partition| {
         let options = format!("simulate {:?} {reporting:?}", WalkSettings { threads: 1, ..settings.clone() });
-        Header::new(partition, &selected.checks, &options)
+        let provenance = Some(provenance(session, &args.share.own, &selected.checks, ""));
+        Header { provenance, ..Header::new(partition, &selected.checks, &options) }
     });
-    if let Some(partition) = args.share.partition {
+    if let Some(partition) = args.share.own.partition() {
         settings = tally::range(&settings, partition.number - 1, partition.count);
     }
     let mut outputs = Documents::open(session, &args.output, &[])?;
@@ -68,5 +70,5 @@ pub(super) fn simulate(session: &Session<'_>, args: &SimulateArgs, streams: &mut
     if let Some(folder) = &args.trace_dir {
         artifacts::write_traces(session, folder, artifacts::traces_of_walks(&all), streams)?;
     }
-    Ok(exit)
+    share.map_or(Ok(exit), |share| write_share(session, &share, exit, streams))
 }

@@ -2,6 +2,7 @@
 
 use crate::cli::args::{FormatArg, UndecidedArg, VariantsArgs};
 use crate::cli::progress::shown;
+use crate::cli::shares::Sharing;
 use crate::cli::{Error, Session, Streams};
 use crate::cluster::Entry;
 use crate::engine::Limits;
@@ -10,6 +11,7 @@ use crate::program;
 use crate::project::unknown_target;
 use crate::report::origin;
 use crate::report::variants::{as_json, as_text};
+use crate::run::audit::checks;
 use crate::run::variants::{TriedDeviations, try_each};
 use crate::run::{EventListener, RunEvent};
 
@@ -22,16 +24,26 @@ pub(super) fn variants(session: &Session<'_>, args: &VariantsArgs, streams: &mut
     }
     let limits =
         Limits { states: Some(args.max_states), depth: args.max_depth, time: args.time, memory_bytes: args.memory };
-    let runner = session.runner().threads(args.threads).total_time(args.time_in_all);
+    let targets = std::slice::from_ref(&args.protocol);
+    let given = if args.share.has_ledger() { checks(workspace, targets, Some(&model))? } else { Vec::new() };
+    let sharing = Sharing::begin(session, &args.share, &given, "")?;
+
+    let runner = session.runner().threads(args.threads).total_time(args.time_in_all).dividing(sharing.division());
+    let finish = |found: &TriedDeviations, streams: &mut Streams<'_>| {
+        if !sharing.division().is_share() {
+            return print(found, entry, args, streams);
+        }
+        found.keep(sharing.division());
+        sharing.end(session, Exit::Expected, streams)
+    };
     let run = |listen: EventListener<'_>| try_each(workspace, &args.protocol, &model, limits, runner, listen);
     let found = shown(session, streams, run, |update, _, streams| {
         if let RunEvent::Abandoned(checked) = update {
-            let exit = print(&TriedDeviations::among(entry, checked), entry, args, streams)
-                .unwrap_or_else(|error| error.exit());
+            let exit = finish(&TriedDeviations::among(entry, checked), streams).unwrap_or_else(|error| error.exit());
             streams.leave(exit);
         }
     });
-    print(&found?, entry, args, streams)
+    finish(&found?, streams)
 }
 
 fn print(

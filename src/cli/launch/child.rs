@@ -143,6 +143,8 @@ impl Handover {
     }
 
     fn command(&self, session: &Session<'_>, launch: &Launch) -> Result<Command, Error> {
+        let typed = std::env::args_os().skip(1).map(|word| word.to_string_lossy().into_owned()).collect();
+        let launch = &Launch { typed, ..launch.clone() };
         let message = serde_json::to_string(launch).map_err(|error| self.cannot_start(error.into()))?;
         let mut command = Command::new(&launch.program);
         command.args(self.words.args()).current_dir(&session.folder).env(Launch::VARIABLE, message);

@@ -81,7 +81,7 @@ pub(super) fn can_run_in_turn(session: &Session<'_>, cli: &Cli) -> bool {
     let settings = check.selection().variables(session.variables.clone()).settings(session.workspace());
     let has_outputs = settings.is_ok_and(|(it, _)| it.outputs.is_some_and(|all| !all.is_empty()));
     let writes_growth = check.followup.grow.is_some() && has_outputs;
-    !writes_growth && check.report.stats.is_empty() && check.share.partition.is_none()
+    !writes_growth && check.report.stats.is_empty() && check.share.own.share.is_none()
 }
 
 impl<'r, 'b, 'w> Router<'r, 'b, 'w> {

@@ -72,7 +72,7 @@ impl Report<'_> {
         let is_cut = session.is_interrupted() && (followup.comparison.is_some() || !followup.causes.is_empty());
         let of_workers = of_workers.and(if is_cut { Exit::Interrupted } else { Exit::Expected });
         switched_off::add(session, &mut checked);
-        let denials = denials(&self.run(&checked, &followup, of_workers), outputs.assignment.is_some());
+        let denials = denials(&self.run(&checked, &followup, of_workers), args.share.own.share.is_some());
         deny(&mut checked, denials);
         let exit = checked.iter().fold(of_workers, |exit, checked| exit.and(checked.exit()));
         let account = self.account(&checked, &followup, exit);

@@ -28,6 +28,12 @@ type Order<'a> = (Probe<'a>, Sender<ProbeResult>);
 /// Searches the queued candidates and their neighbours, until none is left, the work is spent, the run is cut or the guide
 /// stops. A probe passes its part of the work only up to its next report.
 pub(crate) fn grow(growth: &mut Growth<'_>, work: u64, run: RunLimits<'_>, guide: &mut dyn Guide) {
+    if growth.division.merged_count().is_some() {
+        // The user's time was for the searches. It must not cost the merge a violation that a share has found.
+        merge(growth, RunLimits { deadline: None, ..run }, guide);
+        return growth.conclude();
+    }
+
     let (orders, inbox) = channel();
     let inbox = Mutex::new(inbox);
     let ending = Ending { run: run.progress, is_over: AtomicBool::new(false) };
@@ -43,6 +49,34 @@ pub(crate) fn grow(growth: &mut Growth<'_>, work: u64, run: RunLimits<'_>, guide
     growth.conclude();
 }
 
+/// Takes the results of the shares in the place of probes, until they have no more for any candidate.
+fn merge(growth: &mut Growth<'_>, run: RunLimits<'_>, guide: &mut dyn Guide) {
+    // The shares have spent the work, so it must not keep a candidate from its result.
+    const ANY_ALLOWANCE: u64 = u64::MAX / 2;
+
+    loop {
+        let mut unanswered = Vec::new();
+        let mut has_advanced = false;
+        while !run.is_cut()
+            && let Some((ix, probe)) = growth.next_probe(&[], ANY_ALLOWANCE, guide)
+        {
+            let Some(result) = growth.kept_result(ix, probe, run) else {
+                unanswered.push(ix);
+                continue;
+            };
+            has_advanced = true;
+            if growth.take_result(ix, &result, guide) == Reaction::Stop {
+                return;
+            }
+        }
+
+        if !has_advanced {
+            return;
+        }
+        unanswered.into_iter().for_each(|ix| growth.queue_again(ix));
+    }
+}
+
 /// Chooses probes, and takes their results in the same order. Once the run is cut, it still takes those that were chosen,
 /// because some may have ended with a proof.
 fn direct<'a>(
@@ -54,28 +88,30 @@ fn direct<'a>(
 ) {
     let work_max = growth.work.saturating_add(work);
     let allowance_max = work / ALLOWANCE_DIVISOR;
+    let free_min = ALLOWANCE_MIN.min(allowance_max).max(1) * growth.division.divisor();
     let mut running = Vec::new();
     let mut results = VecDeque::new();
-    // The allowances of the running probes.
+    // The allowances of the running probes, each times its weight.
     let mut reserved = 0;
 
     loop {
         while running.len() < PENDING_MAX
             && !run.is_cut()
             && let free = work_max.saturating_sub(growth.work).saturating_sub(reserved)
-            && (free >= ALLOWANCE_MIN.min(allowance_max).max(1) || free > 0 && running.is_empty())
+            && (free >= free_min || free > 0 && running.is_empty())
             && let Some((ix, probe)) = growth.next_probe(&running, allowance_max, guide)
         {
-            let allowance = probe.allowance.min(free);
+            let weight = growth.weight(ix);
+            let allowance = probe.allowance.min(free / weight);
             let (sender, receiver) = channel();
             orders.send((Probe { allowance, ..probe }, sender)).expect("the inbox outlives the growth");
-            reserved += allowance;
+            reserved += allowance * weight;
             running.push(ix);
-            results.push_back((receiver, allowance));
+            results.push_back((receiver, allowance * weight));
         }
 
-        let Some((due, allowance)) = results.pop_front() else { return };
-        reserved -= allowance;
+        let Some((due, reservation)) = results.pop_front() else { return };
+        reserved -= reservation;
         let ix = running.remove(0);
 
         // Without a result the thread has panicked, and so will its scope.

@@ -32,7 +32,7 @@
 //! | `point` | Which instance is larger, and which has all runs of another? |
 //! | `origin` | Where does a growth start, and how does an instance differ from that? |
 //! | `candidate` | What is known of one instance, and how is it searched next? |
-//! | `chart` | What follows from the results so far, and which instance is next? |
+//! | `chart` | What follows from the results so far, and which instance is next? Which share searches it? |
 //! | `probe`, `lanes` | How does one search keep to its work? How do several run at once? |
 //! | `extent` | What are the largest instances that hold, and the smallest that do not? |
 //! | `smaller` | Where does a growth start again, if its origin is too large? |
@@ -51,7 +51,7 @@ mod probe;
 mod smaller;
 
 pub(crate) use self::candidate::{Candidate, Knowledge};
-pub(crate) use self::chart::{Growth, Guide, Reaction, Step};
+pub(crate) use self::chart::{Growth, Guide, Reaction, Split, Step};
 pub(crate) use self::extent::Extent;
 pub(crate) use self::lanes::grow;
 pub(crate) use self::origin::{Origin, Start, Track};

@@ -4,11 +4,11 @@
 //! servers and a crash. `progress` starts again with three servers and no crash, and grows at most to the given instance.
 
 use super::candidate::Candidate;
-use super::chart::{Growth, Guide, Step};
+use super::chart::{Growth, Guide, Split, Step};
 use super::lanes::grow;
 use super::origin::Origin;
 use super::smaller::{Observer, WITHOUT_FAULTS, grow_up_to};
-use crate::run::trial::RunLimits;
+use crate::run::trial::{Division, RunLimits};
 
 /// How many steps an instance grows, unless the user says otherwise.
 pub(crate) const STEPS_DEFAULT: u8 = 3;
@@ -21,9 +21,10 @@ pub(crate) fn grow_outward<'a>(
     steps_max: u8,
     work: u64,
     run: RunLimits<'_>,
+    division: Division<'a>,
     observer: Observer<'_>,
 ) -> Growth<'a> {
-    let mut growth = Growth::default();
+    let mut growth = Growth::divided(division, Split::Steps);
     let mut guide = Outward { steps_max: steps_max.into(), observer };
     growth.add(origin.clone(), &guide);
     grow(&mut growth, work, run, &mut guide);

@@ -20,7 +20,7 @@ const NETWORKS: [(NetworkKind, &str); 3] = [
 ];
 
 /// All that steps can change in a request. Two candidates of one origin with the same key have the same request.
-#[derive(Clone, PartialEq, Eq, PartialOrd, Ord)]
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) struct RequestKey {
     values: Vec<ParamValue>,
     budgets: Budgets,

@@ -10,6 +10,7 @@ use crate::engine::{Method, Paths, StopWhen};
 use crate::run::explain::apply_hints;
 use crate::run::explain::shortening::simplify_findings;
 use crate::run::result::CheckResult;
+use crate::run::result::record::Record;
 use crate::run::trial::{Purpose, RunLimits, Trial, Unknown, supervised};
 use crate::spec::{CheckRequest, Described, InstanceRequest, Resolved, describe};
 
@@ -59,6 +60,16 @@ impl Probe<'_> {
 
         let work = tried.work + self.load_work;
         ProbeResult { described: Some(described), checked: tried.checked, work, lacks_work: tried.lacks_work }
+    }
+
+    /// The result of a share that has searched the same request, with what the model says about that. `None` if the run has
+    /// ended, or the model no longer builds the instance.
+    pub(super) fn restore(mut self, record: Record, run: RunLimits<'_>) -> Option<(Described, CheckResult)> {
+        let described = self.described.take().or_else(|| ask_model(&self.origin, &self.request, run).ok())?;
+        self.properties.clone_from(&record.check.selected);
+
+        let checked = record.restore_as(&self.check(&described), self.origin.entry).ok()?;
+        Some((described, checked))
     }
 
     /// Its request as a check, which accepts any verdict.

@@ -7,11 +7,12 @@
 //! | `rank` | which finding is the worst |
 //! | `untested`, `taken` | the properties that it has not tested; the faults that have happened |
 //! | `remedy` | the settings that may decide it |
-//! | `remote` | the engine's types as data for another process |
+//! | `record`, `remote` | a result, and the engine's types, as data for another process |
 
 mod checked;
 mod failure;
 mod rank;
+pub(crate) mod record;
 pub(crate) mod remedy;
 pub(super) mod remote;
 mod taken;

@@ -17,7 +17,7 @@ use crate::project::{CheckPlan, ModelOptions};
 use crate::run::check::{Check, Pass, Passes};
 use crate::run::result::{CheckConclusion, CheckResult};
 use crate::run::search::{Hardware, RunOptions, Search};
-use crate::run::trial::{Purpose, RunLimits, Trial};
+use crate::run::trial::{Division, Purpose, RunLimits, Trial};
 use crate::running;
 use crate::spec::{CheckRequest, Profile};
 
@@ -37,6 +37,7 @@ pub struct Runner<'a> {
     hardware: Hardware<'a>,
     interrupt: Interrupt<'a>,
     hurry: Option<&'a Hurry>,
+    division: Division<'a>,
 }
 
 impl Default for Runner<'_> {
@@ -53,6 +54,7 @@ impl Default for Runner<'_> {
             hardware: Hardware::default(),
             interrupt: Interrupt::default(),
             hurry: None,
+            division: Division::Whole,
         }
     }
 }
@@ -143,6 +145,15 @@ impl<'a> Runner<'a> {
 
     pub(crate) fn hardware(self, hardware: Hardware<'a>) -> Self {
         Self { hardware, ..self }
+    }
+
+    /// Makes a comparison, an audit or the deviations one share of their command, or its merge.
+    pub(crate) fn dividing(self, division: Division<'a>) -> Self {
+        Self { division, ..self }
+    }
+
+    pub(crate) fn division(self) -> Division<'a> {
+        self.division
     }
 
     pub(crate) fn interrupt(self) -> Interrupt<'a> {

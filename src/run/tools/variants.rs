@@ -11,8 +11,10 @@ use crate::memory::Ceiling;
 use crate::model::DeviationCard;
 use crate::project::recipes::Recipes;
 use crate::project::{Error, ModelOptions, Workspace};
+use crate::run::result::record::Record;
 use crate::run::result::{CheckOutcome, CheckResult, Unsupported};
 use crate::run::runner::{EventListener, Job, Runner};
+use crate::run::trial::{Division, Key};
 use crate::spec::{CheckRequest, Expected};
 
 /// Number of instances to try for a deviation, looking for one in which the correct protocol holds.
@@ -32,6 +34,13 @@ impl TriedDeviations {
             Some((*card, pair.clone()))
         };
         Self(checked.as_chunks().0.iter().filter_map(with_card).collect())
+    }
+
+    /// Keeps the runs, if this is a share.
+    pub(crate) fn keep(&self, division: Division<'_>) {
+        for (card, pair) in &self.0 {
+            division.keep(&Key::Deviation(card.name), || pair.each_ref().map(Record::of));
+        }
     }
 
     /// The deviations, in the protocol's order.
@@ -72,6 +81,11 @@ pub(crate) fn try_each(
     if cards.is_empty() {
         return Err(Error::NothingSelected(format!("`{protocol}` has no deviations")));
     }
+    let division = runner.division();
+    if division.merged_count().is_some() {
+        return cards.iter().map(|card| kept_pair(card, entry, runner)).collect::<Result<_, _>>().map(TriedDeviations);
+    }
+
     let given = model.check(workspace, protocol)?;
     let recipes = (!model.is_any_given()).then(|| Recipes::of(workspace, entry)).transpose()?;
     let instances =
@@ -86,7 +100,7 @@ pub(crate) fn try_each(
     for round in 0..INSTANCES_MAX {
         let is_open = |ix: usize| found[ix].as_ref().is_none_or(|pair| is_unfair(&cards[ix], pair));
         let open: Vec<(usize, &CheckRequest)> = (0..cards.len())
-            .filter(|ix| is_open(*ix))
+            .filter(|ix| division.owns(*ix) && is_open(*ix))
             .filter_map(|ix| Some((ix, *instances[ix].get(round)?)))
             .collect();
         let pairs = open.iter().flat_map(|(ix, check)| pair(&cards[*ix], check, entry, limits));
@@ -102,6 +116,13 @@ pub(crate) fn try_each(
         }
     }
     Ok(TriedDeviations(cards.iter().copied().zip(found).filter_map(|(card, pair)| Some((card, pair?))).collect()))
+}
+
+/// The runs that a share has kept for a deviation.
+fn kept_pair(card: &DeviationCard, entry: &dyn Entry, runner: Runner<'_>) -> Result<(DeviationCard, Pair), Error> {
+    let kept = runner.division().kept::<[Record; 2]>(&Key::Deviation(card.name)).pop();
+    let [plain, deviant] = kept.ok_or_else(|| Error::Usage(format!("no share has a result for `{}`", card.name)))?;
+    Ok((*card, [plain.restore(entry).map_err(Error::Usage)?, deviant.restore(entry).map_err(Error::Usage)?]))
 }
 
 /// Whether the instance fails to test the deviation: the protocol fails there without it, or it never acts.

@@ -20,17 +20,21 @@
 //! | file | contains |
 //! |---|---|
 //! | `budget` | the table of budgets, and work that several trials share |
+//! | `division` | which searches a share does, and how the merge gets their results |
 //! | `meter` | counting work, and ending a search |
 //! | `request` | what a trial searches, and the ways to run it |
 //! | `result` | what it has found |
 
 mod budget;
+mod division;
 mod meter;
 mod request;
 mod result;
 
 pub(crate) use self::budget::{Purpose, WORK_DEFAULT, WORK_UNIT};
 pub(super) use self::budget::{WorkPool, load_work};
+pub(super) use self::division::divide;
+pub(crate) use self::division::{Division, Key, Ledger, LedgerEntries, digest_of};
 pub(crate) use self::meter::RunLimits;
 pub(super) use self::meter::{Meter, supervised};
 pub(crate) use self::request::Trial;

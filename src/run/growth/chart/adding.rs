@@ -14,7 +14,7 @@ use crate::run::growth::neighbours::{Change, by_environment, by_parameters};
 use crate::run::growth::origin::{Origin, Reference, Start, Track};
 use crate::run::growth::point::{Point, RequestKey};
 use crate::run::result::CheckOutcome;
-use crate::run::trial::WORK_UNIT;
+use crate::run::trial::{WORK_UNIT, digest_of};
 use crate::spec::{CheckRequest, InstanceRequest, Resolved};
 use crate::system::{ShowsIn, StepKind};
 
@@ -34,7 +34,8 @@ impl<'a> Growth<'a> {
         let reference = Reference::of(&origin);
         let request = reference.request.clone();
         self.described.insert((family, reference.point.values.clone()), origin.check.instance.defaults(origin.entry));
-        self.frames.push(Frame { reference, family, violated: BTreeSet::new(), unfinished: BTreeSet::new() });
+        let digest = digest_of(&origin.check);
+        self.frames.push(Frame { reference, digest, family, violated: BTreeSet::new(), unfinished: BTreeSet::new() });
 
         let mut of_progress = origin.entry.properties();
         of_progress.retain(|card| matches!(card.kind.shows_in(), ShowsIn::Deadlock | ShowsIn::Graph));
@@ -135,8 +136,12 @@ impl<'a> Growth<'a> {
     /// Passes those of these properties that hold in a candidate on to its neighbours.
     pub(super) fn expand(&mut self, ix: usize, properties: &[String], guide: &dyn Guide) {
         let candidate = &self.candidates[ix];
-        let holding = Vec::from_iter(properties.iter().filter(|name| self.leads_further(candidate, name)).cloned());
+        let of_shares = self.kept_expansions(ix);
+        let mut holding = properties.to_vec();
+        holding.retain(|name| self.leads_further(candidate, name) || candidate.holds(name) && of_shares.contains(name));
+
         if !holding.is_empty() && !candidate.record.is_idle {
+            self.keep_expansion(ix, &holding);
             self.add_neighbours(ix, &holding, guide);
         }
     }
@@ -175,7 +180,7 @@ impl<'a> Growth<'a> {
             changes.extend(by_environment(&instance.environment, &defaults.roles));
         }
 
-        changes.retain(|change| is_useful(parent, change));
+        changes.retain(|change| is_useful(parent, change) && self.owns_step(parent, change));
         changes
     }
 

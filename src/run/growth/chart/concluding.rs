@@ -16,6 +16,7 @@ impl Growth<'_> {
         result: &ProbeResult,
         guide: &mut dyn Guide,
     ) -> Reaction {
+        self.keep_result(ix, result);
         if let Some(described) = &result.described {
             self.described.entry(self.kin(&self.candidates[ix])).or_insert_with(|| described.clone());
             self.resolve(ix);
@@ -32,7 +33,7 @@ impl Growth<'_> {
         {
             *self.setbacks.entry(fault.key).or_default() += 1;
         }
-        self.work += result.work;
+        self.work += result.work * self.weight(ix);
         self.note_searched(ix);
 
         let mut reaction = Reaction::Continue;

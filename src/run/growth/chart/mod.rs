@@ -2,20 +2,24 @@
 //!
 //! A growth repeats three steps. `choosing` takes a candidate from the queue, `concluding` enters the result of its search,
 //! and `adding` queues its neighbours. `resolving` gives a candidate its instance, once the model has described it.
+//! `sharing` divides the candidates among several machines.
 
 mod adding;
 mod choosing;
 mod concluding;
 mod resolving;
+mod sharing;
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
+pub(crate) use self::sharing::Split;
 use crate::model::{Environment, NetworkKind, ParamValue};
 use crate::run::growth::candidate::{Candidate, Knowledge};
 use crate::run::growth::neighbours::Change;
 use crate::run::growth::origin::{Origin, Reference, Track};
 use crate::run::growth::point::{Point, RequestKey};
 use crate::run::result::CheckResult;
+use crate::run::trial::Division;
 use crate::spec::Described;
 use crate::trace::Trace;
 
@@ -77,6 +81,10 @@ pub(crate) struct Growth<'a> {
     setbacks: BTreeMap<&'static str, i32>,
     /// Ranks and indices. A rank may have risen since it was entered.
     queue: BTreeSet<(i32, usize)>,
+    pub(crate) division: Division<'a>,
+    split: Split,
+    /// The results of shares that a merge has taken: each candidate, with a position among the results for it.
+    taken: BTreeSet<(usize, usize)>,
 }
 
 /// A family of origins, and the values of all parameters.
@@ -85,6 +93,8 @@ type Kin = (usize, Vec<ParamValue>);
 /// What the candidates of one origin share.
 struct Frame<'a> {
     reference: Reference<'a>,
+    /// That of its check, which names it in a ledger.
+    digest: String,
     /// The index of the first origin that differs from this one only in its point.
     family: usize,
     /// The candidates that have a violation, and are at least as large as the origin.

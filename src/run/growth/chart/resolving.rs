@@ -62,8 +62,12 @@ impl Growth<'_> {
     }
 
     /// Describes the nearest undecided candidates that were never searched, after a growth with this much work. It marks
-    /// those that the protocol refuses, so that no report counts them.
+    /// those that the protocol refuses, so that no report counts them. A share leaves that to the merge.
     pub(crate) fn describe_unsearched(&mut self, work: u64, run: RunLimits<'_>) {
+        if self.division.is_share() {
+            return;
+        }
+
         let mut unsearched = Vec::from_iter(0..self.candidates.len());
         unsearched.retain(|ix| {
             let candidate = &self.candidates[*ix];

@@ -2,22 +2,20 @@
 //!
 //! It is a string with a checksum, because its layout is internal, and a damaged share must not become a verdict.
 
-use std::collections::BTreeMap;
 use std::fmt;
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 use std::str::FromStr;
 
 use serde::{Deserialize, Serialize};
 use serde_json::{Value as Json, json};
 use sha2::{Digest, Sha256};
 
-use super::record::Record;
 use super::walks::{Answer, WalkJob};
 use crate::engine::Limits;
-use crate::project::{Error, Workspace};
+use crate::run::result::record::Record;
 use crate::run::search::walks::ReportOptions;
+use crate::run::trial::LedgerEntries;
 use crate::spec::CheckRequest;
-use crate::text::visible::visible;
 
 /// The version of the format of reports. A share of any release can be merged if it has this one.
 const FORMAT_VERSION: u32 = 1;
@@ -31,6 +29,13 @@ pub struct Partition {
     /// From 1 to `count`.
     pub(crate) number: u16,
     pub(crate) count: u16,
+}
+
+impl Partition {
+    /// The name of its file in a folder of shares.
+    pub(crate) fn file_name(self) -> String {
+        format!("{}-of-{}.json", self.number, self.count)
+    }
 }
 
 impl FromStr for Partition {
@@ -62,7 +67,23 @@ pub(crate) struct Header {
     /// The number of checks of the whole run.
     pub(crate) check_count: usize,
     /// A hash of these checks, and of the options that affect their results.
-    digest: String,
+    pub(crate) digest: String,
+    /// `None` in the shares of earlier releases, and in those of the released functions.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) provenance: Option<Provenance>,
+}
+
+/// Which code and which command have written a share.
+#[derive(Clone, Serialize, Deserialize)]
+pub(crate) struct Provenance {
+    /// A hash of the code that was checked, and of its base.
+    pub(crate) code: String,
+    /// The arguments, without those that name the share and its file.
+    pub(crate) words: Vec<String>,
+    /// Those of them that choose the searches. The merge of ledgers runs them.
+    pub(crate) settings: Vec<String>,
+    /// The folder of its file. `None` if it is a member of a JSON report.
+    pub(crate) folder: Option<PathBuf>,
 }
 
 impl Header {
@@ -76,7 +97,7 @@ impl Header {
                 hash.update(scenario.text());
             }
         }
-        Self { partition, check_count: checks.len(), digest: format!("{:x}", hash.finalize()) }
+        Self { partition, check_count: checks.len(), digest: format!("{:x}", hash.finalize()), provenance: None }
     }
 }
 
@@ -103,6 +124,8 @@ pub(crate) struct Walks {
 pub(crate) enum Results {
     Searches(Searches),
     Walks(Walks),
+    /// Those of any other share that has a file of its own.
+    Ledger(LedgerEntries),
 }
 
 #[derive(Serialize, Deserialize)]
@@ -121,8 +144,15 @@ impl Share {
         format!("{members},\n  \"share\": {member}\n}}\n")
     }
 
+    /// A file that has only this share.
+    pub(crate) fn alone(&self) -> String {
+        let head =
+            json!({ "format": "quorate-share", "version": FORMAT_VERSION, "quorate": env!("CARGO_PKG_VERSION") });
+        self.add_to(&format!("{head:#}"))
+    }
+
     /// The share, and the version of quorate that has written it.
-    fn parse(text: &str) -> Result<(Self, String), String> {
+    pub(super) fn parse(text: &str) -> Result<(Self, String), String> {
         #[derive(Deserialize)]
         struct Report {
             version: u32,
@@ -145,43 +175,4 @@ impl Share {
         let share: Self = serde_json::from_value(data).map_err(different)?;
         Ok((share, report.quorate))
     }
-}
-
-/// Reads the shares of one run, and returns them in order.
-///
-/// # Errors
-/// Unless the files have each share exactly once.
-pub(super) fn read_all(workspace: Workspace<'_>, files: &[PathBuf]) -> Result<Vec<Share>, Error> {
-    let mut shares: BTreeMap<u16, (&Path, Share)> = BTreeMap::new();
-    let mut first_version = None;
-    for file in files {
-        let invalid = |problem: String| Error::Usage(visible(&format!("{}: {problem}", file.display())).into_owned());
-        let (share, version) = Share::parse(&workspace.read(file)?.text).map_err(invalid)?;
-        let (other, expected) = first_version.get_or_insert_with(|| (file.display(), version.clone()));
-        if version != *expected {
-            return Err(invalid(format!("written by quorate {version}, but {other} by {expected}; use one version")));
-        }
-        let partition = share.header.partition;
-        if let Some((other, Share { header, .. })) = shares.values().next() {
-            let other = other.display();
-            if header.partition.count != partition.count {
-                return Err(invalid(format!("this is share {partition}, but {other} is share {}", header.partition)));
-            }
-            if header.digest != share.header.digest {
-                return Err(invalid(format!(
-                    "its specs or options differ from those of {other}; run all shares alike"
-                )));
-            }
-        }
-        if let Some((other, _)) = shares.insert(partition.number, (file, share)) {
-            return Err(invalid(format!("share {partition} is given twice; it is also in {}", other.display())));
-        }
-    }
-    let count = shares.values().next().map_or(1, |(_, share)| share.header.partition.count);
-    let missing = (1..=count).filter(|number| !shares.contains_key(number));
-    let missing: Vec<String> = missing.map(|number| Partition { number, count }.to_string()).collect();
-    if !missing.is_empty() {
-        return Err(Error::Usage(format!("missing shares: {}; name the report of every share", missing.join(", "))));
-    }
-    Ok(shares.into_values().map(|(_, share)| share).collect())
 }

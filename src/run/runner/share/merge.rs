@@ -2,7 +2,8 @@
 
 use std::path::PathBuf;
 
-use super::file::{Results, Searches, Walks, read_all};
+use super::file::{Results, Searches, Walks};
+use super::set::read_all;
 use crate::cluster::Entry;
 use crate::project::{Error, Workspace};
 use crate::run::result::CheckResult;
@@ -29,9 +30,10 @@ pub(crate) enum MergedShares {
 
 /// The protocols of the checks in these shares. None if they are invalid, which [`merge_shares`] reports.
 pub(crate) fn protocols(workspace: Workspace<'_>, files: &[PathBuf]) -> Vec<String> {
-    let checks = read_all(workspace, files).into_iter().flatten().flat_map(|share| match share.results {
+    let checks = read_all(workspace, files, None).into_iter().flatten().flat_map(|share| match share.results {
         Results::Searches(searches) => searches.records.into_iter().map(|(_, record)| record.check).collect(),
         Results::Walks(walks) => walks.results.into_iter().map(|(job, _)| job.check).collect::<Vec<_>>(),
+        Results::Ledger(_) => Vec::new(),
     });
     checks.map(|check| check.instance.protocol.clone()).collect()
 }
@@ -41,7 +43,7 @@ pub(crate) fn protocols(workspace: Workspace<'_>, files: &[PathBuf]) -> Vec<Stri
 /// # Errors
 /// If a share is missing, given twice, damaged, or from another run.
 pub(crate) fn merge_shares(workspace: Workspace<'_>, files: &[PathBuf]) -> Result<MergedShares, Error> {
-    let shares = read_all(workspace, files)?;
+    let shares = read_all(workspace, files, None)?;
     let check_count = shares[0].header.check_count;
     // The shares of one run are all of one kind.
     let mut searches = Vec::new();
@@ -50,6 +52,11 @@ pub(crate) fn merge_shares(workspace: Workspace<'_>, files: &[PathBuf]) -> Resul
         match share.results {
             Results::Searches(results) => searches.push(results),
             Results::Walks(results) => walks.push(results),
+            Results::Ledger(_) => {
+                return Err(Error::Usage(
+                    "only `report merge` can merge these shares, and it needs them as files".to_owned(),
+                ));
+            }
         }
     }
     if let Some(elapsed_us) = searches.iter().map(|share| share.elapsed_us).max() {

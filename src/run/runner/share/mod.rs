@@ -3,12 +3,14 @@
 pub(crate) mod file;
 mod merge;
 mod partition;
-mod record;
+mod set;
 mod walks;
 
 pub use file::Partition;
 pub(crate) use merge::{MergedShares, merge_shares, protocols};
+pub(crate) use partition::cost_us;
 pub use partition::{Assignment, Timings};
+pub(crate) use set::{Expectation, command_to_merge, ledger_of_shares};
 pub(crate) use walks::{Answer, WalkJob};
 
 pub use crate::compat::shares::{Merged, merge};

@@ -1,19 +1,18 @@
 //! Divides checks among runners. Each computes the same division from the same specs and timings.
 
-use std::cmp::Reverse;
 use std::collections::BTreeMap;
 use std::path::Path;
 
 use super::file::{Header, Partition, Results, Searches, Share};
-use super::record::Record;
 use crate::project::find;
 use crate::run::result::CheckResult;
-use crate::sort::Arrange;
+use crate::run::result::record::Record;
+use crate::run::trial::divide;
 use crate::spec::{CheckRequest, Size};
 
 /// The checks that this runner takes.
 pub struct Assignment {
-    header: Header,
+    pub(crate) header: Header,
     /// Their positions in the whole run, ascending.
     positions: Vec<usize>,
 }
@@ -48,7 +47,7 @@ impl Assignment {
 pub type Timings = BTreeMap<(String, String), u64>;
 
 /// The measured time of a check, or else a guess: a microsecond for each state.
-fn cost_us(check: &CheckRequest, timings: &Timings) -> u64 {
+pub(crate) fn cost_us(check: &CheckRequest, timings: &Timings) -> u64 {
     let key = check.place.as_ref().map(|(file, _)| (find::stem(Path::new(file)), check.name.clone()));
     let measured = key.and_then(|key| timings.get(&key).copied());
     measured.or(check.lock.map(|lock| lock.states)).unwrap_or(match check.size {
@@ -56,43 +55,4 @@ fn cost_us(check: &CheckRequest, timings: &Timings) -> u64 {
         Size::Standard => 60_000_000,
         Size::Stress => 600_000_000,
     })
-}
-
-/// The positions in each share. The longest remaining check goes to the share with the least work.
-fn divide(costs: &[u64], count: usize) -> Vec<Vec<usize>> {
-    let mut order: Vec<usize> = (0..costs.len()).collect();
-    order.arrange_by_key(|ix| Reverse(costs[*ix]));
-    let mut shares = vec![(0_u128, Vec::new()); count];
-    for ix in order {
-        let (load, positions) = shares.iter_mut().min_by_key(|(load, _)| *load).expect("there is at least one share");
-        *load += u128::from(costs[ix].max(1));
-        positions.insert(positions.partition_point(|other| *other < ix), ix);
-    }
-    shares.into_iter().map(|(_, positions)| positions).collect()
-}
-
-#[cfg(test)]
-mod tests {
-    use proptest::prelude::*;
-
-    use super::*;
-
-    proptest! {
-        #![proptest_config(quorate_test_support::damage::config())]
-
-        #[test]
-        fn shares_cover_each_check_once_and_are_balanced(
-            costs in prop::collection::vec(1..1000_u64, 0..40),
-            count in 1..10_usize,
-        ) {
-            let shares = divide(&costs, count);
-            let mut all = shares.concat();
-            all.sort_unstable();
-            prop_assert_eq!(all, (0..costs.len()).collect::<Vec<_>>());
-            let load = |share: &Vec<usize>| share.iter().map(|ix| costs[*ix]).sum::<u64>();
-            let least = shares.iter().map(load).min().unwrap();
-            // Moving a check to another share gains nothing.
-            prop_assert!(shares.iter().all(|share| share.iter().all(|ix| load(share) - costs[*ix] <= least)));
-        }
-    }
 }

@@ -2,9 +2,9 @@
 
 use serde::{Deserialize, Serialize};
 
-use super::record::CheckDef;
 use crate::cluster::Entry;
 use crate::engine::Limits;
+use crate::run::result::record::CheckDef;
 use crate::run::runner::Runner;
 use crate::run::search::walks::{NOT_REPEATED, NotWalked, ReportOptions, WalkResult, conclude_walks, walks_of};
 use crate::simulate::WalkSettings;

@@ -13,7 +13,7 @@ use crate::engine::Paths;
 use crate::run::result::{CheckOutcome, CheckResult, Rank};
 use crate::run::runner::Runner;
 use crate::run::tools::source::hunks::Hunk;
-use crate::run::trial::{Meter, Purpose, Trial, WorkPool, load_work, supervised};
+use crate::run::trial::{Key, Meter, Purpose, Trial, WorkPool, digest_of, load_work, supervised};
 use crate::spec::{CheckRequest, Expected};
 use crate::system::Breakdown;
 use crate::trace::{Labels, Trace};
@@ -30,6 +30,19 @@ pub(super) const BASE_CANNOT_RUN: &str = "the base cannot run it";
 pub(crate) struct Base {
     pub(crate) version: Version,
     pub(crate) edits: Edits,
+}
+
+impl Base {
+    /// A text that is different for other code, as far as the check can tell. The shares of a comparison must agree on it.
+    pub(crate) fn identity(&self, check: &CheckRequest) -> String {
+        let of_version = match &self.version {
+            Version::Model(entry) => entry.revision(&check.instance),
+            // Each machine may have built it in a folder of its own, and the changed lines say what it is.
+            Version::Program(..) if !self.edits.hunks.is_empty() => None,
+            Version::Program(program, _) => program.checksum().map(|sum| sum.to_string()),
+        };
+        format!("{of_version:?} {:?}", self.edits.hunks)
+    }
 }
 
 #[derive(Clone, Debug)]
@@ -231,7 +244,8 @@ impl<'a> Subject<'a> {
 
         let work = Purpose::Base.work(entry).max(outcome.work.saturating_mul(BASE_FACTOR));
         let question = Question { check, entry, new, runner, work, pool: None, paths: Paths::None };
-        let old = base.version.answers(question).map_err(|reason| format!("{BASE_CANNOT_RUN}: {reason}"))?;
+        let old = runner.division().remembered(&Key::Base(&digest_of(check)), || base.version.answers(question));
+        let old = old.map_err(|reason| format!("{BASE_CANNOT_RUN}: {reason}"))?;
         let undecided = || format!("{} is undecided", if new.is_open() { "the new version" } else { "the base" });
         match Changed::of(self.ix, outcome, &old, new) {
             Some(changed) => {

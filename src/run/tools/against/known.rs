@@ -20,7 +20,7 @@ use crate::cluster::{Entry, HANDLERS_BEHAVE};
 use crate::engine::Limits;
 use crate::project::find;
 use crate::run::growth::neighbours::{Change, is_same};
-use crate::run::growth::{Candidate, Extent, Growth, Guide, Origin, Step, grow};
+use crate::run::growth::{Candidate, Extent, Growth, Guide, Origin, Split, Step, grow};
 use crate::spec::{self, CheckRequest, Size, Source};
 use crate::text::numbers::listed;
 
@@ -78,8 +78,11 @@ pub(super) fn known_failures(surveyor: Surveyor<'_>) -> Option<KnownFailures> {
     let check_ix = jobs.iter().position(|job| job.check.instance.protocol == entry.card().name)?;
     surveyor.base(check_ix).filter(|base| base.edits.exist())?;
 
-    let (checks, unreadable) = read(&original, entry, surveyor.declared);
-    let mut growth = Growth::default();
+    let (all, unreadable) = read(&original, entry, surveyor.declared);
+    let own = all.into_iter().enumerate().filter(|(position, _)| runner.division().owns(*position));
+    let checks = Vec::from_iter(own.map(|(_, check)| check));
+
+    let mut growth = Growth::divided(runner.division(), Split::Origins);
     for check in &checks {
         growth.add(Origin::of(check, entry), &SameFaults);
     }

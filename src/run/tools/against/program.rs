@@ -51,6 +51,11 @@ impl Drop for Running {
 }
 
 impl Program {
+    /// `None` if its file cannot be read.
+    pub(super) fn checksum(&self) -> Option<u32> {
+        std::fs::read(&self.file).ok().map(|bytes| crc32fast::hash(&bytes))
+    }
+
     /// `file` is absolute, or a name to look up in the `PATH`.
     pub(crate) fn new(file: &Path, interrupt: Interrupt<'_>) -> Result<Self, String> {
         let scratch = tempfile::Builder::new().prefix("quorate-base-").tempdir().map_err(|error| error.to_string())?;

@@ -19,7 +19,7 @@ use crate::cluster::{Entry, HANDLERS_BEHAVE};
 use crate::engine::{Limits, Verdict};
 use crate::project::Workspace;
 use crate::run::growth::neighbours::{Change, value};
-use crate::run::growth::{Candidate, Growth, Guide, Origin, Reaction, Start, Step, Track, grow};
+use crate::run::growth::{Candidate, Growth, Guide, Origin, Reaction, Split, Start, Step, Track, grow};
 use crate::run::result::{CheckOutcome, CheckResult};
 use crate::run::runner::Job;
 use crate::run::runner::Runner;
@@ -42,6 +42,8 @@ const FLAWED_DISTANCE: i32 = 4;
 pub(crate) struct SurveyLimit {
     pub(crate) work: Option<u64>,
     pub(crate) time: Option<Duration>,
+    /// Whether the shares of the run have divided its checks, or have them all.
+    pub(crate) split: Split,
 }
 
 impl SurveyLimit {
@@ -75,6 +77,8 @@ pub(crate) struct Survey {
     pub(crate) safe_count: usize,
     /// Whether the user's time or a signal has ended the search, and not its work.
     pub(crate) is_cut: bool,
+    /// The number of shares that have searched the neighbours, if this is their merge.
+    pub(crate) share_count: Option<usize>,
     pub(crate) regression: Option<Regression>,
     /// All other violations that were found.
     pub(crate) uncounted: Vec<Uncounted>,
@@ -162,7 +166,7 @@ impl<'a> Surveyor<'a> {
             base_parameters: BTreeMap::new(),
             violations: Violations::default(),
         };
-        let mut growth = Growth::default();
+        let mut growth = Growth::divided(self.runner.division(), self.limit.split);
 
         let mut ordered = check_ixs.clone();
         ordered.arrange_by_key(|ix| is_flawed(&self.results[*ix]));
@@ -186,6 +190,7 @@ impl<'a> Surveyor<'a> {
             is_noticed,
             has_counts: false,
             is_cut: run.is_cut(),
+            share_count: self.runner.division().merged_count(),
             places: places.unwrap_or_default(),
             cleared_count: neighbours.iter().filter(|candidates| is_cleared(candidates)).count(),
             open_count: neighbours.iter().filter(|candidates| is_open(candidates)).count(),

@@ -56,7 +56,7 @@ impl Answer {
 }
 
 /// What a check has found in one version.
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, Serialize, Deserialize)]
 pub(super) struct Answers {
     pub(super) instance: Instance,
     pub(super) verdicts: Vec<(String, Answer)>,

@@ -12,7 +12,7 @@ use crate::model::{Budget, Reductions};
 use crate::parallel;
 use crate::project::ModelOptions;
 use crate::run::growth::neighbours::Change;
-use crate::run::growth::{Candidate, Growth, Guide, Origin, Start, Step, grow};
+use crate::run::growth::{Candidate, Growth, Guide, Origin, Split, Start, Step, grow};
 use crate::run::result::CheckConclusion;
 use crate::run::trial::RunLimits;
 use crate::spec::{CheckRequest, Expected};
@@ -91,7 +91,7 @@ fn grown<'a>(
     let limits = Limits { states: Some(probe.max_states), time: probe.time.or(check.limits.time), ..check.limits };
     let check = CheckRequest { limits, method: None, reductions: Reductions::NONE, ..check.clone() };
 
-    let mut growth = Growth::default();
+    let mut growth = Growth::divided(probe.division, Split::Steps);
     let mut guide = OneStep(is_wanted);
     growth.add(Origin { check, entry: probe.entry, properties: properties.to_vec(), start: Start::Skip }, &guide);
     grow(&mut growth, u64::MAX, RunLimits { threads: parallel::thread_count(), ..probe.run }, &mut guide);
@@ -129,7 +129,7 @@ fn neighbour(
     let undecided = Vec::from_iter(candidates.iter().flat_map(|candidate| candidate.open()));
     // Without bounds, states grow with each step, and a few walks take gigabytes.
     if !undecided.is_empty() && !change.may_lift_a_bound() {
-        found.extend(probe.walk(&check, &undecided, walks).into_iter().map(|answer| (answer.property, answer.steps)));
+        found.extend(probe.walk(&check, &undecided, walks));
     }
 
     let mut violations = Vec::new();

@@ -24,6 +24,7 @@ use crate::memory::Ceiling;
 use crate::parallel;
 use crate::project::{Error, ModelOptions, Workspace, find};
 use crate::run::runner::Runner;
+use crate::run::trial::Division;
 use crate::spec::{CheckRequest, Size};
 use crate::text::visible::visible;
 
@@ -128,6 +129,9 @@ impl Audit {
         if !checks.iter().any(|check| is_selected(&check)) {
             return Err(Error::NothingSelected("no check of a protocol without deviations is selected\n  name a spec or a model in Python; with --beyond, any protocol will do".to_owned()));
         }
+        let division = runner.division();
+        let own = self.own_checks(checks.iter().filter(is_selected).collect(), division);
+
         let _ceiling = Ceiling::new(self.memory_bytes);
         // Each thread of the pool runs a search.
         let runner = runner.memory(self.memory_bytes).divided(parallel::thread_count());
@@ -135,10 +139,16 @@ impl Audit {
         for &entry in workspace.catalogue {
             let name = entry.card().name;
             let spec: Vec<&CheckRequest> = checks.iter().filter(|check| check.instance.protocol == name).collect();
-            let selected: Vec<&CheckRequest> = spec.iter().copied().filter(is_selected).collect();
+            let selected = Vec::from_iter(own.iter().copied().filter(|check| check.instance.protocol == name));
             let refusal = &OnceLock::new();
-            let probe =
-                Probe { run: runner.for_trials(), entry, max_states: self.max_states, time: self.time, refusal };
+            let probe = Probe {
+                run: runner.for_trials(),
+                division,
+                entry,
+                max_states: self.max_states,
+                time: self.time,
+                refusal,
+            };
             let result = match self.walks_beyond {
                 _ if selected.is_empty() => continue,
                 None => AuditResult::Vacuity(vacuity::audit(probe, &selected, &spec)),
@@ -159,11 +169,21 @@ impl Audit {
         }
         Ok(exit)
     }
+
+    /// The selected checks that this process audits. Beyond the bounds, shares have all checks and divide the neighbours.
+    fn own_checks<'c>(&self, selected: Vec<&'c CheckRequest>, division: Division<'_>) -> Vec<&'c CheckRequest> {
+        if self.walks_beyond.is_some() {
+            return selected;
+        }
+        let cost = |check: &&CheckRequest| check.lock.map_or(self.max_states, |lock| lock.states.min(self.max_states));
+        let costs = Vec::from_iter(selected.iter().map(cost));
+        division.own_by_cost(&costs).into_iter().map(|position| selected[position]).collect()
+    }
 }
 
 /// The checks of the targets: specs, folders and protocols; all of the project if none is named. A protocol gets the
 /// check of `origin` if that has options, or if the protocol has no spec.
-fn checks(
+pub(crate) fn checks(
     workspace: Workspace<'_>,
     targets: &[String],
     origin: Option<&ModelOptions>,

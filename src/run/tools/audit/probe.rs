@@ -6,8 +6,9 @@ use std::time::Duration;
 use crate::cluster::Entry;
 use crate::engine::{Method, Verdict};
 use crate::model::Refusal;
+use crate::run::result::record::Record;
 use crate::run::search::walks::PCT_DEPTH;
-use crate::run::trial::{Purpose, RunLimits, Trial};
+use crate::run::trial::{Division, Key, Purpose, RunLimits, Trial, digest_of};
 use crate::simulate::{WalkSettings, WalkStrategy};
 use crate::spec::CheckRequest;
 
@@ -15,6 +16,7 @@ use crate::spec::CheckRequest;
 #[derive(Clone, Copy)]
 pub(super) struct Probe<'s> {
     pub(super) run: RunLimits<'s>,
+    pub(super) division: Division<'s>,
     pub(super) entry: &'s dyn Entry,
     pub(super) max_states: u64,
     /// For each search, if the user has set it.
@@ -45,8 +47,15 @@ impl<'s> Probe<'s> {
             return Some(Vec::new());
         }
 
-        let trial = self.trial(check, properties).states_max(Some(self.max_states));
-        let checked = trial.by(Method::Auto).until_found().decide().checked;
+        let digest = digest_of(check);
+        let key = Key::AuditSearch(&digest, properties);
+        let kept = self.division.kept::<Record>(&key).pop().and_then(|record| record.restore(self.entry).ok());
+        let checked = kept.unwrap_or_else(|| {
+            let trial = self.trial(check, properties).states_max(Some(self.max_states));
+            trial.by(Method::Auto).until_found().decide().checked
+        });
+        self.division.keep(&key, || Record::of(&checked));
+
         if let Some(unsupported) = checked.unsupported() {
             self.refusal.get_or_init(|| unsupported.refusal.clone());
         }
@@ -61,8 +70,13 @@ impl<'s> Probe<'s> {
         Some(answers.collect())
     }
 
-    /// The violations of `properties` that random walks find.
-    pub(super) fn walk(&self, check: &CheckRequest, properties: &[String], walks_max: u64) -> Vec<Answer> {
+    /// Those of `properties` that random walks violate, each with the length of its shortest run.
+    pub(super) fn walk(&self, check: &CheckRequest, properties: &[String], walks_max: u64) -> Vec<(String, u32)> {
+        let walk = || self.take_walks(check, properties, walks_max);
+        self.division.remembered(&Key::AuditWalks(&digest_of(check), properties), walk)
+    }
+
+    fn take_walks(&self, check: &CheckRequest, properties: &[String], walks_max: u64) -> Vec<(String, u32)> {
         let trial = self.trial(check, properties).unreduced();
         let Ok(system) = trial.system() else { return Vec::new() };
 
@@ -84,7 +98,7 @@ impl<'s> Probe<'s> {
         for property in properties {
             let own = hits.iter().filter(|hit| system.properties()[hit.property_ix].name == *property);
             if let Some(steps) = own.map(|hit| hit.path.steps.len() as u32).min() {
-                answers.push(Answer { property: property.clone(), verdict: Verdict::Violated, steps });
+                answers.push((property.clone(), steps));
             }
         }
         answers

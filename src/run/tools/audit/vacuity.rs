@@ -17,6 +17,11 @@ use crate::spec::CheckRequest;
 pub(super) fn audit(probe: Probe<'_>, selected: &[&CheckRequest], spec: &[&CheckRequest]) -> Vacuity {
     let checks = parallel::map(selected.iter(), |check| with_each_deviation(probe, check));
     let mut audit = Vacuity { checks, conditional: Vec::new() };
+    // Only the merge knows what no check breaks.
+    if probe.division.is_share() {
+        return audit;
+    }
+
     for property in audit.unbroken() {
         // The instance that reveals a deviation may have no check without it.
         let violating = || spec.iter().filter(|check| check.expects_violation(&property));

@@ -4,11 +4,13 @@
 //! |---|---|
 //! | `searches` | one search of one variant in one setting |
 //! | `rounds` | which searches get the work |
+//! | `sharing` | what a share keeps for the merge |
 //! | `result` | what they add up to |
 
 mod result;
 mod rounds;
 mod searches;
+mod sharing;
 
 use std::time::Duration;
 
@@ -17,6 +19,7 @@ pub(crate) use self::result::{Fallible, Mask, Safeguards, SettingRow, Tested, Va
 use self::rounds::{Round, Rounds};
 pub(crate) use self::searches::{Catch, STATES_DEFAULT};
 use self::searches::{Searcher, Tried, is_caught};
+use self::sharing::{keep_errors, keep_results, kept_setting, kept_variant};
 use crate::cluster::{Entry, HANDLERS_BEHAVE};
 use crate::engine::{Method, StopWhen, Verdict};
 use crate::memory::Ceiling;
@@ -65,7 +68,16 @@ impl SafeguardAudit<'_> {
         let work = if self.time.is_some() { u64::MAX } else { Purpose::Safeguards.work(self.entry) };
         let searcher = Searcher { entry: self.entry, run: runner.for_trials(), pool: &WorkPool::new(work) };
 
-        let (mut rows, mut settings) = self.settings(&checks, work_left(searcher) / 3, searcher);
+        let division = runner.division();
+        let is_merge = division.merged_count().is_some();
+        let searched = if is_merge {
+            checks.iter().enumerate().map(|(ix, check)| kept_setting(division, check, ix, self.entry)).collect()
+        } else {
+            let slice = work_left(searcher) / 3 / checks.len() as u64;
+            parallel::map(checks.iter().enumerate(), |(ix, check)| setting(check, ix, slice, searcher))
+        };
+        let (mut rows, mut settings) = rows_and_settings(&checks, searched);
+        keep_errors(division, &checks, &rows);
         if runner.interrupt().is_set() {
             return Ok(None);
         }
@@ -80,7 +92,15 @@ impl SafeguardAudit<'_> {
         let deviations = self.entry.deviations().iter().map(|card| Variant::Deviation(card.name));
         let pending: Vec<Tried> = settings.iter().map(|setting| Tried::pending(&setting.plain)).collect();
         let variants = deviations.chain(safeguards.into_iter().map(Variant::Without));
-        let mut variants: Vec<(Variant, Vec<Tried>)> = variants.map(|variant| (variant, pending.clone())).collect();
+        if is_merge {
+            let variants = variants.map(|variant| kept_variant(division, variant, &checks, &settings));
+            return Ok(Some(Safeguards::of(rows, &settings, &Vec::from_iter(variants))));
+        }
+
+        // Every share has searched the model itself. They divide the variants, and the work that is left.
+        let own = variants.enumerate().filter(|(position, _)| division.owns(*position));
+        let mut variants = Vec::from_iter(own.map(|(_, variant)| (variant, pending.clone())));
+        searcher.pool.spend(searcher.pool.left() - searcher.pool.left() / division.divisor());
 
         let mut rounds = Rounds::new(settings.len());
         while let left @ 1.. = work_left(searcher)
@@ -101,6 +121,7 @@ impl SafeguardAudit<'_> {
                 Round::Variants(due, slice) => self.try_variants(&mut variants, &due, &settings, slice, searcher),
             }
         }
+        keep_results(division, &checks, &settings, &variants);
         Ok((!runner.interrupt().is_set()).then(|| Safeguards::of(rows, &settings, &variants)))
     }
 
@@ -160,31 +181,6 @@ impl SafeguardAudit<'_> {
             return Err(Error::NothingSelected(format!("no check of {name} is selected")));
         }
         Ok(distinct)
-    }
-
-    /// Searches the model as it is. Returns a row for each check, and those in which it has verdicts.
-    fn settings(&self, checks: &[CheckRequest], work: u64, searcher: Searcher<'_>) -> (Vec<SettingRow>, Vec<Setting>) {
-        let slice = work / checks.len() as u64;
-        let mut rows = Vec::new();
-        let mut settings = Vec::new();
-        let searched = parallel::map(checks.iter().enumerate(), |(ix, check)| setting(check, ix, slice, searcher));
-        for (check, setting) in checks.iter().zip(searched) {
-            match setting {
-                Ok(setting) => {
-                    rows.push(SettingRow::of(&setting));
-                    settings.push(setting);
-                }
-                Err(error) => {
-                    rows.push(SettingRow {
-                        name: check.name.clone(),
-                        violated: Vec::new(),
-                        undecided: Vec::new(),
-                        error,
-                    });
-                }
-            }
-        }
-        (rows, settings)
     }
 
     /// Parameters may decide which roles a model has.
@@ -248,6 +244,27 @@ impl SafeguardAudit<'_> {
     }
 }
 
+/// A row for each check, and the settings in which the model as it is has verdicts.
+fn rows_and_settings(
+    checks: &[CheckRequest],
+    searched: Vec<Result<Setting, Option<String>>>,
+) -> (Vec<SettingRow>, Vec<Setting>) {
+    let mut rows = Vec::new();
+    let mut settings = Vec::new();
+    for (check, setting) in checks.iter().zip(searched) {
+        match setting {
+            Ok(setting) => {
+                rows.push(SettingRow::of(&setting));
+                settings.push(setting);
+            }
+            Err(error) => {
+                rows.push(SettingRow { name: check.name.clone(), violated: Vec::new(), undecided: Vec::new(), error });
+            }
+        }
+    }
+    (rows, settings)
+}
+
 /// The work that the audit can still do. If the user has set a time, that is what all threads would do in the rest of it.
 fn work_left(searcher: Searcher<'_>) -> u64 {
     let run: RunLimits<'_> = searcher.run;
@@ -283,7 +300,7 @@ fn try_again(known: &mut Setting, given: &CheckRequest, work: u64, searcher: Sea
     };
     again.spent += known.spent;
 
-    let shows_more = advance_of(&again) > advance_of(known);
+    let shows_more = again.advance() > known.advance();
     if shows_more {
         *known = again;
     } else {
@@ -292,9 +309,4 @@ fn try_again(known: &mut Setting, given: &CheckRequest, work: u64, searcher: Sea
         known.lacks_work = again.lacks_work;
     }
     shows_more
-}
-
-/// How far the search of a setting has come.
-fn advance_of(setting: &Setting) -> (bool, u32) {
-    (setting.plain.is_decided(), setting.plain.decisions.statistics().depth)
 }

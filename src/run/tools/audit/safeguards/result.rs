@@ -26,6 +26,11 @@ pub(super) struct Setting {
 }
 
 impl Setting {
+    /// How far its search has come.
+    pub(super) fn advance(&self) -> (bool, u32) {
+        (self.plain.is_decided(), self.plain.decisions.statistics().depth)
+    }
+
     /// The properties that the model itself violates, although the check expects them to hold.
     fn masks(&self) -> impl Iterator<Item = Mask> {
         let is_masked = |ix: &usize| {
@@ -240,6 +245,11 @@ impl Safeguards {
 
     pub(crate) fn undecided_count(&self) -> usize {
         self.safeguards.iter().filter(|(_, tested)| matches!(tested, Tested::Undecided { .. })).count()
+    }
+
+    /// Whether a removal or a property is undecided.
+    pub(crate) fn is_partly_undecided(&self) -> bool {
+        self.undecided_count() > 0 || self.properties.iter().any(|(_, it)| matches!(it, Fallible::Undecided))
     }
 
     /// As in the audit by deviations, only the properties count: a model may have more safeguards than it claims.

@@ -2,7 +2,7 @@
 
 use std::cmp::Reverse;
 
-use serde::Serialize;
+use serde::{Deserialize, Serialize};
 
 use crate::cluster::{Entry, HANDLERS_BEHAVE};
 use crate::engine::{Ended, Method, Paths, StopWhen, Verdict};
@@ -107,7 +107,7 @@ fn state_count(tried: &TrialResult) -> Option<u64> {
 }
 
 /// A property whose verdict a variant changes for the worse.
-#[derive(Clone, Debug, Serialize)]
+#[derive(Clone, Debug, Serialize, Deserialize)]
 pub(crate) struct Catch {
     pub(crate) property: String,
     /// The name of the setting.
@@ -124,7 +124,7 @@ pub(crate) struct Catch {
 }
 
 /// What a search of a variant has shown, compared with the model as it is.
-#[derive(Clone, Debug, Default)]
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub(super) struct Tried {
     pub(super) catches: Vec<Catch>,
     /// Violations of properties that are undecided in the model itself.

@@ -7,6 +7,12 @@ use std::sync::Arc;
 use indexmap::IndexMap;
 use serde::{Deserialize, Serialize};
 
+use super::checked::{CheckConclusion, CheckOutcome, CheckResult};
+use super::failure::Failure;
+use super::remedy::Remedy;
+use super::remote::StopReasonDef;
+use super::taken::TakenSteps;
+use super::unsupported::Unsupported;
 use crate::caveats::Levels;
 use crate::cluster::{Entry, Instance};
 use crate::engine::{
@@ -14,9 +20,6 @@ use crate::engine::{
 };
 use crate::logs::Scenario;
 use crate::model::{NoOpDelivery, Reductions};
-use crate::run::result::remedy::Remedy;
-use crate::run::result::remote::StopReasonDef;
-use crate::run::result::{CheckConclusion, CheckOutcome, CheckResult, Failure, TakenSteps, Unsupported};
 use crate::spec::{Cell, CheckRequest, Expected, Inherited, Lock, Programs, Resolved, Size};
 use crate::system::{Caveat, Census, Fairness, FairnessOverride, Observation, PropertyCard, PropertyKind, PropertySet};
 use crate::trace::{Trace, analysed, instance_of_trace, retake};
@@ -114,6 +117,8 @@ struct OutcomeRecord {
     setting: Option<String>,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     sampled_steps: Option<TakenSteps>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    fingerprint: Option<u64>,
 }
 
 #[derive(Serialize, Deserialize)]
@@ -177,6 +182,20 @@ impl Record {
         };
         Ok(CheckResult { check: self.check, conclusion })
     }
+
+    /// Like [`restore`](Self::restore), where the check itself is at hand. A record lacks the request of its instance, which
+    /// further searches must edit.
+    pub(crate) fn restore_as(self, check: &CheckRequest, entry: &dyn Entry) -> Result<CheckResult, String> {
+        let tick_ms = self.check.instance.environment.timing().map(|timing| timing.tick_ms);
+        let with_tick = tick_ms.and_then(|tick_ms| check.instance.with_needed_tick(tick_ms));
+        let own = CheckRequest {
+            instance: with_tick.unwrap_or_else(|| check.instance.clone()),
+            method: self.check.method,
+            limits: self.check.limits,
+            ..check.clone()
+        };
+        Self { check: own, ..self }.restore(entry)
+    }
 }
 
 impl OutcomeRecord {
@@ -203,6 +222,7 @@ impl OutcomeRecord {
             observation: outcome.observation(),
             setting: outcome.setting.clone(),
             sampled_steps: outcome.sampled_steps.clone(),
+            fingerprint: outcome.fingerprint,
         }
     }
 
@@ -220,6 +240,7 @@ impl OutcomeRecord {
             observation,
             setting,
             sampled_steps,
+            fingerprint,
         } = self;
         let mut properties = Vec::new();
         let mut expected = Vec::new();
@@ -247,7 +268,7 @@ impl OutcomeRecord {
             decisions,
             traces,
             failures,
-            fingerprint: None,
+            fingerprint,
             caveats: CheckOutcome::joined_caveats(warnings, not_explored, observation),
             census,
             remedies,

@@ -1,0 +1,306 @@
+"""`--share` and `report merge` of growths, comparisons, audits and deviations. The oracle is the same command in one piece.
+
+`test_claims.py` judges merged reports about drawn models, and `.ci/clusters` runs them on a real Slurm.
+"""
+
+import json
+import shlex
+import shutil
+import signal
+import subprocess
+from pathlib import Path
+from typing import Any
+
+from support import PYTHON, QUORATE, Case, long
+
+VIOLATED, REFUSED, UNDECIDED, INTERRUPTED = 1, 2, 3, 130
+SCHEDULERS = ("SLURM_", "JOB_COMPLETION", "CI_NODE_")
+
+MODEL = """
+    EAGER = deviation("eager", breaks="once-each")
+    FORGETS = deviation("forgets", breaks="once-each")
+
+    class Server(Node):
+        total = durable(0)
+        seen = frozenset()
+
+        def add(self):
+            if self.sender not in self.seen or EAGER:
+                self.seen = frozenset() if FORGETS else self.seen | {self.sender}
+                self.total += 1
+                self.save()
+
+    class Client(Node):
+        def start(self):
+            server.add()
+            server.add()
+
+    server = Server.one()
+    clients = Client.many(param("clients", 1))
+
+    @always
+    def once_each():
+        return server.total <= len(clients)
+"""
+SPEC = """
+    protocol = "../model.py"
+    [[check]]
+    name = "one"
+    [[check]]
+    name = "two"
+    params = { clients = 2 }
+"""
+# A small command of the library, whose shares start no interpreter.
+VARIANTS = "variants outbox --max-states 200"
+
+
+def stable(report: Any) -> Any:
+    """A JSON report without what differs from run to run."""
+    if isinstance(report, list):
+        return [stable(it) for it in report]
+    if isinstance(report, dict):
+        varying = ("command", "elapsed_us", "graph_us", "peak_bytes")
+        return {key: stable(it) for key, it in report.items() if key not in varying}
+    return report
+
+
+class Shares(Case):
+    def setUp(self) -> None:
+        super().setUp()
+        self.env = {name: it for name, it in self.env.items() if not name.startswith(SCHEDULERS)}
+        # Without a project, each command would read all specs of the library.
+        self.library_spec = self.write("specs/outbox.toml", (PYTHON.parent / "specs/outbox.toml").read_text())
+
+    def model(self, text: str) -> Path:
+        self.library_spec.unlink(missing_ok=True)
+        return Path(super().model(text))
+
+    def run_command(self, command: str) -> subprocess.CompletedProcess[str]:
+        words = [QUORATE, *shlex.split(command)]
+        return subprocess.run(words, cwd=self.folder, env=self.env, capture_output=True, text=True, timeout=300)
+
+    def share(self, command: str, count: int) -> None:
+        shutil.rmtree(self.folder / "shares", ignore_errors=True)
+        for number in range(1, count + 1):
+            self.quorate(f"{command} --share {number}/{count} --share-dir shares", 0)
+
+    def whole_and_merged(self, command: str, count: int, load: str = "") -> tuple[Any, Any]:
+        """The JSON reports of one run and of its shares, which must have the same exit code."""
+        whole = self.run_command(f"{command} --output json")
+        self.assertIn(whole.returncode, (0, VIOLATED, UNDECIDED), whole.stderr)
+
+        self.share(command, count)
+        merged = self.quorate(f"report merge shares {load} --output json", whole.returncode)
+        return json.loads(whole.stdout), json.loads(merged)
+
+    def assert_same(self, command: str, count: int, load: str = "") -> Any:
+        whole, merged = self.whole_and_merged(command, count, load)
+        self.assertEqual(stable(merged), stable(whole))
+        return merged
+
+    def kept(self, kind: str) -> list[set[str]]:
+        """For each share, the keys of one kind in its ledger."""
+        shares = (json.loads(it.read_text())["share"]["data"] for it in sorted(self.folder.glob("shares/*.json")))
+        return [{key for key in json.loads(it)["results"]["Ledger"] if key.startswith(f'{{"{kind}"')} for it in shares]
+
+    def assert_divided(self, kind: str) -> None:
+        """Several shares have such results, and no two have the same."""
+        kept = self.kept(kind)
+        self.assertGreater(sum(map(bool, kept)), 1)
+        self.assertEqual(sum(map(len, kept)), len(set().union(*kept)))
+
+
+class Merged(Shares):
+    def test_deviations(self) -> None:
+        self.assert_same(VARIANTS, 3)
+        self.assert_divided("Deviation")
+
+    def test_an_audit_of_checks(self) -> None:
+        self.assert_same("audit outbox --max-states 200", 2)
+        self.assert_divided("AuditSearch")
+
+    def test_an_audit_beyond_the_bounds(self) -> None:
+        self.assert_same("audit outbox --beyond --max-states 200 --walks 5", 3)
+        self.assert_divided("Probe")
+
+    @long
+    def test_an_audit_of_safeguards(self) -> None:
+        self.model(MODEL)
+        self.assert_same("audit model.py", 3, "--load model.py")
+        self.assert_divided("Variant")
+
+    def test_checks_and_walks(self) -> None:
+        self.assert_same("check --max-states 300", 2)
+        self.assert_divided("Check")
+
+        whole, merged = self.whole_and_merged("simulate --walks 6", 2)
+        self.assertEqual([it["exit"] for it in merged["checks"]], [it["exit"] for it in whole["checks"]])
+
+    def test_a_growth(self) -> None:
+        self.model(MODEL)
+        whole, merged = self.whole_and_merged("check model.py --grow=1", 2, "--load model.py")
+
+        self.assertEqual(merged["result"], "once-each is violated with a crash of server")
+        self.assertEqual(merged["properties"], whole["properties"])
+        first, second = self.kept("Probe")
+        self.assertTrue(first - second and second - first)
+
+    @long
+    def test_a_growth_that_lacks_work_says_that_it_was_divided_and_is_the_same_with_any_threads(self) -> None:
+        reports = []
+        for threads in (1, 3):
+            self.share(f"check two-phase-commit --grow --work 2 --threads {threads}", 3)
+            reports.append(json.loads(self.run_command("report merge shares --output json").stdout))
+
+        self.assertEqual(reports[0], reports[1])
+        note = f"the 3 shares have left {reports[0]['undecided']} instances undecided"
+        self.assertIn(note, json.dumps(reports[0]["caveats"]))
+
+    @long
+    def test_a_comparison_finds_the_regression_of_one_run(self) -> None:
+        self.write("old/model.py", self.model(MODEL).read_text().replace("frozenset()\n", "durable(frozenset())\n", 1))
+        self.write("specs/model.toml", SPEC)
+
+        # With two shares each has a check. With three, or without the spec, they divide only the neighbours.
+        for target, count in (("", 2), ("", 3), ("model.py", 2)):
+            command = f"check {target} --against old/model.py"
+            whole, merged = self.whole_and_merged(command, count, "--load old/model.py")
+            [expected], [found] = (it["against"]["edits"] for it in (whole, merged))
+            self.assertEqual(found["regression"]["spec"], expected["regression"]["spec"])
+            self.quorate("report merge shares --load old/model.py --deny missed", VIOLATED)
+
+        self.write("old/model.py", (self.folder / "old/model.py").read_text().replace("+= 1", "+= 0"))
+        self.quorate("report merge shares --load old/model.py", REFUSED, "its code differs")
+
+
+class Refused(Shares):
+    def test_the_printed_command_repairs_each_share_that_is_missing_damaged_or_of_another_run(self) -> None:
+        whole = self.run_command(VARIANTS)
+        self.share(VARIANTS, 5)
+        (self.folder / "shares/2-of-5.json").unlink()
+        self.write("shares/3-of-5.json", "{")
+        self.quorate(f"{VARIANTS} --max-depth 3 --share 1/5", 0)
+
+        refused = self.run_command("report merge shares")
+        self.assertEqual(refused.returncode, REFUSED)
+        for text in ("1-of-5.json: its specs or options differ", "3-of-5.json: not a JSON", "shares: 1/5, 2/5, 3/5;"):
+            self.assertIn(text, refused.stderr)
+        for line in refused.stderr.splitlines():
+            if line.strip().startswith("quorate "):
+                self.quorate(line.strip().removeprefix("quorate "), 0)
+
+        # Threads are no setting, and a share that runs twice counts once.
+        self.quorate(f"{VARIANTS} --threads 2 --share 4/5", 0)
+        self.assertEqual(self.quorate("report merge shares", whole.returncode), whole.stdout)
+        shutil.copy(self.folder / "shares/4-of-5.json", self.folder / "shares/copy.json")
+        self.quorate("report merge shares", REFUSED, "share 4/5 is given twice")
+
+    def test_other_code_or_another_spec(self) -> None:
+        self.model(MODEL)
+        spec = self.write("specs/model.toml", SPEC)
+        self.quorate("check --share 1/1 --share-dir shares", 0)
+        self.quorate("check --share 1/2 --output json=1.json", 0)
+        self.quorate("report merge shares", 0)
+
+        spec.write_text(spec.read_text().replace("clients = 2", "clients = 3"))
+        self.quorate("report merge shares", REFUSED, "its specs or options differ from those here")
+
+        self.write("specs/model.toml", SPEC)
+        self.model(MODEL.replace("+= 1", "+= 0"))
+        self.quorate("report merge shares", REFUSED, "its code differs", "quorate check --share 1/1 --share-dir shares")
+        self.quorate("check --share 2/2 --output json=2.json", 0)
+        self.quorate("report merge 1.json 2.json", REFUSED, "2.json: its code differs from that of 1.json")
+
+    @long
+    def test_another_executable(self) -> None:
+        self.share(VARIANTS, 1)
+        other = shutil.copy(QUORATE, self.folder / "quorate")
+        with open(other, "ab") as file:
+            file.write(b"\0")
+        ran = subprocess.run([other, "report", "merge", "shares"], cwd=self.folder, capture_output=True, text=True)
+        self.assertEqual(ran.returncode, REFUSED)
+        self.assertIn("its code differs", ran.stderr)
+
+    def test_a_merge_runs_no_model_that_the_user_has_not_named(self) -> None:
+        self.model(MODEL)
+        self.share("variants model.py", 1)
+        self.write("model.py", "open('ran', 'w')")
+        self.quorate("report merge shares", REFUSED, "add `--load model.py`")
+        self.assertFalse((self.folder / "ran").exists())
+
+    def test_an_interrupted_share_writes_no_file(self) -> None:
+        share = self.start("check raft --grow --work 100000 --threads 1 --share 1/2", stderr=subprocess.PIPE)
+        self.wait_until((self.folder / "shares").exists)
+        share.send_signal(signal.SIGTERM)
+
+        self.assertEqual(share.wait(), INTERRUPTED)
+        self.quorate("report merge shares", REFUSED, "shares has no share")
+
+    def test_a_report_that_a_share_cannot_write(self) -> None:
+        for command in ("check raft --grow", "audit raft", "variants raft"):
+            self.quorate(f"{command} --share 1/2 --output json", REFUSED, "give --output to `report merge`")
+
+
+ARRAY = {"SLURM_ARRAY_TASK_MIN": "4", "SLURM_ARRAY_TASK_MAX": "6", "SLURM_ARRAY_TASK_COUNT": "3"}
+TASK = {"SLURM_PROCID": "1", "SLURM_STEP_NUM_TASKS": "2"}
+
+
+class Scheduled(Shares):
+    def under(self, variables: dict[str, str], command: str, code: int, *texts: str) -> str:
+        usual, self.env = self.env, self.env | variables
+        try:
+            return self.quorate(command, code, *texts)
+        finally:
+            self.env = usual
+
+    def test_each_scheduler_names_its_share(self) -> None:
+        gitlab = {"CI_NODE_INDEX": "7", "CI_NODE_TOTAL": "7"}
+        for variables, file in (
+            (TASK, "2-of-2"),
+            (ARRAY | {"SLURM_ARRAY_TASK_ID": "4", "SLURM_PROCID": "0", "SLURM_NTASKS": "2"}, "1-of-3"),
+            (ARRAY | {"SLURM_ARRAY_TASK_ID": "5"} | TASK, "4-of-6"),
+            ({"JOB_COMPLETION_INDEX": "0", "JOB_COMPLETIONS": "4"} | gitlab, "1-of-4"),
+            (gitlab, "7-of-7"),
+        ):
+            self.under(variables, f"{VARIANTS} --share auto", 0)
+            self.assertTrue((self.folder / f"shares/{file}.json").exists(), file)
+
+    def test_variables_that_name_no_share(self) -> None:
+        for variables, text in (
+            ({}, "SLURM_PROCID and SLURM_STEP_NUM_TASKS"),
+            ({"SLURM_PROCID": "0", "SLURM_NTASKS": "2"}, "finds no scheduler"),
+            ({"JOB_COMPLETION_INDEX": "0"}, "JOB_COMPLETIONS must be set"),
+            ({"CI_NODE_INDEX": "0", "CI_NODE_TOTAL": "2"}, "does not fit"),
+            ({"CI_NODE_INDEX": "1", "CI_NODE_TOTAL": "x"}, "CI_NODE_TOTAL: expected a number"),
+            ({"CI_NODE_INDEX": "1", "CI_NODE_TOTAL": "5000"}, "at most 1024"),
+            (ARRAY | {"SLURM_ARRAY_TASK_ID": "4", "SLURM_ARRAY_TASK_COUNT": "2"}, "without gaps"),
+        ):
+            self.under(variables, f"{VARIANTS} --share auto", REFUSED, text)
+
+    def test_tasks_divide_the_memory_of_their_node(self) -> None:
+        self.write("specs/outbox.toml", 'protocol = "outbox"\n[[check]]\nname = "a"\n[[check]]\nname = "b"\n')
+        step = TASK | {"SLURM_NODEID": "2", "SLURM_STEP_TASKS_PER_NODE": "1(x2),4", "SLURM_CPUS_ON_NODE": "8"}
+
+        for variables, option, mebibytes in (
+            ({"SLURM_MEM_PER_NODE": "1600"}, "", 300),
+            ({"SLURM_MEM_PER_CPU": "100"}, "", 150),
+            ({"SLURM_MEM_PER_CPU": "100", "SLURM_CPUS_PER_TASK": "4"}, "", 300),
+            ({"SLURM_MEM_PER_CPU": "100"}, "--memory 200M", 200),
+        ):
+            self.under(step | variables, f"check --max-states 50 --share auto {option}", 0)
+            share = json.loads((self.folder / "shares/2-of-2.json").read_text())["share"]["data"]
+            [[record]] = json.loads(share)["results"]["Ledger"].values()
+            self.assertEqual(record["check"]["limits"]["memory_bytes"], mebibytes << 20)
+
+    def test_lists_of_nodes(self) -> None:
+        step = {"SLURM_NODEID": "0", "SLURM_LOCALID": "0"}
+        for nodes, counts, text in (
+            ("r[1-2]n[08,10-11],gpu", "1(x6)", "does not fit"),
+            ("r[1-2]n[08,10-11],gpu", "10(x6),9", "at most 64 processes"),
+            ("n[3-1]", "1", "expected a list of nodes"),
+            ("n[1-99999999999]", "1", "expected a list of nodes"),
+            ("n1", "1(x", "expected counts"),
+        ):
+            variables = step | {"SLURM_STEP_NODELIST": nodes, "SLURM_STEP_TASKS_PER_NODE": counts}
+            self.under(variables, "check outbox --hosts auto", REFUSED, text)
+        self.quorate("check outbox --hosts auto", REFUSED, "SLURM_STEP_NODELIST")

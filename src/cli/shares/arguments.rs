@@ -1,0 +1,153 @@
+//! Completes the arguments of a share, before its command runs.
+//!
+//! In the second of four tasks of `srun --cpus-per-task=8`, `check --grow --share auto` becomes
+//! `check --grow --share 2/4 --share-dir shares --threads 8`.
+
+use std::path::{Path, PathBuf};
+
+use super::scheduler;
+use super::slurm::Allocation;
+use crate::cli::args::{Cli, Command, FormatArg, ReportCommand, ShareArg, ShareArgs};
+use crate::cli::{Error, Session};
+use crate::program::Launch;
+use crate::project::models;
+
+/// The folder of the shares, unless the user names one.
+const FOLDER: &str = "shares";
+/// The options that say which share a command is, and where that goes.
+pub(super) const OF_SHARE: [&str; 4] = ["--share", "--partition", "--share-dir", "--output"];
+/// The options that say how one machine searches, and what else it writes. They may differ between shares, and the merge
+/// must not repeat them.
+pub(super) const OF_MACHINE: [&str; 14] = [
+    "--threads",
+    "--memory",
+    "--disk",
+    "--hosts",
+    "--workers",
+    "--checkpoint",
+    "--every",
+    "--resume",
+    "--balance-by",
+    "--timings",
+    "--stats",
+    "--artifacts",
+    "--trace-dir",
+    "--from-share",
+];
+
+/// Replaces each `auto` by what the scheduler says, and a folder of shares by its files. `words` are the arguments.
+pub(in crate::cli) fn complete(session: &Session<'_>, cli: &mut Cli, words: &[String]) -> Result<(), Error> {
+    match &mut cli.command {
+        Some(Command::Check(args)) => {
+            let has_auto_hosts = args.hardware.has_auto_hosts(&session.folder);
+            if has_auto_hosts && args.share.own.share == Some(ShareArg::Auto) {
+                let message = "the tasks of `srun` are either shares or hosts; remove --share auto or --hosts auto";
+                return Err(Error::Usage(message.to_owned()));
+            }
+            if has_auto_hosts || args.share.own.share == Some(ShareArg::Auto) {
+                follow_allocation(session, &mut args.search.threads, &mut args.search.memory)?;
+            }
+
+            // The report of a growth, or of a comparison without a spec, has no room for a share.
+            let workspace = session.workspace();
+            let is_protocol = |word: &String| models::is_model(workspace, word) || workspace.entry(word).is_some();
+            let is_growth = args.followup.grow.is_some();
+            let is_comparison = !args.followup.against.is_empty() && args.targets.iter().any(is_protocol);
+            refuse_output(&args.share.own, is_growth && !args.report.output.is_empty())?;
+            complete_share(session, &mut args.share.own, is_growth || is_comparison, words)
+        }
+        Some(Command::Simulate(args)) => {
+            if args.share.own.share == Some(ShareArg::Auto) {
+                follow_allocation(session, &mut args.walk.threads, &mut args.walk.memory)?;
+            }
+            complete_share(session, &mut args.share.own, false, words)
+        }
+        Some(Command::Variants(args)) => {
+            if args.share.share == Some(ShareArg::Auto) {
+                follow_allocation(session, &mut args.threads, &mut args.memory)?;
+            }
+            refuse_output(&args.share, args.output != FormatArg::Text)?;
+            complete_share(session, &mut args.share, true, words)
+        }
+        Some(Command::Audit(args)) => {
+            if args.share.share == Some(ShareArg::Auto) {
+                follow_allocation(session, &mut args.threads, &mut args.memory)?;
+            }
+            refuse_output(&args.share, args.output != FormatArg::Text)?;
+            complete_share(session, &mut args.share, true, words)
+        }
+        Some(Command::Report(ReportCommand::Merge(args))) => {
+            let files = args.files.iter().map(|path| files_at(session, path)).collect::<Result<Vec<_>, _>>()?;
+            args.files = files.concat();
+            Ok(())
+        }
+        _ => Ok(()),
+    }
+}
+
+fn complete_share(
+    session: &Session<'_>,
+    args: &mut ShareArgs,
+    needs_folder: bool,
+    words: &[String],
+) -> Result<(), Error> {
+    let Some(share) = args.share else { return Ok(()) };
+    if share == ShareArg::Auto {
+        args.share = Some(ShareArg::Given(scheduler::partition(session)?));
+    }
+    if share == ShareArg::Auto || needs_folder {
+        args.share_dir.get_or_insert_with(|| FOLDER.into());
+    }
+
+    // The program of a user's Rust gets edited arguments, which would mean nothing to the merge.
+    let typed = Launch::received().map(|launch| &launch.typed[..]).filter(|typed| !typed.is_empty());
+    args.words = without_options(typed.unwrap_or(words), &OF_SHARE);
+    Ok(())
+}
+
+fn refuse_output(args: &ShareArgs, has_output: bool) -> Result<(), Error> {
+    if has_output && args.share.is_some() {
+        let message = "this share writes only its file in --share-dir; give --output to `report merge`";
+        return Err(Error::Usage(message.to_owned()));
+    }
+    Ok(())
+}
+
+/// Sets the threads and the memory that neither an option nor a variable gives.
+fn follow_allocation(session: &Session<'_>, threads: &mut Option<u16>, memory: &mut Option<u64>) -> Result<(), Error> {
+    let allocation = Allocation::of(session)?;
+    if session.variable("QUORATE_THREADS").is_none() {
+        *threads = threads.or(allocation.threads);
+    }
+    if session.variable("QUORATE_MEMORY").is_none() {
+        *memory = memory.or(allocation.memory_bytes);
+    }
+    Ok(())
+}
+
+/// The JSON files in a folder, or else the path itself.
+fn files_at(session: &Session<'_>, path: &Path) -> Result<Vec<PathBuf>, Error> {
+    let Ok(members) = session.folder.join(path).read_dir() else { return Ok(vec![path.to_owned()]) };
+    let mut files = Vec::from_iter(members.flatten().map(|member| path.join(member.file_name())));
+    files.retain(|file| file.extension().is_some_and(|extension| extension == "json"));
+    files.sort();
+
+    if files.is_empty() {
+        return Err(Error::Usage(format!("{} has no share; run the command with --share first", path.display())));
+    }
+    Ok(files)
+}
+
+/// The arguments without these options, each of which has one value.
+pub(super) fn without_options(words: &[String], options: &[&str]) -> Vec<String> {
+    let mut kept = Vec::new();
+    let mut words = words.iter();
+    while let Some(word) = words.next() {
+        if options.contains(&word.as_str()) {
+            words.next();
+        } else if !word.split_once('=').is_some_and(|(option, _)| options.contains(&option)) {
+            kept.push(word.clone());
+        }
+    }
+    kept
+}

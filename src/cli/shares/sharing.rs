@@ -1,0 +1,132 @@
+//! A command as one of its shares, or as their merge.
+//!
+//! Both begin by describing what they search: the code, and the checks. A share writes that into its file, and the merge
+//! refuses each file that has another description than its own.
+
+use std::collections::BTreeSet;
+use std::path::Path;
+
+use sha2::{Digest, Sha256};
+
+use super::arguments::{OF_MACHINE, without_options};
+use crate::cli::args::ShareArgs;
+use crate::cli::{Error, Session, Streams};
+use crate::engine;
+use crate::exit::Exit;
+use crate::project::files;
+use crate::run::share::file::{Header, Provenance, Results, Share};
+use crate::run::share::{Expectation, ledger_of_shares};
+use crate::run::{Division, Ledger, digest_of};
+use crate::spec::CheckRequest;
+
+/// The part of a command that this process has.
+pub(in crate::cli) enum Sharing {
+    /// All of it, or a share that goes into its JSON report.
+    Whole,
+    Share(Box<Header>, Ledger),
+    /// The merge of so many shares.
+    Merge(usize, Ledger),
+}
+
+impl Sharing {
+    /// `checks` are all that the command starts from, and `base` identifies the code that it compares them with.
+    ///
+    /// # Errors
+    /// If a share cannot write its file, or if a merge lacks a share.
+    pub(in crate::cli) fn begin(
+        session: &Session<'_>,
+        args: &ShareArgs,
+        checks: &[CheckRequest],
+        base: &str,
+    ) -> Result<Self, Error> {
+        if !args.has_ledger() {
+            return Ok(Self::Whole);
+        }
+        let provenance = provenance(session, args, checks, base);
+        let digest = format!("{:x}", Sha256::digest(String::from_iter(checks.iter().map(digest_of))));
+
+        let Some((partition, folder)) = args.partition().zip(args.share_dir.as_deref()) else {
+            let expected = Expectation { code: &provenance.code, digest: &digest };
+            let (ledger, count) = ledger_of_shares(session.workspace(), &args.from_share, expected)?;
+            return Ok(Self::Merge(count, ledger));
+        };
+
+        let path = folder.join(partition.file_name());
+        files::prepare(&session.folder.join(&path)).map_err(|error| Error::File { verb: "write", path, error })?;
+        let header = Header { partition, check_count: checks.len(), digest, provenance: Some(provenance) };
+        Ok(Self::Share(Box::new(header), Ledger::default()))
+    }
+
+    pub(in crate::cli) fn division(&self) -> Division<'_> {
+        match self {
+            Self::Whole => Division::Whole,
+            Self::Share(header, ledger) => {
+                let ix = usize::from(header.partition.number) - 1;
+                Division::Share { ix, count: header.partition.count.into(), ledger }
+            }
+            Self::Merge(count, ledger) => Division::Merge { count: *count, ledger },
+        }
+    }
+
+    /// Writes the file of a share whose command has ended with `exit`. Returns the exit code of the process.
+    pub(in crate::cli) fn end(
+        &self,
+        session: &Session<'_>,
+        exit: Exit,
+        streams: &mut Streams<'_>,
+    ) -> Result<Exit, Error> {
+        let Self::Share(header, ledger) = self else { return Ok(exit) };
+        let share = Share { header: Header::clone(header), results: Results::Ledger(ledger.take()) };
+        write_share(session, &share, exit, streams)
+    }
+}
+
+/// Writes a share into its folder, if it has one. Returns the exit code of the process, whose command has ended with `exit`.
+///
+/// The verdicts belong to the merge. A scheduler takes any other code than 0 for a reason to run the share again, and that is
+/// right only if it has no file.
+pub(in crate::cli) fn write_share(
+    session: &Session<'_>,
+    share: &Share,
+    exit: Exit,
+    streams: &mut Streams<'_>,
+) -> Result<Exit, Error> {
+    let Header { partition, provenance, .. } = &share.header;
+    let Some(folder) = provenance.as_ref().and_then(|it| it.folder.as_deref()) else { return Ok(exit) };
+    if session.is_interrupted() || exit == Exit::Interrupted {
+        streams.note(&format!("share {partition} was interrupted, and has written no file; run it again"));
+        return Ok(Exit::Interrupted);
+    }
+
+    let path = Path::join(folder, partition.file_name());
+    session.workspace().write(&path, share.alone())?;
+    let _ = writeln!(streams.err, "share {partition} is in {}; `report merge` gives the result", path.display());
+    Ok(Exit::Expected)
+}
+
+/// The code and the command of a share with these checks.
+pub(in crate::cli) fn provenance(
+    session: &Session<'_>,
+    args: &ShareArgs,
+    checks: &[CheckRequest],
+    base: &str,
+) -> Provenance {
+    let mut code = Sha256::new_with_prefix(base);
+    let mut protocols = BTreeSet::new();
+    for check in checks.iter().filter(|check| protocols.insert(&check.instance.protocol)) {
+        let entry = session.workspace().entry(&check.instance.protocol);
+        code.update(entry.and_then(|entry| entry.revision(&check.instance)).unwrap_or_default());
+    }
+
+    // Only the executable identifies compiled protocols. Runners that write JSON reports may each have built their own.
+    if args.has_ledger() {
+        code.update(engine::build());
+    }
+
+    Provenance {
+        code: format!("{:x}", code.finalize()),
+        words: args.words.clone(),
+        settings: without_options(&args.words, &OF_MACHINE),
+        folder: args.share_dir.clone(),
+    }
+}

@@ -1,0 +1,76 @@
+//! What does a share of an audit keep, and how does the merge read it?
+//!
+//! Say that a model has 2 settings and 40 variants, and that there are 4 shares. Each searches the model in both settings, and
+//! then 10 of the variants. The merge takes the search of each setting that has come furthest. A variant was compared with that
+//! of its own share, which can only leave it less decided.
+
+use super::result::{Setting, SettingRow, Variant};
+use super::searches::Tried;
+use crate::cluster::Entry;
+use crate::run::result::record::Record;
+use crate::run::result::{CheckConclusion, CheckResult};
+use crate::run::trial::{Division, Key, digest_of};
+use crate::spec::CheckRequest;
+
+/// The search of the model in one setting, or why it has no verdicts.
+type KeptSetting = Result<Record, String>;
+
+/// Keeps why settings are left out. `rows` are those of `checks`.
+pub(super) fn keep_errors(division: Division<'_>, checks: &[CheckRequest], rows: &[SettingRow]) {
+    for (check, row) in checks.iter().zip(rows) {
+        if let Some(error) = &row.error {
+            division.keep(&Key::Setting(&digest_of(check)), || KeptSetting::Err(error.clone()));
+        }
+    }
+}
+
+pub(super) fn keep_results(
+    division: Division<'_>,
+    checks: &[CheckRequest],
+    settings: &[Setting],
+    variants: &[(Variant, Vec<Tried>)],
+) {
+    for (ix, Setting { check, plain, row_ix, .. }) in settings.iter().enumerate() {
+        let digest = digest_of(&checks[*row_ix]);
+        let record = || Record::of(&CheckResult::searched(check.clone(), plain.clone()));
+        division.keep(&Key::Setting(&digest), || KeptSetting::Ok(record()));
+
+        for (variant, trials) in variants {
+            division.keep(&Key::Variant(&digest, &format!("{variant:?}")), || &trials[ix]);
+        }
+    }
+}
+
+/// The model as it is, in the check with the index `row_ix`. The error says why it has no verdicts, unless time has run out.
+pub(super) fn kept_setting(
+    division: Division<'_>,
+    check: &CheckRequest,
+    row_ix: usize,
+    entry: &dyn Entry,
+) -> Result<Setting, Option<String>> {
+    let mut settings = Vec::new();
+    for kept in division.kept::<KeptSetting>(&Key::Setting(&digest_of(check))) {
+        let CheckResult { check, conclusion } =
+            kept.and_then(|record| record.restore_as(check, entry)).map_err(Some)?;
+        if let CheckConclusion::Searched(plain) = conclusion {
+            settings.push(Setting { check, plain: *plain, row_ix, work: 0, spent: 0, lacks_work: false });
+        }
+    }
+    settings.into_iter().max_by_key(Setting::advance).ok_or(None)
+}
+
+/// A variant with its trial in each setting. One that no share has searched is undecided.
+pub(super) fn kept_variant(
+    division: Division<'_>,
+    variant: Variant,
+    checks: &[CheckRequest],
+    settings: &[Setting],
+) -> (Variant, Vec<Tried>) {
+    let name = format!("{variant:?}");
+    let mut trials = Vec::new();
+    for setting in settings {
+        let kept = division.kept(&Key::Variant(&digest_of(&checks[setting.row_ix]), &name)).pop();
+        trials.push(kept.unwrap_or_else(|| Tried::pending(&setting.plain)));
+    }
+    (variant, trials)
+}
