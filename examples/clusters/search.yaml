@@ -30,4 +30,5 @@ spec:
             - |
               [ "$JOB_COMPLETION_INDEX" = 0 ] || exec quorate worker --listen 0.0.0.0 --load model.py
               printf 'search-%s.quorate\n' 1 2 3 > hosts.txt
+              mkdir -p saved
               exec quorate check model.py --search full --hosts hosts.txt --resume saved

@@ -1,5 +1,6 @@
-"""`--share` and `report merge` of growths, comparisons, audits and deviations. The oracle is the same command in one piece.
+"""`--share` and `report merge` of growths, comparisons, audits and deviations.
 
+The oracle is the same command in one piece.
 `test_claims.py` judges merged reports about drawn models, and `.ci/clusters` runs them on a real Slurm.
 """
 

@@ -1,7 +1,7 @@
 """A head and three nodes on one machine, with Slurm and sshd.
 
-It must start in new namespaces for the network, the host name, mounts and processes, as `.ci/clusters` makes them. Each node gets
-further ones for its network and its processes, so one signal ends all that runs on it.
+It must start in new namespaces for the network, the host name, mounts and processes, as `.ci/clusters` makes them.
+Each node gets further ones for its network and its processes, so one signal ends all that runs on it.
 """
 
 import os
@@ -40,6 +40,11 @@ def run(command: str) -> str:
     return subprocess.run(shlex.split(command), check=True, stdout=subprocess.PIPE, text=True).stdout
 
 
+def on(node: str) -> str:
+    """What precedes a command on a node. `ip netns exec` would hide the control groups, which slurmd needs."""
+    return f"nsenter --net=/run/netns/{node}"
+
+
 def wait_until(is_done: Callable[[], bool], what: str) -> None:
     deadline = time.monotonic() + SECONDS_MAX
     while not is_done():
@@ -53,7 +58,7 @@ class Cluster:
         if os.getpid() != 1:
             raise RuntimeError("this changes the network and the mounts; run it with .ci/clusters")
         self.folder = folder
-        self.nodes: dict[str, subprocess.Popen[bytes]] = {}
+        self.servers: dict[str, subprocess.Popen[bytes]] = {}
         self._connect()
         self._start_slurm()
         self._start_ssh()
@@ -61,24 +66,28 @@ class Cluster:
     def start_node(self, node: str) -> None:
         (self.folder / node).mkdir(exist_ok=True)
         isolated = "unshare --pid --fork --kill-child --mount-proc"
-        self.nodes[node] = self._serve(node, f"ip netns exec {node} {isolated} slurmd -D -N {node}")
+        self._serve(node, f"{on(node)} {isolated} slurmd -D -N {node}")
 
     def kill_node(self, node: str) -> None:
         """Ends its daemon and its jobs at once. The controller would notice after some minutes, so it is told."""
-        self.nodes[node].kill()
-        self.nodes[node].wait()
+        self.servers[node].kill()
+        self.servers[node].wait()
         run(f"scontrol update NodeName={node} State=DOWN Reason=killed")
 
     def wait_for_idle_nodes(self) -> None:
         def are_idle() -> bool:
+            for name in (name for name, server in self.servers.items() if server.poll() is not None):
+                raise RuntimeError(f"{name} has ended:\n{(self.folder / f'{name}.log').read_text()}")
             idle = subprocess.run(["sinfo", "-h", "-r", "-t", "idle", "-o", "%D"], capture_output=True, text=True)
             return idle.stdout.strip() == str(len(NODES))
 
         wait_until(are_idle, "the nodes")
 
-    def _serve(self, name: str, command: str) -> subprocess.Popen[bytes]:
+    def _serve(self, name: str, command: str) -> None:
         with (self.folder / f"{name}.log").open("ab") as log:
-            return subprocess.Popen(shlex.split(command), stdin=subprocess.DEVNULL, stdout=log, stderr=log)
+            self.servers[name] = subprocess.Popen(
+                shlex.split(command), stdin=subprocess.DEVNULL, stdout=log, stderr=log
+            )
 
     def _connect(self) -> None:
         run("mount -t tmpfs tmpfs /run")
@@ -127,7 +136,7 @@ class Cluster:
         settings += ["PasswordAuthentication no", "PidFile none", f"SetEnv {variables}"]
         (folder / "sshd_config").write_text("\n".join(settings) + "\n")
         for node in NODES:
-            self._serve(f"ssh-{node}", f"ip netns exec {node} /usr/sbin/sshd -D -e -f {folder}/sshd_config")
+            self._serve(f"ssh-{node}", f"{on(node)} /usr/sbin/sshd -D -e -f {folder}/sshd_config")
 
         (folder / "known_hosts").write_text(f"{','.join(NODES)} {(folder / 'host_key.pub').read_text()}")
         options = f"-F none -i {folder}/user_key -o UserKnownHostsFile={folder}/known_hosts -o BatchMode=yes"

@@ -14,7 +14,7 @@ from typing import Any
 
 import kubernetes_validate
 import yaml
-from cluster import NODES, SECONDS_MAX, Cluster, run, wait_until
+from cluster import NODES, SECONDS_MAX, Cluster, on, run, wait_until
 
 ROOT = Path(__file__).resolve().parents[2]
 MANUAL = ROOT / "docs/clusters.md"
@@ -23,7 +23,8 @@ KUBERNETES_VERSION = "1.30"
 GROWTH = "quorate check model.py --grow --work 600"
 SEARCH = "quorate check model.py --search full"
 
-# While the file `hold` exists, a model that starts on n2 never answers. So that node is certain to have a job when it is killed.
+# While the file `hold` exists, a model that starts on n2 never answers.
+# So that node is certain to have a job when it is killed.
 INTERPRETER = """\
 #!/bin/sh
 if [ "$SLURMD_NODENAME" = n2 ] && [ -e {folder}/hold ]; then touch {folder}/held; exec sleep infinity; fi
@@ -159,10 +160,12 @@ class Kubernetes(OnCluster):
         pods = []
         for index in range(job.get("completions", 1)):
             own = {"JOB_COMPLETION_INDEX": str(index)} if job.get("completionMode") == "Indexed" else {}
-            network = ["ip", "netns", "exec", NODES[index - 1]] if index else []
+            network = on(NODES[index - 1]).split() if index else []
             command = [*network, *container["command"], *container.get("args", [])]
             pipes: dict[str, Any] = {"stdout": subprocess.PIPE, "stderr": subprocess.PIPE}
             pods.append(subprocess.Popen(command, cwd=container["workingDir"], env=variables | own, text=True, **pipes))
+            # If the test fails, a worker must not keep its port from the next one.
+            self.addCleanup(pods[-1].kill)
 
         outputs = [self.end(pod, code) for pod in pods]
         run(f"umount {volume['mountPath']}")
@@ -185,4 +188,5 @@ class Kubernetes(OnCluster):
 
 
 if __name__ == "__main__":
-    unittest.main(verbosity=2)
+    # The servers end with the namespace of this process, so nothing waits for them.
+    unittest.main(verbosity=2, warnings="ignore")

@@ -173,6 +173,9 @@ fn take_share(
         selected.checks = division.own_by_cost(&costs).into_iter().map(|ix| selected.checks[ix].clone()).collect();
         None
     } else {
+        if !args.followup.against.is_empty() {
+            streams.note("a JSON report keeps no comparison for the merge; for a merged comparison, add --share-dir");
+        }
         let provenance = provenance(session, &args.share.own, &selected.checks, "");
         let options = format!("check {:?} {}", args.properties, args.search.audit);
         let mut assignment = Assignment::retain(&mut selected.checks, partition, &timings, &options);
