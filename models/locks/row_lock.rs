@@ -159,7 +159,7 @@ quorate::protocol! {
                 .progress_assumes(
                     "finishes",
                     "each client takes the lock only once",
-                    "quorate check redis-lock -p tries=0 -p rounds=0 --property lockout-free",
+                    "",
                 )
         }
     }

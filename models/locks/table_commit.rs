@@ -174,7 +174,7 @@ quorate::protocol! {
             Hints::default().progress_assumes(
                 "finishes",
                 "each writer makes finitely many commits",
-                "quorate check redis-lock -p tries=0 -p rounds=0 --property lockout-free",
+                "",
             )
         }
     }

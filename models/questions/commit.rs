@@ -23,8 +23,10 @@ pub(super) const TOPICS: &[Topic] = &[
                     "Two-phase commit blocks",
                     "The participants vote yes, and the coordinator dies. They can neither commit nor abort.",
                 ),
-            Question::holds("agreement", "a lost message, and participants ask")
-                .answers("Does 2PC stay atomic when a message is lost?", "Yes. A participant asks for the outcome."),
+            Question::holds("agreement", "a lost message, and participants ask").answers(
+                "Does 2PC stay atomic when a message is lost?",
+                "Yes. The loss can delay the outcome or cause an abort, but all agree.",
+            ),
             Question::violated("termination", "the coordinator is cut off for good")
                 .answers("Does 2PC block in a partition?", "Yes, for as long as the coordinator is cut off."),
             Question::violated("agreement", "abort after Yes")

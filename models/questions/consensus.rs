@@ -79,6 +79,10 @@ pub(super) const TOPICS: &[Topic] = &[
                 .answers("Can a split vote elect two leaders?", "No. A term has one leader or none."),
             Question::holds("state-machine-safety", "one server of three is left")
                 .answers("Does Raft stay safe when a majority crashes?", "Yes, but it promises no progress then."),
+            Question::holds("state-machine-safety", "the leader is cut off forever").answers(
+                "Is Raft safe in a partition?",
+                "Yes. A leader that is cut off may still believe that it leads, but it cannot commit.",
+            ),
             Question::violated("reads-current", "a deposed leader reads without asking")
                 .answers("May a leader of Raft read locally?", "No. A deposed leader returns stale data."),
             Question::violated("leader-completeness", "no joint configuration").answers(
@@ -97,8 +101,8 @@ pub(super) const TOPICS: &[Topic] = &[
                 "Without them, a server that receives nothing deposes every leader.",
             ),
             Question::holds("one-active-leader", "the leader is cut off, and may return").answers(
-                "Is Raft safe in a partition?",
-                "Yes. A leader that is cut off stops before another one acts.",
+                "Can two leaders of Raft have a lease at once in a partition?",
+                "No, if the clocks are accurate. The lease of a leader that is cut off ends before the next one begins.",
             ),
         ],
     },
@@ -125,7 +129,7 @@ pub(super) const TOPICS: &[Topic] = &[
                 .answers("Can three generals tolerate one traitor?", "No. They need a fourth."),
             Question::holds("ic2", "signed: three generals, a lieutenant is a traitor").answers(
                 "Can three generals with signatures tolerate one traitor?",
-                "Yes. The traitor cannot forge an order.",
+                "Yes. A lieutenant that is a traitor cannot forge an order.",
             ),
         ],
     },

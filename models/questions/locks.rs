@@ -23,8 +23,10 @@ pub(super) const TOPICS: &[Topic] = &[
                 "Is SET NX PX safe when the holder pauses?",
                 "No. The key expires, and there are two holders.",
             ),
-            Question::cured("no-stale-write", "the holder pauses")
-                .answers("Does a fencing token make the pause harmless?", "Yes. The resource refuses the stale write."),
+            Question::cured("no-stale-write", "the holder pauses").answers(
+                "Does a fencing token make the pause harmless?",
+                "For the resource, once it has seen a newer token. There are still two holders.",
+            ),
             Question::violated("no-wrong-delete", "DEL after expiry")
                 .answers("May a client unlock with DEL?", "No. It may delete the lock of the next holder.")
                 .famous_as(
@@ -109,7 +111,7 @@ pub(super) const TOPICS: &[Topic] = &[
                 "No. Each release wakes all of them (the herd effect).",
             ),
             Question::holds("lockout-free", "two clients compete forever")
-                .answers("Is a lock with sequential nodes fair?", "Yes. No client starves."),
+                .answers("Is a lock with sequential nodes fair?", "Yes. No client starves while its session lasts."),
         ],
     },
     Topic {

@@ -14,7 +14,7 @@ pub(super) const TOPICS: &[Topic] = &[
             ),
             Question::cured("no-lost-write", "accurate failure detector, synchronous").answers(
                 "Does synchronous replication lose acknowledged writes at a failover?",
-                "No. Every backup has them.",
+                "No, if crashes are detected accurately. Every backup has them.",
             ),
             Question::violated("one-primary", "split brain, two servers").answers(
                 "Can a failover leave two primaries (split brain)?",
@@ -57,8 +57,10 @@ pub(super) const TOPICS: &[Topic] = &[
                 "Can a read miss an acknowledged write with N=3, R=1, W=1?",
                 "Yes. The two quorums need not share a replica.",
             ),
-            Question::cured("no-stale-read", "N=3, R=2, W=2")
-                .answers("Does R + W > N prevent stale reads?", "Yes. Each read quorum meets each write quorum."),
+            Question::cured("no-stale-read", "N=3, R=2, W=2").answers(
+                "Does R + W > N prevent stale reads?",
+                "Yes, of acknowledged writes. Each read quorum meets each write quorum.",
+            ),
         ],
     },
     Topic {

@@ -143,6 +143,6 @@ pub(crate) fn open_command(trace: &Trace, catalogue: &[&dyn Entry]) -> Option<St
     Some(explore_command(&code, &load_option))
 }
 
-fn explore_command(run: &str, load_option: &str) -> String {
+pub(crate) fn explore_command(run: &str, load_option: &str) -> String {
     format!("{} explore {run}{load_option}", program::name())
 }

@@ -43,13 +43,13 @@ mod walks;
 mod whole;
 
 pub(crate) use attempts::{advice_on_size, clear};
-pub(crate) use cause::{Cause, deviations};
+pub(crate) use cause::{Cause, LateMessage, deviations, missed_messages};
 pub(crate) use caveat::{ReportedCaveat, STALE_MESSAGES, SYMMETRY};
 pub(crate) use change::{ChangeAccount, Topic, diff};
 pub(crate) use denial::{denials, denied_so_far, deny};
 #[cfg(feature = "explorer")]
 pub(crate) use explorer::{missed_witnesses, onward_caveats};
-pub(crate) use finding::{Finding, open_command};
+pub(crate) use finding::{Finding, explore_command, open_command};
 pub(crate) use gather::caveats;
 pub(crate) use headline::{Headline, Tone, with_warnings};
 pub(crate) use reasons::{OUT_OF_TIME, UnsupportedRow, error_text, failing_traces, failure_text, trace_of};

@@ -43,7 +43,7 @@ fn export_steps(runs: &Runs<'_>, run: &Run, name: &str) -> Result<(&'static str,
     let view = run.view(runs.labels(run));
     let title = runs.labels(run).setting(&run.instance);
     let exports = vec![
-        Export { name: "svg", extension: "svg", text: annotated_svg(&view, runs.labels(run)) },
+        Export { name: "svg", extension: "svg", text: annotated_svg(&view, runs.labels(run), None) },
         Export { name: "code", extension: "q1", text: format!("{}\n", view.code) },
     ];
     if name == "html" {

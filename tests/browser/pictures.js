@@ -30,6 +30,44 @@ def counted():
     return 7 in relay.counts
 `;
 
+/** The primary answers before its backup has the write. Nothing reads what the auditor gets. */
+const REPLICA = `from quorate import *
+
+class Db(Node):
+    value = 0
+
+    def put(self, value):
+        self.value = value
+        auditor.note(value)
+        backup.copy(value)
+
+    def copy(self, value):
+        self.value = value
+
+    def get(self):
+        return self.value
+
+class Auditor(Node):
+    last = None
+
+    def note(self, value):
+        self.last = value
+
+class App(Node):
+    read = None
+
+    async def run(self):
+        await primary.put(7)
+        self.read = await backup.get()
+
+primary, backup = Db.one(name="primary"), Db.one(name="backup")
+auditor, app = Auditor.one(), App.one()
+
+@always
+def fresh():
+    assert app.read in (None, 7)
+`;
+
 /** The name and the text of the file that Export saves. */
 async function exported(s, format) {
   await s.page.evaluate(() => {
@@ -66,7 +104,64 @@ export default {
     await s.page.setViewport({ width: 390, height: 844 });
     await s.expect(".rows.narrow");
     assert.deepEqual(await s.texts(".lane-phase"), ["Follower", "Leader", "Follower"]);
-    assert.ok((await (await s.page.$(".space")).boundingBox()).y < 844 / 3);
+    const [why, space] = await Promise.all([".why", ".space"].map(async (selector) => (await s.page.$(selector)).boundingBox()));
+    assert.ok(why.y < 844 / 3 && why.y + why.height < space.y && space.y < 844);
+  },
+
+  async "the late message is in the cause, on the page and in both pictures, and Share's command loads the model"(s) {
+    s.write("replica.py", REPLICA);
+    const report = s.run("check replica.py").stdout.replace(/\s+/g, " ");
+    assert.match(report, /`copy\(value=7\)` from primary to backup is still in flight, and had it arrived before step 3, this run/);
+
+    await s.serve("explore replica.py");
+    await s.expect("#step-3.key .remark", "copy(value=7) has not reached backup yet");
+    assert.deepEqual(await s.texts(".arrow-name.late"), ["copy(value=7)"]);
+    assert.deepEqual(await s.texts(".arrow-name.fly"), ["note(value=7)"]);
+
+    await s.page.keyboard.press("s");
+    await s.expect(".copied", "Command");
+    const command = await s.page.$$eval(".copied input", (all) => all[1].value);
+    await s.page.keyboard.press("Escape");
+    await s.page.waitForSelector("dialog", { hidden: true });
+    const converted = s.run(`trace convert ${command.split(" explore ")[1]} --to svg`).stdout;
+    for (const svg of [(await exported(s, "svg"))[1], converted]) {
+      assert.match(await visibleText(s, svg), /primary → backup copy\(value=7\) is still in flight had it arrived before step 3/);
+    }
+
+    await s.stopServers();
+    await s.serve(command.replace(/^\S+ /, ""));
+    await s.expect(".endnote.late");
+  },
+
+  async "blocked participants wait for the coordinator, and their arrows have whole names"(s) {
+    await s.serve("explore");
+    await s.click(".famous a", "Two-phase commit blocks");
+    await s.expect(".endnote.waits", "participant0, participant1 wait forever");
+    assert.deepEqual(await s.texts(".wait-name"), ["waits for coordinator", "waits for coordinator"]);
+    await s.expect(".arrow-name", "what is the outcome?");
+    await s.expect(".arrow-name.fly", "Yes");
+    assert.equal((await s.texts(".step.key")).length, 1);
+
+    const [lanes, space] = await Promise.all([".drawing", ".space"].map(async (selector) => (await s.page.$(selector)).boundingBox()));
+    assert.ok(lanes.width > space.width / 2);
+  },
+
+  async "only the timers that matter have bars"(s) {
+    await s.serve("explore");
+    await s.page.locator(".filter").fill("Is 3PC safe in a partition");
+    await s.click(".questions a", "Is 3PC safe in a partition");
+    await s.expect(".band text", "partition");
+    await s.page.keyboard.press("a");
+    await s.expect("#step-13");
+    const timeouts = (await s.texts(".step.key")).filter((text) => text.includes("timeout"));
+    assert.equal((await s.texts(".drawing .lease")).length, timeouts.length);
+    assert.ok((await s.texts(".step.key")).length <= 4);
+  },
+
+  async "an incident opens with its run"(s) {
+    await s.serve("explore incidents/etcd-14370");
+    await s.expect(".why .story", "etcd-14370");
+    await s.expect(".top .verdict.bad");
   },
 
   async "a lie comes from the traitor"(s) {
@@ -95,6 +190,7 @@ export default {
     await s.serve('explore seats.py --crashes {total=1,of=["api"]}');
     await s.expect(".step.key");
     assert.equal((await s.texts(".step.key")).filter((text) => /SELECT|UPDATE/.test(text)).length, 4);
+    assert.ok((await s.texts(".step.key")).length <= 5);
     await s.expect("#step-3.minor");
     const [name, test] = await exported(s, "test");
     assert.ok(name.endsWith(".py") && test.includes("import unittest"), name);

@@ -140,7 +140,7 @@ quorate::protocol! {
             Hints::default().secondary(&["commit-base"]).progress_assumes(
                 "finishes",
                 "each client makes finitely many updates",
-                "quorate check redis-lock -p tries=0 -p rounds=0 --property lockout-free",
+                "",
             )
         }
     }

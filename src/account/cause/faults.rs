@@ -11,6 +11,7 @@
 
 use std::time::{Duration, Instant};
 
+use super::late::LateMessage;
 use super::quotes::quote;
 use crate::cancel;
 use crate::cluster::{Entry, find_entry};
@@ -107,6 +108,13 @@ impl FaultyRun<'_> {
         Blame::Culprit(format!("timers may fire early, and the first one fires at step {}{doubt}", first_ix + 1))
     }
 
+    pub(super) fn late_message(self) -> Option<LateMessage> {
+        if !LateMessage::is_possible(self.trace, self.labels) {
+            return None;
+        }
+        self.test(|system| LateMessage::of(system, self.trace, self.labels))?
+    }
+
     /// The indices of the steps that pass a test.
     fn steps_where(self, test: impl Fn(usize, &Action) -> bool) -> Vec<usize> {
         let steps = &self.trace.steps;
@@ -127,16 +135,20 @@ impl FaultyRun<'_> {
     /// Those of the `suspects` that the violation is not known to do without. Also returns the words that say so if one
     /// of them is untested.
     fn needed(self, suspects: &[usize], is_own_fault: &dyn Fn(&Action) -> bool) -> (Vec<usize>, &'static str) {
-        let built = self.entry().filter(|_| self.system.is_none()).and_then(|it| it.build(&self.trace.instance).ok());
-        let Some(system) = self.system.or(built.as_deref()) else { return (suspects.to_vec(), UNTESTED) };
-
-        let deadline = cancel::deadline(Instant::now(), self.time);
-        let tested =
-            cancel::with_grace(AFTER_SIGNAL, deadline, || needs_of(system, self.trace, suspects, is_own_fault));
-        let Ok(needs) = tested else { return (suspects.to_vec(), UNTESTED) };
+        let tested = self.test(|system| needs_of(system, self.trace, suspects, is_own_fault));
+        let Some(needs) = tested else { return (suspects.to_vec(), UNTESTED) };
 
         let needed = suspects.iter().zip(&needs).filter(|(_, need)| **need != Need::Needless);
         (needed.map(|(ix, _)| *ix).collect(), if needs.contains(&Need::Unknown) { UNTESTED } else { "" })
+    }
+
+    /// Runs a test in the system of the trace. `None` if there is none, or if a signal or the limit on time ends the test.
+    fn test<T>(self, test: impl FnOnce(&dyn Explain) -> T) -> Option<T> {
+        let built = self.entry().filter(|_| self.system.is_none()).and_then(|it| it.build(&self.trace.instance).ok());
+        let system = self.system.or(built.as_deref())?;
+
+        let deadline = cancel::deadline(Instant::now(), self.time);
+        cancel::with_grace(AFTER_SIGNAL, deadline, || test(system)).ok()
     }
 
     /// The fault of a step, with its number.

@@ -10,14 +10,18 @@
 //! 1. the place at which the code panics;
 //! 2. the first step at which a *deviation*, a deliberate mistake in the protocol, makes a difference;
 //! 3. the faults that the violation needs, and the step at which stateright's tester rejects its history;
-//! 4. the step after which the violation is unavoidable.
+//! 4. the message that is still in flight, and whose arrival would have prevented the violation;
+//! 5. the step after which the violation is unavoidable.
 //!
 //! All are computed. The *labels* of a trace come from a replay: they have the model's words for each step, and the
 //! *contrast* with the same steps in the *correct* protocol, which has no deviation. Equal steps do not show that the
 //! correct protocol has the violation too, so that claim needs another replay. Steps are numbered from 1.
 
 mod faults;
+mod late;
+mod missed;
 mod quotes;
+mod rerun;
 
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -25,6 +29,8 @@ use std::time::Duration;
 use serde::{Deserialize, Serialize};
 
 use self::faults::{Blame, FaultyRun};
+pub(crate) use self::late::LateMessage;
+pub(crate) use self::missed::missed_messages;
 pub(super) use self::quotes::{effect, quote};
 use crate::cluster::{Entry, Instance, find_entry};
 use crate::model::{Environment, FAULTS, WithinSteps};
@@ -137,6 +143,12 @@ impl Cause {
             }
         }
 
+        if let Some(late) = run.late_message() {
+            let clause = late_clause(&late, trace, labels);
+            brief_clauses.push(clause.clone());
+            clauses.push(clause);
+        }
+
         if let Some(step) = unavoidable {
             let clause = unavoidable_clause(trace, labels, step, is_schedule_only);
             brief_clauses.push(clause.clone());
@@ -192,6 +204,16 @@ impl Suspects {
 /// The clause about the faults of a run. `None` if it has none.
 pub(super) fn faults(trace: &Trace, labels: &Labels, catalogue: &[&dyn Entry]) -> Option<String> {
     FaultyRun { trace, labels, catalogue, system: None, time: None }.blame_faults().into_clause()
+}
+
+fn late_clause(LateMessage { message, before }: &LateMessage, trace: &Trace, labels: &Labels) -> String {
+    format!(
+        "{} from {} to {} is still in flight, and had it arrived before step {before}, this run would not violate {}",
+        quote(&labels.message_to(&message.to, &message.message)),
+        visible(&message.from),
+        visible(&message.to),
+        trace.property
+    )
 }
 
 /// The clause about a client of ZooKeeper that has no new session after its restart.

@@ -121,7 +121,7 @@ fn stopped(streams: &mut Streams<'_>) -> Result<Exit, Error> {
     Ok(Exit::Expected)
 }
 
-/// A protocol opens with a search, a trace at its last step, and specs with the list of their checks.
+/// A protocol opens with a search, a trace at its last step, an incident with its bug, and other specs with the list of their checks.
 fn open<'c>(session: &Session<'c>, args: &ExploreArgs, streams: &mut Streams<'_>) -> Result<Opened<'c>, Error> {
     let workspace = session.workspace();
     let entry = args.target.as_deref().and_then(|target| workspace.entry(target));
@@ -154,7 +154,18 @@ fn open<'c>(session: &Session<'c>, args: &ExploreArgs, streams: &mut Streams<'_>
         let change = cause_beside(session, target).map(|cause| (code.clone(), cause));
         return Ok(Opened { code, contents: Offered { change, ..offered(session) } });
     }
-    Ok(Opened { code: String::new(), contents: with_specs(session, &find::target(workspace, target)?)? })
+    let contents = with_specs(session, &find::target(workspace, target)?)?;
+    Ok(Opened { code: bug_of_only_incident(&contents).unwrap_or_default(), contents })
+}
+
+/// The address of the check that reproduces an incident, if all checks belong to that incident.
+fn bug_of_only_incident(contents: &Offered<'_>) -> Option<String> {
+    let [(name, _)] = &contents.incidents[..] else { return None };
+    let prefix = format!("{name}: ");
+    let parts: Option<Vec<&str>> = contents.checks.iter().map(|check| check.name.strip_prefix(&prefix)).collect();
+
+    let ix = parts?.iter().position(|part| *part == "bug")?;
+    Some(format!("{}@check{ix}", Code::of_start(&contents.checks[ix].instance)))
 }
 
 /// The protocols of a session, without checks.

@@ -27,13 +27,14 @@ interface Incident {
 }
 
 interface Arrow { from: number; to: number; sent: number; ends: number | null; kind: string; label: string }
-interface MessageStyle { name: string; sort: number; is_reply: boolean; is_ignored: boolean; held_until: number | null }
+interface MessageStyle { name: string; text: string; sort: number; is_reply: boolean; is_ignored: boolean; held_until: number | null }
 /** `index` is its place among the arrows of the diagram. A lie has none. */
-type StyledArrow = Arrow & Partial<MessageStyle> & { index?: number };
+type StyledArrow = Arrow & Partial<MessageStyle> & { index?: number; is_late?: boolean };
 interface ShownLog { row: number; lane: number; name: string; omitted: number; entries: [text: string, number: number][] }
 interface Annotations {
   key_rows: number[]; messages: MessageStyle[]; forgers: Record<number, number[]>; logs: ShownLog[];
-  remarks: Record<number, string[]>; fields_read: string[];
+  remarks: Record<number, string[]>; fields_read: string[]; late: { arrow: number; before: number } | null;
+  waits: { lane: number; label: string }[]; endnotes: { kind: string; who: string; what: string; note: string }[];
 }
 
 interface Run {
@@ -44,7 +45,7 @@ interface Run {
   steps: Step[];
   pool: unknown[];
   states: { nodes: number[] }[];
-  goal: { property: string; outcome: string; evidence: string } | null;
+  goal: { property: string; kind: string; outcome: string; evidence: string } | null;
   properties: { name: string; witness: boolean }[];
   calls: Call[];
   orders: { from: number; to: number; order: [number, number][]; whole: boolean }[];
@@ -76,7 +77,9 @@ interface Check { protocol: string; name: string; address: string }
 
 /** The pixel positions in the diagram. */
 interface Grid {
-  lanes: number[]; laneWidth: number; width: number;
+  lanes: number[]; laneWidth: number; left: number; width: number; height: number;
+  /** Where the steps end, and where the marks of the endnotes are. */
+  end: number; endMark: number;
   x(lane: number): number; y(row: number | null): number; markX(row: number): number | null; isFolded(row: number): boolean;
 }
 interface Box { x: number; y: number; width: number; height: number }
@@ -106,6 +109,9 @@ declare module "quorate/changes" {
 }
 declare module "quorate/diagram/labels" {
   export function headline(run: Run, row: number): { who: string; what: string; note: string };
+}
+declare module "quorate/diagram/marks" {
+  export function Mark(props: { kind: string; x: number; y: number }): View;
 }
 declare module "quorate/dialogs/dialogs" {
   export function Dialog(props: { title: string; close(): void; wide?: boolean }): View;

@@ -7,7 +7,8 @@ use crate::engine::Path;
 use crate::model::Environment;
 use crate::program::catalogue_path;
 use crate::report::viewer::{
-    Explanation, Export, OfflineRun, Options, Page, PageRun, RunView, Sources, annotated_svg, labelled_options,
+    Counterexample, Explanation, Export, OfflineRun, Options, Page, PageRun, RunView, Sources, annotated_svg,
+    labelled_options,
 };
 use crate::system::{Explain, Word};
 use crate::trace::{Labels, Trace, test_source, with_sequel};
@@ -37,7 +38,11 @@ pub(crate) fn page_run(replayed: ReplayedTrace<'_>, entry: Option<&dyn Entry>) -
 /// The trace as SVG.
 pub(super) fn picture(replayed: ReplayedTrace<'_>) -> String {
     let labels = replayed.labels();
-    annotated_svg(&view(replayed, &labels), &labels)
+    annotated_svg(&view(replayed, &labels), &labels, Some(counterexample(replayed)))
+}
+
+fn counterexample(ReplayedTrace { system, trace, .. }: ReplayedTrace<'_>) -> Counterexample<'_> {
+    Counterexample { system, trace }
 }
 
 /// The data of a trace on an offline page.
@@ -108,7 +113,8 @@ fn exports(replayed: ReplayedTrace<'_>, view: &RunView, labels: &Labels, entry: 
     let is_short = replayed.trace.steps.len() <= WHOLE_STATES_STEPS;
     let forms = texts::ALL.into_iter().filter(|form| is_short || form.name != "itf");
     let text = |form: TraceFormat| Export { name: form.name, extension: form.extension, text: (form.write)(replayed) };
-    let picture = Export { name: "svg", extension: "svg", text: annotated_svg(view, labels) };
+    let picture =
+        Export { name: "svg", extension: "svg", text: annotated_svg(view, labels, Some(counterexample(replayed))) };
 
     forms.map(text).chain([picture, test_export(replayed, labels, entry)]).collect()
 }

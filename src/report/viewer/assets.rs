@@ -52,6 +52,7 @@ pub static ASSETS: &[Asset] = &[
     module!("diagram/annotations"),
     module!("diagram/arrows"),
     module!("diagram/diagram"),
+    module!("diagram/endnotes"),
     module!("diagram/faults"),
     module!("diagram/find"),
     module!("diagram/folding"),

@@ -84,7 +84,6 @@ pub struct Arrow {
     pub label: String,
 }
 
-#[cfg(feature = "explorer")]
 impl Arrow {
     /// Whether it shows a message with this whole label.
     pub(crate) fn has_label(&self, label: &str) -> bool {

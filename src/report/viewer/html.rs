@@ -6,12 +6,13 @@
 use base64::prelude::{BASE64_STANDARD, Engine};
 use serde::Serialize;
 
-use super::annotations::Annotations;
+use super::annotations::{Annotations, Counterexample};
 use super::assets::{ASSETS, framed, import_map, sha256_base64};
 use super::{Options, RunView, Sources};
-use crate::account::{Cause, ReportedCaveat, Tone, deviations};
+use crate::account::{Cause, ReportedCaveat, Tone, deviations, explore_command};
 use crate::caveats::Level;
 use crate::cluster::Entry;
+use crate::program::load_option;
 use crate::system::Explain;
 use crate::trace::{Ending, Join, Labels, Moment, Trace, standstill};
 
@@ -103,6 +104,8 @@ pub(crate) struct Explanation {
     /// The title of the protocol, and what its model contains.
     protocol: Option<(&'static str, &'static str)>,
     annotations: Annotations,
+    /// The command that opens the run, with the option that loads its model.
+    command: String,
 }
 
 impl Explanation {
@@ -127,7 +130,8 @@ impl Explanation {
             is_without_nodes: labels.is_without_nodes(),
             start: labels.start_notes(),
             deviations: deviations(&run.instance, entry),
-            annotations: Annotations::of(run, labels),
+            annotations: Annotations::of(run, labels, trace.map(|trace| Counterexample { system, trace })),
+            command: explore_command(&run.code, &load_option(entry.as_slice(), &run.instance.protocol)),
             protocol: entry.map(|entry| (entry.card().title, entry.card().modelled)),
         }
     }

@@ -34,6 +34,7 @@ mod sources;
 mod svg;
 mod words;
 
+pub(crate) use annotations::Counterexample;
 pub use assets::{ASSETS, Asset, import_map, served, sha256_base64};
 pub use calls::Call;
 #[cfg(feature = "explorer")]

@@ -199,6 +199,12 @@ impl RunView {
         &self.pool[self.states[row].nodes[lane]]
     }
 
+    /// Whether it is a counterexample that never reaches its goal.
+    pub(super) fn is_stuck(&self) -> bool {
+        let violated = self.goal.as_ref().filter(|goal| goal.outcome == Outcome::Violated);
+        violated.is_some_and(|goal| self.ending.is_some() || goal.kind == PropertyKind::NoDeadlock)
+    }
+
     /// Adds the verdict and the analysis of its trace.
     #[must_use]
     pub fn shown(mut self, trace: &Trace) -> Self {

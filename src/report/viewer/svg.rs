@@ -2,7 +2,7 @@
 //!
 //! From the top, it has the title with the evidence, the lanes with a row for each step, and a legend.
 
-use super::annotations::{Annotations, MessageStyle, ShownLog};
+use super::annotations::{Annotations, Counterexample, MessageStyle, ShownLog};
 use super::diagram::{Arrow, Diagram, Event, Flag, Span};
 use super::run_view::RunView;
 use super::words::cut;
@@ -19,7 +19,7 @@ const LINE_CHARS: usize = 76;
 /// The number of colours for kinds of message and for entries of logs.
 const TONES: usize = 4;
 /// Pixels from lane to lane.
-const LANE: usize = 124;
+const LANE: usize = 160;
 /// Pixels left of the lanes, for step numbers and flags.
 const LEFT: usize = 56;
 /// Pixels above the first row.
@@ -37,7 +37,7 @@ const STYLE: &str = "\
 .band{fill:#7a4fd0;opacity:.09}.split{stroke:#7a4fd0}.node{stroke:#1f2430;fill:#fff}\
 text{font:12px ui-sans-serif,system-ui,sans-serif;paint-order:stroke;stroke:#fff;stroke-width:4px;stroke-linejoin:round}\
 .mono{font-family:ui-monospace,SFMono-Regular,Menlo,monospace;font-size:11.5px}.title{font-weight:650;font-size:13px}\
-.heading{font-weight:650;font-size:16px}.small{font-size:10px}.strong{font-weight:700}.key{fill:#f5c400;opacity:.17}\
+.heading{font-weight:650;font-size:16px}.strong{font-weight:700}.key{fill:#f5c400;opacity:.17}\
 .t0{color:#2257c9}.t1{color:#0f766e}.t2{color:#7c3aca}.t3{color:#4d7010}.toned{fill:currentColor}.mono,.flat{stroke:none}\
 .msg{stroke:currentColor;fill:none}.entry{fill:#fff;stroke:currentColor}\
 @media(prefers-color-scheme:dark){.paper{fill:#14171d}.ink{fill:#e7eaf0}.faint{fill:#9aa3b2}.lane{stroke:#3a4150}\
@@ -55,7 +55,7 @@ pub fn svg(diagram: &Diagram, title: &str) -> String {
 }
 
 /// Renders a run with its verdict, its evidence and its annotations.
-pub(crate) fn annotated_svg(run: &RunView, labels: &Labels) -> String {
+pub(crate) fn annotated_svg(run: &RunView, labels: &Labels, found: Option<Counterexample<'_>>) -> String {
     let protocol = &run.instance.protocol;
     let mut heading = match (&run.goal, labels.refusal()) {
         (_, Some(refusal)) => {
@@ -70,7 +70,7 @@ pub(crate) fn annotated_svg(run: &RunView, labels: &Labels) -> String {
     heading.push(("faint", run.setting.clone()));
     heading.extend(labels.start_notes().iter().map(|note| ("faint", format!("At the start, {note}"))));
 
-    draw(&run.diagram, &Annotations::of(run, labels), &heading)
+    draw(&run.diagram, &Annotations::of(run, labels, found), &heading)
 }
 
 fn draw(diagram: &Diagram, annotations: &Annotations, heading: &[TextLine]) -> String {
@@ -86,9 +86,15 @@ fn draw(diagram: &Diagram, annotations: &Annotations, heading: &[TextLine]) -> S
     pen.lanes();
     diagram.spans.iter().for_each(|span| pen.span(span));
     for (ix, arrow) in diagram.arrows.iter().enumerate() {
-        pen.arrow(arrow, &annotations.messages.get(ix).cloned().unwrap_or_default());
+        let style = annotations.messages.get(ix).cloned().unwrap_or_default();
+        if annotations.late.is_some_and(|late| late.arrow == ix) {
+            pen.late_arrow(arrow, &style);
+        } else {
+            pen.arrow(arrow, &style);
+        }
     }
     pen.lies();
+    pen.waits();
     annotations.logs.iter().for_each(|log| pen.log(log));
     diagram.events.iter().enumerate().for_each(|(ix, event)| pen.event(ix + 1, event));
     texts.iter().enumerate().for_each(|(row, lines)| pen.row_text(row, lines));
@@ -110,7 +116,7 @@ fn wrapped(class: &'static str, text: &str, chars_max: usize) -> Vec<TextLine> {
     lines.map(|line| (class, line)).collect()
 }
 
-/// By row: the lines beside it.
+/// By row: the lines beside it. The endnotes have one more row.
 fn row_texts(diagram: &Diagram, annotations: &Annotations) -> Vec<Vec<TextLine>> {
     let mut texts = vec![wrapped("faint mono", "start", LINE_CHARS)];
     for (row, event) in (1..).zip(&diagram.events) {
@@ -122,6 +128,12 @@ fn row_texts(diagram: &Diagram, annotations: &Annotations) -> Vec<Vec<TextLine>>
         let remarks = annotations.remarks.get(&row).into_iter().flatten();
         lines.extend(remarks.flat_map(|remark| wrapped("warntip mono", remark, LINE_CHARS)));
     }
+
+    let endnotes = annotations.endnotes.iter().flat_map(|endnote| {
+        let headline = format!("{} {}", endnote.who, endnote.what);
+        [wrapped("warntip mono strong", &headline, LINE_CHARS), wrapped("ink mono", &endnote.note, LINE_CHARS)].concat()
+    });
+    texts.extend(Some(Vec::from_iter(endnotes)).filter(|lines| !lines.is_empty()));
     texts
 }
 
@@ -186,7 +198,7 @@ impl Pen<'_> {
 
     /// The lower edge of the last row.
     fn bottom(&self) -> usize {
-        self.y(self.rows() + 1) - 10
+        self.ys[self.ys.len() - 1] - 10
     }
 
     /// Writes the lines above the lanes, and returns their height.
@@ -271,12 +283,7 @@ impl Pen<'_> {
         let from = x(arrow.from) as f64;
         let to = x(arrow.to) as f64;
         let side = if to >= from { 1.0 } else { -1.0 };
-        let Some(ends) = arrow.ends else {
-            let x = from + side * 8.0;
-            let y = self.y(arrow.sent) as f64;
-            self.put(&format!("<path class=\"{class}\" d=\"M{x} {y} l{} 9\" stroke-dasharray=\"1 3\"/>", side * 26.0));
-            return;
-        };
+        let Some(ends) = arrow.ends else { return self.arrow_in_flight(arrow, style) };
         let top = self.y(arrow.sent) as f64;
         let bottom = self.y(ends) as f64;
         let mut start = (from + side * 6.0, top);
@@ -323,9 +330,45 @@ impl Pen<'_> {
             let x = end.0 + (start.0 - end.0) * back;
             let y = end.1 + (start.1 - end.1) * back - 3.0;
             let name = escaped(&style.name);
-            self.put(&format!(
-                "<text class=\"small {tip}\" x=\"{x:.0}\" y=\"{y:.0}\" text-anchor=\"middle\">{name}</text>"
-            ));
+            self.put(&format!("<text class=\"{tip}\" x=\"{x:.0}\" y=\"{y:.0}\" text-anchor=\"middle\">{name}</text>"));
+        }
+    }
+
+    /// A message that does not arrive: a dotted line that ends before the next lane.
+    fn arrow_in_flight(&mut self, arrow: &Arrow, style: &MessageStyle) {
+        let side = if arrow.to >= arrow.from { 1 } else { -1 };
+        let [from, y] = [x(arrow.from), self.y(arrow.sent)];
+        let end = from.saturating_add_signed(side * (LANE as isize * 3 / 4));
+        let tone = style.sort % TONES;
+        self.put(&format!("<path class=\"msg t{tone}\" d=\"M{from} {y}L{end} {}\" stroke-dasharray=\"1 3\"/>", y + 12));
+
+        // The messages of one step to one side share a line, which has the name of the first.
+        let mut flying = self.diagram.arrows.iter().filter(|other| other.ends.is_none() && other.sent == arrow.sent);
+        let first = flying.find(|other| other.from == arrow.from && (other.to >= other.from) == (side > 0));
+        if first == Some(arrow) && !style.name.is_empty() {
+            self.text("faint", (from.midpoint(end), y + 20), "middle", &style.name);
+        }
+    }
+
+    /// The late message: a thick line to the endnotes, which ends beside its receiver.
+    fn late_arrow(&mut self, arrow: &Arrow, style: &MessageStyle) {
+        let [from, top] = [x(arrow.from), self.y(arrow.sent)];
+        let end = x(arrow.to).saturating_add_signed(if arrow.to > arrow.from { -24 } else { 24 });
+        let bottom = self.y(self.rows() + 1);
+        self.put(&format!(
+            "<g class=\"warn\" stroke-width=\"2.6\"><path d=\"M{from} {top}L{end} {}\" stroke-dasharray=\"2 4\"/>\
+             <circle cx=\"{end}\" cy=\"{bottom}\" r=\"5\"/></g>",
+            bottom - 5
+        ));
+        self.text("warntip strong", (from.midpoint(end), top.midpoint(bottom)), "middle", &style.text);
+    }
+
+    /// An hourglass on the lane of each node that waits forever, with its label.
+    fn waits(&mut self) {
+        let y = self.y(self.rows() + 1);
+        for wait in &self.annotations.waits {
+            self.put(&mark("waits", x(wait.lane), y));
+            self.text("warntip strong", (x(wait.lane), y + 22), "middle", &cut(&wait.label, LANE / LETTER));
         }
     }
 
@@ -358,13 +401,13 @@ impl Pen<'_> {
             (_, 0) => log.name.clone(),
             (_, omitted) => format!("{}: {omitted} more", log.name),
         };
-        self.text("faint small", (x, y), "middle", &name);
+        self.text("faint", (x, y), "middle", &name);
 
         for (text, number) in &log.entries {
             let tone = number % TONES;
             self.put(&format!("<path class=\"entry t{tone}\" d=\"M{} {}h88v14h-88z\"/>", x - 44, y + 4));
             y += LINE;
-            self.text(&format!("small flat toned t{tone}"), (x, y), "middle", text);
+            self.text(&format!("flat toned t{tone}"), (x, y), "middle", text);
         }
     }
 
@@ -382,7 +425,9 @@ impl Pen<'_> {
 
     fn row_text(&mut self, row: usize, lines: &[TextLine]) {
         let y = self.y(row) + 4;
-        self.text("faint mono", (34, y), "end", &row.to_string());
+        if row <= self.rows() {
+            self.text("faint mono", (34, y), "end", &row.to_string());
+        }
         for (ix, (class, line)) in lines.iter().enumerate() {
             self.text(class, (labels_x(self.diagram), y + ix * LINE), "start", line);
         }
@@ -455,6 +500,7 @@ fn mark(kind: &str, x: usize, y: usize) -> String {
                 "<g {at}><rect class=\"badtip\" x=\"-8\" y=\"-8\" width=\"16\" height=\"16\" rx=\"3\"/><path class=\"node\" d=\"M-4 -4l8 8m0 -8l-8 8\"/></g>"
             )
         }
+        "waits" => format!("<path {at} class=\"warntip\" d=\"M-6 -8h12L-6 8h12z\"/>"),
         "forged" => format!("<path {at} class=\"badtip\" d=\"M0 -8L8 0L0 8L-8 0z\"/>"),
         "save" => format!("<path {at} class=\"node\" d=\"M-4 -3h8v7h-8zm2 0v3h4v-3\"/>"),
         "key" => format!("<path {at} class=\"key\" d=\"M-9 -7h18v14h-18z\"/>"),

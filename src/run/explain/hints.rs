@@ -105,7 +105,9 @@ pub(in crate::run) fn name_premises_of_progress(checked: &mut CheckResult, entry
     }
 
     for own in hints.progress_premises().iter().filter(|own| live.iter().any(|card| card.name == own.property)) {
-        let caveat = Caveat::new(Kind::Progress, own.premise).with_command(own.command);
+        // A model that cannot do without the premise has no command.
+        let bare = Caveat::new(Kind::Progress, own.premise);
+        let caveat = if own.command.is_empty() { bare } else { bare.with_command(own.command) };
         if !premises.contains(&caveat) {
             premises.push(caveat);
         }

@@ -6,6 +6,7 @@
 //! A word counts more if it is rare, if it is in the name and not only in the description, and if it follows the same word
 //! as in the query. A document need not have all words, because a guess is seldom wholly right.
 
+mod chinese;
 mod terms;
 
 use std::collections::BTreeMap;

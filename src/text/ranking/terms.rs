@@ -4,6 +4,8 @@ use std::sync::LazyLock;
 
 use quorate_core::nearest::is_slip;
 
+use super::chinese::translated;
+
 /// Words that say nothing about a subject.
 const FILLERS: &str = "a an and are as at be by can do does for from happen happens has have how i if in is it its may \
     must my of on or should still than that the then there this to under we what when whether which why will with";
@@ -75,9 +77,13 @@ const SYNONYMS: &[&str] = &[
 static SYNONYM_STEMS: LazyLock<Vec<Vec<String>>> =
     LazyLock::new(|| SYNONYMS.iter().map(|line| line.split(' ').map(stem).collect()).collect());
 
-/// The words of a text or a name, as they are written.
+/// The words of a text or a name, as they are written. Chinese terms become their English words.
 pub(crate) fn words(text: &str) -> impl Iterator<Item = &str> {
-    text.split(|letter: char| !letter.is_alphanumeric()).filter(|word| !word.is_empty())
+    let written = text.split(|letter: char| !letter.is_alphanumeric()).filter(|word| !word.is_empty());
+    written.flat_map(|word| {
+        let english = translated(word);
+        english.is_empty().then_some(word).into_iter().chain(english)
+    })
 }
 
 /// Whether a name says that something is absent, as `no-fencing` does.

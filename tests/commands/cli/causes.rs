@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use quorate::cluster::Instance;
 use quorate::model::NoOpDelivery;
-use quorate::system::{Action, Explain, PropertyKind, PropertySet, Successors, Word};
+use quorate::system::{Action, Explain, InFlight, PropertyKind, PropertySet, Successors, Word};
 use quorate::trace::{Labels, Trace, Written, steps};
 use quorate_test_support::effort::{first_seed, multiple};
 use serde_json::Value as Json;
@@ -139,6 +139,8 @@ fn verify(clause: &str, trace: &Trace) -> (&'static str, bool) {
     let (has, same) = (|words: &str| clause.contains(words), actual.same_states(&correct));
     if has("the protocol itself allows") {
         ("plain", trace.instance.deviations.is_empty() && trace.steps.iter().all(|one| !one.action.kind().is_fault()))
+    } else if has("is still in flight") {
+        ("late", is_late(clause, quoted[0], step.unwrap(), trace, &actual))
     } else if has("unavoidable") {
         let real = Followed::new(trace, |one| one.environment.no_op = NoOpDelivery::Consume);
         ("unavoidable", !real.escapes(&real.states[step.unwrap_or(0)], trace.kind, &mut BTreeSet::new()))
@@ -168,6 +170,38 @@ fn verify(clause: &str, trace: &Trace) -> (&'static str, bool) {
         };
         ("faults", clause.split(", ").all(is_there))
     }
+}
+
+/// Whether a message is in flight at the end, and the run has no violation if it arrives before `step`. A later step that is
+/// then disabled gives way to that of a new message between the same nodes, or is left out.
+fn is_late(clause: &str, message: &str, step: usize, trace: &Trace, run: &Followed) -> bool {
+    let subject = |one: &InFlight| format!("{} -> {}: {}", one.from, one.to, one.message);
+    let is_named = |one: &&InFlight| clause.starts_with(&format!("`{message}` from {} to {} is", one.from, one.to));
+    let network = run.system.snapshot(run.last()).network;
+    let Some(late) = network.iter().filter(is_named).find(|one| one.message.to_string() == message) else {
+        return false;
+    };
+
+    let sent = trace.start.network.iter().chain(trace.steps.iter().flat_map(|step| &step.sent));
+    let known = Vec::from_iter(sent.map(subject));
+    let is_new = |action: &str| action.contains(" -> ") && !known.iter().any(|one| action.ends_with(one));
+    let arrival = format!("deliver {}", subject(late));
+
+    let mut state = run.states[step - 1].clone();
+    for wanted in [arrival.clone()].into_iter().chain(trace.steps[step - 1..].iter().map(|one| one.action.to_string()))
+    {
+        let mut moves = run.moves(&state);
+        moves.retain(|(other, ..)| {
+            *other == wanted || is_new(other) && other.split(": ").next() == wanted.split(": ").next()
+        });
+        match moves.into_iter().min_by_key(|(other, ..)| (*other != wanted, other.clone())) {
+            Some((_, next, _)) if run.finds(&next) => return false,
+            Some((_, next, _)) => state = next,
+            None if wanted == arrival => return false,
+            None => {}
+        }
+    }
+    trace.steps.iter().all(|one| one.action.to_string() != arrival)
 }
 
 fn verify_difference(
@@ -269,6 +303,12 @@ fn a_deviation_in_the_condition_is_not_said_to_end_the_run() {
     assert_eq!(seen.get("not violated"), Some(&2), "{seen:?}");
 }
 
+#[test]
+fn a_message_that_is_called_late_prevents_the_violation() {
+    let seen = assert_true_causes("causes-late", 0..200);
+    assert!(seen.get("late").is_some_and(|count| *count >= 3), "{seen:?}");
+}
+
 mod nightly {
     use super::*;
 
@@ -277,6 +317,6 @@ mod nightly {
     fn every_clause_of_a_cause_is_true() {
         let seeds = (first_seed() as usize % 900_000..).take(800 * multiple() as usize);
         let seen = assert_true_causes("causes", seeds);
-        assert!(seen.len() >= 12, "some kinds of clause never occur: {seen:?}");
+        assert!(seen.len() >= 13, "some kinds of clause never occur: {seen:?}");
     }
 }

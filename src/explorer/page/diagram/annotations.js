@@ -1,8 +1,8 @@
-// What the server adds to a diagram: key steps, logs, the styles of arrows, the senders of lies, and remarks.
+// What the server adds to a diagram: key steps, logs, the styles of arrows, the senders of lies, remarks and endnotes.
 // @ts-check
 
 /** @type {Annotations} */
-const NONE = { key_rows: [], messages: [], forgers: {}, logs: [], remarks: {}, fields_read: [] };
+const NONE = { key_rows: [], messages: [], forgers: {}, logs: [], remarks: {}, fields_read: [], late: null, waits: [], endnotes: [] };
 /** The tones of arrows and of entries. None is red or amber, which mean a fault. */
 const TONES = [6, 2, 3, 5, 4];
 
@@ -27,14 +27,25 @@ export const isForger = (run, lane) => Object.values(annotationsOf(run).forgers)
 
 /** The arrows of the messages with their styles, and one from each sender of a lie. @type {(run: Run) => StyledArrow[]} */
 export function arrowsOf(run) {
-  const { messages, forgers } = annotationsOf(run);
-  const sent = run.diagram.arrows.map((arrow, index) => ({ ...arrow, ...messages[index], index }));
+  const { messages, forgers, late } = annotationsOf(run);
+  const sent = run.diagram.arrows.map((arrow, index) => ({ ...arrow, ...messages[index], index, is_late: index === late?.arrow }));
   const lies = Object.entries(forgers).flatMap(([key, senders]) => {
     const row = Number(key);
     const to = run.diagram.events[row - 1].lane ?? 0;
     return senders.map((from, at) => ({ from, to, sent: row, ends: row, kind: "forged", label: "", name: at ? "" : "forged" }));
   });
   return [...sent, ...lies];
+}
+
+/**
+ * The arrows without a broadcast of the violating step itself, which would only hide that step.
+ * @type {(run: Run) => StyledArrow[]}
+ */
+export function drawnArrows(run) {
+  const arrows = arrowsOf(run);
+  const endsInViolation = run.goal?.outcome === "violated" && run.goal.kind === "always";
+  const last = arrows.filter(({ sent, ends }) => ends === null && sent === run.steps.length);
+  return endsInViolation && last.length > 1 ? arrows.filter((arrow) => !last.includes(arrow)) : arrows;
 }
 
 /** The kind of mark on the lane that takes a step. @type {(run: Run, row: number) => string} */

@@ -8,6 +8,11 @@ const CLEARANCE = 13;
 /** The distance between a mark and the tip of its own arrow. */
 const GAP = 8;
 
+/** How far a message that never arrives moves down. */
+const FLIGHT_DROP = 14;
+/** The distance between the end of the late message and the lane of its receiver. */
+const LATE_GAP = 20;
+
 const endsInLoss = ({ kind }) => kind === "drop" || kind === "lost";
 
 function touchesMark([x1, y1], [x2, y2], arrow, grid) {
@@ -19,13 +24,21 @@ function touchesMark([x1, y1], [x2, y2], arrow, grid) {
   return false;
 }
 
+/** The end of a message that never arrives: before the lane of its receiver. The late one stays on its way through all steps. */
+function endOfFlight(arrow, grid) {
+  const [from, to] = [grid.x(arrow.from), grid.x(arrow.to)];
+  const side = to > from ? 1 : -1;
+  if (arrow.is_late) return [to - side * LATE_GAP, grid.endMark];
+  return [to - side * grid.laneWidth * 0.3, grid.y(arrow.sent) + FLIGHT_DROP];
+}
+
 /** The corners of an arrow. A detour runs between two lanes and crosses in its last row, which has no other mark. */
 export function route(arrow, grid) {
   const isLost = endsInLoss(arrow);
   const [from, to] = [grid.x(arrow.from), grid.x(arrow.to)];
   const side = to >= from ? 1 : -1;
   const start = [from, grid.y(arrow.sent)];
-  if (arrow.ends === null) return [[from + side * 6, start[1]], [from + side * 18, start[1] + 6]];
+  if (arrow.ends === null) return [start, endOfFlight(arrow, grid)];
   const end = [isLost ? to - (from === to ? -1 : side) * grid.laneWidth / 2 : to, grid.y(arrow.ends)];
   // A crash that loses a message has its own mark in the last row.
   const crossesOwnRow = isLost && ![null, to].includes(grid.markX(arrow.ends));
@@ -44,7 +57,12 @@ export function Arrow({ arrow, weight, isSelected, isDim, loss, inject }) {
     .filter(Boolean).join(" ");
   const target = loss && html`
     <path class="loss-target" d=${`M${points.join(" L")}`} onClick=${() => inject(loss)}><title>${loss.title}</title></path>`;
-  if (arrow.ends === null) return html`<path class=${classes} d=${`M${points.join(" L")}`} />${target}`;
+  if (arrow.ends === null) {
+    const [cx, cy] = points[1];
+    return html`<g class=${arrow.is_late ? "arrow late" : "arrow fly"}>
+      <path d=${`M${points.join(" L")}`} /><circle cx=${cx} cy=${cy} r=${arrow.is_late ? 6 : 3} />
+    </g>${target}`;
+  }
   const isLost = endsInLoss(arrow);
   const [[x0, y0], [x, y]] = points.slice(-2);
   const angle = Math.atan2(y - y0, x - x0);
@@ -55,6 +73,6 @@ export function Arrow({ arrow, weight, isSelected, isDim, loss, inject }) {
     ${arrow.kind === "duplicate" && html`<path class="twin" d=${path} transform="translate(1 -4)" />`}
     ${isLost
       ? html`<path class="cross" d=${`M${x - 5} ${y - 5}l10 10m0 -10l-10 10`} />`
-      : html`<path class="tip" d="M2 0l-8 -4v8z" transform=${`translate(${tip}) rotate(${angle * 180 / Math.PI})`} />`}
+      : html`<path class="tip" d="M2 0l-10 -4.6v9.2z" transform=${`translate(${tip}) rotate(${angle * 180 / Math.PI})`} />`}
   </g>${target}`;
 }

@@ -6,8 +6,9 @@
 import { useLayoutEffect, useMemo, useRef, useState } from "preact/hooks";
 import { html, equal } from "quorate/words";
 import { useListener } from "quorate/hooks";
-import { annotationsOf, arrowsOf, markOf, showsSaves, weightOf } from "quorate/diagram/annotations";
+import { annotationsOf, drawnArrows, markOf, showsSaves, weightOf } from "quorate/diagram/annotations";
 import { Arrow, route } from "quorate/diagram/arrows";
+import { Endnotes, Waits } from "quorate/diagram/endnotes";
 import { CrashTargets, lossAt } from "quorate/diagram/faults";
 import { nodeAt } from "quorate/fields";
 import { LABEL_CHARACTER, laneLabels, namesOn, wrapped } from "quorate/diagram/lanes";
@@ -18,24 +19,27 @@ import { Leases, leasesOf } from "quorate/diagram/leases";
 import { Logs } from "quorate/diagram/logs";
 import { Mark } from "quorate/diagram/marks";
 import { Names } from "quorate/diagram/names";
-import { CHARACTER, NARROW_LABELS, linesOf } from "quorate/diagram/rows";
+import { END_MARK, NARROW_LABELS, linesOf } from "quorate/diagram/rows";
 
 // In pixels.
 /** The height of a usual line. */
 const LINE = 28;
 /** The height of the names above the lanes. */
-const HEADS_MAX = 98;
+const HEADS_MAX = 70;
 const LEFT = 46;
+/** The width of a character in the name of a lane. */
+const HEAD_CHARACTER = 7.9;
 const LANE_MIN = 16;
 /** An arrow can pass between the marks of two such lanes. Only a phone gets narrower ones. */
 const LANE_CLEAR = 28;
 /** A word of nine letters fits such a lane. */
-const LANE_WORD = 56;
-const LANE_USUAL = 120;
-const LANE_MAX = 128;
-/** What the texts of the steps keep when lanes grow for whole labels, and for whole words. */
-const LABELS_USUAL = 390;
+const LANE_WORD = 64;
+const LANE_MAX = 220;
+/** What the texts of the steps keep if the lanes need no more, and when they grow for whole words. */
+const LABELS_USUAL = 460;
 const LABELS_TIGHT = 320;
+/** The lanes take at least this share of the width. */
+const LANES_SHARE = 0.42;
 const LABELS_MIN = 130;
 const PAPER_WIDTH = 700;
 /** The lines of a short run grow to fill this in a file. */
@@ -70,7 +74,7 @@ function useViewport(ref, paperWidth) {
 
 /** The width at which some texts fit a lane, as far as that leaves `rest` for the steps. */
 function widthFor(needs, laneCount, width, rest) {
-  const room = Math.max(width * 0.4, width - LEFT - rest) / laneCount;
+  const room = Math.max(width * LANES_SHARE, width - LEFT - rest) / laneCount;
   return Math.min(LANE_MAX, room, Math.ceil(Math.max(0, ...needs)));
 }
 
@@ -78,32 +82,32 @@ function widthFor(needs, laneCount, width, rest) {
 function columnsOf(run, hidden, width) {
   const lanes = run.nodes.map((_, lane) => lane).filter((lane) => !hidden.includes(lane));
   const labels = namesOn(run, lanes);
-  // Slanted names cost a row of the run, and a wrapped label half a row. A broken word is hard to read.
-  const whole = [...lanes.map((lane) => run.nodes[lane].length * CHARACTER + 4), ...labels.map(({ length }) => length * LABEL_CHARACTER)];
+  // Slanted names cost a row of the run. A broken word is hard to read.
+  const heads = lanes.map((lane) => run.nodes[lane].length * HEAD_CHARACTER + 4);
   const words = labels.flatMap((label) => label.split(" ")).map(({ length }) => length * LABEL_CHARACTER);
   const laneWidth = Math.floor(Math.max(
     LANE_MIN,
     widthFor([LANE_CLEAR], lanes.length, width, LABELS_MIN + 10),
     Math.min(LANE_WORD, widthFor(words, lanes.length, width, LABELS_MIN + 10)),
-    Math.min(LANE_USUAL, (width * 0.38) / lanes.length),
-    widthFor(whole, lanes.length, width, LABELS_USUAL),
+    widthFor([LANE_MAX], lanes.length, width, LABELS_USUAL),
+    widthFor(heads, lanes.length, width, LABELS_TIGHT),
     widthFor(words, lanes.length, width, LABELS_TIGHT),
   ));
   const labelLines = Math.max(0, ...labels.map((name) => wrapped(name, laneWidth).length));
   const x = (lane) => (lanes.includes(lane) ? LEFT + (lanes.indexOf(lane) + 0.5) * laneWidth : null);
   const margin = leasesOf(run)[lanes.at(-1)].some(({ slot }) => slot > 0) ? laneWidth / 2 : 10;
-  return { lanes, laneWidth, labelLines, x, width: LEFT + lanes.length * laneWidth + margin };
+  return { lanes, laneWidth, labelLines, x, left: LEFT, width: LEFT + lanes.length * laneWidth + margin };
 }
 
 /** The same with the positions of rows. The mark of a row without a line of its own is at null. */
-function gridOf(run, columns, { lines, lineOf, height }) {
+function gridOf(run, columns, { lines, lineOf, end, height }) {
   const line = (row) => lines[lineOf[row]];
   const isFolded = (row) => Boolean(line(row).label);
   const onlySends = (row) => !isFolded(row) && row < line(row).to;
   const middle = (own) => Math.min(own.height / 2, own.height - own.below);
   const y = (row) => (row === null ? height : line(row).top + (onlySends(row) ? 5 : middle(line(row))));
   const markX = (row) => (row === 0 || isFolded(row) || onlySends(row) ? null : columns.x(run.diagram.events[row - 1].lane));
-  return { ...columns, line, y, isFolded, markX, height };
+  return { ...columns, line, y, isFolded, markX, end, endMark: end + END_MARK, height };
 }
 
 /** `inject` adds a fault, if the page can. With `paperWidth`, the diagram is for a file, and no step is selected. */
@@ -134,7 +138,8 @@ export function Diagram({ run, cause, row, select, view, hidden, toggleLane, mat
   useLayoutEffect(() => {
     const element = ref.current;
     const line = grid.line(row);
-    const lowest = line.top + line.height + LINE + element.firstChild.offsetHeight - element.clientHeight;
+    const bottom = row === run.steps.length ? grid.height : line.top + line.height + LINE;
+    const lowest = bottom + element.firstChild.offsetHeight - element.clientHeight;
     element.scrollTop = Math.max(lowest, Math.min(element.scrollTop, line.top - LINE));
   }, [row, folds, height, width]);
   const shown = layout.lines.filter((line) => (line.top >= first && line.top <= last) || line.to === row);
@@ -166,6 +171,7 @@ export function Diagram({ run, cause, row, select, view, hidden, toggleLane, mat
       <div class=${labelWidth < NARROW_LABELS ? "rows narrow" : "rows"} role="listbox" tabindex="0" aria-label="Steps" aria-activedescendant=${`step-${row}`}
         style=${{ height: `${grid.height}px`, minWidth }}>
         ${shown.map(renderLine)}
+        <${Endnotes} run=${run} grid=${grid} />
         <${Drawing} ...${{ run, grid, shown, row, select, isDim, isVisible, inject }} />
       </div>
     </div>`;
@@ -177,7 +183,7 @@ function LaneHeads({ run, row, grid, toggleLane, minWidth }) {
     const halt = run.diagram.spans.find((span) => span.lane === lane && span.from <= row && row < (span.to ?? Infinity));
     return halt ? { name: halt.what, tone: "bad" } : laneLabels(run)[lane][row];
   });
-  const longest = Math.min(16, Math.max(...grid.lanes.map((lane) => names[lane].length))) * CHARACTER;
+  const longest = Math.min(16, Math.max(...grid.lanes.map((lane) => names[lane].length))) * HEAD_CHARACTER;
   const isSlanted = longest + 4 > grid.laneWidth;
   const phaseHeight = Math.max(grid.labelLines, run.diagram.spans.length > 0) * LABEL_LINE + 2;
   const height = `${(isSlanted ? longest / 2 + 24 : 28) + phaseHeight}px`;
@@ -200,7 +206,7 @@ function Label({ run, row, cause, isReply }) {
   const record = run.explanation?.records?.[row - 1];
   const [before, behind] = record ? note.split(record) : [note];
   return html`
-    <div class="label" title=${[run.steps[row - 1]?.sentence, note].filter(Boolean).join("\n")}>
+    <div class="label" title=${[run.steps[row - 1]?.sentence, run.diagram.events[row - 1]?.note].filter(Boolean).join("\n")}>
       <div>${who && html`<span class="who">${who} </span>`}<span class="what">${what}</span></div>
       ${note && html`<div class="note">${before}${behind !== undefined && html`<b class="recorded">${record}</b>`}${behind}</div>`}
       ${annotationsOf(run).remarks[row]?.map((remark) => html`<div class="remark">${remark}</div>`)}
@@ -211,12 +217,12 @@ function Label({ run, row, cause, isReply }) {
 function Drawing({ run, grid, shown, row, select, isDim, isVisible, inject }) {
   const { diagram } = run;
   const { x, y } = grid;
-  const hasArrow = (arrow) => isVisible(arrow.sent, arrow.ends) && x(arrow.from) !== null && x(arrow.to) !== null
-    && !grid.isFolded(arrow.ends ?? arrow.sent) && arrow.kind !== "cut";
+  const hasArrow = (arrow) => isVisible(arrow.sent, arrow.is_late ? run.steps.length : arrow.ends) && x(arrow.from) !== null && x(arrow.to) !== null
+    && (arrow.is_late || !grid.isFolded(arrow.ends ?? arrow.sent)) && arrow.kind !== "cut";
   const freeSide = (at) => (diagram.arrows.some(({ ends, from, to }) => ends === at && from > to) ? -1 : 1);
   const marked = shown.map((line) => line.to).filter((at) => grid.markX(at) !== null);
   const rows = shown.filter((line) => !line.label).map((line) => line.to);
-  const arrows = useMemo(() => arrowsOf(run), [run]).filter(hasArrow).map((arrow) => ({ ...arrow, points: route(arrow, grid) }));
+  const arrows = useMemo(() => drawnArrows(run), [run]).filter(hasArrow).map((arrow) => ({ ...arrow, points: route(arrow, grid) }));
   const hasSaves = showsSaves(run);
   return html`<svg class="drawing" width=${grid.width} height=${grid.height} aria-hidden="true">
     ${diagram.bands.map((band) => html`<${Partition} band=${band} arrows=${diagram.arrows} grid=${grid} />`)}
@@ -230,8 +236,9 @@ function Drawing({ run, grid, shown, row, select, isDim, isVisible, inject }) {
       <${Arrow} arrow=${arrow} weight=${weightOf(run, arrow.ends)} isSelected=${arrow.ends === row} isDim=${isDim(arrow.ends)}
         loss=${inject && lossAt(run, arrow)} inject=${inject} />`)}
     ${arrows.filter(({ kind }) => kind === "forged").map(({ from, sent }) => html`<${Mark} kind="forged" x=${x(from)} y=${y(sent)} />`)}
-    ${diagram.loop_to !== null && html`<${Loop} top=${grid.line(diagram.loop_to + 1).top} bottom=${grid.height - 4} />`}
+    ${diagram.loop_to !== null && html`<${Loop} top=${grid.line(diagram.loop_to + 1).top} bottom=${grid.end - 4} />`}
     <${Phases} ...${{ run, grid, isVisible }} areNames />
+    <${Waits} run=${run} grid=${grid} />
     <${Logs} ...${{ run, grid, rows }} />
     <${Names} ...${{ run, grid, rows }} arrows=${arrows.filter(({ ends }) => !isDim(ends))} />
     ${marked.map((at) => html`<g key=${at} data-row=${at} class=${isDim(at) ? "dim" : weightOf(run, at)} onClick=${() => select(at)}>
@@ -251,7 +258,7 @@ function Partition({ band, arrows, grid }) {
   return html`<g class="band">
     <rect x=${LEFT} y=${top} width=${grid.lanes.length * grid.laneWidth} height=${bottom - top} />
     ${borders.map((lane) => grid.x(lane) - grid.laneWidth / 2).map((x) => html`
-      <line x1=${x} x2=${x} y1=${top} y2=${bottom} />`)}
+      <line x1=${x} x2=${x} y1=${top} y2=${bottom} /><text x=${x} y=${top - 3}>partition</text>`)}
     ${links.map(({ from, to }, at) => html`
       <${CutLink} from=${grid.x(from)} to=${grid.x(to)} y=${top + LINE * ((at + 1) / (links.length + 1) - 0.5)} />`)}
   </g>`;

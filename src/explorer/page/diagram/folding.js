@@ -2,6 +2,7 @@
 
 import { nameOf, plural, wordsOf } from "quorate/words";
 import { annotationsOf } from "quorate/diagram/annotations";
+import { tickNote } from "quorate/diagram/leases";
 
 /** Up to this length, only ticks are folded. */
 const SHORT_RUN = 15;
@@ -16,11 +17,12 @@ export function causalPast(diagram, rows) {
   return past;
 }
 
-/** Rows that are never folded: key steps, faults, restarts, the cause, violations, and the ends of the run and of its loop. */
+/** Rows that are never folded: key steps, faults, restarts, the cause, the sending of a late message, violations, and the ends of the run and of its loop. */
 function keyRows(run, cause) {
   const faults = run.steps.flatMap((step, at) => (step.fault || step.kind === "restart" ? [at + 1] : []));
   const violations = run.diagram.flags.filter((flag) => !flag.witness).map((flag) => flag.row);
-  return new Set([...annotationsOf(run).key_rows, ...faults, ...violations, cause?.diverges, cause?.unavoidable,
+  const { key_rows: keys, late } = annotationsOf(run);
+  return new Set([...keys, late && run.diagram.arrows[late.arrow].sent, ...faults, ...violations, cause?.diverges, cause?.unavoidable,
     run.explanation?.trapped_at, run.diagram.loop_to, run.steps.length]);
 }
 
@@ -73,7 +75,7 @@ export function foldsOf(run, cause, { auto, local }) {
   const ticks = (from) => {
     const fold = stretch(from, 2, (at) => events[at - 1].kind === "tick", (count) => `${count} ticks pass`);
     const now = run.explanation?.clock?.[fold.to]?.now;
-    return now ? { ...fold, label: `${fold.label}, now ${now}`, note: events[fold.to - 1].note } : fold;
+    return now ? { ...fold, label: `${fold.label}, now ${now}`, note: tickNote(run, fold.to, events[fold.to - 1].note) } : fold;
   };
   const folds = [];
   for (let row = 1; row <= events.length; row += 1) {

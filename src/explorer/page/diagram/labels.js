@@ -1,6 +1,7 @@
 // The text beside a step in the diagram.
 
 import { annotationsOf } from "quorate/diagram/annotations";
+import { tickNote } from "quorate/diagram/leases";
 
 const MESSAGE_FAULTS = { deliver: "", drop: "LOST ", duplicate: "DUPLICATED " };
 
@@ -9,6 +10,7 @@ export function headline(run, row, isReply = false) {
   if (row === 0) return { who: "", what: "start", note: "" };
   const { kind, action, subject } = run.steps[row - 1];
   const { lane, label, note } = run.diagram.events[row - 1];
+  if (kind === "tick") return { who: "", what: label, note: tickNote(run, row, note) };
   const forgers = annotationsOf(run).forgers[row]?.map((at) => run.nodes[at]);
   if (forgers) return { who: `${forgers.join(", ") || "a Byzantine node"} → ${run.nodes[lane]}`, what: label, note };
   const request = kind === "request" && run.diagram.arrows.find(({ ends }) => ends === row);

@@ -19,7 +19,7 @@ const TONES = 6;
 /** A longer value does not fit a lane. */
 const VALUE_CHARS_MAX = 20;
 /** The width of a character of a label, in pixels. */
-export const LABEL_CHARACTER = 6.2;
+export const LABEL_CHARACTER = 7;
 /** A narrower lane has only its colours. */
 export const LABELLED_LANE_MIN = 36;
 
@@ -191,7 +191,7 @@ export const namesOn = (run, lanes) =>
 
 /**
  * A label as lines that fit a lane. It breaks at spaces, outside brackets if it can, and after punctuation.
- * A word that is still wider than the lane is cut.
+ * A word that is still wider than the lane by more than a letter is cut.
  * @type {(name: string, laneWidth: number) => string[]}
  */
 export function wrapped(name, laneWidth) {
@@ -200,7 +200,7 @@ export function wrapped(name, laneWidth) {
   const words = `\\S.{0,${limit - 1}}(?= |$)`;
   const outsideBrackets = `${words}(?![^[]*\\])`;
   const partOfWord = `\\S{1,${limit - 1}}[_.-]|\\S{1,${limit}}(?=\\[)|\\S+`;
-  return name.match(new RegExp([outsideBrackets, words, partOfWord].join("|"), "gu"))?.map((line) => cut(line, limit)) ?? [];
+  return name.match(new RegExp([outsideBrackets, words, partOfWord].join("|"), "gu"))?.map((line) => cut(line, limit + 1)) ?? [];
 }
 
 /** The most lines of a label that begins in a row. @type {(run: Run, row: number, lanes: number[], laneWidth: number) => number} */

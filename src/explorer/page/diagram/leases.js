@@ -1,12 +1,16 @@
 // What runs out with time, as bars beside the lanes: timers with a duration, and fields that count down.
+//
+// A node may have many timers, and most never fire. So a timer has a bar only if it fires in a key step, or as the last timeout
+// of its node. In a run without key steps, each timer that fires has one.
 // @ts-check
 
 import { html } from "quorate/words";
+import { weightOf } from "quorate/diagram/annotations";
 import { groupWith, nodeAt } from "quorate/fields";
 
 /**
  * `left` has what is left in each row from `from` on. Bars of one lane that overlap have different slots.
- * @typedef {{ name: string, from: number, to: number | null, left: string[], slot: number }} Bar
+ * @typedef {{ name: string, from: number, to: number | null, left: string[], slot: number, isField: boolean }} Bar
  */
 
 // In pixels.
@@ -42,14 +46,34 @@ function barsOf(run, lane, clock) {
     for (const { node, label, ticks } of timers) if (node === run.nodes[lane]) running.set(label, `${ticks}`);
     for (const bar of bars) if (bar.to === null && !running.has(bar.name)) bar.to = row;
     for (const [name, left] of running) {
-      const open = bars.filter(({ to }) => to === null);
-      const slots = open.map((bar) => bar.slot);
-      const slot = [...slots.keys()].find((free) => !slots.includes(free)) ?? slots.length;
-      const bar = open.find((one) => one.name === name);
+      const bar = bars.find((one) => one.to === null && one.name === name);
       if (bar) bar.left.push(left);
-      else bars.push({ name, from: row, to: null, left: [left], slot });
+      else bars.push({ name, from: row, to: null, left: [left], slot: 0, isField: fields.includes(name) });
     }
   });
+  return inSlots(bars.filter((bar) => bar.isField || matters(run, lane, bar)));
+}
+
+/** @type {(run: Run, lane: number, bar: Bar) => boolean} */
+function matters(run, lane, { name, from, to }) {
+  const { events } = run.diagram;
+  const lastTimeout = events.findLastIndex((event) => event.lane === lane && event.kind === "timeout") + 1;
+  // A timer that is set again when it fires has one bar.
+  return events.slice(from, to ?? Infinity).some((event, at) => {
+    const row = from + at + 1;
+    return event.lane === lane && event.label.endsWith(name) && (row === lastTimeout || weightOf(run, row) !== "minor");
+  });
+}
+
+/** Gives each bar the first slot that no earlier one still has. @type {(bars: Bar[]) => Bar[]} */
+function inSlots(bars) {
+  /** By slot: the row in which it is free again. @type {number[]} */
+  const ends = [];
+  for (const bar of bars) {
+    const free = ends.findIndex((end) => end <= bar.from);
+    bar.slot = free < 0 ? ends.length : free;
+    ends[bar.slot] = bar.to ?? Infinity;
+  }
   return bars;
 }
 
@@ -59,6 +83,22 @@ export function leasesOf(run) {
   const byLane = cache.get(run) ?? run.nodes.map((_, lane) => barsOf(run, lane, clock));
   cache.set(run, byLane);
   return byLane;
+}
+
+/**
+ * The note of a tick. It names only the timers that have a bar, that fire in the next step, or that a pause holds up.
+ * @type {(run: Run, row: number, note: string) => string}
+ */
+export function tickNote(run, row, note) {
+  const timers = run.explanation?.clock?.[row]?.timers ?? [];
+  const next = run.diagram.events[row];
+  const shown = timers.filter(({ node, label }) => {
+    const lane = run.nodes.indexOf(node);
+    if (lane < 0) return true;
+    const hasBar = leasesOf(run)[lane].some(({ name, from, to }) => name === label && from <= row && row < (to ?? Infinity));
+    return hasBar || nodeAt(run, row, lane).paused || (next?.lane === lane && next.label.endsWith(label));
+  });
+  return shown.length === timers.length ? note : shown.map(({ node, label, due }) => `${node}: ${label} ${due}`).join("; ");
 }
 
 /** The CSS class for each name of a bar. @type {(run: Run) => Map<string, string>} */

@@ -9,7 +9,7 @@ import { LABEL_LINE } from "quorate/diagram/phases";
 /** @typedef {{ text: string, width: number, tone?: string }} Cell Only an entry has a tone. */
 
 // In pixels.
-const LOG_LINE = 15;
+const LOG_LINE = 18;
 const CELL_PADDING = 6;
 /** From the centre of a mark to what is written below it. */
 export const BELOW_MARK = 8;
@@ -72,6 +72,6 @@ export function logCellsAt(run, row, grid) {
 export function Logs({ run, grid, rows }) {
   return rows.flatMap((row) => logCellsAt(run, row, grid).map(({ text, tone, x, y, width, height }) => html`
     <g class=${tone ? `log entry ${tone}` : "log"} data-after=${row}>
-      <rect x=${x} y=${y} width=${width} height=${height} rx="2" /><text x=${x + width / 2} y=${y + 10}>${text}</text>
+      <rect x=${x} y=${y} width=${width} height=${height} rx="2" /><text x=${x + width / 2} y=${y + 12}>${text}</text>
     </g>`));
 }

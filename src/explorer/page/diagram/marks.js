@@ -1,7 +1,7 @@
 // The marks of steps, and their legend. Each has its own shape, so none depends on colour.
 
 import { cut, html } from "quorate/words";
-import { annotationsOf, showsSaves } from "quorate/diagram/annotations";
+import { annotationsOf, drawnArrows, showsSaves } from "quorate/diagram/annotations";
 import { leaseTones } from "quorate/diagram/leases";
 
 /** The bars that the legend names. */
@@ -36,6 +36,7 @@ const MARKS = {
   drift: ["drift", "clock drift", () => html`<path d="M-8 2q4 -8 8 0t8 0" />`],
   corrupt: ["corrupt", "corruption", () => html`<path d="M0 -8.5L8.5 6.5H-8.5z" />`],
   save: ["save", "save", () => html`<path d="M-4 -3.5h6l2 2v5.5h-8zM-2 4v-3h4v3" />`],
+  waits: ["waits", "waits forever", () => html`<circle r="11" /><path d="M-4.5 -6.5h9L-4.5 6.5h9z" />`],
   record: ["record", "history", () => html`<circle r="9" />`],
 };
 
@@ -44,7 +45,8 @@ const LINES = {
   reply: ["arrow reply tone-0", "reply", () => html`<path class="shaft" d="M-10 0h20" />`],
   drop: ["arrow drop", "lost", () => html`<path class="cross" d="M-5 -5l10 10m0 -10l-10 10" />`],
   duplicate: ["arrow", "duplicated", () => html`<path d="M-9 2h18M-9 -2h18" />`],
-  fly: ["", "still in flight", () => html`<path class="fly" d="M-9 -4l18 8" />`],
+  fly: ["arrow fly", "not delivered in this run", () => html`<path d="M-10 0h14" /><circle cx="6" r="3" />`],
+  late: ["arrow late", "too late to prevent the violation", () => html`<path d="M-10 0h10" /><circle cx="4" r="4.5" />`],
   cut: ["cut-link", "cut link", () => html`<path d="M-9 0h4m3 0H8l-7 -4m0 8L8 0m0 -5v10" />`],
   partition: ["band", "partition", () => html`<rect x="-9" y="-9" width="18" height="18" /><line y1="-9" y2="9" />`],
 };
@@ -63,7 +65,8 @@ export const Icon = ({ kind }) => icon(MARKS[kind] ?? LINES[kind] ?? MARKS.fault
 /** The marks that occur in a diagram. */
 export function Legend({ run }) {
   const { diagram } = run;
-  const kinds = new Set([...diagram.events, ...diagram.arrows].map(({ kind }) => (kind === "lost" ? "drop" : kind)));
+  const arrows = drawnArrows(run).map((arrow) => (arrow.is_late ? { kind: "late" } : arrow));
+  const kinds = new Set([...diagram.events, ...arrows].map(({ kind }) => (kind === "lost" ? "drop" : kind)));
   const { key_rows: keys, messages, forgers } = annotationsOf(run);
   if (keys.length > 0) kinds.add("key");
   if (messages.some((style) => style.is_reply)) kinds.add("reply");

@@ -1,23 +1,31 @@
 // The names on the arrows. Each takes the free place that is nearest to the middle of its arrow.
 //
-// Key steps choose first. An arrow without a free place gets no name, and its row still has the whole message.
+// The late message and the key steps choose first, and messages that never arrive last. A name has the values of its
+// message if there is room. Otherwise it is shortened, and its row still has the whole message.
 // @ts-check
 
-import { html } from "quorate/words";
+import { cut, html } from "quorate/words";
 import { annotationsOf, toneOf, weightOf } from "quorate/diagram/annotations";
 import { LABEL_CHARACTER, laneLabels, wrapped } from "quorate/diagram/lanes";
 import { BELOW_MARK, logCellsAt } from "quorate/diagram/logs";
 import { LABEL_LINE } from "quorate/diagram/phases";
 
 /** @typedef {StyledArrow & { points: [number, number][] }} RoutedArrow */
+/** @typedef {{ lines: string[], x: number, y: number, angle: number, boxes: Box[] }} Place Its centre, and the boxes that cover it. */
 
 // In pixels.
-const NAME_CHARACTER = 5.6;
-const MARK_SIZE = 15;
+const NAME_CHARACTER = 6.8;
+const MARK_SIZE = 16;
 /** Above the line, on it, and below it. */
-const OFFSETS = [-6, 0, 7, -11];
+const OFFSETS = [-8, 9, 0, -16];
 /** The places that are tried, as shares of the last stretch of an arrow. */
 const SHARES = [0.5, 0.6, 0.4, 0.7, 0.3, 0.8, 0.2];
+/** A name follows an arrow that is no steeper, so that the two do not cross. In radians. */
+const SLANT_MAX = 0.4;
+/** A slanted name is covered by boxes of about this width. */
+const BOX_WIDTH = 30;
+/** The lengths to which a name is cut if it does not fit. */
+const SHORT_LENGTHS = [14, 9, 6];
 
 /** @type {(x: number, y: number, width: number, height: number) => Box} */
 const around = (x, y, width, height) => ({ x: x - width / 2, y: y - height / 2, width, height });
@@ -38,29 +46,75 @@ function obstaclesAt(run, row, grid) {
   return [...labels, ...logCellsAt(run, row, grid), ...marks.map((x) => around(x, y, MARK_SIZE, MARK_SIZE))];
 }
 
-/** The places for a text along an arrow, the best first. @type {(arrow: RoutedArrow, text: string) => (Box & { text: string })[]} */
-function placesOn({ points }, text) {
+/** A text in two lines of about equal length, or in one if it has no space. @type {(text: string) => string[]} */
+function halves(text) {
+  const spaces = [...text.matchAll(/ /g)].map(({ index }) => index);
+  const [middle] = spaces.sort((a, b) => Math.abs(2 * a - text.length) - Math.abs(2 * b - text.length));
+  return middle === undefined ? [text] : [text.slice(0, middle), text.slice(middle + 1)];
+}
+
+/** What an arrow may say, the best first. A text with values must not be longer than its arrow is wide. @type {(arrow: RoutedArrow) => string[][]} */
+function wordingsOf({ name = "", text = name, points, ends, is_late: isLate }) {
+  const width = Math.abs(points[points.length - 1][0] - points[0][0]);
+  const fits = isLate || text.length * NAME_CHARACTER <= width;
+  const shortened = ends === null && !isLate ? [] : SHORT_LENGTHS.map((length) => [cut(name, length)]);
+  return [...(fits ? [[text]] : []), [name], halves(name), ...shortened];
+}
+
+/** The places for some lines along an arrow, the best first. @type {(arrow: RoutedArrow, lines: string[]) => Place[]} */
+function placesOn({ points }, lines) {
   const [[x0, y0], [x1, y1]] = points.slice(-2);
-  return OFFSETS.flatMap((offset) => SHARES.map((share) =>
-    ({ text, ...around(x0 + (x1 - x0) * share, y0 + (y1 - y0) * share + offset, text.length * NAME_CHARACTER, LABEL_LINE - 1) })));
+  const width = Math.max(...lines.map(({ length }) => length)) * NAME_CHARACTER;
+  const slope = Math.atan((y1 - y0) / (x1 - x0));
+  const angle = Math.abs(slope) <= SLANT_MAX ? slope : 0;
+  const count = angle ? Math.ceil(width / BOX_WIDTH) : 1;
+  const distances = Array.from({ length: count }, (_, at) => width * ((at + 0.5) / count - 0.5));
+
+  return OFFSETS.flatMap((offset) => SHARES.map((share) => {
+    const [x, y] = [x0 + (x1 - x0) * share, y0 + (y1 - y0) * share + offset];
+    const boxes = distances.map((along) =>
+      around(x + along * Math.cos(angle), y + along * Math.sin(angle), width / count, lines.length * LABEL_LINE - 1));
+    return { lines, x, y, angle, boxes };
+  }));
+}
+
+/** The lower, the earlier an arrow chooses its place. @type {(run: Run, arrow: RoutedArrow) => number} */
+function rankOf(run, arrow) {
+  if (arrow.is_late) return 0;
+  if (arrow.ends === null) return 3;
+  return weightOf(run, arrow.ends) === "key" ? 1 : 2;
+}
+
+/** @type {(run: Run, arrow: RoutedArrow) => string} */
+function classOf(run, arrow) {
+  if (arrow.ends === null) return arrow.is_late ? "late" : "fly";
+  const isBad = ["forged", "drop", "lost"].includes(arrow.kind);
+  return `${isBad ? "tone-bad" : toneOf(arrow.sort ?? 0)} ${weightOf(run, arrow.ends)}`;
 }
 
 /** @param {{ run: Run, grid: Grid, rows: number[], arrows: RoutedArrow[] }} props */
 export function Names({ run, grid, rows, arrows }) {
   const taken = rows.flatMap((row) => obstaclesAt(run, row, grid));
-  const keysFirst = arrows.toSorted((a, b) => Number(weightOf(run, b.ends) === "key") - Number(weightOf(run, a.ends) === "key"));
+  const isFree = (/** @type {Box} */ box) =>
+    box.x > grid.left && box.x + box.width < grid.width && !taken.some((other) => overlap(box, other));
+  // A copy that never arrives needs no name if another message of its broadcast has one.
+  const named = new Set();
 
   const names = [];
-  for (const arrow of keysFirst) {
-    if (!arrow.name || arrow.ends === null) continue;
-    const texts = [arrow.name, arrow.name.split(" ")[0]];
-    const place = texts.flatMap((text) => placesOn(arrow, text))
-      .find((box) => box.x + box.width < grid.width && !taken.some((other) => overlap(box, other)));
+  for (const arrow of arrows.filter(({ name }) => name).sort((a, b) => rankOf(run, a) - rankOf(run, b))) {
+    const broadcast = `${arrow.sent} ${arrow.from} ${arrow.to > arrow.from} ${arrow.name}`;
+    if (arrow.ends === null && named.has(broadcast)) continue;
+
+    let place;
+    for (const lines of wordingsOf(arrow)) place ??= placesOn(arrow, lines).find(({ boxes }) => boxes.every(isFree));
     if (!place) continue;
 
-    taken.push(place);
-    const tone = arrow.kind === "forged" ? "tone-bad" : toneOf(arrow.sort ?? 0);
-    names.push(html`<text class=${`arrow-name ${tone} ${weightOf(run, arrow.ends)}`} x=${place.x + place.width / 2} y=${place.y + 8}>${place.text}</text>`);
+    const { lines, x, y, angle, boxes } = place;
+    taken.push(...boxes);
+    named.add(broadcast);
+    names.push(html`<text class=${`arrow-name ${classOf(run, arrow)}`} transform=${`translate(${x} ${y}) rotate(${angle * 180 / Math.PI})`}>
+      ${lines.map((line, at) => html`<tspan x="0" y=${4 + (at - (lines.length - 1) / 2) * LABEL_LINE}>${line} </tspan>`)}
+    </text>`);
   }
   return names;
 }

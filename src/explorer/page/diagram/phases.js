@@ -7,7 +7,7 @@ import { laneLabels, wrapped } from "quorate/diagram/lanes";
 /** @typedef {{ from: number, to: number | null, name: string, tone: number | "bad" }} Stretch */
 
 /** The height of a line of a label, in pixels. */
-export const LABEL_LINE = 11;
+export const LABEL_LINE = 13;
 
 /** @type {WeakMap<Run, Stretch[][]>} */
 const cache = new WeakMap();
@@ -37,7 +37,7 @@ export function Phases({ run, grid, isVisible, areNames }) {
     .map(({ from, to, name, tone }) => (areNames
       ? !grid.isFolded(from) && html`
         <text class=${`phase-name tone-${tone}`}>${wrapped(name, grid.laneWidth).map((line, at) => html`
-          <tspan x=${grid.x(lane)} y=${grid.y(from) + 16 + at * LABEL_LINE}>${line} </tspan>`)}</text>`
+          <tspan x=${grid.x(lane)} y=${grid.y(from) + 19 + at * LABEL_LINE}>${line} </tspan>`)}</text>`
       : html`<rect class=${`phase tone-${tone}`} data-lane=${lane} data-phase=${name} x=${grid.x(lane) - 4}
         y=${grid.y(from)} width="8" height=${grid.y(to) - grid.y(from)} rx="4" />`)));
 }

@@ -84,7 +84,8 @@ export function pictureOf(run, diagram, title) {
   const { goal, instance, explanation } = run;
   const verdict = explanation?.refusal ? " cannot be checked" : goal ? `: ${goal.property} is ${goal.outcome}` : "";
   const heading = title ?? instance.protocol + verdict;
-  const paperWidth = Math.max(WIDTH_MIN, LABELS + LANE * run.nodes.length);
+  // The picture has the width of the page, unless that is too narrow for a file.
+  const paperWidth = Math.max(WIDTH_MIN, LABELS + LANE * run.nodes.length, document.querySelector(".space")?.clientWidth ?? 0);
 
   const paper = document.body.appendChild(document.createElement("div"));
   try {

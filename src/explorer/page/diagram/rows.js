@@ -2,23 +2,25 @@
 
 import { annotationsOf, showsSaves } from "quorate/diagram/annotations";
 import { headline, tagsOf } from "quorate/diagram/labels";
-import { labelLinesAt } from "quorate/diagram/lanes";
+import { labelLinesAt, wrapped as wrappedLabel } from "quorate/diagram/lanes";
 import { BELOW_MARK, logHeightAt } from "quorate/diagram/logs";
 import { LABEL_LINE } from "quorate/diagram/phases";
 
 // In pixels.
 /** The widths of a character in the name of a step, in its note and in a tag. */
-export const CHARACTER = 7.3;
-const NOTE_CHARACTER = 6.3;
+export const CHARACTER = 7.6;
+const NOTE_CHARACTER = 6.5;
 const TAG_CHARACTER = 7;
 const TEXT_LINE = 16;
 const PADDING = 12;
 /** A request and its reply are closer together. */
 const PAIR_PADDING = 5;
 /** What a short run adds to each line. */
-const SPARE_MAX = 24;
+const SPARE_MAX = 36;
 /** Below the last line, for the name of a phase. */
-const FOOT = 8;
+const FOOT = 12;
+/** From the end of the steps to the marks of the endnotes. */
+export const END_MARK = 20;
 const REPLY_INDENT = 12;
 /** The style sheet cuts a name or a note after this many lines. */
 const TEXT_LINES_MAX = 4;
@@ -45,10 +47,21 @@ function textLines(run, row, cause, width, isReply) {
   return isNarrow ? text + tags.length : Math.max(text, tags.length);
 }
 
+/** The height of the endnotes, and of what the lanes say beside them. */
+function endnotesHeight(run, width, laneWidth) {
+  const { endnotes, waits } = annotationsOf(run);
+  if (endnotes.length === 0) return 0;
+  const linesOfText = (length) => Math.ceil(length / (length > width - 8 ? (width - 8) * FILL : width));
+  const count = endnotes.reduce((sum, { who, what, note }) =>
+    sum + linesOfText((who.length + what.length) * CHARACTER) + linesOfText(note.length * NOTE_CHARACTER), 0);
+  const labelLines = Math.max(0, ...waits.map(({ label }) => wrappedLabel(label, laneWidth).length));
+  return Math.max(count * TEXT_LINE + endnotes.length * PAIR_PADDING + PADDING, 2 * END_MARK + labelLines * LABEL_LINE);
+}
+
 /**
  * The lines, as { from, to, top, height }, and `lineOf`, which maps each row to its line. A fold has a `label`. Any other
  * line shows the step `to`, with its `part` in a pair: "request" or "reply". `joins` says which rows may share a line.
- * Labels have this `width`, and the lines grow if they are lower than `room`.
+ * Labels have this `width`, and the lines grow if they are lower than `room`. The endnotes begin at `end`.
  */
 export function linesOf(run, cause, folds, joins, { width, room, columns }) {
   const starts = new Map(folds.map((fold) => [fold.from, fold]));
@@ -72,7 +85,8 @@ export function linesOf(run, cause, folds, joins, { width, room, columns }) {
     while (lineOf.length <= line.to) lineOf.push(lines.length);
     lines.push({ ...line, height, below });
   }
-  const needed = lines.reduce((sum, { height }) => sum + height, FOOT);
+  const endnotes = endnotesHeight(run, width, columns.laneWidth);
+  const needed = lines.reduce((sum, { height }) => sum + height, FOOT + endnotes);
   const spare = Math.max(0, Math.min(SPARE_MAX, Math.floor((room - needed) / lines.length)));
   let top = 0;
   for (const line of lines) {
@@ -80,5 +94,5 @@ export function linesOf(run, cause, folds, joins, { width, room, columns }) {
     line.height += line.part ? Math.floor(spare / 2) : spare;
     top += line.height;
   }
-  return { lines, lineOf, height: top + FOOT };
+  return { lines, lineOf, end: top + FOOT, height: top + FOOT + endnotes };
 }

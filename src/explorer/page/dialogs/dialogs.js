@@ -78,7 +78,7 @@ export function Share({ run, row, close }) {
       <small role="status">${message}</small>
     </p>`}
     <${CopyField} label="Address" text=${address} />
-    <${CopyField} label="Command" text=${`quorate explore ${run.code}`} />
+    <${CopyField} label="Command" text=${run.explanation?.command ?? `quorate explore ${run.code}`} />
     <${CopyField} label="Code" text=${run.code} />
   <//>`;
 }

@@ -4,63 +4,73 @@
 //!
 //! | key steps | in a lost update under a lease |
 //! |---|---|
-//! | faults, restarts, the first effect of a deviation, and the step that violates the property | the second "ok" arrives |
-//! | each node's last two changes of what the property reads | the first write, and the first "ok" |
+//! | the first effect of a deviation, the step that a late message has missed, the violating step, and faults | the second "ok" arrives |
 //! | in a run that is stuck: an ignored message, and the change of its receiver before it | |
-//! | where two clients meet at a server in key steps: the last requests of each | both reads, and both writes |
-//! | if the last step is with a server: the last request of another client there | the first write |
 //! | each node's last timeout that leads to a key step | the lease expires |
+//! | where two clients meet at a server in steps that matter: the last requests of each | both reads, and both writes |
+//! | if the last step is with a server: the last request of another client there | the first write |
+//! | each node's last change of what the property reads, and then the one before it | the first write, and the first "ok" |
 //!
-//! If nearly all steps stand out, none does. So a rule is left out if more than two thirds would then be key steps.
+//! If many steps stand out, none does. So a rule is left out if more than four steps, or more than half of the run, would
+//! then be key steps. Only a race may have five.
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use crate::report::viewer::diagram::Arrow;
 use crate::report::viewer::run_view::{ContrastView, RunView};
-use crate::system::PropertyKind;
 use crate::trace::{Contrast, Ending, Labels, Outcome, Part, StepTraits};
 
 /// A race usually takes a read and a write of each client.
 const REQUESTS_MAX: usize = 2;
+/// The most key steps, and the most in a run without a race.
+const RACE_KEYS_MAX: usize = 2 * REQUESTS_MAX + 1;
+const KEYS_MAX: usize = 4;
 /// So many key steps are easy to follow in a run of any length.
-const FEW: usize = 6;
+const FEW: usize = 3;
 
-/// The rows of the key steps. Empty unless the run is a counterexample.
-pub(super) fn key_rows(run: &RunView, labels: &Labels) -> BTreeSet<usize> {
-    let Some(goal) = run.goal.as_ref().filter(|goal| goal.outcome == Outcome::Violated) else { return BTreeSet::new() };
-    let is_stuck = run.ending.is_some() || goal.kind == PropertyKind::NoDeadlock;
+/// The rows of the key steps. Empty unless the run is a counterexample. A late message had to arrive before `missed_row`.
+pub(super) fn key_rows(run: &RunView, labels: &Labels, missed_row: Option<usize>) -> BTreeSet<usize> {
+    if run.goal.as_ref().is_none_or(|goal| goal.outcome != Outcome::Violated) {
+        return BTreeSet::new();
+    }
     let steps = Vec::from_iter((1..=run.steps.len()).zip(labels.traits()));
-
-    let mut keys = BTreeSet::from_iter(
-        (1..).zip(&run.steps).filter(|(_, step)| step.fault || step.kind == "restart").map(|(row, _)| row),
-    );
-    keys.extend(labels.contrast().and_then(|contrast| row_of_deviation(run, contrast)));
-    if !is_stuck || run.ending == Some(Ending::Trap) {
-        keys.insert(labels.steps().len());
-    }
-
     let read = Vec::from_iter(steps.iter().filter(|(_, step)| step.is_read).map(|(row, _)| *row));
-    add_if_few(&mut keys, run, last_of_each_lane(run, &read, 1));
-    if is_stuck {
-        add_if_few(&mut keys, run, ignored_after_change(run, &steps));
-    }
-
-    // A value may be wrong only beside the one before it, as a second charge is.
-    add_if_few(&mut keys, run, last_of_each_lane(run, &read, 2));
     let contacts =
         Vec::from_iter(run.diagram.arrows.iter().filter_map(|arrow| Contact::of(arrow, run, labels.traits())));
-    let racing = racing_requests(&contacts, &keys);
-    add_if_few(&mut keys, run, racing);
-    if !is_stuck {
-        add_if_few(&mut keys, run, Vec::from_iter(rival_request(&contacts, run.steps.len())));
+
+    let mut keys = first_keys(run, labels, missed_row);
+    let telling = BTreeSet::from_iter(keys.iter().copied().chain(last_of_each_lane(run, &read, 2)));
+    let keys_max = (run.steps.len() / 2).clamp(FEW, KEYS_MAX);
+
+    if run.is_stuck() {
+        add_if_few(&mut keys, ignored_after_change(run, &steps), keys_max);
+    } else {
+        let past = causal_past(run, &telling);
+        let timeouts = Vec::from_iter(past.into_iter().filter(|row| *row > 0 && run.steps[row - 1].kind == "timeout"));
+        add_if_few(&mut keys, last_of_each_lane(run, &timeouts, 1), keys_max);
     }
 
-    let mut timeouts = Vec::from_iter((1..=run.steps.len()).filter(|row| run.steps[row - 1].kind == "timeout"));
-    if !is_stuck {
-        let past = causal_past(run, &keys);
-        timeouts.retain(|row| past.contains(row));
+    add_if_few(&mut keys, racing_requests(&contacts, &telling), RACE_KEYS_MAX);
+    if !run.is_stuck() {
+        add_if_few(&mut keys, Vec::from_iter(rival_request(&contacts, run.steps.len())), keys_max);
     }
-    add_if_few(&mut keys, run, last_of_each_lane(run, &timeouts, 1));
+
+    add_if_few(&mut keys, last_of_each_lane(run, &read, 1), keys_max);
+    // A value may be wrong only beside the one before it, as a second charge is.
+    add_if_few(&mut keys, last_of_each_lane(run, &read, 2), keys_max);
+    keys
+}
+
+/// The rows of the first rule. Of many faults, it takes the first ones.
+fn first_keys(run: &RunView, labels: &Labels, missed_row: Option<usize>) -> BTreeSet<usize> {
+    let deviation = labels.contrast().and_then(|contrast| row_of_deviation(run, contrast));
+    let last = (!run.is_stuck() || run.ending == Some(Ending::Trap)).then(|| labels.steps().len());
+    let faults = (1..).zip(&run.steps).filter(|(_, step)| step.fault).map(|(row, _)| row);
+
+    let mut keys = BTreeSet::new();
+    for row in [deviation, missed_row, last].into_iter().flatten().chain(faults) {
+        add_if_few(&mut keys, vec![row], KEYS_MAX);
+    }
     keys
 }
 
@@ -82,10 +92,10 @@ fn causal_past(run: &RunView, rows: &BTreeSet<usize>) -> BTreeSet<usize> {
     past
 }
 
-/// Adds the rows of one rule, unless too many would then stand out.
-fn add_if_few(keys: &mut BTreeSet<usize>, run: &RunView, rows: Vec<usize>) {
+/// Adds the rows of one rule, unless more than `keys_max` would then stand out.
+fn add_if_few(keys: &mut BTreeSet<usize>, rows: Vec<usize>, keys_max: usize) {
     let all = BTreeSet::from_iter(keys.iter().copied().chain(rows));
-    if all.len() <= FEW.max(run.steps.len() * 2 / 3) {
+    if all.len() <= keys_max {
         *keys = all;
     }
 }

@@ -1,7 +1,7 @@
 //! How does a reader tell the arrows apart?
 //!
-//! The arrow of `AppendEntries term 3, entry 1` has the name `AppendEntries`, and the colour of all arrows whose name
-//! begins with that word. Its reply has the same colour, and is dashed.
+//! The arrow of `AppendEntries term 3, entry 1` has that text if there is room, and otherwise the name `AppendEntries term 3`.
+//! It has the colour of all arrows that begin with the same word. Its reply has the same colour, and is dashed.
 
 use std::collections::BTreeMap;
 
@@ -13,12 +13,16 @@ use crate::report::viewer::words::cut;
 use crate::trace::Labels;
 
 /// A longer name does not fit between two lanes.
-const NAME_CHARS_MAX: usize = 17;
+const NAME_CHARS_MAX: usize = 26;
+/// A longer text would hide other arrows.
+const TEXT_CHARS_MAX: usize = 40;
 
 /// How one arrow is drawn.
 #[derive(Clone, Debug, Default, Serialize)]
 pub(crate) struct MessageStyle {
     pub(crate) name: String,
+    /// The name with the values of the message, if that is short. Otherwise the name.
+    pub(crate) text: String,
     /// Numbers the kinds of request in the run, from 0. A reply has the number of its request.
     pub(crate) sort: usize,
     pub(crate) is_reply: bool,
@@ -50,6 +54,7 @@ pub(super) fn styles(run: &RunView, labels: &Labels) -> Vec<MessageStyle> {
 
         styles.push(MessageStyle {
             name: name(own_words),
+            text: if own_words.chars().count() <= TEXT_CHARS_MAX { own_words.to_owned() } else { name(own_words) },
             sort,
             is_reply,
             is_ignored: traits.is_some_and(|step| step.is_ignored),
@@ -59,11 +64,10 @@ pub(super) fn styles(run: &RunView, labels: &Labels) -> Vec<MessageStyle> {
     styles
 }
 
-/// The start of a label: all before its details if that is short, and otherwise its first word.
+/// The start of a label: all before its details. A label that begins with a detail goes by its first word.
 fn name(label: &str) -> String {
     let head = label.split(['(', '{', '[', ',', ':', ';']).next().unwrap_or_default().trim();
-    let is_short = (1..=NAME_CHARS_MAX).contains(&head.chars().count());
-    cut(if is_short { head } else { first_word(label) }, NAME_CHARS_MAX)
+    cut(if head.is_empty() { first_word(label) } else { head }, NAME_CHARS_MAX)
 }
 
 /// The label of a reply without the name of its request: `returns 0` of `read returns 0`.
@@ -97,8 +101,17 @@ mod tests {
 
     #[test]
     fn a_name_is_the_start_of_its_label() {
-        let labels =
-            ["charge(order=0)", "vote granted, term 3", "AppendEntries term 3, entry 1", "{Attack} by way of", "()"];
-        assert_eq!(labels.map(name), ["charge", "vote granted", "AppendEntries", "Attack", "()"]);
+        let labels = [
+            "charge(order=0)",
+            "vote granted, term 3",
+            "AppendEntries term 3, entry 1",
+            "{Attack} by way of",
+            "()",
+            "what is the outcome?",
+        ];
+        assert_eq!(
+            labels.map(name),
+            ["charge", "vote granted", "AppendEntries term 3", "Attack", "()", "what is the outcome?"]
+        );
     }
 }

@@ -7,11 +7,13 @@
 //!
 //! | file | contains |
 //! |---|---|
+//! | `endnotes` | what has not happened: a message that is late, and nodes that wait forever |
 //! | `key_steps` | the steps that stand out |
 //! | `logs` | the list that a lane shows |
 //! | `messages` | the names and kinds of arrows |
 //! | `remarks` | a line below a step, such as what the protocol does there without its deviation |
 
+mod endnotes;
 mod key_steps;
 mod logs;
 mod messages;
@@ -22,9 +24,18 @@ use std::collections::{BTreeMap, BTreeSet};
 use serde::Serialize;
 
 use super::run_view::RunView;
-use crate::trace::Labels;
+use crate::system::Explain;
+use crate::trace::{Labels, Trace};
+use endnotes::{Endnote, LateArrow, Wait};
 pub(super) use logs::ShownLog;
 pub(super) use messages::MessageStyle;
+
+/// A trace in its system, where it can be replayed with changes.
+#[derive(Clone, Copy)]
+pub(crate) struct Counterexample<'a> {
+    pub(crate) system: &'a dyn Explain,
+    pub(crate) trace: &'a Trace,
+}
 
 /// The annotations of one diagram.
 #[derive(Debug, Default, Serialize)]
@@ -38,18 +49,27 @@ pub(super) struct Annotations {
     pub(super) logs: Vec<ShownLog>,
     /// By row.
     pub(super) remarks: BTreeMap<usize, Vec<String>>,
+    pub(super) late: Option<LateArrow>,
+    pub(super) waits: Vec<Wait>,
+    pub(super) endnotes: Vec<Endnote>,
     /// The fields that the property is known to read. Lanes prefer them.
     fields_read: Vec<String>,
 }
 
 impl Annotations {
-    pub(super) fn of(run: &RunView, labels: &Labels) -> Self {
+    pub(super) fn of(run: &RunView, labels: &Labels, found: Option<Counterexample<'_>>) -> Self {
         let messages = messages::styles(run, labels);
+        let late = found.and_then(|found| endnotes::late_arrow(run, labels, found));
+        let waits = found.map(|found| endnotes::waits(run, labels, &messages, found)).unwrap_or_default();
+
         Self {
-            key_rows: key_steps::key_rows(run, labels),
+            key_rows: key_steps::key_rows(run, labels, late.map(|late| late.before)),
             forgers: forgers(run, labels),
             logs: logs::shown_logs(run, labels),
-            remarks: remarks::remarks(run, labels, &messages),
+            remarks: remarks::remarks(run, labels, &messages, late),
+            endnotes: found.map(|found| endnotes::endnotes(run, labels, found, late, &waits)).unwrap_or_default(),
+            late,
+            waits,
             messages,
             fields_read: labels.fields_read().to_vec(),
         }

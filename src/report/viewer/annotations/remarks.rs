@@ -9,6 +9,7 @@
 
 use std::collections::BTreeMap;
 
+use super::endnotes::LateArrow;
 use super::messages::MessageStyle;
 use crate::report::viewer::run_view::RunView;
 use crate::report::viewer::words::cut;
@@ -17,13 +18,23 @@ use crate::trace::{Contrast, Labels, Outcome};
 const REMARK_CHARS_MAX: usize = 110;
 
 /// The remarks by row. `messages` has the style of each arrow.
-pub(super) fn remarks(run: &RunView, labels: &Labels, messages: &[MessageStyle]) -> BTreeMap<usize, Vec<String>> {
+pub(super) fn remarks(
+    run: &RunView,
+    labels: &Labels,
+    messages: &[MessageStyle],
+    late: Option<LateArrow>,
+) -> BTreeMap<usize, Vec<String>> {
     let held = run.diagram.arrows.iter().zip(messages).filter_map(|(arrow, style)| {
         Some((arrow.ends?, format!("the partition has held it up until step {}", style.held_until?)))
     });
 
+    let missing = late.map(|LateArrow { arrow, before }| {
+        let receiver = &run.nodes[run.diagram.arrows[arrow].to];
+        (before, format!("{} has not reached {receiver} yet", messages[arrow].text))
+    });
+
     let mut by_row: BTreeMap<usize, Vec<String>> = BTreeMap::new();
-    for (row, text) in held.chain(values_read(run, labels)).chain(deviation(run, labels)) {
+    for (row, text) in held.chain(missing).chain(values_read(run, labels)).chain(deviation(run, labels)) {
         by_row.entry(row).or_default().push(cut(&text, REMARK_CHARS_MAX));
     }
     by_row

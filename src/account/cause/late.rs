@@ -1,0 +1,139 @@
+//! Which message has come too late?
+//!
+//! A primary acknowledges a write, and a client then reads the old value from the backup. No step of that run is wrong.
+//! The bug is the copy of the write, which is still in flight, and so has no step.
+//!
+//! Each such message is delivered before a step of the run, the last step first, and the [other steps](super::rerun)
+//! follow. Then the messages that only this new run has are delivered, so that a violation is not merely postponed. If
+//! no step violates the property, the message is *late*.
+//!
+//! Almost any message can derail a run: a server that votes first does not become a candidate. So the message that
+//! leaves the most steps possible is chosen. If a fault or a deviation explains the run, all steps must stay possible.
+
+use super::rerun::{Rerun, State, ask, delivery, message_of, sent_messages};
+use crate::system::{Action, ActionKind, Explain, InFlight, ShowsIn};
+use crate::trace::{Labels, Outcome, Trace, Written};
+
+/// The most new messages that are delivered after the steps of the run.
+const ADDED_STEPS_MAX: usize = 32;
+
+/// A message that is still in flight at a violation, and whose arrival would have prevented it.
+#[derive(Clone, Debug)]
+pub(crate) struct LateMessage {
+    pub(crate) message: InFlight,
+    /// The step before which it had to arrive, from 1.
+    pub(crate) before: usize,
+}
+
+/// What the delivery of a message before a step leads to.
+enum Effect {
+    /// The message cannot arrive there, or the violation stays.
+    Useless,
+    /// The run has no violation. So many of its steps are no longer possible.
+    Prevents { skipped_count: usize },
+}
+
+impl LateMessage {
+    /// Whether a run can have one. This needs no system.
+    pub(super) fn is_possible(trace: &Trace, labels: &Labels) -> bool {
+        trace.verdict == Outcome::Violated
+            && matches!(trace.kind.shows_in(), ShowsIn::State | ShowsIn::Step)
+            && labels.refusal().is_none()
+            // Each new step of an unmodified program would run that program.
+            && !labels.has_own_faults()
+            && !undelivered(trace).is_empty()
+    }
+
+    /// The late message of a counterexample to a safety property, if it has one.
+    pub(crate) fn of(system: &dyn Explain, trace: &Trace, labels: &Labels) -> Option<Self> {
+        if !Self::is_possible(trace, labels) {
+            return None;
+        }
+
+        let has_fault = trace.steps.iter().enumerate().any(|(ix, step)| labels.is_fault(ix, &step.action));
+        let is_explained = has_fault || !trace.instance.deviations.is_empty();
+        let skipped_max = if is_explained { 0 } else { trace.steps.len() };
+        ask(system, trace, |mut rerun| least_disruptive(&mut rerun, &undelivered(trace), skipped_max))
+    }
+}
+
+/// The messages that are sent, and never delivered or lost.
+fn undelivered(trace: &Trace) -> Vec<InFlight> {
+    let mut ended = Vec::new();
+    for step in &trace.steps {
+        let action = if let Action::CrashWithin { step, .. } = &step.action { step } else { &step.action };
+        ended.extend(message_of(action));
+        ended.extend(step.lost.clone().written());
+    }
+    sent_messages(trace).filter(|message| !ended.contains(message)).collect()
+}
+
+/// Of the deliveries that prevent the violation and skip at most `skipped_max` steps: one that skips the fewest, and of
+/// these the latest.
+fn least_disruptive(rerun: &mut Rerun<'_>, messages: &[InFlight], skipped_max: usize) -> Option<LateMessage> {
+    let mut best = None;
+    let mut skipped_max = skipped_max;
+
+    for step_ix in (0..rerun.actions.len()).rev() {
+        for message in messages {
+            if !may_matter_before(&rerun.actions, step_ix, message) {
+                continue;
+            }
+
+            match effect(rerun, message, step_ix, skipped_max) {
+                None => return best,
+                Some(Effect::Useless) => {}
+                Some(Effect::Prevents { skipped_count }) => {
+                    best = Some(LateMessage { message: message.clone(), before: step_ix + 1 });
+                    let Some(fewer) = skipped_count.checked_sub(1) else { return best };
+                    skipped_max = fewer;
+                }
+            }
+        }
+    }
+    best
+}
+
+/// Whether it can make a difference that a message arrives before a step, and not after it. An ordinary step of another
+/// node commutes with the delivery, but the last one ends the run.
+fn may_matter_before(actions: &[Action], step_ix: usize, message: &InFlight) -> bool {
+    let action = &actions[step_ix];
+    step_ix + 1 == actions.len() || action.kind().is_fault() || action.place().is_none_or(|node| node == message.to)
+}
+
+/// Delivers a message before the step with this index, and continues the run. `None` at the limit on states.
+fn effect(rerun: &mut Rerun<'_>, message: &InFlight, step_ix: usize, skipped_max: usize) -> Option<Effect> {
+    let mut state = rerun.path.states[step_ix].clone();
+    let arrival = delivery(message.clone());
+    if !rerun.moves(&state)?.iter().any(|one| one.action == arrival) {
+        return Some(Effect::Useless);
+    }
+
+    let mut skipped_count = 0;
+    for wanted in [&[arrival], &rerun.actions[step_ix..]].concat() {
+        let moves = rerun.moves(&state)?;
+        match rerun.counterpart(&moves, &wanted) {
+            Some(step) if rerun.goes_wrong(&state, &step.after) => return Some(Effect::Useless),
+            Some(step) => state = step.after.clone(),
+            None if skipped_count == skipped_max => return Some(Effect::Useless),
+            None => skipped_count += 1,
+        }
+    }
+
+    Some(if new_messages_go_wrong(rerun, state)? { Effect::Useless } else { Effect::Prevents { skipped_count } })
+}
+
+/// Whether the property is violated when the messages arrive that the counterexample does not have.
+fn new_messages_go_wrong(rerun: &mut Rerun<'_>, mut state: State) -> Option<bool> {
+    for _ in 0..ADDED_STEPS_MAX {
+        let moves = rerun.moves(&state)?;
+        let mut deliveries = moves.iter().filter(|one| one.action.kind() == ActionKind::Deliver);
+        let Some(step) = deliveries.find(|one| rerun.has_new_message(&one.action)) else { break };
+
+        if rerun.goes_wrong(&state, &step.after) {
+            return Some(true);
+        }
+        state = step.after.clone();
+    }
+    Some(false)
+}
