@@ -75,10 +75,10 @@ fn list_leads_with_the_best_match() {
         ("split vote", "Can a split vote"),
         ("is raft safe in a partition", "Is Raft safe in a partition?"),
         ("R + W > N", "Does R + W > N"),
-        ("两阶段提交", "two-phase-commit"),
+        ("两阶段提交", "2PC"),
         ("两阶段提交会阻塞吗", "2PC block"),
         ("分布式锁", "lock"),
-        ("乐观锁", "optimistic"),
+        ("乐观锁", "check optimistic"),
         ("Raft脑裂", "split brain"),
     ] {
         let (code, out, _) = folder.run(&["list", words]);

@@ -43,6 +43,8 @@ fn faultless_run(rerun: &mut Rerun<'_>, is_fault: &[bool]) -> Option<Vec<Action>
         }
     }
 
+    let faults = rerun.actions.iter().zip(is_fault).filter(|(_, is_fault)| **is_fault);
+    let hit = Vec::from_iter(faults.filter_map(|(action, _)| action.place()).map(str::to_owned));
     // By action: when it was last taken.
     let mut turns = BTreeMap::new();
     for turn in 0..ADDED_STEPS_MAX {
@@ -51,7 +53,7 @@ fn faultless_run(rerun: &mut Rerun<'_>, is_fault: &[bool]) -> Option<Vec<Action>
         }
 
         let moves = rerun.moves(&state)?;
-        let step = next_step(&moves, &turns)?;
+        let step = next_step(&moves, &turns, &hit)?;
         turns.insert(step.action.clone(), turn);
         state = step.after.clone();
         taken.push(step.action.clone());
@@ -67,8 +69,10 @@ fn without_fault(action: Action) -> Option<Action> {
     }
 }
 
-/// The owed step that has waited longest. Timers come last, so that no node gives up while an answer is on its way.
-fn next_step<'m>(moves: &'m [Move], turns: &BTreeMap<Action, usize>) -> Option<&'m Move> {
+/// The owed step that has waited longest. Timers come last, so that no node gives up while an answer is on its way. The
+/// nodes that a fault has `hit` come first, so that a message comes from them, and not through a third node.
+fn next_step<'m>(moves: &'m [Move], turns: &BTreeMap<Action, usize>, hit: &[String]) -> Option<&'m Move> {
     let is_timer = |one: &Move| matches!(one.action.kind(), ActionKind::Timeout | ActionKind::Tick);
-    moves.iter().filter(|one| one.is_owed).min_by_key(|one| (turns.get(&one.action), is_timer(one)))
+    let is_of_hit = |one: &Move| one.action.nodes().first().is_some_and(|node| hit.iter().any(|other| other == node));
+    moves.iter().filter(|one| one.is_owed).min_by_key(|one| (turns.get(&one.action), is_timer(one), !is_of_hit(one)))
 }

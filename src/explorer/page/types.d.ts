@@ -112,6 +112,7 @@ declare module "quorate/diagram/labels" {
 }
 declare module "quorate/diagram/marks" {
   export function Mark(props: { kind: string; x: number; y: number }): View;
+  export function Legend(props: { run: Run }): View;
 }
 declare module "quorate/dialogs/dialogs" {
   export function Dialog(props: { title: string; close(): void; wide?: boolean }): View;

@@ -21,7 +21,7 @@ const OFFSETS = [-8, 9, 0, -16];
 /** The places that are tried, as shares of the last stretch of an arrow. */
 const SHARES = [0.5, 0.6, 0.4, 0.7, 0.3, 0.8, 0.2];
 /** A name follows an arrow that is no steeper, so that the two do not cross. In radians. */
-const SLANT_MAX = 0.4;
+const SLANT_MAX = 0.55;
 /** A slanted name is covered by boxes of about this width. */
 const BOX_WIDTH = 30;
 /** The lengths to which a name is cut if it does not fit. */

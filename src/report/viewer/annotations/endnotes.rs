@@ -13,17 +13,23 @@
 
 use serde::Serialize;
 
-use super::Counterexample;
 use super::messages::MessageStyle;
 use crate::account::{LateMessage, missed_messages};
 use crate::report::viewer::run_view::RunView;
 use crate::report::viewer::words::cut;
-use crate::system::{InFlight, ShownTask};
-use crate::trace::{Labels, Part, standstill};
+use crate::system::{Explain, InFlight, ShownTask};
+use crate::trace::{Ending, Labels, Part, Trace, standstill};
 
 const NOTE_CHARS_MAX: usize = 140;
 /// The most endnotes about messages that their receivers ignore.
 const IGNORED_MAX: usize = 2;
+
+/// A trace in its system, where it can be replayed with changes.
+#[derive(Clone, Copy)]
+pub(crate) struct Counterexample<'a> {
+    pub(crate) system: &'a dyn Explain,
+    pub(crate) trace: &'a Trace,
+}
 
 /// A row below the steps.
 #[derive(Debug, Serialize)]
@@ -76,7 +82,7 @@ pub(super) fn late_arrow(
 }
 
 /// The nodes that wait in a run that never reaches its goal. Tasks say that themselves. Without tasks, they are the nodes
-/// that the evidence names, and others of their role that miss a message too.
+/// that the evidence names, or else the first that misses a message, and others of their role that miss a message too.
 pub(super) fn waits(run: &RunView, labels: &Labels, messages: &[MessageStyle], found: Counterexample<'_>) -> Vec<Wait> {
     if !run.is_stuck() || labels.breakdown().is_some() {
         return Vec::new();
@@ -87,16 +93,25 @@ pub(super) fn waits(run: &RunView, labels: &Labels, messages: &[MessageStyle], f
         return lanes.filter_map(|lane| Some(wait_of_task(lane, first_task(labels, &run.nodes[lane])?))).collect();
     }
 
+    // Where a trap begins, nodes may still move on.
+    if run.ending == Some(Ending::Trap) && labels.after_sequel().is_none() {
+        return Vec::new();
+    }
+
+    let standing = Vec::from_iter(lanes.filter(|lane| stands_still(run, *lane)));
     let missed = missed_messages(found.system, found.trace, labels);
     let evidence = labels.evidence(found.trace);
-    let named = Vec::from_iter(lanes.clone().filter(|lane| names(evidence, &run.nodes[*lane])));
-    let has_named_role = |lane| named.iter().any(|other| run.node(0, *other)["role"] == run.node(0, lane)["role"]);
+    let named = Vec::from_iter(standing.iter().copied().filter(|lane| names(evidence, &run.nodes[*lane])));
+
+    let first_receiver = missed.iter().find_map(|message| standing.iter().find(|lane| run.nodes[**lane] == message.to));
+    let suspects = if named.is_empty() { Vec::from_iter(first_receiver.copied()) } else { named.clone() };
+    let has_their_role = |lane| suspects.iter().any(|other| run.node(0, *other)["role"] == run.node(0, lane)["role"]);
 
     let mut waits = Vec::new();
-    for lane in lanes.filter(|lane| stands_still(run, *lane) && (named.is_empty() || has_named_role(*lane))) {
+    for lane in standing.into_iter().filter(|lane| has_their_role(*lane)) {
         if let Some(message) = missed.iter().find(|message| message.to == run.nodes[lane]) {
             waits.push(wait_for_message(lane, message, labels));
-        } else if named.is_empty() || named.contains(&lane) {
+        } else if named.contains(&lane) {
             waits.extend(wait_for_answer(run, lane, messages));
         }
     }
@@ -130,14 +145,21 @@ fn wait_for_answer(run: &RunView, lane: usize, messages: &[MessageStyle]) -> Opt
         arrows.iter().zip(messages).filter(|(arrow, _)| arrow.from == lane && arrow.to != lane && arrow.kind != "cut");
     let (last, style) = own.max_by_key(|(arrow, _)| arrow.sent)?;
 
-    let mut arrivals = arrows.iter().filter(|arrow| matches!(arrow.kind, "deliver" | "duplicate" | "corrupt"));
-    let has_answer = arrivals.any(|arrow| arrow.from == last.to && arrow.to == lane && arrow.ends >= Some(last.sent));
+    // In a loop, the answer may arrive in the next round. One that stays in flight may arrive, and be ignored.
+    let first_row = run.diagram.loop_to.map_or(last.sent, |row| last.sent.min(row + 1));
+    let mut arrivals = arrows.iter().filter(|arrow| !matches!(arrow.kind, "drop" | "lost" | "cut"));
+    let has_answer = arrivals
+        .any(|arrow| arrow.from == last.to && arrow.to == lane && arrow.ends.is_none_or(|row| row >= first_row));
     if has_answer || style.is_reply || last.kind == "request" {
         return None;
     }
 
     let peer = &run.nodes[last.to];
-    Some(Wait { lane, label: format!("no answer from {peer}"), reason: format!("{peer} never answers {}", last.label) })
+    Some(Wait {
+        lane,
+        label: format!("no answer from {peer}"),
+        reason: format!("{} gets no answer from {peer}", last.label),
+    })
 }
 
 /// Whether a text has the name of a node as a word.

@@ -24,18 +24,11 @@ use std::collections::{BTreeMap, BTreeSet};
 use serde::Serialize;
 
 use super::run_view::RunView;
-use crate::system::Explain;
-use crate::trace::{Labels, Trace};
+use crate::trace::Labels;
+pub(crate) use endnotes::Counterexample;
 use endnotes::{Endnote, LateArrow, Wait};
 pub(super) use logs::ShownLog;
 pub(super) use messages::MessageStyle;
-
-/// A trace in its system, where it can be replayed with changes.
-#[derive(Clone, Copy)]
-pub(crate) struct Counterexample<'a> {
-    pub(crate) system: &'a dyn Explain,
-    pub(crate) trace: &'a Trace,
-}
 
 /// The annotations of one diagram.
 #[derive(Debug, Default, Serialize)]
