@@ -153,6 +153,9 @@ export default {
     await s.expect(".band text", "partition");
     await s.page.keyboard.press("a");
     await s.expect("#step-13");
+    const [late, wall] = await Promise.all([".drawing .late circle", ".drawing .band line"].map((selector) =>
+      s.page.$eval(selector, (one) => one.getBoundingClientRect().x)));
+    assert.ok(late < wall, "the late message stays on its side");
     const timeouts = (await s.texts(".step.key")).filter((text) => text.includes("timeout"));
     assert.equal((await s.texts(".drawing .lease")).length, timeouts.length);
     assert.ok((await s.texts(".step.key")).length <= 4);

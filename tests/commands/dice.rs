@@ -125,10 +125,12 @@ impl Protocol for Dice {
         };
         let low =
             |dice: &Self, levels: &[usize]| (levels.iter().sum::<usize>() < dice.mark()).then(|| Evidence::new("low"));
+        let apart = |_: &Self, levels: &[usize]| (levels[0].abs_diff(levels[1]) >= 2).then(|| Evidence::new("apart"));
         vec![
             Property::always("stays-low", "The levels stay below the mark.").by_nodes(level, high),
             Property::no_deadlock("ends-high", "At the end the levels have reached the mark.").by_nodes(level, low),
             Property::eventually("gets-high", "The levels reach the mark.").by_nodes(level, low),
+            Property::always("stays-close", "The levels differ by at most one.").by_nodes(level, apart),
         ]
     }
 

@@ -8,7 +8,8 @@
 //! no step violates the property, the message is *late*.
 //!
 //! Almost any message can derail a run: a server that votes first does not become a candidate. So the message that
-//! leaves the most steps possible is chosen. If a fault or a deviation explains the run, all steps must stay possible.
+//! leaves the most steps possible is chosen. If a fault or a deviation explains the run, it must stay the same run: all
+//! steps are possible, and at most one message is different.
 
 use super::rerun::{Rerun, State, ask, delivery, message_of, sent_messages};
 use crate::system::{Action, ActionKind, Explain, InFlight, ShowsIn};
@@ -33,6 +34,20 @@ enum Effect {
     Prevents { skipped_count: usize },
 }
 
+/// How far a new run may depart from the counterexample.
+#[derive(Clone, Copy)]
+struct Tolerance {
+    /// The steps that are no longer possible.
+    skipped_max: usize,
+    /// The steps that have another message.
+    replaced_max: usize,
+}
+
+impl Tolerance {
+    const ANY: Self = Self { skipped_max: usize::MAX, replaced_max: usize::MAX };
+    const SAME_RUN: Self = Self { skipped_max: 0, replaced_max: 1 };
+}
+
 impl LateMessage {
     /// Whether a run can have one. This needs no system.
     pub(super) fn is_possible(trace: &Trace, labels: &Labels) -> bool {
@@ -52,8 +67,8 @@ impl LateMessage {
 
         let has_fault = trace.steps.iter().enumerate().any(|(ix, step)| labels.is_fault(ix, &step.action));
         let is_explained = has_fault || !trace.instance.deviations.is_empty();
-        let skipped_max = if is_explained { 0 } else { trace.steps.len() };
-        ask(system, trace, |mut rerun| least_disruptive(&mut rerun, &undelivered(trace), skipped_max))
+        let tolerance = if is_explained { Tolerance::SAME_RUN } else { Tolerance::ANY };
+        ask(system, trace, |mut rerun| least_disruptive(&mut rerun, &undelivered(trace), tolerance))
     }
 }
 
@@ -68,11 +83,10 @@ fn undelivered(trace: &Trace) -> Vec<InFlight> {
     sent_messages(trace).filter(|message| !ended.contains(message)).collect()
 }
 
-/// Of the deliveries that prevent the violation and skip at most `skipped_max` steps: one that skips the fewest, and of
+/// Of the deliveries that prevent the violation within the tolerance: one that skips the fewest steps, and of
 /// these the latest.
-fn least_disruptive(rerun: &mut Rerun<'_>, messages: &[InFlight], skipped_max: usize) -> Option<LateMessage> {
+fn least_disruptive(rerun: &mut Rerun<'_>, messages: &[InFlight], mut tolerance: Tolerance) -> Option<LateMessage> {
     let mut best = None;
-    let mut skipped_max = skipped_max;
 
     for step_ix in (0..rerun.actions.len()).rev() {
         for message in messages {
@@ -80,13 +94,13 @@ fn least_disruptive(rerun: &mut Rerun<'_>, messages: &[InFlight], skipped_max: u
                 continue;
             }
 
-            match effect(rerun, message, step_ix, skipped_max) {
+            match effect(rerun, message, step_ix, tolerance) {
                 None => return best,
                 Some(Effect::Useless) => {}
                 Some(Effect::Prevents { skipped_count }) => {
                     best = Some(LateMessage { message: message.clone(), before: step_ix + 1 });
                     let Some(fewer) = skipped_count.checked_sub(1) else { return best };
-                    skipped_max = fewer;
+                    tolerance.skipped_max = fewer;
                 }
             }
         }
@@ -102,7 +116,7 @@ fn may_matter_before(actions: &[Action], step_ix: usize, message: &InFlight) -> 
 }
 
 /// Delivers a message before the step with this index, and continues the run. `None` at the limit on states.
-fn effect(rerun: &mut Rerun<'_>, message: &InFlight, step_ix: usize, skipped_max: usize) -> Option<Effect> {
+fn effect(rerun: &mut Rerun<'_>, message: &InFlight, step_ix: usize, tolerance: Tolerance) -> Option<Effect> {
     let mut state = rerun.path.states[step_ix].clone();
     let arrival = delivery(message.clone());
     if !rerun.moves(&state)?.iter().any(|one| one.action == arrival) {
@@ -110,13 +124,20 @@ fn effect(rerun: &mut Rerun<'_>, message: &InFlight, step_ix: usize, skipped_max
     }
 
     let mut skipped_count = 0;
+    let mut replaced_count = 0;
     for wanted in [&[arrival], &rerun.actions[step_ix..]].concat() {
         let moves = rerun.moves(&state)?;
         match rerun.counterpart(&moves, &wanted) {
             Some(step) if rerun.goes_wrong(&state, &step.after) => return Some(Effect::Useless),
-            Some(step) => state = step.after.clone(),
-            None if skipped_count == skipped_max => return Some(Effect::Useless),
+            Some(step) => {
+                replaced_count += usize::from(step.action != wanted);
+                state = step.after.clone();
+            }
             None => skipped_count += 1,
+        }
+
+        if skipped_count > tolerance.skipped_max || replaced_count > tolerance.replaced_max {
+            return Some(Effect::Useless);
         }
     }
 

@@ -29,7 +29,7 @@ interface Incident {
 interface Arrow { from: number; to: number; sent: number; ends: number | null; kind: string; label: string }
 interface MessageStyle { name: string; text: string; sort: number; is_reply: boolean; is_ignored: boolean; held_until: number | null }
 /** `index` is its place among the arrows of the diagram. A lie has none. */
-type StyledArrow = Arrow & Partial<MessageStyle> & { index?: number; is_late?: boolean };
+type StyledArrow = Arrow & Partial<MessageStyle> & { index?: number; is_late?: boolean; cut_off_at?: number };
 interface ShownLog { row: number; lane: number; name: string; omitted: number; entries: [text: string, number: number][] }
 interface Annotations {
   key_rows: number[]; messages: MessageStyle[]; forgers: Record<number, number[]>; logs: ShownLog[];
@@ -52,6 +52,7 @@ interface Run {
   diagram: {
     events: { kind: string; lane: number | null; label: string }[];
     arrows: Arrow[];
+    bands: { from: number; to: number | null; sides: number[][] }[];
     loop_to: number | null;
     flags: { row: number; property: string; witness: boolean }[];
   };

@@ -28,7 +28,7 @@ impl Followed {
         let mut instance = trace.instance.clone();
         change(&mut instance);
         let system = CATALOGUE[0].build(&instance).unwrap();
-        let property = PropertySet::of(3, |ix| system.properties()[ix].name == trace.property);
+        let property = PropertySet::of(4, |ix| system.properties()[ix].name == trace.property);
         let mut run = Self { states: system.initial(), indices: Vec::new(), system, property };
         for step in &trace.steps {
             let mut moves = run.moves(run.last());
@@ -239,6 +239,11 @@ fn verify_difference(
     }
 }
 
+/// The properties about the sum of the levels. An earlier message seldom keeps that low.
+const OF_SUM: &[&str] = &["stays-low", "stays-low", "ends-high", "gets-high"];
+/// An earlier message can let a node catch up.
+const OF_DIFFERENCE: &[&str] = &["stays-close"];
+
 const ENVIRONMENTS: [&str; 10] = [
     "",
     "--network duplicating",
@@ -253,14 +258,18 @@ const ENVIRONMENTS: [&str; 10] = [
 ];
 
 /// Verifies the cause of each seed's violation. Returns how often each kind of clause has occurred.
-fn assert_true_causes(name: &str, seeds: impl IntoIterator<Item = usize>) -> BTreeMap<&'static str, usize> {
+fn assert_true_causes(
+    name: &str,
+    properties: &[&str],
+    seeds: impl IntoIterator<Item = usize>,
+) -> BTreeMap<&'static str, usize> {
     let project = Project::new(name);
     project.write("quorate.toml", "specs = []\n");
     let mut seen = BTreeMap::new();
     let mut wrong = Vec::new();
 
     for seed in seeds {
-        let command = command(seed, ENVIRONMENTS[seed % ENVIRONMENTS.len()]);
+        let command = command(seed, properties, ENVIRONMENTS[seed % ENVIRONMENTS.len()]);
         let args: Vec<&str> = command.split_whitespace().chain(["--output=github", "--output=json=a.json"]).collect();
         let ran = project.run_of(CATALOGUE, &args);
         assert!([0, 1, 3].contains(&ran.exit.code()), "{command}\n{}{}", ran.out, ran.err);
@@ -270,7 +279,7 @@ fn assert_true_causes(name: &str, seeds: impl IntoIterator<Item = usize>) -> BTr
         let trace = Trace::parse(&trace.to_string(), "a.json").unwrap();
         for clause in cause.split_once(".%0A").unwrap().0.split("; ") {
             let (kind, is_true) = if clause.starts_with("the violation also occurs without") {
-                ("needless", is_violated_without_faults(&project, seed))
+                ("needless", is_violated_without_faults(&project, seed, properties))
             } else {
                 verify(clause, &trace)
             };
@@ -284,28 +293,29 @@ fn assert_true_causes(name: &str, seeds: impl IntoIterator<Item = usize>) -> BTr
 }
 
 /// Each of the environments that has faults is the first one with these faults added.
-fn is_violated_without_faults(project: &Project, seed: usize) -> bool {
-    let command = command(seed, ENVIRONMENTS[0]);
+fn is_violated_without_faults(project: &Project, seed: usize, properties: &[&str]) -> bool {
+    let command = command(seed, properties, ENVIRONMENTS[0]);
     project.run_of(CATALOGUE, &Vec::from_iter(command.split_whitespace())).exit.code() == 1
 }
 
-fn command(seed: usize, environment: &str) -> String {
+fn command(seed: usize, properties: &[&str], environment: &str) -> String {
     let deviation = ["", "rules", "rules", "rules", "start", "judge", "hurry"][draw((seed, "deviation"), 7)];
     let deviation = if deviation.is_empty() { String::new() } else { format!("--deviation {deviation}") };
-    let property = ["stays-low", "stays-low", "ends-high", "gets-high"][draw((seed, "property"), 4)];
+    let property = properties[draw((seed, "property"), properties.len())];
     format!("check dice -p seed={seed} {deviation} {environment} --property {property} --threads 1")
 }
 
 /// In both deadlocks a timer still fires, with or without the deviation.
 #[test]
 fn a_deviation_in_the_condition_is_not_said_to_end_the_run() {
-    let seen = assert_true_causes("causes-idle", [114_226, 129_156]);
+    let seen = assert_true_causes("causes-idle", OF_SUM, [114_226, 129_156]);
     assert_eq!(seen.get("not violated"), Some(&2), "{seen:?}");
 }
 
 #[test]
 fn a_message_that_is_called_late_prevents_the_violation() {
-    let seen = assert_true_causes("causes-late", 0..200);
+    let seeds = (first_seed() as usize % 900_000..).take(200 * multiple() as usize);
+    let seen = assert_true_causes("causes-late", OF_DIFFERENCE, seeds);
     assert!(seen.get("late").is_some_and(|count| *count >= 3), "{seen:?}");
 }
 
@@ -316,7 +326,7 @@ mod nightly {
     #[ignore = "long"]
     fn every_clause_of_a_cause_is_true() {
         let seeds = (first_seed() as usize % 900_000..).take(800 * multiple() as usize);
-        let seen = assert_true_causes("causes", seeds);
-        assert!(seen.len() >= 13, "some kinds of clause never occur: {seen:?}");
+        let seen = assert_true_causes("causes", OF_SUM, seeds);
+        assert!(seen.len() >= 12, "some kinds of clause never occur: {seen:?}");
     }
 }

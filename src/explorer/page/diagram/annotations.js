@@ -25,10 +25,15 @@ export function weightOf(run, row) {
 /** Whether the node of a lane sends a forged message in the run. @type {(run: Run, lane: number) => boolean} */
 export const isForger = (run, lane) => Object.values(annotationsOf(run).forgers).some((lanes) => lanes.includes(lane));
 
+/** The row in which the two ends of an arrow are split for the rest of the run. @type {(run: Run, arrow: Arrow) => number | undefined} */
+const lastingSplit = (run, { from, to }) =>
+  run.diagram.bands.find((band) => band.to === null && band.sides.some((side) => side.includes(from) !== side.includes(to)))?.from;
+
 /** The arrows of the messages with their styles, and one from each sender of a lie. @type {(run: Run) => StyledArrow[]} */
 export function arrowsOf(run) {
   const { messages, forgers, late } = annotationsOf(run);
-  const sent = run.diagram.arrows.map((arrow, index) => ({ ...arrow, ...messages[index], index, is_late: index === late?.arrow }));
+  const sent = run.diagram.arrows.map((arrow, index) => ({ ...arrow, ...messages[index], index, is_late: index === late?.arrow }))
+    .map((arrow) => ({ ...arrow, cut_off_at: arrow.ends === null ? lastingSplit(run, arrow) : undefined }));
   const lies = Object.entries(forgers).flatMap(([key, senders]) => {
     const row = Number(key);
     const to = run.diagram.events[row - 1].lane ?? 0;

@@ -24,12 +24,16 @@ function touchesMark([x1, y1], [x2, y2], arrow, grid) {
   return false;
 }
 
-/** The end of a message that never arrives: before the lane of its receiver. The late one stays on its way through all steps. */
+/**
+ * The end of a message that never arrives: before the lane of its receiver, or beside its sender if a partition stops it.
+ * The late one stays on its way through all steps.
+ */
 function endOfFlight(arrow, grid) {
   const [from, to] = [grid.x(arrow.from), grid.x(arrow.to)];
   const side = to > from ? 1 : -1;
-  if (arrow.is_late) return [to - side * LATE_GAP, grid.endMark];
-  return [to - side * grid.laneWidth * 0.3, grid.y(arrow.sent) + FLIGHT_DROP];
+  const besideSender = from + side * grid.laneWidth * 0.42;
+  if (arrow.is_late) return [arrow.cut_off_at === undefined ? to - side * LATE_GAP : besideSender, grid.endMark];
+  return [arrow.cut_off_at <= arrow.sent ? besideSender : to - side * grid.laneWidth * 0.3, grid.y(arrow.sent) + FLIGHT_DROP];
 }
 
 /** The corners of an arrow. A detour runs between two lanes and crosses in its last row, which has no other mark. */
