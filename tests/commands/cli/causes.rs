@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use quorate::cluster::Instance;
 use quorate::model::NoOpDelivery;
-use quorate::system::{Action, Explain, PropertyKind, PropertySet, Successors, Word};
+use quorate::system::{Action, Explain, InFlight, PropertyKind, PropertySet, Successors, Word};
 use quorate::trace::{Labels, Trace, Written, steps};
 use quorate_test_support::effort::{first_seed, multiple};
 use serde_json::Value as Json;
@@ -28,7 +28,7 @@ impl Followed {
         let mut instance = trace.instance.clone();
         change(&mut instance);
         let system = CATALOGUE[0].build(&instance).unwrap();
-        let property = PropertySet::of(3, |ix| system.properties()[ix].name == trace.property);
+        let property = PropertySet::of(4, |ix| system.properties()[ix].name == trace.property);
         let mut run = Self { states: system.initial(), indices: Vec::new(), system, property };
         for step in &trace.steps {
             let mut moves = run.moves(run.last());
@@ -139,6 +139,8 @@ fn verify(clause: &str, trace: &Trace) -> (&'static str, bool) {
     let (has, same) = (|words: &str| clause.contains(words), actual.same_states(&correct));
     if has("the protocol itself allows") {
         ("plain", trace.instance.deviations.is_empty() && trace.steps.iter().all(|one| !one.action.kind().is_fault()))
+    } else if has("is still in flight") {
+        ("late", is_late(clause, quoted[0], step.unwrap(), trace, &actual))
     } else if has("unavoidable") {
         let real = Followed::new(trace, |one| one.environment.no_op = NoOpDelivery::Consume);
         ("unavoidable", !real.escapes(&real.states[step.unwrap_or(0)], trace.kind, &mut BTreeSet::new()))
@@ -168,6 +170,38 @@ fn verify(clause: &str, trace: &Trace) -> (&'static str, bool) {
         };
         ("faults", clause.split(", ").all(is_there))
     }
+}
+
+/// Whether a message is in flight at the end, and the run has no violation if it arrives before `step`. A later step that is
+/// then disabled gives way to that of a new message between the same nodes, or is left out.
+fn is_late(clause: &str, message: &str, step: usize, trace: &Trace, run: &Followed) -> bool {
+    let subject = |one: &InFlight| format!("{} -> {}: {}", one.from, one.to, one.message);
+    let is_named = |one: &&InFlight| clause.starts_with(&format!("`{message}` from {} to {} is", one.from, one.to));
+    let network = run.system.snapshot(run.last()).network;
+    let Some(late) = network.iter().filter(is_named).find(|one| one.message.to_string() == message) else {
+        return false;
+    };
+
+    let sent = trace.start.network.iter().chain(trace.steps.iter().flat_map(|step| &step.sent));
+    let known = Vec::from_iter(sent.map(subject));
+    let is_new = |action: &str| action.contains(" -> ") && !known.iter().any(|one| action.ends_with(one));
+    let arrival = format!("deliver {}", subject(late));
+
+    let mut state = run.states[step - 1].clone();
+    for wanted in [arrival.clone()].into_iter().chain(trace.steps[step - 1..].iter().map(|one| one.action.to_string()))
+    {
+        let mut moves = run.moves(&state);
+        moves.retain(|(other, ..)| {
+            *other == wanted || is_new(other) && other.split(": ").next() == wanted.split(": ").next()
+        });
+        match moves.into_iter().min_by_key(|(other, ..)| (*other != wanted, other.clone())) {
+            Some((_, next, _)) if run.finds(&next) => return false,
+            Some((_, next, _)) => state = next,
+            None if wanted == arrival => return false,
+            None => {}
+        }
+    }
+    trace.steps.iter().all(|one| one.action.to_string() != arrival)
 }
 
 fn verify_difference(
@@ -205,6 +239,11 @@ fn verify_difference(
     }
 }
 
+/// The properties about the sum of the levels. An earlier message seldom keeps that low.
+const OF_SUM: &[&str] = &["stays-low", "stays-low", "ends-high", "gets-high"];
+/// An earlier message can let a node catch up.
+const OF_DIFFERENCE: &[&str] = &["stays-close"];
+
 const ENVIRONMENTS: [&str; 10] = [
     "",
     "--network duplicating",
@@ -219,14 +258,18 @@ const ENVIRONMENTS: [&str; 10] = [
 ];
 
 /// Verifies the cause of each seed's violation. Returns how often each kind of clause has occurred.
-fn assert_true_causes(name: &str, seeds: impl IntoIterator<Item = usize>) -> BTreeMap<&'static str, usize> {
+fn assert_true_causes(
+    name: &str,
+    properties: &[&str],
+    seeds: impl IntoIterator<Item = usize>,
+) -> BTreeMap<&'static str, usize> {
     let project = Project::new(name);
     project.write("quorate.toml", "specs = []\n");
     let mut seen = BTreeMap::new();
     let mut wrong = Vec::new();
 
     for seed in seeds {
-        let command = command(seed, ENVIRONMENTS[seed % ENVIRONMENTS.len()]);
+        let command = command(seed, properties, ENVIRONMENTS[seed % ENVIRONMENTS.len()]);
         let args: Vec<&str> = command.split_whitespace().chain(["--output=github", "--output=json=a.json"]).collect();
         let ran = project.run_of(CATALOGUE, &args);
         assert!([0, 1, 3].contains(&ran.exit.code()), "{command}\n{}{}", ran.out, ran.err);
@@ -236,7 +279,7 @@ fn assert_true_causes(name: &str, seeds: impl IntoIterator<Item = usize>) -> BTr
         let trace = Trace::parse(&trace.to_string(), "a.json").unwrap();
         for clause in cause.split_once(".%0A").unwrap().0.split("; ") {
             let (kind, is_true) = if clause.starts_with("the violation also occurs without") {
-                ("needless", is_violated_without_faults(&project, seed))
+                ("needless", is_violated_without_faults(&project, seed, properties))
             } else {
                 verify(clause, &trace)
             };
@@ -250,23 +293,30 @@ fn assert_true_causes(name: &str, seeds: impl IntoIterator<Item = usize>) -> BTr
 }
 
 /// Each of the environments that has faults is the first one with these faults added.
-fn is_violated_without_faults(project: &Project, seed: usize) -> bool {
-    let command = command(seed, ENVIRONMENTS[0]);
+fn is_violated_without_faults(project: &Project, seed: usize, properties: &[&str]) -> bool {
+    let command = command(seed, properties, ENVIRONMENTS[0]);
     project.run_of(CATALOGUE, &Vec::from_iter(command.split_whitespace())).exit.code() == 1
 }
 
-fn command(seed: usize, environment: &str) -> String {
+fn command(seed: usize, properties: &[&str], environment: &str) -> String {
     let deviation = ["", "rules", "rules", "rules", "start", "judge", "hurry"][draw((seed, "deviation"), 7)];
     let deviation = if deviation.is_empty() { String::new() } else { format!("--deviation {deviation}") };
-    let property = ["stays-low", "stays-low", "ends-high", "gets-high"][draw((seed, "property"), 4)];
+    let property = properties[draw((seed, "property"), properties.len())];
     format!("check dice -p seed={seed} {deviation} {environment} --property {property} --threads 1")
 }
 
 /// In both deadlocks a timer still fires, with or without the deviation.
 #[test]
 fn a_deviation_in_the_condition_is_not_said_to_end_the_run() {
-    let seen = assert_true_causes("causes-idle", [114_226, 129_156]);
+    let seen = assert_true_causes("causes-idle", OF_SUM, [114_226, 129_156]);
     assert_eq!(seen.get("not violated"), Some(&2), "{seen:?}");
+}
+
+#[test]
+fn a_message_that_is_called_late_prevents_the_violation() {
+    let seeds = (first_seed() as usize % 900_000..).take(200 * multiple() as usize);
+    let seen = assert_true_causes("causes-late", OF_DIFFERENCE, seeds);
+    assert!(seen.get("late").is_some_and(|count| *count >= 3), "{seen:?}");
 }
 
 mod nightly {
@@ -276,7 +326,7 @@ mod nightly {
     #[ignore = "long"]
     fn every_clause_of_a_cause_is_true() {
         let seeds = (first_seed() as usize % 900_000..).take(800 * multiple() as usize);
-        let seen = assert_true_causes("causes", seeds);
+        let seen = assert_true_causes("causes", OF_SUM, seeds);
         assert!(seen.len() >= 12, "some kinds of clause never occur: {seen:?}");
     }
 }
