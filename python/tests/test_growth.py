@@ -152,7 +152,10 @@ class Growth(Shop):
     def test_a_partial_result_is_about_an_open_property_and_keeps_the_faults(self) -> None:
         self.model(COUNTERS + "\n    @always\n    def idle():\n        assert counters[0].count == 0\n")
         command = "check model.py -p counters=14 --crashes 1 --keep-going --search full --max-states 9000000"
-        [partial] = re.findall(r'partial result: [^"]*', self.quorate(f"{command} --output json", 1))[:1]
+        printed = self.quorate(f"{command} --output json", 1)
+        self.assertRegex(printed, r"first \d+ steps are multiplied by \d+ with crashes")
+
+        [partial] = re.findall(r'partial result: [^"]*', printed)[:1]
         self.assertRegex(partial, r"^partial result: bounded holds with counters = \d+(;|$)")
 
     @long
@@ -160,4 +163,3 @@ class Growth(Shop):
         self.model(COUNTERS)
         printed = self.quorate("check model.py -p counters=14 --max-states 9000000 --output json", 3)
         self.assertRegex(printed, r"partial result: bounded holds with counters = \d+; the deviation eager is")
-        self.assertRegex(printed, r"first \d+ steps are multiplied by \d+ with counters = 14 instead of 13")
