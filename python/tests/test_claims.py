@@ -241,6 +241,25 @@ class Claims(Case):
         self.for_each([draw(PYTHON, seed) for seed in seeds(1)], self.audit_of_safeguards)
         self.assert_both_verdicts_were_claimed()
 
+    @long
+    def test_a_merged_growth_has_the_violations_of_one_run(self) -> None:
+        self.for_each([draw(PYTHON, seed) for seed in seeds(case_count(1, 3))], self.growth_in_one_run)
+
+    def growth_in_one_run(self, project: Project) -> None:
+        command = ["check", *project.given(), "--grow=2", *WORK]
+        whole = json.loads(project.output(*command, "--output", "json"))
+        merged = json.loads(project.merged(command, 3, ["--output", "json"]))
+
+        def rows(growth: dict[str, Any], row: str) -> set[tuple[str, str]]:
+            return {(it["name"], each["command"]) for it in growth["properties"] for each in it[row]}
+
+        lacking = rows(whole, "violated") - rows(merged, "violated")
+        if merged["undecided"]:
+            self.assertIn("where one run may find a violation", json.dumps(merged["caveats"]))
+        else:
+            self.assert_none(project, command, [f"the merge lacks {it}" for it in lacking])
+            self.assertEqual(merged["exit"], whole["exit"])
+
     def test_advice(self) -> None:
         count = case_count(1, 2)
         self.for_each([draw_for_advice(file, seed) for file in (PYTHON, RUST) for seed in seeds(count)], self.advice)

@@ -130,6 +130,7 @@ class Merged(Shares):
         self.assert_same("audit model.py", 3, "--load model.py")
         self.assert_divided("Variant")
 
+    @long
     def test_checks_and_walks(self) -> None:
         self.assert_same("check --max-states 300", 2)
         self.assert_divided("Check")
@@ -137,6 +138,7 @@ class Merged(Shares):
         whole, merged = self.whole_and_merged("simulate --walks 6", 2)
         self.assertEqual([it["exit"] for it in merged["checks"]], [it["exit"] for it in whole["checks"]])
 
+    @long
     def test_a_growth(self) -> None:
         self.model(MODEL)
         whole, merged = self.whole_and_merged("check model.py --grow=1", 2, "--load model.py")

@@ -211,10 +211,18 @@ fn coverage(survey: &Survey) -> String {
              {open_count} stayed undecided{safe}; {advice} to decide more."
         ),
     };
-    match super::growth::division_note(survey.share_count, open_count) {
+    match division_note(survey.share_count, open_count) {
         Some(note) => format!("{sentence} The work was divided: {note}."),
         None => sentence,
     }
+}
+
+/// What a merged report says if some instances are undecided. Each share has spent its own part of the work, on its own
+/// instances, so one run would have left others.
+pub(super) fn division_note(share_count: Option<usize>, undecided_count: usize) -> Option<String> {
+    let share_count = share_count.filter(|count| *count > 1 && undecided_count > 0)?;
+    let undecided = counted(undecided_count as u64, "instance");
+    Some(format!("the {share_count} shares have left {undecided} undecided, where one run may find a violation"))
 }
 
 /// The violations that do not count, below a heading. Those that differ only in their check share a line.

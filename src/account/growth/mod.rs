@@ -15,6 +15,7 @@ use serde::Serialize;
 use super::caveat::ReportedCaveat;
 use super::headline::Tone;
 use super::setting::setting_of_instance;
+use super::survey::division_note;
 use crate::caveats::{Kind, Level};
 use crate::cluster::{HANDLERS_BEHAVE, Instance};
 use crate::engine::{Method, StopReason};
@@ -147,14 +148,6 @@ impl GrowthAccount {
             self.limits = vec!["--max-time"];
         }
     }
-}
-
-/// What a merged report says if some instances are undecided. Each share has spent its own part of the work, on its own
-/// instances, so one run would have left others.
-pub(super) fn division_note(share_count: Option<usize>, undecided_count: usize) -> Option<String> {
-    let share_count = share_count.filter(|count| *count > 1 && undecided_count > 0)?;
-    let undecided = counted(undecided_count as u64, "instance");
-    Some(format!("the {share_count} shares have left {undecided} undecided, where one run may find a violation"))
 }
 
 /// The options for the limits that have left instances undecided, each once. `--work` stands for the growth's own.
