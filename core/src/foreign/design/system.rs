@@ -17,7 +17,7 @@ use super::machine::{Derived, Machine, Outcome};
 use super::properties::{Properties, Valuation};
 use super::stage::Stage;
 use super::symmetry::SymmetryTest;
-use crate::foreign::states::{INITIAL, Keep, Numbered, States, saved};
+use crate::foreign::states::{Derivation, INITIAL, Keep, Numbered, States, saved};
 use crate::running::Handler;
 use crate::store::table::Table;
 use crate::store::{Interner, Pages};
@@ -35,6 +35,8 @@ const USUAL_STEPS: usize = 8;
 const STEP_WORK: u64 = 16;
 /// The same for a state that owns heap memory, which each step copies.
 const HEAP_STEP_WORK: u64 = 96;
+/// The steps of walks count so many times. Only the full search can prove anything here, so walks should slow it little.
+const WALK_WORK_FACTOR: u64 = 2;
 
 /// A step out of a state.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -68,6 +70,7 @@ pub(super) struct DesignSystem<M: DesignModel> {
     class_count: AtomicUsize,
     /// How many members have runs that watch them.
     watched_count: usize,
+    has_step_properties: bool,
     /// The `always` properties, with the built-in one.
     invariants: PropertySet,
     /// By state: whether it is known to violate none of them.
@@ -88,6 +91,7 @@ impl<M: DesignModel> DesignSystem<M> {
             classes: Interner::default(),
             class_count: AtomicUsize::new(0),
             watched_count: if decides_liveness { properties.watched_count() } else { 1 },
+            has_step_properties: !properties.that_show_in(ShowsIn::Step).is_empty(),
             invariants: properties.that_show_in(ShowsIn::State).filter(|ix| !properties.cards()[ix].kind.is_witness()),
             is_safe: Pages::default(),
             properties,
@@ -191,7 +195,16 @@ impl<M: DesignModel> DesignSystem<M> {
             self.steps(from, keep, |_| ()).iter().for_each(|step| add_step(out, step.to));
         }
 
-        self.states.release_soon(from);
+        self.release(from);
+    }
+
+    /// Drops an expanded state. A flat one is cheap to keep a little longer, and a step property is about to read it.
+    fn release(&self, number: Word) {
+        if Machine::<M>::IS_FLAT || self.has_step_properties {
+            self.states.release_soon(number);
+        } else {
+            self.states.release(number);
+        }
     }
 
     /// What at least the `open` properties say about a state.
@@ -411,7 +424,7 @@ impl<M: DesignModel> Representatives for DesignSystem<M> {
                 add_step(out, Some(next.number));
             }
         }
-        self.states.release_soon(state[0]);
+        self.release(state[0]);
         violated
     }
 }
@@ -429,7 +442,7 @@ impl<M: DesignModel> ActionClasses for DesignSystem<M> {
 impl<M: DesignModel> WorkMeter for DesignSystem<M> {
     /// A walk computes all steps of a state to take one of them.
     fn code_work(&self) -> u64 {
-        self.walked_step_count.load(Ordering::Relaxed) * self.step_work()
+        self.walked_step_count.load(Ordering::Relaxed) * self.step_work() * WALK_WORK_FACTOR
     }
 
     fn condition_work(&self) -> u64 {
