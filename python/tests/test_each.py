@@ -112,6 +112,19 @@ class Each(Case):
         self.model(TURNS)
         self.quorate("check model.py -p starved=1 --search walks --max-states 100000", 1, "for client1,")
 
+    def test_the_levels_of_one_node_say_nothing_about_the_others(self) -> None:
+        tables = [[[1], [2], [0]]] * 3
+        for each, argument, node in (("each=walkers", "w", "w"), ("", "", "walkers[0]")):
+            properties = f"always_step(name='claim', {each})(lambda {argument}: {node}.at < 3)"
+            self.model(TABLES.format(tables=tables, properties=properties))
+            output = self.quorate("check model.py --search full --max-states 20", 3)
+            self.assertEqual("no violation in the first" in output, not each)
+
+    def test_a_property_can_fail_although_the_first_node_never_acts(self) -> None:
+        properties = "always_step(name='claim', each=walkers)(lambda w: w.at >= before(w).at)"
+        self.model(TABLES.format(tables=[[[], [], []], [[1], [2], []]], properties=properties))
+        self.quorate("check model.py --deny cannot-fail", 0)
+
     def test_a_resumed_check_covers_all_nodes(self) -> None:
         self.model(TURNS)
         command = "check model.py -p clients=3 -p starved=2 --search full"

@@ -178,6 +178,8 @@ pub struct Decisions {
     lengthened: PropertySet,
     /// The properties for each node of a role that have had something to judge for a further node.
     tested_further: PropertySet,
+    /// The properties that have a condition for each of several nodes. No single search covers all of these.
+    of_several_nodes: PropertySet,
     shared_work: u64,
 }
 
@@ -190,6 +192,7 @@ impl Decisions {
             attempts: Vec::new(),
             lengthened: PropertySet::EMPTY,
             tested_further: PropertySet::EMPTY,
+            of_several_nodes: PropertySet::EMPTY,
             shared_work: 0,
             cuts: Cuts::default(),
         }
@@ -253,6 +256,10 @@ impl Decisions {
     #[doc(hidden)]
     pub fn has_proof_beyond_bound(&self) -> bool {
         self.first().ended == Ended::Complete && self.searches[1..].iter().any(|search| search.method == Method::Resend)
+    }
+
+    pub(crate) fn note_of_several_nodes(&mut self, properties: PropertySet) {
+        self.of_several_nodes = properties;
     }
 
     pub(crate) fn note_tested_further(&mut self, properties: PropertySet) {
@@ -356,7 +363,8 @@ impl Decisions {
         let first = self.first();
         // A presumed answer may hide a free timeout, and with it runs of any length.
         let has_all_runs = first.method == Method::Full && first.unsound.is_none() && !first.has_presumed_answer;
-        (has_all_runs && first.answers.contains(property_ix)).then_some(first)
+        let is_alone = first.answers.without(self.of_several_nodes).contains(property_ix);
+        (has_all_runs && is_alone).then_some(first)
     }
 
     /// Whether no path to a finding of the property is shorter than the one that was found.

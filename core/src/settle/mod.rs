@@ -62,7 +62,8 @@ use crate::system::{Explain, PropertySet};
 /// If the search does not apply, a checkpoint or the disk cannot be used, the start is no run of the system, or no run
 /// fits the scenario.
 pub fn answer(question: &Question<'_>, progress: &dyn Progress) -> Result<Answer, String> {
-    let answer = answer_after(question, progress, || question.search(progress))?;
+    let settings = subjects::settings_of_first(question);
+    let answer = answer_after(question, progress, || question.under(&settings).search(progress))?;
     match &answer.misfit {
         Some(misfit) => Err(misfit.to_string()),
         None => Ok(answer),

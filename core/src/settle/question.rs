@@ -96,6 +96,11 @@ impl<'a> Question<'a> {
         Self { checkpoints, resources, ..self }
     }
 
+    /// The same question with other settings.
+    pub(super) fn under(self, settings: &'a Settings) -> Self {
+        Self { settings, ..self }
+    }
+
     /// The same question about another system and its instance. Checkpoints and workers stay with this one.
     pub(super) fn about(self, system: &'a dyn Explain, instance: Option<&'a Instance>, settings: &'a Settings) -> Self {
         let searches = self.searches.zip(instance).map(|(searches, instance)| searches.of(instance));

@@ -7,9 +7,12 @@
 //! Suppose that there are three clients. The question is first answered for `client0`. Unless that violates the property,
 //! the whole question is answered again for `client1`, and then for `client2`. The worst verdict counts, and its
 //! environment keeps the subject for the replay. The property is tested if it is tested for some subject.
+//!
+//! The search for `client0` may never end, while `client2` fails after two steps. So a part of the time is reserved for the
+//! later subjects.
 
 use std::sync::Arc;
-use std::time::Instant;
+use std::time::{Duration, Instant};
 
 use super::inquiry::{bound, with_verdict};
 use super::question::Question;
@@ -17,10 +20,13 @@ use super::verdicts::Answer;
 use crate::cluster::{AnyCluster, Instance};
 use crate::engine::{Limits, Method, Settings, StopReason, StopWhen, Verdict};
 use crate::model::Environment;
-use crate::system::caveats::{Covering, Subject, merge};
+use crate::system::caveats::{Caveat, Covering, Kind, Subject, merge};
 use crate::system::{Explain, PropertySet};
 
 const UNSEARCHED: &str = "a property for each node of a role could not be searched for all of them";
+
+/// All subjects but the first together are sure to get the limit on time divided by this.
+const RESERVE_DIVISOR: u32 = 10;
 
 /// Answers a question for the subject that its system has. Returns `None` if the search fails.
 type Settler<'s> = &'s dyn Fn(&Question<'_>) -> Option<Answer>;
@@ -32,27 +38,49 @@ struct FurtherSubject {
     answer: Answer,
 }
 
+/// The settings of the search for the first subject.
+pub(super) fn settings_of_first(question: &Question<'_>) -> Settings {
+    let time = time_for(question, further_count(question), Duration::ZERO);
+    Settings { limits: Limits { time, ..question.settings.limits }, ..question.settings.clone() }
+}
+
+/// The most subjects that a property has besides its first.
+fn further_count(question: &Question<'_>) -> usize {
+    AnyCluster::subject_counts(question.system).iter().max().map_or(0, |count| count.saturating_sub(1))
+}
+
+/// The time for a subject that so many others follow.
+fn time_for(question: &Question<'_>, later_count: usize, elapsed: Duration) -> Option<Duration> {
+    let all = question.settings.limits.time?;
+    let of_each = all / RESERVE_DIVISOR / further_count(question).max(1) as u32;
+    Some(all.saturating_sub(elapsed).saturating_sub(of_each * later_count as u32))
+}
+
 /// Extends the `answer` for one subject to all. The question's limit on time counts from `started`.
 pub(super) fn judge(question: &Question<'_>, settle: Settler<'_>, started: Instant, answer: &mut Answer) {
     let Some(cluster) = AnyCluster::of(question.system) else { return };
+    let counts = AnyCluster::subject_counts(question.system);
+    answer.decided.decisions_mut().note_of_several_nodes(PropertySet::of(counts.len(), |ix| counts[ix] > 1));
     if answer.misfit.is_some() || answer.decided.decisions().first().unsound.is_some() {
         return;
     }
 
     // A question about the instance of a stored trace may begin with any subject.
     let first = cluster.environment().fault_options().subject;
-    let counts = &cluster.behaviour().outline().subject_counts;
+    let last = further_count(question);
     let answered_at = Instant::now();
 
-    for subject in 0..counts.iter().copied().max().unwrap_or(0) {
+    let mut skipped = PropertySet::EMPTY;
+    for subject in 0..=last {
         let is_new =
             |ix| counts.get(ix).is_some_and(|&count: &usize| subject < count && subject != first.min(count - 1));
+        skipped = skipped.union(with_verdict(question.system, answer.decided.decisions(), ends_all).filter(is_new));
         let doubted = with_verdict(question.system, answer.decided.decisions(), may_become_worse).filter(is_new);
         if doubted.is_empty() {
             continue;
         }
 
-        let time = question.settings.limits.time.map(|time| time.saturating_sub(started.elapsed()));
+        let time = time_for(question, last - subject, started.elapsed());
         let limits = Limits { time, ..question.settings.limits };
         let settings =
             Settings { limits, stop_when: stop_when(question, answer, doubted), ..question.settings.clone() };
@@ -67,14 +95,25 @@ pub(super) fn judge(question: &Question<'_>, settle: Settler<'_>, started: Insta
         }
     }
 
+    for property_ix in skipped.iter() {
+        let name = &question.system.properties()[property_ix].name;
+        let sentence = format!("{name} is stated for each node of a role, and some of those were not searched at all");
+        answer.caveats.push(Caveat::new(Kind::Remedy, sentence));
+    }
+
     let statistics = &mut answer.decided.decisions_mut().first_mut().statistics;
     statistics.elapsed_us += answered_at.elapsed().as_micros() as u64;
 }
 
-/// Whether a further subject may change a verdict. Its search gets the states and the depth again, but no more time or
-/// memory.
+/// Whether a further subject may change a verdict. Its search gets the states and the depth again, and its part of the time.
 fn may_become_worse(verdict: Verdict) -> bool {
-    matches!(verdict, Verdict::Holds | Verdict::Undecided(StopReason::States | StopReason::Depth | StopReason::Refused))
+    use StopReason::{Depth, Refused, States, Time};
+    matches!(verdict, Verdict::Holds | Verdict::Undecided(States | Depth | Time | Refused))
+}
+
+/// Whether a search has ended in a way that would end the next one at once.
+fn ends_all(verdict: Verdict) -> bool {
+    matches!(verdict, Verdict::Undecided(StopReason::Memory | StopReason::Interrupted))
 }
 
 /// When the search for a further subject may stop. A known violation of another property must not end it, unless that

@@ -39,6 +39,10 @@ pub(in crate::run) fn of_made_up_states(
         if !is_invariant || decisions.verdict(ix, card.kind) != Verdict::Holds || is_vacuous(&card.name, earlier) {
             continue;
         }
+        // This system has the condition for only the first node of a role, which may be one that never acts.
+        if decisions.is_tested_further(ix) {
+            continue;
+        }
         let Some(Rejections { example, idle, constant }) = rejections(declarations, decisions, ix) else { continue };
 
         if !idle.is_empty() && no_deviation_breaks(Purpose::IdleAssertion, search.check, search.entry, &card.name, run)
