@@ -226,7 +226,7 @@ impl<'s> Board<'s> {
             show_from: None,
         };
         self.with_live(|all| all.push(live));
-        Watcher { board: self, check_ix, alarm: Mutex::default() }
+        Watcher { board: self, check_ix, alarms: Mutex::default() }
     }
 
     /// The notes added since the last call.
@@ -259,20 +259,20 @@ impl<'s> Board<'s> {
 pub(crate) struct Watcher<'b> {
     board: &'b Board<'b>,
     check_ix: usize,
-    /// The work that is left until a message is sent.
-    alarm: Mutex<Option<(u64, Sender<()>)>>,
+    /// For each: the work that is left until a message is sent.
+    alarms: Mutex<Vec<(u64, Sender<()>)>>,
 }
 
 impl Watcher<'_> {
     /// The result gets a message once the check has done this much work, unless the alarm is cancelled.
     pub(super) fn alarm_after(&self, work: u64) -> Receiver<()> {
         let (sender, receiver) = channel();
-        *self.alarm.lock() = Some((work, sender));
+        self.alarms.lock().push((work, sender));
         receiver
     }
 
-    pub(super) fn cancel_alarm(&self) {
-        *self.alarm.lock() = None;
+    pub(super) fn cancel_alarms(&self) {
+        self.alarms.lock().clear();
     }
 
     /// Keeps the result so far of a check whose violation has replayed.
@@ -324,11 +324,11 @@ impl Progress for Watcher<'_> {
     }
 
     fn worked(&self, work: u64) {
-        let mut alarm = self.alarm.lock();
-        if let Some((left, _)) = &mut *alarm {
+        let mut alarms = self.alarms.lock();
+        for (left, _) in alarms.iter_mut() {
             *left = left.saturating_sub(work);
         }
-        if let Some((_, sender)) = alarm.take_if(|(left, _)| *left == 0) {
+        for (_, sender) in alarms.extract_if(.., |(left, _)| *left == 0) {
             let _ = sender.send(());
         }
     }

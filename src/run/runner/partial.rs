@@ -8,6 +8,10 @@
 //! | with all verdicts | nothing |
 //! | at a signal, or at the user's time | what is known by then of the properties that stayed open |
 //! | at another limit | the whole result for those properties, so it is the same on every machine |
+//!
+//! An undecided check also gets a note on what [multiplies](note_on_multipliers) its states. No progress line shows that, so
+//! it is measured when the check has ended. Only a limit on time or a signal leaves no room for that. So a check with such a
+//! limit, and any very long one, measures it beforehand.
 
 use std::sync::atomic::{AtomicBool, Ordering};
 
@@ -24,6 +28,8 @@ use crate::system::caveats::{Caveat, Kind};
 
 /// After this much work a check is long.
 const LONG_WORK: u64 = 16 * WORK_UNIT;
+/// After this much work a check is likely to be interrupted.
+const VERY_LONG_WORK: u64 = 4 * LONG_WORK;
 /// With less memory, the smaller instances could cost a check its verdict.
 const MEMORY_BYTES_MIN: u64 = 256 << 20;
 
@@ -42,6 +48,7 @@ pub(super) fn with_partial_results(
     let run = RunLimits { threads: 1, memory_bytes: None, progress: &unwanted, ..run };
     // A limit on the time of the check is one on its partial results too.
     let run = job.check.limits.time.map_or(run, |time| run.for_at_most(time));
+    let alarm_for_multipliers = watcher.alarm_after(if run.deadline.is_some() { LONG_WORK } else { VERY_LONG_WORK });
     let early_claims = &parking_lot::Mutex::new(None);
 
     std::thread::scope(|scope| {
@@ -51,11 +58,13 @@ pub(super) fn with_partial_results(
             let open = early_claims.lock().insert(watcher.open_claims()).clone();
             let results = PartialResults::of(&job.check, job.entry, &open, run);
             watcher.show_partial(results.sentences(&open).into_iter().next());
-            Some((open, results, note_on_multipliers(&job.check, job.entry, run)))
+
+            let is_due = alarm_for_multipliers.recv().is_ok();
+            Some((open, results, is_due.then(|| note_on_multipliers(&job.check, job.entry, run)).flatten()))
         });
 
         let mut checked = check();
-        watcher.cancel_alarm();
+        watcher.cancel_alarms();
         let open = checked.outcome().map(open_at_limit).unwrap_or_default();
 
         // The check may have proved more since the thread has started, which then spends its work on the wrong properties.
@@ -66,7 +75,9 @@ pub(super) fn with_partial_results(
         unwanted.is_set.store(false, Ordering::Relaxed);
         if early != open && !open.is_empty() && !run.is_cut() {
             results = PartialResults::of(&job.check, job.entry, &open, run);
-            multipliers = multipliers.or_else(|| note_on_multipliers(&job.check, job.entry, run));
+        }
+        if multipliers.is_none() && !open.is_empty() && !run.is_cut() {
+            multipliers = note_on_multipliers(&job.check, job.entry, run);
         }
         if let CheckConclusion::Searched(outcome) = &mut checked.conclusion {
             outcome.caveats.extend(multipliers.filter(|_| !open.is_empty()));
