@@ -9,6 +9,7 @@ import shlex
 import shutil
 import signal
 import subprocess
+import zlib
 from pathlib import Path
 from typing import Any
 
@@ -51,6 +52,14 @@ SPEC = """
     name = "two"
     params = { clients = 2 }
 """
+# Only some instances import `helper.py`.
+IMPORTING = """
+    STEP = 1
+    if {condition}:
+        import helper
+
+        STEP = helper.STEP
+"""
 # A small command of the library, whose shares start no interpreter.
 VARIANTS = "variants outbox --max-states 200"
 
@@ -84,6 +93,12 @@ class Shares(Case):
         shutil.rmtree(self.folder / "shares", ignore_errors=True)
         for number in range(1, count + 1):
             self.quorate(f"{command} --share {number}/{count} --share-dir shares", 0)
+
+    def run_printed(self, error: str) -> None:
+        """Runs the commands that a merge has printed."""
+        for line in error.splitlines():
+            if line.strip().startswith("quorate "):
+                self.quorate(line.strip().removeprefix("quorate "), 0)
 
     def whole_and_merged(self, command: str, count: int, load: str = "") -> tuple[Any, Any]:
         """The JSON reports of one run and of its shares, which must have the same exit code."""
@@ -186,11 +201,10 @@ class Refused(Shares):
 
         refused = self.run_command("report merge shares")
         self.assertEqual(refused.returncode, REFUSED)
-        for text in ("1-of-5.json: its specs or options differ", "3-of-5.json: not a JSON", "shares: 1/5, 2/5, 3/5;"):
+        other = "--max-depth 3`, divided by 5: shares/1-of-5.json"
+        for text in (other, "3-of-5.json: not a JSON", "shares: 1/5, 2/5, 3/5;"):
             self.assertIn(text, refused.stderr)
-        for line in refused.stderr.splitlines():
-            if line.strip().startswith("quorate "):
-                self.quorate(line.strip().removeprefix("quorate "), 0)
+        self.run_printed(refused.stderr)
 
         # Threads are no setting, and a share that runs twice counts once.
         self.quorate(f"{VARIANTS} --threads 2 --share 4/5", 0)
@@ -240,8 +254,156 @@ class Refused(Shares):
         self.quorate("report merge shares", REFUSED, "shares has no share")
 
     def test_a_report_that_a_share_cannot_write(self) -> None:
-        for command in ("check raft --grow", "audit raft", "variants raft"):
+        for command in ("check raft --grow", "audit raft", "variants raft", "check --share-dir s"):
             self.quorate(f"{command} --share 1/2 --output json", REFUSED, "give --output to `report merge`")
+        for command in ("check --artifacts a", "simulate --trace-dir a"):
+            self.quorate(f"{command} --share 1/2 --share-dir s", REFUSED, "give --artifacts to `report merge`")
+
+    def test_options_that_the_command_of_the_shares_lacks(self) -> None:
+        self.share("audit outbox --max-states 20", 1)
+        self.quorate("report merge shares --deny missed", REFUSED, "the merge of `audit` has no warnings to deny")
+        self.quorate("report merge shares --output json=x.json", REFUSED, "the merge of `audit` prints one report")
+
+        self.share("check outbox --grow=1 --max-states 20", 1)
+        self.quorate("report merge shares --artifacts a", REFUSED, "the merge of `check --grow` writes no artifacts")
+
+    def test_the_printed_commands_allow_what_the_merge_allows(self) -> None:
+        command = "check --max-states 20"
+        self.share(command, 2)
+        refused = self.run_command("report merge shares --allow bound-reached")
+        self.assertEqual(refused.returncode, REFUSED)
+
+        self.run_printed(refused.stderr)
+        whole = self.run_command(f"{command} --allow bound-reached")
+        self.quorate("report merge shares --allow bound-reached", whole.returncode)
+
+    def test_files_of_an_earlier_job(self) -> None:
+        old, new = "variants outbox --max-states 20", "variants outbox --max-states 30"
+        self.share(old, 3)
+        merged = self.run_command("report merge shares")
+        self.assertIn(f"merging 3 shares of: quorate {old}\n", merged.stderr)
+        self.assertNotIn("merging", merged.stdout)
+
+        for number in (1, 2):
+            self.quorate(f"{new} --share {number}/2", 0)
+        jobs = (f"`quorate {old}`, divided by 3: shares/1-of-3.json", f"`quorate {new}`, divided by 2")
+        self.quorate("report merge shares", REFUSED, "files of two jobs", "remove the files of the other", *jobs)
+
+    def test_a_share_that_fails_leaves_no_earlier_file(self) -> None:
+        self.share(VARIANTS, 1)
+        self.write("model.py", "1 / 0")
+        self.quorate("variants model.py --share 1/1", REFUSED)
+        self.quorate("report merge shares", REFUSED, "shares has no share")
+
+
+class OtherCode(Shares):
+    def importing(self, condition: str) -> Path:
+        self.write("helper.py", "STEP = 1")
+        text = MODEL.replace("+= 1", "+= STEP").replace('many(param("clients", 1))', "many(N)")
+        head = '\n    N = param("clients", 1)\n' + IMPORTING.format(condition=condition)
+        return self.model(text.replace("\n    class Server", f"{head}\n    class Server"))
+
+    def assert_tied(self, command: str, count: int, load: str = "model.py", helper: str = "helper.py") -> None:
+        """The merge accepts the shares until the helper changes, and again after the commands that it then prints."""
+        merge = f"report merge shares --load {load}"
+        self.write(helper, "STEP = 1")
+        self.share(command, count)
+        self.assertIn(self.run_command(merge).returncode, (0, VIOLATED, UNDECIDED), command)
+
+        self.write(helper, "STEP = 2")
+        refused = self.run_command(merge)
+        self.assertEqual(refused.returncode, REFUSED, command)
+        self.assertIn("its code differs", refused.stderr)
+
+        self.run_printed(refused.stderr)
+        self.assertEqual(self.run_command(merge).returncode, self.run_command(command).returncode, command)
+
+    def test_a_file_that_only_a_later_check_imports(self) -> None:
+        self.importing("N > 1")
+        self.write("specs/model.toml", SPEC)
+        self.assert_tied("check", 1)
+
+    @long
+    def test_a_file_that_only_a_larger_instance_imports(self) -> None:
+        old = self.importing("N > 1").read_text().replace("total += STEP", "total += 1")
+        self.write("old/model.py", old)
+        self.write("old/helper.py", "STEP = 1")
+
+        self.assert_tied("check model.py --grow=1", 2)
+        self.assert_tied("audit model.py --beyond --walks 5", 2)
+        self.assert_tied("check model.py --against old/model.py --work 2", 2, "model.py --load old/model.py")
+
+    @long
+    def test_a_file_that_only_a_deviation_imports(self) -> None:
+        self.importing("EAGER")
+        self.assert_tied("variants model.py", 2)
+        self.assert_tied("audit model.py", 2)
+        self.write("specs/model.toml", SPEC)
+        self.assert_tied("audit specs", 2)
+
+    @long
+    def test_a_file_that_only_the_base_of_a_later_check_imports(self) -> None:
+        self.write("old/model.py", self.importing("N > 1").read_text())
+        self.write("specs/model.toml", SPEC)
+        self.assert_tied("check --against old/model.py --work 0", 2, "old/model.py", "old/helper.py")
+
+    @long
+    def test_walks(self) -> None:
+        self.importing("N > 1")
+        spec = self.write("specs/model.toml", SPEC)
+        self.assert_tied("simulate --walks 6", 2)
+
+        self.quorate("report merge shares --deny warnings --artifacts traces", VIOLATED)
+        self.assertTrue(list(self.folder.glob("traces/*")))
+        spec.write_text(spec.read_text() + "faults = { crashes = 1 }\n")
+        self.quorate("report merge shares", REFUSED, "its specs or options differ from those here")
+
+
+class Limited(Shares):
+    def replace_setting(self, old: str, new: str) -> None:
+        """Gives the merge another limit than its shares had, as a faster or a slower machine would."""
+        for path in self.folder.glob("shares/*.json"):
+            file = json.loads(path.read_text())
+            data = file["share"]["data"].replace(json.dumps(old), json.dumps(new))
+            file["share"] |= {"data": data, "crc32": zlib.crc32(data.encode())}
+            path.write_text(json.dumps(file))
+
+    @long
+    def test_the_merge_says_that_time_has_ended_the_shares(self) -> None:
+        self.share("check raft --grow --work 100000 --threads 1 --max-time 1s", 2)
+        self.replace_setting("1s", "1h")
+
+        merged = self.run_command("report merge shares")
+        self.assertIn("the limit on time has ended the growth", merged.stderr)
+        self.assertNotIn("raise --work", merged.stdout)
+
+    @long
+    def test_a_merge_without_time_has_the_violations_of_smaller_instances(self) -> None:
+        given = "two-phase-commit -p participants=6 --deviation ignore-no --property commit-validity"
+        command = f"check {given} --max-states 1000 --grow=1 --work 2 --max-time 1h"
+        self.share(command, 2)
+        self.assertTrue(any(self.kept("Smaller")))
+        expected = self.quorate("report merge shares", VIOLATED)
+
+        self.replace_setting("1h", "1ms")
+        self.assertEqual(self.quorate("report merge shares", VIOLATED), expected)
+
+
+class Written(Shares):
+    def test_only_the_merge_writes_the_reports_of_the_profile(self) -> None:
+        self.env |= {"QUORATE_OUTPUT": "junit=r.xml", "QUORATE_ARTIFACTS": "artifacts"}
+        self.env |= {"GITHUB_ACTIONS": "true", "GITHUB_STEP_SUMMARY": str(self.folder / "summary.md")}
+        reports = [self.folder / name for name in ("r.xml", "artifacts", "summary.md")]
+
+        self.share("check --max-states 20", 2)
+        self.assertEqual([it for it in reports if it.exists()], [])
+        self.run_command("report merge shares")
+        self.assertEqual([it for it in reports if it.exists()], reports)
+
+        reports[0].unlink()
+        self.write("specs/outbox.toml", "protocol = ")
+        self.quorate("check --share 1/2 --share-dir shares", REFUSED)
+        self.assertFalse(reports[0].exists())
 
 
 ARRAY = {"SLURM_ARRAY_TASK_MIN": "4", "SLURM_ARRAY_TASK_MAX": "6", "SLURM_ARRAY_TASK_COUNT": "3"}

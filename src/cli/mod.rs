@@ -195,7 +195,7 @@ impl Session<'_> {
                         .and_then(|()| shares::complete(self, &mut cli, &words[1..]))
                         .and_then(|()| trust::admit(self, &cli, &mut streams));
                     Ok(admitted.and_then(|session| {
-                        if let Some(merging) = shares::merging_command(&session, &cli, &words[1..])? {
+                        if let Some(merging) = shares::merging_command(&session, &cli, &words[1..], &mut streams)? {
                             return Ok(self.run_styled(merging, streams.out, streams.err));
                         }
                         #[cfg(feature = "cli")]

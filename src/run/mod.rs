@@ -58,7 +58,10 @@ pub(crate) use search::{Hardware, Search};
 pub(crate) use tools::against::Followup;
 pub(crate) use tools::{against, source};
 pub use tools::{audit, variants};
-pub(crate) use trial::{Division, Key, Ledger, Purpose, RunLimits, Trial, WORK_DEFAULT, WORK_UNIT, digest_of};
+pub(crate) use trial::{
+    CodeOf, Division, InstanceCode, Key, Ledger, Purpose, RunLimits, Trial, WORK_DEFAULT, WORK_UNIT, digest_of,
+    load_key,
+};
 
 pub use crate::compat::results::{Checked, Conclusion, Outcome, Simulated};
 pub use crate::compat::run::*;

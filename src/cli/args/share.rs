@@ -33,7 +33,7 @@ pub(crate) struct ShareArgs {
     /// Take the results from these shares. `report merge` runs their command with this option.
     #[arg(long, value_name = "FILE", hide = true, conflicts_with = "partition")]
     pub(crate) from_share: Vec<PathBuf>,
-    /// The arguments of a share, without those that name it and its file.
+    /// The arguments of a share, without those that name it and its file. A merge has all of its own.
     #[arg(skip)]
     pub(crate) words: Vec<String>,
 }

@@ -26,7 +26,6 @@ use crate::project::files::{relative, sources_below};
 use crate::run::against::{Base, Edits, Program, Version};
 use crate::run::source::hunks::{former, hunks, old_text};
 use crate::run::source::{ModelSource, Texts};
-use crate::spec::CheckRequest;
 use crate::text::file_kind::is_python;
 use crate::text::visible::visible;
 
@@ -67,15 +66,14 @@ pub(super) fn is_revision(session: &Session<'_>, word: &str) -> bool {
 }
 
 impl Bases {
-    /// A text that is different for other bases of these checks.
-    pub(super) fn identity(&self, checks: &[CheckRequest]) -> String {
-        let mut identity = String::new();
-        for (protocol, base) in &self.by_protocol {
-            if let (Ok(base), Some(check)) = (base, checks.iter().find(|check| check.instance.protocol == *protocol)) {
-                identity += &base.identity(check);
-            }
-        }
-        identity
+    /// A text that is different for other programs or other edits.
+    pub(super) fn identity(&self) -> String {
+        self.by_protocol.values().flatten().map(Base::identity).collect()
+    }
+
+    /// The base of a protocol, if that is a model.
+    pub(super) fn model(&self, protocol: &str) -> Option<&dyn Entry> {
+        self.by_protocol.get(protocol)?.as_ref().ok()?.model()
     }
 
     /// `None` without words.

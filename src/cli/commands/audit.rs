@@ -57,7 +57,7 @@ fn audit(session: &Session<'_>, args: &AuditArgs, streams: &mut Streams<'_>) -> 
     let is_ad_hoc = args.beyond || !models.is_empty();
     let given =
         args.share.has_ledger().then(|| checks(session.workspace(), &args.targets, is_ad_hoc.then_some(&origin)));
-    let sharing = Sharing::begin(session, &args.share, &given.transpose()?.unwrap_or_default(), "")?;
+    let sharing = Sharing::begin(session, &args.share, &given.transpose()?.unwrap_or_default(), None)?;
     let division = sharing.division();
     let runner = session.runner().threads(args.threads).dividing(division);
     if let Some(threads) = args.threads {

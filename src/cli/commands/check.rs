@@ -40,12 +40,16 @@ pub(super) fn check(session: &Session<'_>, args: &CheckArgs, streams: &mut Strea
     }
 
     let mut bases = Bases::find(session, &args.followup.against, &selected)?;
-    let base = bases.as_ref().filter(|_| args.share.own.has_ledger()).map(|bases| bases.identity(&selected.checks));
-    let sharing = Sharing::begin(session, &args.share.own, &selected.checks, &base.unwrap_or_default())?;
+    let sharing = Sharing::begin(session, &args.share.own, &selected.checks, bases.as_ref())?;
     let division = sharing.division();
     let split = split_of(args, &selected, division);
     let assignment = take_share(session, args, &mut selected, (division, split), streams)?;
     selected.inputs.extend_from_slice(&args.share.own.from_share);
+    if division.is_share() {
+        // The reports of the profile are those of the whole run, so the merge writes them.
+        selected.profile.outputs = None;
+        selected.profile.artifacts = None;
+    }
     let CheckPlan { profile, inputs, .. } = &selected;
     let mut outputs =
         Outputs::open(session, profile.outputs.as_deref().unwrap_or_default(), &args.report.stats, inputs)?;
@@ -60,7 +64,8 @@ pub(super) fn check(session: &Session<'_>, args: &CheckArgs, streams: &mut Strea
         if args.report.trace_dir.is_some() || selected.shows_witnesses() { Paths::All } else { Paths::Violations };
     let mut runner = session.attach(Runner::for_plan(&selected)).paths(paths).audit(args.search.audit);
     runner = runner.continuing(args.continues(&selected)).as_base(args.followup.as_base);
-    let explainer = session.runner().threads(profile.threads).total_time(profile.time_in_all).dividing(division);
+    let explainer =
+        session.runner().threads(profile.threads).total_time(division.time(profile.time_in_all)).dividing(division);
     if !args.report.stats.is_empty() {
         runner = runner.census_of_all();
     }

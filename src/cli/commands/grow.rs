@@ -29,14 +29,14 @@ pub(super) fn grow(
 ) -> Result<Exit, Error> {
     let check = given_check(args, plan, streams)?;
     let entry = session.workspace().protocol(&check.instance.protocol)?;
-    let sharing = Sharing::begin(session, &args.share.own, std::slice::from_ref(&check), "")?;
+    let sharing = Sharing::begin(session, &args.share.own, std::slice::from_ref(&check), None)?;
     let division = sharing.division();
     let wanted = if division.is_share() { Vec::new() } else { wanted_outputs(session, args, plan, streams)? };
     let outputs = growth_outputs(session, &wanted, &[&plan.inputs[..], &args.share.own.from_share].concat())?;
 
     // To its user a growth is one check, so `--max-time` limits all of it.
     let profile = &plan.profile;
-    let time = profile.time_in_all.into_iter().chain(args.search.time).min();
+    let time = division.time(profile.time_in_all.into_iter().chain(args.search.time).min());
     let runner = session.runner().threads(profile.threads).total_time(time).memory(profile.memory_bytes);
     let run = runner.for_trials();
     let work = args.followup.work().unwrap_or(WORK_DEFAULT);
@@ -53,6 +53,7 @@ pub(super) fn grow(
     if let Some(reason) = growth.obstacle(0) {
         return Err(Error::Usage(visible(&reason).into_owned()));
     }
+    let is_cut = division.is_cut(&check, run);
     if division.is_share() {
         return sharing.end(session, Exit::Expected, streams);
     }
@@ -60,7 +61,7 @@ pub(super) fn grow(
     let mut account = GrowthAccount::of(&growth);
     if session.is_interrupted() {
         account.note_cut(StopReason::Interrupted);
-    } else if run.is_cut() {
+    } else if is_cut {
         streams.note("the limit on time has ended the growth");
         account.note_cut(StopReason::Time);
     }

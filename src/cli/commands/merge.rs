@@ -1,5 +1,6 @@
 //! `quorate report merge`: one report from those of all shares of a run.
 
+use std::path::{Path, PathBuf};
 use std::time::Instant;
 
 use crate::account::{WalkAccount, denied_so_far};
@@ -9,8 +10,8 @@ use crate::cli::output::{Documents, Outputs, artifacts};
 use crate::cli::{Error, Session, Streams};
 use crate::exit::Exit;
 use crate::report::{Detail, simulation};
-use crate::run::Followup;
 use crate::run::share::{self, MergedShares};
+use crate::run::{Followup, WalkResult};
 use crate::simulate::WalkSettings;
 
 pub(super) fn merge(
@@ -36,7 +37,26 @@ pub(super) fn merge(
     for (walks, _) in &mut simulated {
         walks.check.levels = walks.check.levels.clone().then(&args.levels.levels());
     }
-    let mut outputs = Documents::open(session, &args.output, &args.files)?;
+    report_walks(
+        session,
+        (simulated, steps_max, is_complete),
+        &args.files,
+        &args.output,
+        args.artifacts.as_deref(),
+        streams,
+    )
+}
+
+/// Writes the reports of the merged walks in some files, and the traces into a folder.
+pub(super) fn report_walks(
+    session: &Session<'_>,
+    (simulated, steps_max, is_complete): (Vec<(WalkResult, WalkSettings)>, u32, bool),
+    files: &[PathBuf],
+    outputs: &[String],
+    trace_dir: Option<&Path>,
+    streams: &mut Streams<'_>,
+) -> Result<Exit, Error> {
+    let mut outputs = Documents::open(session, outputs, files)?;
     let texts: Vec<String> = simulated
         .iter()
         .map(|(simulated, settings)| simulation::walks_report(simulated, settings, session.layout(Detail::Full)))
@@ -54,7 +74,7 @@ pub(super) fn merge(
     for destination in &mut outputs.json {
         destination.write(streams, &simulation::as_json(&all, &settings, exit, session.catalogue))?;
     }
-    if let Some(folder) = &args.artifacts {
+    if let Some(folder) = trace_dir {
         artifacts::write_traces(session, folder, artifacts::traces_of_walks(&all), streams)?;
     }
     Ok(exit)

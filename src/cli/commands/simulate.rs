@@ -1,17 +1,20 @@
 //! `quorate simulate`: random walks that look for violations or estimate quantities.
 
+use super::merge::report_walks;
 use crate::account::WalkAccount;
+use crate::caveats::Levels;
 use crate::cli::args::SimulateArgs;
 use crate::cli::output::{Documents, artifacts};
-use crate::cli::shares::{provenance, write_share};
+use crate::cli::shares::{merge_walks, provenance, write_share};
 use crate::cli::{Error, Session, Streams, walkers};
 use crate::exit::Exit;
 use crate::report::{Detail, simulation};
-use crate::run::share::WalkJob;
-use crate::run::share::file::{Header, Results, Share, Walks};
+use crate::run::share::file::{Header, Results, Share, Walks, digest_of_run};
+use crate::run::share::{MergedShares, WalkJob};
 use crate::run::{ReportOptions, Runner, walk_check};
 use crate::simulate::WalkSettings;
 use crate::simulate::tally::{self, Tally};
+use crate::spec::CheckRequest;
 
 pub(super) fn simulate(session: &Session<'_>, args: &SimulateArgs, streams: &mut Streams<'_>) -> Result<Exit, Error> {
     let progress = session.runner().interrupt();
@@ -31,10 +34,18 @@ pub(super) fn simulate(session: &Session<'_>, args: &SimulateArgs, streams: &mut
     let mut settings = args.settings(&selected.profile)?;
     let runner = Runner::for_plan(&selected);
     let reporting = ReportOptions { minimise: !args.walk.no_minimise, all: args.walk.all };
+    let options = format!("simulate {:?} {reporting:?}", WalkSettings { threads: 1, ..settings.clone() });
+    if !args.share.own.from_share.is_empty() {
+        return merge_folder(session, args, &selected.checks, &options, streams);
+    }
+
     let header = args.share.own.partition().map(|partition| {
-        let options = format!("simulate {:?} {reporting:?}", WalkSettings { threads: 1, ..settings.clone() });
         let provenance = Some(provenance(session, &args.share.own, &selected.checks, ""));
-        Header { provenance, ..Header::new(partition, &selected.checks, &options) }
+        let mut header = Header { provenance, ..Header::new(partition, &selected.checks, &options) };
+        if args.share.own.has_ledger() {
+            header.digest = digest_without_levels(&selected.checks, &options);
+        }
+        header
     });
     if let Some(partition) = args.share.own.partition() {
         settings = tally::range(&settings, partition.number - 1, partition.count);
@@ -71,4 +82,31 @@ pub(super) fn simulate(session: &Session<'_>, args: &SimulateArgs, streams: &mut
         artifacts::write_traces(session, folder, artifacts::traces_of_walks(&all), streams)?;
     }
     share.map_or(Ok(exit), |share| write_share(session, &share, exit, streams))
+}
+
+/// Reports the walks in a folder of shares, if they are those of these checks and options.
+fn merge_folder(
+    session: &Session<'_>,
+    args: &SimulateArgs,
+    checks: &[CheckRequest],
+    options: &str,
+    streams: &mut Streams<'_>,
+) -> Result<Exit, Error> {
+    let share = &args.share.own;
+    let merged = merge_walks(session, share, checks, &digest_without_levels(checks, options))?;
+    let MergedShares::Walks { mut simulated, steps_max, is_complete } = merged else {
+        return Err(Error::Usage("these shares have no walks; run them again".to_owned()));
+    };
+
+    for ((walks, _), check) in simulated.iter_mut().zip(checks) {
+        walks.check.levels = check.levels.clone();
+    }
+    let merged = (simulated, steps_max, is_complete);
+    report_walks(session, merged, &share.from_share, &args.output, args.trace_dir.as_deref(), streams)
+}
+
+/// The digest of the shares in a folder. No level changes a walk, so their merge may have other levels.
+fn digest_without_levels(checks: &[CheckRequest], options: &str) -> String {
+    let plain = checks.iter().map(|check| CheckRequest { levels: Levels::default(), ..check.clone() });
+    digest_of_run(&Vec::from_iter(plain), options)
 }

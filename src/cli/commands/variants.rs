@@ -26,7 +26,7 @@ pub(super) fn variants(session: &Session<'_>, args: &VariantsArgs, streams: &mut
         Limits { states: Some(args.max_states), depth: args.max_depth, time: args.time, memory_bytes: args.memory };
     let targets = std::slice::from_ref(&args.protocol);
     let given = if args.share.has_ledger() { checks(workspace, targets, Some(&model))? } else { Vec::new() };
-    let sharing = Sharing::begin(session, &args.share, &given, "")?;
+    let sharing = Sharing::begin(session, &args.share, &given, None)?;
 
     let runner = session.runner().threads(args.threads).total_time(args.time_in_all).dividing(sharing.division());
     let finish = |found: &TriedDeviations, streams: &mut Streams<'_>| {

@@ -45,14 +45,20 @@ impl Report<'_> {
 
     /// Whether the run writes files. They are useful even if its output is not read.
     fn has_files(&self, outputs: &Outputs) -> bool {
-        let Self { session, args, .. } = self;
+        let args = self.args;
         outputs.have_files()
+            || args.share.own.share_dir.is_some()
             || args.report.trace_dir.is_some()
             || self.artifacts.is_some()
             || args.update_lock
             || args.search.checkpoint.is_some()
             || args.search.resume.is_some()
-            || github::is_here(session)
+            || self.reports_to_github()
+    }
+
+    /// Whether the run writes a summary and annotations. A share in a folder leaves them to the merge.
+    fn reports_to_github(&self) -> bool {
+        github::is_here(self.session) && self.args.share.own.share_dir.is_none()
     }
 
     /// Writes all outputs. A write error is reported last, and does not stop the other outputs.
@@ -86,7 +92,7 @@ impl Report<'_> {
         if let Some(folder) = self.artifacts {
             outputs.errors.record(artifacts::write_artifacts(session, folder, &account, &mut pages));
         }
-        if github::is_here(session) {
+        if self.reports_to_github() {
             outputs.errors.record(github::summarise(session, &account, &pages));
         }
         if let Some((plan, _)) = self.local.filter(|_| args.update_lock) {
@@ -115,7 +121,7 @@ impl Report<'_> {
         if let Some(folder) = self.artifacts {
             outputs.errors.record(artifacts::write_artifacts(self.session, folder, &account, &mut Vec::new()));
         }
-        if github::is_here(self.session) {
+        if self.reports_to_github() {
             outputs.errors.record(github::summarise(self.session, &account, &[]));
         }
         self.annotate(checked, followup, exit, outputs, streams);
@@ -146,7 +152,7 @@ impl Report<'_> {
         let mut account = self.account(&checked, &followup, exit);
         repository::rename(self.session, account.model_files.values_mut());
         outputs.end(streams, &account, names_files_from_root);
-        if github::is_here(self.session) {
+        if self.reports_to_github() {
             github::annotate(&account, outputs, streams);
         }
     }

@@ -21,7 +21,7 @@ pub(in crate::cli) fn fail(
 ) -> Exit {
     let exit = streams.error(error);
     let checked = unstarted(error);
-    if checked.is_empty() || args.followup.grow.is_some() {
+    if checked.is_empty() || args.followup.grow.is_some() || args.share.own.share_dir.is_some() {
         return exit;
     }
     let Ok((profile, mut inputs)) = args.selection().variables(session.variables.clone()).settings(session.workspace())

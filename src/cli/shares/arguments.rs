@@ -3,6 +3,7 @@
 //! In the second of four tasks of `srun --cpus-per-task=8`, `check --grow --share auto` becomes
 //! `check --grow --share 2/4 --share-dir shares --threads 8`.
 
+use std::io::ErrorKind;
 use std::path::{Path, PathBuf};
 
 use super::scheduler;
@@ -16,6 +17,8 @@ use crate::project::models;
 const FOLDER: &str = "shares";
 /// The options that say which share a command is, and where that goes.
 pub(super) const OF_SHARE: [&str; 4] = ["--share", "--partition", "--share-dir", "--output"];
+/// The options that say which warnings count. A merge may have its own.
+const OF_LEVELS: [&str; 2] = ["--deny", "--allow"];
 /// The options that say how one machine searches, and what else it writes. They may differ between shares, and the merge
 /// must not repeat them.
 pub(super) const OF_MACHINE: [&str; 14] = [
@@ -53,28 +56,30 @@ pub(in crate::cli) fn complete(session: &Session<'_>, cli: &mut Cli, words: &[St
             let is_protocol = |word: &String| models::is_model(workspace, word) || workspace.entry(word).is_some();
             let is_growth = args.followup.grow.is_some();
             let is_comparison = !args.followup.against.is_empty() && args.targets.iter().any(is_protocol);
-            refuse_output(&args.share.own, is_growth && !args.report.output.is_empty())?;
-            complete_share(session, &mut args.share.own, is_growth || is_comparison, words)
+            complete_share(session, &mut args.share.own, is_growth || is_comparison, words)?;
+            let has_traces = args.report.artifacts.is_some() || args.report.trace_dir.is_some();
+            refuse_reports(&args.share.own, !args.report.output.is_empty(), has_traces)
         }
         Some(Command::Simulate(args)) => {
             if args.share.own.share == Some(ShareArg::Auto) {
                 follow_allocation(session, &mut args.walk.threads, &mut args.walk.memory)?;
             }
-            complete_share(session, &mut args.share.own, false, words)
+            complete_share(session, &mut args.share.own, false, words)?;
+            refuse_reports(&args.share.own, !args.output.is_empty(), args.trace_dir.is_some())
         }
         Some(Command::Variants(args)) => {
             if args.share.share == Some(ShareArg::Auto) {
                 follow_allocation(session, &mut args.threads, &mut args.memory)?;
             }
-            refuse_output(&args.share, args.output != FormatArg::Text)?;
-            complete_share(session, &mut args.share, true, words)
+            complete_share(session, &mut args.share, true, words)?;
+            refuse_reports(&args.share, args.output != FormatArg::Text, false)
         }
         Some(Command::Audit(args)) => {
             if args.share.share == Some(ShareArg::Auto) {
                 follow_allocation(session, &mut args.threads, &mut args.memory)?;
             }
-            refuse_output(&args.share, args.output != FormatArg::Text)?;
-            complete_share(session, &mut args.share, true, words)
+            complete_share(session, &mut args.share, true, words)?;
+            refuse_reports(&args.share, args.output != FormatArg::Text, false)
         }
         Some(Command::Report(ReportCommand::Merge(args))) => {
             let files = args.files.iter().map(|path| files_at(session, path)).collect::<Result<Vec<_>, _>>()?;
@@ -91,7 +96,10 @@ fn complete_share(
     needs_folder: bool,
     words: &[String],
 ) -> Result<(), Error> {
-    let Some(share) = args.share else { return Ok(()) };
+    let Some(share) = args.share else {
+        args.words = words.to_vec();
+        return Ok(());
+    };
     if share == ShareArg::Auto {
         args.share = Some(ShareArg::Given(scheduler::partition(session)?));
     }
@@ -102,15 +110,26 @@ fn complete_share(
     // The program of a user's Rust gets edited arguments, which would mean nothing to the merge.
     let typed = Launch::received().map(|launch| &launch.typed[..]).filter(|typed| !typed.is_empty());
     args.words = without_options(typed.unwrap_or(words), &OF_SHARE);
-    Ok(())
+    remove_earlier_file(session, args)
 }
 
-fn refuse_output(args: &ShareArgs, has_output: bool) -> Result<(), Error> {
-    if has_output && args.share.is_some() {
-        let message = "this share writes only its file in --share-dir; give --output to `report merge`";
-        return Err(Error::Usage(message.to_owned()));
+/// If this share fails, even while its model loads, the merge must miss it and not find that of an earlier job.
+fn remove_earlier_file(session: &Session<'_>, args: &ShareArgs) -> Result<(), Error> {
+    let Some((partition, folder)) = args.partition().zip(args.share_dir.as_deref()) else { return Ok(()) };
+    let path = folder.join(partition.file_name());
+    match std::fs::remove_file(session.folder.join(&path)) {
+        Err(error) if error.kind() != ErrorKind::NotFound => Err(Error::File { verb: "write", path, error }),
+        _ => Ok(()),
     }
-    Ok(())
+}
+
+/// A report of one share would look like that of the whole run.
+fn refuse_reports(args: &ShareArgs, has_output: bool, has_traces: bool) -> Result<(), Error> {
+    if args.share_dir.is_none() || !has_output && !has_traces {
+        return Ok(());
+    }
+    let option = if has_output { "--output" } else { "--artifacts" };
+    Err(Error::Usage(format!("this share writes only its file in --share-dir; give {option} to `report merge`")))
 }
 
 /// Sets the threads and the memory that neither an option nor a variable gives.
@@ -136,6 +155,31 @@ fn files_at(session: &Session<'_>, path: &Path) -> Result<Vec<PathBuf>, Error> {
         return Err(Error::Usage(format!("{} has no share; run the command with --share first", path.display())));
     }
     Ok(files)
+}
+
+/// Each `--deny` and `--allow` among some arguments, with its value.
+pub(super) fn level_options(words: &[String]) -> Vec<String> {
+    let mut options = Vec::new();
+    for (ix, word) in words.iter().enumerate() {
+        match word.split_once('=') {
+            Some((option, _)) if OF_LEVELS.contains(&option) => options.push(word.clone()),
+            None if OF_LEVELS.contains(&word.as_str()) => options.extend(words[ix..].iter().take(2).cloned()),
+            _ => {}
+        }
+    }
+    options
+}
+
+/// The arguments of a share, with each `--deny` and `--allow` of its merge in the place of its own.
+pub(super) fn with_levels_of(merge: &[String], share: &[String]) -> Vec<String> {
+    with_options(without_options(share, &OF_LEVELS), level_options(merge))
+}
+
+/// The arguments with further options, which must come before a `--`.
+pub(super) fn with_options(mut words: Vec<String>, options: Vec<String>) -> Vec<String> {
+    let end = words.iter().position(|word| word == "--").unwrap_or(words.len());
+    words.splice(end..end, options);
+    words
 }
 
 /// The arguments without these options, each of which has one value.

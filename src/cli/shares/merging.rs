@@ -1,4 +1,4 @@
-//! Which command merges the ledgers of some shares?
+//! Which command merges a folder of shares?
 //!
 //! It is their own. If the shares have run `check lock.py --grow`, then `report merge shares --output json` runs
 //! `check lock.py --grow --output json`, with the files in the place of its searches.
@@ -8,63 +8,84 @@
 
 use std::path::{Path, PathBuf};
 
-use clap::Parser;
+use clap::{Parser, ValueEnum};
 
-use super::arguments::{OF_MACHINE, OF_SHARE, without_options};
-use crate::cli::args::{Cli, Command, MergeArgs, ReportCommand};
+use super::arguments::{OF_MACHINE, OF_SHARE, level_options, with_options, without_options};
+use crate::cli::args::{Cli, Command, FormatArg, MergeArgs, ReportCommand};
 use crate::cli::models::{Named, targets};
-use crate::cli::{Error, Session};
+use crate::cli::{Error, Session, Streams};
 use crate::program::LIBRARY_PREFIX;
 use crate::project::{find, models};
 use crate::run::share::command_to_merge;
+use crate::text::numbers::counted;
 use crate::text::shell::{command_line, shell_word};
 
-/// The arguments that take the place of a `report merge` of ledgers. `None` for any other command. `words` are its own.
+/// The arguments that take the place of a `report merge` of a folder. `None` for any other command. `words` are its own.
 pub(in crate::cli) fn merging_command(
     session: &Session<'_>,
     cli: &Cli,
     words: &[String],
+    streams: &mut Streams<'_>,
 ) -> Result<Option<Vec<String>>, Error> {
     let Some(Command::Report(ReportCommand::Merge(args))) = &cli.command else { return Ok(None) };
     // A pipe can be read only once.
     let mut files = args.files.clone();
     files.retain(|file| session.folder.join(file).is_file() && !file.starts_with("/dev/stdin"));
-    let Some(stored) = command_to_merge(session.workspace(), &files) else { return Ok(None) };
+    let Some(stored) = command_to_merge(session.workspace(), &files)? else { return Ok(None) };
 
-    let mut merging = without_options(&without_options(&stored, &OF_SHARE), &OF_MACHINE);
+    let merging = without_options(&without_options(&stored.words, &OF_SHARE), &OF_MACHINE);
     let parsed = Cli::try_parse_from(["quorate"].into_iter().chain(merging.iter().map(String::as_str)));
     let Some(parsed) = parsed.ok().filter(has_shares) else {
         let line = command_line(merging.iter().map(String::as_str));
         return Err(Error::Usage(format!("cannot merge shares of `{line}`; use the program that has run them")));
     };
-    require_consent(session, &parsed, &cli.load)?;
 
-    let end = merging.iter().position(|word| word == "--").unwrap_or(merging.len());
-    merging.splice(end..end, own_options(args, words));
-    Ok(Some(merging))
+    // The files may be those of an earlier job. Standard error keeps the report equal to that of one run.
+    let _ = writeln!(streams.err, "merging {} of: {}", counted(stored.share_count.into(), "share"), stored.line());
+    require_consent(session, &parsed, &cli.load)?;
+    refuse_foreign_options(&parsed, args, words)?;
+    Ok(Some(with_options(merging, own_options(&parsed, args, words))))
 }
 
 /// Whether a command can be divided, and only searches.
 fn has_shares(cli: &Cli) -> bool {
     match &cli.command {
         Some(Command::Check(args)) => !args.watch && !args.update_lock,
+        Some(Command::Simulate(args)) => !args.share.job_from_stdin,
         command => matches!(command, Some(Command::Audit(_) | Command::Variants(_))),
     }
 }
 
+/// Refuses the options of the merge that the stored command lacks. Its own error would be about arguments that nobody typed.
+fn refuse_foreign_options(stored: &Cli, args: &MergeArgs, words: &[String]) -> Result<(), Error> {
+    let (name, has_report_options) = match &stored.command {
+        Some(Command::Audit(_)) => ("`audit`", false),
+        Some(Command::Variants(_)) => ("`variants`", false),
+        Some(Command::Check(check)) if check.followup.grow.is_some() => ("`check --grow`", true),
+        _ => return Ok(()),
+    };
+    let is_format = |output: &String| FormatArg::from_str(output, false).is_ok();
+
+    let problem = if args.artifacts.is_some() {
+        "writes no artifacts; remove --artifacts"
+    } else if !has_report_options && !level_options(words).is_empty() {
+        "has no warnings to deny or allow; remove --deny and --allow"
+    } else if !has_report_options && (args.output.len() > 1 || !args.output.iter().all(is_format)) {
+        "prints one report; use `--output text` or `--output json`, and redirect it for a file"
+    } else {
+        return Ok(());
+    };
+    Err(Error::Usage(format!("the merge of {name} {problem}")))
+}
+
 /// The files of the merge, and the options that say what it reports.
-fn own_options(args: &MergeArgs, words: &[String]) -> Vec<String> {
+fn own_options(stored: &Cli, args: &MergeArgs, words: &[String]) -> Vec<String> {
+    let of_traces = if matches!(stored.command, Some(Command::Simulate(_))) { "--trace-dir" } else { "--artifacts" };
+
     let mut options = Vec::from_iter(args.files.iter().map(|file| format!("--from-share={}", file.display())));
     options.extend(args.output.iter().map(|output| format!("--output={output}")));
-    options.extend(args.artifacts.iter().map(|folder| format!("--artifacts={}", folder.display())));
-
-    for (ix, word) in words.iter().enumerate() {
-        match word.split_once('=') {
-            Some(("--deny" | "--allow", _)) => options.push(word.clone()),
-            None if word == "--deny" || word == "--allow" => options.extend(words[ix..].iter().take(2).cloned()),
-            _ => {}
-        }
-    }
+    options.extend(args.artifacts.iter().map(|folder| format!("{of_traces}={}", folder.display())));
+    options.extend(level_options(words));
     options
 }
 

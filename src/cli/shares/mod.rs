@@ -15,4 +15,4 @@ pub(super) mod slurm;
 
 pub(super) use self::arguments::complete;
 pub(super) use self::merging::merging_command;
-pub(super) use self::sharing::{Sharing, provenance, write_share};
+pub(super) use self::sharing::{Sharing, merge_walks, provenance, write_share};

@@ -3,20 +3,22 @@
 //! Both begin by describing what they search: the code, and the checks. A share writes that into its file, and the merge
 //! refuses each file that has another description than its own.
 
-use std::collections::BTreeSet;
+use std::cell::RefCell;
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 
 use sha2::{Digest, Sha256};
 
-use super::arguments::{OF_MACHINE, without_options};
+use super::arguments::{OF_MACHINE, with_levels_of, without_options};
 use crate::cli::args::ShareArgs;
+use crate::cli::base::Bases;
 use crate::cli::{Error, Session, Streams};
 use crate::engine;
 use crate::exit::Exit;
 use crate::project::files;
 use crate::run::share::file::{Header, Provenance, Results, Share};
-use crate::run::share::{Expectation, ledger_of_shares};
-use crate::run::{Division, Ledger, digest_of};
+use crate::run::share::{Expectation, MergedShares, ledger_of_shares, merge_expected_shares};
+use crate::run::{CodeOf, Division, InstanceCode, Ledger, digest_of, load_key};
 use crate::spec::CheckRequest;
 
 /// The part of a command that this process has.
@@ -29,7 +31,7 @@ pub(in crate::cli) enum Sharing {
 }
 
 impl Sharing {
-    /// `checks` are all that the command starts from, and `base` identifies the code that it compares them with.
+    /// `checks` are all that the command starts from, and `bases` are what it compares them with.
     ///
     /// # Errors
     /// If a share cannot write its file, or if a merge lacks a share.
@@ -37,17 +39,17 @@ impl Sharing {
         session: &Session<'_>,
         args: &ShareArgs,
         checks: &[CheckRequest],
-        base: &str,
+        bases: Option<&Bases>,
     ) -> Result<Self, Error> {
         if !args.has_ledger() {
             return Ok(Self::Whole);
         }
-        let provenance = provenance(session, args, checks, base);
+        let provenance = provenance(session, args, checks, &bases.map(Bases::identity).unwrap_or_default());
         let digest = format!("{:x}", Sha256::digest(String::from_iter(checks.iter().map(digest_of))));
 
         let Some((partition, folder)) = args.partition().zip(args.share_dir.as_deref()) else {
-            let expected = Expectation { code: &provenance.code, digest: &digest };
-            let (ledger, count) = ledger_of_shares(session.workspace(), &args.from_share, expected)?;
+            let read = |expected: Expectation<'_>| ledger_of_shares(session.workspace(), &args.from_share, expected);
+            let (ledger, count) = expecting(session, args, bases, (&provenance.code, &digest), read)?;
             return Ok(Self::Merge(count, ledger));
         };
 
@@ -76,8 +78,54 @@ impl Sharing {
         streams: &mut Streams<'_>,
     ) -> Result<Exit, Error> {
         let Self::Share(header, ledger) = self else { return Ok(exit) };
-        let share = Share { header: Header::clone(header), results: Results::Ledger(ledger.take()) };
+        let mut header = Header::clone(header);
+        if let Some(provenance) = &mut header.provenance {
+            provenance.instances = ledger.code();
+        }
+
+        let share = Share { header, results: Results::Ledger(ledger.take()) };
         write_share(session, &share, exit, streams)
+    }
+}
+
+/// The walks in a folder of shares, which must have these checks and this digest.
+///
+/// # Errors
+/// If a share is missing, or is of other code or other checks.
+pub(in crate::cli) fn merge_walks(
+    session: &Session<'_>,
+    args: &ShareArgs,
+    checks: &[CheckRequest],
+    digest: &str,
+) -> Result<MergedShares, Error> {
+    let code = provenance(session, args, checks, "").code;
+    let read = |expected: Expectation<'_>| merge_expected_shares(session.workspace(), &args.from_share, expected);
+    expecting(session, args, None, (&code, digest), read)
+}
+
+/// Reads shares with what the merge expects of them.
+fn expecting<T>(
+    session: &Session<'_>,
+    args: &ShareArgs,
+    bases: Option<&Bases>,
+    (code, digest): (&str, &str),
+    read: impl FnOnce(Expectation<'_>) -> T,
+) -> T {
+    // Many shares have the same instance, and each question may load the model.
+    let revisions = RefCell::new(BTreeMap::new());
+    let is_current = &|kept: &InstanceCode| {
+        let mut revisions = revisions.borrow_mut();
+        let key = load_key(kept.of, &kept.instance);
+        *revisions.entry(key).or_insert_with(|| revision_here(session, bases, kept)) == kept.revision
+    };
+    read(Expectation { code, digest, is_current, with_own_levels: &|share| with_levels_of(&args.words, share) })
+}
+
+fn revision_here(session: &Session<'_>, bases: Option<&Bases>, kept: &InstanceCode) -> Option<String> {
+    let protocol = &kept.instance.protocol;
+    match kept.of {
+        CodeOf::Checked => session.workspace().entry(protocol)?.revision(&kept.instance),
+        CodeOf::Base => bases?.model(protocol)?.revision(&kept.instance),
     }
 }
 
@@ -112,8 +160,8 @@ pub(in crate::cli) fn provenance(
     base: &str,
 ) -> Provenance {
     let mut code = Sha256::new_with_prefix(base);
-    let mut protocols = BTreeSet::new();
-    for check in checks.iter().filter(|check| protocols.insert(&check.instance.protocol)) {
+    let mut loaded = BTreeSet::new();
+    for check in checks.iter().filter(|check| loaded.insert(load_key(CodeOf::Checked, &check.instance))) {
         let entry = session.workspace().entry(&check.instance.protocol);
         code.update(entry.and_then(|entry| entry.revision(&check.instance)).unwrap_or_default());
     }
@@ -125,6 +173,7 @@ pub(in crate::cli) fn provenance(
 
     Provenance {
         code: format!("{:x}", code.finalize()),
+        instances: Vec::new(),
         words: args.words.clone(),
         settings: without_options(&args.words, &OF_MACHINE),
         folder: args.share_dir.clone(),

@@ -29,8 +29,7 @@ type Order<'a> = (Probe<'a>, Sender<ProbeResult>);
 /// stops. A probe passes its part of the work only up to its next report.
 pub(crate) fn grow(growth: &mut Growth<'_>, work: u64, run: RunLimits<'_>, guide: &mut dyn Guide) {
     if growth.division.merged_count().is_some() {
-        // The user's time was for the searches. It must not cost the merge a violation that a share has found.
-        merge(growth, RunLimits { deadline: None, ..run }, guide);
+        merge(growth, run, guide);
         return growth.conclude();
     }
 

@@ -3,6 +3,12 @@
 //! Say that five servers with a crash are undecided, and that the default is three. The growth starts again with three
 //! servers, and takes only the steps that lead towards the given instance. If a property holds nowhere on that way, it starts
 //! once more with the fewest servers that the protocol accepts.
+//!
+//! Those choices depend on the proofs, the work and the time so far. A merge has others than its shares, so it does not choose:
+//! it starts wherever a share has started.
+
+use indexmap::IndexMap;
+use serde::{Deserialize, Serialize};
 
 use super::candidate::Candidate;
 use super::chart::{Growth, Guide, Step};
@@ -14,7 +20,7 @@ use super::point::Point;
 use super::probe::ask_model;
 use crate::cluster::HANDLERS_BEHAVE;
 use crate::model::{Domain, FAULTS, ParamValue};
-use crate::run::trial::{RunLimits, load_work};
+use crate::run::trial::{Key, RunLimits, digest_of, load_work};
 use crate::spec::{CheckRequest, Resolved};
 
 /// Receives the candidate that is being searched.
@@ -47,6 +53,16 @@ pub(super) const WITH_FAULTS_FIRST: [Shrinking; 4] = [
     WITHOUT_FAULTS[1],
 ];
 
+/// A smaller instance from which a share has started, in its ledger.
+#[derive(Serialize, Deserialize)]
+struct KeptStart {
+    /// Its place among the starts.
+    position: usize,
+    /// Those of its request.
+    params: IndexMap<String, ParamValue>,
+    properties: Vec<String>,
+}
+
 /// Grows those properties of `target` that hold nowhere yet, from smaller instances up to it.
 pub(super) fn grow_up_to<'a>(
     growth: &mut Growth<'a>,
@@ -58,10 +74,18 @@ pub(super) fn grow_up_to<'a>(
 ) {
     let Origin { check, entry, .. } = target;
     let mut guide = UpTo { target: Point::of(&check.instance, &entry.parameters()), observer };
+    if growth.division.merged_count().is_some() {
+        for origin in origins_of_shares(growth, target, starts, run) {
+            growth.add(origin, &guide);
+            grow(growth, work, run, &mut guide);
+        }
+        return;
+    }
+
     let work_max = growth.work.saturating_add(work);
     let mut tried = vec![check.instance.clone()];
 
-    for shrinking in starts {
+    for (position, shrinking) in starts.iter().enumerate() {
         let properties = unproved(growth, target, shrinking.keeps_faults);
         if properties.is_empty() || properties == [HANDLERS_BEHAVE] && target.properties.len() > 1 || run.is_cut() {
             return;
@@ -72,14 +96,55 @@ pub(super) fn grow_up_to<'a>(
             continue;
         }
         tried.push(instance.clone());
+        if growth.division.is_share() {
+            let start = KeptStart { position, params: instance.request(*entry).params, properties: properties.clone() };
+            growth.division.keep(&Key::Smaller(&digest_of(check)), || start);
+        }
 
         // A start with faults may be too large again, so it leaves a part of the work for the others.
         let left = work_max.saturating_sub(growth.work);
         let own_work = if shrinking.keeps_faults { left / 4 * 3 } else { left };
-        let check = CheckRequest { method: check.method, ..target.check_of(&instance) };
-        growth.add(Origin { check, entry: *entry, properties, start: Start::Search }, &guide);
+        growth.add(smaller_origin(target, &instance, properties), &guide);
         grow(growth, own_work, run, &mut guide);
     }
+}
+
+fn smaller_origin<'a>(target: &Origin<'a>, instance: &Resolved, properties: Vec<String>) -> Origin<'a> {
+    let check = CheckRequest { method: target.check.method, ..target.check_of(instance) };
+    Origin { check, entry: target.entry, properties, start: Start::Search }
+}
+
+/// Each smaller origin of any share, with the properties of all shares that have it.
+fn origins_of_shares<'a>(
+    growth: &Growth<'a>,
+    target: &Origin<'a>,
+    starts: &[Shrinking],
+    run: RunLimits<'_>,
+) -> Vec<Origin<'a>> {
+    let given = &target.check.instance;
+    let mut kept: Vec<KeptStart> = growth.division.kept(&Key::Smaller(&digest_of(&target.check)));
+    kept.sort_by_key(|start| start.position);
+
+    let mut origins: Vec<Origin<'a>> = Vec::new();
+    for KeptStart { position, params, properties } in kept {
+        let mut request = given.request(target.entry);
+        request.params = params;
+        let Some((shrinking, described)) = starts.get(position).zip(ask_model(target, &request, run).ok()) else {
+            continue;
+        };
+        let small = Resolved::by_answer(&given.protocol, request, &described);
+        let small = if shrinking.keeps_faults { small } else { without_faults(&small, target) };
+
+        let origin = smaller_origin(target, &small, properties);
+        match origins.iter_mut().find(|other| other.check.instance == origin.check.instance) {
+            Some(same) => {
+                let is_in_either = |name: &&String| same.properties.contains(name) || origin.properties.contains(name);
+                same.properties = target.properties.iter().filter(is_in_either).cloned().collect();
+            }
+            None => origins.push(origin),
+        }
+    }
+    origins
 }
 
 /// The properties of `target` that hold in no candidate. With `must_be_tested`, a proof that had nothing to judge is none.

@@ -14,7 +14,7 @@ use crate::project::{Error, ModelOptions, Workspace};
 use crate::run::result::record::Record;
 use crate::run::result::{CheckOutcome, CheckResult, Unsupported};
 use crate::run::runner::{EventListener, Job, Runner};
-use crate::run::trial::{Division, Key};
+use crate::run::trial::{CodeOf, Division, Key};
 use crate::spec::{CheckRequest, Expected};
 
 /// Number of instances to try for a deviation, looking for one in which the correct protocol holds.
@@ -105,6 +105,10 @@ pub(crate) fn try_each(
             .collect();
         let pairs = open.iter().flat_map(|(ix, check)| pair(&cards[*ix], check, entry, limits));
         let jobs: Vec<Job<'_>> = pairs.map(|check| Job::of(check, entry)).collect();
+        for job in &jobs {
+            division.keep_code(CodeOf::Checked, entry, &job.check.instance);
+        }
+
         let mut checked = runner.check_all(&jobs, listen).into_iter();
         for (ix, _) in &open {
             let (Some(plain), Some(deviant)) = (checked.next(), checked.next()) else { break };

@@ -12,9 +12,13 @@
 //!
 //! So a merged report comes from the same code as any other. A result is kept under a key that says what was searched. It
 //! can therefore answer no other question, and it counts once, however many shares have it.
+//!
+//! A model may import a file only for some parameters. So a share also keeps the [`InstanceCode`] of each instance that it
+//! searches, and the merge refuses the share if any of them differs.
 
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
+use std::time::Duration;
 
 use parking_lot::Mutex;
 use serde::de::DeserializeOwned;
@@ -22,7 +26,9 @@ use serde::{Deserialize, Serialize};
 use serde_json::Value as Json;
 use sha2::{Digest, Sha256};
 
+use super::RunLimits;
 use crate::caveats::{Kind, Levels};
+use crate::cluster::{Entry, Instance};
 use crate::engine::Limits;
 use crate::sort::Arrange;
 use crate::spec::CheckRequest;
@@ -54,6 +60,10 @@ pub(crate) enum Key<'a> {
     /// The searches of one candidate around that check, and whether a share has gone on to its neighbours.
     Probe(&'a str, &'a str),
     Expanded(&'a str, &'a str),
+    /// The smaller instances from which a growth of that check has started again.
+    Smaller(&'a str),
+    /// That a limit on time has ended the growth around that check.
+    Cut(&'a str),
     /// A search of an audit, or its walks, for these properties.
     AuditSearch(&'a str, &'a [String]),
     AuditWalks(&'a str, &'a [String]),
@@ -70,9 +80,34 @@ impl Key<'_> {
     }
 }
 
+/// Which version of a model has run an instance.
+#[derive(Clone, Copy, Debug, Serialize, Deserialize)]
+pub(crate) enum CodeOf {
+    Checked,
+    Base,
+}
+
+/// The code that an instance had in a share.
+#[derive(Clone, Serialize, Deserialize)]
+pub(crate) struct InstanceCode {
+    pub(crate) of: CodeOf,
+    pub(crate) instance: Instance,
+    /// `None` if the model has refused the instance, or is compiled into the executable.
+    pub(crate) revision: Option<String>,
+}
+
+/// A text that is the same for two instances if a model loads the same code for them.
+pub(crate) fn load_key(of: CodeOf, instance: &Instance) -> String {
+    format!("{of:?} {:?} {:?} {:?}", instance.protocol, instance.params, instance.deviations)
+}
+
 /// The results of a share, or of all shares, in the order in which they were kept.
 #[derive(Default)]
-pub(crate) struct Ledger(Mutex<LedgerEntries>);
+pub(crate) struct Ledger {
+    entries: Mutex<LedgerEntries>,
+    /// By [`load_key`].
+    code: Mutex<BTreeMap<String, InstanceCode>>,
+}
 
 /// By the text of a [`Key`].
 pub(crate) type LedgerEntries = BTreeMap<String, Vec<Json>>;
@@ -80,7 +115,7 @@ pub(crate) type LedgerEntries = BTreeMap<String, Vec<Json>>;
 impl Ledger {
     /// Adds the entries of one more share.
     pub(crate) fn extend(&self, entries: LedgerEntries) {
-        let mut all = self.0.lock();
+        let mut all = self.entries.lock();
         for (key, results) in entries {
             all.entry(key).or_default().extend(results);
         }
@@ -88,7 +123,12 @@ impl Ledger {
 
     /// Removes all entries, and returns them.
     pub(crate) fn take(&self) -> LedgerEntries {
-        std::mem::take(&mut self.0.lock())
+        std::mem::take(&mut self.entries.lock())
+    }
+
+    /// The code of each instance that the share has searched.
+    pub(crate) fn code(&self) -> Vec<InstanceCode> {
+        self.code.lock().values().cloned().collect()
     }
 }
 
@@ -124,14 +164,44 @@ impl Division<'_> {
     pub(crate) fn keep<T: Serialize>(self, key: &Key<'_>, result: impl FnOnce() -> T) {
         if let Self::Share { ledger, .. } = self {
             let result = serde_json::to_value(result()).expect("a result is plain data");
-            ledger.0.lock().entry(key.text()).or_default().push(result);
+            ledger.entries.lock().entry(key.text()).or_default().push(result);
         }
+    }
+
+    /// Keeps the code of an instance, if this is a share.
+    pub(crate) fn keep_code(self, of: CodeOf, entry: &dyn Entry, instance: &Instance) {
+        let Self::Share { ledger, .. } = self else { return };
+        let key = load_key(of, instance);
+        if ledger.code.lock().contains_key(&key) {
+            return;
+        }
+
+        // This may load the model, so it must not hold the lock.
+        let code = InstanceCode { of, instance: instance.clone(), revision: entry.revision(instance) };
+        ledger.code.lock().entry(key).or_insert(code);
+    }
+
+    /// Whether the user or the clock has ended the growth around a check: here, or in any share of a merge.
+    pub(crate) fn is_cut(self, check: &CheckRequest, run: RunLimits<'_>) -> bool {
+        let digest = digest_of(check);
+        let key = Key::Cut(&digest);
+        if run.is_cut() {
+            self.keep(&key, || true);
+            return true;
+        }
+        self.kept::<bool>(&key).contains(&true)
+    }
+
+    /// The time that this process has, of what the user has set. That was for the searches of the shares, and must not cost
+    /// the merge a violation that one of them has found.
+    pub(crate) fn time(self, given: Option<Duration>) -> Option<Duration> {
+        given.filter(|_| self.merged_count().is_none())
     }
 
     /// The results that the shares have kept, if this is their merge.
     pub(crate) fn kept<T: DeserializeOwned>(self, key: &Key<'_>) -> Vec<T> {
         let Self::Merge { ledger, .. } = self else { return Vec::new() };
-        let entries = ledger.0.lock();
+        let entries = ledger.entries.lock();
         let results = entries.get(&key.text()).into_iter().flatten();
         results.filter_map(|result| Deserialize::deserialize(result).ok()).collect()
     }

@@ -34,7 +34,7 @@ mod result;
 pub(crate) use self::budget::{Purpose, WORK_DEFAULT, WORK_UNIT};
 pub(super) use self::budget::{WorkPool, load_work};
 pub(super) use self::division::divide;
-pub(crate) use self::division::{Division, Key, Ledger, LedgerEntries, digest_of};
+pub(crate) use self::division::{CodeOf, Division, InstanceCode, Key, Ledger, LedgerEntries, digest_of, load_key};
 pub(crate) use self::meter::RunLimits;
 pub(super) use self::meter::{Meter, supervised};
 pub(crate) use self::request::Trial;

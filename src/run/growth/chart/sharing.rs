@@ -25,7 +25,7 @@ use crate::run::growth::origin::Track;
 use crate::run::growth::point::RequestKey;
 use crate::run::growth::probe::{Probe, ProbeResult};
 use crate::run::result::record::Record;
-use crate::run::trial::{Division, Key, RunLimits};
+use crate::run::trial::{CodeOf, Division, Key, RunLimits};
 use crate::system::StepKind;
 
 /// What the shares of a growth divide.
@@ -139,7 +139,12 @@ impl<'a> Growth<'a> {
         if !self.division.is_share() {
             return;
         }
-        let ProbeResult { checked, work, lacks_work, .. } = result;
+        let ProbeResult { described, checked, work, lacks_work } = result;
+        if described.is_some() {
+            let entry = self.origins[self.candidates[ix].origin_ix].entry;
+            self.division.keep_code(CodeOf::Checked, entry, &checked.check.instance);
+        }
+
         let is_decided = |name: &&String| matches!(checked.verdict_of(name), Some(Verdict::Holds | Verdict::Violated));
         let names = checked.outcome().into_iter().flat_map(|outcome| &outcome.properties).map(|card| &card.name);
 

@@ -14,7 +14,7 @@ use super::walks::{Answer, WalkJob};
 use crate::engine::Limits;
 use crate::run::result::record::Record;
 use crate::run::search::walks::ReportOptions;
-use crate::run::trial::LedgerEntries;
+use crate::run::trial::{InstanceCode, LedgerEntries};
 use crate::spec::CheckRequest;
 
 /// The version of the format of reports. A share of any release can be merged if it has this one.
@@ -76,11 +76,13 @@ pub(crate) struct Header {
 /// Which code and which command have written a share.
 #[derive(Clone, Serialize, Deserialize)]
 pub(crate) struct Provenance {
-    /// A hash of the code that was checked, and of its base.
+    /// A hash of the code of the command's checks, and of the edits since its base.
     pub(crate) code: String,
+    /// The code of the further instances that the share has searched.
+    pub(crate) instances: Vec<InstanceCode>,
     /// The arguments, without those that name the share and its file.
     pub(crate) words: Vec<String>,
-    /// Those of them that choose the searches. The merge of ledgers runs them.
+    /// Those of them that choose the searches. The merge of a folder runs them.
     pub(crate) settings: Vec<String>,
     /// The folder of its file. `None` if it is a member of a JSON report.
     pub(crate) folder: Option<PathBuf>,
@@ -88,17 +90,22 @@ pub(crate) struct Provenance {
 
 impl Header {
     pub(crate) fn new(partition: Partition, checks: &[CheckRequest], options: &str) -> Self {
-        let mut hash = Sha256::new_with_prefix(options);
-        for check in checks {
-            // Runners may differ in their folders, their speed and their memory.
-            let limits = Limits { time: None, memory_bytes: None, ..check.limits };
-            hash.update(format!("{:?}", CheckRequest { place: None, scenario: None, limits, ..check.clone() }));
-            if let Some(scenario) = &check.scenario {
-                hash.update(scenario.text());
-            }
-        }
-        Self { partition, check_count: checks.len(), digest: format!("{:x}", hash.finalize()), provenance: None }
+        Self { partition, check_count: checks.len(), digest: digest_of_run(checks, options), provenance: None }
     }
+}
+
+/// The [digest](Header::digest) of a run with these checks and options.
+pub(crate) fn digest_of_run(checks: &[CheckRequest], options: &str) -> String {
+    let mut hash = Sha256::new_with_prefix(options);
+    for check in checks {
+        // Runners may differ in their folders, their speed and their memory.
+        let limits = Limits { time: None, memory_bytes: None, ..check.limits };
+        hash.update(format!("{:?}", CheckRequest { place: None, scenario: None, limits, ..check.clone() }));
+        if let Some(scenario) = &check.scenario {
+            hash.update(scenario.text());
+        }
+    }
+    format!("{:x}", hash.finalize())
 }
 
 /// The results of `check`.

@@ -2,8 +2,8 @@
 
 use std::path::PathBuf;
 
-use super::file::{Results, Searches, Walks};
-use super::set::read_all;
+use super::file::{Results, Searches, Share, Walks};
+use super::set::{Expectation, read_all};
 use crate::cluster::Entry;
 use crate::project::{Error, Workspace};
 use crate::run::result::CheckResult;
@@ -44,6 +44,30 @@ pub(crate) fn protocols(workspace: Workspace<'_>, files: &[PathBuf]) -> Vec<Stri
 /// If a share is missing, given twice, damaged, or from another run.
 pub(crate) fn merge_shares(workspace: Workspace<'_>, files: &[PathBuf]) -> Result<MergedShares, Error> {
     let shares = read_all(workspace, files, None)?;
+    // Those of a folder count only once they are compared with the code that is here.
+    if shares.iter().any(|share| share.header.provenance.as_ref().is_some_and(|it| it.folder.is_some())) {
+        return Err(needs_its_command());
+    }
+    combine(workspace, shares)
+}
+
+/// Like [`merge_shares`], for the files in a folder of shares.
+///
+/// # Errors
+/// Also if a share has other code or other checks than expected.
+pub(crate) fn merge_expected_shares(
+    workspace: Workspace<'_>,
+    files: &[PathBuf],
+    expected: Expectation<'_>,
+) -> Result<MergedShares, Error> {
+    combine(workspace, read_all(workspace, files, Some(expected))?)
+}
+
+fn needs_its_command() -> Error {
+    Error::Usage("only `report merge` can merge these shares, and it needs them as files".to_owned())
+}
+
+fn combine(workspace: Workspace<'_>, shares: Vec<Share>) -> Result<MergedShares, Error> {
     let check_count = shares[0].header.check_count;
     // The shares of one run are all of one kind.
     let mut searches = Vec::new();
@@ -52,11 +76,7 @@ pub(crate) fn merge_shares(workspace: Workspace<'_>, files: &[PathBuf]) -> Resul
         match share.results {
             Results::Searches(results) => searches.push(results),
             Results::Walks(results) => walks.push(results),
-            Results::Ledger(_) => {
-                return Err(Error::Usage(
-                    "only `report merge` can merge these shares, and it needs them as files".to_owned(),
-                ));
-            }
+            Results::Ledger(_) => return Err(needs_its_command()),
         }
     }
     if let Some(elapsed_us) = searches.iter().map(|share| share.elapsed_us).max() {

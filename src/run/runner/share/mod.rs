@@ -7,7 +7,7 @@ mod set;
 mod walks;
 
 pub use file::Partition;
-pub(crate) use merge::{MergedShares, merge_shares, protocols};
+pub(crate) use merge::{MergedShares, merge_expected_shares, merge_shares, protocols};
 pub(crate) use partition::cost_us;
 pub use partition::{Assignment, Timings};
 pub(crate) use set::{Expectation, command_to_merge, ledger_of_shares};

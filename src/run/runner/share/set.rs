@@ -1,7 +1,7 @@
 //! Do some files have each share of one run exactly once? If not, the error has the command for each share that is wrong:
 //!
 //! ```text
-//! error: shares/3-of-4.json: its specs or options differ from those of shares/1-of-4.json; run all shares alike
+//! error: shares/3-of-4.json: its specs or options differ from those here
 //!   missing shares: 2/4, 3/4; name the file of every share, or run these commands:
 //!     quorate variants raft --share 2/4 --share-dir shares
 //!     quorate variants raft --share 3/4 --share-dir shares
@@ -10,10 +10,12 @@
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
+use indexmap::IndexMap;
+
 use super::file::{Header, Partition, Provenance, Results, Share};
 use crate::program;
 use crate::project::{Error, Workspace};
-use crate::run::trial::Ledger;
+use crate::run::trial::{InstanceCode, Ledger};
 use crate::text::shell::command_line;
 use crate::text::visible::visible;
 
@@ -22,6 +24,17 @@ use crate::text::visible::visible;
 pub(crate) struct Expectation<'a> {
     pub(crate) code: &'a str,
     pub(crate) digest: &'a str,
+    /// Whether an instance has the same code here.
+    pub(crate) is_current: &'a dyn Fn(&InstanceCode) -> bool,
+    /// Changes the arguments of a share so that it allows the same warnings as the merge.
+    pub(crate) with_own_levels: &'a dyn Fn(&[String]) -> Vec<String>,
+}
+
+/// The command whose shares are in a folder.
+pub(crate) struct SharedCommand {
+    /// Its [settings](Provenance::settings).
+    pub(crate) words: Vec<String>,
+    pub(crate) share_count: u16,
 }
 
 struct ShareFile<'a> {
@@ -50,9 +63,18 @@ impl<'a> ShareFile<'a> {
         self.provenance().map(|it| it.code.as_str())
     }
 
-    /// The arguments that the merge runs, if the share is a ledger.
+    /// The arguments that the merge runs, if the share is a file of its own.
     fn settings(&self) -> Option<&[String]> {
-        self.provenance().filter(|_| matches!(self.share.results, Results::Ledger(_))).map(|it| &it.settings[..])
+        self.provenance().filter(|it| it.folder.is_some()).map(|it| &it.settings[..])
+    }
+
+    /// What the shares of one job have in common, if this is a file of its own.
+    fn job(&self) -> Option<(&[String], u16)> {
+        Some((self.settings()?, self.partition().count))
+    }
+
+    fn has_code_of(&self, here: Expectation<'_>) -> bool {
+        self.provenance().is_some_and(|it| it.code == here.code && it.instances.iter().all(here.is_current))
     }
 
     /// Why it is of another run than `usual`, or than what its command is here.
@@ -73,10 +95,11 @@ impl<'a> ShareFile<'a> {
             return Some(format!("its specs or options differ from those of {other}; run all shares alike"));
         }
         match expected {
-            Some(here) if self.code() != Some(here.code) => {
+            // Other checks have other instances, and so other code too. The checks are then the cause.
+            Some(here) if digest != here.digest => Some("its specs or options differ from those here".to_owned()),
+            Some(here) if !self.has_code_of(here) => {
                 Some("its code differs from that here: the model, its base or the executable is another".to_owned())
             }
-            Some(here) if digest != here.digest => Some("its specs or options differ from those here".to_owned()),
             None if self.code() != usual.code() => {
                 Some(format!("its code differs from that of {other}; run all shares with the same code"))
             }
@@ -85,19 +108,53 @@ impl<'a> ShareFile<'a> {
     }
 
     /// The command that writes another share of its run, beside this file.
-    fn command_for(&self, partition: Partition) -> Option<String> {
-        let Provenance { words, folder, .. } = self.provenance()?;
+    fn command_for(&self, partition: Partition, words: &[String]) -> Option<String> {
+        let folder = &self.provenance()?.folder;
         let beside = self.path.parent().filter(|it| !it.as_os_str().is_empty()).unwrap_or(Path::new("."));
         let destination = match folder {
             Some(_) => ["--share-dir".to_owned(), beside.display().to_string()],
             None => ["--output".to_owned(), format!("json={}", beside.join(partition.file_name()).display())],
         };
 
-        let mut words = words.clone();
+        let mut words = words.to_vec();
         let end = words.iter().position(|word| word == "--").unwrap_or(words.len());
         words.splice(end..end, ["--share".to_owned(), partition.to_string()].into_iter().chain(destination));
-        Some(format!("{} {}", program::file_name(), command_line(words.iter().map(String::as_str))))
+        Some(typed(&words))
     }
+}
+
+impl SharedCommand {
+    /// As the user would type it.
+    pub(crate) fn line(&self) -> String {
+        typed(&self.words)
+    }
+}
+
+fn typed(words: &[String]) -> String {
+    let line = format!("{} {}", program::file_name(), command_line(words.iter().map(String::as_str)));
+    visible(&line).into_owned()
+}
+
+/// The paragraph about files of several jobs, if these are such. Nothing says which job is the newer one.
+fn several_jobs(files: &[ShareFile<'_>]) -> Option<String> {
+    let mut paths_by_job: IndexMap<_, Vec<String>> = IndexMap::new();
+    for file in files {
+        if let Some(job) = file.job() {
+            paths_by_job.entry(job).or_default().push(visible(&file.path.to_string_lossy()).into_owned());
+        }
+    }
+
+    let mut text = match paths_by_job.len() {
+        0 | 1 => return None,
+        2 => "the folder has files of two jobs; keep those of one, and remove the files of the other:".to_owned(),
+        count => {
+            format!("the folder has files of {count} jobs; keep those of one, and remove the files of the others:")
+        }
+    };
+    for ((words, count), paths) in paths_by_job {
+        text += &format!("\n    `{}`, divided by {count}: {}", typed(words), paths.join(", "));
+    }
+    Some(text)
 }
 
 fn about(path: &Path, problem: &str) -> String {
@@ -133,8 +190,11 @@ pub(super) fn read_all(
         return Err(Error::Usage(problems.join("\n  ")));
     };
 
+    problems.extend(several_jobs(&files));
+    let is_of_other_job = |file: &ShareFile<'_>| file.job().zip(usual.job()).is_some_and(|(own, other)| own != other);
+
     let mut accepted: BTreeMap<u16, &Path> = BTreeMap::new();
-    for file in &files {
+    for file in files.iter().filter(|file| !is_of_other_job(file)) {
         let partition = file.partition();
         if let Some(problem) = file.difference(usual, expected) {
             problems.push(about(file.path, &problem));
@@ -148,7 +208,13 @@ pub(super) fn read_all(
 
     let count = usual.partition().count;
     let missing = (1..=count).filter(|number| !accepted.contains_key(number));
-    problems.extend(missing_shares(&Vec::from_iter(missing.map(|number| Partition { number, count })), usual));
+    let missing = Vec::from_iter(missing.map(|number| Partition { number, count }));
+
+    // The merge's own `--allow` may be what differs. Beside an accepted share, other arguments would start a second job.
+    let stored = usual.provenance().map(|it| it.words.clone()).unwrap_or_default();
+    let other_checks = expected.filter(|here| accepted.is_empty() && here.digest != usual.share.header.digest);
+    let words = other_checks.map(|here| (here.with_own_levels)(&stored)).unwrap_or(stored);
+    problems.extend(missing_shares(&missing, usual, &words));
     if !problems.is_empty() {
         return Err(Error::Usage(problems.join("\n  ")));
     }
@@ -158,20 +224,27 @@ pub(super) fn read_all(
 }
 
 /// The sentence about the shares that no file has, or none that is accepted, with their commands.
-fn missing_shares(missing: &[Partition], usual: &ShareFile<'_>) -> Option<String> {
+fn missing_shares(missing: &[Partition], usual: &ShareFile<'_>, words: &[String]) -> Option<String> {
     missing.first()?;
     let names = Vec::from_iter(missing.iter().map(Partition::to_string)).join(", ");
-    let commands = missing.iter().filter_map(|partition| usual.command_for(*partition));
+    let commands = missing.iter().filter_map(|partition| usual.command_for(*partition, words));
     let commands = String::from_iter(commands.map(|command| format!("\n    {command}")));
 
     let advice = if commands.is_empty() { "" } else { ", or run these commands:" };
     Some(format!("missing shares: {names}; name the file of every share{advice}{commands}"))
 }
 
-/// The arguments that merge these files, if most of them are ledgers. That command refuses the files that are wrong.
-pub(crate) fn command_to_merge(workspace: Workspace<'_>, paths: &[PathBuf]) -> Option<Vec<String>> {
+/// The command that merges these files, if most of them are from a folder of shares. It refuses the files that are wrong.
+///
+/// # Errors
+/// If they are of several jobs. The command of an old job may no longer run.
+pub(crate) fn command_to_merge(workspace: Workspace<'_>, paths: &[PathBuf]) -> Result<Option<SharedCommand>, Error> {
     let files = Vec::from_iter(paths.iter().filter_map(|path| ShareFile::read(workspace, path).ok()));
-    usual(&files)?.settings().map(<[String]>::to_vec)
+    if several_jobs(&files).is_some() {
+        read_all(workspace, paths, None)?;
+    }
+    let job = usual(&files).and_then(ShareFile::job);
+    Ok(job.map(|(words, share_count)| SharedCommand { words: words.to_vec(), share_count }))
 }
 
 /// The results in all shares of a command, and the number of the shares.

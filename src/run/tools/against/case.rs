@@ -13,7 +13,7 @@ use crate::engine::Paths;
 use crate::run::result::{CheckOutcome, CheckResult, Rank};
 use crate::run::runner::Runner;
 use crate::run::tools::source::hunks::Hunk;
-use crate::run::trial::{Key, Meter, Purpose, Trial, WorkPool, digest_of, load_work, supervised};
+use crate::run::trial::{CodeOf, Key, Meter, Purpose, Trial, WorkPool, digest_of, load_work, supervised};
 use crate::spec::{CheckRequest, Expected};
 use crate::system::Breakdown;
 use crate::trace::{Labels, Trace};
@@ -33,15 +33,21 @@ pub(crate) struct Base {
 }
 
 impl Base {
-    /// A text that is different for other code, as far as the check can tell. The shares of a comparison must agree on it.
-    pub(crate) fn identity(&self, check: &CheckRequest) -> String {
+    /// A text that is different for another program or other edits. The shares of a comparison must agree on it.
+    pub(crate) fn identity(&self) -> String {
         let of_version = match &self.version {
-            Version::Model(entry) => entry.revision(&check.instance),
+            // A share keeps the code of each instance instead.
+            Version::Model(_) => None,
             // Each machine may have built it in a folder of its own, and the changed lines say what it is.
             Version::Program(..) if !self.edits.hunks.is_empty() => None,
             Version::Program(program, _) => program.checksum().map(|sum| sum.to_string()),
         };
         format!("{of_version:?} {:?}", self.edits.hunks)
+    }
+
+    /// The model, unless the base is a program.
+    pub(crate) fn model(&self) -> Option<&dyn Entry> {
+        if let Version::Model(entry) = &self.version { Some(&**entry) } else { None }
     }
 }
 
@@ -245,6 +251,13 @@ impl<'a> Subject<'a> {
         let work = Purpose::Base.work(entry).max(outcome.work.saturating_mul(BASE_FACTOR));
         let question = Question { check, entry, new, runner, work, pool: None, paths: Paths::None };
         let old = runner.division().remembered(&Key::Base(&digest_of(check)), || base.version.answers(question));
+        if let Some(model) = base.model() {
+            // The base may have other parameters, and its file another name.
+            let own = old.as_ref().map_or_else(|_| check.instance.to_instance(), |old| old.instance.clone());
+            let instance = Instance { protocol: check.instance.protocol.clone(), ..own };
+            runner.division().keep_code(CodeOf::Base, model, &instance);
+        }
+
         let old = old.map_err(|reason| format!("{BASE_CANNOT_RUN}: {reason}"))?;
         let undecided = || format!("{} is undecided", if new.is_open() { "the new version" } else { "the base" });
         match Changed::of(self.ix, outcome, &old, new) {

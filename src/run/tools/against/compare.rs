@@ -79,6 +79,7 @@ pub(crate) fn compare(
     // The command line may have selected only some checks of the project, or may name a spec outside of it.
     let mut declared = find::checks(workspace).unwrap_or_default();
     declared.extend(jobs.iter().map(|job| job.check.clone()).filter(|check| check.place.is_some()));
+    let limit = limit.in_division(runner.division());
     let surveyor = Surveyor { bases, jobs, results, declared: &declared, runner, workspace, limit };
     let edits = edits.into_iter().take_while(|_| !runner.interrupt().is_set());
     for (check_ixs, is_noticed) in edits {

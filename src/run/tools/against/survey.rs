@@ -23,7 +23,7 @@ use crate::run::growth::{Candidate, Growth, Guide, Origin, Reaction, Split, Star
 use crate::run::result::{CheckOutcome, CheckResult};
 use crate::run::runner::Job;
 use crate::run::runner::Runner;
-use crate::run::trial::{RunLimits, WORK_DEFAULT};
+use crate::run::trial::{Division, RunLimits, WORK_DEFAULT};
 use crate::sort::Arrange;
 use crate::spec::{CheckRequest, Resolved};
 use crate::text::numbers::listed;
@@ -49,6 +49,11 @@ pub(crate) struct SurveyLimit {
 impl SurveyLimit {
     pub(super) fn is_zero(self) -> bool {
         self.work == Some(0) || self.time == Some(Duration::ZERO)
+    }
+
+    /// The limit of this process. A merge has no time, but a time of 0 still turns the neighbours off.
+    pub(super) fn in_division(self, division: Division<'_>) -> Self {
+        if self.is_zero() { self } else { Self { time: division.time(self.time), ..self } }
     }
 
     /// One of `count` equal parts, from now on: its work, and the limits of the run with its time.
@@ -181,6 +186,12 @@ impl<'a> Surveyor<'a> {
             growth.describe_unsearched(work.min(WORK_DEFAULT), run);
         }
 
+        // Shares have different checks, so each check gets the answer.
+        let mut is_cut = run.is_cut();
+        for check_ix in &check_ixs {
+            is_cut |= growth.division.is_cut(&self.jobs[*check_ix].check, run);
+        }
+
         let mut neighbours = growth.by_instance();
         neighbours.retain(|candidates| candidates.iter().all(|it| !it.changes.is_empty()) || is_open(candidates));
         let Violations { regression, uncounted } = guide.violations;
@@ -189,7 +200,7 @@ impl<'a> Surveyor<'a> {
         Survey {
             is_noticed,
             has_counts: false,
-            is_cut: run.is_cut(),
+            is_cut,
             share_count: self.runner.division().merged_count(),
             places: places.unwrap_or_default(),
             cleared_count: neighbours.iter().filter(|candidates| is_cleared(candidates)).count(),

@@ -8,7 +8,7 @@ use crate::engine::{Method, Verdict};
 use crate::model::Refusal;
 use crate::run::result::record::Record;
 use crate::run::search::walks::PCT_DEPTH;
-use crate::run::trial::{Division, Key, Purpose, RunLimits, Trial, digest_of};
+use crate::run::trial::{CodeOf, Division, Key, Purpose, RunLimits, Trial, digest_of};
 use crate::simulate::{WalkSettings, WalkStrategy};
 use crate::spec::CheckRequest;
 
@@ -47,6 +47,7 @@ impl<'s> Probe<'s> {
             return Some(Vec::new());
         }
 
+        self.division.keep_code(CodeOf::Checked, self.entry, &check.instance);
         let digest = digest_of(check);
         let key = Key::AuditSearch(&digest, properties);
         let kept = self.division.kept::<Record>(&key).pop().and_then(|record| record.restore(self.entry).ok());
@@ -72,6 +73,7 @@ impl<'s> Probe<'s> {
 
     /// Those of `properties` that random walks violate, each with the length of its shortest run.
     pub(super) fn walk(&self, check: &CheckRequest, properties: &[String], walks_max: u64) -> Vec<(String, u32)> {
+        self.division.keep_code(CodeOf::Checked, self.entry, &check.instance);
         let walk = || self.take_walks(check, properties, walks_max);
         self.division.remembered(&Key::AuditWalks(&digest_of(check), properties), walk)
     }

@@ -19,7 +19,7 @@ pub(crate) use self::result::{Fallible, Mask, Safeguards, SettingRow, Tested, Va
 use self::rounds::{Round, Rounds};
 pub(crate) use self::searches::{Catch, STATES_DEFAULT};
 use self::searches::{Searcher, Tried, is_caught};
-use self::sharing::{keep_errors, keep_results, kept_setting, kept_variant};
+use self::sharing::{keep_code, keep_errors, keep_results, kept_setting, kept_variant};
 use crate::cluster::{Entry, HANDLERS_BEHAVE};
 use crate::engine::{Method, StopWhen, Verdict};
 use crate::memory::Ceiling;
@@ -78,6 +78,7 @@ impl SafeguardAudit<'_> {
         };
         let (mut rows, mut settings) = rows_and_settings(&checks, searched);
         keep_errors(division, &checks, &rows);
+        keep_code(division, self.entry, &checks, []);
         if runner.interrupt().is_set() {
             return Ok(None);
         }
@@ -100,6 +101,7 @@ impl SafeguardAudit<'_> {
         // Every share has searched the model itself. They divide the variants, and the work that is left.
         let own = variants.enumerate().filter(|(position, _)| division.owns(*position));
         let mut variants = Vec::from_iter(own.map(|(_, variant)| (variant, pending.clone())));
+        keep_code(division, self.entry, &checks, variants.iter().map(|(variant, _)| variant));
         searcher.pool.spend(searcher.pool.left() - searcher.pool.left() / division.divisor());
 
         let mut rounds = Rounds::new(settings.len());

@@ -6,10 +6,10 @@
 
 use super::result::{Setting, SettingRow, Variant};
 use super::searches::Tried;
-use crate::cluster::Entry;
+use crate::cluster::{Entry, Instance};
 use crate::run::result::record::Record;
 use crate::run::result::{CheckConclusion, CheckResult};
-use crate::run::trial::{Division, Key, digest_of};
+use crate::run::trial::{CodeOf, Division, Key, digest_of};
 use crate::spec::CheckRequest;
 
 /// The search of the model in one setting, or why it has no verdicts.
@@ -20,6 +20,25 @@ pub(super) fn keep_errors(division: Division<'_>, checks: &[CheckRequest], rows:
     for (check, row) in checks.iter().zip(rows) {
         if let Some(error) = &row.error {
             division.keep(&Key::Setting(&digest_of(check)), || KeptSetting::Err(error.clone()));
+        }
+    }
+}
+
+/// Keeps the code of each setting, alone and with each deviation among the variants. The other variants are edits of that code.
+pub(super) fn keep_code<'v>(
+    division: Division<'_>,
+    entry: &dyn Entry,
+    checks: &[CheckRequest],
+    variants: impl IntoIterator<Item = &'v Variant>,
+) {
+    for check in checks {
+        division.keep_code(CodeOf::Checked, entry, &check.instance);
+    }
+    for variant in variants {
+        let Variant::Deviation(name) = variant else { continue };
+        for check in checks {
+            let instance = Instance { deviations: vec![(*name).to_owned()], ..check.instance.to_instance() };
+            division.keep_code(CodeOf::Checked, entry, &instance);
         }
     }
 }
