@@ -1,6 +1,6 @@
 //! The numbers of states against a plain map, while states are dropped and rebuilt.
 
-use std::collections::HashMap;
+use std::collections::BTreeMap;
 use std::hash::Hasher;
 
 use super::*;
@@ -65,7 +65,7 @@ fn search<const IS_FLAT: bool>(seed: u64, thread_count: usize) {
     let states = States::new(Graph::<IS_FLAT> { seed }, 0);
     states.number_all(INITIAL, vec![(0, State(0))], Keep::UntilExpanded);
 
-    let mut numbers = HashMap::from([(0, 0)]);
+    let mut numbers = BTreeMap::from([(0, 0)]);
     let mut level = vec![0];
     while !level.is_empty() {
         let found: Vec<_> = std::thread::scope(|scope| {
