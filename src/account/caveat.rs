@@ -127,6 +127,11 @@ impl ReportedCaveat {
         self.level < Level::Warning
     }
 
+    /// Whether a brief report shows it.
+    pub(crate) fn is_notable(&self) -> bool {
+        self.level > Level::Detail
+    }
+
     /// Whether the sentence begins with "assumes" or "progress assumes".
     pub(crate) fn is_assumption(&self) -> bool {
         matches!(self.kind, Kind::Idealised | Kind::Progress | Kind::Assumes | Kind::NamedFacts)
@@ -143,8 +148,8 @@ impl ReportedCaveat {
 
         let lead = match self.kind {
             Kind::NotBroken => "fails in",
-            // No search has shown that progress needs its premise.
-            Kind::Progress => "without that",
+            // A property need not fail without such a premise.
+            Kind::Progress | Kind::Assumes => "without that",
             _ => "fails without that",
         };
         let command = self.command.iter().map(|command| format!("{lead}: {command}"));

@@ -17,6 +17,8 @@ use indexmap::{IndexMap, IndexSet};
 use serde::Serialize;
 
 use super::caveat::ReportedCaveat;
+#[cfg(feature = "commands")]
+use super::grounds::{Clause, Grounds};
 use super::undecided::undecided;
 use crate::caveats::{Kind, Level};
 use crate::cluster::{Entry, HANDLERS_BEHAVE};
@@ -58,7 +60,30 @@ pub(crate) struct Headline {
     /// The sentence for a terminal. It refers to what is printed above it.
     #[serde(skip)]
     pub(crate) short: Option<String>,
+    /// The parts of that sentence, if it is about a proof.
+    #[serde(skip)]
+    #[cfg_attr(not(feature = "commands"), allow(dead_code))]
+    proof: Option<Proof>,
 }
+
+/// The sentence about a proof, in parts.
+#[derive(Clone, Debug)]
+struct Proof {
+    /// For example, "7 properties hold".
+    claim: String,
+    /// For example, " in every run".
+    scope: String,
+    /// For example, ", under the assumptions above".
+    premises: String,
+    /// All other reservations.
+    rest: String,
+    /// The same, but it only says which properties have a condition. Their rows have its words.
+    #[cfg_attr(not(feature = "commands"), allow(dead_code))]
+    brief_rest: String,
+}
+
+/// The scope of a proof that no bound has cut.
+const EVERY_RUN: &str = " in every run";
 
 /// Whether a sentence lists its violations and its premises, or counts them.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -72,6 +97,7 @@ struct VerdictSummary {
     sentence: String,
     /// Whether the sentence answers all that the check has asked.
     is_complete: bool,
+    proof: Option<Proof>,
 }
 
 impl Headline {
@@ -94,7 +120,17 @@ impl Headline {
             tone: Tone::of(exit, warning_count),
             sentence: unless_denied(summary.sentence, checked.exit_of_verdicts(), &denied),
             short: Some(unless_denied(short.sentence, checked.exit_of_verdicts(), &denied)),
+            proof: short.proof.filter(|_| denied.is_empty()),
         })
+    }
+
+    /// The same headline, whose sentence for a terminal names the `grounds` of its proof as fully as one line allows.
+    #[cfg(feature = "commands")]
+    pub(crate) fn resting_on(&self, grounds: &Grounds) -> Self {
+        let Some(proof) = &self.proof else { return self.clone() };
+        let mut sentences = grounds.clauses().into_iter().flat_map(|clause| proof.sentences_with(&clause));
+        let short = sentences.find(|sentence| sentence.chars().count() <= SENTENCE_CHARS_MAX);
+        Self { short: short.or_else(|| self.short.clone()), ..self.clone() }
     }
 
     /// The headline of random walks, which prove nothing. `exit` is their result if no caveat is denied.
@@ -119,7 +155,34 @@ impl Headline {
             tone: Tone::of(exit_with_denials, warning_count),
             sentence: unless_denied(sentence, exit, &denied),
             short: None,
+            proof: None,
         }
+    }
+}
+
+impl Proof {
+    /// Adds a reservation at the end.
+    fn reserve(&mut self, clause: &str) {
+        self.rest += clause;
+        self.brief_rest += clause;
+    }
+
+    /// The ways to say it with a clause in the place of its premises. A later one leaves out more.
+    #[cfg(feature = "commands")]
+    fn sentences_with(&self, clause: &Clause) -> Vec<String> {
+        let Self { claim, scope, rest, brief_rest, .. } = self;
+        // A scope that limits the proof must stay.
+        let brief_scope = if scope == EVERY_RUN { "" } else { scope };
+
+        let mut sentences = Vec::new();
+        for rest in [rest, if clause.is_about_fault { brief_rest } else { rest }] {
+            for scope in [scope, brief_scope] {
+                for others in [&clause.others, ""] {
+                    sentences.push(format!("{claim}{scope}{}{others}{rest}", clause.text));
+                }
+            }
+        }
+        sentences
     }
 }
 
@@ -167,18 +230,21 @@ impl VerdictSummary {
             let holding = holding(checked, outcome);
             if !holding.is_empty() || is_decided && !checked.tests_nothing() {
                 let others = if is_decided { "" } else { "; the others are undecided" };
-                let sentence = format!("{}{others}{warnings}", proof(&holding, outcome, caveats, wording));
-                return Self { sentence, is_complete: is_decided };
+                let mut proof = proof(&holding, outcome, caveats, wording);
+                proof.reserve(&format!("{others}{warnings}"));
+
+                let sentence = [&proof.claim, &proof.scope, &proof.premises, &proof.rest].map(String::as_str).concat();
+                return Self { sentence, is_complete: is_decided, proof: Some(proof) };
             }
         }
 
         let unreached = names_with(Verdict::Unreachable, checked, outcome, &order);
         let reason = why_undecided(outcome, stop_reason, &unreached);
-        Self { sentence: format!("undecided, because {reason}"), is_complete: false }
+        Self { sentence: format!("undecided, because {reason}"), is_complete: false, proof: None }
     }
 
     fn complete(sentence: String) -> Self {
-        Self { sentence, is_complete: true }
+        Self { sentence, is_complete: true, proof: None }
     }
 }
 
@@ -219,25 +285,26 @@ fn violation(names: &[&str], exit: Exit) -> String {
 }
 
 /// The sentence about a proof: how many properties hold, in which runs, and what that rests on.
-fn proof(holding: &[usize], outcome: &CheckOutcome, caveats: &[ReportedCaveat], wording: Wording) -> String {
+fn proof(holding: &[usize], outcome: &CheckOutcome, caveats: &[ReportedCaveat], wording: Wording) -> Proof {
     let holding_count = holding.len();
     let unbounded_count = holding.iter().filter(|ix| !outcome.is_bounded(**ix)).count();
-    let scope = match unbounded_count {
-        0 if outcome.has_reached_bound() => "up to a bound".to_owned(),
-        0 => "in any run".to_owned(),
-        _ if unbounded_count == holding_count => "in every run".to_owned(),
-        _ => format!("({unbounded_count} in every run, {} up to a bound)", holding_count - unbounded_count),
+    let mut scope = match unbounded_count {
+        0 if outcome.has_reached_bound() => " up to a bound".to_owned(),
+        0 => " in any run".to_owned(),
+        _ if unbounded_count == holding_count => EVERY_RUN.to_owned(),
+        _ => format!(" ({unbounded_count} in every run, {} up to a bound)", holding_count - unbounded_count),
     };
-    let mut sentence = match holding_count {
-        0 => format!("nothing fails {scope}"),
-        1 => format!("1 property holds {scope}"),
-        _ => format!("{holding_count} properties hold {scope}"),
+    let claim = match holding_count {
+        0 => "nothing fails".to_owned(),
+        1 => "1 property holds".to_owned(),
+        _ => format!("{holding_count} properties hold"),
     };
 
     if let Some(resolution_ms) = outcome.decisions.cuts().resolution_ms() {
-        sentence += &format!(" with time in steps of {resolution_ms} ms");
+        scope += &format!(" with time in steps of {resolution_ms} ms");
     }
-    sentence += &reservations(caveats, wording);
+    let mut proof = Proof { claim, scope, premises: String::new(), rest: String::new(), brief_rest: String::new() };
+    add_reservations(&mut proof, caveats, wording);
 
     // Allowing or denying a caveat does not change what the proof rests on.
     let only_tested = Vec::from_iter(caveats.iter().filter_map(|caveat| match (caveat.kind, wording) {
@@ -246,14 +313,14 @@ fn proof(holding: &[usize], outcome: &CheckOutcome, caveats: &[ReportedCaveat], 
         _ => caveat.only_tested,
     }));
     if !only_tested.is_empty() {
-        sentence += &format!("; {} tested, not proved", subject(&only_tested));
+        proof.reserve(&format!("; {} tested, not proved", subject(&only_tested)));
     }
-    sentence
+    proof
 }
 
-/// The clauses that weaken a proof: the failures that it assumes away, the properties that may test nothing, and the
+/// Adds the clauses that weaken a proof: the failures that it assumes away, the properties that may test nothing, and the
 /// premises of progress. A caveat that the user has allowed is a detail, and adds no clause.
-fn reservations(caveats: &[ReportedCaveat], wording: Wording) -> String {
+fn add_reservations(proof: &mut Proof, caveats: &[ReportedCaveat], wording: Wording) {
     let mut premises = Vec::new();
     let mut progress_premises = Vec::new();
     let mut idle_properties = Vec::new();
@@ -269,7 +336,7 @@ fn reservations(caveats: &[ReportedCaveat], wording: Wording) -> String {
     }
 
     let is_short = wording == Wording::Short;
-    let mut clauses = match premises[..] {
+    proof.premises = match premises[..] {
         [] if !is_short || progress_premises.is_empty() => String::new(),
         _ if is_short && caveats.iter().filter(|caveat| caveat.is_assumption()).count() == 1 => {
             ", under the assumption above".to_owned()
@@ -278,16 +345,17 @@ fn reservations(caveats: &[ReportedCaveat], wording: Wording) -> String {
         [premise] => format!(", if {premise}"),
         _ => format!(", under the {} assumptions above", premises.len()),
     };
+
     if !idle_properties.is_empty() {
-        clauses += &format!(", but {} may test nothing", listed(&idle_properties));
+        proof.reserve(&format!(", but {} may test nothing", listed(&idle_properties)));
     }
     for (condition, names) in conditions {
-        clauses += &format!("; {} only if {condition}", listed(&names));
+        proof.rest += &format!("; {} only if {condition}", listed(&names));
+        proof.brief_rest += &format!("; {} conditional", subject(&names));
     }
     if !is_short && !progress_premises.is_empty() {
-        clauses += &format!("; progress assumes that {}", listed(&progress_premises));
+        proof.reserve(&format!("; progress assumes that {}", listed(&progress_premises)));
     }
-    clauses
 }
 
 /// The end of a sentence about a result, such as ", with 2 warnings". Empty if there is none.

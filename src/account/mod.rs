@@ -16,6 +16,7 @@
 //! | `explorer` | the caveats that only the explorer shows |
 //! | `denial` | the caveats that fail their checks |
 //! | `setting`, `headline` | the first and the last line about a check: its instance; its answer and colour |
+//! | `grounds` | the assumption that a pass rests on most, and what happens without it |
 //! | `walks`, `growth` | the account of random walks; how far each property holds |
 //! | `change`, `survey` | what has changed since a base, and why; what an edit does beside the checks |
 
@@ -28,6 +29,8 @@ mod denial;
 mod explorer;
 mod finding;
 mod gather;
+#[cfg(feature = "commands")]
+mod grounds;
 #[cfg(feature = "explorer")]
 pub(crate) mod growth;
 mod headline;
@@ -51,6 +54,8 @@ pub(crate) use denial::{denials, denied_so_far, deny};
 pub(crate) use explorer::{missed_witnesses, onward_caveats};
 pub(crate) use finding::{Finding, explore_command, open_command};
 pub(crate) use gather::caveats;
+#[cfg(feature = "commands")]
+pub(crate) use grounds::Grounds;
 pub(crate) use headline::{Headline, Tone, with_warnings};
 pub(crate) use reasons::{OUT_OF_TIME, UnsupportedRow, error_text, failing_traces, failure_text, trace_of};
 pub(crate) use run::RunResult;

@@ -222,7 +222,7 @@ impl<'a> CheckAccount<'a> {
 
     /// The caveats of the check without the details.
     pub(crate) fn notable(&self) -> impl Iterator<Item = &ReportedCaveat> {
-        self.caveats.iter().filter(|caveat| caveat.level > Level::Detail)
+        self.caveats.iter().filter(|caveat| caveat.is_notable())
     }
 
     /// The runs that show why the check failed, the worst first.

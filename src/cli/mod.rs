@@ -82,7 +82,7 @@ use crate::cluster::Entry;
 use crate::exit::Exit;
 pub use crate::program::Program;
 #[doc(hidden)]
-pub use crate::program::{Chapter, Famous, LeftOut, Linked, Question, Story, Topic};
+pub use crate::program::{AssumedAway, Chapter, Famous, LeftOut, Linked, Question, Spared, Story, Topic};
 pub(in crate::cli) use crate::project::Error;
 use crate::project::profile::PRINT;
 use crate::report;

@@ -2,6 +2,7 @@
 //!
 //! The program registers them once, when it starts. Every module may read them.
 
+mod defaults;
 mod launch;
 mod origin;
 pub(crate) mod printing;
@@ -15,6 +16,7 @@ use std::sync::OnceLock;
 
 use quorate_core::nearest::named;
 
+pub use self::defaults::{AssumedAway, Spared};
 pub use self::launch::Linked;
 pub(crate) use self::launch::{
     Launch, checked_elsewhere, chosen_of_library, file_for_property_names, is_loaded_of_library, is_target_file,
@@ -24,7 +26,7 @@ pub(crate) use self::launch::{
 pub(crate) use self::launch::{Naming, Supervisor};
 pub(crate) use self::origin::CodeOrigin;
 pub use self::questions::{Chapter, Famous, Question, Story, Topic};
-use crate::cluster::{Entry, accepted_names, find_entry};
+use crate::cluster::{Entry, Instance, accepted_names, find_entry};
 use crate::model::Protocol;
 use crate::sort::Arrange;
 #[cfg(feature = "commands")]
@@ -46,6 +48,8 @@ pub struct Program {
     sources: Option<Sources>,
     chapters: &'static [Chapter],
     famous: &'static [Famous],
+    spared: &'static [Spared],
+    assumed_away: &'static [AssumedAway],
     linked: Option<Linked>,
     versions: &'static str,
     original: Option<fn() -> Box<dyn Entry>>,
@@ -135,6 +139,13 @@ impl Program {
     #[must_use]
     pub fn questions(self, chapters: &'static [Chapter]) -> Self {
         Self { chapters, ..self }
+    }
+
+    /// What the defaults of the built-in protocols leave out.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn defaults(self, spared: &'static [Spared], assumed_away: &'static [AssumedAway]) -> Self {
+        Self { spared, assumed_away, ..self }
     }
 
     /// The libraries that this program was compiled against. With them it compiles the crates and files of users, and
@@ -306,6 +317,18 @@ fn topics() -> impl Iterator<Item = &'static Topic> {
 /// The questions and usual names of a protocol.
 pub(crate) fn topic(protocol: &str) -> Option<&'static Topic> {
     topics().find(|topic| topic.protocol == protocol)
+}
+
+/// The roles of an instance that crash only if a command line names them.
+pub(crate) fn spared_roles(instance: &Instance) -> Vec<&'static str> {
+    let all = PROGRAM.get().map_or(&[][..], |program| program.spared);
+    all.iter().filter(|spared| spared.applies_to(instance)).map(|spared| spared.role).collect()
+}
+
+/// What fails without an assumption of a built-in protocol.
+#[cfg(feature = "commands")]
+pub(crate) fn assumed_away(protocol: &str, premise: &str) -> Option<&'static AssumedAway> {
+    PROGRAM.get()?.assumed_away.iter().find(|known| (known.protocol, known.premise) == (protocol, premise))
 }
 
 /// The name of the protocol that textbooks call `name`.

@@ -16,6 +16,7 @@ mod properties;
 pub(crate) mod recipes;
 pub(crate) mod scaffold;
 mod select;
+mod spared;
 pub(crate) mod text;
 pub(crate) mod trust;
 mod workspace;
@@ -30,6 +31,7 @@ pub(crate) use properties::unknown_target;
 pub use scaffold::{NewCrate, Origin, project_settings, write_models};
 pub use select::Selection;
 pub(crate) use select::{CheckPlan, Purpose};
+pub(crate) use spared::CrashRoles;
 pub use workspace::Workspace;
 
 pub use crate::compat::project::*;

@@ -9,8 +9,9 @@ use toml_edit::{Array, InlineTable, Key, Value};
 
 use super::budget_words;
 use super::error::Error;
+use super::spared::{CrashRoles, as_on_command_line};
 use super::workspace::Workspace;
-use crate::cluster::{Entry, Instance};
+use crate::cluster::{Entry, Instance, find_entry};
 use crate::model::{
     Choosing, Clocks, Crashes, Defaults, Delay, Environment, FAULTS, Fault, FaultOptions, FaultSetting, Partitions,
     Time, Timing, WithinSteps,
@@ -65,6 +66,7 @@ impl ModelOptions {
             .set("no_op", unless_default(&environment.no_op))
             .set("time", time(&environment.time, &defaults.time));
         let declared = of_model.map(|of_model| of_model.environment());
+        let environment = &with_named_crashes(check, entry);
         let set = |options: Self, fault: &Fault| {
             // A plain setting needs no option, unless the model declares another one.
             let turned_off = || budget(*fault, declared.as_ref()?, &defaults).map(|_| word(&fault.total(environment)));
@@ -98,7 +100,11 @@ impl ModelOptions {
     pub(crate) fn check(&self, workspace: Workspace<'_>, protocol: &str) -> Result<CheckRequest, Error> {
         let head = format!("protocol = {}\n[[check]]\nname = {}\n", Value::from(protocol), Value::from(self.title()));
         let source = Source { name: "the command line".to_owned(), text: head + &self.keys()?, from_options: true };
-        Ok(spec::parse(source, workspace.catalogue)?.checks.swap_remove(0))
+        let check = spec::parse(source, workspace.catalogue)?.checks.swap_remove(0);
+        match find_entry(workspace.catalogue, &check.instance.protocol) {
+            Some(entry) => as_on_command_line(check, entry),
+            None => Ok(check),
+        }
     }
 
     /// The options as keys of a check in a spec, a line each.
@@ -187,6 +193,17 @@ impl ModelOptions {
     pub(crate) fn is_any_given(&self) -> bool {
         *self != Self::default()
     }
+}
+
+/// The environment of a check. If every node may crash there, it names the roles that a command line would spare.
+fn with_named_crashes(check: &CheckRequest, entry: &dyn Entry) -> Environment {
+    let mut environment = check.instance.environment.clone();
+    if environment.crashes.of_roles.is_empty()
+        && let Some(roles) = CrashRoles::of(check, entry)
+    {
+        environment.crashes.of_roles = roles.all();
+    }
+    environment
 }
 
 /// Formats a TOML value. Numbers, booleans and tables are unchanged, and anything else is quoted.

@@ -11,7 +11,7 @@ use super::numbers::{count, counted};
 use super::origin;
 use super::style::{BAD, DOUBTFUL, FAINT, GOOD, STRONG, paint};
 use super::terminal::caveats::own_caveats;
-use super::terminal::closing::closing_line;
+use super::terminal::closing::{closing_line, needing};
 use super::terminal::detail::Layout;
 use super::terminal::single::title;
 use super::text::document::text;
@@ -100,8 +100,7 @@ fn off_line(off: &IndexMap<&str, &str>, layout: Layout<'_>) -> String {
     for (property, options) in off {
         by_options.entry(options).or_default().push(property);
     }
-    let parts =
-        Vec::from_iter(by_options.iter().map(|(options, names)| format!("{options} tests {}", names.join(", "))));
+    let parts = Vec::from_iter(by_options.iter().map(|(options, names)| needing(names, options)));
     hanging(layout.width, 2, &format!("{} not tested: {}", off.len(), parts.join("; ")))
 }
 

@@ -37,6 +37,8 @@ mod trial;
 pub(crate) use check::{Check, abandoned};
 #[cfg(feature = "explorer")]
 pub(crate) use explain::faults;
+#[cfg(feature = "commands")]
+pub(crate) use explain::lifted_checks;
 pub(crate) use explain::{
     ADVISED_STATES, apply_hints, causes, commands_for_untested, name_revealing_instances, note_on_size, note_on_time,
     restrictions_of,

@@ -145,9 +145,12 @@ fn unbounded_epochs_name_the_epoch_with_any_threads_and_searches() {
 fn statistics_count_the_values_of_a_complete_search() {
     let printed = trap("fact --stats text");
     assert_has(&printed, "node states server 3, history 2, client 1 field values server.phase 3, history 2");
-    assert_has(&printed, "only a fact Typo in 3 node states that it leaves unchanged");
+    assert_has(&printed, "only a fact Typo records a fact and changes nothing else, in 3 node states");
     assert!(!printed.contains("growing") && !printed.contains("only a save"), "{printed}");
-    assert_has(&run(entry::<saver::Saver>(), "check saver --stats text"), "only a save flush in 1 node state that");
+    assert_has(
+        &run(entry::<saver::Saver>(), "check saver --stats text"),
+        "only a save flush saves and changes nothing else, in 1 node state",
+    );
     assert_has(&trap("fact --stats json"), r#""only_facts": [ { "name": "Typo", "values": 3"#);
 }
 

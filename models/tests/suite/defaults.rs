@@ -56,6 +56,8 @@ fn each_protocol_holds_by_default_or_says_why_not_and_what_holds() {
         let mut expect = |options: &str, expected: Exit, answer: &str, parts: &[&str]| {
             let (exit, text) = check(entry, options, "defaults");
             let last = text.lines().last().unwrap();
+            // A line that needs its room for an assumption leaves out "in every run", but never a bound.
+            let last = if last.contains("hold, assuming ") { format!("{last} in every run") } else { last.to_owned() };
             let has_answer = last.starts_with("result: ") && last.contains(answer);
             if exit != expected || !has_answer || !parts.iter().all(|part| text.contains(part)) {
                 mistakes.push(text);
@@ -153,24 +155,41 @@ fn no_spec_expects_a_finding_of_a_property_that_is_off() {
 
 #[test]
 fn a_witness_that_is_on_or_named_must_be_reached() {
-    assert_check("two-phase-commit", 0, &["4 not tested: ", "--crashes 1 tests commit-after-restart, prepared-alone"]);
+    assert_check("two-phase-commit", 0, &["; 4 not tested; "]);
+    assert_check(
+        "two-phase-commit --keep-going",
+        0,
+        &["4 not tested: ", "commit-after-restart, prepared-alone need --crashes 1"],
+    );
     assert_check("two-phase-commit --property prepared-alone", 3, &["result: undecided"]);
     assert_check(
         "raft -p terms=1 --property lease-exclusive",
         3,
-        &["-p leases=1 -p sticky=true tests lease-exclusive"],
+        &["lease-exclusive needs -p leases=1 -p sticky=true"],
     );
     assert_check("raft -p terms=1 --property two-leaders", 3, &["never reached"]);
 }
 
 #[test]
 fn a_witness_that_an_option_rules_out_is_not_tested() {
-    assert_check("raft -p terms=1", 0, &["a check without -p terms=1 tests ", "two-leaders"]);
-    assert_check("version-column -p seats=2 -p clients=1", 0, &["a check without -p clients=1 tests conflict"]);
-    assert_check("zookeeper-lock --assume timely-sessions", 0, &["a check without --assume timely-sessions tests "]);
-    assert_check("redis-lock --pauses 1", 0, &["-p expiry=event tests expiry"]);
+    assert_check("raft -p terms=1 --keep-going", 0, &["two-leaders need a check without -p terms=1"]);
+    assert_check(
+        "version-column -p seats=2 -p clients=1 --keep-going",
+        0,
+        &["conflict needs a check without -p clients=1"],
+    );
+    assert_check(
+        "zookeeper-lock --assume timely-sessions --keep-going",
+        0,
+        &[" a check without --assume timely-sessions"],
+    );
+    assert_check("redis-lock --pauses 1 --keep-going", 0, &["expiry, stale-write-refused need -p expiry=event"]);
     // Each of these rules it out alone.
-    assert_check("version-column -p clients=1 -p guard=advisory", 0, &["without -p clients=1 -p guard=advisory tests"]);
+    assert_check(
+        "version-column -p clients=1 -p guard=advisory --keep-going",
+        0,
+        &[" a check without -p clients=1 -p guard=advisory"],
+    );
     // Here the deviation does, and no parameter.
     assert_check("version-column -p saves=2 --deviation retry-without-reading --keep-going", 1, &["unreachable"]);
 }

@@ -85,12 +85,12 @@ fn each_main_property_can_fail_at_the_defaults_or_is_not_tested_or_names_its_pre
 #[test]
 fn zab_is_linearizable_only_without_reads() {
     let reads = "-p readers=1 -p operations=2";
-    assert_check("zab --property linearizable", 3, &[&format!("not tested: {reads} tests linearizable")]);
+    assert_check("zab --property linearizable", 3, &[&format!("not tested: linearizable needs {reads}")]);
     assert_check("zab -p readers=1 --property linearizable", 3, &["not tested"]);
     assert_check(
         "zab -p operations=2 --property linearizable",
         0,
-        &["assumes: no client reads", "under the assumption", reads],
+        &["assumes: no client reads", "without that, linearizable can fail", reads],
     );
     assert_check(&format!("zab {reads} --property linearizable"), 1, &["linearizable is violated"]);
 }
@@ -173,7 +173,11 @@ fn a_green_names_its_nearest_known_failure_and_that_one_fails() {
 #[test]
 fn three_generals_pass_only_under_an_assumption() {
     let failing = "oral-messages -p generals=3 -p commander_lies=false";
-    let parts = ["nearest known failure: ic2", failing, "hold in every run, under the assumption above"];
+    let parts = [
+        "nearest known failure: ic2",
+        failing,
+        "assuming the commander is among the traitors; without that, ic2 can fail",
+    ];
     assert_check("byzantine-generals -p generals=3", 0, &parts);
     assert_check(failing, 1, &["ic2 is violated after"]);
 }
@@ -194,5 +198,5 @@ fn each_kind_of_fault_that_never_happens_gets_a_warning_and_a_spec_still_passes(
 #[test]
 fn a_check_that_passes_is_short_and_says_each_premise_once() {
     let out = passing(&Empty::new("short-green"), "2pc");
-    assert!(out.lines().count() <= 17 && out.matches("no node crashes").count() == 1, "{out}");
+    assert!(out.lines().count() <= 13 && out.matches("assumes: no node crashes").count() == 1, "{out}");
 }

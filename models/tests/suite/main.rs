@@ -22,6 +22,7 @@
 //! | `oracles` | shipped protocols against truths from outside: tables in papers, and searches without reductions |
 //! | `overflow` | an overflow in a protocol is a violation in every profile |
 //! | `pages` | links lead somewhere, also those in messages and comments |
+//! | `passes` | a pass is short, and what its last line says about an assumption is true |
 //! | `progress` | no protocol can retry forever while all its properties hold |
 //! | `questions` | the textbook questions have their answers |
 //! | `raft` | Raft's starting situations are reachable |
@@ -62,6 +63,7 @@ mod one_verdict;
 mod oracles;
 mod overflow;
 mod pages;
+mod passes;
 mod progress;
 mod questions;
 mod raft;

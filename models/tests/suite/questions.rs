@@ -159,7 +159,7 @@ fn liveness_that_holds_says_what_it_rests_on() {
     let restarts = ["progress assumes: every crashed node restarts", "--crashes 1,forever", "Does 2PC block"];
     assert_check("2pc -p participants=1 --crashes 1", 0, &restarts);
     assert_check(
-        "gossip --partitions 1 --pauses 1",
+        "gossip --partitions 1 --pauses 1 --verbose",
         0,
         &["every partition heals", "every pause ends", "--partitions 1,forever", "--pauses 1,forever"],
     );

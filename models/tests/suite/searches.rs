@@ -148,7 +148,7 @@ fn empty_verdicts_of_the_reduced_search_are_not_tested() {
     assert_check(
         "raft -p terms=1 --property linearizable --search reduced",
         3,
-        &["not tested: -p clients=true tests linearizable"],
+        &["not tested: linearizable needs -p clients=true"],
     );
     assert_check(
         "raft -p terms=1 --deviation vote-not-persisted -p requests=0 --property election-safety --search reduced",

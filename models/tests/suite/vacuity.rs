@@ -49,7 +49,7 @@ fn replies_of_a_lock_are_tested_only_if_they_are_recorded() {
     };
     for lock in ["redis-lock --deviation nil-is-released -p release=transaction", "etcd-lock", "redis-failover"] {
         let (exit, text) = check(&format!("{lock} -p answers=false"));
-        assert!(exit == Exit::Undecided && text.contains("not tested: -p answers=true tests linearizable"), "{text}");
+        assert!(exit == Exit::Undecided && text.contains("not tested: linearizable needs -p answers=true"), "{text}");
         let (exit, text) = check(&format!("{lock} -p answers=true"));
         assert!(matches!(exit, Exit::Expected | Exit::Differs) && !text.contains("not tested"), "{text}");
     }

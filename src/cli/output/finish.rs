@@ -4,7 +4,7 @@ use std::path::Path;
 use std::time::Instant;
 
 use super::{Outputs, artifacts, github, repository, switched_off};
-use crate::account::{Account, RunResult, denials, deny};
+use crate::account::{Account, CheckAccount, Grounds, RunResult, denials, deny};
 use crate::cli::args::CheckArgs;
 use crate::cli::hardware::Acquired;
 use crate::cli::{Session, Streams, start};
@@ -12,8 +12,8 @@ use crate::cluster::find_entry;
 use crate::exit::Exit;
 use crate::project::{CheckPlan, find};
 use crate::report::incidents::{Summary, story};
-use crate::report::{self, Detail, ReportFormat, Runs, statistics};
-use crate::run::faults::{KnownFailure, check_needing_fault};
+use crate::report::{self, Detail, Layout, ReportFormat, Runs, statistics};
+use crate::run::faults::check_needing_fault;
 use crate::run::{CheckResult, Followup, locks};
 use crate::spec::CheckRequest;
 
@@ -171,18 +171,15 @@ impl Report<'_> {
             let reports = account
                 .checks
                 .iter()
-                .map(|it| report::named_report(it, plan.entry(&it.result.check), &self.next_checks(it.result), layout));
+                .map(|it| report::named_report(it, plan.entry(&it.result.check), &self.grounds(it), layout));
             let text = Vec::from_iter(reports).join("\n") + &larger;
             return report::followup::terminal::around(&text, account, layout, true) + &statistics;
         }
+        let grounds = single.map(|one| self.grounds(one)).unwrap_or_default();
         let text = match single {
             Some(one) => {
                 let continues = selected.is_some_and(|plan| self.args.continues(plan));
-                let shipped = || find::shipped_checks(self.session.workspace(), &one.result.check.instance.protocol);
-                report::single_report(one, if continues { Runs::Main } else { Runs::Violations }, layout)
-                    + &self.next_checks(one.result)
-                    + &self.check_with_fault(one.result, &shipped).unwrap_or_default()
-                    + &report::see_also(one.result, &shipped, layout)
+                self.single_text(one, &grounds, if continues { Runs::Main } else { Runs::Violations }, layout)
             }
             None if self.args.verbose => {
                 let mut text = report::total_line(account);
@@ -203,22 +200,34 @@ impl Report<'_> {
         let story = incident.map(|incident| story(&incident, run, layout)).unwrap_or_default();
         let has_stories = self.args.verbose || single.is_some();
         let text = report::followup::terminal::around(&text, account, layout, has_stories);
-        let closing = single.and_then(|one| one.headline.as_ref()).map(report::closing_line).unwrap_or_default();
+        let headline = single.and_then(|one| Some(one.headline.as_ref()?.resting_on(&grounds)));
+        let closing = headline.as_ref().map(report::closing_line).unwrap_or_default();
         // The report of a single check has it in its heading.
         let code = report::origin::line(account.origins.values().filter(|_| single.is_none()));
         format!("{code}{story}{text}{statistics}{closing}")
     }
 
-    /// The lines about the checks that could fail, if `checked` has no violation.
-    fn next_checks(&self, checked: &CheckResult) -> String {
-        let protocol = &checked.check.instance.protocol;
-        let is_clean = checked.outcome().is_some_and(|outcome| outcome.violated().next().is_none());
-        let Some(entry) = find_entry(self.session.catalogue, protocol).filter(|_| is_clean) else {
-            return String::new();
-        };
+    /// The report of the only check, without its last line.
+    fn single_text(&self, one: &CheckAccount<'_>, grounds: &Grounds, runs: Runs<'_>, layout: Layout<'_>) -> String {
+        let protocol = &one.result.check.instance.protocol;
+        let entry = find_entry(self.session.catalogue, protocol);
+        if let Some(brief) = entry.and_then(|entry| report::pass_report(one, entry, grounds, runs, layout)) {
+            return brief;
+        }
 
-        let failure = KnownFailure::nearest(checked, entry, find::shipped_checks(self.session.workspace(), protocol));
-        report::next_checks(checked, entry, failure.as_ref(), self.session.layout(Detail::Brief))
+        let shipped = || find::shipped_checks(self.session.workspace(), protocol);
+        report::single_report(one, runs, layout)
+            + &entry.map(|entry| report::next_checks(one.result, entry, grounds, layout)).unwrap_or_default()
+            + &self.check_with_fault(one.result, &shipped).unwrap_or_default()
+            + &report::see_also(one.result, &shipped, layout)
+    }
+
+    /// What a check without a violation rests on.
+    fn grounds(&self, one: &CheckAccount<'_>) -> Grounds {
+        let protocol = &one.result.check.instance.protocol;
+        let Some(entry) = find_entry(self.session.catalogue, protocol) else { return Grounds::default() };
+        let shipped = || find::shipped_checks(self.session.workspace(), protocol);
+        Grounds::of(one, entry, &shipped, self.session.runner().for_trials())
     }
 
     /// The lines about a check that needs a fault, if the counterexample of `checked` needs none.

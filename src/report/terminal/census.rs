@@ -65,14 +65,15 @@ pub(crate) fn lines(census: &Census) -> String {
         ("node states", list(&census.roles, &values)),
         ("field values", list(&census.fields, &values)),
         ("messages", list(&census.messages, &values)),
-        ("only a fact", list(&census.only_facts, &deliveries)),
-        ("only a save", list(&census.only_saves, &deliveries)),
+        ("only a fact", list(&census.only_facts, &|it| only("records a fact", it))),
+        ("only a save", list(&census.only_saves, &|it| only("saves", it))),
     ];
     let rows = rows.iter().filter(|(_, text)| !text.is_empty());
     let rows: String = rows.map(|(name, text)| row(name, text)).collect();
     format!("  what the first {} are made of:\n{rows}", counted(census.states, "state"))
 }
 
-fn deliveries(kind: &Variety) -> String {
-    format!("in {} that it leaves unchanged", counted(kind.values, "node state"))
+/// What follows the name of a message or a timer whose handler has only this `effect` in some states of its node.
+fn only(effect: &str, kind: &Variety) -> String {
+    format!("{effect} and changes nothing else, in {}", counted(kind.values, "node state"))
 }

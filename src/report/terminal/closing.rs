@@ -23,23 +23,26 @@ pub(super) fn off_line(checked: &CheckResult, outcome: &CheckOutcome, property_i
     }
     let count = format!("{} not tested", groups.values().map(Vec::len).sum::<usize>());
     let group_count = groups.len();
-    // The user may not know what their own options have cost, so those are always named.
-    let is_chosen = |group: &str| {
-        outcome
-            .caveats
-            .iter()
-            .filter_map(Caveat::unexcused_subject)
-            .any(|it| matches!(it, Subject::Off { options, is_ruled_out: true, .. } if options == group))
-    };
-    groups.retain(|options, _| group_count <= NAMED_GROUPS_MAX || is_chosen(options));
-    let mut parts =
-        Vec::from_iter(groups.iter().map(|(options, names)| format!("{options} tests {}", names.join(", "))));
+    groups.retain(|options, _| group_count <= NAMED_GROUPS_MAX || is_chosen(outcome, options));
+    let mut parts = Vec::from_iter(groups.iter().map(|(options, names)| needing(names, options)));
     if parts.len() < group_count {
         let rest = if parts.is_empty() { "they" } else { "the others" };
         parts.push(format!("{rest} need other parameters or faults, which --verbose lists"));
     }
     let line = format!("{count}: {}", parts.join("; "));
     hanging(width, 2, &line).replacen(&count, &paint(FAINT, &count), 1)
+}
+
+/// Whether the properties that need these options are off because of the user's own. The user may not know what those
+/// have cost, so such properties are always named.
+fn is_chosen(outcome: &CheckOutcome, needed: &str) -> bool {
+    let mut subjects = outcome.caveats.iter().filter_map(Caveat::unexcused_subject);
+    subjects.any(|it| matches!(it, Subject::Off { options, is_ruled_out: true, .. } if options == needed))
+}
+
+/// What some properties lack, such as "work-kept needs --crashes 1".
+pub(in crate::report) fn needing(names: &[&str], options: &str) -> String {
+    format!("{} {} {options}", names.join(", "), if names.len() == 1 { "needs" } else { "need" })
 }
 
 /// The last line of a report. Scripts read it, so it is never wrapped.

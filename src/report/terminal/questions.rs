@@ -2,8 +2,9 @@
 
 use super::closing::closing_line;
 use super::detail::Layout;
+use super::pass::pass_report;
 use super::single::{Runs, single_report};
-use crate::account::CheckAccount;
+use crate::account::{CheckAccount, Grounds, ReportedCaveat};
 use crate::cluster::Entry;
 use crate::engine::Verdict;
 use crate::model::FAULTS;
@@ -56,7 +57,7 @@ fn story_with_fault(checked: &CheckResult, entry: &dyn Entry, property: &str, la
 pub(crate) fn named_report(
     account: &CheckAccount<'_>,
     entry: &dyn Entry,
-    next_checks: &str,
+    grounds: &Grounds,
     layout: Layout<'_>,
 ) -> String {
     let check = &account.result.check;
@@ -84,35 +85,56 @@ pub(crate) fn named_report(
     let holding = answered.iter().filter(|question| question.verdict == Verdict::Holds);
     let proofs: String = holding.map(|question| format!(", in which {} holds", question.property)).collect();
     let options = ModelOptions::of(check, entry).command(program::target(entry), &check.selected);
+    let report = pass_report(account, entry, grounds, runs, layout)
+        .unwrap_or_else(|| single_report(account, runs, layout) + &next_checks(account.result, entry, grounds, layout));
+    let closing = account.headline.as_ref().map(|headline| closing_line(&headline.resting_on(grounds)));
     format!(
-        "{answers}check `{}`{proofs}\n  {}\n\n{stories}{}{next_checks}{}",
+        "{answers}check `{}`{proofs}\n  {}\n\n{stories}{report}{}",
         visible(&check.name),
         paint(FAINT, options),
-        single_report(account, runs, layout),
-        account.headline.as_ref().map(closing_line).unwrap_or_default()
+        closing.unwrap_or_default()
     )
 }
 
-/// What to run after a check without a violation: a check for each selected property that is off, and the nearest `failure`.
-pub(crate) fn next_checks(
-    checked: &CheckResult,
-    entry: &dyn Entry,
-    failure: Option<&KnownFailure>,
-    layout: Layout<'_>,
-) -> String {
+/// What to run after a check without a violation: a check for each selected property that is off, and the nearest failure.
+pub(crate) fn next_checks(checked: &CheckResult, entry: &dyn Entry, grounds: &Grounds, layout: Layout<'_>) -> String {
     let mut text = String::new();
+    if checked.outcome().is_none_or(|outcome| outcome.violated().next().is_some()) {
+        return text;
+    }
+
     for (property, command) in commands_for_untested(&checked.check, entry) {
         text += &format!("  to test {property}: {}\n", paint(FAINT, command));
     }
-
-    if let Some(failure) = failure {
-        text += &hanging(layout.width, 2, &visible(&format!("nearest known failure: {}", failure.sentence)));
-        let mut printed = checked.caveats().iter().filter_map(|caveat| caveat.support.command.as_ref());
-        if !printed.any(|command| failure.is_shown_by(command)) {
-            text += &format!("    {}\n", paint(FAINT, &failure.command));
-        }
+    if let Some(failure) = &grounds.failure {
+        let printed = Vec::from_iter(checked.caveats().iter().filter_map(|caveat| caveat.support.command.as_deref()));
+        text += &nearest_failure(failure, &printed, layout);
     }
     text
+}
+
+/// The lines about a known failure. Its command is left out if one of those that are `printed` runs the same instance.
+fn nearest_failure(failure: &KnownFailure, printed: &[&str], layout: Layout<'_>) -> String {
+    let sentence = format!("nearest known failure: {} is violated {}", failure.property, failure.difference);
+    let sentence = hanging(layout.width, 2, &visible(&sentence));
+    let is_shown = printed.iter().any(|command| failure.is_shown_by(command));
+    if is_shown { sentence } else { format!("{sentence}    {}\n", paint(FAINT, &failure.command)) }
+}
+
+/// The lines about a known failure in a brief report, below the `main` assumption: its textbook question, if it has one.
+pub(super) fn known_failure(
+    failure: &KnownFailure,
+    protocol: &str,
+    main: Option<&ReportedCaveat>,
+    layout: Layout<'_>,
+) -> String {
+    match program::topic(protocol).zip(failure.question) {
+        Some((topic, question)) => with_command(topic, question, layout.width),
+        None => {
+            let printed = main.and_then(|caveat| caveat.warning()?.support.command.as_deref());
+            nearest_failure(failure, printed.as_slice(), layout)
+        }
+    }
 }
 
 /// Names the check that needs a fault, after a counterexample that needs none.

@@ -51,21 +51,22 @@ pub(crate) fn single_report(account: &CheckAccount<'_>, runs: Runs<'_>, layout: 
         CheckConclusion::Searched(outcome) => {
             let properties = properties(checked, outcome, runs, layout);
             let stories = stories(checked, outcome, runs, layout);
-            let other_searches = if layout.is_full() { other_searches(outcome, layout.width) } else { String::new() };
-            let is_brief = !layout.is_full() && outcome.violated().next().is_none() && checked.check.method.is_none();
-            let brief = brief_numbers(outcome, layout.width).filter(|_| is_brief);
+            let searches = search_lines(checked, outcome, layout);
             let caveats = own_caveats(account.caveats.iter().filter(|caveat| !is_said_above(caveat)), layout);
-            format!(
-                "{title}\n{stories}\n{properties}{}{}{caveats}{}",
-                brief.unwrap_or_else(|| format!("\n{}", numbers(outcome, layout.width))) + &other_searches,
-                audit(outcome),
-                after_limit(checked)
-            )
+            format!("{title}\n{stories}\n{properties}{searches}{}{caveats}{}", audit(outcome), after_limit(checked))
         }
     }
 }
 
-fn heading(checked: &CheckResult, layout: Layout<'_>) -> String {
+/// What the searches of a check have visited.
+pub(super) fn search_lines(checked: &CheckResult, outcome: &CheckOutcome, layout: Layout<'_>) -> String {
+    let other_searches = if layout.is_full() { other_searches(outcome, layout.width) } else { String::new() };
+    let is_brief = !layout.is_full() && outcome.violated().next().is_none() && checked.check.method.is_none();
+    let brief = brief_numbers(outcome, layout.width).filter(|_| is_brief);
+    brief.unwrap_or_else(|| format!("\n{}", numbers(outcome, layout.width))) + &other_searches
+}
+
+pub(super) fn heading(checked: &CheckResult, layout: Layout<'_>) -> String {
     let protocol = &checked.check.instance.protocol;
     // Without a search, the model may not even load.
     let setting = setting(checked, checked.outcome().and(find_entry(layout.catalogue, protocol)));
@@ -79,7 +80,7 @@ pub(in crate::report) fn title(protocol: &str, setting: &str, layout: Layout<'_>
 }
 
 /// Whether it is a note that the heading or the row of its property has.
-fn is_said_above(caveat: &ReportedCaveat) -> bool {
+pub(super) fn is_said_above(caveat: &ReportedCaveat) -> bool {
     caveat.is_note() && matches!(caveat.kind, Kind::Setting | Kind::NotTested | Kind::Fairness | Kind::Conditional)
 }
 
@@ -177,7 +178,7 @@ fn holding_line(outcome: &CheckOutcome, property_ixs: &[usize], scope: &str, wid
     hanging(width, 2, &format!("{count}{scope}: {}", names.join(", "))).replacen(&count, &paint(GOOD, &count), 1)
 }
 
-fn properties(checked: &CheckResult, outcome: &CheckOutcome, runs: Runs<'_>, layout: Layout<'_>) -> String {
+pub(super) fn properties(checked: &CheckResult, outcome: &CheckOutcome, runs: Runs<'_>, layout: Layout<'_>) -> String {
     let (mut rows, counted_ixs) = listed(outcome, layout);
     rows.retain(|ix| layout.is_full() || !is_idle_witness(checked, outcome, *ix, layout));
     let (mut off_ixs, mut rows): (Vec<_>, Vec<_>) =
@@ -200,6 +201,32 @@ fn properties(checked: &CheckResult, outcome: &CheckOutcome, runs: Runs<'_>, lay
         }
     }
 
+    table(checked, outcome, rows, claim_count <= SENTENCES_MAX, layout)
+        + &holding_lines(outcome, &holding, layout.width)
+        + &reachable_line(outcome, &reached, layout.width)
+        + &super::undecided::lines(outcome, &counted_ixs)
+        + &off_line(checked, outcome, &off_ixs, layout.width)
+}
+
+/// The rows of those of these properties that have more to say than "holds" or "reachable", and the other properties.
+#[cfg(feature = "commands")]
+pub(super) fn uncommon_rows(
+    checked: &CheckResult,
+    outcome: &CheckOutcome,
+    mut property_ixs: Vec<usize>,
+    layout: Layout<'_>,
+) -> (String, Vec<usize>) {
+    let (listed_ixs, _) = listed(outcome, layout);
+    property_ixs.retain(|ix| listed_ixs.contains(ix) && !is_idle_witness(checked, outcome, *ix, layout));
+
+    let (common, uncommon) = property_ixs.into_iter().partition(|ix| {
+        outcome.verdict(*ix) == Verdict::Reachable || holds_plainly(checked, outcome, *ix) && !outcome.is_bounded(*ix)
+    });
+    (table(checked, outcome, uncommon, false, layout), common)
+}
+
+/// A row for each of these properties. If they `are_few`, each one that holds has its sentence.
+fn table(checked: &CheckResult, outcome: &CheckOutcome, rows: Vec<usize>, are_few: bool, layout: Layout<'_>) -> String {
     let cards: Vec<_> = rows.iter().map(|ix| outcome.properties[*ix].clone()).collect();
     let width = cards.iter().map(|card| card.name.chars().count()).max().unwrap_or_default();
     let kind_width = kind_width(&cards);
@@ -241,7 +268,7 @@ fn properties(checked: &CheckResult, outcome: &CheckOutcome, runs: Runs<'_>, lay
             .map(|condition| paint(DOUBTFUL, format!(" only if {condition}, and the faults can prevent that")));
         let more = more + &condition.unwrap_or_default() + origin;
         // A counterexample explains itself, and so does a witness that the user has not asked for.
-        let is_among_few = claim_count <= SENTENCES_MAX && verdict == Verdict::Holds && card.name != HANDLERS_BEHAVE;
+        let is_among_few = are_few && verdict == Verdict::Holds && card.name != HANDLERS_BEHAVE;
         let has_sentence =
             is_among_few || checked.check.selected.contains(&card.name) || may_be_excused(checked, outcome, ix);
         format!(
@@ -253,11 +280,7 @@ fn properties(checked: &CheckResult, outcome: &CheckOutcome, runs: Runs<'_>, lay
             if has_sentence { sentence(card, layout.width) } else { String::new() },
         )
     };
-    rows.into_iter().zip(&cards).map(line).collect::<String>()
-        + &holding_lines(outcome, &holding, layout.width)
-        + &reachable_line(outcome, &reached, layout.width)
-        + &super::undecided::lines(outcome, &counted_ixs)
-        + &off_line(checked, outcome, &off_ixs, layout.width)
+    rows.into_iter().zip(&cards).map(line).collect()
 }
 
 /// Failures that invalidate all verdicts: audit findings, and a handler that hangs.
@@ -267,7 +290,7 @@ fn audit(outcome: &CheckOutcome) -> String {
     unsound.map(|failure| format!("  {}\n", paint(BAD, failure))).collect()
 }
 
-fn stories(checked: &CheckResult, outcome: &CheckOutcome, runs: Runs<'_>, layout: Layout<'_>) -> String {
+pub(super) fn stories(checked: &CheckResult, outcome: &CheckOutcome, runs: Runs<'_>, layout: Layout<'_>) -> String {
     let check = &checked.check;
     let is_wanted = |ix: &usize| {
         let name = &outcome.properties[*ix].name;

@@ -4,7 +4,7 @@ use crate::cluster::Entry;
 use crate::engine::Verdict;
 use crate::model::{Caution, Environment, Hints};
 use crate::program;
-use crate::project::ModelOptions;
+use crate::project::{CrashRoles, ModelOptions};
 use crate::run::result::{CheckConclusion, CheckOutcome, CheckResult, Failure, is_proved};
 use crate::spec::CheckRequest;
 use crate::system::caveats::{Caveat, Kind, Subject};
@@ -86,6 +86,38 @@ fn ending_faults(environment: &Environment, hints: &Hints) -> Vec<LastingFault> 
     all
 }
 
+/// For each kind of fault on whose end a proof of progress rests: that premise, and the check in which the fault lasts.
+fn with_lasting_faults(checked: &CheckResult, entry: &dyn Entry) -> Vec<(String, CheckRequest)> {
+    let check = &checked.check;
+    if check.programs.is_some() || !proved_progress(checked).iter().any(|card| counts_on_ends_of_faults(check, card)) {
+        return Vec::new();
+    }
+
+    let hints = entry.internals().advice.hints(&check.instance);
+    let mut all = Vec::new();
+    for (premise, let_last) in ending_faults(&check.instance.environment, &hints) {
+        all.push((premise.to_owned(), check.with_instance(check.instance.edit_environment(entry, let_last))));
+    }
+    all
+}
+
+/// If a command line has spared some roles: that premise, and the check in which all nodes may crash.
+fn with_all_crashing(check: &CheckRequest, entry: &dyn Entry) -> Option<(String, CheckRequest)> {
+    let roles = CrashRoles::of(check, entry).filter(|roles| check.place.is_none() && roles.are_spared_in(check))?;
+    let instance = check.instance.edit_environment(entry, |environment| environment.crashes.of_roles.clear());
+    Some((format!("no {} crashes", roles.spared.join(" or ")), check.with_instance(instance)))
+}
+
+/// Each premise about the faults of a check, with the check that does without it.
+#[cfg(feature = "commands")]
+pub(crate) fn lifted_checks(checked: &CheckResult, entry: &dyn Entry) -> Vec<(String, CheckRequest)> {
+    with_all_crashing(&checked.check, entry).into_iter().chain(with_lasting_faults(checked, entry)).collect()
+}
+
+fn command_of(check: &CheckRequest, entry: &dyn Entry) -> String {
+    ModelOptions::of(check, entry).command(program::target(entry), &check.selected)
+}
+
 /// Notes what the deadlock and liveness properties that hold rest on, each with the command that does without it.
 pub(in crate::run) fn name_premises_of_progress(checked: &mut CheckResult, entry: &dyn Entry) {
     let check = &checked.check;
@@ -96,12 +128,8 @@ pub(in crate::run) fn name_premises_of_progress(checked: &mut CheckResult, entry
     let hints = entry.internals().advice.hints(&check.instance);
 
     let mut premises = Vec::new();
-    if live.iter().any(|card| counts_on_ends_of_faults(check, card)) {
-        for (premise, let_last) in ending_faults(&check.instance.environment, &hints) {
-            let lasting = check.with_instance(check.instance.edit_environment(entry, let_last));
-            let command = ModelOptions::of(&lasting, entry).command(program::target(entry), &check.selected);
-            premises.push(Caveat::new(Kind::Progress, premise).with_command(command));
-        }
+    for (premise, lasting) in with_lasting_faults(checked, entry) {
+        premises.push(Caveat::new(Kind::Progress, premise).with_command(command_of(&lasting, entry)));
     }
 
     for own in hints.progress_premises().iter().filter(|own| live.iter().any(|card| card.name == own.property)) {
@@ -155,6 +183,9 @@ pub(crate) fn apply_hints(checked: &mut CheckResult, entry: &dyn Entry, named: &
         note_if_off(check, outcome, property_ix, &hints, named);
     }
 
+    if let Some((premise, unspared)) = with_all_crashing(check, entry) {
+        outcome.caveats.push(Caveat::new(Kind::Assumes, premise).with_command(command_of(&unspared, entry)));
+    }
     if is_proved(&outcome.properties, &outcome.decisions) {
         for idealisation in hints.idealisations() {
             // Without its deviations, the command would answer another question.

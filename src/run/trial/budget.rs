@@ -27,6 +27,8 @@ pub(crate) enum Purpose {
     OtherCauses,
     /// Which other check needs the fault that the user has allowed? The work is for all candidates together.
     NeededFault,
+    /// Do the properties also hold if a fault never ends, or hits a spared role?
+    LiftedPremise,
     /// Does a real run raise a caveat?
     RaisedCaveat,
     /// Does a real run reach some lines?
@@ -113,6 +115,7 @@ impl Purpose {
             Self::Analysis | Self::Repetition | Self::FormerCounts | Self::Growth | Self::Audit => (None, AsNeeded),
             Self::OtherCauses => (Some(1_000_000), InAll(10 * UNIT)),
             Self::NeededFault => (Some(by_kind(200_000, 2_000)), InAll(8 * UNIT)),
+            Self::LiftedPremise => (None, InAll(by_kind(4 * UNIT, UNIT))),
             Self::RaisedCaveat => (Some(500_000), InAll(20 * UNIT)),
             Self::Coverage => (Some(20_000), InAll(20 * UNIT)),
             Self::TakenFaults | Self::IdleAssertion => (Some(2_000), InAll(10 * UNIT)),

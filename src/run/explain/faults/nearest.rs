@@ -3,11 +3,13 @@
 //! `check proof-of-work --property finality` holds, because two blocks make no fork that is long enough. A check of the spec
 //! expects a violation, and differs only by `-p blocks=3`. The report names that one. No search is needed: the specs are
 //! checked with each change of the library.
+//!
+//! A check that answers a textbook question comes first, if the question is about the faults that the user has allowed.
 
 use crate::cluster::Entry;
 use crate::engine::Verdict;
 use crate::model::{FAULTS, ParamValue};
-use crate::program;
+use crate::program::{self, Question};
 use crate::project::ModelOptions;
 use crate::run::result::{CheckResult, by_importance};
 use crate::spec::{CheckRequest, Size};
@@ -18,9 +20,15 @@ const DIFFERENCE_CHARS_MAX: usize = 48;
 
 /// A check of the specs that violates a property which holds in the user's check.
 pub(crate) struct KnownFailure {
-    /// For example, "finality is violated with `-p blocks=3`".
-    pub(crate) sentence: String,
+    pub(crate) property: String,
+    /// Where it is violated, such as "with `-p blocks=3`".
+    pub(crate) difference: String,
     pub(crate) command: String,
+    /// The textbook question that it answers.
+    pub(crate) question: Option<&'static Question>,
+    /// Whether it is a failure of the user's own variant of the protocol, with each kind of fault that the user has allowed.
+    /// False if the user has allowed none.
+    pub(crate) has_asked_faults: bool,
     /// The words of the command that choose its instance.
     instance: String,
 }
@@ -48,25 +56,36 @@ impl KnownFailure {
         let mut holding = by_importance(&own, Some(entry), &outcome.properties);
         holding.retain(|ix| outcome.verdict(*ix) == Verdict::Holds);
 
-        let candidates = known.into_iter().filter_map(|check| {
-            let check = without_defaults(check, entry);
+        let known = Vec::from_iter(known.into_iter().map(|check| without_defaults(check, entry)));
+        let candidates = known.iter().filter_map(|check| {
             // A property that is not tested counts if the user has named it, or only lacks the option that tests it.
-            let is_meant = !own.selected.is_empty() || completes(&own_options, &options(&check, entry));
+            let is_meant = !own.selected.is_empty() || completes(&own_options, &options(check, entry));
             let rank = holding.iter().position(|ix| {
                 check.expects_violation(&outcome.properties[*ix].name)
                     && (is_meant || checked.not_tested(*ix).is_none())
             })?;
-            Some(((distance(&own, &own_options, &check, entry)?, rank), check))
+            Some(((distance(&own, &own_options, check, entry)?, rank), check))
         });
-        let ((_, rank), check) = candidates.min_by(|one, other| one.0.cmp(&other.0))?;
+        let ((_, rank), nearest) = candidates.min_by(|one, other| one.0.cmp(&other.0))?;
 
-        let property = &outcome.properties[holding[rank]].name;
-        let known_options = options(&check, entry);
-        let difference = Some(difference(&own_options, &known_options)).filter(|it| it.len() <= DIFFERENCE_CHARS_MAX);
+        let asked = textbook_failure(checked, &own_options, &known);
+        let (check, property) = match asked {
+            Some((question, check)) => (check, question.property),
+            None => (nearest, outcome.properties[holding[rank]].name.as_str()),
+        };
+
+        let known_options = options(check, entry);
+        let is_variant = check.instance.deviations != own.instance.deviations;
+        // The name of a check says what its deviation does.
+        let difference = Some(difference(&own_options, &known_options))
+            .filter(|it| it.len() <= DIFFERENCE_CHARS_MAX && !(is_variant && asked.is_some()));
         let difference = difference.unwrap_or_else(|| format!("in the check \"{}\"", check.name));
         Some(Self {
-            sentence: format!("{property} is violated {difference}"),
-            command: ModelOptions::of(&check, entry).command(program::target(entry), std::slice::from_ref(property)),
+            property: property.to_owned(),
+            difference,
+            command: ModelOptions::of(check, entry).command(program::target(entry), &[property.to_owned()]),
+            question: asked.map(|(question, _)| question),
+            has_asked_faults: !is_variant && has_faults(&own) && lacking_fault_count(&own, check) == 0,
             instance: format!("check {} {}", program::target(entry), spelt(known_options.iter())),
         })
     }
@@ -75,6 +94,43 @@ impl KnownFailure {
     pub(crate) fn is_shown_by(&self, command: &str) -> bool {
         command.ends_with(&self.instance)
     }
+}
+
+/// The first textbook question whose answer is a violation of a property that holds here, with its check. A check with
+/// faults gets a question about those faults. One without any option gets the first question.
+fn textbook_failure<'k>(
+    checked: &CheckResult,
+    own_options: &[Setting],
+    known: &'k [CheckRequest],
+) -> Option<(&'static Question, &'k CheckRequest)> {
+    let own = &checked.check;
+    let is_bare = own_options.is_empty() && own.selected.is_empty();
+
+    program::topic(&own.instance.protocol)?.questions.iter().find_map(|question| {
+        let check = known.iter().find(|check| check.name == question.check)?;
+        let is_contrary =
+            question.verdict == Verdict::Violated && checked.verdict_of(question.property) == Some(Verdict::Holds);
+        let property_ix = checked.outcome()?.properties.iter().position(|card| card.name == question.property);
+        let is_tested = property_ix.is_some_and(|ix| checked.not_tested(ix).is_none());
+        let has_same_faults = has_faults(own)
+            && lacking_fault_count(own, check) == 0
+            && check.instance.deviations == own.instance.deviations;
+        (is_contrary && is_tested && (is_bare || has_same_faults)).then_some((question, check))
+    })
+}
+
+/// Whether a check allows a fault that is a step of its own.
+fn has_faults(check: &CheckRequest) -> bool {
+    FAULTS.iter().any(|fault| fault.step.is_some() && fault.total(&check.instance.environment).allows_any())
+}
+
+/// How many kinds of fault the user's `own` check allows, and the `known` one does not.
+fn lacking_fault_count(own: &CheckRequest, known: &CheckRequest) -> usize {
+    let lacking = FAULTS.iter().filter(|fault| {
+        let [here, there] = [own, known].map(|check| fault.total(&check.instance.environment).allows_any());
+        fault.step.is_some() && here && !there
+    });
+    lacking.count()
 }
 
 /// One option of a command line.
@@ -132,10 +188,6 @@ fn distance(own: &CheckRequest, own_options: &[Setting], known: &CheckRequest, e
         return None;
     }
 
-    let lacking = FAULTS.iter().filter(|fault| {
-        let [here, there] = [own, known].map(|check| fault.total(&check.instance.environment).allows_any());
-        fault.step.is_some() && here && !there
-    });
     let lowered = entry.parameters().into_iter().filter(|parameter| {
         let default = parameter.domain.default_value();
         let [here, there] = [own, known].map(|check| check.instance.params.get(parameter.name).unwrap_or(&default));
@@ -143,7 +195,7 @@ fn distance(own: &CheckRequest, own_options: &[Setting], known: &CheckRequest, e
     });
     Some(Distance {
         deviations: known.instance.deviations.len(),
-        lacking_faults: lacking.count(),
+        lacking_faults: lacking_fault_count(own, known),
         size: known.size,
         options,
         lowered_counts: lowered.count(),

@@ -1,0 +1,191 @@
+//! A pass of the library is short, and what its last line says about an assumption is true.
+
+#[path = "../../defaults.rs"]
+mod rows;
+
+use std::collections::BTreeSet;
+
+use quorate::cluster::{Entry, find_entry};
+use quorate::model::{FAULTS, Hints};
+use quorate::system::ShowsIn;
+use quorate_models::CATALOGUE;
+use serde_json::Value;
+
+use self::rows::{ASSUMED_AWAY, SPARED};
+use crate::binary::{Empty, assert_check};
+use crate::library::{in_parallel, manifest, sample};
+
+/// Lines with text. The heading and a question may each take two.
+const LINES_MAX: usize = 12;
+
+/// The words of a command that a report prints. Only single quotes group them there.
+fn words(command: &str) -> Vec<&str> {
+    let parts = command.split('\'').enumerate();
+    parts.flat_map(|(ix, part)| if ix % 2 == 1 { vec![part] } else { part.split_whitespace().collect() }).collect()
+}
+
+/// The exit code and the report of `quorate check` with these options.
+fn check(folder: &Empty, options: &str) -> (Option<i32>, String) {
+    let (code, out, _) = folder.run(&words(&format!("check {options} --threads 1")));
+    (code, out)
+}
+
+fn json(folder: &Empty, options: &str) -> Value {
+    let (_, out) = check(folder, &format!("{options} --output json"));
+    serde_json::from_str::<Value>(&out).expect(options)["checks"][0].take()
+}
+
+fn violated(report: &Value) -> Vec<&str> {
+    let rows = report["properties"].as_array().unwrap().iter();
+    rows.filter(|row| row["verdict"] == "violated").map(|row| row["name"].as_str().unwrap()).collect()
+}
+
+/// The hints of a protocol in each check of its spec.
+fn all_hints(entry: &dyn Entry) -> Vec<Hints> {
+    manifest(entry).checks.iter().map(|check| entry.internals().advice.hints(&check.instance)).collect()
+}
+
+/// The options of the command that a report prints for its main assumption.
+fn without_premise(report: &str) -> &str {
+    report.lines().find_map(|line| Some(line.split_once("without that: quorate check ")?.1)).expect(report)
+}
+
+#[test]
+fn the_last_line_names_the_assumption_and_the_property_that_its_command_violates() {
+    let folder = Empty::new("passes-last-line");
+    for (options, premise, property) in [
+        ("3pc --partitions 1", "no live node is ever suspected", "agreement"),
+        ("3pc --pauses 1", "no live node is ever suspected", "agreement"),
+        ("redis-lock --pauses 1", "no key expires while its owner uses it", "mutual-exclusion"),
+        ("redis-lock --crashes 1", "no store crashes", "mutual-exclusion"),
+        ("2pc --crashes 1", "every crashed node restarts", "termination"),
+        ("2pc --partitions 1", "every partition heals", "termination"),
+        ("gossip --crashes 2", "every crashed node restarts", "reliable"),
+        ("outbox --pauses 1", "every pause ends", "no-lost-event"),
+    ] {
+        let (code, out) = check(&folder, options);
+        let clause = format!(", assuming {premise}; without that, {property} can fail");
+        assert!(code == Some(0) && out.lines().last().unwrap().contains(&clause), "{out}");
+
+        let without = json(&folder, &format!("{} --property {property}", without_premise(&out)));
+        assert_eq!(violated(&without), [property], "{out}");
+    }
+}
+
+#[test]
+fn an_assumption_that_no_property_needs_is_not_blamed() {
+    let folder = Empty::new("passes-not-needed");
+    let (_, out) = check(&folder, "gossip --crashes 1 --property converges -p sites=2");
+    assert!(out.ends_with("holds in every run, whether or not every crashed node restarts\n"), "{out}");
+    assert_eq!(check(&folder, without_premise(&out)).0, Some(0), "{out}");
+}
+
+#[test]
+fn a_default_that_cures_the_asked_fault_is_named_by_the_option_that_removes_it() {
+    assert_check("2pc --loss 1", 0, &["hold in every run; termination fails with `-p queries=0`"]);
+    assert_check("2pc --loss 1 -p queries=0 --property termination", 1, &["termination is violated"]);
+}
+
+#[test]
+fn the_optimistic_lock_points_to_the_lost_update() {
+    let last = "no-lost-update fails in the check \"SET without a condition\"";
+    assert_check("optimistic-lock", 0, &["Does GET followed by SET lose updates? Yes.", last]);
+}
+
+#[test]
+fn each_declared_assumption_has_a_row_whose_property_its_command_violates() {
+    let mut declared = BTreeSet::new();
+    for entry in CATALOGUE {
+        let all = all_hints(*entry).into_iter().flat_map(|hints| hints.idealisations().to_vec());
+        declared.extend(all.map(|it| (entry.card().name, it.premise, it.options)));
+    }
+    assert_eq!(declared.len(), ASSUMED_AWAY.len(), "{declared:#?}");
+
+    let folder = Empty::new("passes-assumed");
+    for (protocol, premise, options) in declared {
+        let row = ASSUMED_AWAY.iter().find(|row| (row.protocol, row.premise) == (protocol, premise)).expect(premise);
+        let report = json(&folder, &format!("{protocol} {options} --property {}", row.property));
+        assert_eq!(violated(&report), [row.property], "{protocol} {options}");
+        assert!(row.hides.iter().all(|key| FAULTS.iter().any(|fault| fault.key == *key)), "{row:?}");
+    }
+}
+
+#[test]
+fn the_command_of_each_premise_of_progress_violates_a_property_about_progress() {
+    let all = CATALOGUE.iter().flat_map(|entry| all_hints(*entry)).flat_map(|hints| hints.progress_premises().to_vec());
+    let commands = BTreeSet::from_iter(all.filter_map(|premise| premise.command.strip_prefix("quorate check ")));
+    assert!(commands.len() > 10, "{commands:#?}");
+
+    let folder = Empty::new("passes-progress");
+    let harmless = in_parallel(Vec::from_iter(commands), |options| {
+        let mut cards = find_entry(CATALOGUE, words(options)[0]).unwrap().properties();
+        cards.retain(|card| matches!(card.kind.shows_in(), ShowsIn::Deadlock | ShowsIn::Graph));
+
+        let report = json(&folder, options);
+        let fails = cards.iter().any(|card| violated(&report).contains(&card.name.as_str()));
+        (!fails).then_some(options)
+    });
+    assert_eq!(Vec::from_iter(harmless.into_iter().flatten()), [""; 0]);
+}
+
+#[test]
+fn a_spared_role_crashes_only_if_it_is_named() {
+    let folder = Empty::new("passes-spared");
+    for row in SPARED {
+        let (protocol, role) = (row.protocol, row.role);
+        let (_, named) = check(&folder, &format!("{protocol} --crashes 1,{role} --max-depth 1"));
+        assert!(named.contains("crash") && !named.contains(&format!("no {role} crashes")), "{named}");
+
+        // A protocol without any other role refuses the option, and else the report says who is spared.
+        let (code, out, err) = folder.run(&["check", protocol, "--crashes", "1", "--max-depth", "1"]);
+        let is_refused = code == Some(2) && err.contains("does not model crashes") && err.contains(role);
+        assert!(is_refused || out.contains(&format!("assumes: no {role} crashes")), "{out}{err}");
+    }
+
+    assert_check("master-slave --crashes 1 --property no-lost-write", 0, &["at most 1 crash of server, client"]);
+    assert_check("master-slave --crashes 1,monitor --property no-lost-write", 1, &["CRASH monitor"]);
+    assert_check("redis-lock --crashes 1 -p durability=everysec", 1, &["CRASH store"]);
+    assert_check("cap --crashes 1,replica --property linearizable", 1, &["CRASH replica0"]);
+}
+
+#[test]
+fn a_spec_spares_no_role_and_neither_does_the_command_of_its_check() {
+    let folder = Empty::new("passes-spec");
+    let spec =
+        "protocol = 'redis-lock'\n[[check]]\nname = 'all'\nfaults.crashes = 1\nexpect.mutual-exclusion = 'violated'";
+    std::fs::write(folder.0.join("a.toml"), spec).unwrap();
+    assert_eq!(check(&folder, "a.toml").0, Some(0));
+
+    let (_, out) = check(&folder, "redis-lock --crashes 1");
+    let named = json(&folder, without_premise(&out));
+    assert_eq!(named["instance"], json(&folder, "a.toml")["instance"]);
+}
+
+#[test]
+fn a_pass_has_about_ten_lines_two_commands_and_a_last_line_that_fits() {
+    let folder = Empty::new("passes-short");
+    let faults = ["", "--crashes 1", "--partitions 1", "--pauses 1", "--loss 1"];
+    let all = CATALOGUE.iter().flat_map(|entry| faults.map(|fault| format!("{} {fault}", entry.card().name)));
+
+    let reports = in_parallel(sample(all.collect::<Vec<_>>(), 1), |options| {
+        check(&folder, &format!("{options} --max-states 20000"))
+    });
+    let mut passes = Vec::from_iter(reports.into_iter().filter(|(code, _)| *code == Some(0)).map(|(_, out)| out));
+    passes.retain(|out| !out.contains("warning: "));
+    passes.push(check(&folder, "redis-lock --pauses 1").1);
+    assert!(passes.len() > 5, "{passes:#?}");
+
+    for out in passes {
+        assert!(out.lines().filter(|line| !line.is_empty()).count() <= LINES_MAX, "{out}");
+        assert!(out.matches("quorate check ").count() <= 2, "{out}");
+
+        let last = out.lines().last().unwrap();
+        assert!(last.chars().count() <= 120 && !last.contains("under the assumption"), "{out}");
+    }
+}
+
+#[test]
+fn verbose_has_every_property_and_the_command_of_every_assumption() {
+    let parts = ["deadlock-free", "it needs -p renew=1", "--pauses 1,forever", "redis-lock --loss 1", "see also"];
+    assert_check("redis-lock --pauses 1 --verbose", 0, &parts);
+}

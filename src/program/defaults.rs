@@ -1,0 +1,36 @@
+//! What do the defaults of a built-in protocol leave out?
+//!
+//! `check primary-backup --crashes 1` crashes a server or a client. The monitor is *spared*, because the model has no
+//! recovery for it. `check 3pc --partitions 1` holds, because its detector never suspects a live node. That assumption
+//! hides what a partition does to `agreement`.
+
+use crate::cluster::Instance;
+
+/// A role that crashes only if the command line names it.
+#[doc(hidden)]
+#[derive(Clone, Copy, Debug)]
+pub struct Spared {
+    pub protocol: &'static str,
+    pub role: &'static str,
+    /// A parameter about the crashes of this role. A user who sets it asks for them.
+    pub unless_set: Option<&'static str>,
+}
+
+/// What fails without an assumption that a protocol [declares](crate::model::Hints::assumes_if).
+#[doc(hidden)]
+#[derive(Clone, Copy, Debug)]
+pub struct AssumedAway {
+    pub protocol: &'static str,
+    /// The assumption, in the protocol's own words.
+    pub premise: &'static str,
+    /// The property that the command of the assumption violates.
+    pub property: &'static str,
+    /// The keys of the faults that would cause that violation in a real system.
+    pub hides: &'static [&'static str],
+}
+
+impl Spared {
+    pub(super) fn applies_to(&self, instance: &Instance) -> bool {
+        self.protocol == instance.protocol && self.unless_set.is_none_or(|name| !instance.params.contains_key(name))
+    }
+}
