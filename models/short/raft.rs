@@ -5,13 +5,16 @@
 //! all before it. An entry of the leader's term is committed when a majority has it, and a server votes only for a log
 //! that is as up to date as its own. The two majorities share a server, so every later leader has that entry.
 //!
-//! A new leader takes `requests` entries at once, which nothing waits for. With `clients`, calls to a counter also
-//! arrive at any moment. Reads go through the log, like writes.
+//! A leader begins its term with an entry, because only that commits the entries of earlier terms. It takes `requests`
+//! entries at once, which nothing waits for, or else a no-op. With `clients`, calls to a counter also arrive at any
+//! moment. Reads go through the log, like writes. A heartbeat is an append without entries, and gets the same answers.
 //!
-//! Not modelled: a timer for heartbeats (they follow each commit), answers to heartbeats and to messages of old
-//! terms, changes of membership and snapshots. The network may deliver a message any number of times, which stands for
-//! resending. `terms` bounds the runs. Figure 2 also resets the election timer on an append and on a granted vote. That
-//! would change nothing here, because a timer may fire at any moment.
+//! Not modelled: a timer for heartbeats (they follow each commit), answers to messages of old terms, changes of
+//! membership and snapshots. The network may deliver a message any number of times, which stands for resending. But a
+//! lost message is not sent again. `terms` bounds the runs. Figure 2 also resets the election timer on an append and on
+//! a granted vote. That would change nothing here, because a timer may fire at any moment.
+//!
+//! In a run, `t2` is term 2, `3/t2` is the entry of that term at index 3, and `[t1, t2]` has the terms of two entries.
 //!
 //! ```text
 //! quorate check raft --crashes 1
@@ -34,8 +37,10 @@ quorate::protocol! {
         candidates = 2 in 1..=7,
         /// The last term.
         terms = 2 in 1..=9,
-        /// The number of entries that each leader takes.
+        /// The number of requests that each leader takes.
         requests = 1 in 0..=4,
+        /// Whether a leader without requests begins its term with a no-op. Each entry multiplies the states.
+        no_ops = true,
         /// The number of clients. Each makes two calls: the first client adds and reads, and the others read twice.
         clients = 0 in 0..=3,
         /// Whether a leader announces each commit. Otherwise followers learn of it with the next entry.
@@ -60,6 +65,8 @@ quorate::protocol! {
         CommitUnmatched breaks state_machine_safety,
         /// A leader answers a read from its own state.
         LocalRead breaks linearizable,
+        /// A candidate waits for its votes forever.
+        CampaignOnce breaks elects,
     }
 
     type Term = usize;
@@ -73,7 +80,7 @@ quorate::protocol! {
     struct Call { client: Id, number: usize, op: Op }
     /// A request is named after the server that took it, and its number there. So no two are equal, in any term.
     #[derive(Copy)]
-    enum Command { Request(Id, usize), Call(Call) }
+    enum Command { NoOp, Request(Id, usize), Call(Call) }
     #[derive(Copy)]
     struct Entry { term: Term, command: Command }
     type Log = Vec<Entry>;
@@ -93,6 +100,7 @@ quorate::protocol! {
     role server: [Server; params.servers] {
         saved term: Term = if params.start == Start::Figure8 { 2 } else { 0 },
         saved voted_for: Option<Id>,
+        /// Only `log()` reads it, and only `put` writes it.
         saved log: Log = match params.start {
             Start::Figure8 if index < 2 => vec![Entry { term: index + 1, command: Command::Request(id, 0) }],
             _ => vec![],
@@ -126,8 +134,8 @@ quorate::protocol! {
     }
     /// Two logs that have an entry of the same index and term are the same up to that entry.
     always log_matching(server) {
-        pairs(server.iter().map(|s| &s.log))
-            .all(|(a, b)| a.iter().zip(b).skip_while(|(x, y)| x == y).all(|(x, y)| x.term != y.term))
+        pairs(server.iter().map(|s| s.log()))
+            .all(|(a, b)| a.iter().zip(&b).skip_while(|(x, y)| x == y).all(|(x, y)| x.term != y.term))
     }
     /// Every later leader has in its log what was committed in a term.
     always leader_completeness(history) -> Option<Evidence> {
@@ -148,7 +156,7 @@ quorate::protocol! {
     // The steps of the argument. A mistake breaks these in a shorter run, or with fewer servers.
 
     /// The terms in a log never decrease. Elections rely on that, because they compare only the last entries.
-    always terms_ascend(server) { server.iter().all(|s| s.log.is_sorted_by_key(|entry| entry.term)) }
+    always terms_ascend(server) { server.iter().all(|s| s.log().is_sorted_by_key(|entry| entry.term)) }
     /// A server keeps its term and its vote in it, even across a crash.
     always_step votes_once(server) {
         server.iter().all(|s| {
@@ -169,32 +177,39 @@ quorate::protocol! {
         server.iter().filter(|s| s.state == State::Leader).all(|leader| {
             server.iter().filter(|s| s.term <= leader.term).all(|s| {
                 let index = leader.match_index.get(&s.id()).copied().unwrap_or(0);
-                index == 0 || s.term == leader.term && s.log.get(..index) == leader.log.get(..index)
+                index == 0 || s.term == leader.term && s.log().get(..index) == leader.log().get(..index)
             })
         })
     }
     /// A committed entry is on the disks of a majority.
     always committed_on_majority(server, history) -> Option<Evidence> {
         let (_, log) = commits(history)
-            .find(|(_, log)| 2 * server.iter().filter(|s| s.log.starts_with(log)).count() <= server.len())?;
+            .find(|(_, log)| 2 * server.iter().filter(|s| s.log().starts_with(log)).count() <= server.len())?;
         Some(Evidence::new(format!("{log:?} is committed, and no majority has it")))
     }
 
-    /// In the end, with a quorum up, a leader with an entry of its term has committed its log, and all that are up have
-    /// it. There may be no leader only in the last term, or if no candidate that is up has the latest log.
-    no_deadlock progress(server, protocol) {
+    // The promises of progress. Each needs a quorum that is up.
+
+    /// In the end there is a leader, unless the terms have run out, or no candidate that is up has the latest log.
+    no_deadlock elects(server, protocol) {
         let up: Vec<_> = server.iter().filter(|s| s.is_up()).collect();
         let mut candidates = server.iter().take(protocol.params.candidates).filter(|s| s.is_up());
-        let can_elect = up.iter().all(|s| s.term < protocol.params.terms)
-            && candidates.any(|candidate| up.iter().all(|s| candidate.last_entry() >= s.last_entry()));
-        let leaders: Vec<_> = up.iter().filter(|s| s.state == State::Leader).collect();
         !protocol.is_quorum(up.iter().map(|s| s.id()).collect())
-            || !(can_elect && leaders.is_empty()) && leaders.iter().all(|leader| {
+            || up.iter().any(|s| s.state == State::Leader || s.term >= protocol.params.terms)
+            || !candidates.any(|candidate| up.iter().all(|s| candidate.last_entry() >= s.last_entry()))
+    }
+    /// In the end, a leader with an entry of its term has committed its log, and all that are up have that log.
+    no_deadlock progress(server, protocol) {
+        let up: Vec<_> = server.iter().filter(|s| s.is_up()).collect();
+        !protocol.is_quorum(up.iter().map(|s| s.id()).collect())
+            || up.iter().filter(|s| s.state == State::Leader).all(|leader| {
                 let mut informed = up.iter().filter(|s| protocol.params.heartbeats || s.id() == leader.id());
                 leader.last_entry().0 < leader.term
-                    || up.iter().all(|s| s.log == leader.log) && informed.all(|s| s.commit_index == s.log.len())
+                    || up.iter().all(|s| s.log() == leader.log()) && informed.all(|s| s.commit_index == s.log().len())
             })
     }
+    /// A leader is elected.
+    sometimes elected(history) { elections(history).next().is_some() }
     /// An entry is committed.
     sometimes committed(history) { commits(history).any(|(_, log)| !log.is_empty()) }
     /// The leaders of two terms commit entries of their own.
@@ -204,8 +219,25 @@ quorate::protocol! {
     /// A client gets the answers to both of its calls.
     sometimes answered(client) { client.iter().any(|c| c.answered == 2) }
 
-    // The default leaves out the fields that are equal in a whole run. A mistake can be in just those.
-    labels { message { msg => "{msg:?}" } }
+    // These patterns name every field, so that a run does not hide one that you add.
+    labels {
+        message {
+            Msg::RequestVote { term, last_term, last_index } => "RequestVote t{term}, last {last_index}/t{last_term}",
+            Msg::Vote { term } => "Vote t{term}",
+            Msg::AppendEntries { term, prev_index, prev_term, entries, leader_commit } =>
+                ("Append t{term}, {} after {prev_index}/t{prev_term}, commit {leader_commit}", terms_of(entries)),
+            Msg::Appended { term, match_index } => "Appended t{term}, up to {match_index}",
+            Msg::Rejected { term, prev_index } => "Rejected t{term}, after {prev_index}",
+            Msg::Call(call) => "{call}",
+            Msg::Answer { number, value } => "Answer {value} to call {number}",
+            msg => "{msg:?}",
+        }
+        note {
+            (NodeState::Server(before), NodeState::Server(after)) => after.note(before),
+            // The step shows the call that returns.
+            (NodeState::Client(before), NodeState::Client(after)) if before.open != after.open => Some(String::new()),
+        }
+    }
     impl {
         fn hints(params: &Params, _: &Environment) -> Hints {
             Hints::default().off_unless(params.clients > 0, &["linearizable", "answered"], "-p clients=1 -p requests=0")
@@ -289,6 +321,9 @@ impl Server {
         self.state = State::Candidate;
         self.voted_for = Some(cx.id());
         self.votes.insert(cx.id());
+        if cx.has(Deviation::CampaignOnce) {
+            cx.cancel_timer(Timer::Election);
+        }
         let (last_term, last_index) = self.last_entry();
         cx.broadcast(cx.peers(), Msg::RequestVote { term: self.term, last_term, last_index });
     }
@@ -313,19 +348,26 @@ impl Server {
         self.state = State::Leader;
         self.votes = Ids::EMPTY;
         cx.cancel_timer(Timer::Election);
-        cx.record(Fact::Elected { term: self.term, leader: cx.id(), log: self.log.clone() });
+        cx.record(Fact::Elected { term: self.term, leader: cx.id(), log: self.log() });
 
         let first = self.taken + 1;
         self.taken += cx.params.requests;
-        self.propose((first..=self.taken).map(|number| Command::Request(cx.id(), number)).collect(), cx);
+        let mut commands = Vec::from_iter((first..=self.taken).map(|number| Command::Request(cx.id(), number)));
+        // Section 8: until an entry of its own term is committed, a leader does not know which others are.
+        if commands.is_empty() && cx.params.no_ops {
+            commands.push(Command::NoOp);
+        }
+        self.propose(commands, cx);
     }
 }
 
 // Section 5.3: log replication.
 impl Server {
     fn propose(&mut self, commands: Vec<Command>, cx: &mut Cx) {
-        let next_index = self.log.len() + 1;
-        self.log.extend(commands.into_iter().map(|command| Entry { term: self.term, command }));
+        let next_index = self.log().len() + 1;
+        for (index, command) in (next_index..).zip(commands) {
+            self.put(index, Entry { term: self.term, command });
+        }
         for follower in cx.peers() {
             self.send_append(follower, next_index, cx);
         }
@@ -333,15 +375,13 @@ impl Server {
 
     /// Sends one entry at a time, so that a follower can have any part of the leader's log.
     fn send_append(&self, follower: Id, next_index: Index, cx: &mut Cx) {
-        if let Some(entry) = self.log.get(next_index - 1) {
-            self.send_entries(follower, next_index - 1, vec![*entry], cx);
+        if let Some(entry) = self.entry(next_index) {
+            self.send_entries(follower, next_index - 1, vec![entry], cx);
         }
     }
 
     fn send_heartbeat(&self, follower: Id, cx: &mut Cx) {
-        if cx.params.heartbeats {
-            self.send_entries(follower, self.match_index.get(&follower).copied().unwrap_or(0), vec![], cx);
-        }
+        self.send_entries(follower, self.matched(follower), vec![], cx);
     }
 
     fn send_entries(&self, follower: Id, prev_index: Index, entries: Log, cx: &mut Cx) {
@@ -357,29 +397,33 @@ impl Server {
         for (index, &entry) in (prev_index + 1..).zip(entries) {
             // Only a conflict removes entries: a late copy of a message must not shorten the log.
             if self.term_at(index) != Some(entry.term) {
-                self.log.truncate(index - 1);
-                self.log.push(entry);
+                self.put(index, entry);
             }
         }
 
         // Behind the entries of this message, the log may still differ from the leader's.
         let match_index = prev_index + entries.len();
-        self.commit_to(commit.min(if cx.has(Deviation::CommitUnmatched) { self.log.len() } else { match_index }), cx);
-        if !entries.is_empty() {
-            cx.reply(Msg::Appended { term: self.term, match_index });
-        }
+        let last = if cx.has(Deviation::CommitUnmatched) { self.log().len() } else { match_index };
+        self.commit_to(commit.min(last), cx);
+        cx.reply(Msg::Appended { term: self.term, match_index });
     }
 
     fn on_appended(&mut self, index: Index, cx: &mut Cx) {
-        if self.match_index.get(&cx.sender()).is_none_or(|known| index > *known) {
-            self.match_index.insert(cx.sender(), index);
-            if index > self.commit_index {
-                self.maybe_commit(index, cx);
-            } else {
-                self.send_heartbeat(cx.sender(), cx);
-            }
-            self.send_append(cx.sender(), index + 1, cx);
+        // The answer to a heartbeat says only that the follower is still in this term. Nothing here needs to know that.
+        if index <= self.matched(cx.sender()) {
+            return;
         }
+        self.match_index.insert(cx.sender(), index);
+        if index > self.commit_index {
+            self.maybe_commit(index, cx);
+        } else if cx.params.heartbeats {
+            self.send_heartbeat(cx.sender(), cx);
+        }
+        self.send_append(cx.sender(), index + 1, cx);
+    }
+
+    fn matched(&self, follower: Id) -> Index {
+        self.match_index.get(&follower).copied().unwrap_or(0)
     }
 
     fn maybe_commit(&mut self, index: Index, cx: &mut Cx) {
@@ -388,8 +432,8 @@ impl Server {
         let is_own = self.term_at(index) == Some(self.term) || cx.has(Deviation::CommitPreviousTerm);
         if is_own && cx.is_quorum(followers.with(cx.id())) {
             self.commit_to(index, cx);
-            for follower in cx.peers() {
-                self.send_heartbeat(follower, cx);
+            if cx.params.heartbeats {
+                cx.peers().into_iter().for_each(|follower| self.send_heartbeat(follower, cx));
             }
         }
     }
@@ -397,22 +441,41 @@ impl Server {
     /// Commits and applies the entries up to `index`. A leader answers the calls among them.
     fn commit_to(&mut self, index: Index, cx: &mut Cx) {
         if index > self.commit_index {
-            cx.record(Fact::Committed { term: self.term, log: self.log[..index].to_vec() });
+            cx.record(Fact::Committed { term: self.term, log: self.log()[..index].to_vec() });
         }
         while self.commit_index < index {
             self.commit_index += 1;
-            if let (State::Leader, Command::Call(call)) = (self.state, self.log[self.commit_index - 1].command) {
+            if let (State::Leader, Command::Call(call)) = (self.state, self.log()[self.commit_index - 1].command) {
                 self.answer(call, cx);
             }
         }
     }
+}
+
+// The log. To store it in another way, such as behind a snapshot, change `log` and `put`.
+impl Server {
+    /// All entries, from index 1 on. Handlers and properties read the log only through this method.
+    fn log(&self) -> Log {
+        self.log.clone()
+    }
+
+    /// Writes an entry, and removes all behind it.
+    fn put(&mut self, index: Index, entry: Entry) {
+        self.log.truncate(index - 1);
+        self.log.push(entry);
+    }
+
+    fn entry(&self, index: Index) -> Option<Entry> {
+        self.log().get(index.checked_sub(1)?).copied()
+    }
 
     fn term_at(&self, index: Index) -> Option<Term> {
-        if index == 0 { Some(0) } else { self.log.get(index - 1).map(|entry| entry.term) }
+        if index == 0 { Some(0) } else { self.entry(index).map(|entry| entry.term) }
     }
 
     fn last_entry(&self) -> (Term, Index) {
-        (self.log.last().map_or(0, |entry| entry.term), self.log.len())
+        let log = self.log();
+        (log.last().map_or(0, |entry| entry.term), log.len())
     }
 }
 
@@ -422,14 +485,14 @@ impl Server {
     fn on_call(&mut self, call: Call, cx: &mut Cx) {
         if call.op == Op::Read && cx.has(Deviation::LocalRead) {
             self.answer(call, cx);
-        } else if self.log.iter().all(|entry| entry.command != Command::Call(call)) {
+        } else if self.log().iter().all(|entry| entry.command != Command::Call(call)) {
             self.propose(vec![Command::Call(call)], cx);
         }
     }
 
     /// Sends the counter's value after the entries that it has applied.
     fn answer(&self, call: Call, cx: &mut Cx) {
-        let applied = self.log.iter().take(self.commit_index);
+        let applied = self.log().into_iter().take(self.commit_index);
         let value = applied.filter(|entry| matches!(entry.command, Command::Call(Call { op: Op::Add, .. }))).count();
         cx.send(call.client, Msg::Answer { number: call.number, value });
     }
@@ -475,4 +538,51 @@ fn elections(history: &BTreeSet<Fact>) -> impl Iterator<Item = (Term, Id, &Log)>
 
 fn commits(history: &BTreeSet<Fact>) -> impl Iterator<Item = (Term, &Log)> {
     history.iter().filter_map(|fact| if let Fact::Committed { term, log } = fact { Some((*term, log)) } else { None })
+}
+
+// The words of a run.
+impl Server {
+    /// What a step has changed. A command is shown once, when a leader appends it. With `None`, quorate picks a field.
+    fn note(&self, before: &Self) -> Option<String> {
+        let log = self.log();
+        let mut parts = Vec::new();
+        if self.state != before.state && (self.state != State::Follower || log == before.log()) {
+            parts.push(format!("{:?} in t{}", self.state, self.term));
+        }
+        if self.state == State::Follower && self.voted_for.is_some() && self.vote() != before.vote() {
+            parts.push("votes".to_owned());
+        }
+
+        if self.state == State::Leader && log.len() > before.log().len() {
+            let new = log.iter().zip(1..).skip(before.log().len());
+            parts.extend(new.map(|(entry, index)| format!("{index}/t{} = {}", entry.term, entry.command)));
+        } else if log != before.log() {
+            parts.push(format!("log {}", terms_of(&log)));
+        }
+        if self.commit_index > before.commit_index {
+            parts.push(format!("commits {}", self.commit_index));
+        }
+        (!parts.is_empty()).then(|| parts.join(", "))
+    }
+
+    fn vote(&self) -> (Term, Option<Id>) {
+        (self.term, self.voted_for)
+    }
+}
+
+fn terms_of(entries: &[Entry]) -> String {
+    format!("[{}]", Vec::from_iter(entries.iter().map(|entry| format!("t{}", entry.term))).join(", "))
+}
+
+impl std::fmt::Display for Command {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        if let Self::Call(call) = self { write!(f, "{call}") } else { write!(f, "{self:?}") }
+    }
+}
+
+impl std::fmt::Display for Call {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        let Self { client, number, op } = self;
+        write!(f, "{op:?}({client:?}, {number})")
+    }
 }

@@ -51,6 +51,8 @@ quorate::protocol! {
         NoTtl breaks keys_freed,
         /// A client gives up when one server fails.
         NeedsAll breaks majority_suffices,
+        /// A client still waits for a server whose connection has closed.
+        IgnoreClosed breaks attempt_ends,
     }
 
     enum Msg { Request(Request), Reply(Reply), Closed }
@@ -76,6 +78,10 @@ quorate::protocol! {
     always_possible keys_freed(master) { !master.iter().any(|m| m.has_key()) }
     /// In the end, a client without a rival has had the lock. That needs a majority that answers in time.
     no_deadlock majority_suffices(client) { client.len() > 1 || client.iter().all(|c| c.phase == Phase::Done) }
+    /// In the end, each client has had the lock or has given up. Without a timeout, it waits for a server that is down.
+    no_deadlock attempt_ends(client, master) {
+        !client.iter().any(|c| c.phase == Phase::Asking) || master.iter().any(|m| !m.is_up())
+    }
     /// A client finds the lock taken.
     sometimes contention(client) { client.iter().any(|c| c.phase == Phase::Refused) }
     /// The first client has the lock with no more keys than a majority needs.
@@ -123,7 +129,7 @@ impl Role for Client {
 
     // Step 3: count the servers that have set the key.
     fn on_msg(&mut self, msg: Msg, cx: &mut Cx) {
-        if self.phase != Phase::Asking {
+        if self.phase != Phase::Asking || msg == Msg::Closed && cx.has(Deviation::IgnoreClosed) {
             return;
         }
         if msg == Msg::Reply(Reply::ok()) {

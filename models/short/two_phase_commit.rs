@@ -35,6 +35,10 @@ quorate::protocol! {
         NoPreparedLog breaks agreement,
         /// The coordinator sends an outcome that it has not saved.
         NoDecisionLog breaks agreement,
+        /// The coordinator waits for the votes forever.
+        AwaitVotes breaks coordinator_decides,
+        /// A participant waits for the request to vote forever.
+        AwaitPrepare breaks only_prepared_block,
     }
 
     enum Vote { Yes, No }
@@ -70,6 +74,12 @@ quorate::protocol! {
     }
     /// Every participant that is up learns the outcome.
     eventually_always all_decide(participant) { participant.iter().all(|p| p.outcome.is_some() || !p.is_up()) }
+    /// The coordinator decides unless it crashes, and depends on no participant for that. It may forget the outcome.
+    eventually coordinator_decides(coordinator) { coordinator.outcome.is_some() || !coordinator.is_up() }
+    /// A participant that is up decides without the coordinator, unless it has voted Yes.
+    eventually_always only_prepared_block(participant) {
+        participant.iter().all(|p| p.outcome.is_some() || p.is_prepared || !p.is_up())
+    }
     /// All participants commit.
     sometimes all_commit(participant) { participant.iter().all(|p| p.outcome == Some(Commit)) }
     /// All participants abort, although all have voted Yes.
@@ -116,7 +126,9 @@ impl Role for Coordinator {
     }
 
     fn on_timer(&mut self, Timer::Timeout: Timer, cx: &mut Cx) {
-        self.decide(Abort, cx);
+        if !cx.has(Deviation::AwaitVotes) {
+            self.decide(Abort, cx);
+        }
     }
 }
 
@@ -135,7 +147,7 @@ impl Role for Participant {
         if cx.has(Deviation::NoPreparedLog) {
             self.is_prepared = false;
         }
-        if self.outcome.is_none() {
+        if self.outcome.is_none() && (self.is_prepared || !cx.has(Deviation::AwaitPrepare)) {
             cx.set_timer(Timer::Timeout);
         }
     }

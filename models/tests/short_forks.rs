@@ -118,9 +118,22 @@ fn only_in_rust(protocol: &str) -> &'static [&'static str] {
     match protocol {
         "lease-lock" => &["unfenced-read", "no-lost-update"],
         "paxos" => &["reuse-first-ballot"],
-        "raft" => &["client", "clients", "heartbeats", "commit-unmatched", "local-read", "linearizable", "answered"],
+        "raft" => &[
+            "client",
+            "clients",
+            "heartbeats",
+            "no_ops",
+            "commit-unmatched",
+            "local-read",
+            "campaign-once",
+            "linearizable",
+            "answered",
+            "elects",
+            "elected",
+        ],
         "redis-lock" => &["no-wrong-extend"],
-        "redlock" => &["needs-all", "majority-suffices"],
+        "redlock" => &["needs-all", "majority-suffices", "ignore-closed", "attempt-ends"],
+        "two-phase-commit" => &["await-votes", "await-prepare", "coordinator-decides", "only-prepared-block"],
         "zookeeper-lock" => &["repeat-create", "repeat-delete"],
         _ => &[],
     }
@@ -193,9 +206,10 @@ fn each_file_is_short_and_its_commands_do_what_it_says() {
         let source = forks.read(&format!("src/{}.rs", forks.module()));
         let (lines_max, deviations_max) = match forks.name {
             "multi-paxos" | "zab" => (420, 14),
-            "raft" => (480, 5),
+            "raft" => (600, 6),
             "zookeeper-lock" => (350, 7),
             "lease-lock" | "redlock" => (260, 7),
+            "two-phase-commit" => (210, 5),
             "paxos" => (210, 4),
             _ => (210, 3),
         };
@@ -286,7 +300,7 @@ fn no_client_is_blamed_for_a_late_expiry_or_a_repeated_answer() {
 #[test]
 fn a_run_shows_a_field_that_is_empty_in_all_its_messages() {
     let report = unwrapped("check raft --deviation no-log-check --property leader-completeness", Exit::Differs);
-    assert!(report.contains(": RequestVote { term: 2, last_term: 0, last_index: 0 }"), "{report}");
+    assert!(report.contains(": RequestVote t2, last 0/t0"), "{report}");
 }
 
 #[test]
