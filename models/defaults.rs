@@ -15,7 +15,7 @@ pub(crate) const SPARED: &[Spared] = &[
     Spared { unless_set: Some("durability"), ..spared("redis-lock", "store") },
 ];
 
-/// A row for each assumption that a protocol declares with `assumes_if`.
+/// A row for each assumption that a protocol declares, if its command shows a violation.
 pub(crate) const ASSUMED_AWAY: &[AssumedAway] = &[
     assumed("advisory-lock", "no pool shares a session between clients", "mutual-exclusion", &[]),
     assumed("checksum", "no frame is forged", "integrity", &["corruptions"]),
@@ -27,7 +27,23 @@ pub(crate) const ASSUMED_AWAY: &[AssumedAway] = &[
     assumed("three-phase-commit", "no live node is ever suspected", "agreement", DELAYS),
     assumed("zab", "no client reads", "linearizable", &[]),
     assumed("zab", "no client reads twice", "linearizable", &[]),
+    // Only progress rests on these.
+    assumed("etcd-raft", NO_LOSS, "catches-up", &[]),
+    assumed("lease-lock", NO_LOSS, "no-waiter", &[]),
+    assumed("multi-paxos", "no leader outbids the last ballot", "terminates", &[]),
+    assumed("paxos", "no proposer outbids the last ballot", "terminates", &[]),
+    assumed("raft", NO_LOSS, "progress", &[]),
+    assumed("redis-failover", NO_LOSS, "no-waiter", &[]),
+    assumed("redis-lock", NO_LOSS, "no-waiter", &[]),
+    assumed("redis-lock", FINITE_ROUNDS, "lockout-free", &[]),
+    assumed("redlock", NO_LOSS, "no-waiter", &[]),
+    assumed("two-phase-commit", "no node crashes", "termination", &[]),
+    assumed("zookeeper-lock", NO_LOSS, "deadlock-free", &[]),
+    assumed("zookeeper-lock", FINITE_ROUNDS, "lockout-free", &[]),
 ];
+
+const NO_LOSS: &str = "no message is lost";
+const FINITE_ROUNDS: &str = "each client takes the lock finitely often";
 
 /// The faults that make a live node look dead.
 const DELAYS: &[&str] = &["loss", "partitions", "pauses", "timeouts"];

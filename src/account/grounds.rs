@@ -191,20 +191,21 @@ fn tried(caveat_ix: usize, caveat: &Caveat, consequence: Consequence) -> Premise
 /// A premise that the protocol declares. `None` for any other assumption, such as one of a search.
 fn declared(caveat_ix: usize, caveat: &Caveat, checked: &CheckResult) -> Option<Premise> {
     let instance = &checked.check.instance;
-    // What is declared about the correct protocol need not be true of a deviation.
-    let is_as_declared = instance.deviations.is_empty() && caveat.support.command.is_some();
+    let known = program::assumed_away(&instance.protocol, &caveat.text);
+    let mut asked = FAULTS.iter().filter(|fault| fault.total(&instance.environment).allows_any());
+    let hides_fault = known.is_some_and(|known| asked.any(|fault| known.hides.contains(&fault.key)));
 
-    let (weight, failing) = match (caveat.kind, program::assumed_away(&instance.protocol, &caveat.text)) {
-        (Kind::Idealised, Some(known)) => {
-            let mut asked = FAULTS.iter().filter(|fault| fault.total(&instance.environment).allows_any());
-            let hides_fault = asked.any(|fault| known.hides.contains(&fault.key));
-            (if hides_fault { Weight::HidesFault } else { Weight::HidesFailure }, known.property)
-        }
-        (Kind::Idealised, None) => (Weight::HidesFailure, "a property"),
-        (Kind::Progress, _) => (if is_as_declared { Weight::LimitsProgress } else { Weight::Other }, "progress"),
+    let (weight, failing) = match (caveat.kind, known.map(|known| known.property)) {
+        (Kind::Idealised, property) if hides_fault => (Weight::HidesFault, property),
+        // Its author declares that its command shows a failure.
+        (Kind::Idealised, property) => (Weight::HidesFailure, property.or(Some("a property"))),
+        (Kind::Progress, Some(property)) => (Weight::LimitsProgress, Some(property)),
+        (Kind::Progress, None) => (Weight::Other, None),
         _ => return None,
     };
-    let consequence = if is_as_declared { can_fail(failing) } else { String::new() };
+
+    // What is known of the correct protocol need not be true of a deviation.
+    let consequence = failing.filter(|_| instance.deviations.is_empty()).map(can_fail).unwrap_or_default();
     Some(Premise::new(caveat_ix, caveat, &consequence, weight))
 }
 

@@ -16,7 +16,7 @@ pub struct Spared {
     pub unless_set: Option<&'static str>,
 }
 
-/// What fails without an assumption that a protocol [declares](crate::model::Hints::assumes_if).
+/// What fails without an assumption that a protocol declares in its [hints](crate::model::Hints).
 #[doc(hidden)]
 #[derive(Clone, Copy, Debug)]
 pub struct AssumedAway {

@@ -57,7 +57,7 @@ fn each_protocol_holds_by_default_or_says_why_not_and_what_holds() {
             let (exit, text) = check(entry, options, "defaults");
             let last = text.lines().last().unwrap();
             // A line that needs its room for an assumption leaves out "in every run", but never a bound.
-            let last = if last.contains("hold, assuming ") { format!("{last} in every run") } else { last.to_owned() };
+            let last = last.replace("hold, assuming ", "hold in every run, assuming ");
             let has_answer = last.starts_with("result: ") && last.contains(answer);
             if exit != expected || !has_answer || !parts.iter().all(|part| text.contains(part)) {
                 mistakes.push(text);

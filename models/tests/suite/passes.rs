@@ -3,11 +3,10 @@
 #[path = "../../defaults.rs"]
 mod rows;
 
-use std::collections::BTreeSet;
+use std::collections::BTreeMap;
 
-use quorate::cluster::{Entry, find_entry};
+use quorate::cluster::Entry;
 use quorate::model::{FAULTS, Hints};
-use quorate::system::ShowsIn;
 use quorate_models::CATALOGUE;
 use serde_json::Value;
 
@@ -40,9 +39,14 @@ fn violated(report: &Value) -> Vec<&str> {
     rows.filter(|row| row["verdict"] == "violated").map(|row| row["name"].as_str().unwrap()).collect()
 }
 
-/// The hints of a protocol in each check of its spec.
-fn all_hints(entry: &dyn Entry) -> Vec<Hints> {
-    manifest(entry).checks.iter().map(|check| entry.internals().advice.hints(&check.instance)).collect()
+/// The hints of a protocol in each check of its spec, and in the instances with an assumption that no such check has.
+fn all_hints(folder: &Empty, entry: &dyn Entry) -> Vec<Hints> {
+    let mut instances = Vec::from_iter(manifest(entry).checks.into_iter().map(|check| check.instance));
+    if entry.card().name == "zab" {
+        let mut report = json(folder, "zab -p readers=1 -p start=fork --max-depth 1");
+        instances.push(serde_json::from_value(report["instance"].take()).unwrap());
+    }
+    instances.iter().map(|instance| entry.internals().advice.hints(instance)).collect()
 }
 
 /// The options of the command that a report prints for its main assumption.
@@ -93,39 +97,34 @@ fn the_optimistic_lock_points_to_the_lost_update() {
 }
 
 #[test]
-fn each_declared_assumption_has_a_row_whose_property_its_command_violates() {
-    let mut declared = BTreeSet::new();
-    for entry in CATALOGUE {
-        let all = all_hints(*entry).into_iter().flat_map(|hints| hints.idealisations().to_vec());
-        declared.extend(all.map(|it| (entry.card().name, it.premise, it.options)));
-    }
-    assert_eq!(declared.len(), ASSUMED_AWAY.len(), "{declared:#?}");
-
+fn the_command_of_each_declared_assumption_violates_the_property_of_its_row() {
     let folder = Empty::new("passes-assumed");
-    for (protocol, premise, options) in declared {
-        let row = ASSUMED_AWAY.iter().find(|row| (row.protocol, row.premise) == (protocol, premise)).expect(premise);
-        let report = json(&folder, &format!("{protocol} {options} --property {}", row.property));
-        assert_eq!(violated(&report), [row.property], "{protocol} {options}");
-        assert!(row.hides.iter().all(|key| FAULTS.iter().any(|fault| fault.key == *key)), "{row:?}");
+    let mut commands = BTreeMap::new();
+    for entry in CATALOGUE {
+        let protocol = entry.card().name;
+        for hints in all_hints(&folder, *entry) {
+            for it in hints.idealisations() {
+                let has_row = ASSUMED_AWAY.iter().any(|row| (row.protocol, row.premise) == (protocol, it.premise));
+                assert!(has_row, "{protocol} has no row for {it:?}");
+                commands.insert((protocol, it.premise), format!("{protocol} {}", it.options));
+            }
+            for it in hints.progress_premises() {
+                commands.insert((protocol, it.premise), it.command.replace("quorate check ", ""));
+            }
+        }
     }
+
+    in_parallel(ASSUMED_AWAY.to_vec(), |row| {
+        let options = commands.get(&(row.protocol, row.premise)).expect(row.premise);
+        let report = json(&folder, &format!("{options} --property {}", row.property));
+        assert_eq!(violated(&report), [row.property], "{options}");
+        assert!(row.hides.iter().all(|key| FAULTS.iter().any(|fault| fault.key == *key)), "{row:?}");
+    });
 }
 
 #[test]
-fn the_command_of_each_premise_of_progress_violates_a_property_about_progress() {
-    let all = CATALOGUE.iter().flat_map(|entry| all_hints(*entry)).flat_map(|hints| hints.progress_premises().to_vec());
-    let commands = BTreeSet::from_iter(all.filter_map(|premise| premise.command.strip_prefix("quorate check ")));
-    assert!(commands.len() > 10, "{commands:#?}");
-
-    let folder = Empty::new("passes-progress");
-    let harmless = in_parallel(Vec::from_iter(commands), |options| {
-        let mut cards = find_entry(CATALOGUE, words(options)[0]).unwrap().properties();
-        cards.retain(|card| matches!(card.kind.shows_in(), ShowsIn::Deadlock | ShowsIn::Graph));
-
-        let report = json(&folder, options);
-        let fails = cards.iter().any(|card| violated(&report).contains(&card.name.as_str()));
-        (!fails).then_some(options)
-    });
-    assert_eq!(Vec::from_iter(harmless.into_iter().flatten()), [""; 0]);
+fn no_failure_is_claimed_for_an_assumption_whose_command_holds() {
+    assert_check("job-queue --assume timely", 0, &["hold in every run, assuming no worker crashes\n"]);
 }
 
 #[test]

@@ -26,8 +26,8 @@ pub(crate) struct KnownFailure {
     pub(crate) command: String,
     /// The textbook question that it answers.
     pub(crate) question: Option<&'static Question>,
-    /// Whether it is a failure of the user's own variant of the protocol, with each kind of fault that the user has allowed.
-    /// False if the user has allowed none.
+    /// Whether it is a failure of the user's own variant of the protocol, with just the kinds of fault that the user has
+    /// allowed. False if the user has allowed none.
     pub(crate) has_asked_faults: bool,
     /// The words of the command that choose its instance.
     instance: String,
@@ -85,7 +85,7 @@ impl KnownFailure {
             difference,
             command: ModelOptions::of(check, entry).command(program::target(entry), &[property.to_owned()]),
             question: asked.map(|(question, _)| question),
-            has_asked_faults: !is_variant && has_faults(&own) && lacking_fault_count(&own, check) == 0,
+            has_asked_faults: !is_variant && has_faults(&own) && fault_keys(&own) == fault_keys(check),
             instance: format!("check {} {}", program::target(entry), spelt(known_options.iter())),
         })
     }
@@ -122,6 +122,12 @@ fn textbook_failure<'k>(
 /// Whether a check allows a fault that is a step of its own.
 fn has_faults(check: &CheckRequest) -> bool {
     FAULTS.iter().any(|fault| fault.step.is_some() && fault.total(&check.instance.environment).allows_any())
+}
+
+/// The kinds of fault that a check allows.
+fn fault_keys(check: &CheckRequest) -> Vec<&'static str> {
+    let allowed = FAULTS.iter().filter(|fault| fault.total(&check.instance.environment).allows_any());
+    allowed.map(|fault| fault.key).collect()
 }
 
 /// How many kinds of fault the user's `own` check allows, and the `known` one does not.
