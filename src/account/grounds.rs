@@ -117,6 +117,11 @@ impl Grounds {
 }
 
 impl Premise {
+    /// Whether a trial has proved the properties without it.
+    pub(crate) fn is_needless(&self) -> bool {
+        self.weight == Weight::Needless
+    }
+
     /// A premise with its `consequence`, such as "; without that, termination can fail".
     fn new(caveat_ix: usize, caveat: &Caveat, consequence: &str, weight: Weight) -> Self {
         let short_clause = format!(", assuming {}", caveat.text);

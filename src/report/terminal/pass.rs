@@ -15,6 +15,7 @@ use crate::exit::Exit;
 use crate::program::{self, CodeOrigin};
 use crate::report::style::{GOOD, paint};
 use crate::run::{CheckOutcome, CheckResult, by_importance};
+use crate::system::Caveat;
 use crate::text::visible::visible;
 use crate::text::wrap::hanging;
 
@@ -43,14 +44,14 @@ pub(crate) fn pass_report(
         properties(checked, outcome, runs, layout)
     };
 
-    let main = grounds.premise.as_ref().map(|premise| &account.caveats[premise.caveat_ix]);
+    let main = main_caveat(account, grounds);
     let failure = grounds.failure.as_ref().map(|failure| known_failure(failure, entry.card().name, main, layout));
     Some(format!(
         "{}\n{}\n{verdicts}{}{}{}",
         heading(checked, layout),
         stories(checked, outcome, runs, layout),
         search_lines(checked, outcome, layout),
-        caveats(account, main, layout),
+        caveats(account, grounds, layout),
         failure.unwrap_or_default(),
     ))
 }
@@ -86,16 +87,35 @@ fn summary_line(mut names: Vec<&str>, rest: &str, width: usize) -> String {
 }
 
 /// The caveats of a check. The `main` assumption keeps its command, and the other premises share a paragraph.
-fn caveats(account: &CheckAccount<'_>, main: Option<&ReportedCaveat>, layout: Layout<'_>) -> String {
+fn caveats(account: &CheckAccount<'_>, grounds: &Grounds, layout: Layout<'_>) -> String {
+    let main = main_caveat(account, grounds);
     let rest = account.notable().filter(|caveat| Some(*caveat) != main && !is_said_above(caveat));
     let (premises, others): (Vec<_>, Vec<_>) = rest.partition(|caveat| main.is_some() && is_plain_premise(caveat));
 
-    let mut text = own_caveats(others.into_iter().chain(main), layout);
+    let mut text = own_caveats(others, layout);
+    let is_needless = grounds.premise.as_ref().is_some_and(|premise| premise.is_needless());
+    text += &match main.filter(|caveat| is_needless && caveat.is_note()).and_then(ReportedCaveat::warning) {
+        Some(caveat) => needless(caveat, layout),
+        None => own_caveats(main, layout),
+    };
+
     let premises = Vec::from_iter(premises.iter().filter_map(|caveat| Some(caveat.warning()?.text.as_str())));
     if !premises.is_empty() {
         text += &hanging(layout.width, 2, &visible(&format!("also assumes: {}", premises.join("; "))));
     }
     text
+}
+
+/// The caveat of the assumption that matters most.
+fn main_caveat<'a>(account: &'a CheckAccount<'_>, grounds: &Grounds) -> Option<&'a ReportedCaveat> {
+    grounds.premise.as_ref().map(|premise| &account.caveats[premise.caveat_ix])
+}
+
+/// The lines about an assumption of the check that no property needs.
+fn needless(caveat: &Caveat, layout: Layout<'_>) -> String {
+    let command =
+        caveat.support.command.iter().map(|command| format!("    holds without that: {}\n", visible(command)));
+    hanging(layout.width, 2, &format!("assumed, but not needed: {}", caveat.text)) + &String::from_iter(command)
 }
 
 /// Whether a caveat is a premise that needs no action.
