@@ -53,7 +53,9 @@ impl ForkSpecs {
         let (deviant, plain): (Vec<&Table>, Vec<&Table>) =
             tables(original.get("check")).partition(|check| check.contains_key("deviations"));
         let mut checks = Vec::from_iter(plain.into_iter().filter_map(|check| requirement(safe_cells(check), &inner)));
-        checks.extend(tables(added("check")).cloned());
+        for check in tables(added("check")) {
+            add_or_replace(&mut checks, check.clone());
+        }
         for bug in deviant.into_iter().filter_map(|check| without_bug(check, &inner, added("bugs"))) {
             add_once(&mut checks, bug);
         }
@@ -128,6 +130,14 @@ fn without_bug(deviant: &Table, inner: &[&str], overrides: Option<&Item>) -> Opt
         extend_list(&mut check, "tags", &[deviation]);
     }
     Some(check)
+}
+
+/// A check takes the place of an earlier one with the same name.
+fn add_or_replace(checks: &mut Vec<Table>, check: Table) {
+    match checks.iter_mut().find(|earlier| earlier["name"].as_str() == check["name"].as_str()) {
+        Some(earlier) => *earlier = check,
+        None => checks.push(check),
+    }
 }
 
 /// Adds the check of a bug, or lets a check of the same instance stand for it.

@@ -53,6 +53,8 @@ quorate::protocol! {
         TokenNotSaved breaks distinct_tokens,
         /// A resource that restarts forgets the last token.
         FenceNotSaved breaks no_stale_write,
+        /// A client still waits for its answer when the connection has closed.
+        IgnoreClosed breaks all_granted,
     }
 
     /// The number of a grant, from 1.
@@ -101,6 +103,8 @@ quorate::protocol! {
     always no_lost_update(resource) { resource.value == resource.writes }
     /// In the end, the lock is free.
     eventually_always lease_ends(server) { !server.is_taken }
+    /// In the end, every client that is up has got a lease. It may have had no time to use it.
+    eventually_always all_granted(client) { client.iter().all(|c| c.token.is_some() || !c.is_up()) }
     /// A client finds the lock taken.
     sometimes contention(client) { client.iter().any(|c| c.phase == Phase::Refused) }
     /// A second holder writes.
@@ -182,7 +186,7 @@ impl Role for Client {
                 cx.set_timer_ms(Timer::WorkDone, 0..=cx.lease_ms());
             }
             // Without an answer the lease may be granted or not. If it is, it ends unused.
-            (Phase::Asking, Msg::Closed) => self.acquire(cx),
+            (Phase::Asking, Msg::Closed) if !cx.has(Deviation::IgnoreClosed) => self.acquire(cx),
             (Phase::Asking, Msg::Refused) => {
                 self.phase = Phase::Refused;
                 self.seconds_left = 0;

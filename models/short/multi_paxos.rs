@@ -14,8 +14,8 @@
 //! arrive at any moment. Reads go through the log, like writes.
 //!
 //! Not modelled: failure detection (a leader may begin a ballot at any moment), refusals, changes of membership and
-//! snapshots. The network may deliver a message any number of times, which stands for resending. `ballots` and `slots`
-//! bound the runs.
+//! snapshots. The network may deliver a message any number of times, which stands for resending. But a lost message
+//! is not sent again. `ballots` and `slots` bound the runs.
 //!
 //! ```text
 //! quorate check multi-paxos -p acceptors=5 --property agreement
@@ -58,10 +58,14 @@ quorate::protocol! {
         IgnoreReports breaks agreement,
         /// A leader takes the first vote that is reported for a slot, and not the latest.
         FirstReport breaks agreement,
+        /// A leader waits for the promises of all acceptors.
+        AwaitAllPromises breaks leads,
         /// A leader does not fill gaps with no-ops.
         LeaveHoles breaks progress,
         /// A leader counts the votes in its earlier ballots.
         CountOldVotes breaks agreement,
+        /// A leader does not inform the other learners.
+        LearnAlone breaks all_learn,
         /// A leader executes a command as soon as it is chosen.
         ExecuteOutOfOrder breaks same_order,
         /// An acceptor votes in spite of its promise.
@@ -151,20 +155,30 @@ quorate::protocol! {
                 .then(|| Evidence::new(format!("{command:?} is chosen for slot {slot}, and only {holders:?} have it")))
         })
     }
-    /// In the end, every leader that is up has executed the last request of the last ballot, or a full log. That needs
-    /// a quorum that is up, and a leader of the last ballot that has not crashed.
+
+    // The promises of progress. They are about the leader of the last ballot, unless that has crashed.
+
+    /// In the end, that leader has its promises, if a quorum is up.
+    no_deadlock leads(leader, acceptor, protocol) {
+        !protocol.is_quorum(acceptor.iter().filter(|a| a.is_up()).map(|a| a.id()).collect())
+            || leader.iter().max_by_key(|l| l.ballot).is_none_or(|last| !last.is_preparing())
+    }
+    /// In the end, if it leads and a quorum is up, it has executed its last request or a full log, and has no gap.
     no_deadlock progress(leader, acceptor, protocol) {
-        let up: Vec<_> = acceptor.iter().filter(|a| a.is_up()).collect();
-        let has_quorum = protocol.is_quorum(up.iter().map(|a| a.id()).collect());
-        let last = leader.iter().max_by_key(|l| l.ballot).filter(|l| has_quorum && l.phase != Phase::Idle);
-        last.is_none_or(|last| {
-            let request = Command::Request(last.id(), last.taken);
-            leader.iter().filter(|l| l.is_up()).all(|l| {
+        !protocol.is_quorum(acceptor.iter().filter(|a| a.is_up()).map(|a| a.id()).collect())
+            || leader.iter().max_by_key(|l| l.ballot).filter(|l| l.is_leading()).is_none_or(|l| {
+                let request = Command::Request(l.id(), l.taken);
                 let has_last = protocol.params.requests == 0 || l.executed.contains(&request);
                 l.executed.len() == protocol.params.slots || l.executed.len() == l.log.len() && has_last
             })
-        })
     }
+    /// In the end, every leader that is up has executed as much as that leader.
+    no_deadlock all_learn(leader) {
+        let last = leader.iter().max_by_key(|l| l.ballot).filter(|l| l.is_leading());
+        last.is_none_or(|last| leader.iter().all(|l| l.executed.len() >= last.executed.len() || !l.is_up()))
+    }
+    /// Every leader executes a command.
+    sometimes learned(leader) { leader.iter().all(|l| !l.executed.is_empty()) }
     /// A leader executes a request in each slot.
     sometimes executed(leader, params) {
         leader.iter().any(|l| l.executed.len() == params.slots && !l.executed.contains(&Command::NoOp))
@@ -232,6 +246,14 @@ impl Role for Leader {
 
 // Sections 2.2 and 3: the proposer.
 impl Leader {
+    fn is_preparing(&self) -> bool {
+        matches!(self.phase, Phase::Preparing { .. })
+    }
+
+    fn is_leading(&self) -> bool {
+        matches!(self.phase, Phase::Leading { .. })
+    }
+
     fn next_ballot(&self, cx: &Cx) -> Option<Ballot> {
         (self.ballot + 1..=cx.params.ballots).find(|ballot| cx.owner(*ballot) == cx.index())
     }
@@ -262,7 +284,8 @@ impl Leader {
         }
 
         promised.insert(cx.sender());
-        if cx.is_quorum(*promised) {
+        let awaits_more = cx.has(Deviation::AwaitAllPromises) && promised.len() < cx.params.acceptors;
+        if cx.is_quorum(*promised) && !awaits_more {
             let first = *first;
             let reported = if cx.has(Deviation::IgnoreReports) { Votes::new() } else { reported.clone() };
             self.lead(first, &reported, cx);
@@ -320,7 +343,9 @@ impl Leader {
             let command = *command;
             open.remove(&slot);
             cx.record((slot, Proposal { ballot: self.ballot, command }));
-            cx.broadcast(cx.peers(), Msg::Chosen { slot, command });
+            if !cx.has(Deviation::LearnAlone) {
+                cx.broadcast(cx.peers(), Msg::Chosen { slot, command });
+            }
             self.learn(slot, command, cx);
         }
     }

@@ -38,6 +38,8 @@ quorate::protocol! {
         PlainDelete breaks no_wrong_delete,
         /// The client compares the token, and then deletes.
         GetThenDelete breaks no_wrong_delete,
+        /// A client still waits for its reply when the connection has closed.
+        IgnoreClosed breaks all_served,
     }
 
     enum Msg { Request(Request), Reply(Reply), Closed }
@@ -63,6 +65,8 @@ quorate::protocol! {
     always no_wrong_extend(history) { !history.iter().any(|fact| matches!(fact, Fact::WrongRenewal { .. })) }
     /// In the end, the key is gone.
     eventually_always no_orphan(store) { !store.redis.exists(KEY) }
+    /// In the end, every client that is up has had the lock.
+    eventually_always all_served(client) { client.iter().all(|c| c.phase == Phase::Done || !c.is_up()) }
     /// A client finds the lock taken.
     sometimes contention(client) { client.iter().any(|c| c.phase == Phase::Refused) }
     /// A client deletes its key before that expires.
@@ -88,6 +92,7 @@ impl Role for Client {
                 self.phase = Phase::Holding;
                 cx.set_timer_ms(Timer::WorkDone, 0..=2_000);
             }
+            (Phase::Asking, Msg::Closed) if cx.has(Deviation::IgnoreClosed) => {}
             // Nil, an error or a closed connection. Without a reply the key may be set or not. If it is, it expires.
             (Phase::Asking | Phase::SettingTtl, _) => {
                 self.phase = Phase::Refused;

@@ -40,6 +40,8 @@ quorate::protocol! {
         SkipPreCommit breaks agreement,
         /// Only the first participant replaces the coordinator.
         OneBackup breaks non_blocking,
+        /// The coordinator waits too briefly for the votes.
+        HastyVote breaks abort_valid,
     }
 
     enum State { Working, Uncertain, Committable, Committed, Aborted }
@@ -71,6 +73,12 @@ quorate::protocol! {
     always committable_valid(coordinator, participant) {
         let has = |state| coordinator.state == state || participant.iter().any(|p| p.state == state);
         participant.iter().all(|p| p.state != Working) || !(has(Committable) || has(Committed))
+    }
+    /// No site aborts unless a participant has voted No, or a site has crashed. This too needs timeouts that are right.
+    always abort_valid(coordinator, participant, history) {
+        let has_crashed = !coordinator.is_live || participant.iter().any(|p| !p.is_live);
+        let has_aborted = coordinator.state == Aborted || participant.iter().any(|p| p.state == Aborted);
+        !has_aborted || has_crashed || history.contains(&Choice::No)
     }
     /// No site changes its outcome, even across a crash.
     always_step irrevocable(coordinator, participant) {
@@ -182,7 +190,8 @@ impl Site {
     fn ask(&mut self, request: Request, cx: &mut Cx) {
         self.round = Some(Round { request, answers: BTreeMap::new() });
         cx.broadcast(others(cx), Msg::Request(request));
-        cx.set_timer_ms(Timer::Round, ROUND_MS..=ROUND_MS);
+        let round_ms = if request == Request::Vote && cx.has(Deviation::HastyVote) { 1_000 } else { ROUND_MS };
+        cx.set_timer_ms(Timer::Round, round_ms..=round_ms);
     }
 
     fn pre_commit(&mut self, cx: &mut Cx) {

@@ -55,6 +55,8 @@ quorate::protocol! {
         PickByZxidOnly breaks primary_integrity,
         /// A leader delivers its initial history before a quorum has it.
         SkipSync breaks primary_integrity,
+        /// A leader waits until all servers have its initial history.
+        SyncAll breaks establishes,
         /// A follower keeps its own history if that is longer than the leader's.
         NoTruncate breaks agreement,
         /// A server does not save its history.
@@ -65,6 +67,10 @@ quorate::protocol! {
         AcceptGap breaks primary_order,
         /// A leader commits without a quorum.
         CommitAlone breaks agreement,
+        /// A leader waits until all servers have a transaction.
+        AwaitAllAcks breaks progress,
+        /// A leader does not announce its commits.
+        DeliverAlone breaks all_deliver,
     }
 
     type Epoch = usize; // from 1
@@ -161,13 +167,29 @@ quorate::protocol! {
             _ => None,
         })
     }
-    /// In the end, a leader that a quorum follows has proposed its transactions, and its followers have delivered all.
+
+    // The promises of progress. They are about a leader that a quorum follows.
+
+    /// In the end, that leader has established its epoch.
+    no_deadlock establishes(server, protocol) {
+        server.iter().filter(|s| s.leading.is_some() && !s.is_established()).all(|leader| {
+            !protocol.is_quorum(server.iter().filter(|s| s.leader() == Some(leader.id())).map(|s| s.id()).collect())
+        })
+    }
+    /// In the end, if it has established its epoch, it has proposed and delivered its transactions.
     no_deadlock progress(server, protocol) {
-        server.iter().filter(|s| s.leading.is_some()).all(|leader| {
-            let followers = Vec::from_iter(server.iter().filter(|s| s.following.is_some_and(|f| f.0 == leader.id())));
+        server.iter().filter(|s| s.is_established()).all(|leader| {
             let last = Zxid { epoch: leader.accepted_epoch, counter: protocol.params.requests };
+            !protocol.is_quorum(server.iter().filter(|s| s.leader() == Some(leader.id())).map(|s| s.id()).collect())
+                || leader.last_delivered() == Some(last)
+        })
+    }
+    /// In the end, its followers have delivered as much as it has.
+    no_deadlock all_deliver(server, protocol) {
+        server.iter().filter(|s| s.is_established()).all(|leader| {
+            let followers = Vec::from_iter(server.iter().filter(|s| s.leader() == Some(leader.id())));
             !protocol.is_quorum(followers.iter().map(|s| s.id()).collect())
-                || followers.iter().all(|s| last_zxid(&s.log) == Some(last) && s.delivered == s.log.len())
+                || followers.iter().all(|s| s.last_delivered() == leader.last_delivered())
         })
     }
     /// Every server delivers a transaction.
@@ -184,6 +206,21 @@ quorate::protocol! {
 impl Zab {
     fn is_quorum(&self, servers: Ids) -> bool {
         2 * (servers.len() + usize::from(self.has(Deviation::Minority))) > self.params.servers
+    }
+}
+
+// The properties call these methods. So they read only the results, and the searches can skip more states.
+impl Server {
+    fn leader(&self) -> Option<Id> {
+        self.following.map(|(leader, _)| leader)
+    }
+
+    fn is_established(&self) -> bool {
+        matches!(self.leading, Some(Awaited::Acks(_)))
+    }
+
+    fn last_delivered(&self) -> Option<Zxid> {
+        self.log.iter().take(self.delivered).next_back().map(|txn| txn.zxid)
     }
 }
 
@@ -315,7 +352,8 @@ impl Server {
             // l.2.2: commit the initial history when a quorum has it.
             (Awaited::AckLeader { from }, Msg::AckLeader { epoch }) if epoch == self.accepted_epoch => {
                 from.insert(follower);
-                if cx.is_quorum(*from) || cx.has(Deviation::SkipSync) {
+                let awaits_more = cx.has(Deviation::SyncAll) && from.len() < cx.params.servers;
+                if cx.is_quorum(*from) && !awaits_more || cx.has(Deviation::SkipSync) {
                     cx.record(Fact::Established { epoch, log: self.log.clone() });
                     self.leading = Some(Awaited::Acks(BTreeMap::new()));
                     self.send_to_all(Msg::CommitLeader { epoch }, cx);
@@ -328,8 +366,12 @@ impl Server {
             (Awaited::Acks(open), Msg::Ack(zxid)) => {
                 let Some(from) = open.get_mut(&zxid) else { return };
                 from.insert(follower);
-                if cx.is_quorum(*from) || cx.has(Deviation::CommitAlone) {
+                let awaits_more = cx.has(Deviation::AwaitAllAcks) && from.len() < cx.params.servers;
+                if cx.is_quorum(*from) && !awaits_more || cx.has(Deviation::CommitAlone) {
                     open.retain(|later, _| *later > zxid);
+                    if cx.has(Deviation::DeliverAlone) {
+                        return self.follow(cx.id(), Msg::Commit(zxid), cx);
+                    }
                     self.send_to_all(Msg::Commit(zxid), cx);
                 }
             }

@@ -116,7 +116,7 @@ impl Forks {
 /// The roles, parameters, deviations and properties that a file has beyond the one in Python.
 fn only_in_rust(protocol: &str) -> &'static [&'static str] {
     match protocol {
-        "lease-lock" => &["unfenced-read", "no-lost-update"],
+        "lease-lock" => &["unfenced-read", "no-lost-update", "ignore-closed", "all-granted"],
         "paxos" => &["reuse-first-ballot"],
         "raft" => &[
             "client",
@@ -131,7 +131,8 @@ fn only_in_rust(protocol: &str) -> &'static [&'static str] {
             "elects",
             "elected",
         ],
-        "redis-lock" => &["no-wrong-extend"],
+        "redis-lock" => &["no-wrong-extend", "ignore-closed", "all-served"],
+        "three-phase-commit" => &["hasty-vote", "abort-valid"],
         "redlock" => &["needs-all", "majority-suffices", "ignore-closed", "attempt-ends"],
         "two-phase-commit" => &["await-votes", "await-prepare", "coordinator-decides", "only-prepared-block"],
         "zookeeper-lock" => &["repeat-create", "repeat-delete"],
@@ -205,12 +206,12 @@ fn each_file_is_short_and_its_commands_do_what_it_says() {
     for (forks, entry) in Forks::all().zip(CATALOGUE) {
         let source = forks.read(&format!("src/{}.rs", forks.module()));
         let (lines_max, deviations_max) = match forks.name {
-            "multi-paxos" | "zab" => (420, 14),
+            "multi-paxos" | "zab" => (440, 16),
             "raft" => (600, 6),
             "zookeeper-lock" => (350, 7),
-            "lease-lock" | "redlock" => (260, 7),
+            "lease-lock" | "redlock" => (260, 8),
             "two-phase-commit" => (210, 5),
-            "paxos" => (210, 4),
+            "paxos" | "redis-lock" | "three-phase-commit" => (220, 4),
             _ => (210, 3),
         };
         assert!(source.lines().count() <= lines_max, "{}", forks.name);
