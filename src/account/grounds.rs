@@ -11,7 +11,6 @@
 //! command that the tests of the library run.
 
 use super::caveat::ReportedCaveat;
-use super::whole::CheckAccount;
 use crate::caveats::Kind;
 use crate::cluster::Entry;
 use crate::model::FAULTS;
@@ -76,20 +75,20 @@ pub(super) struct Clause {
 impl Grounds {
     /// The grounds of a check. `known` reads the built-in checks of its protocol. Empty if a property is violated.
     pub(crate) fn of(
-        account: &CheckAccount<'_>,
+        checked: &CheckResult,
+        caveats: &[ReportedCaveat],
         entry: &dyn Entry,
         known: &dyn Fn() -> Vec<CheckRequest>,
         run: RunLimits<'_>,
     ) -> Self {
-        let checked = account.result;
         if checked.outcome().is_none_or(|outcome| outcome.violated().next().is_some()) {
             return Self::default();
         }
 
         Self {
-            premise: main_premise(account, entry, run),
+            premise: main_premise(checked, caveats, entry, run),
             failure: KnownFailure::nearest(checked, entry, known()),
-            assumption_count: account.notable().filter(|caveat| caveat.is_assumption()).count(),
+            assumption_count: caveats.iter().filter(|caveat| caveat.is_notable() && caveat.is_assumption()).count(),
         }
     }
 
@@ -148,13 +147,17 @@ fn weight_of_failure(failure: &KnownFailure) -> Option<Weight> {
 }
 
 /// The assumption with the most weight. Of equal ones, the first in the report.
-fn main_premise(account: &CheckAccount<'_>, entry: &dyn Entry, run: RunLimits<'_>) -> Option<Premise> {
-    let checked = account.result;
+fn main_premise(
+    checked: &CheckResult,
+    caveats: &[ReportedCaveat],
+    entry: &dyn Entry,
+    run: RunLimits<'_>,
+) -> Option<Premise> {
     let lifted = lifted_checks(checked, entry);
 
     let mut premises = Vec::new();
     let mut to_try = Vec::new();
-    for (caveat_ix, caveat) in assumptions(&account.caveats) {
+    for (caveat_ix, caveat) in assumptions(caveats) {
         match lifted.iter().find(|(premise, _)| *premise == caveat.text) {
             Some((_, check)) => to_try.push((caveat_ix, caveat, check)),
             None => premises.extend(declared(caveat_ix, caveat, checked)),

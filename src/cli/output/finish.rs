@@ -227,7 +227,7 @@ impl Report<'_> {
         let protocol = &one.result.check.instance.protocol;
         let Some(entry) = find_entry(self.session.catalogue, protocol) else { return Grounds::default() };
         let shipped = || find::shipped_checks(self.session.workspace(), protocol);
-        Grounds::of(one, entry, &shipped, self.session.runner().for_trials())
+        Grounds::of(one.result, &one.caveats, entry, &shipped, self.session.runner().for_trials())
     }
 
     /// The lines about a check that needs a fault, if the counterexample of `checked` needs none.

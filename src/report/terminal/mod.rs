@@ -7,6 +7,8 @@ mod code_file;
 pub(super) mod detail;
 pub(super) mod failures;
 #[cfg(feature = "commands")]
+mod known;
+#[cfg(feature = "commands")]
 pub(super) mod pass;
 #[cfg(feature = "commands")]
 pub(super) mod questions;

@@ -5,7 +5,7 @@
 
 use super::caveats::own_caveats;
 use super::detail::Layout;
-use super::questions::known_failure;
+use super::known::known_failure;
 use super::single::{Runs, heading, is_said_above, properties, search_lines, stories, uncommon_rows};
 use crate::account::{CheckAccount, Grounds, ReportedCaveat};
 use crate::caveats::Kind;

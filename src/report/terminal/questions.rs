@@ -2,16 +2,17 @@
 
 use super::closing::closing_line;
 use super::detail::Layout;
+use super::known::{nearest_failure, with_answer, with_command};
 use super::pass::pass_report;
 use super::single::{Runs, single_report};
-use crate::account::{CheckAccount, Grounds, ReportedCaveat};
+use crate::account::{CheckAccount, Grounds};
 use crate::cluster::Entry;
 use crate::engine::Verdict;
 use crate::model::FAULTS;
-use crate::program::{self, Question, Topic};
+use crate::program::{self, Question};
 use crate::project::ModelOptions;
-use crate::report::style::{FAINT, STRONG, paint};
-use crate::run::faults::{FaultCheck, KnownFailure, counterexample_with_fault, run_past_fault};
+use crate::report::style::{FAINT, paint};
+use crate::run::faults::{FaultCheck, counterexample_with_fault, run_past_fault};
 use crate::run::{CheckOutcome, CheckResult, commands_for_untested};
 use crate::spec::CheckRequest;
 use crate::text::visible::visible;
@@ -20,15 +21,6 @@ use crate::trace::step_lines;
 
 /// The most questions after a check.
 const RELATED_MAX: usize = 2;
-
-fn with_answer(question: &Question, indent: usize, columns: usize) -> String {
-    let text = hanging(columns, indent, &format!("{} {}", question.text, question.answer));
-    text.replacen(question.text, &paint(STRONG, question.text), 1)
-}
-
-fn with_command(topic: &Topic, question: &Question, columns: usize) -> String {
-    format!("{}    {}\n", with_answer(question, 2, columns), paint(FAINT, topic.command(question)))
-}
 
 /// All questions about a protocol, and an empty line if there are any.
 pub(in crate::report) fn questions_about(protocol: &str, columns: usize) -> String {
@@ -111,30 +103,6 @@ pub(crate) fn next_checks(checked: &CheckResult, entry: &dyn Entry, grounds: &Gr
         text += &nearest_failure(failure, &printed, layout);
     }
     text
-}
-
-/// The lines about a known failure. Its command is left out if one of those that are `printed` runs the same instance.
-fn nearest_failure(failure: &KnownFailure, printed: &[&str], layout: Layout<'_>) -> String {
-    let sentence = format!("nearest known failure: {} is violated {}", failure.property, failure.difference);
-    let sentence = hanging(layout.width, 2, &visible(&sentence));
-    let is_shown = printed.iter().any(|command| failure.is_shown_by(command));
-    if is_shown { sentence } else { format!("{sentence}    {}\n", paint(FAINT, &failure.command)) }
-}
-
-/// The lines about a known failure in a brief report, below the `main` assumption: its textbook question, if it has one.
-pub(super) fn known_failure(
-    failure: &KnownFailure,
-    protocol: &str,
-    main: Option<&ReportedCaveat>,
-    layout: Layout<'_>,
-) -> String {
-    match program::topic(protocol).zip(failure.question) {
-        Some((topic, question)) => with_command(topic, question, layout.width),
-        None => {
-            let printed = main.and_then(|caveat| caveat.warning()?.support.command.as_deref());
-            nearest_failure(failure, printed.as_slice(), layout)
-        }
-    }
 }
 
 /// Names the check that needs a fault, after a counterexample that needs none.

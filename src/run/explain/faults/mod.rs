@@ -7,11 +7,13 @@
 //! | holds if the fault ends, or spares a role | what happens without that | `lifted` |
 //! | is violated without the fault | another check, whose violation needs it | `needed` |
 
+#[cfg(feature = "commands")]
 mod lifted;
 mod nearest;
 mod needed;
 mod shown;
 
+#[cfg(feature = "commands")]
 pub(crate) use lifted::{Consequence, consequence};
 pub(crate) use nearest::KnownFailure;
 pub(crate) use needed::{FaultCheck, check_needing_fault};
