@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use quorate::cluster::Instance;
 use quorate::model::NoOpDelivery;
-use quorate::system::{Action, Explain, InFlight, PropertyKind, PropertySet, Successors, Word};
+use quorate::system::{Action, Explain, InFlight, PropertyKind, PropertySet, Successors, Value, Word};
 use quorate::trace::{Labels, Trace, Written, steps};
 use quorate_test_support::effort::{first_seed, multiple};
 use serde_json::Value as Json;
@@ -64,19 +64,28 @@ impl Followed {
         self.moves(self.last()).iter().any(|(other, _, is_owed)| other == action && *is_owed)
     }
 
+    /// Whether this action changes a level, or leads to a state from which a level still changes.
+    fn progresses_by(&self, action: &str) -> bool {
+        self.moves(self.last()).iter().any(|(other, next, _)| {
+            other == action && (self.levels(next) != self.levels(self.last()) || !self.is_deadlock(next))
+        })
+    }
+
+    fn levels(&self, state: &State) -> Vec<Option<Value>> {
+        Vec::from_iter(self.system.snapshot(state).nodes.into_iter().map(|node| node.state))
+    }
+
     fn may_end(&self, state: &State) -> bool {
         self.moves(state).iter().all(|(.., is_owed)| !is_owed)
     }
 
     /// Whether no level changes any more, unless a fault happens. Timers may still fire, and messages be ignored.
     fn is_deadlock(&self, state: &State) -> bool {
-        let levels =
-            |state: &State| Vec::from_iter(self.system.snapshot(state).nodes.into_iter().map(|node| node.state));
         let mut reached = BTreeSet::from([state.clone()]);
         let mut unvisited = vec![state.clone()];
 
         while let Some(here) = unvisited.pop() {
-            if levels(&here) != levels(state) {
+            if self.levels(&here) != self.levels(state) {
                 return false;
             }
             let owed = self.moves(&here).into_iter().filter(|(.., is_owed)| *is_owed);
@@ -151,7 +160,9 @@ fn verify(clause: &str, trace: &Trace) -> (&'static str, bool) {
     } else if has("changes the initial state") {
         ("start", same == 0)
     } else if has("ends the run") {
-        let continues = correct.owes(quoted[0]) && !actual.owes(quoted[0]);
+        // A deadlock may keep an idle step, which makes progress only without the deviation.
+        let is_idle_only_here = trace.kind == PropertyKind::NoDeadlock && correct.progresses_by(quoted[0]);
+        let continues = correct.owes(quoted[0]) && (!actual.owes(quoted[0]) || is_idle_only_here);
         ("continues", correct.indices.len() == trace.steps.len() && continues && !correct.is_violated(trace))
     } else if has(", where ") {
         let step = step.unwrap();

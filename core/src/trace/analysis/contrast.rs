@@ -99,12 +99,18 @@ fn still_possible(system: &dyn Explain, trace: &Trace, bounds: &Bounds<'_>) -> O
     // A deadlock may have idle steps too. Such a step explains nothing if `system` has no work left for it to do.
     let is_done = trace.kind == PropertyKind::NoDeadlock
         && property_ix.is_some_and(|ix| system.findings(&here, PropertySet::EMPTY.with(ix)).is_empty());
-    let continues = |step: &Successor<'_>| step.is_onward() && !(is_done && system.is_idle(&here, &step.after(&here)));
+    let is_idle = |step: &Successor<'_>| system.is_idle(&here, &step.after(&here));
+    let continues = |step: &Successor<'_>| step.is_onward() && !(is_done && is_idle(step));
 
     let mut successors = Successors::default();
     system.successors(&here, &mut successors);
     let onward = successors.iter().enumerate().filter(|(_, step)| continues(step));
-    onward.map(|(index, _)| system.action(&here, index).written()).filter(is_new).min()
+    let actions = onward.map(|(index, step)| {
+        // The deadlock itself may still have an idle step, so a step that makes progress says more.
+        let is_weak = trace.kind == PropertyKind::NoDeadlock && is_idle(&step);
+        (is_weak, system.action(&here, index).written())
+    });
+    actions.filter(|(_, action)| is_new(action)).min().map(|(_, action)| action)
 }
 
 /// The path on which another system takes exactly the actions of `trace`, whatever their effects. `fits` gets a number
