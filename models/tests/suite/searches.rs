@@ -71,6 +71,30 @@ fn searches_that_run_side_by_side_give_the_verdicts_and_counts_of_one_thread() {
     assert_eq!(alone, together);
 }
 
+/// The full search needs 502,848 states and about a second for this check.
+const MEDIUM: &str = "paxos -p acceptors=4 --property agreement";
+
+#[test]
+fn a_reduction_ends_a_medium_check_early_with_any_number_of_threads() {
+    let [alone, together] = [1, 3].map(|threads| {
+        let check = report("medium", &format!("{MEDIUM} --threads {threads}"));
+        (check["properties"].clone(), check["statistics"]["distinct"].as_u64().unwrap())
+    });
+    assert_eq!((&alone.0[0]["verdict"], &alone.0[0]["search"]), (&"holds".into(), &"reduced".into()));
+    assert!(alone.1 < 50_000, "{}", alone.1);
+    assert_eq!(alone, together);
+}
+
+#[test]
+fn the_counterexample_of_a_medium_check_is_still_a_shortest_one() {
+    let check = report("medium-violated", &format!("{MEDIUM} --deviation minority-quorum"));
+    let property = &check["properties"][0];
+    assert_eq!(
+        (&property["verdict"], &property["steps"], &property["search"], &property["shortest"]),
+        (&"violated".into(), &12.into(), &Json::Null, &Json::Null)
+    );
+}
+
 #[test]
 fn a_small_or_limited_check_gets_the_full_search() {
     assert_check("raft -p terms=1 --property election-safety", 0, &["holds\n", "every reachable state was seen"]);
