@@ -17,6 +17,8 @@
 //! snapshots. The network may deliver a message any number of times, which stands for resending. But a lost message
 //! is not sent again. `ballots` and `slots` bound the runs.
 //!
+//! In a run, `b2` is ballot 2, and `3/b2` is the proposal of that ballot for slot 3.
+//!
 //! ```text
 //! quorate check multi-paxos -p acceptors=5 --property agreement
 //! quorate check multi-paxos --deviation ignore-reports --property agreement  # violates agreement
@@ -192,8 +194,26 @@ quorate::protocol! {
     /// A client gets the answers to both of its calls.
     sometimes answered(client) { client.iter().any(|c| c.answered == 2) }
 
-    // The default leaves out the fields that are equal in a whole run. A mistake can be in just those.
-    labels { message { msg => "{msg:?}" } }
+    // These patterns name every field, so that a run does not hide one that you add.
+    labels {
+        message {
+            Msg::Prepare { ballot, first } => "Prepare b{ballot}, from slot {first}",
+            Msg::Promise { ballot, votes } =>
+                ("Promise b{ballot}, [{}]", Vec::from_iter(votes.iter().map(in_slot)).join(", ")),
+            Msg::Accept { slot, proposal } => ("Accept {}", in_slot((slot, proposal))),
+            Msg::Accepted { slot, ballot } => "Accepted {slot}/b{ballot}",
+            Msg::Chosen { slot, command } => "Chosen {slot} = {command}",
+            Msg::Call(call) => ("{}", Command::Call(*call)),
+            Msg::Answer { number, value } => "Answer {value} to call {number}",
+            msg => "{msg:?}",
+        }
+        note {
+            (State::Leader(before), State::Leader(after)) => after.note(before),
+            (State::Acceptor(before), State::Acceptor(after)) if before.votes != after.votes => Some("votes".into()),
+            // The step shows the call that returns.
+            (State::Client(before), State::Client(after)) if before.open != after.open => Some(String::new()),
+        }
+    }
     impl {
         fn hints(params: &Params, _: &Environment) -> Hints {
             Hints::default().off_unless(params.clients > 0, &["linearizable", "answered"], "-p clients=1 -p requests=0")
@@ -433,5 +453,32 @@ impl Sequential for Counter {
     fn apply(&mut self, op: &Op) -> usize {
         self.0 += usize::from(*op == Op::Add);
         self.0
+    }
+}
+
+// The words of a run.
+impl Leader {
+    /// What a step has changed. With `None`, quorate picks a field.
+    fn note(&self, before: &Self) -> Option<String> {
+        if let Some((slot, command)) = self.log.iter().find(|(slot, it)| before.log.get(slot) != Some(it)) {
+            return Some(format!("learns {slot} = {command}"));
+        }
+        match &self.phase {
+            Phase::Preparing { .. } if self.ballot != before.ballot => Some(format!("prepares b{}", self.ballot)),
+            Phase::Preparing { .. } if self.phase != before.phase => Some("counts it".to_owned()),
+            Phase::Leading { .. } if !before.is_leading() => Some(format!("leads b{}", self.ballot)),
+            _ => None,
+        }
+    }
+}
+
+fn in_slot((slot, Proposal { ballot, command }): (&Slot, &Proposal)) -> String {
+    format!("{slot}/b{ballot} = {command}")
+}
+
+impl std::fmt::Display for Command {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        let Self::Call(Call { client, number, op }) = self else { return write!(f, "{self:?}") };
+        write!(f, "{op:?}({client:?}, {number})")
     }
 }

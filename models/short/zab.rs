@@ -16,6 +16,8 @@
 //! leader sends to all servers, so a slow one catches up, but one that restarts waits for the next leader.
 //! Connections do not break, but safety also holds with `--network duplicating`. `elections` bounds the runs.
 //!
+//! In a run, `e2` is epoch 2, `2.1` is the zxid of its first transaction, and `[1.1, 2.1]` is a history.
+//!
 //! ```text
 //! quorate check zab -p servers=5 --property agreement
 //! quorate check zab -p requests=2 --network duplicating --property agreement --property primary-order
@@ -199,8 +201,22 @@ quorate::protocol! {
         pairs(deliveries(history).flatten()).any(|(a, b)| a.zxid.epoch != b.zxid.epoch)
     }
 
-    // The default leaves out the fields that are equal in a whole run. A mistake can be in just those.
-    labels { message { msg => "{msg:?}" } }
+    // These patterns name every field, so that a run does not hide one that you add.
+    labels {
+        message {
+            Msg::CEpoch { accepted_epoch } => "CEpoch e{accepted_epoch}",
+            Msg::NewEpoch { epoch } => "NewEpoch e{epoch}",
+            Msg::AckEpoch { epoch, current_epoch, log } => ("AckEpoch e{epoch}, {} of e{current_epoch}", zxids(log)),
+            Msg::NewLeader { epoch, log } => ("NewLeader e{epoch}, {}", zxids(log)),
+            Msg::AckLeader { epoch } => "AckLeader e{epoch}",
+            Msg::CommitLeader { epoch } => "CommitLeader e{epoch}",
+            Msg::Propose(Txn { zxid, request }) => "Propose {zxid} = {request:?}",
+            Msg::Ack(zxid) => "Ack {zxid}",
+            Msg::Commit(zxid) => "Commit {zxid}",
+            msg => "{msg:?}",
+        }
+        note { (State::Server(before), State::Server(after)) => after.note(before) }
+    }
 }
 
 impl Zab {
@@ -420,9 +436,46 @@ fn deliveries(history: &BTreeSet<Fact>) -> impl Iterator<Item = &Log> {
     history.iter().filter_map(|fact| if let Fact::Delivered(log) = fact { Some(log) } else { None })
 }
 
+// The words of a run.
+impl Server {
+    /// What a step has changed. With `None`, quorate picks a field.
+    fn note(&self, before: &Self) -> Option<String> {
+        let mut parts = Vec::new();
+        if let Some(leader) = self.leader().filter(|leader| before.leader() != Some(*leader)) {
+            parts.push(format!("follows {leader:?}"));
+        }
+        if self.accepted_epoch != before.accepted_epoch {
+            parts.push(format!("accepts e{}", self.accepted_epoch));
+        }
+        if self.is_established() && !before.is_established() {
+            parts.push(format!("establishes e{}", self.current_epoch));
+        }
+        if self.current_epoch != before.current_epoch {
+            parts.push(format!("takes {} in e{}", zxids(&self.log), self.current_epoch));
+        } else if self.log != before.log {
+            parts.push(format!("log {}", zxids(&self.log)));
+        }
+        if let Some(zxid) = self.last_delivered().filter(|_| self.delivered > before.delivered) {
+            parts.push(format!("delivers up to {zxid}"));
+        }
+        (!parts.is_empty()).then(|| parts.join(", "))
+    }
+}
+
+fn zxids(log: &[Txn]) -> String {
+    format!("[{}]", Vec::from_iter(log.iter().map(|txn| txn.zxid.to_string())).join(", "))
+}
+
+impl std::fmt::Display for Zxid {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        let Self { epoch, counter } = self;
+        write!(f, "{epoch}.{counter}")
+    }
+}
+
 impl std::fmt::Display for Txn {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        let Self { zxid: Zxid { epoch, counter }, request: (server, number) } = self;
-        write!(f, "request {number} of {server:?} with zxid {epoch}.{counter}")
+        let Self { zxid, request: (server, number) } = self;
+        write!(f, "request {number} of {server:?} with zxid {zxid}")
     }
 }

@@ -178,7 +178,7 @@ fn each_deviation_fails_a_check_of_the_users_spec_that_passes_without_it() {
             let mut spec = spec.clone();
             spec["check"] = ArrayOfTables::from_iter([check.clone()]).into();
             std::fs::write(forks.folder.path().join("short/one.toml"), spec.to_string()).unwrap();
-            forks.short("check one.toml --deny warnings", expected)
+            forks.short("check one.toml --size all --deny warnings", expected)
         };
         // Several deviations may share a check, which needs to pass only once.
         let mut passed = BTreeSet::new();
@@ -206,7 +206,7 @@ fn each_file_is_short_and_its_commands_do_what_it_says() {
     for (forks, entry) in Forks::all().zip(CATALOGUE) {
         let source = forks.read(&format!("src/{}.rs", forks.module()));
         let (lines_max, deviations_max) = match forks.name {
-            "multi-paxos" | "zab" => (440, 16),
+            "multi-paxos" | "zab" => (490, 16),
             "raft" => (600, 6),
             "zookeeper-lock" => (350, 7),
             "lease-lock" | "redlock" => (260, 8),
@@ -259,12 +259,18 @@ fn the_clients_of_redis_are_symmetric_without_a_declaration() {
     forks.short(&format!("check redis-lock {options}"), Exit::Expected);
 }
 
-/// What a command prints, on one line.
+/// What a command prints in a folder without specs.
 #[track_caller]
-fn unwrapped(command: &str, expected: Exit) -> String {
+fn without_fork(command: &str, expected: Exit) -> String {
     let forks = Forks { name: "no fork", folder: TempDir::new().unwrap() };
     std::fs::create_dir(forks.folder.path().join("short")).unwrap();
-    Vec::from_iter(forks.short(command, expected).split_whitespace()).join(" ")
+    forks.short(command, expected)
+}
+
+/// The same, on one line.
+#[track_caller]
+fn unwrapped(command: &str, expected: Exit) -> String {
+    Vec::from_iter(without_fork(command, expected).split_whitespace()).join(" ")
 }
 
 #[test]
@@ -302,6 +308,49 @@ fn no_client_is_blamed_for_a_late_expiry_or_a_repeated_answer() {
 fn a_run_shows_a_field_that_is_empty_in_all_its_messages() {
     let report = unwrapped("check raft --deviation no-log-check --property leader-completeness", Exit::Differs);
     assert!(report.contains(": RequestVote t2, last 0/t0"), "{report}");
+}
+
+#[test]
+fn each_step_of_a_run_fits_on_one_line() {
+    for options in [
+        "raft --deviation no-log-check --property leader-completeness",
+        "raft -p heartbeats=true --deviation commit-unmatched --property state-machine-safety",
+        "multi-paxos -p slots=1 --deviation ignore-reports --property agreement",
+        "zab --deviation no-truncate --property agreement",
+    ] {
+        let report = without_fork(&format!("check {options}"), Exit::Differs);
+        let run = report.lines().skip_while(|line| !line.starts_with("    1  "));
+        let steps = Vec::from_iter(run.take_while(|line| !line.starts_with("with:")));
+        let is_numbered = |line: &&str| line.chars().take(5).any(|it| it.is_ascii_digit());
+        assert!(steps.len() > 5 && steps.iter().all(is_numbered), "{report}");
+    }
+}
+
+#[test]
+fn each_consensus_fork_has_a_hunt_with_fixed_work() {
+    for forks in Forks::all().filter(|forks| ["multi-paxos", "paxos", "raft", "zab"].contains(&forks.name)) {
+        let report = forks.short("check --tag hunt --max-states 100", Exit::Expected);
+        let row = report.lines().find(|line| line.starts_with("  hunt, proves nothing: five"));
+        assert!(row.is_some_and(|row| row.contains("undecided")), "{report}");
+
+        let spec: DocumentMut = forks.read(&format!("specs/{}.toml", forks.name)).parse().unwrap();
+        let checks = spec["check"].as_array_of_tables().unwrap().iter();
+        for hunt in checks.filter(|check| check.get("search").and_then(Item::as_str) == Some("walks")) {
+            assert!(hunt["limits"].get("states").is_some() && hunt["limits"].get("time").is_none(), "{hunt}");
+        }
+    }
+}
+
+/// `.ci/forks variants` compiles and checks them.
+#[test]
+fn the_variants_of_raft_fit_its_file() {
+    let forks = Forks::all().find(|forks| forks.name == "raft").unwrap();
+    for diff in Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/variants").read_dir().unwrap() {
+        let mut git = Command::new("git");
+        git.current_dir(forks.folder.path().join("short")).args(["apply", "--check"]).arg(diff.unwrap().path());
+        let output = git.output().unwrap();
+        assert!(output.status.success(), "{output:?}");
+    }
 }
 
 #[test]
