@@ -10,6 +10,7 @@
 //! | `run`, `whole` | a run that has ended; its account, and that of each check |
 //! | `unstarted` | a run whose model does not load, or whose spec is wrong |
 //! | `reasons`, `undecided` | why a check did not pass; its undecided properties, by reason |
+//! | `next` | the command that repeats a check, or may decide it |
 //! | `finding`, `cause` | a counterexample with its steps, its place and its values; its cause |
 //! | `caveat`, `gather`, `attempts` | a caveat as reports show it; all caveats of a check; those about undecided properties |
 //! | `shared`, `unreached` | the caveats of several checks, each once; one warning for the code of a file that never ran |
@@ -31,6 +32,7 @@ mod gather;
 #[cfg(feature = "explorer")]
 pub(crate) mod growth;
 mod headline;
+mod next;
 mod reasons;
 mod run;
 mod setting;
@@ -52,6 +54,7 @@ pub(crate) use explorer::{missed_witnesses, onward_caveats};
 pub(crate) use finding::{Finding, explore_command, open_command};
 pub(crate) use gather::caveats;
 pub(crate) use headline::{Headline, Tone, with_warnings};
+pub(crate) use next::{again_command, next_command};
 pub(crate) use reasons::{OUT_OF_TIME, UnsupportedRow, error_text, failing_traces, failure_text, trace_of};
 pub(crate) use run::RunResult;
 pub(crate) use setting::{setting, setting_of_instance};

@@ -1,4 +1,16 @@
 //! The result of `check --grow`: as text, as JSON, and as the checks of a spec.
+//!
+//! In the text, properties with the same results share a table. It has a row for each setting that was changed alone:
+//!
+//! ```text
+//! mutual-exclusion
+//!   setting            holds with  violated with  undecided with
+//!   clients            4           -              5
+//!   crashes of master  -           1              -
+//!
+//!   violated with a crash of master:
+//!     quorate check redis-lock --crashes 1,master --property mutual-exclusion
+//! ```
 
 use std::fmt::Write;
 
@@ -17,16 +29,14 @@ use crate::cluster::Entry;
 use crate::text::document;
 use crate::text::numbers::counted;
 use crate::text::style::{BAD, DOUBTFUL, FAINT, GOOD, STRONG, paint};
-use crate::text::visible::visible;
+use crate::text::visible::{padded, visible, width as width_of};
 use crate::text::wrap::hanging;
-use crate::wrap::wrap;
 
-/// The column at which the instances of a row begin.
-const MARGIN: usize = 17;
-/// Without `--verbose`, a property lists so many combinations that hold. A spec gets a check for each of them.
+/// A spec gets a check for so many of the combinations in which a property holds.
 const TOGETHER_MAX: usize = 3;
-/// Without `--verbose`, a property lists so many undecided instances.
-const UNDECIDED_MAX: usize = 5;
+/// The verdicts, in the order of their columns.
+const COLUMNS: [(&str, anstyle::Style); 3] =
+    [("holds with", GOOD), ("violated with", BAD), ("undecided with", DOUBTFUL)];
 
 pub(crate) fn as_text(account: &GrowthAccount, layout: Layout<'_>) -> String {
     let mut names_by_rows: IndexMap<String, Vec<&str>> = IndexMap::new();
@@ -49,50 +59,91 @@ pub(crate) fn as_text(account: &GrowthAccount, layout: Layout<'_>) -> String {
     }
     text += &own_caveats(&account.caveats, layout);
 
-    let GrowthAccount { decided, undecided, work, .. } = *account;
-    let next = if undecided > 0 && account.limits.is_empty() {
-        "it was interrupted".to_owned()
-    } else if undecided > 0 {
-        format!("raise {} to decide more", account.limits.join(" and "))
-    } else {
-        "--grow=STEPS sets how far it goes".to_owned()
-    };
-    let all = counted((decided + undecided) as u64, "instance");
-    text += &hanging(
-        layout.width,
-        2,
-        "each entry is the given instance with only those changes; nothing grows past a violation",
-    );
-    let _ = writeln!(text, "  {decided} of {all} decided, with work {work}; {next}");
+    text += &hanging(layout.width, 2, "each value is a check of your instance with only that setting changed");
+    text += &hanging(layout.width, 2, &coverage(account));
     text + &result_line(account.tone, &account.result)
 }
 
-fn rows(property: &PropertyExtent, layout: Layout<'_>) -> String {
-    let together = if property.holds.is_empty() { "holds with    " } else { "in combination" };
-    let mut text = row(&paint(GOOD, "holds with    "), &property.holds, usize::MAX, layout);
-    text += &row(&paint(GOOD, together), &property.holds_together, TOGETHER_MAX, layout);
-
-    for GrownInstance { difference, command, .. } in &property.violated {
-        let _ = writeln!(text, "  {} {}", paint(BAD, "violated with "), visible(difference));
-        let _ = writeln!(text, "{:MARGIN$}  {}", "", paint(FAINT, command));
+/// How many instances are left, and how to get further.
+fn coverage(account: &GrowthAccount) -> String {
+    let undecided = counted(account.undecided as u64, "instance");
+    match (account.undecided, &account.limits[..]) {
+        (0, _) => "no instance stayed undecided; --grow=STEPS sets how far it goes".to_owned(),
+        (_, []) => format!("{undecided} stayed undecided, because it was interrupted"),
+        (_, limits) => format!("{undecided} stayed undecided; raise {} to decide more", limits.join(" and ")),
     }
-    text + &row(&paint(DOUBTFUL, "undecided with"), &property.undecided, UNDECIDED_MAX, layout)
 }
 
-/// Some instances beside a label. A line ends only between two of them.
-fn row(label: &str, instances: &[GrownInstance], count_max: usize, layout: Layout<'_>) -> String {
-    if instances.is_empty() {
+/// The table of a property, then the instances that fit no cell, and then the command of each violation.
+fn rows(property: &PropertyExtent, layout: Layout<'_>) -> String {
+    let PropertyExtent { holds, holds_together, violated, undecided, .. } = property;
+    let [(holds_label, _), (violated_label, _), (undecided_label, _)] = COLUMNS;
+    let mut lines = String::new();
+
+    // Instances that differ in several settings are many, and the table has the smaller ones.
+    let (open_together, open_alone): (Vec<_>, Vec<_>) = undecided.iter().partition(|it| it.is_combination);
+    let mut listed =
+        vec![(paint(GOOD, holds_label), Vec::from_iter(holds)), (paint(DOUBTFUL, undecided_label), open_alone)];
+    if layout.is_full() || holds.is_empty() {
+        listed[0].1.extend(holds_together.iter().take(if layout.is_full() { usize::MAX } else { TOGETHER_MAX }));
+    }
+    if layout.is_full() {
+        listed[1].1.extend(open_together);
+    }
+    let listed_count: usize = listed.iter().map(|(_, instances)| instances.len()).sum();
+
+    for (label, instances) in listed {
+        for instance in instances.into_iter().filter(|instance| instance.cell.is_none()) {
+            let _ = writeln!(lines, "  {label} {}", visible(&instance.difference));
+        }
+    }
+    let hidden_count = holds.len() + holds_together.len() + undecided.len() - listed_count;
+    if hidden_count > 0 {
+        let hidden = counted(hidden_count as u64, "combination");
+        let _ = writeln!(lines, "  {}", paint(FAINT, format!("--verbose adds {hidden} of several settings")));
+    }
+
+    for GrownInstance { difference, command, .. } in violated {
+        let _ = writeln!(lines, "  {} {}:\n    {command}", paint(BAD, violated_label), visible(difference));
+    }
+
+    let table = table([holds, violated, undecided]);
+    if table.is_empty() || lines.is_empty() { table + &lines } else { format!("{table}\n{lines}") }
+}
+
+/// A row for each setting of the instances, which are indexed like [`COLUMNS`]. Empty columns are left out.
+fn table(instances: [&Vec<GrownInstance>; 3]) -> String {
+    let mut values_by_setting: IndexMap<&str, [Vec<&str>; 3]> = IndexMap::new();
+    for (column_ix, instances) in instances.into_iter().enumerate() {
+        for (setting, value) in instances.iter().filter_map(|instance| instance.cell.as_ref()) {
+            values_by_setting.entry(setting).or_default()[column_ix].push(value);
+        }
+    }
+    if values_by_setting.is_empty() {
         return String::new();
     }
+    values_by_setting.sort_keys();
 
-    let shown = instances.iter().take(if layout.is_full() { usize::MAX } else { count_max });
-    let mut parts = Vec::from_iter(shown.map(|instance| format!("{};", visible(&instance.difference))));
-    if parts.len() < instances.len() {
-        parts.push(format!("{} more (--verbose)", instances.len() - parts.len()));
+    let settings = values_by_setting.keys().map(|setting| visible(setting).into_owned());
+    let mut columns = vec![("setting", anstyle::Style::new(), Vec::from_iter(settings))];
+    for (column_ix, (title, style)) in COLUMNS.into_iter().enumerate() {
+        let cells = values_by_setting.values().map(|values| visible(&values[column_ix].join(", ")).into_owned());
+        columns.push((title, style, cells.collect()));
     }
+    columns.retain(|(_, _, cells)| cells.iter().any(|cell| !cell.is_empty()));
 
-    let lines = wrap(parts.iter().map(String::as_str), [layout.width.saturating_sub(MARGIN); 2]);
-    format!("  {label} {}\n", lines.join(&format!("\n{:MARGIN$}", "")).trim_end_matches(';'))
+    let mut lines = vec![String::new(); values_by_setting.len() + 1];
+    for (ix, (title, style, cells)) in columns.iter().enumerate() {
+        let is_last = ix + 1 == columns.len();
+        let width = cells.iter().map(|cell| width_of(cell)).fold(title.len(), usize::max);
+        let cells = cells.iter().map(|cell| if cell.is_empty() { ("-", FAINT) } else { (cell.as_str(), *style) });
+
+        for (line, (text, style)) in lines.iter_mut().zip([(*title, FAINT)].into_iter().chain(cells)) {
+            let text = if is_last { text.to_owned() } else { padded(text, width) };
+            let _ = write!(line, "  {}", paint(style, text));
+        }
+    }
+    lines.join("\n") + "\n"
 }
 
 pub(crate) fn as_json(account: &GrowthAccount, catalogue: &[&dyn Entry]) -> String {

@@ -70,7 +70,7 @@ pub(crate) use terminal::detail::Layout;
 pub use terminal::detail::{Detail, counterexample};
 pub(crate) use terminal::failures::failure_report;
 #[cfg(feature = "commands")]
-pub(crate) use terminal::failures::{FailureLog, failure_reports};
+pub(crate) use terminal::failures::{FailureLog, failure_reports, next_line};
 pub(crate) use terminal::single::{Runs, single_report};
 pub use terminal::table::Table;
 pub(crate) use terminal::table::{status_word, total_line};

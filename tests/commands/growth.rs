@@ -176,7 +176,7 @@ fn a_growth_that_runs_out_of_work_is_the_same_with_any_threads() {
 fn a_violation_comes_with_its_command() {
     let (exit, out, _) = check("post --property few-repeats --grow");
     assert_eq!(exit, Exit::Differs);
-    assert!(out.contains("violated with  2 duplicated messages\n"), "{out}");
+    assert!(out.contains("violated with 2 duplicated messages:\n"), "{out}");
 
     for command in out.lines().filter_map(|line| line.trim().strip_prefix("quorate check ")) {
         assert_eq!(check(command).0, Exit::Differs, "{command}");
@@ -187,13 +187,38 @@ fn a_violation_comes_with_its_command() {
 fn a_growth_passes_a_count_that_the_protocol_refuses() {
     let (exit, out, _) = check("post -p letters=3 --property calm --grow=2");
     assert_eq!(exit, Exit::Expected, "{out}");
-    assert!(out.contains("letters = 5") && !out.contains("letters = 4"), "{out}");
+    assert_eq!(row(&out, "letters"), ["letters", "5"], "{out}");
+}
+
+/// The cells of the row that begins with this one.
+fn row<'t>(text: &'t str, first: &str) -> Vec<&'t str> {
+    let mut rows = text.lines().map(|line| Vec::from_iter(line.split("  ").map(str::trim).filter(|it| !it.is_empty())));
+    rows.find(|cells| cells.first() == Some(&first)).unwrap_or_default()
+}
+
+#[test]
+fn the_table_has_a_row_for_each_setting_and_leaves_combinations_to_verbose() {
+    let (_, out, _) = check("post --property few-starts --grow");
+    assert_eq!(row(&out, "setting"), ["setting", "holds with", "violated with"], "{out}");
+    assert_eq!(row(&out, "crashes of reader"), ["crashes of reader", "-", "2"], "{out}");
+    assert!(out.contains("--verbose adds") && !out.contains("holds with letters"), "{out}");
+
+    assert!(check("post --property few-starts --grow --verbose").1.contains("holds with letters = "));
+}
+
+#[test]
+fn duplicates_on_a_duplicating_network_that_holds_are_not_undecided() {
+    let grown = report("post --network duplicating --property arrives --grow=6 --work 1");
+    let undecided = grown["properties"][0]["undecided"].as_array().unwrap();
+
+    assert!(!undecided.is_empty());
+    assert!(undecided.iter().all(|it| !it["difference"].as_str().unwrap().contains("duplicated")), "{undecided:?}");
 }
 
 #[test]
 fn a_violated_instance_is_grown_from_below() {
     let (_, out, _) = check("post --loss 3 -p letters=2 --property arrives --grow");
-    assert!(out.contains("violated with  letters = 1 and a lost message\n"), "{out}");
+    assert!(out.contains("violated with letters = 1 and a lost message:\n"), "{out}");
     assert!(out.contains("result: arrives is violated in the given instance"), "{out}");
 }
 

@@ -8,13 +8,14 @@ from typing import Any
 
 from .designs import DEVIATION, Design
 from .judge import ANY_VERDICT, TESTED, Claim
-from .requests import GIVEN, NOUNS, Budget, Request
+from .requests import GIVEN, NETWORKS, NOUNS, Budget, Request
 
 Json = dict[str, Any]
 
 GROWTH_ROWS = {"holds": TESTED, "holds_together": TESTED, "violated": "violated", "undecided": None}
-GROWTH_LABELS = {"holds with": TESTED, "in combination": TESTED, "violated with": "violated", "undecided with": None}
-GROWTH_ROW = rf"^  ({'|'.join(GROWTH_LABELS)}) +(.+)(?:\n +(quorate .*))?"
+GROWTH_LABELS = {"holds with": TESTED, "violated with": "violated", "undecided with": None}
+GROWTH_LINE = rf"^  ({'|'.join(GROWTH_LABELS)}) (.+?)(?::\n +(quorate .*))?$"
+GROWTH_TABLE = r"^  setting  .*\n(?:  .*\n)+"
 FAULTS_IN_A_CRASH = ("lost_saves", "torn_saves", "power_failures")
 NO_FAULTS = dict.fromkeys(["loss", "duplicates", "crashes"], Budget(0))
 LASTING = {
@@ -48,16 +49,36 @@ def of_growth(growth: Json, given: Request) -> Iterator[Claim]:
 
 def of_growth_text(text: str, given: Request) -> Iterator[Claim]:
     """The text of `check --grow --verbose`, with its last line."""
-    # A long row continues in the next line, after a semicolon.
-    text = re.sub(r";\n {17}", "; ", text)
-
-    for names, rows in re.findall(r"^(\S.*)\n((?:  .*\n)+)", text, re.M):
-        for label, instances, command in re.findall(GROWTH_ROW, rows, re.M):
-            for name, words in product(names.split(", "), instances.split("; ")):
-                yield replace(_in_growth(name, GROWTH_LABELS[label], words, given), command=command or None)
+    for names, rows in re.findall(r"^(\S.*)\n((?:  .*\n|\n(?=  ))+)", text, re.M):
+        for name, (label, words, command) in product(names.split(", "), _listed_instances(rows)):
+            yield replace(_in_growth(name, GROWTH_LABELS[label], words, given), command=command or None)
 
     if result := re.search(r"^result: (\S+) is violated with ([^;\n]+)", text, re.M):
         yield _in_growth(result[1], "violated", result[2], given)
+
+
+def _listed_instances(rows: str) -> list[tuple[str, str, str]]:
+    """The label, the words and the command of each instance in the table of a growth, and in the lines below it."""
+    listed = re.findall(GROWTH_LINE, rows, re.M)
+    for table in re.findall(GROWTH_TABLE, rows, re.M):
+        (_, *labels), *settings = (re.split(r"  +", line.strip()) for line in table.splitlines())
+        for setting, *cells in settings:
+            for label, cell in zip(labels, cells, strict=True):
+                listed += [(label, _in_words(setting, value), "") for value in cell.split(", ") if value != "-"]
+    return listed
+
+
+def _in_words(setting: str, value: str) -> str:
+    """`crashes of server` and `1` are `a crash of server`."""
+    plural, of, roles = setting.partition(" of ")
+    if setting == "network":
+        return next(words for words in NETWORKS if value in words)
+    if not any(re.fullmatch(noun, plural) for noun in NOUNS.values()):
+        return f"{setting} = {value}"
+
+    singular = "crash" if plural == "crashes" else plural.removesuffix("s")
+    amounts = {"0": f"no {singular}", "1": f"{'an' if singular[0] in 'aeiou' else 'a'} {singular}"}
+    return amounts.get(value, f"{value} {plural}") + of + roles
 
 
 def of_grown_spec(report: Json, given: Request) -> Iterator[Claim]:

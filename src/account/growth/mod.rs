@@ -1,12 +1,6 @@
-//! What does a report say about a growth? Properties with the same extent share a few rows:
-//!
-//! ```text
-//! mutual-exclusion
-//!   holds with     clients = 4; a lost message
-//!   in combination clients = 3 and a lost message
-//!   violated with  a crash of master
-//!   undecided with clients = 5; a partition
-//! ```
+//! What does a report say about a growth? For each property it has the largest instances that hold, and the smallest that
+//! are violated or undecided. Say that `mutual-exclusion` holds with `clients = 4`, and with `clients = 3 and a lost message`.
+//! It is violated with `a crash of master`, and undecided with `clients = 5`.
 //!
 //! Each instance is named by how it differs from the given one. The serialised form is that of `--output json`.
 
@@ -77,6 +71,12 @@ enum GivenVerdict {
 #[derive(Clone, Debug, Serialize)]
 pub(crate) struct GrownInstance {
     pub(crate) difference: String,
+    /// The name and the value of its setting, if they say all that `difference` does.
+    #[serde(skip)]
+    pub(crate) cell: Option<(String, String)>,
+    /// Whether it differs in several settings.
+    #[serde(skip)]
+    pub(crate) is_combination: bool,
     instance: Instance,
     /// The command that checks the property there.
     pub(crate) command: String,
@@ -218,13 +218,19 @@ impl GrownInstance {
         };
 
         let mut difference = difference(growth, candidate);
+        let settings = growth.settings(candidate, 0);
+        let is_combination = settings.len() > 1;
+        let mut cell = <[_; 1]>::try_from(settings).ok().and_then(|[only]| only.cell);
         if candidate.has_relaxed_proof(property) && candidate.changes.is_empty() {
+            cell = None;
             difference += " (so with any loss, duplicates, pauses and partitions)";
         }
 
         let options = ModelOptions::of(&check, origin.entry);
         Some(Self {
             difference,
+            cell,
+            is_combination,
             instance: check.instance.to_instance(),
             command: options.command(program::target(origin.entry), &[property.to_owned()]),
             options,

@@ -1,5 +1,5 @@
 //! The three sizes of help for `check`: `-h` has the options of a first week on one screen, `--help` has a row for each
-//! option, and `help check` has all details.
+//! option, and `help check` has all details. The two longer ones begin with the options that most checks need.
 
 use clap::{Arg, ArgAction, Command};
 
@@ -20,6 +20,10 @@ const COMMON: [(&str, &str); 11] = [
     ("--verbose", "Show every property, check and change of state"),
 ];
 
+/// The options with which the longer helps begin, by their long names.
+const FIRST: [&str; 10] =
+    ["param", "crashes", "loss", "deviation", "property", "name", "max-time", "watch", "grow", "against"];
+
 const EXAMPLES: [(&str, &str); 4] = [
     ("", "all specs of the project"),
     ("model.py --crashes 1", "a model in Python, with one crash"),
@@ -37,8 +41,17 @@ pub(crate) fn with_short_help(check: Command) -> Command {
     let examples = format!("{header}Examples:{header:#}{examples}");
     let short = format!("{header}Options:{header:#}{options}\n\n{examples}\n\n`--help` lists all options.");
     let help = Arg::new("help").short('h').long("help").action(ArgAction::Help).help("Print help; `-h` is shorter");
-    let check = check.disable_help_flag(true).arg(help);
+    let check = check.disable_help_flag(true).arg(help).mut_args(first_if_common);
     check.mut_args(|arg| arg.hide_short_help(true)).after_help(short).after_long_help(examples)
+}
+
+/// Moves an option of [`FIRST`] out of its group. clap prints the options without a heading before all groups.
+fn first_if_common(arg: Arg) -> Arg {
+    match FIRST.iter().position(|long| arg.get_long() == Some(long)) {
+        Some(position) => arg.help_heading(None).display_order(position),
+        None if arg.get_help_heading().is_none() => arg.display_order(usize::MAX),
+        None => arg,
+    }
 }
 
 /// Makes `--help` of a command from [`with_short_help`] print a row for each option. That is clap's short layout.

@@ -1,6 +1,7 @@
 //! Writes each failure when its check ends, so that a killed run loses none.
 //!
-//! The report starts with the worst failure, so it waits for all checks. It writes the same files again.
+//! The report starts with the worst failure, so it waits for all checks. It writes the same files again, and only it prints
+//! the steps of a run. Until then the log has the reason, and the command that opens the run.
 
 use std::time::Duration;
 
@@ -55,7 +56,7 @@ impl<'r> EarlyFailures<'r> {
         }
     }
 
-    /// Prints a violation whose check is still shortening and explaining it. The report may have a shorter run.
+    /// Logs a violation whose check is still shortening and explaining it. The report may have a shorter run.
     pub(crate) fn show_violation(&mut self, checked: &CheckResult, streams: &mut Streams<'_>) {
         self.log(streams);
         self.waiting.push(checked.clone());

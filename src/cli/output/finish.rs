@@ -206,7 +206,9 @@ impl Report<'_> {
         let closing = single.and_then(|one| one.headline.as_ref()).map(report::closing_line).unwrap_or_default();
         // The report of a single check has it in its heading.
         let code = report::origin::line(account.origins.values().filter(|_| single.is_none()));
-        format!("{code}{story}{text}{statistics}{closing}")
+        let next = single.and_then(|one| report::next_line(one.result, layout));
+        let next = next.map(|line| format!("\n{line}")).unwrap_or_default();
+        format!("{code}{story}{text}{statistics}{next}{closing}")
     }
 
     /// The lines about the checks that could fail, if `checked` has no violation.

@@ -141,10 +141,12 @@ fn a_run_that_is_killed_has_written_a_failure_behind_an_unfinished_check() {
     let mut running =
         start(&project, &["check", "--threads=2", "--max-time=1m", "--artifacts=out", "--trace-dir=runs"]);
     let lines = BufReader::new(running.0.stderr.take().unwrap()).lines().map(Result::unwrap);
-    let log: String = lines.take_while(|line| !line.contains("again:")).collect();
+    let mut log = String::new();
+    let opened = lines.inspect(|line| log += line).find_map(|line| Some(line.split_once(" explore ")?.1.to_owned()));
     running.0.kill().unwrap();
     assert_eq!(running.0.wait().unwrap().code(), None, "{log}");
-    assert!(log.contains("counters: red") && log.contains("is violated after"), "{log}");
+    assert!(log.contains("counters: red") && log.contains("violated"), "{log}");
+    assert_eq!(project.run(&["replay", &opened.unwrap()]).exit, Exit::Expected);
     for folder in ["out", "runs"] {
         let mut files = project.path(folder).read_dir().unwrap().map(|file| file.unwrap().path());
         let trace = files.find(|file| file.extension().unwrap() == "json").unwrap();

@@ -3,15 +3,12 @@
 use super::detail::Layout;
 use super::table::status_word;
 use crate::account::undecided;
-use crate::account::{Account, OUT_OF_TIME, clear, error_text, failing_traces};
-use crate::cluster::HANDLERS_BEHAVE;
+use crate::account::{Account, OUT_OF_TIME, again_command, clear, error_text, failing_traces, next_command};
+use crate::cluster::{HANDLERS_BEHAVE, find_entry};
 use crate::exit::Exit;
-use crate::program;
 use crate::report::style::{BAD, DOUBTFUL, FAINT, STRONG, paint};
 use crate::run::{CheckConclusion, CheckOutcome, CheckResult, Failure};
-use crate::spec::Size;
 use crate::text::numbers::counted;
-use crate::text::shell::shell_word;
 use crate::text::visible::visible;
 use crate::trace::Trace;
 
@@ -29,17 +26,19 @@ pub(crate) fn failure_reports(account: &Account<'_>, layout: Layout<'_>) -> Vec<
     reports
 }
 
-/// The failures of a run that is in progress, in the order in which their checks end.
+/// The failures of a run that is in progress, in the order in which their checks end. Only the report has their runs.
 #[cfg(feature = "commands")]
 #[derive(Default)]
 pub(crate) struct FailureLog {
     /// The violations that it has printed.
     shown: Vec<Trace>,
+    /// The headings of their checks. A check may come twice: with its violation, and when it ends.
+    headings: Vec<String>,
 }
 
 #[cfg(feature = "commands")]
 impl FailureLog {
-    /// The report of a check without the runs that the log has already. One line, if it has them all.
+    /// Why a check fails, and the commands that open its new runs. One line, if the log has them all.
     pub(crate) fn entry(&mut self, mut checked: CheckResult, layout: Layout<'_>) -> String {
         // A check that has failed may get another turn, which decides its other properties.
         if checked.exit_of_verdicts() == Exit::Differs
@@ -48,16 +47,31 @@ impl FailureLog {
             outcome.failures.retain(|failure| !matches!(failure, Failure::Undecided { .. }));
         }
 
+        let heading = heading(&checked);
         let (repeated, new): (Vec<_>, Vec<_>) =
             failing_traces(&checked).into_iter().partition(|trace| self.has(&checked, trace));
+        if new.is_empty() && self.headings.contains(&heading) {
+            return String::new();
+        }
+        self.headings.push(heading.clone());
+
         if new.is_empty() && !repeated.is_empty() {
             let names = Vec::from_iter(repeated.iter().map(|trace| trace.property.as_str()));
-            return format!("{}  as above: {}\n", heading(&checked).trim_end(), names.join(", "));
+            return format!("{}  as above: {}\n", heading.trim_end(), names.join(", "));
         }
 
-        let text = report(&checked, layout, &|trace| new.contains(&trace));
-        self.shown.extend(new.into_iter().cloned());
-        format!("{}\n", text.trim_start())
+        let why = match &checked.conclusion {
+            CheckConclusion::Searched(outcome) => reasons(outcome, layout),
+            _ => format!("  {}\n", error_text(&checked)),
+        };
+        let mut text = heading + &why;
+        for trace in new {
+            let finding = crate::account::Finding::of(trace, layout.catalogue);
+            let command = finding.open_command(|code| layout.short_name(code));
+            text.extend(command.map(|command| format!("  {} {command}\n", paint(FAINT, "open:"))));
+            self.shown.push(trace.clone());
+        }
+        text
     }
 
     /// Whether an earlier run stands for this one. Each check of programs runs other code, so none does there.
@@ -89,7 +103,8 @@ fn report(checked: &CheckResult, layout: Layout<'_>, is_shown: &dyn Fn(&Trace) -
             let stories = layout.indented().stories(&traces, checked.check.limits.time);
             let stories: String = stories.iter().map(|story| format!("\n{}", indented(story))).collect();
             let reasons = reasons(outcome, layout) + &super::census::after_limit(checked);
-            format!("\n{}{reasons}{}{stories}{}", heading(checked), origin(checked, outcome), again(checked))
+            let next = next_line(checked, layout).map_or_else(|| again(checked), |line| format!("\n  {line}"));
+            format!("\n{}{reasons}{}{stories}{next}", heading(checked), origin(checked, outcome))
         }
     }
 }
@@ -143,18 +158,14 @@ fn origin(checked: &CheckResult, outcome: &CheckOutcome) -> String {
 }
 
 fn again(checked: &CheckResult) -> String {
-    let Some((file, _)) = &checked.check.place else { return String::new() };
-    // A word that starts with a dash would be read as an option.
-    let file = shell_word(&if file.starts_with('-') { format!("./{file}") } else { file.clone() });
-    let gap = if checked.check.name.starts_with('-') { '=' } else { ' ' };
-    let name = shell_word(&checked.check.name);
-    let size = match checked.check.size {
-        Size::Small => String::new(),
-        Size::Standard | Size::Stress => format!(" --size {}", checked.check.size.word()),
-    };
-    let properties: String =
-        checked.check.selected.iter().map(|it| format!(" --property {}", shell_word(it))).collect();
-    format!("\n  {} {} check {file}{size} --name{gap}{name}{properties}\n", paint(FAINT, "again:"), program::name())
+    let command = again_command(&checked.check);
+    command.map(|command| format!("\n  {} {command}\n", paint(FAINT, "again:"))).unwrap_or_default()
+}
+
+/// The line with the command to try after an undecided check.
+pub(crate) fn next_line(checked: &CheckResult, layout: Layout<'_>) -> Option<String> {
+    let command = next_command(checked, find_entry(layout.catalogue, &checked.check.instance.protocol))?;
+    Some(format!("{} {command}\n", paint(FAINT, "next:")))
 }
 
 fn indented(text: &str) -> String {

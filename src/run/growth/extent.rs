@@ -37,6 +37,8 @@ impl<'g> Extent<'g> {
         let holding = all.iter().copied().filter(|it| is_tested(growth, it, property));
         let alone = holding.clone().filter(|it| growth.differences(it, origin_ixs.start).len() <= 1);
         let open = all.iter().copied().filter(|it| it.is_asked() && it.knowledge(property) == Knowledge::Open);
+        let open = Vec::from_iter(open.filter(|it| !is_covered(it, &all, property)));
+        let open = open.iter().copied();
 
         let mut extent = Self {
             largest: extremes(holding, &|one, other| exceeds(one, other, property)),
@@ -58,6 +60,12 @@ impl<'g> Extent<'g> {
 pub(super) fn is_tested(growth: &Growth<'_>, candidate: &Candidate, property: &str) -> bool {
     let Knowledge::Holds { source, .. } = candidate.knowledge(property) else { return false };
     !candidate.record.is_idle && !growth.candidates[source].is_vacuous(property)
+}
+
+/// Whether a candidate only adds duplicates to a duplicating network on which one of the `others` has a proof.
+fn is_covered(candidate: &Candidate, others: &[&Candidate], property: &str) -> bool {
+    let plain = candidate.point.without_idle_duplicates();
+    plain != candidate.point && others.iter().any(|other| other.proves(property, &plain))
 }
 
 /// Whether a candidate has the crash of one role, was never searched, and one of the `others` has that of any role instead.

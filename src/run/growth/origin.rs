@@ -4,7 +4,7 @@
 //! for the given command with `-p clients=3` and one crash. Suppose that the model allows `clients - 1` lost messages. The
 //! second one then follows from the parameter, and is not named.
 
-use super::point::Point;
+use super::point::{Difference, Point};
 use crate::cluster::{Entry, HANDLERS_BEHAVE};
 use crate::engine::Method;
 use crate::model::{Parameter, Reductions};
@@ -106,7 +106,7 @@ impl<'a> Reference<'a> {
 
     /// What must be added to this request to get an instance with this point. Without the instance, the point is a guess,
     /// and so is the result.
-    pub(super) fn differences(&self, point: &Point, instance: Option<&Resolved>) -> Vec<String> {
+    pub(super) fn differences(&self, point: &Point, instance: Option<&Resolved>) -> Vec<Difference> {
         let usual = match instance {
             Some(instance) if point.values != self.point.values => self.point_with_parameters_of(instance),
             _ => self.point.clone(),

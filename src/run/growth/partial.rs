@@ -159,7 +159,8 @@ fn largest_holding<'g>(growth: &'g Growth<'_>, target: &Origin<'_>, property: &s
 }
 
 fn difference(candidate: &Candidate, target: &Origin<'_>) -> String {
-    listed(&Reference::of(target).differences(&candidate.point, candidate.instance.as_ref()))
+    let differences = Reference::of(target).differences(&candidate.point, candidate.instance.as_ref());
+    listed(&Vec::from_iter(differences.into_iter().map(|difference| difference.words)))
 }
 
 /// Some properties with their verb.

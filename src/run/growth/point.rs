@@ -13,10 +13,10 @@ use crate::system::StepKind;
 
 const UNLIMITED: u32 = u32::MAX;
 /// From the kindest to the hardest.
-const NETWORKS: [(NetworkKind, &str); 3] = [
-    (NetworkKind::Fifo, "a FIFO network"),
-    (NetworkKind::Unordered, "an unordered network"),
-    (NetworkKind::Duplicating, "a duplicating network"),
+const NETWORKS: [(NetworkKind, &str, &str); 3] = [
+    (NetworkKind::Fifo, "a", "FIFO"),
+    (NetworkKind::Unordered, "an", "unordered"),
+    (NetworkKind::Duplicating, "a", "duplicating"),
 ];
 
 /// All that steps can change in a request. Two candidates of one origin with the same key have the same request.
@@ -40,7 +40,16 @@ impl RequestKey {
 
 /// The index of a network in [`NETWORKS`].
 fn position_of(network: NetworkKind) -> usize {
-    NETWORKS.iter().take_while(|(kind, _)| *kind != network).count()
+    NETWORKS.iter().take_while(|(kind, ..)| *kind != network).count()
+}
+
+/// One setting in which an instance differs from another.
+#[derive(Clone, Debug)]
+pub(crate) struct Difference {
+    /// Such as `2 crashes of server`.
+    pub(crate) words: String,
+    /// The same for a table: `crashes of server`, and `2`. `None` if the words say more than that.
+    pub(crate) cell: Option<(String, String)>,
 }
 
 /// All that steps can change in an instance.
@@ -90,6 +99,17 @@ impl Point {
         Self { values: other.values.clone(), ..self.clone() }
     }
 
+    /// This point without a budget of duplicates that its network makes pointless.
+    pub(super) fn without_idle_duplicates(&self) -> Self {
+        let mut point = self.clone();
+        for (fault, budget) in FAULTS.iter().zip(&mut point.budgets) {
+            if fault.step == Some(StepKind::Duplicate) && NETWORKS[self.network].0 == NetworkKind::Duplicating {
+                *budget = 0;
+            }
+        }
+        point
+    }
+
     /// Whether it has the options of `other`, and no smaller count, budget or network.
     pub(super) fn is_at_least(&self, other: &Self) -> bool {
         self.network >= other.network && self.has_faults_of(other) && self.has_counts_of(other)
@@ -126,7 +146,8 @@ impl Point {
     }
 
     pub(super) fn faults(&self) -> Vec<String> {
-        self.differences(&Self { budgets: [0; FAULTS.len()], ..self.clone() }, &[], None)
+        let differences = self.differences(&Self { budgets: [0; FAULTS.len()], ..self.clone() }, &[], None);
+        differences.into_iter().map(|difference| difference.words).collect()
     }
 
     /// What it has in the place of the settings of `base`, such as `clients = 3` and `2 crashes of server`.
@@ -138,10 +159,14 @@ impl Point {
         base: &Self,
         parameters: &[Parameter],
         environment: Option<&Environment>,
-    ) -> Vec<String> {
+    ) -> Vec<Difference> {
         let mut all = Vec::new();
         for (ix, parameter) in parameters.iter().enumerate().filter(|(ix, _)| self.values[*ix] != base.values[*ix]) {
-            all.push(format!("{} = {}", parameter.name, self.values[ix]));
+            let (name, value) = (parameter.name, &self.values[ix]);
+            all.push(Difference {
+                words: format!("{name} = {value}"),
+                cell: Some((name.to_owned(), value.to_string())),
+            });
         }
 
         for (ix, fault) in FAULTS.iter().enumerate() {
@@ -151,13 +176,19 @@ impl Point {
                 let of_roles = roles.map(|roles| format!(" of {}", roles.join(" or "))).unwrap_or_default();
                 let is_new = base.budgets[ix] == 0 && self.budgets[ix] > 0;
                 let option = environment.filter(|_| is_new).and_then(|it| option_of_unusual(*fault, it));
+
+                let budget = self.budgets[ix];
+                let value = if budget == UNLIMITED { "unlimited".to_owned() } else { budget.to_string() };
+                let cell = option.is_none().then(|| (format!("{}{of_roles}", fault.nouns[1]), value));
                 let option = option.map(|option| format!(" ({option})")).unwrap_or_default();
-                all.push(amount(self.budgets[ix], fault.nouns) + &of_roles + &option);
+                all.push(Difference { words: amount(budget, fault.nouns) + &of_roles + &option, cell });
             }
         }
 
         if self.network != base.network {
-            all.push(NETWORKS[self.network].1.to_owned());
+            let (_, article, kind) = NETWORKS[self.network];
+            let cell = Some(("network".to_owned(), kind.to_owned()));
+            all.push(Difference { words: format!("{article} {kind} network"), cell });
         }
         all
     }

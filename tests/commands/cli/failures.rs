@@ -148,8 +148,10 @@ fn the_step_summary_links_the_page_of_each_failure() {
 fn a_repeated_failure_has_one_card_one_page_and_one_run_in_the_log() {
     let project = Project::with_spec("failures-index", &checks("broken", 4, "holds"));
     // With further counterexamples to find, the log has every failure however quick the checks are.
-    let log = project.run(&["check", "--artifacts", "out", "--counterexamples", "1"]).err;
-    assert_eq!(log.matches("is violated after").count(), 1, "{log}");
+    let ran = project.run(&["check", "--artifacts", "out", "--counterexamples", "1"]);
+    let log = ran.err;
+    assert_eq!(log.matches("open: quorate explore").count(), 1, "{log}");
+    assert_eq!([&log, &ran.out].map(|text| text.matches("is violated after").count()), [0, 1], "{log}");
     assert_eq!(log.matches("as above: one-at-a-time\n").count(), 3, "{log}");
     assert!(!log.contains("undecided"), "{log}");
 
@@ -204,4 +206,36 @@ fn the_command_under_a_failure_runs_whatever_its_names_start_with() {
     let words: Vec<String> = words.map(|word| word.replace('\'', "")).collect();
     let again = project.run(&words.iter().map(String::as_str).collect::<Vec<_>>());
     assert!(again.exit == Exit::Differs && again.out.contains("1 check: 1 FAILED"), "{command}\n{}", again.err);
+}
+
+/// The words of the command after `next:`.
+fn next_words(text: &str) -> Vec<&str> {
+    let command = text.lines().find_map(|line| line.trim().strip_prefix("next: quorate "));
+    command.unwrap_or_else(|| panic!("no next command in {text}")).split(' ').collect()
+}
+
+#[test]
+fn the_next_commands_of_an_undecided_check_lead_to_its_verdict() {
+    let project = Project::with_spec("failures-next", "[[check]]\nname = 'cut'");
+    for (options, first_advice) in [
+        ("--max-states 1", "--max-states 10"),
+        ("--max-depth 1", "--max-depth 2"),
+        ("--search walks --max-states 50", "--search auto"),
+        ("--search reduced --property all-enter --fairness none", "--search full"),
+        ("--max-depth 1 --checkpoint kept", "--max-depth 2 --resume kept"),
+    ] {
+        for target in ["turnstile", "specs"].into_iter().filter(|it| *it != "specs" || !options.contains("fairness")) {
+            let _ = std::fs::remove_dir_all(project.folder.join("kept"));
+            let mut ran = project.run(&Vec::from_iter(["check", target].into_iter().chain(options.split(' '))));
+            assert!(next_words(&ran.out).join(" ").ends_with(first_advice), "{}", ran.out);
+
+            for _ in 0..4 {
+                if ran.exit == Exit::Undecided {
+                    ran = project.run(&next_words(&ran.out));
+                }
+            }
+            assert!(matches!(ran.exit, Exit::Expected | Exit::Differs), "{target} {options}: {}{}", ran.out, ran.err);
+            assert!(!ran.out.contains("next:"), "{}", ran.out);
+        }
+    }
 }

@@ -71,3 +71,17 @@ fn short_help_of_check_fits_a_screen_and_names_real_options() {
         assert!([' ', '\n', '['].iter().any(|end| long.contains(&format!(" {flag}{end}"))), "{flag}");
     }
 }
+
+#[test]
+fn the_long_helps_of_check_begin_with_the_common_options() {
+    let project = Project::new("flags-first");
+    for words in [["check", "--help"], ["help", "check"]] {
+        let help = project.run(&words).out;
+        let (first, _) = help.split_once("Selecting checks:").unwrap();
+        let flags = first.lines().filter(|line| line.starts_with("  -") || line.starts_with("      --"));
+        let flags = Vec::from_iter(flags);
+
+        assert!(flags[0].contains("--param") && flags.len() <= 14, "{first}");
+        assert!(["--property", "--watch"].iter().all(|flag| flags.iter().any(|line| line.contains(flag))), "{first}");
+    }
+}

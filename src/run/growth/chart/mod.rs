@@ -106,6 +106,11 @@ struct Frame<'a> {
 impl Growth<'_> {
     /// How a candidate differs from an origin of its protocol, such as `clients = 3` and `a crash`.
     pub(crate) fn differences(&self, candidate: &Candidate, origin_ix: usize) -> Vec<String> {
+        self.settings(candidate, origin_ix).into_iter().map(|difference| difference.words).collect()
+    }
+
+    /// The same [differences](Self::differences), also as names and values.
+    pub(crate) fn settings(&self, candidate: &Candidate, origin_ix: usize) -> Vec<super::point::Difference> {
         self.frames[origin_ix].reference.differences(&candidate.point, candidate.instance.as_ref())
     }
 
