@@ -35,6 +35,7 @@ mod client_files;
 mod commands;
 mod hardware;
 mod hints;
+mod history;
 #[cfg(feature = "cli")]
 mod launch;
 #[cfg(feature = "cli")]

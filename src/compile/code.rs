@@ -8,7 +8,7 @@ use super::cargo;
 use super::config::Configuration;
 use super::direct::{self, Built, Sources};
 use super::error::{BuildError, NeedsCargo};
-use super::package::{MANIFEST, Package};
+use super::package::{MANIFEST, Package, WITHOUT_ORIGINAL};
 use super::recipe::Recipe;
 use super::tools::{Tools, command_in};
 use crate::text::file_kind::is_rust;
@@ -75,9 +75,9 @@ impl Code {
         }
     }
 
-    /// Compiles what has changed.
-    pub(crate) fn build(&self, tools: &mut Tools<'_>) -> Result<Built, BuildError> {
-        let direct = self.build_directly(&self.path().to_string_lossy(), tools)?;
+    /// Compiles what has changed. A fork gets the copy of its original only if the command `needs_original`.
+    pub(crate) fn build(&self, needs_original: bool, tools: &mut Tools<'_>) -> Result<Built, BuildError> {
+        let direct = self.build_directly(&self.path().to_string_lossy(), needs_original, tools)?;
         let Self::Crate(package) = self else { return Ok(direct.expect("a file needs no cargo")) };
 
         let built = direct.or_else(|reason| {
@@ -90,13 +90,18 @@ impl Code {
 
     /// Compiles into the cache's folder for `key`. `None` for a crate that needs cargo.
     pub(crate) fn build_without_cargo(&self, key: &str, tools: &mut Tools<'_>) -> Result<Option<Built>, BuildError> {
-        Ok(self.build_directly(key, tools)?.ok())
+        Ok(self.build_directly(key, false, tools)?.ok())
     }
 
     /// The inner error is no failure: it says why the crate needs cargo.
-    fn build_directly(&self, key: &str, tools: &mut Tools<'_>) -> Result<Result<Built, NeedsCargo>, BuildError> {
+    fn build_directly(
+        &self,
+        key: &str,
+        needs_original: bool,
+        tools: &mut Tools<'_>,
+    ) -> Result<Result<Built, NeedsCargo>, BuildError> {
         let compiler;
-        let recipe = match self {
+        let mut recipe = match self {
             Self::Crate(package) => {
                 compiler = tools.compiler_version(&package.folder)?;
                 let host = compiler.lines().find_map(|line| line.strip_prefix("host: ")).unwrap_or_default();
@@ -113,9 +118,19 @@ impl Code {
             }
         };
 
+        // Each of the two programs has its own place in the cache, because commands for both may run at once.
+        let mut key = key.to_owned();
+        if matches!(self, Self::Crate(package) if package.has_optional_original()) {
+            if needs_original {
+                key += " with its original";
+            } else {
+                recipe.options.push(format!("--cfg={WITHOUT_ORIGINAL}"));
+            }
+        }
+
         let sources =
             Sources { recipe: &recipe, folder: self.folder(), likely: self.likely_sources(), compiler: &compiler };
-        let built = direct::build(&sources, key, tools)?;
+        let built = direct::build(&sources, &key, tools)?;
 
         // This comes after the build, so that a `main` with a slip gets the compiler's error.
         match self {

@@ -15,6 +15,8 @@ use crate::text::shell::shell_word;
 pub(super) const MANIFEST: &str = "Cargo.toml";
 pub(super) const MAIN: &str = "src/main.rs";
 pub(super) const LIBRARY_ROOT: &str = "src/lib.rs";
+/// The `cfg` with which a short fork leaves out the copy of its original.
+pub(super) const WITHOUT_ORIGINAL: &str = "without_original";
 const SOURCE_FOLDERS: [&str; 3] = ["src", "tests", "examples"];
 /// The package of the protocol library. Its binary is the running command.
 const OWN_PACKAGE: &str = "quorate-models";
@@ -82,6 +84,12 @@ impl Package {
     /// Whether an absolute path is among the sources of the crate, and not a model beside them.
     pub(crate) fn owns(&self, file: &Path) -> bool {
         SOURCE_FOLDERS.iter().any(|folder| file.starts_with(self.folder.join(folder)))
+    }
+
+    /// Whether it is a fork that can be built [without its original](WITHOUT_ORIGINAL).
+    pub(super) fn has_optional_original(&self) -> bool {
+        self.folder.join(find::ORIGINAL).is_file()
+            && std::fs::read_to_string(self.folder.join(MAIN)).is_ok_and(|main| main.contains(WITHOUT_ORIGINAL))
     }
 
     /// Whether the crate asks for quorate's feature `cli`.

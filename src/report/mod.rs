@@ -66,6 +66,8 @@ pub use mistakes::mistakes;
 pub(crate) use terminal::caveats::shared_caveats;
 #[cfg(feature = "commands")]
 pub(crate) use terminal::closing::closing_line;
+#[cfg(feature = "commands")]
+pub(crate) use terminal::code_file::{OWN_FOLDER, make_own_folder};
 pub(crate) use terminal::detail::Layout;
 pub use terminal::detail::{Detail, counterexample};
 pub(crate) use terminal::failures::failure_report;

@@ -47,6 +47,8 @@ pub(crate) use result::{
     CheckConclusion, CheckOutcome, CheckResult, Denial, Rank, Unsupported, by_importance, failures_of, is_proved,
     lockable_counts, remedy,
 };
+#[cfg(feature = "commands")]
+pub(crate) use runner::History;
 pub use runner::{Board, Job, Runner, share};
 pub(crate) use runner::{Claims, EventListener, Hurry, Live, RunEvent, checkpoints, locks};
 pub use search::RunOptions;

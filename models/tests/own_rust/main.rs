@@ -132,6 +132,18 @@ fn a_fork_that_does_not_compile_passes_no_command() {
 }
 
 #[test]
+fn the_original_of_a_fork_is_compiled_only_for_a_comparison() {
+    let home = Home::new();
+    home.run("quorate fork --short 2pc mine", 0, "");
+    let check = "cd mine && quorate check --name 'nothing fails'";
+    home.run(&format!("{check} --against library"), 0, "1 unchanged");
+
+    home.run("echo 'fn broken( {' >> mine/original/src/two_phase_commit.rs", 0, "");
+    home.run(check, 0, "as expected");
+    home.run(&format!("{check} --against library"), 2, "original/src/two_phase_commit.rs:");
+}
+
+#[test]
 fn a_crate_gets_its_own_names_and_the_library_the_others() {
     let home = Home::new();
     home.run("quorate new three-phase-commit && mv three-phase-commit mine", 0, "quorate check");

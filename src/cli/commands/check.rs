@@ -14,7 +14,7 @@ use crate::cli::output::{Outputs, artifacts};
 use crate::cli::progress::shown;
 use crate::cli::saved::timings;
 use crate::cli::shares::{Sharing, provenance};
-use crate::cli::{Session, Streams, workers};
+use crate::cli::{Session, Streams, history, workers};
 use crate::engine::{Paths, Verdict};
 use crate::exit::Exit;
 use crate::project::{CheckPlan, Error};
@@ -75,6 +75,13 @@ pub(super) fn check(session: &Session<'_>, args: &CheckArgs, streams: &mut Strea
         restrictions_of(check, selected.entry(check)).iter().for_each(|sentence| streams.note(sentence));
     }
     let mut jobs = Job::of_plan(&selected);
+    // The results of a share or of a base are not those that the user edits by.
+    let has_history = !is_ad_hoc && args.share.own.share.is_none() && args.followup.as_base.is_none();
+    if has_history {
+        let history = history::read(&session.folder);
+        jobs.iter_mut().for_each(|job| job.recall(&history));
+        runner = runner.quick_results_first();
+    }
     let folders = [args.search.checkpoint.as_ref(), args.search.resume.as_ref()];
     checkpoints::assign(session.workspace(), &mut jobs, folders, args.search.every, streams.err)?;
     let acquired = Acquired::new(session, &args.hardware, &mut runner, profile.memory_bytes, streams)?;
@@ -121,6 +128,9 @@ pub(super) fn check(session: &Session<'_>, args: &CheckArgs, streams: &mut Strea
         RunEvent::Note(_) => {}
     });
     keep_results(division, &selected, &searched);
+    if has_history {
+        history::update(&session.folder, &searched);
+    }
     let mut checked = Vec::from_iter(kept.into_iter().chain(searched));
     for checked in &mut checked {
         name_revealing_instances(checked, session.workspace());

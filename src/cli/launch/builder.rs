@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
+use crate::cli::args::{Cli, Command};
 use crate::cli::stamps::Stamps;
 use crate::cli::{Error, Session, Streams};
 use crate::compile::{BuildError, Built, Code, Tools};
@@ -24,6 +25,7 @@ pub(super) struct Compiled {
 pub(super) struct Builder<'a> {
     session: &'a Session<'a>,
     linked: Linked,
+    needs_original: bool,
     /// With `--watch`, it receives the sources of each program.
     stamps: Option<&'a Stamps>,
     /// By the path of their code.
@@ -31,8 +33,8 @@ pub(super) struct Builder<'a> {
 }
 
 impl<'a> Builder<'a> {
-    pub(super) fn new(session: &'a Session<'a>, linked: Linked, stamps: Option<&'a Stamps>) -> Self {
-        Self { session, linked, stamps, compiled: BTreeMap::new() }
+    pub(super) fn new(session: &'a Session<'a>, cli: &Cli, linked: Linked, stamps: Option<&'a Stamps>) -> Self {
+        Self { session, linked, needs_original: needs_original(cli), stamps, compiled: BTreeMap::new() }
     }
 
     pub(super) fn tools<'s>(&'s self, streams: &'s mut Streams<'_>) -> Tools<'s> {
@@ -47,7 +49,8 @@ impl<'a> Builder<'a> {
 
         // Before the build, so that an edit during it counts, and so does the edit that repairs it.
         self.follow(code.likely_sources());
-        let built = code.build(&mut self.tools(streams)).map_err(|error| self.not_loaded(code, &error))?;
+        let built =
+            code.build(self.needs_original, &mut self.tools(streams)).map_err(|error| self.not_loaded(code, &error))?;
         let protocols = built.protocols(&self.session.folder).map_err(|error| self.not_loaded(code, &error))?;
         self.follow(built.sources.clone());
 
@@ -82,6 +85,15 @@ impl<'a> Builder<'a> {
             Code::File(file) => shown(self.session, file),
         };
         Error::NotLoaded { model, reason: error.to_string().trim_end().to_owned(), place, is_cut: false }
+    }
+}
+
+/// Whether a command may compare a fork with its original. A merge runs the command of its shares again.
+fn needs_original(cli: &Cli) -> bool {
+    match &cli.command {
+        Some(Command::Check(args)) => args.followup.against.iter().any(|base| base.starts_with("library")),
+        Some(Command::Report(_)) => true,
+        _ => false,
     }
 }
 

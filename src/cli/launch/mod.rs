@@ -72,7 +72,7 @@ pub(super) fn run_elsewhere(
         return Some(request.watch(session, streams).unwrap_or_else(|error| streams.error(&error)));
     }
 
-    let mut builder = Builder::new(session, linked, None);
+    let mut builder = Builder::new(session, cli, linked, None);
     let parts = Router::new(session, cli, request.words, &mut builder, streams).parts();
     if parts.as_ref().is_ok_and(|parts| parts.iter().all(Part::is_plain)) {
         return None;
@@ -109,7 +109,7 @@ impl Request<'_> {
         stamps: Option<&Stamps>,
         streams: &mut Streams<'_>,
     ) -> Result<Exit, Error> {
-        let mut builder = Builder::new(session, self.linked, stamps);
+        let mut builder = Builder::new(session, self.cli, self.linked, stamps);
         let parts = Router::new(session, self.cli, self.words, &mut builder, streams).parts()?;
         let handovers = self.prepare(session, &parts, &mut builder, streams)?;
         streams.out.flush()?;

@@ -83,6 +83,7 @@ pub(crate) fn shown<'w, T>(
 fn line(board: &Board<'_>, width: usize, seconds: u64, turn: u64, grown_bytes: u64) -> Option<String> {
     let (done, total) = board.counts();
     board.with_live(|live| {
+        let (live, paused) = live.split_at(live.partition_point(|live| !live.is_paused));
         let first = live.first()?;
         let sum = |of: fn(&Live) -> u64| live.iter().map(of).sum::<u64>();
         let disk = match sum(|live| live.frontier.disk_bytes) {
@@ -93,11 +94,15 @@ fn line(board: &Board<'_>, width: usize, seconds: u64, turn: u64, grown_bytes: u
         let phase = first.phase.words();
         let memory = bytes(sum(|live| live.frontier.memory_bytes).max(grown_bytes));
         let numbers = match (first.activity(turn), first.phase) {
-            (Some(activity), _) => format!("{}, {seconds} s", described(activity)),
+            (Some(activity), _) => format!("{}, {seconds} s", described(activity, first)),
             (None, Phase::Search) => {
                 format!("full search: {distinct} distinct, {}/s, {}, {memory}{disk}", count(sum(rate)), position(first))
             }
             (None, Phase::MissedMessages) => format!("{phase}: {distinct} distinct, {}, {memory}", position(first)),
+            (None, Phase::Liveness) if first.frontier.expanded > 0 => {
+                let examined = count(first.frontier.expanded);
+                format!("{distinct} distinct, {phase}: {examined} examined, {memory}{disk}, {seconds} s")
+            }
             // These phases have no count that grows, so the time shows that the check is alive.
             (None, _) => format!("{distinct} distinct, {phase}, {memory}{disk}, {seconds} s"),
         };
@@ -108,7 +113,8 @@ fn line(board: &Board<'_>, width: usize, seconds: u64, turn: u64, grown_bytes: u
             None => numbers,
         };
         let others = if live.len() > 1 { format!(" and {} more", live.len() - 1) } else { String::new() };
-        let counter = if total > 1 { format!("[{done}/{total}] ") } else { String::new() };
+        let paused = if paused.is_empty() { String::new() } else { format!(", {} paused", paused.len()) };
+        let counter = if total > 1 { format!("[{done}/{total}{paused}] ") } else { String::new() };
         let room = width.saturating_sub(counter.len() + numbers.len() + others.len() + 4);
         let name = match width_of(&first.name) {
             long if long > room && room < 8 => String::new(),
@@ -133,7 +139,7 @@ fn with_partial(partial: &str, numbers: String, width: usize, turn: u64) -> Stri
     if width_of(&both) < width || turn.is_multiple_of(2) { both } else { numbers }
 }
 
-fn described(Activity { method, stage, statistics, queued }: &Activity) -> String {
+fn described(Activity { method, stage, statistics, queued }: &Activity, live: &Live) -> String {
     let search = method.word();
     let states = counted(statistics.distinct, "state");
     match stage {
@@ -142,7 +148,9 @@ fn described(Activity { method, stage, statistics, queued }: &Activity) -> Strin
         Stage::Learning => format!("{search} search: learning the steps of nodes"),
         Stage::Searching => format!("{search} search: {states}, {} queued", count(*queued)),
         Stage::Verifying => format!("{search} search: {states}, verifying symmetry"),
-        Stage::Liveness => format!("{search} search: {states}, checking liveness"),
+        Stage::Liveness => {
+            format!("{search} search: {states}, checking liveness: {}", counted(live.liveness_work, "step"))
+        }
     }
 }
 
@@ -294,6 +302,9 @@ mod tests {
             reported(&board, 120),
             "[0/2] paxos: three acceptors: 1,500 distinct, checking liveness, 1.0 MiB, 7 s"
         );
+        frontier.expanded = 600;
+        first.frontier(frontier);
+        assert!(reported(&board, 120).contains("1,500 distinct, checking liveness: 600 examined"));
         first.phase(Phase::Search);
         let second = board.watch(1, None);
         second.tick(&statistics, 1);
@@ -335,6 +346,18 @@ mod tests {
             "raft: five: reduced search: 20 states, verifying symmetry, 70 s"
         );
         assert_eq!(line(&board, 99, 80, 1, 0).unwrap(), "raft: five: walking: 90 steps, 80 s");
+    }
+
+    #[test]
+    fn the_liveness_of_a_reduction_counts_only_its_own_work() {
+        let jobs = [job("raft", "five")];
+        let board = Board::new(&jobs, Default::default());
+        let check = board.watch(0, None);
+        for (work, stage) in [(900, Stage::Searching), (20, Stage::Liveness), (3, Stage::Liveness)] {
+            check.worked(work);
+            check.activity(Activity { method: Method::Commuting, stage, statistics: Statistics::default(), queued: 0 });
+        }
+        assert!(reported(&board, 120).contains("checking liveness: 23 steps"));
     }
 
     #[test]

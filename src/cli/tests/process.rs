@@ -155,6 +155,18 @@ fn a_run_that_is_killed_has_written_a_failure_behind_an_unfinished_check() {
 }
 
 #[test]
+fn an_endless_check_holds_up_no_other_on_one_thread() {
+    let project = Project::new(&format!("{LONG}{RED}"));
+    let mut running = start(&project, &["check", "--threads=1", "--memory=2G"]);
+    let mut lines = BufReader::new(running.0.stderr.take().unwrap()).lines().map(Result::unwrap);
+
+    let first = lines.find(|line| line.contains("counters: red") || line.contains("UNDECIDED")).unwrap();
+    running.0.kill().unwrap();
+    assert!(first.contains("FAILED"), "{first}");
+    assert_eq!(running.0.wait().unwrap().code(), None, "the long check had ended");
+}
+
+#[test]
 fn a_run_that_is_killed_before_its_first_checkpoint_can_be_resumed() {
     let project = Project::new(GREEN);
     project.write("kept/counters.green.checkpoint/level-00000.tmp", "a par");

@@ -3,7 +3,7 @@
 pub(super) mod caveats;
 pub(super) mod census;
 pub(super) mod closing;
-mod code_file;
+pub(super) mod code_file;
 pub(super) mod detail;
 pub(super) mod failures;
 #[cfg(feature = "commands")]

@@ -1,6 +1,6 @@
 //! The progress of the checks that are running.
 
-use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicU64, AtomicUsize, Ordering};
 use std::sync::mpsc::{Receiver, Sender, channel};
 use std::time::{Duration, Instant};
 
@@ -9,9 +9,10 @@ use parking_lot::Mutex;
 use super::claims::Claims;
 use super::interrupt::Interrupt;
 use super::job::Job;
-use crate::engine::{Activity, Frontier, Phase, Progress, Statistics};
+use crate::engine::{Activity, Frontier, Phase, Progress, Stage, Statistics};
 use crate::run::result::CheckResult;
 use crate::running::{self, Call};
+use crate::sort::Arrange;
 use crate::spec::Expected;
 use crate::text::numbers::{counted, elapsed};
 use crate::text::visible::visible;
@@ -33,6 +34,9 @@ const ANNOUNCE_AFTER: Duration = Duration::from_secs(2);
 
 /// A counterexample that has replayed waits this long for its explanation. Then it is shown without one.
 const SHOW_AFTER: Duration = Duration::from_secs(1);
+
+/// How often a paused search looks whether it may continue.
+const PAUSE_STEP: Duration = Duration::from_millis(20);
 
 /// The status of the running searches.
 pub struct Board<'s> {
@@ -62,6 +66,10 @@ pub(crate) struct Live {
     /// Whether the copies of a message pile up in the full search.
     pub(crate) has_pile: bool,
     pub(crate) statistics: Statistics,
+    /// The work that the reductions have spent on deadlocks and liveness, in steps of the full search.
+    pub(crate) liveness_work: u64,
+    /// Whether it waits for other checks.
+    pub(crate) is_paused: bool,
     /// The last progress of each other search, and when it came.
     others: Vec<(Activity, Instant)>,
     /// When the full search last reported progress.
@@ -148,7 +156,7 @@ impl<'s> Board<'s> {
         }
         let is_interrupted = self.is_interrupted();
         self.with_live(|live| {
-            let stuck = live.iter_mut().filter_map(|live| {
+            let stuck = live.iter_mut().filter(|live| !live.is_paused || is_interrupted).filter_map(|live| {
                 if is_interrupted {
                     live.deadline = Some(live.deadline.map_or(now, |deadline| deadline.min(now)));
                 }
@@ -184,6 +192,17 @@ impl<'s> Board<'s> {
         })
     }
 
+    /// Makes a search wait at its next report of progress, or lets it continue. The paused ones are the last on the board.
+    pub(super) fn set_paused(&self, check_ix: usize, is_paused: bool) {
+        self.with_live(|all| {
+            for live in all.iter_mut().filter(|live| live.check_ix == check_ix) {
+                live.is_paused = is_paused;
+                live.heard = Instant::now();
+            }
+            all.arrange_by_key(|live| live.is_paused);
+        });
+    }
+
     /// The last progress that the search of a check reported.
     pub(super) fn last(&self, check_ix: usize) -> Option<Statistics> {
         self.with_live(|live| live.iter().find(|live| live.check_ix == check_ix).map(|live| live.statistics.clone()))
@@ -215,6 +234,8 @@ impl<'s> Board<'s> {
             partial: None,
             has_pile: false,
             statistics: Statistics::default(),
+            liveness_work: 0,
+            is_paused: false,
             others: Vec::new(),
             ticked: None,
             heard,
@@ -225,8 +246,14 @@ impl<'s> Board<'s> {
             replayed: None,
             show_from: None,
         };
-        self.with_live(|all| all.push(live));
-        Watcher { board: self, check_ix, alarms: Mutex::default() }
+        self.with_live(|all| all.insert(all.partition_point(|other| !other.is_paused), live));
+        Watcher {
+            board: self,
+            check_ix,
+            alarms: Mutex::default(),
+            last_work: AtomicU64::new(0),
+            paused_time: Mutex::default(),
+        }
     }
 
     /// The notes added since the last call.
@@ -261,9 +288,33 @@ pub(crate) struct Watcher<'b> {
     check_ix: usize,
     /// For each: the work that is left until a message is sent.
     alarms: Mutex<Vec<(u64, Sender<()>)>>,
+    /// The work that was reported last. A reduction reports it just before its activity.
+    last_work: AtomicU64,
+    paused_time: Mutex<Duration>,
 }
 
 impl Watcher<'_> {
+    /// How long the check has waited for others.
+    pub(super) fn paused_time(&self) -> Duration {
+        *self.paused_time.lock()
+    }
+
+    /// Returns once the check is not paused, or is interrupted.
+    fn wait_out_pause(&self) {
+        let is_paused = || self.with_live(|live| live.is_paused) == Some(true) && !self.board.is_interrupted();
+        if !is_paused() {
+            return;
+        }
+
+        // The other threads of the check wait for this lock, so the time counts once.
+        let mut paused_time = self.paused_time.lock();
+        let started = Instant::now();
+        while is_paused() {
+            std::thread::sleep(PAUSE_STEP);
+        }
+        *paused_time += started.elapsed();
+    }
+
     /// The result gets a message once the check has done this much work, unless the alarm is cancelled.
     pub(super) fn alarm_after(&self, work: u64) -> Receiver<()> {
         let (sender, receiver) = channel();
@@ -300,6 +351,7 @@ impl Watcher<'_> {
 
 impl Progress for Watcher<'_> {
     fn tick(&self, statistics: &Statistics, queued: u64) {
+        self.wait_out_pause();
         self.with_live(|live| {
             // Copying the widths at every level would be quadratic in the depth.
             if statistics.depth <= DEEP || live.heard.elapsed() >= DEEP_EVERY {
@@ -311,7 +363,11 @@ impl Progress for Watcher<'_> {
     }
 
     fn activity(&self, activity: Activity) {
+        self.wait_out_pause();
         self.with_live(|live| {
+            if activity.stage == Stage::Liveness {
+                live.liveness_work += self.last_work.swap(0, Ordering::Relaxed);
+            }
             live.heard = Instant::now();
             if live.ticked.is_none() {
                 live.statistics.clone_from(&activity.statistics);
@@ -324,6 +380,7 @@ impl Progress for Watcher<'_> {
     }
 
     fn worked(&self, work: u64) {
+        self.last_work.store(work, Ordering::Relaxed);
         let mut alarms = self.alarms.lock();
         for (left, _) in alarms.iter_mut() {
             *left = left.saturating_sub(work);
@@ -350,8 +407,12 @@ impl Progress for Watcher<'_> {
     }
 
     fn phase(&self, phase: Phase) {
-        self.board.with_live(|all| {
-            all.iter_mut().filter(|live| live.check_ix == self.check_ix).for_each(|live| live.phase = phase);
+        self.with_live(|live| {
+            live.phase = phase;
+            // From now on it counts the states of a pass over the graph.
+            if phase == Phase::Liveness {
+                live.frontier.expanded = 0;
+            }
         });
     }
 

@@ -1,5 +1,8 @@
 //! A check of a run, with what it needs to start.
 
+#[cfg(feature = "commands")]
+use super::history::History;
+use super::history::LastResult;
 use crate::cluster::Entry;
 use crate::engine::{Checkpoints, Limits};
 use crate::project::CheckPlan;
@@ -12,12 +15,13 @@ pub struct Job<'c> {
     pub(in crate::run) checkpoints: Option<Checkpoints>,
     /// The properties that were selected by name.
     pub(super) named: &'c [String],
+    pub(super) last: LastResult,
 }
 
 impl<'c> Job<'c> {
     /// A check of the protocol of `entry`.
     pub(crate) fn of(check: CheckRequest, entry: &'c dyn Entry) -> Self {
-        Self { check, entry, checkpoints: None, named: &[] }
+        Self { check, entry, checkpoints: None, named: &[], last: LastResult::default() }
     }
 
     /// A job for each check of a plan.
@@ -36,6 +40,12 @@ impl<'c> Job<'c> {
     #[must_use]
     pub fn checkpoints(self, checkpoints: Checkpoints) -> Self {
         Self { checkpoints: Some(checkpoints), ..self }
+    }
+
+    /// Takes the last result of its check, which decides how early it starts.
+    #[cfg(feature = "commands")]
+    pub(crate) fn recall(&mut self, history: &History) {
+        self.last = history.last(&self.check).unwrap_or_default();
     }
 
     /// The same job with other limits. If it is repeated, it resumes the checkpoint of its last turn.

@@ -4,6 +4,7 @@
 //! |---|---|
 //! | `settings`, `job` | the [`Runner`], and one check of its run |
 //! | `schedule`, `pool` | when each check gets how much time and memory; the threads |
+//! | `history` | which checks start first |
 //! | `board`, `claims`, `events` | the progress of the running checks, their proofs so far, and what the caller learns |
 //! | `partial` | the smaller instances beside a long check |
 //! | `interrupt`, `memory` | ending a run; its default memory limit |
@@ -14,6 +15,8 @@ mod board;
 pub(crate) mod checkpoints;
 mod claims;
 mod events;
+#[cfg_attr(not(feature = "commands"), allow(dead_code, reason = "only the command line keeps a history"))]
+mod history;
 mod interrupt;
 mod job;
 pub(crate) mod locks;
@@ -28,6 +31,8 @@ pub use self::board::Board;
 pub(crate) use self::board::Live;
 pub(crate) use self::claims::Claims;
 pub(crate) use self::events::{EventListener, RunEvent};
+#[cfg(feature = "commands")]
+pub(crate) use self::history::History;
 pub(crate) use self::interrupt::{Hurry, Interrupt};
 pub use self::job::Job;
 pub use self::settings::Runner;

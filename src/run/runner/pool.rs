@@ -1,6 +1,6 @@
-//! Runs the turns of a schedule, each on a thread, and abandons those that are stuck in a handler.
+//! Runs the turns of a schedule, each on a thread. It pauses those that hold up others, and abandons those that are stuck in a handler.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, VecDeque};
 use std::panic::{AssertUnwindSafe, catch_unwind, resume_unwind};
 use std::sync::mpsc::channel;
 use std::time::{Duration, Instant};
@@ -15,11 +15,59 @@ use crate::exit::Exit;
 use crate::memory::Usage;
 use crate::run::check::abandoned;
 use crate::run::result::{CheckConclusion, CheckResult};
+use crate::run::trial::WORK_UNIT;
 
 /// The interval between tick events.
 const TICK: Duration = Duration::from_millis(100);
 /// How long to wait for interrupted searches before printing a note.
 const PATIENCE: Duration = Duration::from_secs(1);
+
+/// A check runs for at least this long before it pauses for others.
+const BEFORE_PAUSE_MIN: Duration = Duration::from_secs(2);
+/// It also gets this much for each unit of work that it has needed the last time. That is enough on a slow machine too.
+const BEFORE_PAUSE_PER_UNIT: Duration = Duration::from_secs(3);
+
+/// The turns that have paused, and those that will.
+#[derive(Default)]
+struct Pauses {
+    /// By job: from when on its turn counts as long.
+    due: BTreeMap<usize, Instant>,
+    /// The jobs, in the order in which they continue.
+    paused: VecDeque<usize>,
+}
+
+impl Pauses {
+    /// Pauses the long turns for which other checks wait.
+    fn pause_long_turns(&mut self, schedule: &mut Schedule, board: &Board<'_>) {
+        let now = Instant::now();
+        while let Some(ix) = self.due.iter().find(|(_, due)| **due <= now).map(|(ix, _)| *ix)
+            && schedule.pause()
+        {
+            self.due.remove(&ix);
+            self.paused.push_back(ix);
+            board.set_paused(ix, true);
+        }
+    }
+
+    /// Gives the lanes that no waiting check has taken to the paused turns.
+    fn resume_in_free_lanes(&mut self, schedule: &mut Schedule, board: &Board<'_>) {
+        while schedule.has_free_lane()
+            && let Some(ix) = self.paused.pop_front()
+        {
+            schedule.resume();
+            board.set_paused(ix, false);
+        }
+    }
+
+    /// Forgets a turn that has ended. It may have ended before it noticed its pause, or at a signal.
+    fn forget(&mut self, job_ix: usize, schedule: &mut Schedule) {
+        self.due.remove(&job_ix);
+        if let Some(position) = self.paused.iter().position(|ix| *ix == job_ix) {
+            self.paused.remove(position);
+            schedule.resume();
+        }
+    }
+}
 
 #[derive(Clone, Copy)]
 pub(super) struct Pool<'a> {
@@ -27,6 +75,7 @@ pub(super) struct Pool<'a> {
     pub(super) board: &'a Board<'a>,
     pub(super) hurry: Option<&'a Hurry>,
     pub(super) deadline: Option<Instant>,
+    pub(super) may_pause: bool,
     pub(super) check: &'a (dyn Fn(&Turn) -> CheckResult + Sync),
 }
 
@@ -39,6 +88,7 @@ impl Pool<'_> {
         // Both are by job. A check that waits for another turn may never get one, so its last result is kept.
         let mut running = BTreeMap::new();
         let mut provisional = BTreeMap::new();
+        let mut pauses = Pauses::default();
         let mut has_abandoned = false;
         let mut asked_to_end = None;
         std::thread::scope(|scope| {
@@ -56,10 +106,12 @@ impl Pool<'_> {
 
                     let sender = sender.clone();
                     running.insert(turn.job_ix, turn);
+                    pauses.due.extend(self.start_of_pause(&turn).map(|due| (turn.job_ix, due)));
                     scope.spawn(move || {
                         drop(sender.send((turn.job_ix, catch_unwind(AssertUnwindSafe(|| self.take(&turn))))));
                     });
                 }
+                pauses.resume_in_free_lanes(&mut schedule, board);
                 if running.is_empty() {
                     break;
                 }
@@ -67,6 +119,7 @@ impl Pool<'_> {
                     let (checked, elapsed, lacked_memory) = taken.unwrap_or_else(|panic| resume_unwind(panic));
                     // An abandoned check may return after all.
                     let Some(turn) = running.remove(&ix) else { continue };
+                    pauses.forget(ix, &mut schedule);
                     let is_repeated = schedule.end(&turn, elapsed, lacked_memory);
                     if !provisional.get(&ix).is_some_and(has_failed) && (!is_repeated || has_failed(&checked)) {
                         results.announce(&checked);
@@ -80,12 +133,14 @@ impl Pool<'_> {
                     continue;
                 }
                 results.tick();
+                pauses.pause_long_turns(&mut schedule, board);
                 let is_asked = board.is_interrupted() && self.hurry.is_some();
                 if is_asked && asked_to_end.get_or_insert_with(Instant::now).elapsed() >= PATIENCE {
                     board.note_waiting();
                 }
                 for (ix, statistics, sentence) in self.overdue(&running) {
                     running.remove(&ix);
+                    pauses.forget(ix, &mut schedule);
                     schedule.close();
                     has_abandoned = true;
                     let Job { check, entry, .. } = &self.jobs[ix];
@@ -99,6 +154,18 @@ impl Pool<'_> {
             provisional.into_iter().for_each(|(ix, checked)| results.add(ix, checked));
             results.finish(has_abandoned)
         })
+    }
+
+    /// When a turn that starts now may pause. `None` if a pause could change its result: it would count against a limit on
+    /// time, and real programs have timeouts.
+    fn start_of_pause(self, turn: &Turn) -> Option<Instant> {
+        let job = &self.jobs[turn.job_ix];
+        if !self.may_pause || turn.limits.time.is_some() || job.check.programs.is_some() {
+            return None;
+        }
+
+        let expected = BEFORE_PAUSE_PER_UNIT.saturating_mul((job.last.work / WORK_UNIT).try_into().ok()?);
+        Instant::now().checked_add(expected.saturating_add(BEFORE_PAUSE_MIN))
     }
 
     fn time_left(self) -> Option<Duration> {

@@ -8,15 +8,21 @@
 //!   what is left, and finally what the others have not used.
 //!
 //! A check starts again in each turn, unless it has checkpoints. Suspending it would keep its memory from the others.
+//!
+//! Within a round, the [history](super::history) sets the order. A small check that turns out to be long can also *pause* after
+//! a few seconds, when it has little memory yet. It gives its lane to those that wait, and continues after them.
 
 use std::collections::BTreeSet;
 use std::time::Duration;
 
+use super::history::LastResult;
 use crate::engine::Limits;
 use crate::spec::Size;
 
 /// Checks run side by side only if each gets this much memory.
 const LANE_BYTES_MIN: u64 = 64 << 20;
+/// One check may pause for each such part of the memory.
+const PAUSED_BYTES: u64 = 256 << 20;
 /// A first turn is this fraction of an equal share, within these bounds.
 const FIRST_TURN_DIVISOR: u32 = 8;
 const FIRST_TURN_MIN: Duration = Duration::from_secs(1);
@@ -36,6 +42,9 @@ enum Round {
 struct Waiting {
     round: Round,
     is_alone: bool,
+    /// Those that failed the last time come first, and then the cheap ones.
+    has_not_failed: bool,
+    last_work: u64,
     job_ix: usize,
     /// The time that was not enough for it.
     spent: Duration,
@@ -101,6 +110,9 @@ pub(super) struct Schedule {
     memory_bytes: Option<u64>,
     queue: Queue,
     running_count: usize,
+    /// The paused turns do not count as running.
+    paused_count: usize,
+    has_paused_any: bool,
     /// That of the running turns.
     lane_count: usize,
 }
@@ -108,20 +120,36 @@ pub(super) struct Schedule {
 impl Schedule {
     /// At most `lanes_max` checks run at once, in `memory_bytes` together.
     pub(super) fn new(
-        checks: impl Iterator<Item = (Size, Limits)>,
+        checks: impl Iterator<Item = (Size, Limits, LastResult)>,
         lanes_max: usize,
         memory_bytes: Option<u64>,
     ) -> Self {
         let mut queue = Queue::default();
         let mut limits = Vec::new();
-        for (job_ix, (size, own)) in checks.enumerate() {
-            let is_alone = size != Size::Small;
-            queue.insert(Waiting { round: Round::Short, is_alone, job_ix, spent: Duration::ZERO, is_repeated: false });
+        for (job_ix, (size, own, last)) in checks.enumerate() {
+            queue.insert(Waiting {
+                round: Round::Short,
+                is_alone: size != Size::Small,
+                has_not_failed: !last.has_failed,
+                last_work: last.work,
+                job_ix,
+                spent: Duration::ZERO,
+                is_repeated: false,
+            });
             limits.push(own);
         }
 
         let lanes_max = (memory_bytes.unwrap_or(u64::MAX) / LANE_BYTES_MIN).clamp(1, lanes_max as u64) as usize;
-        Self { limits, lanes_max, memory_bytes, queue, running_count: 0, lane_count: 1 }
+        Self {
+            limits,
+            lanes_max,
+            memory_bytes,
+            queue,
+            running_count: 0,
+            paused_count: 0,
+            has_paused_any: false,
+            lane_count: 1,
+        }
     }
 
     /// The turn that can begin now. `left` is the rest of the total time.
@@ -130,9 +158,9 @@ impl Schedule {
         let waiting = *self.queue.ordered.first()?;
         let alone_count = self.queue.alone_count();
         let small_count = self.queue.ordered.len() - alone_count;
-        if self.running_count == 0 {
+        if self.running_count + self.paused_count == 0 {
             self.lane_count = if waiting.is_alone { 1 } else { self.lanes_max.min(small_count) };
-        } else if waiting.is_alone || self.running_count == self.lane_count {
+        } else if waiting.is_alone || !self.has_free_lane() {
             return None;
         }
 
@@ -172,6 +200,29 @@ impl Schedule {
         })
     }
 
+    pub(super) fn has_free_lane(&self) -> bool {
+        self.running_count < self.lane_count
+    }
+
+    /// Pauses a running turn, if a small check waits for its lane and the memory suffices. Returns whether it has.
+    pub(super) fn pause(&mut self) -> bool {
+        let is_lane_wanted = self.queue.ordered.first().is_some_and(|first| !first.is_alone) && !self.has_free_lane();
+        let has_room = (self.paused_count as u64) < self.memory_bytes.unwrap_or(u64::MAX) / PAUSED_BYTES;
+
+        if is_lane_wanted && has_room {
+            self.running_count -= 1;
+            self.paused_count += 1;
+            self.has_paused_any = true;
+        }
+        is_lane_wanted && has_room
+    }
+
+    /// Counts a paused turn as running again.
+    pub(super) fn resume(&mut self) {
+        self.paused_count -= 1;
+        self.running_count += 1;
+    }
+
     /// Ends a turn for good.
     pub(super) fn close(&mut self) {
         self.running_count -= 1;
@@ -181,7 +232,8 @@ impl Schedule {
     pub(super) fn end(&mut self, turn: &Turn, elapsed: Duration, lacked_memory: bool) -> bool {
         self.close();
         let mut waiting = turn.waiting;
-        waiting.is_alone |= lacked_memory && turn.lane_count > 1;
+        let may_have_shared_memory = turn.lane_count > 1 || self.has_paused_any;
+        waiting.is_alone |= lacked_memory && may_have_shared_memory;
         if let Some(spent) = turn.shortened.filter(|time| elapsed >= *time) {
             waiting.round = if waiting.round == Round::Short { Round::EqualShares } else { Round::Rest };
             waiting.spent = spent;
@@ -203,7 +255,11 @@ mod tests {
 
     /// Runs checks, each with its size, seconds and bytes, on a simulated clock. Returns which of them finish.
     fn finished(checks: &[(Size, u64, u64)], threads: usize, seconds: Option<u64>) -> Vec<bool> {
-        let mut schedule = Schedule::new(checks.iter().map(|it| (it.0, Limits::default())), threads, Some(MEMORY));
+        let mut schedule = Schedule::new(
+            checks.iter().map(|it| (it.0, Limits::default(), LastResult::default())),
+            threads,
+            Some(MEMORY),
+        );
         let mut finished = vec![false; checks.len()];
         let mut running = Vec::new();
         let mut now = Duration::ZERO;
@@ -231,6 +287,41 @@ mod tests {
         for threads in [1, 2, 256] {
             assert_eq!(finished(&checks, threads, None), [true, true, false, true, true]);
         }
+    }
+
+    /// A schedule of small checks with one lane. Each has whether it failed the last time, and its work.
+    fn in_one_lane(lasts: &[(bool, u64)]) -> Schedule {
+        let lasts = lasts.iter().map(|&(has_failed, work)| LastResult { has_failed, work });
+        Schedule::new(lasts.map(|last| (Size::Small, Limits::default(), last)), 1, Some(MEMORY))
+    }
+
+    #[test]
+    fn failed_checks_start_first_and_then_the_cheap_ones() {
+        let mut schedule = in_one_lane(&[(false, 9), (false, 2), (true, 50), (false, 0), (true, 7)]);
+        let mut order = Vec::new();
+        while let Some(turn) = schedule.next(None) {
+            order.push(turn.job_ix);
+            schedule.close();
+        }
+        assert_eq!(order, [4, 2, 3, 1, 0]);
+    }
+
+    #[test]
+    fn a_check_that_lacks_memory_beside_a_paused_one_runs_again_alone() {
+        let mut schedule = in_one_lane(&[(false, 0); 2]);
+        let long = schedule.next(None).unwrap();
+        assert!(schedule.pause());
+
+        let other = schedule.next(None).unwrap();
+        assert!(!schedule.pause(), "no check waits");
+        assert!(schedule.end(&other, Duration::ZERO, true));
+        assert!(schedule.next(None).is_none(), "the paused check still has its memory");
+
+        schedule.resume();
+        assert!(!schedule.end(&long, Duration::ZERO, false));
+        let again = schedule.next(None).unwrap();
+        assert_eq!(again.job_ix, other.job_ix);
+        assert!(!schedule.end(&again, Duration::ZERO, true));
     }
 
     #[test]

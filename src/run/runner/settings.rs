@@ -5,13 +5,14 @@ use std::time::{Duration, Instant};
 
 use super::board::Board;
 use super::events::EventListener;
+use super::history::LastResult;
 use super::interrupt::{Hurry, Interrupt};
 use super::job::Job;
 use super::memory::memory_share;
 use super::partial::with_partial_results;
 use super::pool::Pool;
 use super::schedule::{Schedule, Turn};
-use crate::engine::{Allowance, Limits, Method, Paths, Progress, StopWhen};
+use crate::engine::{Allowance, Decisions, Limits, Method, Paths, Progress, StopWhen};
 use crate::memory::{Ceiling, Usage};
 use crate::project::{CheckPlan, ModelOptions};
 use crate::run::check::{Check, Pass, Passes};
@@ -19,6 +20,7 @@ use crate::run::result::{CheckConclusion, CheckResult};
 use crate::run::search::{Hardware, RunOptions, Search};
 use crate::run::trial::{Division, Purpose, RunLimits, Trial};
 use crate::running;
+use crate::settle::Verdicts;
 use crate::spec::{CheckRequest, Profile};
 
 /// How checks are run. By default they use all cores and three quarters of the free memory, and trace violations.
@@ -38,6 +40,8 @@ pub struct Runner<'a> {
     interrupt: Interrupt<'a>,
     hurry: Option<&'a Hurry>,
     division: Division<'a>,
+    /// Whether the history of the checks sets their order, and a long one pauses for the others.
+    has_quick_first: bool,
 }
 
 impl Default for Runner<'_> {
@@ -55,6 +59,7 @@ impl Default for Runner<'_> {
             interrupt: Interrupt::default(),
             hurry: None,
             division: Division::Whole,
+            has_quick_first: false,
         }
     }
 }
@@ -131,6 +136,12 @@ impl<'a> Runner<'a> {
     #[cfg(feature = "explorer")]
     pub(crate) fn continuing(self, continues: bool) -> Self {
         self.with_pass(Pass::Continuing, continues)
+    }
+
+    /// Starts the checks in the order of their [history](super::history), and lets a long one pause for those that wait.
+    #[cfg(feature = "commands")]
+    pub(crate) fn quick_results_first(self) -> Self {
+        Self { has_quick_first: true, ..self }
     }
 
     /// Ends the run early once `flag` is set.
@@ -246,7 +257,11 @@ impl<'a> Runner<'a> {
     pub(crate) fn check_all(self, jobs: &[Job<'_>], listen: EventListener<'_>) -> Vec<CheckResult> {
         // Other machines take part in one search at a time.
         let lanes_max = if self.hardware.link.is_some() { 1 } else { self.options.threads };
-        let checks = jobs.iter().map(|job| (job.check.size, job.check.limits));
+        // Under a limit on the total time, another order would decide other checks. All get a short turn first anyway.
+        let has_quick_first = self.has_quick_first && self.deadline.is_none();
+        let last = |job: &Job<'_>| if has_quick_first { job.last } else { LastResult::default() };
+
+        let checks = jobs.iter().map(|job| (job.check.size, job.check.limits, last(job)));
         let schedule = Schedule::new(checks, lanes_max, self.memory_for(jobs));
         let board = &Board::new(jobs, self.interrupt);
         let check = |turn: &Turn| {
@@ -255,12 +270,31 @@ impl<'a> Runner<'a> {
             let watcher = board.watch(turn.job_ix, turn.patience);
             let run = || runner.check_with(&job, &watcher, &|checked| watcher.keep_violation(checked));
 
-            if self.passes.has(Pass::PartialResults) && self.work_as_base.is_none() {
+            let mut checked = if self.passes.has(Pass::PartialResults) && self.work_as_base.is_none() {
                 with_partial_results(&job, &watcher, runner.for_trials(), run)
             } else {
                 run()
-            }
+            };
+            deduct_pause(&mut checked, watcher.paused_time());
+            checked
         };
-        Pool { jobs, board, hurry: self.hurry, deadline: self.deadline, check: &check }.run(schedule, listen)
+
+        let may_pause = has_quick_first && self.hardware.link.is_none();
+        Pool { jobs, board, hurry: self.hurry, deadline: self.deadline, may_pause, check: &check }.run(schedule, listen)
+    }
+}
+
+/// Takes the time in which a check has waited for others out of its result.
+fn deduct_pause(checked: &mut CheckResult, pause: Duration) {
+    if let CheckConclusion::Searched(outcome) = &mut checked.conclusion
+        && !pause.is_zero()
+    {
+        let mut decisions = Decisions::clone(&outcome.decisions);
+        let elapsed_us = &mut decisions.first_mut().statistics.elapsed_us;
+        *elapsed_us = elapsed_us.saturating_sub(pause.as_micros() as u64);
+
+        #[expect(clippy::disallowed_methods, reason = "only their time changes")]
+        let verdicts = Verdicts::restored(decisions);
+        outcome.decisions = verdicts;
     }
 }

@@ -239,3 +239,27 @@ fn the_next_commands_of_an_undecided_check_lead_to_its_verdict() {
         }
     }
 }
+
+#[test]
+fn the_check_that_failed_last_runs_first_and_the_report_keeps_its_order() {
+    let spec = |first: &str| checks("early", 1, first) + &checks("late", 1, "holds");
+    let project = Project::with_spec("failures-order", &spec("violated"));
+    let words = ["check", "--threads", "1", "--counterexamples", "1", "--output", "json"];
+    project.run(&words);
+
+    // The log has the failures in the order in which their checks end.
+    project.write("specs/turnstile.toml", &format!("protocol = 'turnstile'\n{}", spec("holds")));
+    let with_history = project.run(&words);
+    project.write(".quorate/last-checks.json", "damaged");
+    let without = project.run(&words);
+
+    let is_late_first = |log: &str| log.find("late 0").unwrap() < log.find("early 0").unwrap();
+    assert_eq!([&with_history, &without].map(|ran| is_late_first(&ran.err)), [true, false]);
+
+    let [one, other] = [with_history, without].map(|ran| {
+        let report: Json = serde_json::from_str(&ran.out).unwrap();
+        let checks = report["checks"].as_array().unwrap().iter();
+        Vec::from_iter(checks.map(|check| (check["name"].clone(), check["properties"].clone())))
+    });
+    assert_eq!(one, other);
+}

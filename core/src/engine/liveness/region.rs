@@ -153,6 +153,7 @@ impl Region {
         }
 
         let mut region = Self::default();
+        let mut examined_count = 0;
         for level in graph.levels.iter().rev() {
             let members: Vec<StateIx> = level.clone().filter(|state| marks.is_kept(*state)).collect();
             for round in members.chunks(EXPANDED_STATES) {
@@ -162,6 +163,8 @@ impl Region {
                 for harvest in harvests {
                     region.take_in(harvest, marks);
                 }
+                examined_count += round.len();
+                watch.report_examined(examined_count);
                 watch.check()?;
                 watch.room_for(region.bytes(graph))?;
             }

@@ -29,6 +29,7 @@ const NO_NODE: u32 = u32::MAX;
 /// assumed to reach it.
 pub(super) fn trapped(graph: &Graph<'_>, marks: &Marks, watch: &Watch<'_>) -> Result<Nodes<StateIx>, StopReason> {
     let mut can_reach: Vec<bool> = (0..graph.state_count()).map(|state| !marks.is_missing(state)).collect();
+    let mut examined_count = 0;
     for level in graph.levels.iter().rev() {
         let missing: Vec<StateIx> = level.clone().filter(|state| marks.is_missing(*state)).collect();
         for round in missing.chunks(EXPANDED_STATES) {
@@ -37,6 +38,8 @@ pub(super) fn trapped(graph: &Graph<'_>, marks: &Marks, watch: &Watch<'_>) -> Re
             for state in reaching.concat() {
                 can_reach[state as usize] = true;
             }
+            examined_count += round.len();
+            watch.report_examined(examined_count);
             watch.check()?;
         }
     }

@@ -5,7 +5,7 @@
 use std::time::Instant;
 
 use crate::engine::exploration::{Limits, Statistics, StopReason};
-use crate::engine::progress::Progress;
+use crate::engine::progress::{Frontier, Progress};
 use crate::memory::Meter;
 use crate::system::Explain;
 
@@ -32,6 +32,15 @@ impl Watch<'_> {
     pub(super) fn report_pass(&self, system: &dyn Explain, state_count: u64) {
         let steps_per_state = self.statistics.generated.div_ceil(self.statistics.distinct.max(1));
         self.progress.worked(state_count * steps_per_state * system.internals().work.step_work());
+    }
+
+    /// Reports that a pass over the graph has examined so many states. Each pass counts from 0.
+    pub(super) fn report_examined(&self, state_count: usize) {
+        self.progress.frontier(Frontier {
+            expanded: state_count as u64,
+            memory_bytes: self.bytes,
+            ..Frontier::default()
+        });
     }
 
     /// Reports progress, and checks all limits.
