@@ -12,6 +12,7 @@
 use super::attempts;
 use super::caveat::{ReportedCaveat, STALE_MESSAGES, SYMMETRY};
 use crate::engine::{StopReason, Verdict};
+use crate::run::remedy::Loosening;
 use crate::run::{CheckOutcome, CheckResult};
 use crate::spec::CheckRequest;
 use crate::system::caveats::{Caveat, Kind, Level, Subject};
@@ -34,13 +35,14 @@ pub(crate) fn caveats(checked: &CheckResult) -> Vec<ReportedCaveat> {
     derived.extend(allowed_undecided(checked, outcome));
     derived.extend(undecidable(checked, outcome));
     derived.extend(attempts::notes(outcome, &checked.check.instance.environment));
+    derived.extend(note_on_bound_edit(checked, outcome));
     derived.extend(missing_faults(checked));
     derived.extend(outcome.observation().map(Caveat::from));
     derived.extend(setting_notes(checked, outcome));
     derived.extend((0..outcome.properties.len()).filter_map(|ix| fairness_note(checked, outcome, ix)));
     derived.extend(outcome.not_explored().map(Caveat::unexplored));
 
-    let warnings = outcome.warnings().map(ReportedCaveat::of_warning);
+    let warnings = outcome.warnings().map(|warning| with_help_at_bound(ReportedCaveat::of_warning(warning), outcome));
     let mut distinct: Vec<ReportedCaveat> = Vec::new();
     for caveat in warnings.chain(derived.iter().map(ReportedCaveat::of)) {
         if distinct.iter().all(|earlier| earlier.sentence != caveat.sentence) {
@@ -49,6 +51,24 @@ pub(crate) fn caveats(checked: &CheckResult) -> Vec<ReportedCaveat> {
     }
 
     distinct.into_iter().map(|caveat| caveat.under(&checked.check.levels)).chain(unused_subkinds(checked)).collect()
+}
+
+/// The note that a check passes with a raised count. The warning about a bound has the assumption that helps there.
+fn note_on_bound_edit(checked: &CheckResult, outcome: &CheckOutcome) -> Option<Caveat> {
+    let Loosening::Raise { parameter, to } = &outcome.bound_edit.as_ref()?.loosening else { return None };
+    let file = checked.check.place.as_ref().map(|(file, _)| file)?;
+    Some(Caveat::new(Kind::Remedy, format!("the check passes with `{parameter} = {to}` in {file}")))
+}
+
+/// Gives the warning about a bound the next step that has passed in a trial.
+fn with_help_at_bound(mut caveat: ReportedCaveat, outcome: &CheckOutcome) -> ReportedCaveat {
+    if let Some(edit) = outcome.bound_edit.as_ref().filter(|_| caveat.kind == Kind::BoundReached) {
+        caveat.help = Some(match &edit.loosening {
+            Loosening::Assume(name) => format!("assume `{name}`: the check then passes"),
+            Loosening::Raise { parameter, to } => format!("set `{parameter} = {to}`: the check then passes"),
+        });
+    }
+    caveat
 }
 
 /// The warnings about early timeouts and power failures that never happened. They fail no spec: one may allow a power

@@ -7,7 +7,7 @@
 //! | a limit on states, depth or time | has a higher limit, and resumes the checkpoint if there is one |
 //! | a small limit on memory | has a higher limit |
 //! | any other limit on memory, or a signal | checks one property. For a single one it uses the disk, or walks |
-//! | a bound of the model | accepts a result up to that bound |
+//! | a bound of the model | makes the assumption that has decided it in a trial, or else accepts a result up to the bound |
 //! | walks, a scenario or a reduction | uses a search that can prove the properties |
 
 use std::time::Duration;
@@ -19,6 +19,7 @@ use crate::exit::Exit;
 use crate::model::Reductions;
 use crate::program;
 use crate::project::ModelOptions;
+use crate::run::remedy::{BoundEdit, Loosening};
 use crate::run::{CheckOutcome, CheckResult};
 use crate::spec::{CheckRequest, Size};
 use crate::system::{PropertyCard, ShowsIn};
@@ -88,6 +89,16 @@ fn next_try(given: &CheckRequest, outcome: &CheckOutcome) -> Option<NextTry> {
         Attempt::Saved { folder } => Some(format!("--resume {}", shell_word(folder))),
         _ => None,
     });
+
+    match &outcome.bound_edit {
+        // The report shows the edit of the spec instead.
+        Some(BoundEdit { in_spec: Some(_), .. }) => return None,
+        Some(BoundEdit { loosening: Loosening::Assume(name), .. }) if given.place.is_none() => {
+            options.push(format!("--assume {}", shell_word(name)));
+            return Some(next);
+        }
+        _ => {}
+    }
 
     match (reason, outcome.decisions.first().method) {
         // Only a spec can take these out of its own check.

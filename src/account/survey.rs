@@ -12,7 +12,8 @@
 //! | `EXAMINED` | there is none, and a check has changed | a note |
 //! | `COMPARED` | a fork has run in the instances that its original is known to fail | a note |
 //!
-//! Every survey lists the violations that do not count, each with the reason.
+//! Every survey lists the violations that do not count, each with the reason. In a fork it also says which progress the
+//! variant has lost.
 
 use indexmap::IndexMap;
 
@@ -20,10 +21,12 @@ use super::change::{ChangeAccount, Topic, finding_and_sentence, flip_text, in_ch
 use super::run::RunResult;
 use crate::caveats::{Kind, Level};
 use crate::exit::Exit;
-use crate::run::against::{Answer, Baseline, Excuse, Gain, KnownFailure, KnownFailures, Regression, Survey, Uncounted};
+use crate::run::against::{
+    Answer, Baseline, Excuse, Gain, KnownFailure, KnownFailures, Loss, Regression, Survey, Uncounted,
+};
 use crate::run::{CheckResult, Rank};
 use crate::text::file_kind::is_python;
-use crate::text::numbers::counted;
+use crate::text::numbers::{counted, listed};
 use crate::text::visible::visible;
 
 /// A library protocol may have dozens of known failures. The text has the checks of this many that a variant does not
@@ -32,11 +35,18 @@ const UNPASSED_SPECS_MAX: usize = 3;
 
 impl<'a> ChangeAccount<'a> {
     pub(super) fn of_survey(survey: &'a Survey, run: &RunResult<'a>) -> Self {
-        match &survey.regression {
+        let mut account = match &survey.regression {
             Some(regression) => Self::of_regression(survey, regression, run),
             None if survey.is_noticed => Self::of_examined(survey, run),
             None => Self::of_unnoticed(survey, run),
+        };
+
+        if !survey.losses.is_empty() {
+            let roles = Vec::from_iter(survey.losses.iter().map(|loss| visible(&loss.role)));
+            account.title += &format!("; the variant loses progress if one {} stays down", roles.join(" or "));
+            account.details.splice(..0, survey.losses.iter().flat_map(loss_lines));
         }
+        account
     }
 
     /// A note without lines, verdicts or a counterexample, which belongs to one check.
@@ -141,6 +151,13 @@ impl<'a> ChangeAccount<'a> {
             ..Self::note(Topic::KnownFailures(known), "COMPARED", title, sentence, known.check_ix)
         }
     }
+}
+
+/// What a variant has lost, and the command that shows it.
+fn loss_lines(Loss { role, properties, command }: &Loss) -> [String; 2] {
+    let sentence =
+        format!("Lost: if one {role} stays down, the base has {}, and the variant does not:", listed(properties));
+    [visible(&sentence).into_owned(), format!("  {}", visible(command))]
 }
 
 /// The start of a title, such as `raft: `. Empty if the checks of the survey have several protocols.

@@ -179,6 +179,7 @@ impl From<&Outcome> for CheckOutcome {
             sampled_steps: None,
             switched_off: Vec::new(),
             remedies: Vec::new(),
+            bound_edit: None,
             work: 0,
             denials: Vec::new(),
         }

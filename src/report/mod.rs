@@ -84,6 +84,7 @@ pub(crate) use {
     formats::html::{index_page, trace_page},
     formats::markdown::{Artifact, labelled_page, report_with_artifacts},
     invitation::invitation,
+    terminal::edits::spec_edits,
     terminal::questions::{named_report, needing_fault, next_checks, see_also},
     terminal::start::families,
     terminal::summary::{larger_note, summary},

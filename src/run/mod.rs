@@ -58,6 +58,8 @@ pub use search::walks::{ReportOptions, WalkFinding, Walked};
 pub(crate) use search::worker;
 pub(crate) use search::{Hardware, Search};
 pub(crate) use tools::against::Followup;
+#[cfg(feature = "commands")]
+pub(crate) use tools::bounds::add_bound_edits;
 pub(crate) use tools::{against, source};
 pub use tools::{audit, variants};
 pub(crate) use trial::{

@@ -23,8 +23,8 @@ use crate::report::{Table, visible};
 use crate::run::growth::Split;
 use crate::run::share::{Assignment, cost_us};
 use crate::run::{
-    CheckResult, Division, EventListener, Followup, Job, Key, Record, RunEvent, Runner, against, causes, checkpoints,
-    digest_of, name_revealing_instances, note_on_size, note_on_time, restrictions_of,
+    CheckResult, Division, EventListener, Followup, Job, Key, Record, RunEvent, Runner, add_bound_edits, against,
+    causes, checkpoints, digest_of, name_revealing_instances, note_on_size, note_on_time, restrictions_of,
 };
 
 pub(super) fn check(session: &Session<'_>, args: &CheckArgs, streams: &mut Streams<'_>) -> Result<Exit, Error> {
@@ -137,6 +137,9 @@ pub(super) fn check(session: &Session<'_>, args: &CheckArgs, streams: &mut Strea
     }
     if bases.is_some() || args.followup.counterexamples.is_some() {
         early.log(streams);
+    }
+    if !division.is_share() && args.followup.as_base.is_none() {
+        add_bound_edits(&mut checked, &jobs, session.workspace(), explainer.for_trials());
     }
 
     // The merge looks for the other causes.

@@ -208,7 +208,8 @@ impl Report<'_> {
         let code = report::origin::line(account.origins.values().filter(|_| single.is_none()));
         let next = single.and_then(|one| report::next_line(one.result, layout));
         let next = next.map(|line| format!("\n{line}")).unwrap_or_default();
-        format!("{code}{story}{text}{statistics}{next}{closing}")
+        let edits = report::spec_edits(checks, layout);
+        format!("{code}{story}{text}{statistics}{edits}{next}{closing}")
     }
 
     /// The lines about the checks that could fail, if `checked` has no violation.

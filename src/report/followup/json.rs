@@ -44,6 +44,9 @@ fn survey(message: &ChangeAccount<'_>, survey: &Survey) -> Json {
     edit["noticed"] = json!(survey.is_noticed);
     edit["neighbours"] = json!({ "cleared": survey.cleared_count, "undecided": survey.open_count });
     edit["uncounted"] = survey.uncounted.iter().map(uncounted).collect();
+    if !survey.losses.is_empty() {
+        edit["lost"] = json!(survey.losses);
+    }
     if let Some(Regression { changed, difference, baseline, spec, .. }) = &survey.regression {
         edit["regression"] = json!({
             "check": changed.check_ix,

@@ -5,6 +5,8 @@ pub(super) mod census;
 pub(super) mod closing;
 pub(super) mod code_file;
 pub(super) mod detail;
+#[cfg(feature = "commands")]
+pub(super) mod edits;
 pub(super) mod failures;
 #[cfg(feature = "commands")]
 pub(super) mod questions;

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use super::failure::{Failure, failures_of};
-use super::remedy::{Change, Remedy};
+use super::remedy::{BoundEdit, Change, Remedy};
 use super::taken::TakenSteps;
 use super::unsupported::Unsupported;
 use crate::engine::{Attempt, Decisions, Ended, Method, Statistics, StopReason, Verdict};
@@ -85,6 +85,8 @@ pub(crate) struct CheckOutcome {
     pub(crate) census: Option<Census>,
     /// The settings that may decide what is undecided.
     pub(crate) remedies: Vec<Remedy>,
+    /// The edit with which the check passes, if it fails only at a bound. It is added when the whole run has ended.
+    pub(crate) bound_edit: Option<BoundEdit>,
     /// The model's own faults and bounds in words, if it has no use for those of the environment.
     pub(crate) setting: Option<String>,
     /// The steps of real runs, if faults are allowed and another search than the full one has proved something.
@@ -228,6 +230,7 @@ impl CheckOutcome {
             caveats: Vec::new(),
             census: None,
             remedies: Vec::new(),
+            bound_edit: None,
             setting: None,
             sampled_steps: None,
             switched_off: Vec::new(),

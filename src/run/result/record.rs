@@ -271,6 +271,7 @@ impl OutcomeRecord {
             fingerprint,
             caveats: CheckOutcome::joined_caveats(warnings, not_explored, observation),
             census,
+            bound_edit: None,
             remedies,
             setting,
             sampled_steps,

@@ -5,11 +5,14 @@
 //! | `against` | What has changed since a base? |
 //! | `audit` | How much does a green spec prove? |
 //! | `variants` | Does each deviation break what it names? |
+//! | `bounds` | With which edit of its spec does a check pass that fails only at a bound? |
 //! | `breakage` | Does a variant break a property of its model? |
 //! | `source` | How does a model run with an edited source? |
 
 pub(crate) mod against;
 pub mod audit;
+#[cfg(feature = "commands")]
+pub(super) mod bounds;
 mod breakage;
 pub(crate) mod source;
 pub mod variants;

@@ -61,6 +61,10 @@ pub(crate) enum Purpose {
     Remedy,
     /// Does a setting decide the check? Each setting gets the work.
     TriedRemedy,
+    /// Does a check pass with a raised bound? The work is for all checks of a run.
+    Bounds,
+    /// Does a variant make progress while a node stays down? The work is for all roles.
+    Losses,
     /// One instance of a growth, which divides its own work.
     Growth,
     /// All smaller instances of a check that stays undecided.
@@ -128,6 +132,8 @@ impl Purpose {
             Self::Multipliers => (Some(200_000), InAll(8 * UNIT)),
             Self::Remedy => (Some(100), InAll(UNIT)),
             Self::TriedRemedy => (None, InAll(2 * UNIT)),
+            Self::Bounds => (None, InAll(30 * UNIT)),
+            Self::Losses => (None, InAll(10 * UNIT)),
             Self::PartialResults => (None, InAll(8 * UNIT)),
             Self::Safeguards | Self::Base => (None, InAll(60 * UNIT)),
             Self::Locating => (None, InAll(40 * UNIT)),

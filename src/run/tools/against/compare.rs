@@ -7,6 +7,7 @@ use indexmap::IndexMap;
 use super::case::{BASE_CANNOT_RUN, Base, Case, Compared, Subject, guarded};
 use super::group::{Change, grouped};
 use super::known::{KnownFailures, known_failures};
+use super::lost::losses;
 use super::survey::{Survey, SurveyLimit, Surveyor};
 use crate::project::{Workspace, find};
 use crate::run::result::{CheckResult, Rank};
@@ -85,7 +86,8 @@ pub(crate) fn compare(
     for (check_ixs, is_noticed) in edits {
         let has_counts = check_ixs.iter().all(|ix| !comparison.without_counts.contains(ix));
         let survey = surveyor.survey(check_ixs, is_noticed, limit.part(edit_count, runner.for_trials()));
-        comparison.surveys.push(Survey { has_counts, ..survey });
+        let losses = losses(surveyor, &survey.check_ixs).unwrap_or_default();
+        comparison.surveys.push(Survey { has_counts, losses, ..survey });
     }
     comparison.known_failures = known_failures(surveyor);
     comparison

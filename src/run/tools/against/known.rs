@@ -4,7 +4,8 @@
 //! partition, so no check has that property with that fault, although a variant with quorums exists for it. But the
 //! fork keeps the checks of its original. Each that is small, has no deviation and expects a violation is a *known
 //! failure*. The variant is searched there for the properties that the original violates. Where they hold, they
-//! are [grown](crate::run::growth): a variant may survive one partition, and not two.
+//! are [grown](crate::run::growth): a variant may survive one partition, and not two. The check that is proposed for
+//! the spec has the most faults that the variant survives, so a later edit that survives fewer fails it.
 //!
 //! Nothing says which of them a variant is meant to pass, so the results fail no check.
 
@@ -16,8 +17,9 @@ use toml_edit::{ArrayOfTables, DocumentMut, Item, Table, value};
 use super::regression::check_text;
 use super::survey::{STEPS_MAX, Surveyor};
 use super::version::Answer;
-use crate::cluster::{Entry, HANDLERS_BEHAVE};
+use crate::cluster::{Entry, HANDLERS_BEHAVE, Instance};
 use crate::engine::Limits;
+use crate::model::{FAULTS, Parameter};
 use crate::project::find;
 use crate::run::growth::neighbours::{Change, is_same};
 use crate::run::growth::{Candidate, Extent, Growth, Guide, Origin, Split, Step, grow};
@@ -49,7 +51,7 @@ pub(crate) struct KnownFailure {
     pub(crate) properties: Vec<String>,
     /// Why the variant cannot run it.
     pub(crate) error: Option<String>,
-    /// A check that requires the variant to pass. Empty if the variant cannot run it.
+    /// A check that requires the variant to pass, with the most faults that it survives. Empty if the variant cannot run it.
     pub(crate) spec: String,
     /// Empty unless the variant passes.
     pub(crate) gains: Vec<Gain>,
@@ -92,13 +94,33 @@ pub(super) fn known_failures(surveyor: Surveyor<'_>) -> Option<KnownFailures> {
 
     let mut instances = Vec::new();
     for (origin_ix, check) in checks.iter().enumerate() {
-        let name = format!("survives: {}", check.name);
-        let spec = check_text(&CheckRequest { name, ..check.clone() }, entry, workspace, &jobs[check_ix].check);
+        let spec = check_text(&strongest(&growth, origin_ix, check), entry, workspace, &jobs[check_ix].check);
         instances.push(result(&growth, origin_ix, spec));
     }
 
     instances.extend(unreadable);
     (!instances.is_empty()).then_some(KnownFailures { check_ix, instances })
+}
+
+/// A known failure with the most faults under which all its properties are proved, or else as it is.
+fn strongest(growth: &Growth<'_>, origin_ix: usize, known: &CheckRequest) -> CheckRequest {
+    let harder = Vec::from_iter(growth.candidates.iter().filter(|candidate| {
+        let has_only_faults = candidate.changes.iter().all(|change| matches!(change, Change::Fault { .. }));
+        candidate.origin_ix == origin_ix && candidate.is_asked() && has_only_faults && !candidate.record.is_idle
+    }));
+    // Safety and progress have a candidate each.
+    let is_proved =
+        |candidate: &Candidate, name: &str| harder.iter().any(|it| it.instance == candidate.instance && it.holds(name));
+
+    let survived = harder.iter().filter(|it| known.selected.iter().all(|name| is_proved(it, name)));
+    let hardest = survived.rev().max_by_key(|it| it.changes.len()).filter(|it| !it.changes.is_empty());
+    match hardest.and_then(|candidate| Some((candidate, candidate.instance.clone()?))) {
+        Some((candidate, instance)) => {
+            let name = format!("survives: {}, with {}", known.name, listed(&growth.differences(candidate, origin_ix)));
+            CheckRequest { name, ..known.with_instance(instance) }
+        }
+        None => CheckRequest { name: format!("survives: {}", known.name), ..known.clone() },
+    }
 }
 
 /// The known failures as checks that select the violated properties, and those that the variant cannot read.
@@ -159,7 +181,7 @@ fn parse_alone(spec: &DocumentMut, check: &Table, entry: &dyn Entry) -> Result<V
 /// none.
 ///
 /// A property that no check includes is an inner invariant of the original, or was given up. One that a check of the
-/// same instance includes has its verdict there.
+/// same instance includes, or one with more of its faults, has its verdict there.
 fn open_question(known: &CheckRequest, entry: &dyn Entry, declared: &[CheckRequest]) -> Option<CheckRequest> {
     if known.size != Size::Small || !known.instance.deviations.is_empty() {
         return None;
@@ -171,7 +193,7 @@ fn open_question(known: &CheckRequest, entry: &dyn Entry, declared: &[CheckReque
     for property in known.expect.keys().filter(|name| known.expects_violation(name)) {
         let including = Vec::from_iter(own.iter().filter(|check| check.includes(property)));
         let is_wanted = own.is_empty() || !including.is_empty();
-        if is_wanted && !including.iter().any(|check| is_same(&check.instance, &known.instance, &parameters)) {
+        if is_wanted && !including.iter().any(|check| has_runs_of(&check.instance, &known.instance, &parameters)) {
             selected.push(property.clone());
         }
     }
@@ -179,6 +201,18 @@ fn open_question(known: &CheckRequest, entry: &dyn Entry, declared: &[CheckReque
     let plain = CheckRequest::of_instance(known.name.clone(), known.instance.clone());
     let limits = Limits { memory_bytes: own.first().and_then(|check| check.limits.memory_bytes), ..Limits::default() };
     (!selected.is_empty()).then_some(CheckRequest { selected, limits, fairness: known.fairness, ..plain })
+}
+
+/// Whether an instance differs from `other` at most by larger budgets of the faults that `other` has.
+fn has_runs_of(instance: &Instance, other: &Instance, parameters: &[Parameter]) -> bool {
+    let mut raised = other.clone();
+    for fault in FAULTS.into_iter().filter(|fault| fault.total(&other.environment).allows_any()) {
+        let [own, others] = [instance, other].map(|it| fault.total(&it.environment));
+        if own.bound().unwrap_or(u32::MAX) > others.bound().unwrap_or(u32::MAX) {
+            fault.set_total(&mut raised.environment, own);
+        }
+    }
+    is_same(instance, &raised, parameters)
 }
 
 /// Raises the counts of an instance, and the budgets of the faults that it has.

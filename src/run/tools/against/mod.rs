@@ -9,6 +9,7 @@
 //! | `survey` | searching the neighbours of a check for what an edit breaks |
 //! | `regression` | whether a violation in a neighbour counts against the edit |
 //! | `known` | the instances that the original of a fork is known to fail |
+//! | `lost` | the progress that only the original of a fork makes while a node stays down |
 //! | `version`, `program` | running a check on a model of this process, or in another program |
 //! | `changed` | the verdicts and counts that differ |
 //! | `walker` | single steps of a version |
@@ -24,6 +25,7 @@ mod followup;
 mod group;
 mod known;
 mod locate;
+mod lost;
 mod program;
 mod regression;
 mod runs;
@@ -42,5 +44,5 @@ pub(crate) use self::locate::{Edits, Place, Places, SourceLine};
 pub(crate) use self::program::Program;
 pub(crate) use self::regression::{Baseline, Excuse, Regression};
 pub(crate) use self::runs::{Runs, Side};
-pub(crate) use self::survey::{Survey, SurveyLimit, Uncounted};
+pub(crate) use self::survey::{Loss, Survey, SurveyLimit, Uncounted};
 pub(crate) use self::version::{Answer, Version};

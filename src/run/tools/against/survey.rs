@@ -11,6 +11,8 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
+use serde::Serialize;
+
 use super::case::Base;
 use super::locate::Places;
 use super::regression::{Baseline, Excuse, Judgement, Regression, Suspect};
@@ -87,6 +89,7 @@ pub(crate) struct Survey {
     pub(crate) regression: Option<Regression>,
     /// All other violations that were found.
     pub(crate) uncounted: Vec<Uncounted>,
+    pub(crate) losses: Vec<Loss>,
 }
 
 /// A violation in a neighbour that does not count against the edit.
@@ -98,6 +101,16 @@ pub(crate) struct Uncounted {
     pub(crate) difference: String,
     pub(crate) property: String,
     pub(crate) excuse: Excuse,
+}
+
+/// Properties that the base has while a node stays down, and the variant violates.
+#[derive(Clone, Debug, Serialize)]
+pub(crate) struct Loss {
+    /// That of the node.
+    pub(crate) role: String,
+    pub(crate) properties: Vec<String>,
+    /// The command that shows the violation.
+    pub(crate) command: String,
 }
 
 /// The violations of a survey so far.
@@ -208,6 +221,7 @@ impl<'a> Surveyor<'a> {
             safe_count: neighbours.iter().filter(|candidates| is_open(candidates) && is_safe(candidates)).count(),
             regression,
             uncounted,
+            losses: Vec::new(),
             check_ixs,
         }
     }

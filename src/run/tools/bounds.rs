@@ -1,0 +1,264 @@
+//! Does a check fail only because its instance is too small for a variant? Which edit of its spec then lets it pass?
+//!
+//! Fast Paxos needs a classic ballot after the fast one. A check that was written for Paxos has `ballots = 1`, so the variant
+//! never terminates there. With `ballots = 2` it passes, and the report shows that edit. These edits are tried, in this order:
+//!
+//! | edit | for |
+//! |---|---|
+//! | the model's assumption that resends suffice | any check in which a bound has cut runs |
+//! | one count raised by one, and then by two | the checks of a fork |
+//!
+//! An edit must not hide a bug. So there is none if a check of the protocol violates safety, or if a raised count does. The
+//! check's safety properties must be proved both in its own instance and in the new one. The number of nodes stays: more
+//! nodes would survive the same crashes with a worse protocol.
+
+use toml_edit::{Array, DocumentMut, InlineTable, Item, Table, value};
+
+use crate::caveats::{Kind, Level};
+use crate::cluster::Entry;
+use crate::engine::{Method, StopReason, Verdict};
+use crate::model::{Domain, ParamValue};
+use crate::project::{Workspace, find};
+use crate::run::growth::neighbours;
+use crate::run::result::remedy::{BoundEdit, Loosening, SpecEdit};
+use crate::run::result::{CheckConclusion, CheckOutcome, CheckResult, Failure, failures_of};
+use crate::run::runner::Job;
+use crate::run::trial::{Finding, Purpose, RunLimits, Trial, WorkPool, load_work, supervised};
+use crate::spec::{self, CheckRequest, Resolved, Source};
+use crate::system::{PropertyCard, ShowsIn};
+
+/// A count is raised by at most this much.
+const RAISE_MAX: usize = 2;
+/// One trial gets the work of the run divided by this, so that a large check leaves some for the others.
+const TRIAL_DIVISOR: u64 = 3;
+
+/// Gives each check that fails only at a bound the edit with which it passes. `results` are those of `jobs`.
+pub(crate) fn add_bound_edits(
+    results: &mut [CheckResult],
+    jobs: &[Job<'_>],
+    workspace: Workspace<'_>,
+    run: RunLimits<'_>,
+) {
+    let unsafe_checks = results.iter().filter(|checked| checked.outcome().is_some_and(fails_in_safety));
+    let unsafe_protocols = Vec::from_iter(unsafe_checks.map(|checked| checked.check.instance.protocol.clone()));
+    let mut pool = None;
+
+    for (checked, job) in results.iter_mut().zip(jobs) {
+        let CheckConclusion::Searched(outcome) = &mut checked.conclusion else { continue };
+        if unsafe_protocols.contains(&job.check.instance.protocol) || !may_be_at_bound(&job.check, outcome) {
+            continue;
+        }
+
+        let pool = pool.get_or_insert_with(|| WorkPool::of(Purpose::Bounds, job.entry));
+        outcome.bound_edit = Bounded { check: &job.check, entry: job.entry, outcome, pool, run }.edit(workspace);
+    }
+}
+
+/// Whether one bad state or step violates a property.
+fn is_safety(card: &PropertyCard) -> bool {
+    !card.kind.is_witness() && !matches!(card.kind.shows_in(), ShowsIn::Deadlock | ShowsIn::Graph)
+}
+
+fn fails_in_safety(outcome: &CheckOutcome) -> bool {
+    let is_unsafe = |it: &Failure| matches!(it, Failure::Violated { property_ix, .. } if is_safety(&outcome.properties[*property_ix]));
+    outcome.failures.iter().any(is_unsafe)
+}
+
+fn is_bound_denied(check: &CheckRequest, outcome: &CheckOutcome) -> bool {
+    outcome.has_reached_bound() && check.levels.of(Kind::BoundReached) == Level::Error
+}
+
+/// Whether a check does not pass, and a bound could explain each of its failures.
+fn may_be_at_bound(check: &CheckRequest, outcome: &CheckOutcome) -> bool {
+    let could_be_of_bound = |failure: &Failure| match failure {
+        Failure::Violated { property_ix, .. } => !is_safety(&outcome.properties[*property_ix]),
+        Failure::WitnessMissing { .. } | Failure::Undecided { cut: StopReason::Stopped, .. } => true,
+        Failure::Undecided { property_ix, .. } => outcome.decisions.cuts().leaves_open(*property_ix),
+        _ => false,
+    };
+
+    // A check of a known mistake is about its very instance, and so is one with locked counts.
+    let is_plain = check.instance.deviations.is_empty()
+        && !check.expect.keys().any(|name| check.expects_violation(name))
+        && check.lock.is_none()
+        && check.programs.is_none()
+        && check.scenario.is_none();
+    let fails = !outcome.failures.is_empty() || is_bound_denied(check, outcome);
+    is_plain && fails && outcome.failures.iter().all(could_be_of_bound)
+}
+
+/// A check that may fail only at a bound.
+#[derive(Clone, Copy)]
+struct Bounded<'a> {
+    check: &'a CheckRequest,
+    entry: &'a dyn Entry,
+    outcome: &'a CheckOutcome,
+    pool: &'a WorkPool,
+    run: RunLimits<'a>,
+}
+
+impl<'a> Bounded<'a> {
+    fn edit(self, workspace: Workspace<'_>) -> Option<BoundEdit> {
+        let is_of_fork = self.check.place.is_some() && find::original_spec(workspace).is_some();
+        let raises = if is_of_fork { self.raises() } else { Vec::new() };
+
+        for loosening in self.assumption().into_iter().chain(raises) {
+            let Some(instance) = self.instance_with(&loosening) else { continue };
+            let changed = self.check.with_instance(instance);
+            let tried = self.trial(&changed).decide().checked;
+            let Some(outcome) = tried.outcome() else { continue };
+
+            if outcome.violated().any(|ix| is_safety(&outcome.properties[ix])) {
+                return None;
+            }
+            if self.passes(outcome) {
+                let in_spec = spec_edit(&changed, &loosening, self.entry, workspace);
+                let is_shown = in_spec.is_some() || matches!(loosening, Loosening::Assume(_));
+                return (is_shown && self.is_safe()).then_some(BoundEdit { loosening, in_spec });
+            }
+        }
+        None
+    }
+
+    fn trial(self, check: &CheckRequest) -> Trial<'a> {
+        let trial = Trial::new(Purpose::Bounds, check, self.entry, self.run).like_the_check();
+        let work = Purpose::Bounds.work(self.entry) / TRIAL_DIVISOR;
+        trial.by(check.method.unwrap_or(Method::Auto)).with_work(work).paid_from(self.pool)
+    }
+
+    /// The assumption that resends suffice, if the model has one, and the check has reached a bound without it.
+    fn assumption(self) -> Option<Loosening> {
+        if !self.outcome.has_reached_bound() || !self.check.instance.environment.can_lose_messages() {
+            return None;
+        }
+
+        let name = self.trial(self.check).system().ok()?.internals().log.shortcuts().retry_bound?;
+        let is_new = self.check.instance.environment.assume.iter().all(|assumed| assumed != name);
+        is_new.then(|| Loosening::Assume(name.to_owned()))
+    }
+
+    fn raises(self) -> Vec<Loosening> {
+        let parameters = self.entry.parameters();
+        let mut all = Vec::new();
+        for step in 1..=RAISE_MAX {
+            for parameter in &parameters {
+                if let (Domain::Count { bounds, .. }, ParamValue::Count(own)) =
+                    (&parameter.domain, neighbours::value(&self.check.instance, parameter))
+                    && let Some(to) = own.checked_add(step as _).filter(|to| bounds.contains(to))
+                {
+                    all.push(Loosening::Raise { parameter: parameter.name.to_owned(), to: ParamValue::Count(to) });
+                }
+            }
+        }
+        all
+    }
+
+    /// `None` if the work is spent, or if the model has no such instance with the same nodes.
+    fn instance_with(self, loosening: &Loosening) -> Option<Resolved> {
+        let Self { check, entry, pool, run, .. } = self;
+        if pool.left() == 0 || run.is_cut() {
+            return None;
+        }
+        pool.spend(load_work(entry));
+
+        let loosen = || {
+            let instance = check.instance.edit(entry, |request| match loosening {
+                Loosening::Assume(name) => request.assumptions.push(name.clone()),
+                Loosening::Raise { parameter, to } => _ = request.params.insert(parameter.clone(), to.clone()),
+            });
+            let roles = |instance: &Resolved| entry.shape(instance).ok().map(|(_, roles)| roles);
+            (instance.refusal().is_none() && roles(&instance) == roles(&check.instance)).then_some(instance)
+        };
+        supervised(Purpose::Bounds, entry, run, |_| loosen()).ok()?
+    }
+
+    /// Whether the check would pass with the outcome of a trial.
+    fn passes(self, tried: &CheckOutcome) -> bool {
+        let is_excused = |failure: &Failure| matches!(failure, Failure::WitnessMissing { property_ix } if self.excuses_witness(&tried.properties[*property_ix].name));
+        let is_newly_untested = |name: &str| {
+            self.outcome.caveats.iter().all(|it| it.kind != Kind::NotTested || it.subject.property() != Some(name))
+                && !self.check.not_tested.contains_key(name)
+        };
+        let mut untested =
+            tried.caveats.iter().filter(|it| it.kind == Kind::NotTested).filter_map(|it| it.subject.property());
+
+        failures_of(&tried.properties, &tried.expected, None, &tried.decisions).iter().all(is_excused)
+            && !untested.any(is_newly_untested)
+            && !is_bound_denied(self.check, tried)
+    }
+
+    /// Whether the check has missed a witness, and does not fail for that.
+    fn excuses_witness(self, name: &str) -> bool {
+        let outcome = self.outcome;
+        outcome.properties.iter().position(|card| card.name == name).is_some_and(|ix| {
+            outcome.verdict(ix) == Verdict::Unreachable
+                && outcome.failures.iter().all(|it| it.property_ix() != Some(ix))
+        })
+    }
+
+    /// Whether the safety properties hold in the check's own instance. Its search may have stopped at the other violation, and
+    /// a proof for three ballots says nothing about two.
+    fn is_safe(self) -> bool {
+        let cards = self.outcome.properties.iter().enumerate();
+        let open = cards.filter(|(ix, card)| is_safety(card) && self.outcome.verdict(*ix) != Verdict::Holds);
+        let open = Vec::from_iter(open.map(|(_, card)| card.name.clone()));
+        if open.is_empty() {
+            return true;
+        }
+
+        let result = self.trial(self.check).about(open.clone()).decide();
+        open.iter().all(|name| result.finding(name) == Finding::Absent)
+    }
+}
+
+/// The lines that turn the check in its spec into `changed`. `None` if the edited spec would mean another instance, as for
+/// the cell of a sweep.
+fn spec_edit(
+    changed: &CheckRequest,
+    loosening: &Loosening,
+    entry: &dyn Entry,
+    workspace: Workspace<'_>,
+) -> Option<SpecEdit> {
+    let (file, _) = changed.place.as_ref()?;
+    let mut spec: DocumentMut = workspace.read(file.as_ref()).ok()?.text.parse().ok()?;
+    let before = spec.to_string();
+
+    let mut tables = spec.get_mut("check")?.as_array_of_tables_mut()?.iter_mut();
+    let table = tables.find(|table| table.get("name").and_then(Item::as_str) == Some(changed.name.as_str()))?;
+    loosen(table, loosening, &changed.instance.request(entry).assumptions)?;
+    drop(tables);
+    let after = spec.to_string();
+
+    // A spec may name its model by a path.
+    spec["protocol"] = value(entry.card().name);
+    let whole = workspace.entry(entry.card().name)?;
+    let parsed =
+        spec::parse(Source { name: file.clone(), text: spec.to_string(), from_options: true }, &[whole]).ok()?;
+    let check = parsed.checks.iter().find(|check| check.name == changed.name)?;
+
+    neighbours::is_same(&check.instance, &changed.instance, &entry.parameters())
+        .then(|| SpecEdit::between(&before, &after))
+}
+
+/// `assumptions` are all that the check is to have.
+fn loosen(check: &mut Table, loosening: &Loosening, assumptions: &[String]) -> Option<()> {
+    match loosening {
+        Loosening::Assume(_) => check["assume"] = value(Array::from_iter(assumptions)),
+        Loosening::Raise { parameter, to } => {
+            let params = check.entry("params").or_insert(value(InlineTable::new()));
+            let mut raised: toml_edit::Value = to.to_string().parse().ok()?;
+
+            match params.as_table_like_mut()?.get_mut(parameter).and_then(Item::as_value_mut) {
+                Some(own) => {
+                    *raised.decor_mut() = own.decor().clone();
+                    *own = raised;
+                }
+                None => {
+                    params.as_table_like_mut()?.insert(parameter, Item::Value(raised));
+                    params.as_inline_table_mut().into_iter().for_each(InlineTable::fmt);
+                }
+            }
+        }
+    }
+    Some(())
+}
