@@ -11,6 +11,8 @@
 //!   violated with a crash of master:
 //!     quorate check redis-lock --crashes 1,master --property mutual-exclusion
 //! ```
+//!
+//! Many properties would need many tables. So without `--verbose`, properties with different results get one table together.
 
 use std::fmt::Write;
 
@@ -45,12 +47,13 @@ pub(crate) fn as_text(account: &GrowthAccount, layout: Layout<'_>) -> String {
     }
 
     let mut text = title(&account.instance.protocol, &account.setting, layout) + "\n";
-    for (rows, names) in names_by_rows {
-        let _ = write!(
-            text,
-            "\n{}\n{rows}",
-            paint(STRONG, hanging(layout.width, 0, &visible(&names.join(", "))).trim_end())
-        );
+    if names_by_rows.len() > 1 && !layout.is_full() {
+        text += &overview(account, layout);
+    } else {
+        for (rows, names) in names_by_rows {
+            let names = hanging(layout.width, 0, &visible(&names.join(", ")));
+            let _ = write!(text, "\n{}\n{rows}", paint(STRONG, names.trim_end()));
+        }
     }
 
     text.push('\n');
@@ -72,6 +75,34 @@ fn coverage(account: &GrowthAccount) -> String {
         (_, []) => format!("{undecided} stayed undecided, because it was interrupted"),
         (_, limits) => format!("{undecided} stayed undecided; raise {} to decide more", limits.join(" and ")),
     }
+}
+
+/// One table for all properties, and then each violated instance once, with the command for its first property.
+fn overview(account: &GrowthAccount, layout: Layout<'_>) -> String {
+    let mut violations: IndexMap<&str, (&GrownInstance, Vec<&str>)> = IndexMap::new();
+    for PropertyExtent { name, violated, .. } in &account.properties {
+        for instance in violated {
+            violations.entry(&instance.difference).or_insert((instance, Vec::new())).1.push(name);
+        }
+    }
+
+    let has_others = account.properties.iter().any(PropertyExtent::is_violated_as_given);
+    let holding = if has_others { "the others hold with" } else { "all hold with" };
+    let violated = violations.values().filter_map(|(instance, _)| instance.cell.as_ref()).collect();
+    let table = table(&[(holding, GOOD, account.all_hold.iter().collect()), ("violated with", BAD, violated)]);
+
+    let count = account.properties.iter().filter(|property| property.not_tested.is_none()).count();
+    let mut text = format!("\n{}\n{table}\n", paint(STRONG, format!("{count} properties")));
+    for (difference, (instance, names)) in violations {
+        let line = hanging(layout.width, 2, &visible(&format!("violated with {difference}: {}", names.join(", "))));
+        let _ = writeln!(
+            text,
+            "{}    {}",
+            line.replacen("violated with", &paint(BAD, "violated with"), 1),
+            instance.command
+        );
+    }
+    text + &format!("  {}\n", paint(FAINT, "--verbose has a table for each property, with what is undecided"))
 }
 
 /// The table of a property, then the instances that fit no cell, and then the command of each violation.
@@ -107,16 +138,23 @@ fn rows(property: &PropertyExtent, layout: Layout<'_>) -> String {
         let _ = writeln!(lines, "  {} {}:\n    {command}", paint(BAD, violated_label), visible(difference));
     }
 
-    let table = table([holds, violated, undecided]);
+    let columns = COLUMNS.into_iter().zip([holds, violated, undecided]).map(|((title, style), instances)| {
+        (title, style, instances.iter().filter_map(|instance| instance.cell.as_ref()).collect())
+    });
+    let table = table(&Vec::from_iter(columns));
     if table.is_empty() || lines.is_empty() { table + &lines } else { format!("{table}\n{lines}") }
 }
 
-/// A row for each setting of the instances, which are indexed like [`COLUMNS`]. Empty columns are left out.
-fn table(instances: [&Vec<GrownInstance>; 3]) -> String {
-    let mut values_by_setting: IndexMap<&str, [Vec<&str>; 3]> = IndexMap::new();
-    for (column_ix, instances) in instances.into_iter().enumerate() {
-        for (setting, value) in instances.iter().filter_map(|instance| instance.cell.as_ref()) {
-            values_by_setting.entry(setting).or_default()[column_ix].push(value);
+/// A title, its colour, and the name and the value of each setting below it.
+type Column<'a> = (&'a str, anstyle::Style, Vec<&'a (String, String)>);
+
+/// A row for each setting. Empty columns are left out.
+fn table(of_verdicts: &[Column<'_>]) -> String {
+    let mut values_by_setting: IndexMap<&str, Vec<Vec<&str>>> = IndexMap::new();
+    for (column_ix, (_, _, cells)) in of_verdicts.iter().enumerate() {
+        for (setting, value) in cells {
+            values_by_setting.entry(setting).or_insert_with(|| vec![Vec::new(); of_verdicts.len()])[column_ix]
+                .push(value);
         }
     }
     if values_by_setting.is_empty() {
@@ -126,7 +164,7 @@ fn table(instances: [&Vec<GrownInstance>; 3]) -> String {
 
     let settings = values_by_setting.keys().map(|setting| visible(setting).into_owned());
     let mut columns = vec![("setting", anstyle::Style::new(), Vec::from_iter(settings))];
-    for (column_ix, (title, style)) in COLUMNS.into_iter().enumerate() {
+    for (column_ix, &(title, style, _)) in of_verdicts.iter().enumerate() {
         let cells = values_by_setting.values().map(|values| visible(&values[column_ix].join(", ")).into_owned());
         columns.push((title, style, cells.collect()));
     }

@@ -200,10 +200,24 @@ fn row<'t>(text: &'t str, first: &str) -> Vec<&'t str> {
 fn the_table_has_a_row_for_each_setting_and_leaves_combinations_to_verbose() {
     let (_, out, _) = check("post --property few-starts --grow");
     assert_eq!(row(&out, "setting"), ["setting", "holds with", "violated with"], "{out}");
-    assert_eq!(row(&out, "crashes of reader"), ["crashes of reader", "-", "2"], "{out}");
+    assert_eq!(row(&out, "crashes"), ["crashes", "1", "2"], "{out}");
     assert!(out.contains("--verbose adds") && !out.contains("holds with letters"), "{out}");
 
     assert!(check("post --property few-starts --grow --verbose").1.contains("holds with letters = "));
+}
+
+#[test]
+fn properties_with_different_results_share_one_table() {
+    let (_, out, _) = check("post --grow=2");
+    assert_eq!(out.matches("  setting  ").count(), 1, "{out}");
+    assert!(out.contains("violated with 2 duplicated messages: few-repeats\n"), "{out}");
+
+    assert_eq!(row(&out, "duplicated messages"), ["duplicated messages", "1", "2"], "{out}");
+    assert_eq!(row(&out, "lost messages"), ["lost messages", "-", "1"], "{out}");
+    assert_eq!(
+        ["--duplicates 1", "--loss 1"].map(|it| check(&format!("post {it}")).0),
+        [Exit::Expected, Exit::Differs]
+    );
 }
 
 #[test]

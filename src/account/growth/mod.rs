@@ -30,6 +30,10 @@ pub(crate) struct GrowthAccount {
     pub(crate) instance: Instance,
     pub(crate) setting: String,
     pub(crate) properties: Vec<PropertyExtent>,
+    /// How far each setting goes with all tested properties together, except those that the given instance violates. Each is
+    /// a name and a value.
+    #[serde(skip)]
+    pub(crate) all_hold: Vec<(String, String)>,
     /// What the proofs of the listed instances rest on.
     pub(crate) caveats: Vec<ReportedCaveat>,
     /// The number of instances without an undecided property, and of the others.
@@ -123,12 +127,17 @@ impl GrowthAccount {
             }
         }
 
+        let growing = properties.iter().filter(|it| it.not_tested.is_none() && !it.is_violated_as_given());
+        let farthest = Extent::farthest_of_all(growth, &Vec::from_iter(growing.map(|it| it.name.as_str())));
+        let all_hold = farthest.into_iter().filter_map(|it| growth.settings(it, 0).pop()?.cell).collect();
+
         let (exit, result) = headline(&properties, &distinct, decided, undecided);
         Self {
             instance: check.instance.to_instance(),
             setting: setting_of_instance(&check.instance, Some(*entry)),
             tone: Tone::of(exit, undecided + distinct.iter().filter(|caveat| !caveat.is_note()).count()),
             properties,
+            all_hold,
             caveats: distinct,
             decided,
             undecided,
@@ -180,6 +189,10 @@ fn difference(growth: &Growth<'_>, candidate: &Candidate) -> String {
 }
 
 impl PropertyExtent {
+    pub(crate) fn is_violated_as_given(&self) -> bool {
+        self.given == GivenVerdict::Violated
+    }
+
     fn of(growth: &Growth<'_>, extent: &Extent<'_>, name: &str) -> Self {
         let roots = growth.roots(0);
         let given = if roots.iter().any(|root| root.violates(name)) {

@@ -54,6 +54,20 @@ impl<'g> Extent<'g> {
         extent.violated.sort_by_key(|it| (it.track == Track::Relaxed, it.changes.len()));
         extent
     }
+
+    /// The largest instances that differ from the first origin in at most one setting, and in which all these properties hold.
+    pub(crate) fn farthest_of_all(growth: &'g Growth<'_>, properties: &[&str]) -> Vec<&'g Candidate> {
+        let valid = growth.by_instance().into_iter().flatten().filter(|it| it.instance.is_some());
+        let alone = valid.filter(|it| growth.differences(it, 0).len() <= 1);
+
+        // An instance has a candidate for safety and one for progress, and a larger one may have the proof.
+        let proving = Vec::from_iter(growth.candidates.iter().filter(|it| it.instance.is_some()));
+        let holding = alone.filter(|it| {
+            properties.iter().any(|name| is_tested(growth, it, name))
+                && properties.iter().all(|name| proving.iter().any(|other| other.proves(name, &it.point)))
+        });
+        extremes(holding, &|one, other| one.point.is_at_least(&other.point))
+    }
 }
 
 /// Whether a property holds in a candidate, and the proof had something to judge.
