@@ -47,6 +47,8 @@ pub(crate) use result::{
     CheckConclusion, CheckOutcome, CheckResult, Denial, Rank, Unsupported, by_importance, failures_of, is_proved,
     lockable_counts, remedy,
 };
+#[cfg(feature = "commands")]
+pub(crate) use runner::History;
 pub use runner::{Board, Job, Runner, share};
 pub(crate) use runner::{Claims, EventListener, Hurry, Live, RunEvent, checkpoints, locks};
 pub use search::RunOptions;
@@ -56,6 +58,8 @@ pub use search::walks::{ReportOptions, WalkFinding, Walked};
 pub(crate) use search::worker;
 pub(crate) use search::{Hardware, Search};
 pub(crate) use tools::against::Followup;
+#[cfg(feature = "commands")]
+pub(crate) use tools::bounds::add_bound_edits;
 pub(crate) use tools::{against, source};
 pub use tools::{audit, variants};
 pub(crate) use trial::{

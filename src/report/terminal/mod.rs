@@ -3,8 +3,10 @@
 pub(super) mod caveats;
 pub(super) mod census;
 pub(super) mod closing;
-mod code_file;
+pub(super) mod code_file;
 pub(super) mod detail;
+#[cfg(feature = "commands")]
+pub(super) mod edits;
 pub(super) mod failures;
 #[cfg(feature = "commands")]
 pub(super) mod questions;
