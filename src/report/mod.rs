@@ -66,11 +66,13 @@ pub use mistakes::mistakes;
 pub(crate) use terminal::caveats::shared_caveats;
 #[cfg(feature = "commands")]
 pub(crate) use terminal::closing::closing_line;
+#[cfg(feature = "commands")]
+pub(crate) use terminal::code_file::{OWN_FOLDER, make_own_folder};
 pub(crate) use terminal::detail::Layout;
 pub use terminal::detail::{Detail, counterexample};
 pub(crate) use terminal::failures::failure_report;
 #[cfg(feature = "commands")]
-pub(crate) use terminal::failures::{FailureLog, failure_reports};
+pub(crate) use terminal::failures::{FailureLog, failure_reports, next_line};
 pub(crate) use terminal::single::{Runs, single_report};
 pub use terminal::table::Table;
 pub(crate) use terminal::table::{status_word, total_line};
@@ -82,6 +84,7 @@ pub(crate) use {
     formats::html::{index_page, trace_page},
     formats::markdown::{Artifact, labelled_page, report_with_artifacts},
     invitation::invitation,
+    terminal::edits::spec_edits,
     terminal::questions::{named_report, needing_fault, next_checks, see_also},
     terminal::start::families,
     terminal::summary::{larger_note, summary},

@@ -141,15 +141,29 @@ fn a_run_that_is_killed_has_written_a_failure_behind_an_unfinished_check() {
     let mut running =
         start(&project, &["check", "--threads=2", "--max-time=1m", "--artifacts=out", "--trace-dir=runs"]);
     let lines = BufReader::new(running.0.stderr.take().unwrap()).lines().map(Result::unwrap);
-    let log: String = lines.take_while(|line| !line.contains("again:")).collect();
+    let mut log = String::new();
+    let opened = lines.inspect(|line| log += line).find_map(|line| Some(line.split_once(" explore ")?.1.to_owned()));
     running.0.kill().unwrap();
     assert_eq!(running.0.wait().unwrap().code(), None, "{log}");
-    assert!(log.contains("counters: red") && log.contains("is violated after"), "{log}");
+    assert!(log.contains("counters: red") && log.contains("violated"), "{log}");
+    assert_eq!(project.run(&["replay", &opened.unwrap()]).exit, Exit::Expected);
     for folder in ["out", "runs"] {
         let mut files = project.path(folder).read_dir().unwrap().map(|file| file.unwrap().path());
         let trace = files.find(|file| file.extension().unwrap() == "json").unwrap();
         assert_eq!(project.run(&["replay", trace.to_str().unwrap()]).exit, Exit::Expected);
     }
+}
+
+#[test]
+fn an_endless_check_holds_up_no_other_on_one_thread() {
+    let project = Project::new(&format!("{LONG}{RED}"));
+    let mut running = start(&project, &["check", "--threads=1", "--memory=2G"]);
+    let mut lines = BufReader::new(running.0.stderr.take().unwrap()).lines().map(Result::unwrap);
+
+    let first = lines.find(|line| line.contains("counters: red") || line.contains("UNDECIDED")).unwrap();
+    running.0.kill().unwrap();
+    assert!(first.contains("FAILED"), "{first}");
+    assert_eq!(running.0.wait().unwrap().code(), None, "the long check had ended");
 }
 
 #[test]
