@@ -62,7 +62,6 @@ pub(crate) struct Headline {
     pub(crate) short: Option<String>,
     /// The parts of that sentence, if it is about a proof.
     #[serde(skip)]
-    #[cfg_attr(not(feature = "commands"), allow(dead_code))]
     proof: Option<Proof>,
 }
 
@@ -78,7 +77,6 @@ struct Proof {
     /// All other reservations.
     rest: String,
     /// The same, but it only says which properties have a condition. Their rows have its words.
-    #[cfg_attr(not(feature = "commands"), allow(dead_code))]
     brief_rest: String,
 }
 

@@ -326,7 +326,7 @@ pub(crate) fn spared_roles(instance: &Instance) -> Vec<&'static str> {
 }
 
 /// What fails without an assumption of a built-in protocol.
-#[cfg(feature = "commands")]
+#[cfg_attr(not(feature = "commands"), allow(dead_code))]
 pub(crate) fn assumed_away(protocol: &str, premise: &str) -> Option<&'static AssumedAway> {
     PROGRAM.get()?.assumed_away.iter().find(|known| (known.protocol, known.premise) == (protocol, premise))
 }

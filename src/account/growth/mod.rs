@@ -1,12 +1,6 @@
-//! What does a report say about a growth? Properties with the same extent share a few rows:
-//!
-//! ```text
-//! mutual-exclusion
-//!   holds with     clients = 4; a lost message
-//!   in combination clients = 3 and a lost message
-//!   violated with  a crash of master
-//!   undecided with clients = 5; a partition
-//! ```
+//! What does a report say about a growth? For each property it has the largest instances that hold, and the smallest that
+//! are violated or undecided. Say that `mutual-exclusion` holds with `clients = 4`, and with `clients = 3 and a lost message`.
+//! It is violated with `a crash of master`, and undecided with `clients = 5`.
 //!
 //! Each instance is named by how it differs from the given one. The serialised form is that of `--output json`.
 
@@ -36,6 +30,10 @@ pub(crate) struct GrowthAccount {
     pub(crate) instance: Instance,
     pub(crate) setting: String,
     pub(crate) properties: Vec<PropertyExtent>,
+    /// How far each setting goes with all tested properties together, except those that the given instance violates. Each is
+    /// a name and a value.
+    #[serde(skip)]
+    pub(crate) all_hold: Vec<(String, String)>,
     /// What the proofs of the listed instances rest on.
     pub(crate) caveats: Vec<ReportedCaveat>,
     /// The number of instances without an undecided property, and of the others.
@@ -77,6 +75,12 @@ enum GivenVerdict {
 #[derive(Clone, Debug, Serialize)]
 pub(crate) struct GrownInstance {
     pub(crate) difference: String,
+    /// The name and the value of its setting, if they say all that `difference` does.
+    #[serde(skip)]
+    pub(crate) cell: Option<(String, String)>,
+    /// Whether it differs in several settings.
+    #[serde(skip)]
+    pub(crate) is_combination: bool,
     instance: Instance,
     /// The command that checks the property there.
     pub(crate) command: String,
@@ -123,12 +127,17 @@ impl GrowthAccount {
             }
         }
 
+        let growing = properties.iter().filter(|it| it.not_tested.is_none() && !it.is_violated_as_given());
+        let farthest = Extent::farthest_of_all(growth, &Vec::from_iter(growing.map(|it| it.name.as_str())));
+        let all_hold = farthest.into_iter().filter_map(|it| growth.settings(it, 0).pop()?.cell).collect();
+
         let (exit, result) = headline(&properties, &distinct, decided, undecided);
         Self {
             instance: check.instance.to_instance(),
             setting: setting_of_instance(&check.instance, Some(*entry)),
             tone: Tone::of(exit, undecided + distinct.iter().filter(|caveat| !caveat.is_note()).count()),
             properties,
+            all_hold,
             caveats: distinct,
             decided,
             undecided,
@@ -180,6 +189,10 @@ fn difference(growth: &Growth<'_>, candidate: &Candidate) -> String {
 }
 
 impl PropertyExtent {
+    pub(crate) fn is_violated_as_given(&self) -> bool {
+        self.given == GivenVerdict::Violated
+    }
+
     fn of(growth: &Growth<'_>, extent: &Extent<'_>, name: &str) -> Self {
         let roots = growth.roots(0);
         let given = if roots.iter().any(|root| root.violates(name)) {
@@ -218,13 +231,19 @@ impl GrownInstance {
         };
 
         let mut difference = difference(growth, candidate);
+        let settings = growth.settings(candidate, 0);
+        let is_combination = settings.len() > 1;
+        let mut cell = <[_; 1]>::try_from(settings).ok().and_then(|[only]| only.cell);
         if candidate.has_relaxed_proof(property) && candidate.changes.is_empty() {
+            cell = None;
             difference += " (so with any loss, duplicates, pauses and partitions)";
         }
 
         let options = ModelOptions::of(&check, origin.entry);
         Some(Self {
             difference,
+            cell,
+            is_combination,
             instance: check.instance.to_instance(),
             command: options.command(program::target(origin.entry), &[property.to_owned()]),
             options,

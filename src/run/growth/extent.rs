@@ -37,6 +37,8 @@ impl<'g> Extent<'g> {
         let holding = all.iter().copied().filter(|it| is_tested(growth, it, property));
         let alone = holding.clone().filter(|it| growth.differences(it, origin_ixs.start).len() <= 1);
         let open = all.iter().copied().filter(|it| it.is_asked() && it.knowledge(property) == Knowledge::Open);
+        let open = Vec::from_iter(open.filter(|it| !is_covered(it, &all, property)));
+        let open = open.iter().copied();
 
         let mut extent = Self {
             largest: extremes(holding, &|one, other| exceeds(one, other, property)),
@@ -52,12 +54,32 @@ impl<'g> Extent<'g> {
         extent.violated.sort_by_key(|it| (it.track == Track::Relaxed, it.changes.len()));
         extent
     }
+
+    /// The largest instances that differ from the first origin in at most one setting, and in which all these properties hold.
+    pub(crate) fn farthest_of_all(growth: &'g Growth<'_>, properties: &[&str]) -> Vec<&'g Candidate> {
+        let valid = growth.by_instance().into_iter().flatten().filter(|it| it.instance.is_some());
+        let alone = valid.filter(|it| growth.differences(it, 0).len() <= 1);
+
+        // An instance has a candidate for safety and one for progress, and a larger one may have the proof.
+        let proving = Vec::from_iter(growth.candidates.iter().filter(|it| it.instance.is_some()));
+        let holding = alone.filter(|it| {
+            properties.iter().any(|name| is_tested(growth, it, name))
+                && properties.iter().all(|name| proving.iter().any(|other| other.proves(name, &it.point)))
+        });
+        extremes(holding, &|one, other| one.point.is_at_least(&other.point))
+    }
 }
 
 /// Whether a property holds in a candidate, and the proof had something to judge.
 pub(super) fn is_tested(growth: &Growth<'_>, candidate: &Candidate, property: &str) -> bool {
     let Knowledge::Holds { source, .. } = candidate.knowledge(property) else { return false };
     !candidate.record.is_idle && !growth.candidates[source].is_vacuous(property)
+}
+
+/// Whether a candidate only adds duplicates to a duplicating network on which one of the `others` has a proof.
+fn is_covered(candidate: &Candidate, others: &[&Candidate], property: &str) -> bool {
+    let plain = candidate.point.without_idle_duplicates();
+    plain != candidate.point && others.iter().any(|other| other.proves(property, &plain))
 }
 
 /// Whether a candidate has the crash of one role, was never searched, and one of the `others` has that of any role instead.
