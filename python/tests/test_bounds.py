@@ -151,3 +151,9 @@ class Proposals(Fork):
         self.versions(("+= 1", "+= 2"), base=ANSWERS)
         self.fork()
         self.assertNotIn("Lost:", self.quorate(f"check {AGAINST} --work 1", 0))
+
+    def test_counts_that_were_not_compared_are_not_called_equal(self) -> None:
+        self.versions(("+= 1", "+= 2"), base=ANSWERS)
+        check = f"check shop.py {AGAINST} --work 0"
+        self.quorate(check, 0, "No verdict and no count differs")
+        self.quorate(f"{check} --search commuting", 0, "No verdict differs")

@@ -155,8 +155,8 @@ impl<'a> ChangeAccount<'a> {
 
 /// What a variant has lost, and the command that shows it.
 fn loss_lines(Loss { role, properties, command }: &Loss) -> [String; 2] {
-    let sentence =
-        format!("Lost: if one {role} stays down, the base has {}, and the variant does not:", listed(properties));
+    let properties = listed(properties);
+    let sentence = format!("Lost: if one {role} stays down, only the variant violates {properties}:");
     [visible(&sentence).into_owned(), format!("  {}", visible(command))]
 }
 

@@ -225,7 +225,9 @@ fn the_next_commands_of_an_undecided_check_lead_to_its_verdict() {
     ] {
         for target in ["turnstile", "specs"] {
             let _ = std::fs::remove_dir_all(project.folder.join("kept"));
-            let mut ran = project.run(&Vec::from_iter(["check", target].into_iter().chain(options.split(' '))));
+            let mut ran = project.run(&Vec::from_iter(
+                ["check", target, "--property=one-at-a-time"].into_iter().chain(options.split(' ')),
+            ));
             assert!(next_words(&ran.out).join(" ").ends_with(first_advice), "{}", ran.out);
 
             for _ in 0..4 {
@@ -233,7 +235,7 @@ fn the_next_commands_of_an_undecided_check_lead_to_its_verdict() {
                     ran = project.run(&next_words(&ran.out));
                 }
             }
-            assert!(matches!(ran.exit, Exit::Expected | Exit::Differs), "{target} {options}: {}{}", ran.out, ran.err);
+            assert_eq!(ran.exit, Exit::Expected, "{target} {options}: {}{}", ran.out, ran.err);
             assert!(!ran.out.contains("next:"), "{}", ran.out);
         }
     }
