@@ -17,7 +17,7 @@
 //! | `explorer` | the caveats that only the explorer shows |
 //! | `denial` | the caveats that fail their checks |
 //! | `setting`, `headline` | the first and the last line about a check: its instance; its answer and colour |
-//! | `grounds` | the assumption that a pass rests on most, and what happens without it |
+//! | `headline/grounds` | the assumption that a pass rests on most, and what happens without it |
 //! | `walks`, `growth` | the account of random walks; how far each property holds |
 //! | `change`, `survey` | what has changed since a base, and why; what an edit does beside the checks |
 
@@ -30,8 +30,6 @@ mod denial;
 mod explorer;
 mod finding;
 mod gather;
-#[cfg(feature = "commands")]
-mod grounds;
 #[cfg(feature = "explorer")]
 pub(crate) mod growth;
 mod headline;
@@ -57,7 +55,7 @@ pub(crate) use explorer::{missed_witnesses, onward_caveats};
 pub(crate) use finding::{Finding, explore_command, open_command};
 pub(crate) use gather::caveats;
 #[cfg(feature = "commands")]
-pub(crate) use grounds::Grounds;
+pub(crate) use headline::Grounds;
 pub(crate) use headline::{Headline, Tone, with_warnings};
 pub(crate) use next::{again_command, next_command};
 pub(crate) use reasons::{OUT_OF_TIME, UnsupportedRow, error_text, failing_traces, failure_text, trace_of};

@@ -10,7 +10,7 @@
 //! [`Weight`] has the order in which the assumptions get that place. Each consequence is the result of a trial, or of a
 //! command that the tests of the library run.
 
-use super::caveat::ReportedCaveat;
+use crate::account::caveat::ReportedCaveat;
 use crate::caveats::Kind;
 use crate::cluster::Entry;
 use crate::model::FAULTS;

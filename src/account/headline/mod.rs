@@ -13,12 +13,17 @@
 //!
 //! Only a complete answer without a warning is green, even if the check allows undecided properties.
 
+#[cfg(feature = "commands")]
+mod grounds;
+
 use indexmap::{IndexMap, IndexSet};
 use serde::Serialize;
 
-use super::caveat::ReportedCaveat;
 #[cfg(feature = "commands")]
-use super::grounds::{Clause, Grounds};
+use self::grounds::Clause;
+#[cfg(feature = "commands")]
+pub(crate) use self::grounds::Grounds;
+use super::caveat::ReportedCaveat;
 use super::undecided::undecided;
 use crate::caveats::{Kind, Level};
 use crate::cluster::{Entry, HANDLERS_BEHAVE};
