@@ -39,7 +39,7 @@ fn ci_scripts_run_shares_and_merge_them() {
         lines.filter_map(|line| line.strip_prefix("    - ")).collect::<Vec<_>>().join("\n")
     };
     for number in 1..=2 {
-        bash(&format!("CI_NODE_INDEX={number} CI_NODE_TOTAL=2"), &job("check:"));
+        bash(&format!("export CI_NODE_INDEX={number} CI_NODE_TOTAL=2"), &job("check:"));
     }
     bash("", &job("merge:"));
 
