@@ -101,10 +101,10 @@ impl ModelOptions {
         let head = format!("protocol = {}\n[[check]]\nname = {}\n", Value::from(protocol), Value::from(self.title()));
         let source = Source { name: "the command line".to_owned(), text: head + &self.keys()?, from_options: true };
         let check = spec::parse(source, workspace.catalogue)?.checks.swap_remove(0);
-        match find_entry(workspace.catalogue, &check.instance.protocol) {
+        Ok(match find_entry(workspace.catalogue, &check.instance.protocol) {
             Some(entry) => as_on_command_line(check, entry),
-            None => Ok(check),
-        }
+            None => check,
+        })
     }
 
     /// The options as keys of a check in a spec, a line each.

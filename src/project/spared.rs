@@ -7,8 +7,9 @@
 //! | `--crashes 1` | `server`, `client` |
 //! | `--crashes 1,monitor` | `monitor` |
 //! | `--crashes 1,server,monitor,client`, or `crashes = 1` in a spec | all |
+//!
+//! If every role is spared, `--crashes 1` can only mean those roles. They crash, and the report has a note.
 
-use super::error::Error;
 use crate::cluster::Entry;
 use crate::program;
 use crate::spec::CheckRequest;
@@ -38,35 +39,31 @@ impl CrashRoles {
         [&self.others[..], &self.spared].concat()
     }
 
+    /// Whether the protocol models no crash at all.
+    pub(crate) fn are_all_spared(&self) -> bool {
+        self.others.is_empty()
+    }
+
     /// Whether exactly the spared roles are left out of the crashes of a check.
     pub(crate) fn are_spared_in(&self, check: &CheckRequest) -> bool {
-        !self.others.is_empty() && check.instance.environment.crashes.of_roles == self.others
+        !self.are_all_spared() && check.instance.environment.crashes.of_roles == self.others
     }
 }
 
 /// The check that a command line means, given the check that the same words would be in a spec.
-///
-/// # Errors
-///
-/// If the command line allows crashes without naming a role, and every role is spared.
-pub(super) fn as_on_command_line(check: CheckRequest, entry: &dyn Entry) -> Result<CheckRequest, Error> {
-    let Some(roles) = CrashRoles::of(&check, entry) else { return Ok(check) };
+pub(super) fn as_on_command_line(check: CheckRequest, entry: &dyn Entry) -> CheckRequest {
+    let Some(roles) = CrashRoles::of(&check, entry) else { return check };
     let named = &check.instance.environment.crashes.of_roles;
 
     let crashing = if roles.all().iter().all(|role| named.contains(role)) {
         // This is the instance of a spec that names no role.
         Vec::new()
-    } else if !named.is_empty() {
-        return Ok(check);
-    } else if roles.others.is_empty() {
-        let (protocol, all) = (&check.instance.protocol, roles.all().join(","));
-        return Err(Error::Usage(format!(
-            "`{protocol}` does not model crashes; to crash its nodes all the same, name their roles: `--crashes 1,{all}`"
-        )));
-    } else {
+    } else if named.is_empty() && !roles.are_all_spared() {
         roles.others
+    } else {
+        return check;
     };
 
     let instance = check.instance.edit_environment(entry, |environment| environment.crashes.of_roles = crashing);
-    Ok(CheckRequest { instance, ..check })
+    CheckRequest { instance, ..check }
 }

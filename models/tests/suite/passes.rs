@@ -135,10 +135,10 @@ fn a_spared_role_crashes_only_if_it_is_named() {
         let (_, named) = check(&folder, &format!("{protocol} --crashes 1,{role} --max-depth 1"));
         assert!(named.contains("crash") && !named.contains(&format!("no {role} crashes")), "{named}");
 
-        // A protocol without any other role refuses the option, and else the report says who is spared.
-        let (code, out, err) = folder.run(&["check", protocol, "--crashes", "1", "--max-depth", "1"]);
-        let is_refused = code == Some(2) && err.contains("does not model crashes") && err.contains(role);
-        assert!(is_refused || out.contains(&format!("assumes: no {role} crashes")), "{out}{err}");
+        let (_, out) = check(&folder, &format!("{protocol} --crashes 1 --max-depth 1"));
+        let has_no_other_role = ["aba", "cap-register", "checksum"].contains(&protocol);
+        let note = if has_no_other_role { "does not model".to_owned() } else { format!("assumes: no {role} crashes") };
+        assert!(out.contains(&note), "{out}");
     }
 
     assert_check("master-slave --crashes 1 --property no-lost-write", 0, &["at most 1 crash of server, client"]);

@@ -186,6 +186,10 @@ pub(crate) fn apply_hints(checked: &mut CheckResult, entry: &dyn Entry, named: &
     if let Some((premise, unspared)) = with_all_crashing(check, entry) {
         outcome.caveats.push(Caveat::new(Kind::Assumes, premise).with_command(command_of(&unspared, entry)));
     }
+    if check.place.is_none() && CrashRoles::of(check, entry).is_some_and(|roles| roles.are_all_spared()) {
+        let text = "recovery from a crash. This protocol does not model crashes, so a violation may show only that";
+        outcome.caveats.push(Caveat::new(Kind::NotExplored, text));
+    }
     if is_proved(&outcome.properties, &outcome.decisions) {
         for idealisation in hints.idealisations() {
             // Without its deviations, the command would answer another question.
