@@ -93,6 +93,11 @@ class RaisedBounds(Fork):
         self.assertNotIn("passes with", self.quorate("check", 1))
         self.quorate("check --name one", 1, "passes with")
 
+    def test_no_edit_hides_a_violation_of_a_property_that_is_not_selected(self) -> None:
+        self.versions(("worker.round < 9", "worker.round < 1 or ROUNDS > 1"), base=ROUNDS)
+        self.fork()
+        self.assertNotIn("passes with", self.quorate("check --property done", 1))
+
     def test_more_nodes_are_no_raised_bound(self) -> None:
         self.versions(("worker.round >= 2", "worker.round and len(workers) > 1"), base=ROUNDS)
         self.fork()
@@ -101,6 +106,48 @@ class RaisedBounds(Fork):
     def test_only_a_fork_gets_a_raised_count(self) -> None:
         self.versions(base=ROUNDS)
         self.write("specs/shop.toml", HEAD)
+        self.assertNotIn("passes with", self.quorate("check", 1))
+
+
+class LostPromises(Fork):
+    STAYS_DOWN = 'faults.crashes = { total = 1, of = ["server"], restart = false }\n'
+    ASKS_ONE = ("in servers:", "in servers[:1]:")
+    MODEL = ANSWERS.replace("Node, no_deadlock", "Node, always, no_deadlock, sometimes") + """
+    @no_deadlock
+    def still_served():
+        assert client.answers > 0
+
+    @always
+    def safe():
+        assert client.answers < 9
+
+    @sometimes
+    def answered():
+        return client.answers == 1
+"""
+
+    def test_the_printed_edit_records_the_loss_and_keeps_the_other_properties(self) -> None:
+        self.versions(self.ASKS_ONE, base=self.MODEL)
+        self.fork(self.STAYS_DOWN + 'properties = ["no-deadlock", "safe", "answered"]\n')
+        self.quorate("check --output json", 1, "if a node stays down: that is a bug")
+
+        [added] = re.findall(r"^  \+ (.*)", self.quorate("check", 1, "has lost a promise"), re.M)
+        self.spec.write_text(self.spec.read_text() + added)
+        self.quorate("check", 0)
+
+        for mistake in (("< 9", "< 1"), ("== 1", "== 2")):
+            self.versions(self.ASKS_ONE, mistake, base=self.MODEL)
+            self.quorate("check", 1)
+
+    def test_a_variant_that_is_unsafe_or_stuck_without_a_crash_gets_no_edit(self) -> None:
+        for mistake in (("< 9", "< 1"), ("> 0", "> 1")):
+            self.versions(self.ASKS_ONE, mistake, base=self.MODEL)
+            self.fork(self.STAYS_DOWN)
+            self.assertNotIn("passes with", self.quorate("check", 1))
+
+    def test_only_a_fork_may_give_up_a_promise(self) -> None:
+        self.versions(self.ASKS_ONE, base=self.MODEL)
+        self.write("specs/shop.toml", HEAD + self.STAYS_DOWN)
         self.assertNotIn("passes with", self.quorate("check", 1))
 
 

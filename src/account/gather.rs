@@ -17,7 +17,7 @@ use crate::run::{CheckOutcome, CheckResult};
 use crate::spec::CheckRequest;
 use crate::system::caveats::{Caveat, Kind, Level, Subject};
 use crate::system::{self, FairClass, Fairness, StepKind};
-use crate::text::numbers::counted;
+use crate::text::numbers::{counted, listed};
 use crate::trace;
 
 /// Something that the verdicts of a check rest on, unlike those of most checks.
@@ -53,20 +53,28 @@ pub(crate) fn caveats(checked: &CheckResult) -> Vec<ReportedCaveat> {
     distinct.into_iter().map(|caveat| caveat.under(&checked.check.levels)).chain(unused_subkinds(checked)).collect()
 }
 
-/// The note that a check passes with a raised count. The warning about a bound has the assumption that helps there.
+/// The note that a check passes with a raised count, or has lost a promise. The warning about a bound has the assumption that helps there.
 fn note_on_bound_edit(checked: &CheckResult, outcome: &CheckOutcome) -> Option<Caveat> {
-    let Loosening::Raise { parameter, to } = &outcome.bound_edit.as_ref()?.loosening else { return None };
     let file = checked.check.place.as_ref().map(|(file, _)| file)?;
-    Some(Caveat::new(Kind::Remedy, format!("the check passes with `{parameter} = {to}` in {file}")))
+    let sentence = match &outcome.bound_edit.as_ref()?.loosening {
+        Loosening::Assume(_) => return None,
+        Loosening::Raise { parameter, to } => format!("the check passes with `{parameter} = {to}` in {file}"),
+        Loosening::GiveUp { properties, .. } => {
+            format!("the variant loses {} if a node stays down: that is a bug, unless it is meant", listed(properties))
+        }
+    };
+    Some(Caveat::new(Kind::Remedy, sentence))
 }
 
 /// Gives the warning about a bound the next step that has passed in a trial.
 fn with_help_at_bound(mut caveat: ReportedCaveat, outcome: &CheckOutcome) -> ReportedCaveat {
     if let Some(edit) = outcome.bound_edit.as_ref().filter(|_| caveat.kind == Kind::BoundReached) {
-        caveat.help = Some(match &edit.loosening {
-            Loosening::Assume(name) => format!("assume `{name}`: the check then passes"),
-            Loosening::Raise { parameter, to } => format!("set `{parameter} = {to}`: the check then passes"),
-        });
+        caveat.help = match &edit.loosening {
+            Loosening::Assume(name) => Some(format!("assume `{name}`: the check then passes")),
+            Loosening::Raise { parameter, to } => Some(format!("set `{parameter} = {to}`: the check then passes")),
+            Loosening::GiveUp { assumption: Some(name), .. } => Some(format!("assume `{name}`")),
+            Loosening::GiveUp { assumption: None, .. } => caveat.help,
+        };
     }
     caveat
 }

@@ -1,4 +1,4 @@
-//! The edits of specs with which checks pass that have failed only at a bound.
+//! The edits of specs with which checks pass that have failed only at a bound, or in a promise that a variant has lost.
 
 use std::fmt::Write;
 
@@ -25,9 +25,10 @@ pub(crate) fn spec_edits(checks: &[CheckResult], layout: Layout<'_>) -> String {
             text.extend(lines.iter().map(|line| format!("  {}\n", paint(style, format!("{sign} {}", visible(line))))));
         }
 
-        let cost = cost(&edit.loosening);
-        if !costs.contains(&cost) {
-            costs.push(cost);
+        for cost in costs_of(&edit.loosening) {
+            if !costs.contains(&cost) {
+                costs.push(cost);
+            }
         }
     }
 
@@ -35,11 +36,22 @@ pub(crate) fn spec_edits(checks: &[CheckResult], layout: Layout<'_>) -> String {
     text
 }
 
-fn cost(loosening: &Loosening) -> String {
+fn costs_of(loosening: &Loosening) -> Vec<String> {
     match loosening {
-        Loosening::Assume(name) => format!("`{name}` leaves out the runs in which a node loses its last resend."),
+        Loosening::Assume(name) => vec![cost_of_assuming(name)],
         Loosening::Raise { parameter, .. } => {
-            format!("Raise `{parameter}` only if your variant is meant to need that. Otherwise the failure is a bug.")
+            vec![format!(
+                "Raise `{parameter}` only if your variant is meant to need that. Otherwise the failure is a bug."
+            )]
+        }
+        Loosening::GiveUp { assumption, .. } => {
+            let loss = "The variant has lost a promise: it can stop making progress if a node stays down. That is a bug, \
+                        unless your variant is meant to wait there. Only then record the loss by expecting \"violated\".";
+            assumption.as_deref().map(cost_of_assuming).into_iter().chain([loss.to_owned()]).collect()
         }
     }
+}
+
+fn cost_of_assuming(name: &str) -> String {
+    format!("`{name}` leaves out the runs in which a node loses its last resend.")
 }

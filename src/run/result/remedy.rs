@@ -35,7 +35,7 @@ pub(crate) struct BoundEdit {
     pub(crate) in_spec: Option<SpecEdit>,
 }
 
-/// How a check gets around a bound.
+/// How a check gets around a bound, or around a promise that a variant has lost.
 #[derive(Clone, Debug)]
 pub(crate) enum Loosening {
     /// It makes the assumption with this name.
@@ -43,6 +43,11 @@ pub(crate) enum Loosening {
     Raise {
         parameter: String,
         to: ParamValue,
+    },
+    /// It expects these properties of progress to be violated, because a node stays down. The others may need an assumption.
+    GiveUp {
+        properties: Vec<String>,
+        assumption: Option<String>,
     },
 }
 

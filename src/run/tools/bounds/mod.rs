@@ -7,24 +7,27 @@
 //! |---|---|
 //! | the model's assumption that resends suffice | any check in which a bound has cut runs |
 //! | one count raised by one, and then by two | the checks of a fork |
+//! | expecting the violation of a [lost promise](promise) | the checks of a fork in which a node stays down |
 //!
 //! An edit must not hide a bug. So there is none if a check of the protocol violates safety, or if a raised count does. The
 //! check's safety properties must be proved both in its own instance and in the new one. The number of nodes stays: more
-//! nodes would survive the same crashes with a worse protocol.
+//! nodes would survive the same crashes with a worse protocol. With `--property` a check is tried only in part, so its spec gets no edit.
 
-use toml_edit::{Array, DocumentMut, InlineTable, Item, Table, value};
+mod promise;
+mod text;
 
+use self::text::CheckText;
 use crate::caveats::{Kind, Level};
 use crate::cluster::Entry;
 use crate::engine::{Method, StopReason, Verdict};
 use crate::model::{Domain, ParamValue};
 use crate::project::{Workspace, find};
 use crate::run::growth::neighbours;
-use crate::run::result::remedy::{BoundEdit, Loosening, SpecEdit};
+use crate::run::result::remedy::{BoundEdit, Loosening};
 use crate::run::result::{CheckConclusion, CheckOutcome, CheckResult, Failure, failures_of};
 use crate::run::runner::Job;
 use crate::run::trial::{Finding, Purpose, RunLimits, Trial, WorkPool, load_work, supervised};
-use crate::spec::{self, CheckRequest, Resolved, Source};
+use crate::spec::{CheckRequest, Resolved};
 use crate::system::{PropertyCard, ShowsIn};
 
 /// A count is raised by at most this much.
@@ -98,8 +101,9 @@ struct Bounded<'a> {
 }
 
 impl<'a> Bounded<'a> {
-    fn edit(self, workspace: Workspace<'_>) -> Option<BoundEdit> {
-        let is_of_fork = self.check.place.is_some() && find::original_spec(workspace).is_some();
+    fn edit(self, workspace: Workspace<'a>) -> Option<BoundEdit> {
+        let text = CheckText::of(self.check, self.entry, workspace).filter(|_| self.check.selected.is_empty());
+        let is_of_fork = text.is_some() && find::original_spec(workspace).is_some();
         let raises = if is_of_fork { self.raises() } else { Vec::new() };
 
         for loosening in self.assumption().into_iter().chain(raises) {
@@ -112,12 +116,13 @@ impl<'a> Bounded<'a> {
                 return None;
             }
             if self.passes(outcome) {
-                let in_spec = spec_edit(&changed, &loosening, self.entry, workspace);
+                let in_spec = text.as_ref().and_then(|text| text.loosened(&changed.instance, &loosening));
                 let is_shown = in_spec.is_some() || matches!(loosening, Loosening::Assume(_));
                 return (is_shown && self.is_safe()).then_some(BoundEdit { loosening, in_spec });
             }
         }
-        None
+
+        self.lost_promise(&text.filter(|_| is_of_fork)?)
     }
 
     fn trial(self, check: &CheckRequest) -> Trial<'a> {
@@ -128,13 +133,18 @@ impl<'a> Bounded<'a> {
 
     /// The assumption that resends suffice, if the model has one, and the check has reached a bound without it.
     fn assumption(self) -> Option<Loosening> {
-        if !self.outcome.has_reached_bound() || !self.check.instance.environment.can_lose_messages() {
+        self.outcome.has_reached_bound().then(|| self.unmade_assumption())?.map(Loosening::Assume)
+    }
+
+    /// The name of the model's assumption that resends suffice, if the check could make it, and does not.
+    fn unmade_assumption(self) -> Option<String> {
+        if !self.check.instance.environment.can_lose_messages() {
             return None;
         }
 
         let name = self.trial(self.check).system().ok()?.internals().log.shortcuts().retry_bound?;
         let is_new = self.check.instance.environment.assume.iter().all(|assumed| assumed != name);
-        is_new.then(|| Loosening::Assume(name.to_owned()))
+        is_new.then(|| name.to_owned())
     }
 
     fn raises(self) -> Vec<Loosening> {
@@ -165,6 +175,7 @@ impl<'a> Bounded<'a> {
             let instance = check.instance.edit(entry, |request| match loosening {
                 Loosening::Assume(name) => request.assumptions.push(name.clone()),
                 Loosening::Raise { parameter, to } => _ = request.params.insert(parameter.clone(), to.clone()),
+                Loosening::GiveUp { assumption, .. } => request.assumptions.extend(assumption.clone()),
             });
             let roles = |instance: &Resolved| entry.shape(instance).ok().map(|(_, roles)| roles);
             (instance.refusal().is_none() && roles(&instance) == roles(&check.instance)).then_some(instance)
@@ -209,56 +220,4 @@ impl<'a> Bounded<'a> {
         let result = self.trial(self.check).about(open.clone()).decide();
         open.iter().all(|name| result.finding(name) == Finding::Absent)
     }
-}
-
-/// The lines that turn the check in its spec into `changed`. `None` if the edited spec would mean another instance, as for
-/// the cell of a sweep.
-fn spec_edit(
-    changed: &CheckRequest,
-    loosening: &Loosening,
-    entry: &dyn Entry,
-    workspace: Workspace<'_>,
-) -> Option<SpecEdit> {
-    let (file, _) = changed.place.as_ref()?;
-    let mut spec: DocumentMut = workspace.read(file.as_ref()).ok()?.text.parse().ok()?;
-    let before = spec.to_string();
-
-    let mut tables = spec.get_mut("check")?.as_array_of_tables_mut()?.iter_mut();
-    let table = tables.find(|table| table.get("name").and_then(Item::as_str) == Some(changed.name.as_str()))?;
-    loosen(table, loosening, &changed.instance.request(entry).assumptions)?;
-    drop(tables);
-    let after = spec.to_string();
-
-    // A spec may name its model by a path.
-    spec["protocol"] = value(entry.card().name);
-    let whole = workspace.entry(entry.card().name)?;
-    let parsed =
-        spec::parse(Source { name: file.clone(), text: spec.to_string(), from_options: true }, &[whole]).ok()?;
-    let check = parsed.checks.iter().find(|check| check.name == changed.name)?;
-
-    neighbours::is_same(&check.instance, &changed.instance, &entry.parameters())
-        .then(|| SpecEdit::between(&before, &after))
-}
-
-/// `assumptions` are all that the check is to have.
-fn loosen(check: &mut Table, loosening: &Loosening, assumptions: &[String]) -> Option<()> {
-    match loosening {
-        Loosening::Assume(_) => check["assume"] = value(Array::from_iter(assumptions)),
-        Loosening::Raise { parameter, to } => {
-            let params = check.entry("params").or_insert(value(InlineTable::new()));
-            let mut raised: toml_edit::Value = to.to_string().parse().ok()?;
-
-            match params.as_table_like_mut()?.get_mut(parameter).and_then(Item::as_value_mut) {
-                Some(own) => {
-                    *raised.decor_mut() = own.decor().clone();
-                    *own = raised;
-                }
-                None => {
-                    params.as_table_like_mut()?.insert(parameter, Item::Value(raised));
-                    params.as_inline_table_mut().into_iter().for_each(InlineTable::fmt);
-                }
-            }
-        }
-    }
-    Some(())
 }
