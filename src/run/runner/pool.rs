@@ -32,37 +32,50 @@ const BEFORE_PAUSE_PER_UNIT: Duration = Duration::from_secs(3);
 struct Pauses {
     /// By job: from when on its turn counts as long.
     due: BTreeMap<usize, Instant>,
-    /// The jobs, in the order in which they continue.
-    paused: VecDeque<usize>,
+    /// In the order in which they continue.
+    paused: VecDeque<Paused>,
+}
+
+#[derive(Clone, Copy)]
+struct Paused {
+    job_ix: usize,
+    /// Whether its search has a limit on states, as a hunt has.
+    is_bounded: bool,
 }
 
 impl Pauses {
     /// Pauses the long turns for which other checks wait.
-    fn pause_long_turns(&mut self, schedule: &mut Schedule, board: &Board<'_>) {
+    fn pause_long_turns(&mut self, jobs: &[Job<'_>], schedule: &mut Schedule, board: &Board<'_>) {
         let now = Instant::now();
         while let Some(ix) = self.due.iter().find(|(_, due)| **due <= now).map(|(ix, _)| *ix)
             && schedule.pause()
         {
             self.due.remove(&ix);
-            self.paused.push_back(ix);
+            self.enqueue(Paused { job_ix: ix, is_bounded: jobs[ix].check.limits.states.is_some() });
             board.set_paused(ix, true);
         }
+    }
+
+    /// A turn that continues runs to its end, and nothing says how long a proof takes. So the bounded ones go first.
+    fn enqueue(&mut self, turn: Paused) {
+        let position = self.paused.partition_point(|earlier| earlier.is_bounded || !turn.is_bounded);
+        self.paused.insert(position, turn);
     }
 
     /// Gives the lanes that no waiting check has taken to the paused turns.
     fn resume_in_free_lanes(&mut self, schedule: &mut Schedule, board: &Board<'_>) {
         while schedule.has_free_lane()
-            && let Some(ix) = self.paused.pop_front()
+            && let Some(turn) = self.paused.pop_front()
         {
             schedule.resume();
-            board.set_paused(ix, false);
+            board.set_paused(turn.job_ix, false);
         }
     }
 
     /// Forgets a turn that has ended. It may have ended before it noticed its pause, or at a signal.
     fn forget(&mut self, job_ix: usize, schedule: &mut Schedule) {
         self.due.remove(&job_ix);
-        if let Some(position) = self.paused.iter().position(|ix| *ix == job_ix) {
+        if let Some(position) = self.paused.iter().position(|turn| turn.job_ix == job_ix) {
             self.paused.remove(position);
             schedule.resume();
         }
@@ -133,7 +146,7 @@ impl Pool<'_> {
                     continue;
                 }
                 results.tick();
-                pauses.pause_long_turns(&mut schedule, board);
+                pauses.pause_long_turns(self.jobs, &mut schedule, board);
                 let is_asked = board.is_interrupted() && self.hurry.is_some();
                 if is_asked && asked_to_end.get_or_insert_with(Instant::now).elapsed() >= PATIENCE {
                     board.note_waiting();
@@ -207,4 +220,18 @@ fn has_failed(checked: &CheckResult) -> bool {
 fn better(last: CheckResult, earlier: Option<CheckResult>) -> CheckResult {
     let is_unfinished = matches!(last.exit(), Exit::Undecided | Exit::Interrupted);
     earlier.filter(|earlier| is_unfinished && has_failed(earlier)).unwrap_or(last)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_paused_hunt_continues_before_the_paused_proofs() {
+        let mut pauses = Pauses::default();
+        for (job_ix, is_bounded) in [false, false, true, false, true].into_iter().enumerate() {
+            pauses.enqueue(Paused { job_ix, is_bounded });
+        }
+        assert_eq!(Vec::from_iter(pauses.paused.iter().map(|turn| turn.job_ix)), [2, 4, 0, 1, 3]);
+    }
 }
