@@ -9,6 +9,7 @@ pub(crate) const SPARED: &[Spared] = &[
     spared("cap-register", "replica"),
     spared("checksum", "sender"),
     spared("checksum", "receiver"),
+    Spared { unless_deviation: Some("reuse-connection"), ..spared("optimistic", "client") },
     spared("primary-backup", "monitor"),
     spared("rate-limiter", "store"),
     // By default the store has no disk, and its crash would hide what the crash of a holder does.
@@ -49,7 +50,7 @@ const FINITE_ROUNDS: &str = "each client takes the lock finitely often";
 const DELAYS: &[&str] = &["loss", "partitions", "pauses", "timeouts"];
 
 const fn spared(protocol: &'static str, role: &'static str) -> Spared {
-    Spared { protocol, role, unless_set: None }
+    Spared { protocol, role, unless_set: None, unless_deviation: None }
 }
 
 const fn assumed(

@@ -5,6 +5,7 @@
 //! hides what a partition does to `agreement`.
 
 use crate::cluster::Instance;
+use crate::model::{Environment, FAULTS};
 
 /// A role that crashes only if the command line names it.
 #[doc(hidden)]
@@ -14,6 +15,8 @@ pub struct Spared {
     pub role: &'static str,
     /// A parameter about the crashes of this role. A user who sets it asks for them.
     pub unless_set: Option<&'static str>,
+    /// A deviation that only acts after a crash of this role. A user who enables it asks for them too.
+    pub unless_deviation: Option<&'static str>,
 }
 
 /// What fails without an assumption that a protocol declares in its [hints](crate::model::Hints).
@@ -31,6 +34,15 @@ pub struct AssumedAway {
 
 impl Spared {
     pub(super) fn applies_to(&self, instance: &Instance) -> bool {
-        self.protocol == instance.protocol && self.unless_set.is_none_or(|name| !instance.params.contains_key(name))
+        self.protocol == instance.protocol
+            && self.unless_set.is_none_or(|name| !instance.params.contains_key(name))
+            && self.unless_deviation.is_none_or(|name| instance.deviations.iter().all(|own| own != name))
+    }
+}
+
+impl AssumedAway {
+    /// Whether it hides the harm of a fault that an environment allows.
+    pub(crate) fn hides_fault_of(&self, environment: &Environment) -> bool {
+        FAULTS.iter().any(|fault| self.hides.contains(&fault.key) && fault.total(environment).allows_any())
     }
 }

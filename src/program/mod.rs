@@ -325,8 +325,13 @@ pub(crate) fn spared_roles(instance: &Instance) -> Vec<&'static str> {
     all.iter().filter(|spared| spared.applies_to(instance)).map(|spared| spared.role).collect()
 }
 
+/// The spared roles of an instance whose crash its protocol does not model with any parameters.
+pub(crate) fn roles_without_recovery(instance: &Instance) -> Vec<&'static str> {
+    let all = PROGRAM.get().map_or(&[][..], |program| program.spared);
+    all.iter().filter(|it| it.applies_to(instance) && it.unless_set.is_none()).map(|it| it.role).collect()
+}
+
 /// What fails without an assumption of a built-in protocol.
-#[cfg_attr(not(feature = "commands"), allow(dead_code))]
 pub(crate) fn assumed_away(protocol: &str, premise: &str) -> Option<&'static AssumedAway> {
     PROGRAM.get()?.assumed_away.iter().find(|known| (known.protocol, known.premise) == (protocol, premise))
 }

@@ -62,7 +62,10 @@ pub(crate) fn as_text(account: &GrowthAccount, layout: Layout<'_>) -> String {
     }
     text += &own_caveats(&account.caveats, layout);
 
-    text += &hanging(layout.width, 2, "each value is a check of your instance with only that setting changed");
+    let mut instances = account.properties.iter().flat_map(|it| [&it.holds, &it.violated, &it.undecided]).flatten();
+    if instances.any(|instance| instance.cell.is_some()) {
+        text += &hanging(layout.width, 2, "each value is a check of your instance with only that setting changed");
+    }
     text += &hanging(layout.width, 2, &coverage(account));
     text + &result_line(account.tone, &account.result)
 }

@@ -39,6 +39,8 @@ pub(crate) use check::{Check, abandoned};
 pub(crate) use explain::faults;
 #[cfg(feature = "commands")]
 pub(crate) use explain::lifted_checks;
+#[cfg(feature = "explorer")]
+pub(crate) use explain::premises_about_faults;
 pub(crate) use explain::{
     ADVISED_STATES, apply_hints, causes, commands_for_untested, name_revealing_instances, note_on_size, note_on_time,
     restrictions_of,

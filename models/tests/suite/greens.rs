@@ -90,7 +90,7 @@ fn zab_is_linearizable_only_without_reads() {
     assert_check(
         "zab -p operations=2 --property linearizable",
         0,
-        &["assumes: no client reads", "without that, linearizable can fail", reads],
+        &["assumes: no client reads", "without that, linearizable fails in another instance", reads],
     );
     assert_check(&format!("zab {reads} --property linearizable"), 1, &["linearizable is violated"]);
 }
@@ -176,7 +176,7 @@ fn three_generals_pass_only_under_an_assumption() {
     let parts = [
         "nearest known failure: ic2",
         failing,
-        "assuming the commander is among the traitors; without that, ic2 can fail",
+        "assuming the commander is among the traitors; without that, ic2 fails in another instance",
     ];
     assert_check("byzantine-generals -p generals=3", 0, &parts);
     assert_check(failing, 1, &["ic2 is violated after"]);

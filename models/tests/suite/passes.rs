@@ -85,6 +85,52 @@ fn an_assumption_that_no_property_needs_is_not_blamed() {
 }
 
 #[test]
+fn a_spared_role_whose_crash_does_no_harm_is_not_blamed() {
+    let last = "holds in every run, also with crashes of client\n";
+    assert_check("optimistic --crashes 1 --property no-lost-update", 0, &[last]);
+    assert_check("optimistic --crashes 1,client,store --property no-lost-update", 0, &[]);
+}
+
+#[test]
+fn a_known_failure_is_not_claimed_for_other_parameters() {
+    assert_check("3pc --partitions 1 -p participants=3", 0, &["; without that, agreement fails in another instance"]);
+
+    // One client needs no lock, even if its key expires.
+    let folder = Empty::new("passes-other-parameters");
+    let (code, out) = check(&folder, "redis-lock --pauses 1 -p clients=1");
+    assert!(code == Some(0) && !out.contains("mutual-exclusion can fail"), "{out}");
+    assert_check("redis-lock --pauses 1 -p clients=1 -p expiry=event", 0, &[]);
+}
+
+#[test]
+fn a_violation_of_another_property_does_not_hide_the_assumption_about_the_asked_fault() {
+    assert_check("3pc --loss 1", 1, &["hold: agreement", "assumes: no live node is ever suspected"]);
+}
+
+#[test]
+fn a_growth_names_what_its_proofs_assume() {
+    let last = "instances, assuming no live node is ever suspected";
+    assert_check("3pc --grow=1 --property agreement", 0, &[last]);
+
+    let parts = [
+        "progress assumes: every partition heals",
+        "progress assumes: every crashed node restarts",
+        ", assuming every",
+    ];
+    assert_check("2pc -p participants=1 --grow=1 --property termination", 0, &parts);
+}
+
+#[test]
+fn a_growth_adds_no_crash_that_is_not_modelled() {
+    let folder = Empty::new("passes-growth");
+    let (_, out) = check(&folder, "optimistic --grow=1 --property adds-up --max-states 6000");
+    assert!(out.contains("crashes of store") && !out.contains("of client") && !out.contains("a crash"), "{out}");
+
+    // This crash is modelled.
+    assert_check("redis-lock --grow=1 --property mutual-exclusion", 1, &["violated with a crash of store"]);
+}
+
+#[test]
 fn a_default_that_cures_the_asked_fault_is_named_by_the_option_that_removes_it() {
     assert_check("2pc --loss 1", 0, &["hold in every run; termination fails with `-p queries=0`"]);
     assert_check("2pc --loss 1 -p queries=0 --property termination", 1, &["termination is violated"]);
@@ -144,6 +190,7 @@ fn a_spared_role_crashes_only_if_it_is_named() {
     assert_check("master-slave --crashes 1 --property no-lost-write", 0, &["at most 1 crash of server, client"]);
     assert_check("master-slave --crashes 1,monitor --property no-lost-write", 1, &["CRASH monitor"]);
     assert_check("redis-lock --crashes 1 -p durability=everysec", 1, &["CRASH store"]);
+    assert_check("optimistic --crashes 1 --deviation reuse-connection", 1, &["CRASH client"]);
     assert_check("cap --crashes 1,replica --property linearizable", 1, &["CRASH replica0"]);
 }
 

@@ -17,7 +17,7 @@ use crate::exit::Exit;
 use crate::program;
 use crate::project::ModelOptions;
 use crate::run::growth::{Candidate, Extent, Growth, Knowledge, Origin};
-use crate::run::{CheckConclusion, WORK_UNIT};
+use crate::run::{CheckConclusion, WORK_UNIT, premises_about_faults};
 use crate::system::caveats::Caveat;
 use crate::text::numbers::{counted, listed};
 use crate::trace::Trace;
@@ -121,9 +121,12 @@ impl GrowthAccount {
             .extend(division_note(growth.division.merged_count(), undecided).map(|it| Caveat::new(Kind::Remedy, it)));
 
         let mut distinct: Vec<ReportedCaveat> = Vec::new();
-        for caveat in caveats.iter().map(|caveat| ReportedCaveat::of(caveat).under(&check.levels)) {
-            if distinct.iter().all(|earlier| earlier.sentence != caveat.sentence) {
-                distinct.push(caveat);
+        let mut notable = Vec::new();
+        for caveat in &caveats {
+            let reported = ReportedCaveat::of(caveat).under(&check.levels);
+            if distinct.iter().all(|earlier| earlier.sentence != reported.sentence) {
+                notable.extend(reported.is_notable().then_some(caveat));
+                distinct.push(reported);
             }
         }
 
@@ -131,7 +134,7 @@ impl GrowthAccount {
         let farthest = Extent::farthest_of_all(growth, &Vec::from_iter(growing.map(|it| it.name.as_str())));
         let all_hold = farthest.into_iter().filter_map(|it| growth.settings(it, 0).pop()?.cell).collect();
 
-        let (exit, result) = headline(&properties, &distinct, decided, undecided);
+        let (exit, result) = headline(&properties, &distinct, &assuming(&notable), decided, undecided);
         Self {
             instance: check.instance.to_instance(),
             setting: setting_of_instance(&check.instance, Some(*entry)),
@@ -261,6 +264,11 @@ fn premises(growth: &Growth<'_>, extent: &Extent<'_>, property: &str) -> Vec<Cav
         if let Knowledge::Holds { source, .. } = candidate.knowledge(property) {
             caveats.extend_from_slice(&growth.candidates[source].record.caveats);
         }
+
+        let origin = &growth.origins[candidate.origin_ix];
+        if let Some(check) = candidate.check(origin) {
+            caveats.extend(premises_about_faults(&check, origin.entry, property));
+        }
     }
     caveats.retain(|caveat| !matches!(caveat.kind, Kind::NotTested | Kind::Intended));
     caveats
@@ -285,6 +293,7 @@ fn obstacles(growth: &Growth<'_>) -> Vec<Caveat> {
 fn headline(
     properties: &[PropertyExtent],
     caveats: &[ReportedCaveat],
+    premise_clause: &str,
     decided: usize,
     undecided: usize,
 ) -> (Exit, String) {
@@ -317,6 +326,7 @@ fn headline(
     if caveats.iter().any(|caveat| caveat.kind == Kind::BoundReached) {
         sentence += ", up to a bound";
     }
+    sentence += premise_clause;
     if let Some(declaration) = caveats.iter().find_map(|caveat| caveat.only_tested) {
         sentence += &format!("; {declaration} is tested, not proved");
     }
@@ -324,4 +334,17 @@ fn headline(
         sentence += &format!("; {undecided} more stayed undecided");
     }
     (Exit::Expected, sentence)
+}
+
+/// The clause of the last line that names one premise of the proofs, and counts the others. A failure that is assumed
+/// away comes before the end of a fault.
+fn assuming(caveats: &[&Caveat]) -> String {
+    let kinds = [Kind::Idealised, Kind::Progress, Kind::Assumes].into_iter();
+    let premises = Vec::from_iter(kinds.flat_map(|kind| caveats.iter().filter(move |caveat| caveat.kind == kind)));
+
+    match &premises[..] {
+        [] => String::new(),
+        [only] => format!(", assuming {}", only.text),
+        [first, others @ ..] => format!(", assuming {} ({} more above)", first.text, others.len()),
+    }
 }

@@ -13,9 +13,10 @@
 use crate::account::caveat::ReportedCaveat;
 use crate::caveats::Kind;
 use crate::cluster::Entry;
-use crate::model::FAULTS;
 use crate::program;
+use crate::project::CrashRoles;
 use crate::run::faults::{Consequence, KnownFailure, consequence};
+use crate::run::growth::neighbours::value;
 use crate::run::{CheckResult, RunLimits, lifted_checks};
 use crate::spec::CheckRequest;
 use crate::system::Caveat;
@@ -154,13 +155,14 @@ fn main_premise(
     run: RunLimits<'_>,
 ) -> Option<Premise> {
     let lifted = lifted_checks(checked, entry);
+    let roles = CrashRoles::of(&checked.check, entry);
 
     let mut premises = Vec::new();
     let mut to_try = Vec::new();
     for (caveat_ix, caveat) in assumptions(caveats) {
         match lifted.iter().find(|(premise, _)| *premise == caveat.text) {
             Some((_, check)) => to_try.push((caveat_ix, caveat, check)),
-            None => premises.extend(declared(caveat_ix, caveat, checked)),
+            None => premises.extend(declared(caveat_ix, caveat, checked, entry)),
         }
     }
 
@@ -169,7 +171,7 @@ fn main_premise(
         if premises.iter().any(|premise| premise.weight <= Weight::CuresFault) {
             break;
         }
-        premises.push(tried(caveat_ix, caveat, consequence(checked, check, entry, run)));
+        premises.push(tried(caveat_ix, caveat, consequence(checked, check, entry, run), roles.as_ref()));
     }
     premises.into_iter().min_by_key(|premise| premise.weight)
 }
@@ -180,8 +182,8 @@ fn assumptions(caveats: &[ReportedCaveat]) -> impl Iterator<Item = (usize, &Cave
     shown.filter_map(|(ix, caveat)| Some((ix, caveat.warning()?)))
 }
 
-/// A premise about the faults of the check, with the result of its trial.
-fn tried(caveat_ix: usize, caveat: &Caveat, consequence: Consequence) -> Premise {
+/// A premise about the faults of the check, with the result of its trial. `roles` has those that the check spares.
+fn tried(caveat_ix: usize, caveat: &Caveat, consequence: Consequence, roles: Option<&CrashRoles>) -> Premise {
     let (weight, consequence) = match consequence {
         Consequence::Violated(property) => (Weight::CuresFault, can_fail(&property)),
         Consequence::Conditional { property, condition } => {
@@ -189,7 +191,11 @@ fn tried(caveat_ix: usize, caveat: &Caveat, consequence: Consequence) -> Premise
         }
         Consequence::Unknown => (Weight::MayCureFault, "; not decided without that".to_owned()),
         Consequence::AllHold => {
-            let clause = format!(", whether or not {}", caveat.text);
+            let clause = match roles.filter(|_| caveat.kind == Kind::Assumes) {
+                // That premise is a negation, such as "no store crashes".
+                Some(roles) => format!(", also with crashes of {}", roles.spared.join(" or ")),
+                None => format!(", whether or not {}", caveat.text),
+            };
             return Premise { clause, ..Premise::new(caveat_ix, caveat, "", Weight::Needless) };
         }
     };
@@ -197,11 +203,10 @@ fn tried(caveat_ix: usize, caveat: &Caveat, consequence: Consequence) -> Premise
 }
 
 /// A premise that the protocol declares. `None` for any other assumption, such as one of a search.
-fn declared(caveat_ix: usize, caveat: &Caveat, checked: &CheckResult) -> Option<Premise> {
+fn declared(caveat_ix: usize, caveat: &Caveat, checked: &CheckResult, entry: &dyn Entry) -> Option<Premise> {
     let instance = &checked.check.instance;
     let known = program::assumed_away(&instance.protocol, &caveat.text);
-    let mut asked = FAULTS.iter().filter(|fault| fault.total(&instance.environment).allows_any());
-    let hides_fault = known.is_some_and(|known| asked.any(|fault| known.hides.contains(&fault.key)));
+    let hides_fault = known.is_some_and(|known| known.hides_fault_of(&instance.environment));
 
     let (weight, failing) = match (caveat.kind, known.map(|known| known.property)) {
         (Kind::Idealised, property) if hides_fault => (Weight::HidesFault, property),
@@ -212,8 +217,13 @@ fn declared(caveat_ix: usize, caveat: &Caveat, checked: &CheckResult) -> Option<
         _ => return None,
     };
 
-    // What is known of the correct protocol need not be true of a deviation.
-    let consequence = failing.filter(|_| instance.deviations.is_empty()).map(can_fail).unwrap_or_default();
+    // The command of the premise has neither the user's deviations nor their parameters. One client, say, needs no lock.
+    let has_defaults = entry.parameters().iter().all(|it| value(instance, it) == it.domain.default_value());
+    let consequence = match failing.filter(|_| instance.deviations.is_empty()) {
+        Some(subject) if has_defaults => can_fail(subject),
+        Some(subject) => format!("; without that, {subject} fails in another instance"),
+        None => String::new(),
+    };
     Some(Premise::new(caveat_ix, caveat, &consequence, weight))
 }
 

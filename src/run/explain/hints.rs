@@ -141,14 +141,38 @@ pub(in crate::run) fn name_premises_of_progress(checked: &mut CheckResult, entry
         }
     }
 
-    for card in &live {
-        let caveat = Caveat::about(Kind::Conditional, Subject::Property(card.name.clone()));
-        premises.extend(hints.condition_of(&card.name).map(|condition| caveat.with_text(condition)));
-    }
+    premises.extend(live.iter().filter_map(|card| condition(&hints, &card.name)));
 
     if let CheckConclusion::Searched(outcome) = &mut checked.conclusion {
         outcome.caveats.extend(premises);
     }
+}
+
+/// What a proof of one property assumes about the faults of a check: that they end, and leave its condition true. Empty
+/// for safety.
+#[cfg(feature = "explorer")]
+pub(crate) fn premises_about_faults(check: &CheckRequest, entry: &dyn Entry, property: &str) -> Vec<Caveat> {
+    let mut cards = entry.properties().into_iter();
+    let Some(card) = cards.find(|card| card.name == property && is_progress(card)) else { return Vec::new() };
+    let hints = entry.internals().advice.hints(&check.instance);
+
+    let mut premises = Vec::new();
+    if check.programs.is_none() && counts_on_ends_of_faults(check, &card) {
+        let ending = ending_faults(&check.instance.environment, &hints);
+        premises.extend(ending.into_iter().map(|(premise, _)| Caveat::new(Kind::Progress, premise)));
+    }
+    premises.extend(condition(&hints, property));
+    premises
+}
+
+/// The note that a property holds only under a condition, which the faults of the check can make false.
+fn condition(hints: &Hints, property: &str) -> Option<Caveat> {
+    let caveat = Caveat::about(Kind::Conditional, Subject::Property(property.to_owned()));
+    hints.condition_of(property).map(|condition| caveat.with_text(condition))
+}
+
+fn is_progress(card: &PropertyCard) -> bool {
+    matches!(card.kind.shows_in(), ShowsIn::Deadlock | ShowsIn::Graph)
 }
 
 /// The deadlock and liveness properties that hold, and are tested.
@@ -157,8 +181,7 @@ fn proved_progress(checked: &CheckResult) -> Vec<&PropertyCard> {
 
     let mut cards = Vec::new();
     for (ix, card) in outcome.properties.iter().enumerate() {
-        let is_progress = matches!(card.kind.shows_in(), ShowsIn::Deadlock | ShowsIn::Graph);
-        if is_progress && outcome.verdict(ix) == Verdict::Holds && checked.not_tested(ix).is_none() {
+        if is_progress(card) && outcome.verdict(ix) == Verdict::Holds && checked.not_tested(ix).is_none() {
             cards.push(card);
         }
     }
@@ -190,8 +213,9 @@ pub(crate) fn apply_hints(checked: &mut CheckResult, entry: &dyn Entry, named: &
         let text = "recovery from a crash. This protocol does not model crashes, so a violation may show only that";
         outcome.caveats.push(Caveat::new(Kind::NotExplored, text));
     }
-    if is_proved(&outcome.properties, &outcome.decisions) {
-        for idealisation in hints.idealisations() {
+    let has_proof = is_proved(&outcome.properties, &outcome.decisions);
+    for idealisation in hints.idealisations() {
+        if has_proof || hides_violation(idealisation.premise, check, outcome) {
             // Without its deviations, the command would answer another question.
             let command = command(entry, idealisation.options) + &deviation_options(check);
             outcome.caveats.push(Caveat::new(Kind::Idealised, idealisation.premise).with_command(command));
@@ -206,6 +230,15 @@ pub(crate) fn apply_hints(checked: &mut CheckResult, entry: &dyn Entry, named: &
         let remedy = remedy.map(|options| command(entry, options));
         outcome.caveats.push(Caveat::about(Kind::Intended, Subject::Defaults { remedy }).with_text(reason));
     }
+}
+
+/// Whether a property holds that a fault of the check would violate without this premise. A report must say so even if
+/// another property is violated.
+fn hides_violation(premise: &str, check: &CheckRequest, outcome: &CheckOutcome) -> bool {
+    let Some(known) = program::assumed_away(&check.instance.protocol, premise) else { return false };
+    let property_ix = outcome.properties.iter().position(|card| card.name == known.property);
+    known.hides_fault_of(&check.instance.environment)
+        && property_ix.is_some_and(|ix| outcome.verdict(ix) == Verdict::Holds)
 }
 
 /// Notes that a property without a finding is *off*: the instance lacks an option that it needs. A witness that is off is

@@ -34,6 +34,8 @@ pub(super) mod untested;
 
 #[cfg(feature = "commands")]
 pub(crate) use self::hints::lifted_checks;
+#[cfg(feature = "explorer")]
+pub(crate) use self::hints::premises_about_faults;
 pub(crate) use self::hints::{apply_hints, commands_for_untested, note_on_size, note_on_time};
 pub(crate) use self::remedies::ADVISED_STATES;
 pub(crate) use self::restrictions::restrictions_of;

@@ -42,7 +42,7 @@ mod candidate;
 mod chart;
 mod extent;
 mod lanes;
-pub(super) mod neighbours;
+pub(crate) mod neighbours;
 mod origin;
 mod outward;
 pub(super) mod partial;

@@ -5,6 +5,7 @@
 
 use crate::cluster::{Instance, Roles};
 use crate::model::{Domain, Environment, FAULTS, Fault, NetworkKind, ParamValue, Parameter};
+use crate::program;
 use crate::spec::InstanceRequest;
 use crate::system::StepKind;
 
@@ -141,14 +142,31 @@ pub(super) fn by_parameters(parameters: &[Parameter], values: &[ParamValue]) -> 
     parameters.iter().zip(values).flat_map(|(parameter, from)| by_parameter(parameter, from)).collect()
 }
 
-/// The steps that allow one more fault or take a harder network, in a protocol with these roles.
-pub(super) fn by_environment(environment: &Environment, roles: &Roles) -> Vec<Change> {
+/// The steps that allow one more fault or take a harder network, in an instance with these roles.
+pub(super) fn by_environment(instance: &Instance, roles: &Roles) -> Vec<Change> {
+    let environment = &instance.environment;
     if !environment.has_nodes() {
         return Vec::new();
     }
 
     let by_faults = FAULTS.into_iter().flat_map(|fault| by_fault(environment, roles, fault));
-    by_faults.chain(by_network(environment)).collect()
+    let mut changes = Vec::from_iter(by_faults.chain(by_network(environment)));
+
+    // A violation after such a crash would only show a gap of the model.
+    for role in program::roles_without_recovery(instance) {
+        changes.retain(|change| !lets_crash(change, role));
+    }
+    changes
+}
+
+/// Whether a step allows the first crash of a role.
+fn lets_crash(change: &Change, role: &str) -> bool {
+    match change {
+        Change::AnyCrash(_) => true,
+        Change::Fault { role: Some(own), .. } => *own == role,
+        Change::Fault { fault, from, role: None } => fault.step == Some(StepKind::Crash) && *from == 0,
+        Change::Parameter { .. } | Change::Network(_) => false,
+    }
 }
 
 /// Whether two instances of one protocol differ at most in which defaults they spell out.

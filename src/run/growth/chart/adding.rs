@@ -177,7 +177,7 @@ impl<'a> Growth<'a> {
         if let Some(instance) = &parent.instance
             && let Ok(defaults) = instance.defaults(self.origins[parent.origin_ix].entry)
         {
-            changes.extend(by_environment(&instance.environment, &defaults.roles));
+            changes.extend(by_environment(instance, &defaults.roles));
         }
 
         changes.retain(|change| is_useful(parent, change) && self.owns_step(parent, change));
