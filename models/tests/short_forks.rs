@@ -5,6 +5,7 @@
 
 #![allow(clippy::unwrap_used, reason = "in a test a panic is the message")]
 #![allow(unreachable_pub, reason = "nothing of a test crate is public")]
+#![allow(clippy::redundant_closure_for_method_calls, reason = "a short fork does not name the types of its nodes")]
 
 #[path = "../short/lease_lock.rs"]
 mod lease_lock;

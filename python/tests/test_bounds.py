@@ -1,4 +1,4 @@
-"""What a report proposes to a fork: the edit that raises a bound, the strongest check, and what the variant has lost."""
+"""What a report proposes to a fork: the edit that raises a bound, the strongest check, and what a variant has lost."""
 
 import json
 import re

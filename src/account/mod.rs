@@ -55,7 +55,7 @@ pub(crate) use explorer::{missed_witnesses, onward_caveats};
 pub(crate) use finding::{Finding, explore_command, open_command};
 pub(crate) use gather::caveats;
 #[cfg(feature = "commands")]
-pub(crate) use headline::Grounds;
+pub(crate) use headline::{Grounds, Premise};
 pub(crate) use headline::{Headline, Tone, with_warnings};
 pub(crate) use next::{again_command, next_command};
 pub(crate) use reasons::{OUT_OF_TIME, UnsupportedRow, error_text, failing_traces, failure_text, trace_of};

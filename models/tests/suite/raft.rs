@@ -207,7 +207,7 @@ fn undisturbed_is_tested_only_with_pre_votes_and_a_leader_at_the_start() {
         let mut args = vec!["check", "raft", "--property", "undisturbed", "-p", "candidates=2", "-p", "requests=0"];
         args.extend(params.iter().flat_map(|param| ["-p", param]));
         let (code, out, _) = crate::binary::Empty::new("undisturbed").run(&args);
-        (code, out.contains("tests undisturbed"))
+        (code, out.contains("undisturbed needs -p"))
     };
     assert_eq!(verdict(&["pre_vote=true", "start=leader"]), (Some(0), false));
     assert_eq!(verdict(&["pre_vote=true", "terms=1"]), (Some(3), true));

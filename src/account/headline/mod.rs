@@ -22,7 +22,7 @@ use serde::Serialize;
 #[cfg(feature = "commands")]
 use self::grounds::Clause;
 #[cfg(feature = "commands")]
-pub(crate) use self::grounds::Grounds;
+pub(crate) use self::grounds::{Grounds, Premise};
 use super::caveat::ReportedCaveat;
 use super::undecided::undecided;
 use crate::caveats::{Kind, Level};

@@ -38,7 +38,7 @@ pub(crate) struct FailureLog {
 
 #[cfg(feature = "commands")]
 impl FailureLog {
-    /// Why a check fails, and the commands that open its new runs. One line, if the log has them all.
+    /// Why a check fails, and the commands that open its new runs and repeat it. One line, if the log has them all.
     pub(crate) fn entry(&mut self, mut checked: CheckResult, layout: Layout<'_>) -> String {
         // A check that has failed may get another turn, which decides its other properties.
         if checked.exit_of_verdicts() == Exit::Differs
@@ -71,7 +71,7 @@ impl FailureLog {
             text.extend(command.map(|command| format!("  {} {command}\n", paint(FAINT, "open:"))));
             self.shown.push(trace.clone());
         }
-        text
+        text + again(&checked).trim_start_matches('\n')
     }
 
     /// Whether an earlier run stands for this one. Each check of programs runs other code, so none does there.

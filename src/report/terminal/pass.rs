@@ -7,7 +7,7 @@ use super::caveats::own_caveats;
 use super::detail::Layout;
 use super::known::known_failure;
 use super::single::{Runs, heading, is_said_above, properties, search_lines, stories, uncommon_rows};
-use crate::account::{CheckAccount, Grounds, ReportedCaveat};
+use crate::account::{CheckAccount, Grounds, Premise, ReportedCaveat};
 use crate::caveats::Kind;
 use crate::cluster::{Entry, HANDLERS_BEHAVE};
 use crate::engine::Verdict;
@@ -93,7 +93,7 @@ fn caveats(account: &CheckAccount<'_>, grounds: &Grounds, layout: Layout<'_>) ->
     let (premises, others): (Vec<_>, Vec<_>) = rest.partition(|caveat| main.is_some() && is_plain_premise(caveat));
 
     let mut text = own_caveats(others, layout);
-    let is_needless = grounds.premise.as_ref().is_some_and(|premise| premise.is_needless());
+    let is_needless = grounds.premise.as_ref().is_some_and(Premise::is_needless);
     text += &match main.filter(|caveat| is_needless && caveat.is_note()).and_then(ReportedCaveat::warning) {
         Some(caveat) => needless(caveat, layout),
         None => own_caveats(main, layout),

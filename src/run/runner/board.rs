@@ -4,7 +4,7 @@ use std::sync::atomic::{AtomicBool, AtomicU64, AtomicUsize, Ordering};
 use std::sync::mpsc::{Receiver, Sender, channel};
 use std::time::{Duration, Instant};
 
-use parking_lot::Mutex;
+use parking_lot::{Condvar, Mutex};
 
 use super::claims::Claims;
 use super::interrupt::Interrupt;
@@ -35,7 +35,7 @@ const ANNOUNCE_AFTER: Duration = Duration::from_secs(2);
 /// A counterexample that has replayed waits this long for its explanation. Then it is shown without one.
 const SHOW_AFTER: Duration = Duration::from_secs(1);
 
-/// How often a paused search looks whether it may continue.
+/// How often a paused search looks for a signal, whose handler cannot wake it.
 const PAUSE_STEP: Duration = Duration::from_millis(20);
 
 /// The status of the running searches.
@@ -45,6 +45,8 @@ pub struct Board<'s> {
     pub(super) ended: AtomicUsize,
     is_cancelled: AtomicBool,
     live: Mutex<Vec<Live>>,
+    /// Wakes the paused searches when a pause ends.
+    resumed: Condvar,
     /// Notes waiting to be printed.
     notes: Mutex<Vec<String>>,
     /// The running handlers, and when each was first seen.
@@ -126,7 +128,7 @@ pub(super) struct Stuck {
 impl<'s> Board<'s> {
     pub(crate) fn new(jobs: &'s [Job<'s>], interrupt: Interrupt<'s>) -> Self {
         let (live, notes, calls, ended, is_cancelled, is_waiting) = Default::default();
-        Self { jobs, interrupt, ended, is_cancelled, live, notes, calls, is_waiting }
+        Self { jobs, interrupt, ended, is_cancelled, live, resumed: Condvar::new(), notes, calls, is_waiting }
     }
 
     /// How many checks have ended, and how many there are.
@@ -201,6 +203,7 @@ impl<'s> Board<'s> {
             }
             all.arrange_by_key(|live| live.is_paused);
         });
+        self.resumed.notify_all();
     }
 
     /// The last progress that the search of a check reported.
@@ -310,7 +313,7 @@ impl Watcher<'_> {
         let mut paused_time = self.paused_time.lock();
         let started = Instant::now();
         while is_paused() {
-            std::thread::sleep(PAUSE_STEP);
+            self.board.resumed.wait_for(&mut self.board.live.lock(), PAUSE_STEP);
         }
         *paused_time += started.elapsed();
     }

@@ -5,7 +5,7 @@
 
 use crate::cluster::Entry;
 use crate::engine::{StopWhen, Verdict};
-use crate::run::result::{CheckResult, by_importance};
+use crate::run::result::{CheckOutcome, CheckResult, by_importance};
 use crate::run::trial::{Finding, Purpose, RunLimits, Trial};
 use crate::spec::CheckRequest;
 
@@ -41,7 +41,7 @@ pub(crate) fn consequence(
         return Consequence::Violated(name.clone());
     }
 
-    let is_cut = result.checked.outcome().is_none_or(|outcome| outcome.has_reached_bound());
+    let is_cut = result.checked.outcome().is_none_or(CheckOutcome::has_reached_bound);
     if is_cut || names.iter().any(|name| result.finding(name) != Finding::Absent) {
         return Consequence::Unknown;
     }
