@@ -54,6 +54,35 @@ ANSWERS = """
     def served():
         assert client.answers >= 1
 """
+# The first clients ask, and one request is enough.
+ASKERS = """
+    from quorate import Node, no_deadlock, param
+
+    ASKERS = param("askers", 1, high=2)
+
+    class Server(Node):
+        is_asked = False
+
+        def ping(self, client):
+            client.pong()
+
+        def ask(self):
+            self.is_asked = True
+
+    class Client(Node):
+        def start(self):
+            if self.me in clients[:ASKERS]:
+                server.ping(self.me)
+
+        def pong(self):
+            server.ask()
+
+    server, clients = Server.one(), Client.many(2)
+
+    @no_deadlock
+    def asked():
+        assert server.is_asked
+"""
 HEAD = 'protocol = "../shop.py"\n\n[[check]]\nname = "one"\n'
 
 
@@ -102,6 +131,15 @@ class RaisedBounds(Fork):
         self.versions(("worker.round >= 2", "worker.round and len(workers) > 1"), base=ROUNDS)
         self.fork()
         self.assertNotIn("passes with", self.quorate("check", 1))
+
+    def test_a_spare_node_that_becomes_active_is_no_raised_bound(self) -> None:
+        self.versions(base=ASKERS)
+        crash = 'faults.crashes = { total = 1, of = ["client"], restart = false }\n'
+        self.fork(crash + "params.askers = 2\n")
+        self.quorate("check", 0)
+
+        self.fork(crash)
+        self.assertNotIn("askers = 2", self.quorate("check", 1))
 
     def test_only_a_fork_gets_a_raised_count(self) -> None:
         self.versions(base=ROUNDS)

@@ -11,10 +11,15 @@
 //!
 //! An edit must not hide a bug. So there is none if a check of the protocol violates safety, or if a raised count does. The
 //! check's safety properties must be proved both in its own instance and in the new one. The number of nodes stays: more
-//! nodes would survive the same crashes with a worse protocol. With `--property` a check is tried only in part, so its spec gets no edit.
+//! nodes would survive the same crashes with a worse protocol. For the same reason, where a fault may last, no idle node
+//! may become active, as a third candidate of Raft would.
+//!
+//! With `--property` a check is tried only in part, so its spec gets no edit.
 
 mod promise;
 mod text;
+
+use std::collections::BTreeSet;
 
 use self::text::CheckText;
 use crate::caveats::{Kind, Level};
@@ -109,6 +114,10 @@ impl<'a> Bounded<'a> {
         for loosening in self.assumption().into_iter().chain(raises) {
             let Some(instance) = self.instance_with(&loosening) else { continue };
             let changed = self.check.with_instance(instance);
+            if self.may_replace_node(&changed) {
+                continue;
+            }
+
             let tried = self.trial(&changed).decide().checked;
             let Some(outcome) = tried.outcome() else { continue };
 
@@ -181,6 +190,26 @@ impl<'a> Bounded<'a> {
             (instance.refusal().is_none() && roles(&instance) == roles(&check.instance)).then_some(instance)
         };
         supervised(Purpose::Bounds, entry, run, |_| loosen()).ok()?
+    }
+
+    /// Whether a node that is idle in the check could do the work of a lost one in `changed`.
+    fn may_replace_node(self, changed: &CheckRequest) -> bool {
+        self.check.instance.environment.has_lasting_faults()
+            && !self.starters(changed).zip(self.starters(self.check)).is_some_and(|(new, own)| new.is_subset(&own))
+    }
+
+    /// The nodes that act without being asked: at the start they have a timer or a choice, or have sent a message.
+    fn starters(self, check: &CheckRequest) -> Option<BTreeSet<String>> {
+        let system = self.trial(check).system().ok()?;
+        let starts = || Vec::from_iter(system.initial().iter().map(|state| system.snapshot(state)));
+
+        let mut names = BTreeSet::new();
+        for start in supervised(Purpose::Bounds, self.entry, self.run, |_| starts()).ok()? {
+            let active = start.nodes.into_iter().filter(|node| !node.timers.is_empty() || !node.choices.is_empty());
+            names.extend(active.map(|node| node.name));
+            names.extend(start.network.into_iter().map(|message| message.from));
+        }
+        Some(names)
     }
 
     /// Whether the check would pass with the outcome of a trial.
