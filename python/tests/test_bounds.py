@@ -150,7 +150,9 @@ class RaisedBounds(Fork):
 class LostPromises(Fork):
     STAYS_DOWN = 'faults.crashes = { total = 1, of = ["server"], restart = false }\n'
     ASKS_ONE = ("in servers:", "in servers[:1]:")
-    MODEL = ANSWERS.replace("Node, no_deadlock", "Node, always, no_deadlock, sometimes") + """
+    MODEL = (
+        ANSWERS.replace("Node, no_deadlock", "Node, always, no_deadlock, sometimes")
+        + """
     @no_deadlock
     def still_served():
         assert client.answers > 0
@@ -163,6 +165,7 @@ class LostPromises(Fork):
     def answered():
         return client.answers == 1
 """
+    )
 
     def test_the_printed_edit_records_the_loss_and_keeps_the_other_properties(self) -> None:
         self.versions(self.ASKS_ONE, base=self.MODEL)
