@@ -114,7 +114,10 @@ class Commands(Case):
         ):
             self.wait_until(lambda: log.read_text().count("waiting for a change") > number)  # noqa: B023
             self.assertIn(result, log.read_text().split("waiting for a change")[number])
-            self.lock.write_text(edited)
+            # On a busy machine, emptying the file and writing it could count as two saves.
+            saved = self.folder / "saved"
+            saved.write_text(edited)
+            saved.replace(self.lock)
         process.send_signal(signal.SIGINT)
         self.assertEqual(process.wait(60), 130)
 
