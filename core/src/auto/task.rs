@@ -34,7 +34,7 @@ use crate::engine::{
 use crate::memory::Meter;
 use crate::model::{Environment, NoOpDelivery, Reductions};
 use crate::proof::{Obstacle, Proof, Reduction, decidable};
-use crate::system::{Explain, PropertyCard, PropertySet};
+use crate::system::{Explain, Feature, PropertyCard, PropertySet};
 use crate::trace::{Bounds, MINIMISING_WORK, minimise_for};
 
 /// The work of shortening a witness, in steps of the full search. A check may have many, and a reader needs few.
@@ -66,8 +66,8 @@ pub(super) struct Task<'a> {
     consuming_instance: Instance,
     /// The unreduced system of `consuming_instance`. It is built on first use.
     consuming_unreduced: OnceLock<Arc<dyn Explain>>,
-    /// The form of an `ActorModel` that the reductions see. It holds `None` for any other model.
-    declared: OnceLock<Option<Box<dyn Explain>>>,
+    /// The system about which the reductions are asked. It holds `None` if the check's own system has no nodes for them.
+    reducible: OnceLock<Option<Box<dyn Explain>>>,
     /// The coverage of the proofs that have become verdicts.
     coverage: Mutex<Coverage>,
 }
@@ -104,7 +104,7 @@ impl<'a> Task<'a> {
             unreduced: OnceLock::new(),
             consuming_instance: Instance { environment, ..model.instance.clone() },
             consuming_unreduced: OnceLock::new(),
-            declared: OnceLock::new(),
+            reducible: OnceLock::new(),
             coverage: Mutex::default(),
         }
     }
@@ -186,9 +186,16 @@ impl<'a> Task<'a> {
 
 // The systems of the searches.
 impl Task<'_> {
-    /// The check's own system with the conditions that the reductions see: the declared form, if it has one.
+    /// A system with the check's properties, in the form that the reductions see: the declared one, if it has one.
+    ///
+    /// It shares no tables of nodes with the check's own system. To say whether it applies, a reduction may add made-up
+    /// states to them, and a checkpoint can restore only states that a handler has produced.
     pub(super) fn reducible(&self) -> &dyn Explain {
-        self.declared.get_or_init(|| declared_form(self.system)).as_deref().unwrap_or(self.system)
+        let separate = self.reducible.get_or_init(|| {
+            let has_nodes = !self.system.internals().views.features().contains(&Feature::NoActors);
+            declared_form(self.system).or_else(|| has_nodes.then(|| self.build_whole(self.model.instance)))
+        });
+        separate.as_deref().unwrap_or(self.system)
     }
 
     /// The properties that a reduction can decide in this check, or why it does not apply.
@@ -223,15 +230,13 @@ impl Task<'_> {
     fn unreduced(&self, method: Method) -> &Arc<dyn Explain> {
         let cell = if consumes_no_ops(method) { &self.consuming_unreduced } else { &self.unreduced };
 
-        cell.get_or_init(|| {
-            let instance = self.instance_for(method);
-            let whole = self.model.entry.build(instance).expect("the instance was built before");
-            if whole.properties() == self.properties() {
-                whole.into()
-            } else {
-                self.build_for(self.all_properties(), instance).into()
-            }
-        })
+        cell.get_or_init(|| self.build_whole(self.instance_for(method)).into())
+    }
+
+    /// Builds a system of `instance` with the properties of the check, and without reductions.
+    fn build_whole(&self, instance: &Instance) -> Box<dyn Explain> {
+        let whole = self.model.entry.build(instance).expect("the instance was built before");
+        if whole.properties() == self.properties() { whole } else { self.build_for(self.all_properties(), instance) }
     }
 
     /// Builds a system of `instance` with these properties and without reductions.

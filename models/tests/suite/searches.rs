@@ -96,6 +96,20 @@ fn the_counterexample_of_a_medium_check_is_still_a_shortest_one() {
 }
 
 #[test]
+fn a_checkpoint_that_was_written_beside_the_reductions_can_be_resumed() {
+    let empty = Empty::new("resumed-auto");
+    let run = |options: &str| {
+        let words = format!("check paxos -p acceptors=5 -p ballots=3 --crashes 1 --property agreement {options}");
+        empty.run(&words.split(' ').collect::<Vec<_>>())
+    };
+
+    let (code, out, err) = run("--memory 20M --threads 1 --checkpoint kept --verbose");
+    assert!(code == Some(3) && out.contains("the decoupled search"), "{out}{err}");
+    let (code, out, err) = run("--resume kept --max-states 1");
+    assert_eq!(code, Some(3), "{out}{err}");
+}
+
+#[test]
 fn a_small_or_limited_check_gets_the_full_search() {
     assert_check("raft -p terms=1 --property election-safety", 0, &["holds\n", "every reachable state was seen"]);
     assert_check("raft --property election-safety --max-states 1500000", 3, &["the limit on states was reached"]);
