@@ -162,7 +162,8 @@ impl Point {
     ) -> Vec<Difference> {
         let mut all = Vec::new();
         for (ix, parameter) in parameters.iter().enumerate().filter(|(ix, _)| self.values[*ix] != base.values[*ix]) {
-            let (name, value) = (parameter.name, &self.values[ix]);
+            let name = parameter.name;
+            let value = &self.values[ix];
             all.push(Difference {
                 words: format!("{name} = {value}"),
                 cell: Some((name.to_owned(), value.to_string())),
