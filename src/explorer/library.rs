@@ -6,8 +6,7 @@ use super::contents::Offered;
 use crate::cluster::{Entry, Instance};
 use crate::model::Environment;
 use crate::program::{Famous, Story, chapters, famous, topic};
-pub(super) use crate::spec::declared_environment;
-use crate::spec::{Expected, Incident};
+use crate::spec::{Expected, Incident, describe};
 use crate::trace::{Code, setting};
 
 #[derive(Debug, Serialize)]
@@ -203,6 +202,11 @@ fn protocol(entry: &dyn Entry) -> ProtocolCard {
         properties: entry.properties().into_iter().map(|card| card.name).collect(),
         variants: std::iter::once(correct).chain(deviations).collect(),
     }
+}
+
+/// The environment of a check that has the parameters and deviations of an instance, and says nothing else.
+pub(super) fn declared_environment(entry: &dyn Entry, instance: &Instance) -> Result<Environment, String> {
+    Ok(describe(entry, &instance.params, &instance.deviations)?.environment())
 }
 
 /// The instance with all defaults and these deviations.

@@ -48,9 +48,7 @@ mod untested;
 pub(crate) use check::{CheckRequest, ParsedSpec};
 pub use check::{Expected, Lock, Size};
 pub use incident::Incident;
-pub(crate) use instance::{
-    Budgets, Described, GivenTime, Inherited, InstanceRequest, Resolved, TimeTable, declared_environment, describe,
-};
+pub(crate) use instance::{Budgets, Described, GivenTime, Inherited, InstanceRequest, Resolved, TimeTable, describe};
 pub use lock::{Counted, lock};
 pub(crate) use manifest::parse;
 pub use mapping::read_mapping;

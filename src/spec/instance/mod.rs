@@ -37,4 +37,4 @@ pub(super) use self::environment::FAULT_KEYS;
 pub(crate) use self::given::{GivenTime, TimeTable};
 pub(crate) use self::reading::Inherited;
 pub(crate) use self::request::{Budgets, InstanceRequest};
-pub(crate) use self::resolved::{Resolved, declared_environment};
+pub(crate) use self::resolved::Resolved;

@@ -160,11 +160,6 @@ fn instance_of(protocol: &str, request: &InstanceRequest, environment: Environme
     Instance { protocol: protocol.to_owned(), params: params.clone(), deviations: deviations.clone(), environment }
 }
 
-/// The environment of a check that has the parameters and deviations of an instance, and says nothing else.
-pub(crate) fn declared_environment(entry: &dyn Entry, instance: &Instance) -> Result<Environment, String> {
-    Ok(describe(entry, &instance.params, &instance.deviations)?.environment())
-}
-
 impl Deref for Resolved {
     type Target = Instance;
 
