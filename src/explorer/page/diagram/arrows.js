@@ -63,7 +63,7 @@ export function Arrow({ arrow, weight, isSelected, isDim, loss, inject }) {
     <path class="loss-target" d=${`M${points.join(" L")}`} onClick=${() => inject(loss)}><title>${loss.title}</title></path>`;
   if (arrow.ends === null) {
     const [cx, cy] = points[1];
-    return html`<g class=${arrow.is_late ? "arrow late" : "arrow fly"}>
+    return html`<g class=${arrow.is_late ? "arrow late" : "arrow fly"} data-sent=${arrow.sent}>
       <path d=${`M${points.join(" L")}`} /><circle cx=${cx} cy=${cy} r=${arrow.is_late ? 6 : 3} />
     </g>${target}`;
   }
