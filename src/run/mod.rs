@@ -42,8 +42,8 @@ pub(crate) use explain::lifted_checks;
 #[cfg(feature = "explorer")]
 pub(crate) use explain::premises_about_faults;
 pub(crate) use explain::{
-    ADVISED_STATES, apply_hints, causes, commands_for_untested, name_revealing_instances, note_on_size, note_on_time,
-    restrictions_of,
+    ADVISED_STATES, apply_hints, causes, commands_for_untested, name_revealing_instances, no_deviation_breaks,
+    note_on_size, note_on_time, restrictions_of,
 };
 pub use result::Failure;
 pub(crate) use result::record::Record;

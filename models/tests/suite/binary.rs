@@ -137,6 +137,17 @@ fn a_new_project_is_green_for_every_protocol() {
 }
 
 #[test]
+fn a_new_spec_names_a_property_that_no_deviation_breaks_in_its_instance() {
+    let empty = Empty::new("init-untested");
+    let (_, spec, _) = empty.run(&["init", "clock-sync", "-"]);
+    assert!(spec.contains("not_tested.monotone = "), "{spec}");
+
+    std::fs::write(empty.0.join("a.toml"), spec).unwrap();
+    let (code, out, err) = empty.run(&["check", "a.toml"]);
+    assert_eq!(code, Some(0), "{out}{err}");
+}
+
+#[test]
 fn pbft_quorums_intersect_with_five_replicas() {
     let words = "pbft -p resends=false -p replicas=5 -p views=1 --property prepared-unique --max-depth 9";
     assert_check(&format!("{words} --undecided allowed"), 0, &[]);

@@ -11,7 +11,7 @@ use crate::program;
 use crate::project::recipes::Recipes;
 use crate::project::{Error, ModelOptions, models};
 use crate::report::{STARTER_STATES_MAX, starter, starter_from};
-use crate::run::{CheckConclusion, CheckOutcome, CheckResult, Purpose, Trial, apply_hints};
+use crate::run::{CheckConclusion, CheckOutcome, CheckResult, Purpose, Trial, apply_hints, no_deviation_breaks};
 
 /// Number of instances from the specs to try if the default one is too large, or violates something.
 const INSTANCES_MAX: usize = 3;
@@ -97,7 +97,10 @@ fn search(
     let trial = Trial::new(Purpose::Starter, &check, entry, runner.for_trials());
     let trial = if states_max.is_some() { trial.states_max(states_max).with_any_work() } else { trial };
 
-    let mut checked = trial.decide().checked;
+    // The spec denies each untested property that it does not name.
+    let is_unbreakable =
+        |property: &str| no_deviation_breaks(Purpose::VacuousProperty, &check, entry, property, runner.for_trials());
+    let mut checked = trial.decide_with_untested(&is_unbreakable).checked;
     apply_hints(&mut checked, entry, &[]);
     match &checked.conclusion {
         CheckConclusion::Panicked(_) | CheckConclusion::Unsupported(_) => {

@@ -32,6 +32,7 @@ pub(super) mod restrictions;
 pub(super) mod shortening;
 pub(super) mod untested;
 
+pub(crate) use self::confirm::deviations::no_deviation_breaks;
 #[cfg(feature = "commands")]
 pub(crate) use self::hints::lifted_checks;
 #[cfg(feature = "explorer")]

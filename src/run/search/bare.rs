@@ -17,33 +17,46 @@ use crate::system::caveats::{Caveat, Kind, Subject};
 
 /// Builds, explores and replays. Returns the outcome, and the runs of its traces, indexed by property.
 ///
+/// A property whose vacuity may be its claim counts as tested, unless `is_unbreakable` is true of its name.
+///
 /// # Errors
 /// If the search ends without verdicts: it is rejected, or its model needs what the tool lacks.
-pub(in crate::run) fn bare(search: &Search<'_>) -> Result<(CheckOutcome, Vec<ReplayedRun>), CheckConclusion> {
-    let ended = with_present_tick(search);
+pub(in crate::run) fn bare(
+    search: &Search<'_>,
+    is_unbreakable: &dyn Fn(&str) -> bool,
+) -> Result<(CheckOutcome, Vec<ReplayedRun>), CheckConclusion> {
+    let ended = with_present_tick(search, is_unbreakable);
 
     // The tick becomes shorter each time, so the recursion ends.
     if let Err(conclusion) = &ended
         && let Some((finer, checkpoints)) = with_needed_tick(search, conclusion)
     {
         #[expect(clippy::disallowed_methods, reason = "it is the same search")]
-        return bare(&Search { check: &finer, checkpoints, started: Instant::now(), ..search.clone() });
+        return bare(&Search { check: &finer, checkpoints, started: Instant::now(), ..search.clone() }, is_unbreakable);
     }
     ended
 }
 
-fn with_present_tick(search: &Search<'_>) -> Result<(CheckOutcome, Vec<ReplayedRun>), CheckConclusion> {
+fn with_present_tick(
+    search: &Search<'_>,
+    is_unbreakable: &dyn Fn(&str) -> bool,
+) -> Result<(CheckOutcome, Vec<ReplayedRun>), CheckConclusion> {
     let built = build(search)?;
     #[expect(clippy::disallowed_methods, reason = "it is a step of this search")]
     let answer = explore(search, &built)?;
 
-    let (mut outcome, environments) = outcome_of(search, &built, answer);
+    let (mut outcome, environments) = outcome_of(search, &built, answer, is_unbreakable);
     let runs = replay(search, built.system, &environments, &mut outcome)?;
     Ok((outcome, runs))
 }
 
 /// The outcome with only those caveats that limit its proofs, and take no further search.
-fn outcome_of(search: &Search<'_>, built: &Built, answer: Answer) -> (CheckOutcome, Environments) {
+fn outcome_of(
+    search: &Search<'_>,
+    built: &Built,
+    answer: Answer,
+    is_unbreakable: &dyn Fn(&str) -> bool,
+) -> (CheckOutcome, Environments) {
     let Search { check, entry, .. } = *search;
     let system = &*built.system;
     let mut caveats = answer.caveats().to_vec();
@@ -51,8 +64,7 @@ fn outcome_of(search: &Search<'_>, built: &Built, answer: Answer) -> (CheckOutco
 
     let vacuous_in_proofs = take(&mut caveats, |caveat| matches!(caveat.subject, Subject::Vacuous { .. }));
     caveats.retain(|caveat| !matches!(caveat.subject, Subject::Oversight(_)) && caveat.kind != Kind::Suspicious);
-    // Without a further search, a property counts as tested if its vacuity may be its claim.
-    caveats.extend(vacuity::of_holding_properties(check, entry, system, &verdicts, &vacuous_in_proofs, &|_| false));
+    caveats.extend(vacuity::of_holding_properties(check, entry, system, &verdicts, &vacuous_in_proofs, is_unbreakable));
     caveats.extend(system.observation().map(Caveat::from));
 
     let mut outcome =

@@ -180,8 +180,14 @@ impl<'a> Trial<'a> {
 
     /// Decides its properties. A finding survives a signal, so only the searches themselves are cancelled.
     pub(crate) fn decide(&self) -> TrialResult {
+        self.decide_with_untested(&|_| false)
+    }
+
+    /// Like [`decide`](Self::decide), and names all the properties that a check would call not tested. A vacuity that may be
+    /// the claim of its property counts only if `is_unbreakable` is true of that property, which takes further searches.
+    pub(crate) fn decide_with_untested(&self, is_unbreakable: &dyn Fn(&str) -> bool) -> TrialResult {
         let meter = self.meter();
-        let ended = self.with_search(&meter, bare).and_then(|ended| ended);
+        let ended = self.with_search(&meter, |search| bare(search, is_unbreakable)).and_then(|ended| ended);
 
         let (conclusion, runs) = match ended {
             Ok((outcome, runs)) => (CheckConclusion::Searched(Box::new(outcome)), runs),

@@ -12,7 +12,7 @@ use crate::spec::CheckRequest;
 
 /// Whether a property holds in this instance with each deviation that is declared to break it, and that the check does not
 /// have already. That is also true if there is no such deviation.
-pub(in crate::run) fn no_deviation_breaks(
+pub(crate) fn no_deviation_breaks(
     purpose: Purpose,
     check: &CheckRequest,
     entry: &dyn Entry,
