@@ -15,9 +15,9 @@ from random import Random
 from typing import Any
 
 from claims import exploring, judge, reports, scenarios
-from claims.designs import DEVIATION, Design, draw, draw_for_advice, draw_too_large
+from claims.designs import ASYNCHRONOUS, DEVIATION, Design, Knob, draw, draw_for_advice, draw_too_large
 from claims.judge import TESTED, Claim
-from claims.parts import SEARCHED_AGAIN
+from claims.parts import IN_PYTHON, SEARCHED_AGAIN
 from claims.project import ERROR, OLDER, SPEC, Project
 from claims.requests import Request
 from effort import by_effort, case_count, long, seeds
@@ -311,6 +311,13 @@ class Claims(Case):
     def test_the_explorer(self) -> None:
         self.for_each(designs(1, 2), self.exploration)
         self.assert_both_verdicts_were_claimed()
+
+    def test_the_explorer_keeps_an_option_that_equals_the_default_of_the_model(self) -> None:
+        [part] = (it for it in IN_PYTHON if it.name == "asynchrony")
+        # The model is asynchronous with this value, and timed with the one below.
+        request = Request(time=ASYNCHRONOUS).with_param(part.name, 2)
+        design = Design(1, PYTHON, (Knob(part, default=1, limit=1),), request, is_in_spec=True)
+        self.exploration(self.project(design))
 
     def exploration(self, project: Project) -> None:
         design = project.design

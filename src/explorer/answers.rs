@@ -29,10 +29,15 @@ impl<'c> Checks<'c> {
         Self { offered, linked: Mutex::default() }
     }
 
+    /// The check with a number, whatever its instance.
+    pub(super) fn numbered(&self, number: usize) -> Option<CheckRequest> {
+        let linked = self.linked.lock();
+        self.offered.checks.iter().chain(&*linked).nth(number).cloned()
+    }
+
     /// The check with a number. A number from an old address is ignored if it now belongs to another instance.
     pub(super) fn get(&self, number: usize, instance: &Instance) -> Option<CheckRequest> {
-        let linked = self.linked.lock();
-        self.offered.checks.iter().chain(&*linked).nth(number).filter(|check| *check.instance == *instance).cloned()
+        self.numbered(number).filter(|check| *check.instance == *instance)
     }
 
     /// The address that runs a check, for all properties or `about` one.

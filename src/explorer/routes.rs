@@ -12,7 +12,7 @@
 //! | `GET /api/machine?code=&node=` | the state machine of a node |
 //! | `GET /api/compare?code=&with=` | the same schedule with other deviations |
 //! | `GET /api/settings?code=` | the parameters and faults that can be changed |
-//! | `GET /api/reconfigure?code=&instance=` | the same schedule under other settings |
+//! | `GET /api/reconfigure?code=&instance=[&check=]` | the same schedule under other settings |
 //! | `GET /api/crash?code=&at=&node=`, `GET /api/lose?code=&at=&arrow=` | the run with that fault after a step |
 //! | `GET /api/export?code=&form=` | the run in another format |
 //! | `POST /api/checks?token=` | starts a search; with `from`, after that step; with `grow`, of larger instances |
@@ -191,7 +191,10 @@ impl<'c> Router<'c> {
             }
             ("compare", ..) => Response::json(&compare(runs, &*run()?, text("with"))?),
             ("settings", ..) => Response::json(&settings(runs, &*run()?)?),
-            ("reconfigure", ..) => Response::json(&reconfigure(runs, &*run()?, text("instance"))?),
+            ("reconfigure", ..) => {
+                let opened = index("check")?.and_then(|number| self.checks.numbered(number));
+                Response::json(&reconfigure(runs, &*run()?, text("instance"), opened.as_ref())?)
+            }
             ("export", ..) => export(runs, &*run()?, text("form")),
             _ => Err(not_found()),
         }

@@ -11,7 +11,7 @@ use super::runs::{Run, Runs};
 use crate::cluster::Instance;
 use crate::model::{Budget, Domain, FAULTS, FaultOptions, Parameter};
 use crate::report::viewer::options;
-use crate::spec::Resolved;
+use crate::spec::{CheckRequest, Resolved};
 use crate::system::{Action, Explain, Word};
 use crate::trace::{Code, Labels, Written};
 
@@ -62,8 +62,13 @@ struct Submitted {
     totals: BTreeMap<String, Budget>,
 }
 
-/// Replays `run` in another instance, which is given as JSON.
-pub(super) fn reconfigure(runs: &Runs<'_>, run: &Run, instance: &str) -> Result<Reconfigured, HttpError> {
+/// Replays `run` in another instance, which is given as JSON. `opened` is the check from which the user has come to the run.
+pub(super) fn reconfigure(
+    runs: &Runs<'_>,
+    run: &Run,
+    instance: &str,
+    opened: Option<&CheckRequest>,
+) -> Result<Reconfigured, HttpError> {
     let Submitted { mut instance, fault_options, totals } =
         serde_json::from_str(instance).map_err(|error| HttpError::bad(format!("invalid settings: {error}")))?;
     if let Some(submitted) = fault_options {
@@ -75,7 +80,7 @@ pub(super) fn reconfigure(runs: &Runs<'_>, run: &Run, instance: &str) -> Result<
             .ok_or_else(|| HttpError::bad(format!("unknown fault `{key}`")))?
             .set_total(&mut instance.environment, total);
     }
-    let instance = with_defaults_of_model(runs, &run.instance, instance)?;
+    let instance = with_defaults_of_model(runs, &run.instance, instance, opened)?;
 
     let system = runs.system(&instance)?;
     let path = same_steps(&*run.system, &run.path, &*system);
@@ -92,19 +97,31 @@ pub(super) fn reconfigure(runs: &Runs<'_>, run: &Run, instance: &str) -> Result<
 /// The instance that a submitted form means.
 ///
 /// The form has the settings of the run, also those that the model has chosen. With other parameters or deviations it may
-/// choose others, so only the settings that the user has changed, now or before, are kept.
-fn with_defaults_of_model(runs: &Runs<'_>, before: &Instance, submitted: Instance) -> Result<Instance, HttpError> {
+/// choose others, so only the settings that the user has changed, now or before, are kept. So are those that the `opened`
+/// check gives, even if they equal the model's choice so far.
+fn with_defaults_of_model(
+    runs: &Runs<'_>,
+    before: &Instance,
+    submitted: Instance,
+    opened: Option<&CheckRequest>,
+) -> Result<Instance, HttpError> {
     let has_same_choices = before.params == submitted.params && before.deviations == submitted.deviations;
     if has_same_choices || before.protocol != submitted.protocol {
         return Ok(submitted);
     }
 
     let entry = runs.entry(&before.protocol)?;
+    let of_check = opened.filter(|check| check.instance.protocol == before.protocol).map(|check| {
+        check.instance.edit(entry, |request| {
+            request.params.clone_from(&before.params);
+            request.deviations.clone_from(&before.deviations);
+        })
+    });
     #[expect(clippy::disallowed_methods, reason = "the code of a run has a whole instance")]
-    let recorded = Resolved::recorded(before.clone());
-    let Instance { params, deviations, environment, .. } = submitted;
+    let shown = of_check.filter(|it| it.refusal().is_none()).unwrap_or_else(|| Resolved::recorded(before.clone()));
 
-    let meant = recorded.edit_environment(entry, |own| *own = environment).edit(entry, |request| {
+    let Instance { params, deviations, environment, .. } = submitted;
+    let meant = shown.edit_environment(entry, |own| *own = environment).edit(entry, |request| {
         request.params = params;
         request.deviations = deviations;
     });

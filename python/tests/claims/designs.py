@@ -18,8 +18,8 @@ DEVIATION = "harsh"
 JUMP = 2
 """What a flag or the deviation adds to a level. It is also the distance from the default of a count to its end."""
 
-TIMES = [
-    '{ mode = "asynchronous" }',
+ASYNCHRONOUS = '{ mode = "asynchronous" }'
+TIMED = [
     '{ mode = "timed", tick_ms = 1000, delay = 1 }',
     # The delay still comes from the model.
     '{ mode = "timed", tick_ms = 1000 }',
@@ -178,7 +178,8 @@ def _request(random: Random, knobs: list[Knob]) -> Request:
             case "network":
                 request = replace(request, network=random.choice(["fifo", "unordered"]))
             case "time":
-                request = replace(request, time=random.choice(TIMES))
+                times = TIMED if any(it.part.reads_clock for it in knobs) else [ASYNCHRONOUS, *TIMED]
+                request = replace(request, time=random.choice(times))
     return request
 
 

@@ -23,13 +23,13 @@ def searched(explorer: Explorer, title: str, code: str, request: Request, check:
 
 
 def edited_in_form(explorer: Explorer, project: Project, code: str, request: Request) -> Claim:
-    """Sets the parameters of `request` in the form of settings, leaves its other fields alone, and searches."""
+    """Sets the parameters of `request` in the form of the first check, leaves its other fields alone, and searches."""
     instance, fields = explorer.get("run", code=code)["instance"], explorer.get("settings", code=code)
     params = {name: json.loads(value) for name, value in request.params.items()}
     totals = {key: fault["total"] for key, fault in fields["faults"].items()}
 
     form = {**instance, "params": params, "totals": totals, "fault_options": fields["fault_options"]}
-    edited = explorer.get("reconfigure", code=code, instance=json.dumps(form))["code"]
+    edited = explorer.get("reconfigure", code=code, instance=json.dumps(form), check=0)["code"]
     claim = searched(explorer, f"the form with {params}", edited, request)
 
     # The form shows the faults and the network, so the user may also mean them as they stand. It has no time.

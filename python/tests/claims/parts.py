@@ -27,6 +27,8 @@ class Part:
     """In Rust, the code after the macro."""
     items: str = ""
     """In Rust, its lines in `impl { ... }`."""
+    reads_clock: bool = False
+    """Whether its model is refused in asynchronous mode."""
 
 
 ASKER = """
@@ -298,7 +300,7 @@ SEARCHED_AGAIN = [
     # The spinner has so many states that the first look-ahead for the answer gives up.
     Part("silence", "heard", ("mute", "caller"), SILENCE, "time"),
     # The first tick is two seconds, so only a shorter one lets the clock show 1.
-    Part("nap", "calm", ("napper",), NAP, "time"),
+    Part("nap", "calm", ("napper",), NAP, "time", reads_clock=True),
 ]
 """Parts whose counterexample only a second search finds."""
 

@@ -35,7 +35,8 @@ const server = {
   insight: (code) => json("insight", { code }),
   compare: (code, variant) => json("compare", { code, with: variant }),
   settings: (code) => json("settings", { code }),
-  reconfigure: (code, instance) => json("reconfigure", { code, instance: JSON.stringify(instance) }),
+  reconfigure: (code, instance, check) =>
+    json("reconfigure", { code, instance: JSON.stringify(instance), ...Number.isInteger(check) && { check } }),
   async exported(code, form) {
     const response = await request("export", { code, form });
     const [, name] = /filename="([^"]+)"/.exec(response.headers.get("content-disposition"));

@@ -126,6 +126,6 @@ declare module "quorate/source" {
     compare(code: string, variant: string): Promise<{ code: string; contrast: { words: string } }>;
     revision(): Promise<Revision>;
     machine(code: string, node: number): Promise<Machine>;
-    reconfigure(code: string, instance: Instance): Promise<{ code: string; blocked: string | null }>;
+    reconfigure(code: string, instance: Instance, check?: number): Promise<{ code: string; blocked: string | null }>;
   };
 }

@@ -46,16 +46,17 @@ export function Check({ run, row, open, close, search, start, stop, checkOther, 
   const fail = (error) => setRefusal({ blocked: error.message });
   const fields = useFetched(() => source.settings(run.code), JSON.stringify(run.instance), fail);
   const growth = growths.search?.instance.protocol === run.instance.protocol ? growths.search : null;
+  const reconfigure = (form) => source.reconfigure(run.code, instanceOf(form, fields, run.instance), search?.limits.check);
   const grow = async (form) => {
     stop();
-    const { code } = isEdited ? await source.reconfigure(run.code, instanceOf(form, fields, run.instance)) : run;
+    const { code } = isEdited ? await reconfigure(form) : run;
     await growths.start({ ...run, code }, { ...limits, check: search?.limits.check, grow: true });
   };
   const submit = async (form, isReplay) => {
     growths.forget();
     const request = { ...limits, check: search?.limits.check };
     if (!isReplay && !isEdited) return start(run, request);
-    const replayed = await source.reconfigure(run.code, instanceOf(form, fields, run.instance));
+    const replayed = await reconfigure(form);
     if (isReplay) return replayed.blocked ? setRefusal(replayed) : open(replayed.code, row);
     return checkOther(replayed.code, request, () => setEdited(false));
   };
