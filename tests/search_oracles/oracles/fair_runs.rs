@@ -459,19 +459,25 @@ fn a_minimised_lasso_is_a_short_fair_violation_without_needless_faults() {
 
 #[test]
 fn faults_are_needless_only_if_the_system_without_them_has_the_violation() {
+    let lassos = long_lassos();
     let (mut needless_count, mut needed_count) = (0, 0);
+    let mut unknown = Vec::new();
 
-    for (system, ix, long) in long_lassos() {
-        let faults = system.faults_of(&long);
-        let needs = needs_of(&system, &Trace::of(&system, &long, &instance(), ix), &faults, &|_| false);
-        assert!(!needs.contains(&Need::Unknown), "{system:?}\n{long:?}");
+    for (system, ix, long) in &lassos {
+        let faults = system.faults_of(long);
+        let needs = needs_of(system, &Trace::of(system, long, &instance(), *ix), &faults, &|_| false);
 
-        if needs.contains(&Need::Needed) {
+        if needs.contains(&Need::Unknown) {
+            unknown.push((system, long));
+        } else if needs.contains(&Need::Needed) {
             needed_count += 1;
         } else if !faults.is_empty() {
-            assert!(system.without_faults().is_violated(ix), "{system:?}\n{long:?}");
+            assert!(system.without_faults().is_violated(*ix), "{system:?}\n{long:?}");
             needless_count += 1;
         }
     }
+
+    // Replays that find no fair loop can use up the work, if a run has many faults. That must be rare.
+    assert!(unknown.len() * 2_000 <= lassos.len(), "of {}: {unknown:?}", lassos.len());
     assert!(needless_count.min(needed_count) >= floor(50), "{needless_count} needless, {needed_count} needed");
 }
