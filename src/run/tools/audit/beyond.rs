@@ -10,7 +10,7 @@ use crate::cluster::HANDLERS_BEHAVE;
 use crate::engine::{Limits, Verdict};
 use crate::model::{Budget, Reductions};
 use crate::parallel;
-use crate::project::ModelOptions;
+use crate::project::{ModelOptions, as_on_command_line};
 use crate::run::growth::neighbours::Change;
 use crate::run::growth::{Candidate, Growth, Guide, Origin, Split, Start, Step, grow};
 use crate::run::result::CheckConclusion;
@@ -44,7 +44,8 @@ pub(super) fn audit(probe: Probe<'_>, selected: &[&CheckRequest], spec: &[&Check
 
         if lacks_crash {
             let crashing = check.instance.edit_environment(probe.entry, |it| it.crashes.total = Budget::AtMost(1));
-            let crashing = check.with_instance(crashing);
+            // The first crashes have left out the roles whose crash the protocol does not model, and so must these.
+            let crashing = as_on_command_line(check.with_instance(crashing), probe.entry);
             let growth = grown(
                 probe,
                 &crashing,
