@@ -3,62 +3,17 @@
 //! After "Does 3PC block when the coordinator dies?" it has that question and its answer as its title, and opens a run in
 //! which the coordinator dies. It names the premise that no live node is suspected, with a link to the check without it.
 
-use parking_lot::Mutex;
 use serde::Serialize;
 
-use super::contents::Offered;
+use super::checks::Checks;
 use super::runs::Runs;
 use crate::account::ReportedCaveat;
 use crate::caveats::{Kind, Level};
-use crate::cluster::{Entry, Instance};
+use crate::cluster::Entry;
 use crate::engine::Verdict;
 use crate::program::{self, Question};
 use crate::run::faults::{check_needing_fault, counterexample_with_fault, run_past_fault};
 use crate::run::{CheckResult, Runner};
-use crate::spec::CheckRequest;
-use crate::trace::Code;
-
-/// The checks that an address can name by number: those of the home page, and then those that results have linked to.
-pub(super) struct Checks<'c> {
-    offered: &'c Offered<'c>,
-    linked: Mutex<Vec<CheckRequest>>,
-}
-
-impl<'c> Checks<'c> {
-    pub(super) fn new(offered: &'c Offered<'c>) -> Self {
-        Self { offered, linked: Mutex::default() }
-    }
-
-    /// The check with a number, whatever its instance.
-    pub(super) fn numbered(&self, number: usize) -> Option<CheckRequest> {
-        let linked = self.linked.lock();
-        self.offered.checks.iter().chain(&*linked).nth(number).cloned()
-    }
-
-    /// The check with a number. A number from an old address is ignored if it now belongs to another instance.
-    pub(super) fn get(&self, number: usize, instance: &Instance) -> Option<CheckRequest> {
-        self.numbered(number).filter(|check| *check.instance == *instance)
-    }
-
-    /// The address that runs a check, for all properties or `about` one.
-    fn address(&self, check: &CheckRequest, about: Option<&String>) -> String {
-        let mut linked = self.linked.lock();
-        let known = self.offered.checks.iter().chain(&*linked).position(|other| other == check);
-        let number = known.unwrap_or(self.offered.checks.len() + linked.len());
-        if known.is_none() {
-            linked.push(check.clone());
-        }
-
-        let about = about.map(|name| format!(":{name}")).unwrap_or_default();
-        format!("#{}@check{number}{about}", Code::of_start(&check.instance))
-    }
-
-    /// The address that runs the check of a command line. `None` if this program cannot run it.
-    fn address_of_command(&self, command: &str) -> Option<String> {
-        let check = (self.offered.read_command)(self.offered.catalogue, command)?;
-        Some(self.address(&check, check.selected.first().filter(|_| check.selected.len() == 1)))
-    }
-}
 
 /// The part of a result that is not its verdicts and caveats.
 #[derive(Clone, Debug, Default, Serialize)]

@@ -13,6 +13,7 @@
 //! | `guard` | access control |
 //! | `routes` | the API |
 //! | `contents`, `library` | the checks and protocols on the home page |
+//! | `checks` | the check that a number means, also after an edit |
 //! | `runs` | replaying a code, and forking a run |
 //! | `comparison`, `settings` | the same schedule in another variant, or under other settings |
 //! | `faults` | the same schedule with one more crash or lost message |
@@ -22,6 +23,7 @@
 //! | `machine` | the state machine of a node |
 
 mod answers;
+mod checks;
 mod comparison;
 mod contents;
 mod export;

@@ -12,6 +12,7 @@
 //! | `GET /api/machine?code=&node=` | the state machine of a node |
 //! | `GET /api/compare?code=&with=` | the same schedule with other deviations |
 //! | `GET /api/settings?code=` | the parameters and faults that can be changed |
+//! | `GET /api/origin?code=&check=` | what this check gives with the run's parameters and deviations |
 //! | `GET /api/reconfigure?code=&instance=[&check=]` | the same schedule under other settings |
 //! | `GET /api/crash?code=&at=&node=`, `GET /api/lose?code=&at=&arrow=` | the run with that fault after a step |
 //! | `GET /api/export?code=&form=` | the run in another format |
@@ -27,7 +28,8 @@ use std::thread::Scope;
 
 use serde_json::json;
 
-use super::answers::{Asked, Checks};
+use super::answers::Asked;
+use super::checks::Checks;
 use super::comparison::compare;
 use super::contents::Offered;
 use super::export::export;
@@ -191,9 +193,16 @@ impl<'c> Router<'c> {
             }
             ("compare", ..) => Response::json(&compare(runs, &*run()?, text("with"))?),
             ("settings", ..) => Response::json(&settings(runs, &*run()?)?),
+            ("origin", ..) => {
+                let run = run()?;
+                let entry = runs.entry(&run.instance.protocol)?;
+                Response::json(&self.checks.origin(number(text("check"))?, entry, &run.instance))
+            }
             ("reconfigure", ..) => {
-                let opened = index("check")?.and_then(|number| self.checks.numbered(number));
-                Response::json(&reconfigure(runs, &*run()?, text("instance"), opened.as_ref())?)
+                let run = run()?;
+                let entry = runs.entry(&run.instance.protocol)?;
+                let opened = index("check")?.and_then(|number| self.checks.adapted(number, entry, &run.instance));
+                Response::json(&reconfigure(runs, &run, text("instance"), opened.as_ref())?)
             }
             ("export", ..) => export(runs, &*run()?, text("form")),
             _ => Err(not_found()),
@@ -207,7 +216,13 @@ impl<'c> Router<'c> {
         let _permit = self.replays.acquire();
         let run = self.runs.open(&request.code)?;
         let entry = self.runs.entry(&run.instance.protocol)?;
-        let known = request.check.and_then(|number| self.checks.get(number, &run.instance));
+        let known = request.check.and_then(|number| {
+            if request.adapt {
+                self.checks.adapted(number, entry, &run.instance)
+            } else {
+                self.checks.get(number, &run.instance)
+            }
+        });
         let check = request.check(entry, &run.instance, known.as_ref(), self.runs.memory_bytes);
         let start = request.from.filter(|at| *at > 0).map(|at| run.start(at)).transpose()?;
         let (id, search) = self.searches.add()?;

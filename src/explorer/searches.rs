@@ -10,6 +10,7 @@ use parking_lot::Mutex;
 use serde::{Deserialize, Serialize};
 
 use super::answers::{Answer, Asked};
+use super::checks::OF_EXPLORER;
 use super::library::default_instance;
 use super::response::HttpError;
 use super::runs::Runs;
@@ -47,6 +48,9 @@ pub(super) struct SearchRequest {
     pub(super) code: String,
     /// The index of a check of this instance, which gives fairness, reductions and expected violations.
     pub(super) check: Option<usize>,
+    /// Whether `check` also counts if it has another instance, because the user has come from it to this one.
+    #[serde(default)]
+    pub(super) adapt: bool,
     /// Whether to stop at the first violation.
     #[serde(default)]
     first: bool,
@@ -91,7 +95,7 @@ impl SearchRequest {
     ) -> CheckRequest {
         // What a protocol says about its defaults applies only to a check that is named after them.
         let is_default = default_instance(entry, Vec::new()).is_ok_and(|default| default == *instance);
-        let name = if is_default { CheckRequest::UNNAMED } else { "as in the explorer" };
+        let name = if is_default { CheckRequest::UNNAMED } else { OF_EXPLORER };
         #[expect(clippy::disallowed_methods, reason = "the code of a run has a whole instance")]
         let instance = known.map_or_else(|| Resolved::recorded(instance.clone()), |check| check.instance.clone());
         CheckRequest {

@@ -62,7 +62,7 @@ struct Submitted {
     totals: BTreeMap<String, Budget>,
 }
 
-/// Replays `run` in another instance, which is given as JSON. `opened` is the check from which the user has come to the run.
+/// Replays `run` in another instance, which is given as JSON. `opened` is the check of the run's own instance.
 pub(super) fn reconfigure(
     runs: &Runs<'_>,
     run: &Run,
@@ -111,14 +111,8 @@ fn with_defaults_of_model(
     }
 
     let entry = runs.entry(&before.protocol)?;
-    let of_check = opened.filter(|check| check.instance.protocol == before.protocol).map(|check| {
-        check.instance.edit(entry, |request| {
-            request.params.clone_from(&before.params);
-            request.deviations.clone_from(&before.deviations);
-        })
-    });
     #[expect(clippy::disallowed_methods, reason = "the code of a run has a whole instance")]
-    let shown = of_check.filter(|it| it.refusal().is_none()).unwrap_or_else(|| Resolved::recorded(before.clone()));
+    let shown = opened.map_or_else(|| Resolved::recorded(before.clone()), |check| check.instance.clone());
 
     let Instance { params, deviations, environment, .. } = submitted;
     let meant = shown.edit_environment(entry, |own| *own = environment).edit(entry, |request| {

@@ -4,6 +4,7 @@ import { after, test } from "node:test";
 import { Session, launch } from "./support.js";
 import account from "./account.js";
 import answers from "./answers.js";
+import checks from "./checks.js";
 import designs from "./designs.js";
 import editing from "./editing.js";
 import histories from "./histories.js";
@@ -20,7 +21,7 @@ import whatIf from "./what-if.js";
 const browser = await launch();
 after(() => browser.close());
 
-for (const [name, body] of [editing, source, nodes, whatIf, start, histories, account, runs, layout, programs, answers, lanes, pictures, designs].flatMap(Object.entries)) {
+for (const [name, body] of [editing, checks, source, nodes, whatIf, start, histories, account, runs, layout, programs, answers, lanes, pictures, designs].flatMap(Object.entries)) {
   test(name, async () => {
     const session = await Session.start(browser);
     try {

@@ -14,7 +14,7 @@ from .requests import Request
 
 def searched(explorer: Explorer, title: str, code: str, request: Request, check: int | None = None) -> Claim:
     """The verdicts of a search in the instance of a code."""
-    status = explorer.ask({"code": code, "check": check, "every": True})
+    status = explorer.ask({"code": code, "check": check, "adapt": True, "every": True})
     verdicts = decided({it["property"]: it["verdict"] for it in status["verdicts"]})
     if not verdicts:
         raise AssertionError(f"the explorer decides nothing in {title}: {status['ended']}")
@@ -30,7 +30,7 @@ def edited_in_form(explorer: Explorer, project: Project, code: str, request: Req
 
     form = {**instance, "params": params, "totals": totals, "fault_options": fields["fault_options"]}
     edited = explorer.get("reconfigure", code=code, instance=json.dumps(form), check=0)["code"]
-    claim = searched(explorer, f"the form with {params}", edited, request)
+    claim = searched(explorer, f"the form with {params}", edited, request, check=0)
 
     # The form shows the faults and the network, so the user may also mean them as they stand. It has no time.
     meant = project.check(request)

@@ -10,7 +10,7 @@ import { useFetched, useListener, useMedia } from "quorate/hooks";
 import { STOPPED, offline, source } from "quorate/source";
 import { Calls, isHistory } from "quorate/panels/calls";
 import { Code } from "quorate/panels/code";
-import { Objection, renewed, useRevision } from "quorate/following";
+import { Objection, renewed, useRevision, withOrigin } from "quorate/following";
 import { MachineDialog } from "quorate/dialogs/machine";
 import { Nodes } from "quorate/panels/nodes";
 import { Original, withFork } from "quorate/diagram/original";
@@ -49,6 +49,12 @@ function parseAddress() {
   return { code, searchFirst: Boolean(check), number: number && Number(number), about };
 }
 
+/**
+ * The check from which the user has come to this run, or null. It is in the entry of the browser's history, so that it lasts
+ * through edits and reloads, and a link to another run does not inherit it.
+ */
+const openedCheck = () => history.state;
+
 /** What the page shows: { run, row }, { searching }, { home }, or {} while it loads. */
 function useNavigation(searches, setNotice) {
   const [place, setPlace] = useState({});
@@ -57,17 +63,15 @@ function useNavigation(searches, setNotice) {
   const latest = useRef(0);
   // The place before an edit that has cut the run short. A later edit may make all its steps possible again.
   const anchor = useRef(null);
-  // The number of the check that was opened last.
-  const opened = useRef(undefined);
 
   const show = async (request, wanted, method) => {
     const turn = ++latest.current;
     try {
-      const run = await request;
+      const run = await withOrigin(await request, openedCheck());
       if (turn !== latest.current) return null;
       anchor.current = null;
       const row = Math.min(wanted ?? Infinity, run.steps.length);
-      history[method](null, "", `#${run.code}@${row}`);
+      history[method](history.state, "", `#${run.code}@${row}`);
       setNotice(run.astray && `${run.astray.words}. The steps before it are shown.`);
       setPlace({ run, row });
       return run;
@@ -78,11 +82,14 @@ function useNavigation(searches, setNotice) {
     }
   };
 
-  const searchAndShow = async (code, check, about) => {
+  const searchAndShow = async (code, number, about) => {
     const turn = latest.current;
-    opened.current = check;
     const start = await source.run(code).catch(() => null);
+    // The number in an old address may now belong to another check.
+    const origin = start && Number.isInteger(number) && await source.origin(code, number).catch(() => null);
     if (turn !== latest.current) return;
+    const check = origin?.has_this_instance ? number : undefined;
+    history.replaceState(check === undefined ? null : { number, name: origin.name }, "");
     if (start) setPlace({ searching: start.setting });
     const result = start ? bestResult(await searches.start(start, { ...OPENING_SEARCH, check, about }), about) : {};
     if (turn !== latest.current) return;
@@ -104,22 +111,24 @@ function useNavigation(searches, setNotice) {
   useListener("popstate", followAddress);
   useEffect(() => {
     if (place.run && parseAddress().code === place.run.code) {
-      history.replaceState(null, "", `#${place.run.code}@${place.row}`);
+      history.replaceState(history.state, "", `#${place.run.code}@${place.row}`);
     }
   }, [place]);
 
   return {
     ...place,
-    check: opened.current ?? searches.search?.limits.check,
+    check: place.run?.origin?.number,
     /** Shows the same place in the model as it is now, and checks that model. */
     async renew(onShown) {
       visited.current = [];
+      // The server has forgotten the checks that its results have linked to. Those have no name.
+      if (!openedCheck()?.name) history.replaceState(null, "");
       const wanted = anchor.current ?? place;
-      const run = place.run ? await show(renewed(wanted.run), wanted.row, "replaceState") : followAddress();
+      const run = place.run ? await show(renewed(wanted.run, openedCheck()), wanted.row, "replaceState") : followAddress();
       onShown();
       if (!run) return setPlace((old) => (old.run && old.run === place.run ? { home: true } : old));
       if (run.astray) anchor.current = wanted;
-      return searches.start(run, { ...OPENING_SEARCH, check: opened.current, every: true, afterEdit: true });
+      return searches.start(run, { ...OPENING_SEARCH, check: run.origin?.number, every: true, afterEdit: true });
     },
     /** Shows the run that `request` resolves to. */
     async visit(request, row) {
@@ -325,7 +334,7 @@ function RunPage({ navigation, searches, growths, alert, fail, edition, dialog, 
       ${isWide && code && !isHistory(run) && html`<${Splitter} name="the panels" isVertical />${code}`}
     </main>
     ${dialog && html`<${DIALOGS[dialog]} ...${{ ...step, ...searches, search, growths, open, close }} lane=${machineLane}
-      diagram=${{ cause, view, hidden }} checkOther=${navigation.checkOther} />`}`;
+      diagram=${{ cause, view, hidden }} check=${navigation.check} checkOther=${navigation.checkOther} />`}`;
 }
 
 function Page() {

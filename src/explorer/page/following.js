@@ -39,12 +39,32 @@ export function useRevision(onChange, shown) {
 }
 
 /**
- * The run in the model as it is now. A code has the network and the time, so those that the model declares are renewed.
- * @type {(old: Run) => Promise<Run>}
+ * The run with the check from which the user has come to it, and with the environment that this check gives.
+ * @type {(run: Run, opened: OpenedCheck | null) => Promise<Run>}
  */
-export async function renewed(old) {
-  const run = await source.run(old.code);
-  const [was, is, environment] = [old.declared ?? {}, run.declared ?? {}, { ...run.instance.environment }];
+export async function withOrigin(run, opened) {
+  if (!opened) return run;
+  let { number } = opened;
+  let origin = await source.origin(run.code, number);
+  if (origin.name !== opened.name) {
+    // An edit of the spec has moved the check, or removed it.
+    const { checks } = await source.library();
+    number = checks.findIndex(({ protocol, name }) => protocol === run.instance.protocol && name === opened.name);
+    if (number < 0) return run;
+    origin = await source.origin(run.code, number);
+  }
+  return { ...run, origin: { number, environment: origin.environment } };
+}
+
+/**
+ * The run in the model as it is now. A code has the network and the time, so those that the model or the check declares are renewed.
+ * @type {(old: Run, opened: OpenedCheck | null) => Promise<Run>}
+ */
+export async function renewed(old, opened) {
+  const run = await withOrigin(await source.run(old.code), opened);
+  const hasCheck = old.origin?.environment && run.origin?.environment;
+  const [was, is] = [old, run].map(({ origin, declared }) => (hasCheck ? origin?.environment : declared) ?? {});
+  const environment = { ...run.instance.environment };
   for (const key of Object.keys({ ...was, ...is })) {
     if (equal(environment[key], was[key])) environment[key] = is[key];
   }

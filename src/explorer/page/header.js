@@ -30,7 +30,7 @@ if (failure.text) {
   // After a reload, the address may name another run.
   const address = new URL(location);
   address.searchParams.delete("failure");
-  history.replaceState(null, "", address);
+  history.replaceState(history.state, "", address);
 }
 
 function Verdict({ run, search }) {

@@ -35,6 +35,7 @@ const server = {
   insight: (code) => json("insight", { code }),
   compare: (code, variant) => json("compare", { code, with: variant }),
   settings: (code) => json("settings", { code }),
+  origin: (code, check) => json("origin", { code, check }),
   reconfigure: (code, instance, check) =>
     json("reconfigure", { code, instance: JSON.stringify(instance), ...Number.isInteger(check) && { check } }),
   async exported(code, form) {
@@ -42,7 +43,7 @@ const server = {
     const [, name] = /filename="([^"]+)"/.exec(response.headers.get("content-disposition"));
     return { name, text: await response.text() };
   },
-  check: (search) => json("checks", { token }, { method: "POST", body: JSON.stringify(search) }),
+  check: (search) => json("checks", { token }, { method: "POST", body: JSON.stringify({ ...search, adapt: true }) }),
   stop: (id) => json(`checks/${id}/stop`, { token }, { method: "POST", keepalive: true }),
   /** Calls `onStatus` with each status of a search, and resolves to the last one. */
   watch: (id, onStatus) => new Promise((resolve, reject) => {

@@ -39,22 +39,22 @@ function Limits({ limits, setLimits }) {
   </div>`;
 }
 
-export function Check({ run, row, open, close, search, start, stop, checkOther, growths }) {
+export function Check({ run, row, open, close, search, start, stop, check, checkOther, growths }) {
   const [limits, setLimits] = useState({ seconds: OPENING_SEARCH.seconds });
   const [isEdited, setEdited] = useState(false);
   const [refusal, setRefusal] = useState(null);
   const fail = (error) => setRefusal({ blocked: error.message });
   const fields = useFetched(() => source.settings(run.code), JSON.stringify(run.instance), fail);
   const growth = growths.search?.instance.protocol === run.instance.protocol ? growths.search : null;
-  const reconfigure = (form) => source.reconfigure(run.code, instanceOf(form, fields, run.instance), search?.limits.check);
+  const reconfigure = (form) => source.reconfigure(run.code, instanceOf(form, fields, run.instance), check);
   const grow = async (form) => {
     stop();
     const { code } = isEdited ? await reconfigure(form) : run;
-    await growths.start({ ...run, code }, { ...limits, check: search?.limits.check, grow: true });
+    await growths.start({ ...run, code }, { ...limits, check, grow: true });
   };
   const submit = async (form, isReplay) => {
     growths.forget();
-    const request = { ...limits, check: search?.limits.check };
+    const request = { ...limits, check };
     if (!isReplay && !isEdited) return start(run, request);
     const replayed = await reconfigure(form);
     if (isReplay) return replayed.blocked ? setRefusal(replayed) : open(replayed.code, row);
