@@ -50,6 +50,51 @@ COUNTER = """
         assert server.number >= sum(client.added for client in clients)
 """
 
+STORE_AND_CACHE = """
+    class Store(Node):
+        value = durable(0)
+
+        def put(self):
+            self.value = 1
+            self.save()
+            self.sender.ok()
+
+    class Cache(Node):
+        value = 0
+
+        def put(self):
+            self.value = 1
+            self.sender.ok()
+
+    class Client(Node):
+        acks = 0
+
+        def start(self):
+            store.put()
+            cache.put()
+
+        def ok(self):
+            self.acks += 1
+
+    store, cache, client = Store.one(), Cache.one(), Client.one()
+
+    @always
+    def kept():
+        assert client.acks < 2 or store.value == cache.value == 1
+"""
+
+THE_CACHE_FORGETS = """
+    protocol = "model.py"
+
+    [[check]]
+    name = "calm"
+
+    [[check]]
+    name = "the cache forgets"
+    faults = { crashes = { total = 1, of = ["cache", "client"] }, duplicates = 1 }
+    expect = { kept = "violated" }
+"""
+
 PING = """
     class Peer(Node):
         count = 0
@@ -140,6 +185,22 @@ class Audit(Case):
         self.quorate(beyond, 1, "--crashes 1,server --property counted")
         self.quorate(f"{beyond} --crashes 1", 1, "itself violates counted")
         self.quorate(f"{beyond} --deviation blind", 2, "remove --deviation")
+
+    def audit_beyond_a_cache(self, model, *wanted):
+        self.model(model)
+        self.write("spec.toml", THE_CACHE_FORGETS)
+        return self.quorate("audit --beyond spec.toml --name calm --walks 1", 1, *wanted)
+
+    def test_beyond_does_not_excuse_the_crash_of_one_role_by_that_of_another(self):
+        never_saves = STORE_AND_CACHE.replace("durable(0)", "0").replace("self.save()", "pass")
+        found = self.audit_beyond_a_cache(never_saves, "crashes=1 of store: kept is violated")
+        self.assertNotIn("of cache: kept", found)
+
+    def test_beyond_tries_the_disk_of_a_role_whose_crash_a_property_survives(self):
+        found = self.audit_beyond_a_cache(STORE_AND_CACHE, "lost_saves=1 of store: kept is violated")
+        self.assertNotIn("crashes=1 of", found)
+        self.quorate("check model.py --crashes 1,store", 0)
+        self.quorate("check model.py --crashes 1,store --lost-saves 1", 1, "kept is violated")
 
     def test_beyond_searches_but_does_not_walk_where_a_parameter_may_lift_a_bound(self):
         beyond = "audit --beyond bracha --walks 20 --max-states"

@@ -31,7 +31,7 @@ pub(crate) use properties::unknown_target;
 pub use scaffold::{NewCrate, Origin, project_settings, write_models};
 pub use select::Selection;
 pub(crate) use select::{CheckPlan, Purpose};
-pub(crate) use spared::{CrashRoles, as_on_command_line};
+pub(crate) use spared::CrashRoles;
 pub use workspace::Workspace;
 
 pub use crate::compat::project::*;

@@ -51,7 +51,7 @@ impl CrashRoles {
 }
 
 /// The check that a command line means, given the check that the same words would be in a spec.
-pub(crate) fn as_on_command_line(check: CheckRequest, entry: &dyn Entry) -> CheckRequest {
+pub(super) fn as_on_command_line(check: CheckRequest, entry: &dyn Entry) -> CheckRequest {
     let Some(roles) = CrashRoles::of(&check, entry) else { return check };
     let named = &check.instance.environment.crashes.of_roles;
 

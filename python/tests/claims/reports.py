@@ -94,16 +94,19 @@ def of_beyond(audit: Json, given: Request, origin: Json, properties: set[str]) -
     for it in audit["violated"]:
         yield Claim(f"{GIVEN} violates {it['property']}", {it["property"]: "violated"}, given)
 
-    # The neighbours leave out what is violated already. The faults of disks also leave out what their crash violates.
+    # The neighbours leave out what is violated already.
     searched = properties - {it["property"] for it in audit["violated"]}
     lacks_crash = origin["crashes"]["total"] == 0
-    crashing = [it for it in audit["neighbours"] if lacks_crash and it["change"].startswith("crashes=")]
-    of_crash = {violation["property"] for it in crashing for violation in it["violations"]}
 
     for it in audit["neighbours"]:
-        request, holding = changed_by_label(given, it["change"], origin), searched
         if lacks_crash and it["change"].startswith(FAULTS_IN_A_CRASH):
-            request, holding = request.with_fault("crashes", 1), searched - of_crash
+            # A fault of disks comes with a crash, and only for the properties that survive the crash alone.
+            label, _, roles = it["change"].partition(" of ")
+            request = changed_by_label(given, label, origin)
+            request = request.with_fault("crashes", 1, tuple(roles.split(" or ")) if roles else ())
+            holding = searched & set(it["properties"])
+        else:
+            request, holding = changed_by_label(given, it["change"], origin), searched
 
         verdicts = dict.fromkeys(sorted(holding) if it["complete"] else [], "holds")
         verdicts |= {violation["property"]: "violated" for violation in it["violations"]}

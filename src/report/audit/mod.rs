@@ -89,13 +89,14 @@ fn beyond(audit: &Beyond, protocol: &str, is_verbose: bool) -> String {
         let complete = neighbours.iter().filter(|neighbour| neighbour.complete).count();
         let _ = writeln!(text, "{}  {tried} of `{check}`, {complete} searched completely", paint(NAME, protocol));
         for Neighbour { change, violations, command, beyond_bounds, .. } in neighbours {
-            let style = if *beyond_bounds { BAD } else { DOUBTFUL };
+            let (style, remark) =
+                if *beyond_bounds { (BAD, "") } else { (DOUBTFUL, " (this does not fail the audit)") };
             for Violation { property, steps, documented_by } in violations {
                 let found = format!("{change}: {property} is violated in {}", counted((*steps).into(), "step"));
                 let _ = match documented_by {
                     Some(check) if is_verbose => writeln!(text, "  {found}, as in `{}`", visible(check)),
                     Some(_) => Ok(()),
-                    None => writeln!(text, "  {}\n    {command} --property {property}", paint(style, found)),
+                    None => writeln!(text, "  {}{remark}\n    {command} --property {property}", paint(style, found)),
                 };
             }
         }

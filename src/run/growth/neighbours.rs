@@ -125,6 +125,11 @@ impl Change {
                 }
                 (_, _, own) => own == *to,
             },
+            Self::Fault { role: Some(role), .. } => {
+                let crashing = crashing_roles(&instance.environment);
+                instance.environment.crashes.total.allows_any()
+                    && (crashing.is_empty() || crashing.iter().any(|it| it == role))
+            }
             Self::Fault { fault, from, .. } => fault.total(&instance.environment).bound().is_none_or(|own| own > *from),
             Self::AnyCrash(_) => instance.environment.crashes.total.allows_any(),
             Self::Network(network) => instance.environment.network == *network,

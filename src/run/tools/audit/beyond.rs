@@ -3,6 +3,7 @@
 //! The check is [grown](crate::run::growth) by one step, with a limit on states. A larger neighbour is then walked at random.
 //! A violation is *documented* if the spec has a check without deviations that makes the same kind of change and expects it.
 
+use indexmap::IndexMap;
 use serde::Serialize;
 
 use super::probe::{Answer, Probe};
@@ -10,7 +11,7 @@ use crate::cluster::HANDLERS_BEHAVE;
 use crate::engine::{Limits, Verdict};
 use crate::model::{Budget, Reductions};
 use crate::parallel;
-use crate::project::{ModelOptions, as_on_command_line};
+use crate::project::ModelOptions;
 use crate::run::growth::neighbours::Change;
 use crate::run::growth::{Candidate, Growth, Guide, Origin, Split, Start, Step, grow};
 use crate::run::result::CheckConclusion;
@@ -32,30 +33,60 @@ fn label(change: &Change) -> String {
 pub(super) fn audit(probe: Probe<'_>, selected: &[&CheckRequest], spec: &[&CheckRequest], walks: u64) -> Beyond {
     let mut beyond = Beyond { violated: Vec::new(), neighbours: Vec::new() };
     for check in selected {
-        let mut properties = unviolated(probe, check, &mut beyond.violated);
+        let properties = unviolated(probe, check, &mut beyond.violated);
         let growth = grown(probe, check, &properties, Change::is_narrow);
         let tried = neighbours(probe, &growth, spec, walks);
-
-        // The faults of disks need a crash. What a crash alone breaks says nothing about them.
-        let with_crash = Vec::from_iter(tried.iter().filter(|neighbour| neighbour.has_first_crash));
-        properties.retain(|name| with_crash.iter().flat_map(|it| &it.violations).all(|it| it.property != *name));
-        let lacks_crash = !with_crash.is_empty();
-        beyond.neighbours.extend(tried);
-
-        if lacks_crash {
-            let crashing = check.instance.edit_environment(probe.entry, |it| it.crashes.total = Budget::AtMost(1));
-            // The first crashes have left out the roles whose crash the protocol does not model, and so must these.
-            let crashing = as_on_command_line(check.with_instance(crashing), probe.entry);
-            let growth = grown(
-                probe,
-                &crashing,
-                &properties,
-                |it| matches!(it, Change::Fault { fault, .. } if fault.needs_crash()),
-            );
-            beyond.neighbours.extend(neighbours(probe, &growth, spec, walks));
-        }
+        let of_disks = with_faults_of_disks(probe, check, &tried, spec, walks);
+        beyond.neighbours.extend(tried.into_iter().chain(of_disks));
     }
     beyond
+}
+
+/// The neighbours with a first crash and a fault of the disk. `tried` has those with the crash alone.
+///
+/// What a crash alone breaks says nothing about disks. So a property gets the crashes of only those roles that it survives.
+fn with_faults_of_disks(
+    probe: Probe<'_>,
+    check: &CheckRequest,
+    tried: &[Neighbour],
+    spec: &[&CheckRequest],
+    walks: u64,
+) -> Vec<Neighbour> {
+    let crashes = Vec::from_iter(tried.iter().filter_map(|it| Some((it.first_crash?, it))));
+
+    let mut by_survived: IndexMap<Vec<FirstCrash>, Vec<String>> = IndexMap::new();
+    for property in crashes.first().into_iter().flat_map(|(_, neighbour)| &neighbour.properties) {
+        let survived = crashes.iter().filter(|(_, it)| it.violations.iter().all(|found| found.property != *property));
+        by_survived.entry(survived.map(|(crash, _)| *crash).collect()).or_default().push(property.clone());
+    }
+    by_survived.shift_remove(&Vec::new());
+
+    let mut all = Vec::new();
+    for (survived, properties) in by_survived {
+        let roles = Vec::from_iter(survived.iter().filter_map(|crash| crash.role));
+        let crashing = with_crash_of(probe, check, &roles);
+        let is_of_disk = |change: &Change| matches!(change, Change::Fault { fault, .. } if fault.needs_crash());
+
+        for mut neighbour in neighbours(probe, &grown(probe, &crashing, &properties, is_of_disk), spec, walks) {
+            if survived.len() < crashes.len() {
+                neighbour.change = format!("{} of {}", neighbour.change, roles.join(" or "));
+            }
+            all.push(neighbour);
+        }
+    }
+    all
+}
+
+/// The check with one crash of one of these roles, or of any node if there are none.
+fn with_crash_of(probe: Probe<'_>, check: &CheckRequest, roles: &[&str]) -> CheckRequest {
+    let defaults = check.instance.defaults(probe.entry);
+    let are_all = defaults.is_ok_and(|it| it.roles.iter().all(|(role, count)| *count == 0 || roles.contains(role)));
+
+    check.with_instance(check.instance.edit_environment(probe.entry, |environment| {
+        environment.crashes.total = Budget::AtMost(1);
+        environment.crashes.of_roles =
+            if are_all { Vec::new() } else { roles.iter().map(|&it| it.to_owned()).collect() };
+    }))
 }
 
 /// The properties that a check does not violate itself. Its unexpected violations are added to `violated`.
@@ -145,7 +176,8 @@ fn neighbour(
         check: check.name.clone(),
         change: label(change),
         beyond_bounds: change.is_beyond_bounds(),
-        has_first_crash: matches!(change, Change::Fault { fault, from: 0, .. } if fault.step == Some(StepKind::Crash)),
+        first_crash: FirstCrash::of(change),
+        properties: origin.properties.clone(),
         complete: undecided.is_empty(),
         violations,
         command: ModelOptions::of(&check, probe.entry).command(crate::program::target(probe.entry), &[]),
@@ -174,12 +206,30 @@ pub(crate) struct Neighbour {
     /// Whether it has a larger count or a new fault. Other changes may well break a correct design, and fail no audit.
     pub(crate) beyond_bounds: bool,
     #[serde(skip)]
-    has_first_crash: bool,
-    /// Whether the search decided every property.
+    first_crash: Option<FirstCrash>,
+    /// The properties for which it was searched.
+    properties: Vec<String>,
+    /// Whether the search decided all of them.
     pub(crate) complete: bool,
     pub(crate) violations: Vec<Violation>,
     /// The command that checks it.
     pub(crate) command: String,
+}
+
+/// The step from a check without crashes to one with a crash.
+#[derive(Clone, Copy, PartialEq, Eq, Hash)]
+struct FirstCrash {
+    /// `None` if the protocol has only one role.
+    role: Option<&'static str>,
+}
+
+impl FirstCrash {
+    fn of(change: &Change) -> Option<Self> {
+        match *change {
+            Change::Fault { fault, from: 0, role } if fault.step == Some(StepKind::Crash) => Some(Self { role }),
+            _ => None,
+        }
+    }
 }
 
 /// A property that a neighbour violates.
