@@ -3,6 +3,8 @@
 //! A code has only an instance. The check adds its fairness, and tells the settings that it gives from those that the model
 //! has chosen. Both still count after the user has changed a parameter in the form, or saved the model.
 
+use std::collections::BTreeMap;
+
 use parking_lot::Mutex;
 use serde::Serialize;
 
@@ -10,6 +12,7 @@ use super::contents::Offered;
 use crate::cluster::{Entry, Instance};
 use crate::model::Environment;
 use crate::spec::{CheckRequest, Resolved};
+use crate::system::{FairClass, Level};
 use crate::trace::Code;
 
 /// The name of a check that is in no spec, and is not about the defaults of its protocol.
@@ -28,6 +31,8 @@ pub(super) struct Origin {
     name: Option<String>,
     /// Its environment with the parameters and deviations of the run.
     environment: Option<Environment>,
+    /// The page keeps it, for the searches after a save that has removed the check.
+    fairness: BTreeMap<FairClass, Level>,
     has_this_instance: bool,
 }
 
@@ -62,6 +67,7 @@ impl<'c> Checks<'c> {
         Origin {
             name: offered.map(|check| check.name.clone()),
             environment: self.declared(number, entry, instance).map(|declared| declared.environment.clone()),
+            fairness: self.numbered(number, instance).map(|check| check.fairness_levels()).unwrap_or_default(),
             has_this_instance: self.get(number, instance).is_some(),
         }
     }

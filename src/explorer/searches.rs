@@ -30,7 +30,7 @@ use crate::run::growth::{Origin, STEPS_DEFAULT, grow_outward};
 use crate::run::{CheckConclusion, Claims, Job, RunLimits, Runner, WORK_DEFAULT, by_importance};
 use crate::settle::{Start, Verdicts, answer};
 use crate::spec::{CheckRequest, Expected, Resolved};
-use crate::system::{FairnessOverride, PropertyCard, PropertySet};
+use crate::system::{FairClass, FairnessOverride, Level, PropertyCard, PropertySet};
 use crate::text::numbers::counted;
 use crate::trace::Trace;
 
@@ -51,6 +51,9 @@ pub(super) struct SearchRequest {
     /// Whether `check` also counts if it has another instance, because the user has come from it to this one.
     #[serde(default)]
     pub(super) adapt: bool,
+    /// The fairness, if `check` names no check.
+    #[serde(default)]
+    fairness: BTreeMap<FairClass, Level>,
     /// Whether to stop at the first violation.
     #[serde(default)]
     first: bool,
@@ -85,6 +88,14 @@ impl SearchRequest {
         }
     }
 
+    fn own_fairness(&self) -> FairnessOverride {
+        let mut fairness = FairnessOverride::default();
+        for (class, level) in &self.fairness {
+            fairness.set(*class, *level);
+        }
+        fairness
+    }
+
     /// The check to run, with the settings of the `known` one that the request names.
     pub(super) fn check(
         &self,
@@ -106,7 +117,7 @@ impl SearchRequest {
                 time: Some(Duration::from_secs(self.seconds.unwrap_or(SECONDS_BY_DEFAULT).min(SECONDS_MAX))),
                 memory_bytes: Some(memory_bytes),
             },
-            fairness: known.map_or_else(FairnessOverride::default, |check| check.fairness),
+            fairness: known.map_or_else(|| self.own_fairness(), |check| check.fairness),
             reductions: known.map_or(Reductions::NONE, |check| check.reductions),
             // The page opens with the run that `check` prints.
             method: known.filter(|check| self.opens() && check.needs_full_search()).map(|_| Method::Full),

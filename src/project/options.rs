@@ -17,7 +17,7 @@ use crate::model::{
     Time, Timing, WithinSteps,
 };
 use crate::spec::{self, CheckRequest, GivenTime, Source, TimeTable};
-use crate::system::{FairClass, Fairness, FairnessOverride, Level};
+use crate::system::FairClass;
 use crate::text::shell::command_line;
 
 /// The options that choose an instance of a protocol without a spec.
@@ -72,7 +72,7 @@ impl ModelOptions {
             let turned_off = || budget(*fault, declared.as_ref()?, &defaults).map(|_| word(&fault.total(environment)));
             options.set(&format!("faults.{}", fault.key), budget(*fault, environment, &defaults).or_else(turned_off))
         };
-        FAULTS.iter().fold(options, set).set("fairness", fairness(check.fairness)).set("reduce", reduce)
+        FAULTS.iter().fold(options, set).set("fairness", fairness(check)).set("reduce", reduce)
     }
 
     /// Exactly the options that were given for a check. Another version of its model then has its own defaults for the rest.
@@ -358,14 +358,9 @@ fn delay_value(Delay { at_least, at_most }: Delay) -> Value {
     Value::InlineTable(bounds.collect())
 }
 
-/// The levels that are set, whatever a property says.
-fn fairness(set: FairnessOverride) -> Option<String> {
-    let levels = [Level::Nothing, Level::Strong].map(|level| set.over(Fairness::all(level)));
-    let of_class = |class: FairClass| {
-        let [one, other] = levels.map(|fairness| fairness.of(class));
-        (one == other).then_some((class, one.word()))
-    };
-    let set: Vec<(FairClass, &str)> = FairClass::ALL.into_iter().filter_map(of_class).collect();
+/// The value of `--fairness`, if the check sets any level.
+fn fairness(check: &CheckRequest) -> Option<String> {
+    let set = Vec::from_iter(check.fairness_levels().into_iter().map(|(class, level)| (class, level.word())));
     let words: BTreeSet<&str> = set.iter().map(|(_, word)| *word).collect();
     match set[..] {
         [] => None,

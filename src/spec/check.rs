@@ -1,5 +1,6 @@
 //! The contents of a spec, as typed data.
 
+use std::collections::BTreeMap;
 use std::path::Path;
 
 use indexmap::IndexMap;
@@ -12,7 +13,9 @@ use crate::engine::{Limits, Method, Settings, StopWhen};
 use crate::logs::Scenario;
 use crate::model::Reductions;
 use crate::settle::Question;
-use crate::system::{Explain, FairnessOverride, PropertyCard, PropertyKind, PropertySet, ShowsIn};
+use crate::system::{
+    Explain, FairClass, Fairness, FairnessOverride, Level, PropertyCard, PropertyKind, PropertySet, ShowsIn,
+};
 
 /// A spec: one file of checks, usually for one protocol.
 #[derive(Clone, Debug, PartialEq)]
@@ -109,6 +112,16 @@ pub(crate) struct CheckRequest {
 impl CheckRequest {
     /// The name of a check without a spec and without options.
     pub(crate) const UNNAMED: &str = "with all defaults";
+
+    /// The levels of fairness that it sets, whatever a property says.
+    pub(crate) fn fairness_levels(&self) -> BTreeMap<FairClass, Level> {
+        let over_extremes = [Level::Nothing, Level::Strong].map(|level| self.fairness.over(Fairness::all(level)));
+        let of_class = |class: FairClass| {
+            let [one, other] = over_extremes.map(|fairness| fairness.of(class));
+            (one == other).then_some((class, one))
+        };
+        FairClass::ALL.into_iter().filter_map(of_class).collect()
+    }
 
     /// A check without a spec, limits or expectations.
     pub(crate) fn of_instance(name: String, instance: Resolved) -> Self {

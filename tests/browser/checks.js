@@ -22,10 +22,36 @@ box, user = Box.one(), User.one()
 ${property}
 `;
 
+/** A sender that puts its numbers at its start or after a timeout, and a node that may crash without harm. */
+const sender = (start) => `from quorate import *
+
+class Box(Node):
+    seen: list[int] = []
+
+    def put(self, number):
+        self.seen.append(number)
+
+class User(Node):
+    def start(self):
+        ${start}
+
+    def send_both(self):
+        box.put(1)
+        box.put(2)
+
+class Bystander(Node):
+    is_up = True
+
+box, user, bystander = Box.one(), User.one(), Bystander.one()
+
+${ARRIVES}
+`;
+
 const ARRIVES = "@eventually\ndef arrives():\n    return len(box.seen) == 2";
 const inOrder = (from) => `@always\ndef in_order():\n    assert N < ${from} or box.seen != [2, 1]`;
 const spec = (...checks) => `protocol = "box.py"\n${checks.map((check) => `[[check]]\n${check}\n`).join("")}`;
 const ANY_ORDER = 'name = "any order"\nnetwork = "unordered"';
+const UNFAIR_TIMERS = 'fairness = { timers = "none" }';
 
 async function openCheck(s, text, check) {
   s.write("box.py", text);
@@ -73,6 +99,26 @@ export default {
     await s.expect(".verdicts tr.violated", "arrives");
 
     s.write("box.py", model('network("fifo")', ARRIVES));
+    await s.expect(".outcome.bad", "arrives");
+  },
+
+  async "the fairness stays if a save renames the check"(s) {
+    await openCheck(s, sender("self.send_both()"), `name = "old"\n${UNFAIR_TIMERS}`);
+    await s.expect(".top .verdict.good");
+
+    s.write("box.toml", spec(`name = "new"\n${UNFAIR_TIMERS}`));
+    s.write("box.py", sender("self.set_timer(self.send_both)"));
+    await s.expect(".outcome.bad", "arrives");
+  },
+
+  async "a check without a premise keeps the fairness after a save"(s) {
+    const crash = 'faults = { crashes = { total = 1, of = ["bystander"] } }';
+    await openCheck(s, sender("self.send_both()"), `name = "a crash"\n${crash}\n${UNFAIR_TIMERS}`);
+    await s.click("a.without");
+    await s.expect(".top .setting", "no restart");
+    await s.expect(".top .verdict.good");
+
+    s.write("box.py", sender("self.set_timer(self.send_both)"));
     await s.expect(".outcome.bad", "arrives");
   },
 

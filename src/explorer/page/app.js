@@ -89,7 +89,7 @@ function useNavigation(searches, setNotice) {
     const origin = start && Number.isInteger(number) && await source.origin(code, number).catch(() => null);
     if (turn !== latest.current) return;
     const check = origin?.has_this_instance ? number : undefined;
-    history.replaceState(check === undefined ? null : { number, name: origin.name }, "");
+    history.replaceState(check === undefined ? null : { number, name: origin.name, fairness: origin.fairness }, "");
     if (start) setPlace({ searching: start.setting });
     const result = start ? bestResult(await searches.start(start, { ...OPENING_SEARCH, check, about }), about) : {};
     if (turn !== latest.current) return;
@@ -122,7 +122,7 @@ function useNavigation(searches, setNotice) {
     async renew(onShown) {
       visited.current = [];
       // The server has forgotten the checks that its results have linked to. Those have no name.
-      if (!openedCheck()?.name) history.replaceState(null, "");
+      if (openedCheck()?.name === null) history.replaceState({ fairness: openedCheck().fairness }, "");
       const wanted = anchor.current ?? place;
       const run = place.run ? await show(renewed(wanted.run, openedCheck()), wanted.row, "replaceState") : followAddress();
       onShown();

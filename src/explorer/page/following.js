@@ -40,20 +40,24 @@ export function useRevision(onChange, shown) {
 
 /**
  * The run with the check from which the user has come to it, and with the environment that this check gives.
+ * Of a check that is gone, only the fairness remains.
  * @type {(run: Run, opened: OpenedCheck | null) => Promise<Run>}
  */
 export async function withOrigin(run, opened) {
   if (!opened) return run;
+  const withoutCheck = { ...run, origin: { fairness: opened.fairness } };
   let { number } = opened;
+  if (number === undefined) return withoutCheck;
+
   let origin = await source.origin(run.code, number);
   if (origin.name !== opened.name) {
     // An edit of the spec has moved the check, or removed it.
     const { checks } = await source.library();
     number = checks.findIndex(({ protocol, name }) => protocol === run.instance.protocol && name === opened.name);
-    if (number < 0) return run;
+    if (number < 0) return withoutCheck;
     origin = await source.origin(run.code, number);
   }
-  return { ...run, origin: { number, environment: origin.environment } };
+  return { ...run, origin: { number, environment: origin.environment, fairness: opened.fairness } };
 }
 
 /**

@@ -61,11 +61,12 @@ interface Run {
   incidents?: Incident[];
   other_starts?: { code: string; text: string }[];
   declared?: Fields | null;
-  origin?: { number: number; environment: Fields | null };
+  origin?: { number?: number; environment?: Fields | null; fairness: Fields };
   astray?: unknown;
 }
 
-interface OpenedCheck { number: number; name: string | null }
+interface Origin { name: string | null; environment: Fields | null; fairness: Fields; has_this_instance: boolean }
+interface OpenedCheck { number?: number; name?: string | null; fairness: Fields }
 interface Verdict { property: string; verdict: string; steps: number | null; code: string | null; not_tested: string | null }
 interface Premise { text: string; is_of_progress: boolean; command: string | null; address: string | null }
 interface Status {
@@ -128,7 +129,7 @@ declare module "quorate/source" {
     compare(code: string, variant: string): Promise<{ code: string; contrast: { words: string } }>;
     revision(): Promise<Revision>;
     machine(code: string, node: number): Promise<Machine>;
-    origin(code: string, check: number): Promise<{ name: string | null; environment: Fields | null; has_this_instance: boolean }>;
+    origin(code: string, check: number): Promise<Origin>;
     library(): Promise<{ checks: { protocol: string; name: string }[] }>;
     reconfigure(code: string, instance: Instance, check?: number): Promise<{ code: string; blocked: string | null }>;
   };

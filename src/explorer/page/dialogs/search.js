@@ -25,7 +25,7 @@ export function useSearch() {
   /** Resolves to the final status, or to { error }. */
   const start = async (run, limits) => {
     stop();
-    const request = source.check({ code: run.code, ...limits });
+    const request = source.check({ code: run.code, fairness: run.origin?.fairness, ...limits });
     const update = (fields) => running.current === request && setSearch({ instance: run.instance, limits, ...fields });
     // A search from a step cannot tell which code never runs.
     const earlier = limits.from !== undefined && equal(search?.instance, run.instance) ? search.status : undefined;
