@@ -67,7 +67,7 @@ fn a_violation_beyond_the_bounds_is_red_until_a_check_expects_it() {
         let ran = Project::with_spec("beyond-red", TWO).run(&["audit", "--beyond", "--max-states", states]);
         assert_eq!(ran.exit, Exit::Differs, "{}", ran.out);
         assert!(ran.out.contains("turnstile --crashes 1,server --property one-at-a-time"), "{}", ran.out);
-        assert!(ran.out.contains("16 neighbours of `two`") && !ran.out.contains("lost_saves"), "{}", ran.out);
+        assert!(ran.out.contains("18 neighbours of `two`") && !ran.out.contains("lost_saves"), "{}", ran.out);
     }
     let documented = ["crashes", "duplicates"]
         .map(|fault| format!("[[check]]\nname = \"{fault}\"\nfaults = {{ {fault} = 1 }}\n{VIOLATED}"));
@@ -75,6 +75,19 @@ fn a_violation_beyond_the_bounds_is_red_until_a_check_expects_it() {
     let ran = project.run(&["audit", "--beyond", "--verbose"]);
     assert_eq!(ran.exit, Exit::Expected, "{}", ran.out);
     assert!(ran.out.contains("as in `crashes`"), "{}", ran.out);
+}
+
+/// A crash of the server alone breaks the property, so that says nothing about its disk.
+#[test]
+fn faults_of_disks_are_tried_only_with_the_crashes_that_a_property_survives() {
+    let ran = Project::with_spec("beyond-disks", TWO).run(&["audit", "--beyond", "--output", "json"]);
+    let report: Json = serde_json::from_str(&ran.out).unwrap();
+
+    let neighbours = report[0]["neighbours"].as_array().unwrap().iter();
+    let searched = neighbours.filter(|it| it["properties"].as_array().unwrap().contains(&"one-at-a-time".into()));
+    let changes = searched.map(|it| it["change"].as_str().unwrap());
+    let of_disks = Vec::from_iter(changes.filter(|change| change.contains("_saves")));
+    assert_eq!(of_disks, ["lost_saves=1 of client", "torn_saves=1 of client"], "{}", ran.out);
 }
 
 /// The faults are those that a spec may name. A power failure needs a protocol with parts of its storage.
