@@ -86,7 +86,8 @@ fn faults_of_disks_are_tried_only_with_the_crashes_that_a_property_survives() {
     let neighbours = report[0]["neighbours"].as_array().unwrap().iter();
     let searched = neighbours.filter(|it| it["properties"].as_array().unwrap().contains(&"one-at-a-time".into()));
     let changes = searched.map(|it| it["change"].as_str().unwrap());
-    let of_disks = Vec::from_iter(changes.filter(|change| change.contains("_saves")));
+    let of_disks =
+        Vec::from_iter(changes.filter(|change| change.starts_with("lost_saves") || change.starts_with("torn_saves")));
     assert_eq!(of_disks, ["lost_saves=1 of client", "torn_saves=1 of client"], "{}", ran.out);
 }
 
