@@ -2,15 +2,17 @@
 
 import assert from "node:assert/strict";
 
+const BOX = `class Box(Node):
+    seen: list[int] = []
+
+    def put(self, number):
+        self.seen.append(number)`;
+
 const model = (declared, property) => `from quorate import *
 N = param("n", 1, 1, 3)
 ${declared}
 
-class Box(Node):
-    seen: list[int] = []
-
-    def put(self, number):
-        self.seen.append(number)
+${BOX}
 
 class User(Node):
     def start(self):
@@ -25,11 +27,7 @@ ${property}
 /** A sender that puts its numbers at its start or after a timeout, and a node that may crash without harm. */
 const sender = (start) => `from quorate import *
 
-class Box(Node):
-    seen: list[int] = []
-
-    def put(self, number):
-        self.seen.append(number)
+${BOX}
 
 class User(Node):
     def start(self):
