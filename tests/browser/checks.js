@@ -109,6 +109,18 @@ export default {
     await s.expect(".outcome.bad", "arrives");
   },
 
+  async "a renamed check leaves the fairness that it had last"(s) {
+    await openCheck(s, sender("self.set_timer(self.send_both)"), 'name = "old"');
+    await s.expect(".top .verdict", "arrives holds");
+    s.write("box.toml", spec(`name = "old"\n${UNFAIR_TIMERS}`));
+    await s.expect(".outcome.bad", "arrives");
+
+    // The new name of the property shows that the verdict is from after this save.
+    s.write("box.toml", spec(`name = "new"\n${UNFAIR_TIMERS}`));
+    s.write("box.py", sender("self.set_timer(self.send_both)").replace("def arrives", "def both_come"));
+    await s.expect(".outcome.bad", "both-come");
+  },
+
   async "a check without a premise keeps the fairness after a save"(s) {
     const crash = 'faults = { crashes = { total = 1, of = ["bystander"] } }';
     await openCheck(s, sender("self.send_both()"), `name = "a crash"\n${crash}\n${UNFAIR_TIMERS}`);

@@ -71,7 +71,8 @@ function useNavigation(searches, setNotice) {
       if (turn !== latest.current) return null;
       anchor.current = null;
       const row = Math.min(wanted ?? Infinity, run.steps.length);
-      history[method](history.state, "", `#${run.code}@${row}`);
+      const opened = run.origin ? { ...openedCheck(), fairness: run.origin.fairness } : null;
+      history[method](opened, "", `#${run.code}@${row}`);
       setNotice(run.astray && `${run.astray.words}. The steps before it are shown.`);
       setPlace({ run, row });
       return run;

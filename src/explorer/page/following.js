@@ -57,7 +57,10 @@ export async function withOrigin(run, opened) {
     if (number < 0) return withoutCheck;
     origin = await source.origin(run.code, number);
   }
-  return { ...run, origin: { number, environment: origin.environment, fairness: opened.fairness } };
+
+  // A save can change the fairness of a check in a spec. A linked check has no name, and the server may have forgotten it.
+  const { fairness } = origin.name === null ? opened : origin;
+  return { ...run, origin: { number, environment: origin.environment, fairness } };
 }
 
 /**
