@@ -1,7 +1,8 @@
 //! Which check does the page mean by a number?
 //!
-//! A code has only an instance. The check adds its fairness, and tells the settings that it gives from those that the model
-//! has chosen. Both still count after the user has changed a parameter in the form, or saved the model.
+//! Suppose that a check sets `network = "unordered"`, which is also the model's default. If the user then changes that default,
+//! the search must still use the unordered network. The code of a run has only the resulting instance. The check also records
+//! which settings it has set itself, and its fairness. So the page names the check in each search, also after an edit.
 
 use std::collections::BTreeMap;
 
@@ -31,7 +32,7 @@ pub(super) struct Origin {
     name: Option<String>,
     /// Its environment with the parameters and deviations of the run.
     environment: Option<Environment>,
-    /// The page keeps it, for the searches after a save that has removed the check.
+    /// The levels of fairness that the check sets. The page keeps them, in case a save removes the check.
     fairness: BTreeMap<FairClass, Level>,
     has_this_instance: bool,
 }

@@ -113,8 +113,9 @@ impl CheckRequest {
     /// The name of a check without a spec and without options.
     pub(crate) const UNNAMED: &str = "with all defaults";
 
-    /// The levels of fairness that it sets, whatever a property says.
+    /// The levels of fairness that the check overrides, by class.
     pub(crate) fn fairness_levels(&self) -> BTreeMap<FairClass, Level> {
+        // A class is overridden if it gets the same level over the weakest and the strongest declaration.
         let over_extremes = [Level::Nothing, Level::Strong].map(|level| self.fairness.over(Fairness::all(level)));
         let of_class = |class: FairClass| {
             let [one, other] = over_extremes.map(|fairness| fairness.of(class));

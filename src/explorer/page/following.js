@@ -40,7 +40,7 @@ export function useRevision(onChange, shown) {
 
 /**
  * The run with the check from which the user has come to it, and with the environment that this check gives.
- * Of a check that is gone, only the fairness remains.
+ * If a save has removed the check, the run keeps only the check's fairness.
  * @type {(run: Run, opened: OpenedCheck | null) => Promise<Run>}
  */
 export async function withOrigin(run, opened) {
