@@ -28,6 +28,7 @@ class Part:
     effort: str = "quick"
     other_tests: list[str] = field(default_factory=list)
     minutes: int | None = None
+    derived_from: str | None = None
 
 
 @dataclass(frozen=True)
@@ -114,6 +115,6 @@ def write_minutes(name: str, minutes: int) -> None:
     sections = re.split(r"^(?=\[\w)", FILE.read_text(), flags=re.MULTILINE)
     for index, section in enumerate(sections):
         if section.startswith(f"[parts.{name}]"):
-            section = re.sub(r"^minutes *=.*\n", "", section, flags=re.MULTILINE)
+            section = re.sub(r'^(minutes|derived_from) *= *("""[^"]*"""|.*)\n', "", section, flags=re.MULTILINE)
             sections[index] = section.replace("\n", f"\nminutes = {minutes}\n", 1)
     FILE.write_text("".join(sections))

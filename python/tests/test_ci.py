@@ -204,6 +204,14 @@ class Scripts(Case):
         self.assertNotIn("passed before", self.shell(".ci/long green --resume", 0))
 
     @reads_toml
+    def test_derived_minutes_are_marked_until_the_part_has_passed(self) -> None:
+        self.write(".ci/parts.toml", PARTS + 'minutes = 70\nderived_from = """a tenth\nof the cases"""\n')
+        self.shell(".ci/long --list", 0, "~70", "0 of 3 parts are measured", "about 70 minutes")
+
+        self.shell(".ci/long green && .ci/long --write-minutes", 0)
+        self.assertNotIn("~", self.shell(".ci/long --list", 0, "1 of 3 parts are measured"))
+
+    @reads_toml
     def test_a_misspelt_name_gets_the_nearest_one(self) -> None:
         self.shell(".ci/long gren", 2, "did you mean `green`?")
         self.write(".ci/parts.toml", PARTS.replace("effort", "efort"))
