@@ -8,8 +8,8 @@
 
 use std::borrow::Cow;
 use std::collections::HashMap;
-use std::hash::{Hash, Hasher};
-use std::sync::atomic::{AtomicU32, Ordering};
+use std::hash::{DefaultHasher, Hash, Hasher};
+use std::sync::atomic::{AtomicU64, Ordering};
 
 use quorate::cluster::{Cluster, Entry, HANDLERS_BEHAVE, entry};
 use quorate::engine::{Silent, Verdict, explore};
@@ -32,11 +32,11 @@ const READS_A_CLOCK: u8 = 3;
 const READS_AN_ORDER: u8 = 4;
 
 /// A clock that advances only between the search and the audit.
-static CLOCK: AtomicU32 = AtomicU32::new(0);
+static CLOCK: AtomicU64 = AtomicU64::new(0);
 
 #[derive(Clone, Debug, Serialize)]
 struct Number<const WRONG: u8> {
-    steps: u32,
+    steps: u64,
     odd: bool,
 }
 
@@ -84,12 +84,22 @@ impl<const WRONG: u8> Actor for Counter<WRONG> {
 }
 
 /// What a handler must not read.
-fn noise(wrong: u8) -> u32 {
+fn noise(wrong: u8) -> u64 {
     match wrong {
         READS_A_CLOCK => CLOCK.load(Ordering::Relaxed),
-        READS_AN_ORDER => (0..100).map(|n| (n, n)).collect::<HashMap<u32, u32>>().into_keys().next().unwrap(),
+        READS_AN_ORDER => order_of_a_new_hash_map(),
         _ => 0,
     }
+}
+
+/// A digest of the order of all keys. The search compares two runs of a handler, and the first of 100 keys alone
+/// would be the same in both about once in 100 searches.
+fn order_of_a_new_hash_map() -> u64 {
+    let map: HashMap<u32, u32> = (0..100).map(|n| (n, n)).collect();
+    let mut digest = DefaultHasher::new();
+    map.keys().for_each(|key| key.hash(&mut digest));
+    // Halved, so that adding it to the counter cannot overflow.
+    digest.finish() / 2
 }
 
 struct Counting<const WRONG: u8>;
