@@ -95,6 +95,11 @@ THE_CACHE_FORGETS = """
     expect = { kept = "violated" }
 """
 
+# The store and the cache both survive a crash, and neither survives a lost save.
+TWO_DISKS = STORE_AND_CACHE.replace("value = 0", "value = durable(0)").replace(
+    "= 1\n            self.sender", "= 1\n            self.save()\n            self.sender"
+)
+
 PING = """
     class Peer(Node):
         count = 0
@@ -201,6 +206,41 @@ class Audit(Case):
         self.assertNotIn("crashes=1 of", found)
         self.quorate("check model.py --crashes 1,store", 0)
         self.quorate("check model.py --crashes 1,store --lost-saves 1", 1, "kept is violated")
+
+    def excuses_of_lost_saves(self, crashes, excused):
+        """Each violation by a lost save, with the check that expects it. Each item of `excused` becomes a check."""
+        self.model(TWO_DISKS)
+        spec = f'protocol = "model.py"\n[[check]]\nname = "origin"\nfaults = {{ {crashes} }}\n'
+        for roles in excused:
+            faults = f"lost_saves = 1, crashes = {{ total = 1, of = {roles} }}"
+            name = "+".join(roles)
+            spec += f'[[check]]\nname = "{name}"\nfaults = {{ {faults} }}\nexpect = {{ kept = "violated" }}\n'
+        self.write("spec.toml", spec)
+
+        [audit] = json.loads(self.quorate("audit --beyond spec.toml --name origin --walks 1 --output json", 1))
+        lost = [it for it in audit["neighbours"] if it["change"].startswith("lost_saves")]
+        return {it["change"]: found["documented_by"] for it in lost for found in it["violations"]}
+
+    def test_beyond_does_not_excuse_a_lost_save_of_one_role_by_that_of_another(self):
+        for excused, other in [("cache", "store"), ("store", "cache")]:
+            self.assertEqual(
+                self.excuses_of_lost_saves("", [[excused]]),
+                {f"lost_saves=1 of {excused}": excused, f"lost_saves=1 of {other}": None},
+            )
+
+        crash_of_store = 'crashes = { total = 1, of = ["store"] }'
+        self.assertEqual(self.excuses_of_lost_saves(crash_of_store, [["cache"]]), {"lost_saves=1": None})
+        self.assertEqual(self.excuses_of_lost_saves(crash_of_store, [["store"]]), {"lost_saves=1": "store"})
+
+    def test_beyond_accepts_the_lost_saves_of_two_roles_in_one_check_or_in_two(self):
+        self.assertEqual(self.excuses_of_lost_saves("", []), {"lost_saves=1 of store or cache": None})
+        self.assertEqual(
+            self.excuses_of_lost_saves("", [["store", "cache"]]), {"lost_saves=1 of store or cache": "store+cache"}
+        )
+        self.assertEqual(
+            self.excuses_of_lost_saves("", [["store"], ["cache"]]),
+            {"lost_saves=1 of store": "store", "lost_saves=1 of cache": "cache"},
+        )
 
     def test_beyond_searches_but_does_not_walk_where_a_parameter_may_lift_a_bound(self):
         beyond = "audit --beyond bracha --walks 20 --max-states"

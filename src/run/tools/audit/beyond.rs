@@ -2,6 +2,7 @@
 //!
 //! The check is [grown](crate::run::growth) by one step, with a limit on states. A larger neighbour is then walked at random.
 //! A violation is *documented* if the spec has a check without deviations that makes the same kind of change and expects it.
+//! For a crash or a fault of a disk, that check must let the same role crash.
 
 use indexmap::IndexMap;
 use serde::Serialize;
@@ -9,10 +10,10 @@ use serde::Serialize;
 use super::probe::{Answer, Probe};
 use crate::cluster::HANDLERS_BEHAVE;
 use crate::engine::{Limits, Verdict};
-use crate::model::{Budget, Reductions};
+use crate::model::{Budget, FAULTS, Reductions};
 use crate::parallel;
 use crate::project::ModelOptions;
-use crate::run::growth::neighbours::Change;
+use crate::run::growth::neighbours::{Change, can_crash, share_a_crashing_role};
 use crate::run::growth::{Candidate, Growth, Guide, Origin, Split, Start, Step, grow};
 use crate::run::result::CheckConclusion;
 use crate::run::trial::RunLimits;
@@ -54,27 +55,62 @@ fn with_faults_of_disks(
 ) -> Vec<Neighbour> {
     let crashes = Vec::from_iter(tried.iter().filter_map(|it| Some((it.first_crash?, it))));
 
-    let mut by_survived: IndexMap<Vec<FirstCrash>, Vec<String>> = IndexMap::new();
+    let mut by_crashes: IndexMap<Vec<FirstCrash>, Vec<String>> = IndexMap::new();
     for property in crashes.first().into_iter().flat_map(|(_, neighbour)| &neighbour.properties) {
         let survived = crashes.iter().filter(|(_, it)| it.violations.iter().all(|found| found.property != *property));
-        by_survived.entry(survived.map(|(crash, _)| *crash).collect()).or_default().push(property.clone());
+        for group in documented_alike(survived.map(|(crash, _)| *crash), property, spec) {
+            by_crashes.entry(group).or_default().push(property.clone());
+        }
     }
-    by_survived.shift_remove(&Vec::new());
 
     let mut all = Vec::new();
-    for (survived, properties) in by_survived {
-        let roles = Vec::from_iter(survived.iter().filter_map(|crash| crash.role));
+    for (group, properties) in by_crashes {
+        let roles = Vec::from_iter(group.iter().filter_map(|crash| crash.role));
         let crashing = with_crash_of(probe, check, &roles);
-        let is_of_disk = |change: &Change| matches!(change, Change::Fault { fault, .. } if fault.needs_crash());
 
-        for mut neighbour in neighbours(probe, &grown(probe, &crashing, &properties, is_of_disk), spec, walks) {
-            if survived.len() < crashes.len() {
+        for mut neighbour in neighbours(probe, &grown(probe, &crashing, &properties, Change::is_of_disk), spec, walks) {
+            if group.len() < crashes.len() {
                 neighbour.change = format!("{} of {}", neighbour.change, roles.join(" or "));
             }
             all.push(neighbour);
         }
     }
     all
+}
+
+/// Groups the crashes whose faults of disks are documented by the same checks.
+///
+/// A search shows one violation of a property. If the spec documents the cache's disk and not the store's, the two need a
+/// search each, or the cache's violation would hide the store's.
+fn documented_alike(
+    crashes: impl Iterator<Item = FirstCrash>,
+    property: &str,
+    spec: &[&CheckRequest],
+) -> Vec<Vec<FirstCrash>> {
+    let of_disks = Vec::from_iter(expecting(spec, property).filter(|check| has_fault_of_disk(check)));
+
+    let mut groups: IndexMap<Vec<bool>, Vec<FirstCrash>> = IndexMap::new();
+    for crash in crashes {
+        let allowed_by =
+            of_disks.iter().map(|it| crash.role.is_none_or(|role| can_crash(&it.instance.environment, role)));
+        groups.entry(allowed_by.collect()).or_default().push(crash);
+    }
+    groups.into_values().collect()
+}
+
+fn has_fault_of_disk(check: &CheckRequest) -> bool {
+    FAULTS.into_iter().any(|fault| fault.needs_crash() && fault.total(&check.instance.environment).allows_any())
+}
+
+/// The checks without deviations that expect a violation of the property.
+fn expecting<'a>(spec: &[&'a CheckRequest], property: &str) -> impl Iterator<Item = &'a CheckRequest> {
+    spec.iter().copied().filter(move |check| check.instance.deviations.is_empty() && check.expects_violation(property))
+}
+
+/// Whether a check of the spec makes the change that has led to `neighbour`.
+fn makes_same_change(check: &CheckRequest, change: &Change, neighbour: &CheckRequest) -> bool {
+    change.is_in(&check.instance)
+        && (!change.is_of_disk() || share_a_crashing_role(&neighbour.instance.environment, &check.instance.environment))
 }
 
 /// The check with one crash of one of these roles, or of any node if there are none.
@@ -166,9 +202,8 @@ fn neighbour(
 
     let mut violations = Vec::new();
     for (property, steps) in found {
-        let mut similar =
-            spec.iter().filter(|other| other.instance.deviations.is_empty() && change.is_in(&other.instance));
-        let documented_by = similar.find(|other| other.expects_violation(&property)).map(|other| other.name.clone());
+        let similar = expecting(spec, &property).find(|other| makes_same_change(other, change, &check));
+        let documented_by = similar.map(|other| other.name.clone());
         violations.push(Violation { property, steps, documented_by });
     }
 
