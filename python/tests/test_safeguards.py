@@ -100,6 +100,22 @@ TWO_DISKS = STORE_AND_CACHE.replace("value = 0", "value = durable(0)").replace(
     "= 1\n            self.sender", "= 1\n            self.save()\n            self.sender"
 )
 
+IF_FAILED_FORGET = """
+        def saved(self, end):
+            if end == "failed":
+                self.value = 0
+
+"""
+
+COUNT_STARTS = """
+        starts = durable(0)
+
+        def start(self):
+            self.starts += 1
+            self.save()
+
+"""
+
 PING = """
     class Peer(Node):
         count = 0
@@ -118,6 +134,16 @@ PING = """
     def positive():
         assert peer.count >= 0
 """
+
+
+def limited(fault, *roles, total=1):
+    """A fault of a spec that strikes only these roles."""
+    return f"{fault} = {{ total = {total}, of = {list(roles)} }}"
+
+
+def lost_saves_of(*roles):
+    """The two ways to limit a lost save to these roles."""
+    return [f"{limited('crashes', *roles)}, lost_saves = 1", f"crashes = 1, {limited('lost_saves', *roles)}"]
 
 
 class Audit(Case):
@@ -207,40 +233,57 @@ class Audit(Case):
         self.quorate("check model.py --crashes 1,store", 0)
         self.quorate("check model.py --crashes 1,store --lost-saves 1", 1, "kept is violated")
 
-    def excuses_of_lost_saves(self, crashes, excused):
-        """Each violation by a lost save, with the check that expects it. Each item of `excused` becomes a check."""
-        self.model(TWO_DISKS)
-        spec = f'protocol = "model.py"\n[[check]]\nname = "origin"\nfaults = {{ {crashes} }}\n'
-        for roles in excused:
-            faults = f"lost_saves = 1, crashes = {{ total = 1, of = {roles} }}"
-            name = "+".join(roles)
-            spec += f'[[check]]\nname = "{name}"\nfaults = {{ {faults} }}\nexpect = {{ kept = "violated" }}\n'
+    def excuses(self, model, fault, origin, *expected):
+        """The neighbours of `origin` that `fault` breaks, each with the number of the check that documents it."""
+        self.model(model)
+        spec = f'protocol = "model.py"\n[[check]]\nname = "origin"\nfaults = {{ {origin} }}\n'
+        for ix, faults in enumerate(expected):
+            spec += f'[[check]]\nname = "{ix}"\nfaults = {{ {faults} }}\nexpect = {{ kept = "violated" }}\n'
         self.write("spec.toml", spec)
 
+        # The exit code is 1 in every case, because a duplicate breaks `kept` too.
         [audit] = json.loads(self.quorate("audit --beyond spec.toml --name origin --walks 1 --output json", 1))
-        lost = [it for it in audit["neighbours"] if it["change"].startswith("lost_saves")]
-        return {it["change"]: found["documented_by"] for it in lost for found in it["violations"]}
+        tried = [it for it in audit["neighbours"] if it["change"].startswith(fault)]
+        return {it["change"]: found["documented_by"] for it in tried for found in it["violations"]}
 
     def test_beyond_does_not_excuse_a_lost_save_of_one_role_by_that_of_another(self):
-        for excused, other in [("cache", "store"), ("store", "cache")]:
-            self.assertEqual(
-                self.excuses_of_lost_saves("", [[excused]]),
-                {f"lost_saves=1 of {excused}": excused, f"lost_saves=1 of {other}": None},
-            )
+        origins = {"": "lost_saves=1 of store or cache", limited("crashes", "store", "cache"): "lost_saves=1"}
+        for origin, both in origins.items():
+            for excused, other in [("cache", "store"), ("store", "cache")]:
+                for faults in lost_saves_of(excused):
+                    with self.subTest(origin=origin, faults=faults):
+                        found = self.excuses(TWO_DISKS, "lost_saves", origin, faults)
+                        self.assertEqual(found, {both: "0", f"lost_saves=1 of {other}": None})
 
-        crash_of_store = 'crashes = { total = 1, of = ["store"] }'
-        self.assertEqual(self.excuses_of_lost_saves(crash_of_store, [["cache"]]), {"lost_saves=1": None})
-        self.assertEqual(self.excuses_of_lost_saves(crash_of_store, [["store"]]), {"lost_saves=1": "store"})
+        for faults in lost_saves_of("cache"):
+            found = self.excuses(TWO_DISKS, "lost_saves", limited("crashes", "store"), faults)
+            self.assertEqual(found, {"lost_saves=1": None})
 
     def test_beyond_accepts_the_lost_saves_of_two_roles_in_one_check_or_in_two(self):
-        self.assertEqual(self.excuses_of_lost_saves("", []), {"lost_saves=1 of store or cache": None})
-        self.assertEqual(
-            self.excuses_of_lost_saves("", [["store", "cache"]]), {"lost_saves=1 of store or cache": "store+cache"}
+        in_one = lost_saves_of("store", "cache")[:1]
+        in_two = [lost_saves_of("store")[0], lost_saves_of("cache")[1]]
+        for expected in [in_one, in_two]:
+            found = self.excuses(TWO_DISKS, "lost_saves", "", *expected)
+            self.assertEqual(found, {"lost_saves=1 of store or cache": "0"})
+
+    def test_beyond_needs_no_check_for_a_disk_that_breaks_nothing(self):
+        ignores_cache = TWO_DISKS.replace("store.value == cache.value == 1", "store.value == 1")
+        found = self.excuses(ignores_cache, "lost_saves", "", lost_saves_of("store")[0])
+        self.assertEqual(found, {"lost_saves=1 of store or cache": "0"})
+
+    def test_beyond_does_not_excuse_a_failed_save_of_one_role_by_that_of_another(self):
+        unchecked = TWO_DISKS.replace("self.save()", "self.try_save(self.saved)").replace(
+            "        def put(self):", IF_FAILED_FORGET + "        def put(self):"
         )
-        self.assertEqual(
-            self.excuses_of_lost_saves("", [["store"], ["cache"]]),
-            {"lost_saves=1 of store": "store", "lost_saves=1 of cache": "cache"},
-        )
+        found = self.excuses(unchecked, "failed_saves", "", limited("failed_saves", "cache"))
+        self.assertEqual(found, {"failed_saves=1": "0", "failed_saves=1 of store or client": None})
+
+    def test_beyond_does_not_excuse_a_second_crash_of_one_role_by_those_of_another(self):
+        model = TWO_DISKS.replace("        def put(self):", COUNT_STARTS + "        def put(self):")
+        model += "        assert store.starts < 3 and cache.starts < 3\n"
+        for role, excuse in [("store", "0"), ("cache", None)]:
+            found = self.excuses(model, "crashes=2", limited("crashes", "store"), limited("crashes", role, total=2))
+            self.assertEqual(found, {"crashes=2": excuse})
 
     def test_beyond_searches_but_does_not_walk_where_a_parameter_may_lift_a_bound(self):
         beyond = "audit --beyond bracha --walks 20 --max-states"

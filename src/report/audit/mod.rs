@@ -91,7 +91,7 @@ fn beyond(audit: &Beyond, protocol: &str, is_verbose: bool) -> String {
         for Neighbour { change, violations, command, beyond_bounds, .. } in neighbours {
             let (style, remark) =
                 if *beyond_bounds { (BAD, "") } else { (DOUBTFUL, " (this does not fail the audit)") };
-            for Violation { property, steps, documented_by } in violations {
+            for Violation { property, steps, documented_by, .. } in violations {
                 let found = format!("{change}: {property} is violated in {}", counted((*steps).into(), "step"));
                 let _ = match documented_by {
                     Some(check) if is_verbose => writeln!(text, "  {found}, as in `{}`", visible(check)),

@@ -80,11 +80,6 @@ impl Change {
         }
     }
 
-    /// Whether it allows a fault of a disk, which happens only in a crash.
-    pub(crate) fn is_of_disk(&self) -> bool {
-        matches!(self, Self::Fault { fault, .. } if fault.needs_crash())
-    }
-
     /// Whether it stays on the network of its instance, and lets at most one more role crash. A violation then has a
     /// single cause, which a spec or a base can be asked about.
     pub(crate) fn is_narrow(&self) -> bool {
@@ -231,12 +226,6 @@ fn spared_roles(environment: &Environment, roles: &Roles) -> Vec<&'static str> {
 pub(crate) fn can_crash(environment: &Environment, role: &str) -> bool {
     let crashing = crashing_roles(environment);
     environment.crashes.total.allows_any() && (crashing.is_empty() || crashing.iter().any(|it| it == role))
-}
-
-/// Whether some role can crash in both environments, each of which has crashes.
-pub(crate) fn share_a_crashing_role(one: &Environment, other: &Environment) -> bool {
-    let crashing = crashing_roles(one);
-    crashing.is_empty() || crashing.iter().any(|role| can_crash(other, role))
 }
 
 /// The roles to which crashes are limited. Empty if all roles can crash, or none.

@@ -1,19 +1,19 @@
 //! Whether the properties of a check still hold just beyond its bounds.
 //!
 //! The check is [grown](crate::run::growth) by one step, with a limit on states. A larger neighbour is then walked at random.
-//! A violation is *documented* if the spec has a check without deviations that makes the same kind of change and expects it.
-//! For a crash or a fault of a disk, that check must let the same role crash.
+//! A violation fails the audit unless the spec [documents](super::documented) it.
 
 use indexmap::IndexMap;
 use serde::Serialize;
 
+use super::documented::Documentation;
 use super::probe::{Answer, Probe};
 use crate::cluster::HANDLERS_BEHAVE;
 use crate::engine::{Limits, Verdict};
-use crate::model::{Budget, FAULTS, Reductions};
+use crate::model::{Budget, FaultSetting, Reductions};
 use crate::parallel;
 use crate::project::ModelOptions;
-use crate::run::growth::neighbours::{Change, can_crash, share_a_crashing_role};
+use crate::run::growth::neighbours::Change;
 use crate::run::growth::{Candidate, Growth, Guide, Origin, Split, Start, Step, grow};
 use crate::run::result::CheckConclusion;
 use crate::run::trial::RunLimits;
@@ -38,7 +38,12 @@ pub(super) fn audit(probe: Probe<'_>, selected: &[&CheckRequest], spec: &[&Check
         let growth = grown(probe, check, &properties, Change::is_narrow);
         let tried = neighbours(probe, &growth, spec, walks);
         let of_disks = with_faults_of_disks(probe, check, &tried, spec, walks);
-        beyond.neighbours.extend(tried.into_iter().chain(of_disks));
+
+        for neighbour in tried.into_iter().chain(of_disks) {
+            let narrower = with_undocumented_disks(probe, &neighbour, spec, walks);
+            beyond.neighbours.push(neighbour);
+            beyond.neighbours.extend(narrower);
+        }
     }
     beyond
 }
@@ -53,23 +58,23 @@ fn with_faults_of_disks(
     spec: &[&CheckRequest],
     walks: u64,
 ) -> Vec<Neighbour> {
-    let crashes = Vec::from_iter(tried.iter().filter_map(|it| Some((it.first_crash?, it))));
+    let crashes = Vec::from_iter(tried.iter().filter_map(|it| Some((FirstCrash::of(&it.step)?, it))));
 
-    let mut by_crashes: IndexMap<Vec<FirstCrash>, Vec<String>> = IndexMap::new();
+    let mut by_survived: IndexMap<Vec<FirstCrash>, Vec<String>> = IndexMap::new();
     for property in crashes.first().into_iter().flat_map(|(_, neighbour)| &neighbour.properties) {
         let survived = crashes.iter().filter(|(_, it)| it.violations.iter().all(|found| found.property != *property));
-        for group in documented_alike(survived.map(|(crash, _)| *crash), property, spec) {
-            by_crashes.entry(group).or_default().push(property.clone());
-        }
+        by_survived.entry(survived.map(|(crash, _)| *crash).collect()).or_default().push(property.clone());
     }
+    by_survived.shift_remove(&Vec::new());
 
     let mut all = Vec::new();
-    for (group, properties) in by_crashes {
-        let roles = Vec::from_iter(group.iter().filter_map(|crash| crash.role));
+    for (survived, properties) in by_survived {
+        let roles = Vec::from_iter(survived.iter().filter_map(|crash| crash.role));
         let crashing = with_crash_of(probe, check, &roles);
+        let is_of_disk = |change: &Change| matches!(change, Change::Fault { fault, .. } if fault.needs_crash());
 
-        for mut neighbour in neighbours(probe, &grown(probe, &crashing, &properties, Change::is_of_disk), spec, walks) {
-            if group.len() < crashes.len() {
+        for mut neighbour in neighbours(probe, &grown(probe, &crashing, &properties, is_of_disk), spec, walks) {
+            if survived.len() < crashes.len() {
                 neighbour.change = format!("{} of {}", neighbour.change, roles.join(" or "));
             }
             all.push(neighbour);
@@ -78,39 +83,60 @@ fn with_faults_of_disks(
     all
 }
 
-/// Groups the crashes whose faults of disks are documented by the same checks.
+/// The neighbours that limit the fault of `wider` to the disks that the spec does not document.
 ///
-/// A search shows one violation of a property. If the spec documents the cache's disk and not the store's, the two need a
-/// search each, or the cache's violation would hide the store's.
-fn documented_alike(
-    crashes: impl Iterator<Item = FirstCrash>,
-    property: &str,
-    spec: &[&CheckRequest],
-) -> Vec<Vec<FirstCrash>> {
-    let of_disks = Vec::from_iter(expecting(spec, property).filter(|check| has_fault_of_disk(check)));
-
-    let mut groups: IndexMap<Vec<bool>, Vec<FirstCrash>> = IndexMap::new();
-    for crash in crashes {
-        let allowed_by =
-            of_disks.iter().map(|it| crash.role.is_none_or(|role| can_crash(&it.instance.environment, role)));
-        groups.entry(allowed_by.collect()).or_default().push(crash);
+/// A search shows one violation of a property. If the spec documents the cache's disk, that violation would hide the store's.
+fn with_undocumented_disks(probe: Probe<'_>, wider: &Neighbour, spec: &[&CheckRequest], walks: u64) -> Vec<Neighbour> {
+    let Change::Fault { fault, .. } = wider.step else { return Vec::new() };
+    if !fault.read(&wider.request.instance.environment, |setting| matches!(setting, FaultSetting::Saves(_))) {
+        return Vec::new();
     }
-    groups.into_values().collect()
+
+    let mut by_roles: IndexMap<&[&str], Vec<String>> = IndexMap::new();
+    for violation in wider.violations.iter().filter(|it| it.documented_by.is_some() && !it.other_roles.is_empty()) {
+        by_roles.entry(&violation.other_roles).or_default().push(violation.property.clone());
+    }
+
+    let mut all = Vec::new();
+    for (roles, properties) in by_roles {
+        let request =
+            wider.request.with_instance(wider.request.instance.edit_environment(probe.entry, |environment| {
+                fault.change(environment, |setting| {
+                    if let FaultSetting::Saves(saves) = setting {
+                        saves.of_roles = roles.iter().map(|&it| it.to_owned()).collect();
+                    }
+                });
+            }));
+
+        let findings = searched(probe, &request, properties);
+        let mut neighbour = Neighbour::new(probe, request, &wider.step, findings, spec, walks);
+        neighbour.change = format!("{} of {}", neighbour.change, roles.join(" or "));
+        all.push(neighbour);
+    }
+    all
 }
 
-fn has_fault_of_disk(check: &CheckRequest) -> bool {
-    FAULTS.into_iter().any(|fault| fault.needs_crash() && fault.total(&check.instance.environment).allows_any())
+/// What the search of an instance has shown, before any walks.
+struct Findings {
+    /// The properties for which it was searched.
+    properties: Vec<String>,
+    /// The violated ones, each with the length of its counterexample.
+    violated: Vec<(String, u32)>,
+    undecided: Vec<String>,
 }
 
-/// The checks without deviations that expect a violation of the property.
-fn expecting<'a>(spec: &[&'a CheckRequest], property: &str) -> impl Iterator<Item = &'a CheckRequest> {
-    spec.iter().copied().filter(move |check| check.instance.deviations.is_empty() && check.expects_violation(property))
-}
-
-/// Whether a check of the spec makes the change that has led to `neighbour`.
-fn makes_same_change(check: &CheckRequest, change: &Change, neighbour: &CheckRequest) -> bool {
-    change.is_in(&check.instance)
-        && (!change.is_of_disk() || share_a_crashing_role(&neighbour.instance.environment, &check.instance.environment))
+/// Searches one instance, without growing it.
+fn searched(probe: Probe<'_>, check: &CheckRequest, properties: Vec<String>) -> Findings {
+    let mut findings = Findings { violated: Vec::new(), undecided: properties.clone(), properties };
+    for Answer { property, verdict, steps } in probe.search(check, &findings.properties).unwrap_or_default() {
+        if !matches!(verdict, Verdict::Undecided(_)) {
+            findings.undecided.retain(|it| *it != property);
+        }
+        if verdict == Verdict::Violated {
+            findings.violated.push((property, steps));
+        }
+    }
+    findings
 }
 
 /// The check with one crash of one of these roles, or of any node if there are none.
@@ -193,30 +219,12 @@ fn neighbour(
     let check = origin.check_of(candidates[0].instance.as_ref()?);
 
     let traces = origin.properties.iter().filter_map(|name| candidates.iter().find_map(|it| growth.trace(it, name)));
-    let mut found = Vec::from_iter(traces.map(|trace| (trace.property.clone(), trace.steps.len() as u32)));
-    let undecided = Vec::from_iter(candidates.iter().flat_map(|candidate| candidate.open()));
-    // Without bounds, states grow with each step, and a few walks take gigabytes.
-    if !undecided.is_empty() && !change.may_lift_a_bound() {
-        found.extend(probe.walk(&check, &undecided, walks));
-    }
-
-    let mut violations = Vec::new();
-    for (property, steps) in found {
-        let similar = expecting(spec, &property).find(|other| makes_same_change(other, change, &check));
-        let documented_by = similar.map(|other| other.name.clone());
-        violations.push(Violation { property, steps, documented_by });
-    }
-
-    Some(Neighbour {
-        check: check.name.clone(),
-        change: label(change),
-        beyond_bounds: change.is_beyond_bounds(),
-        first_crash: FirstCrash::of(change),
+    let findings = Findings {
         properties: origin.properties.clone(),
-        complete: undecided.is_empty(),
-        violations,
-        command: ModelOptions::of(&check, probe.entry).command(crate::program::target(probe.entry), &[]),
-    })
+        violated: traces.map(|trace| (trace.property.clone(), trace.steps.len() as u32)).collect(),
+        undecided: candidates.iter().flat_map(|candidate| candidate.open()).collect(),
+    };
+    Some(Neighbour::new(probe, check, change, findings, spec, walks))
 }
 
 /// What happens just beyond the bounds of some checks.
@@ -240,8 +248,11 @@ pub(crate) struct Neighbour {
     pub(crate) change: String,
     /// Whether it has a larger count or a new fault. Other changes may well break a correct design, and fail no audit.
     pub(crate) beyond_bounds: bool,
+    /// The step that has led to it.
     #[serde(skip)]
-    first_crash: Option<FirstCrash>,
+    step: Change,
+    #[serde(skip)]
+    request: CheckRequest,
     /// The properties for which it was searched.
     properties: Vec<String>,
     /// Whether the search decided all of them.
@@ -249,6 +260,42 @@ pub(crate) struct Neighbour {
     pub(crate) violations: Vec<Violation>,
     /// The command that checks it.
     pub(crate) command: String,
+}
+
+impl Neighbour {
+    /// Adds walks for what the search has left undecided, and looks up each violation in the spec.
+    fn new(
+        probe: Probe<'_>,
+        request: CheckRequest,
+        step: &Change,
+        findings: Findings,
+        spec: &[&CheckRequest],
+        walks: u64,
+    ) -> Self {
+        let Findings { properties, mut violated, undecided } = findings;
+        // Without bounds, states grow with each step, and a few walks take gigabytes.
+        if !undecided.is_empty() && !step.may_lift_a_bound() {
+            violated.extend(probe.walk(&request, &undecided, walks));
+        }
+
+        let mut violations = Vec::new();
+        for (property, steps) in violated {
+            let Documentation { check, other_roles } = Documentation::of(spec, probe.entry, &request, step, &property);
+            violations.push(Violation { property, steps, documented_by: check, other_roles });
+        }
+
+        Self {
+            check: request.name.clone(),
+            change: label(step),
+            beyond_bounds: step.is_beyond_bounds(),
+            step: step.clone(),
+            properties,
+            complete: undecided.is_empty(),
+            violations,
+            command: ModelOptions::of(&request, probe.entry).command(crate::program::target(probe.entry), &[]),
+            request,
+        }
+    }
 }
 
 /// The step from a check without crashes to one with a crash.
@@ -274,4 +321,7 @@ pub(crate) struct Violation {
     pub(crate) steps: u32,
     /// A check that expects such a violation.
     pub(crate) documented_by: Option<String>,
+    /// The roles that the neighbour's fault strikes, and for which no check expects it.
+    #[serde(skip)]
+    other_roles: Vec<&'static str>,
 }

@@ -4,10 +4,12 @@
 //! |---|---|
 //! | `vacuity` | Could each property that holds have failed? |
 //! | `beyond` | Does it still hold with larger bounds and other faults? |
+//! | `documented` | Does a check of the spec expect what `beyond` has found? |
 //! | `safeguards/` | Does a property notice if a line of a model is removed? |
 //! | `probe` | (the bounded searches and walks that answer the first two) |
 
 pub(crate) mod beyond;
+mod documented;
 mod probe;
 pub(crate) mod safeguards;
 pub(crate) mod vacuity;
