@@ -10,7 +10,7 @@ use super::documented::Documentation;
 use super::probe::{Answer, Probe};
 use crate::cluster::HANDLERS_BEHAVE;
 use crate::engine::{Limits, Verdict};
-use crate::model::{Budget, FaultSetting, Reductions};
+use crate::model::{Budget, Fault, FaultSetting, Reductions};
 use crate::parallel;
 use crate::project::ModelOptions;
 use crate::run::growth::neighbours::Change;
@@ -99,21 +99,24 @@ fn with_undocumented_disks(probe: Probe<'_>, wider: &Neighbour, spec: &[&CheckRe
 
     let mut all = Vec::new();
     for (roles, properties) in by_roles {
-        let request =
-            wider.request.with_instance(wider.request.instance.edit_environment(probe.entry, |environment| {
-                fault.change(environment, |setting| {
-                    if let FaultSetting::Saves(saves) = setting {
-                        saves.of_roles = roles.iter().map(|&it| it.to_owned()).collect();
-                    }
-                });
-            }));
-
+        let request = with_disks_of(probe, &wider.request, fault, roles);
         let findings = searched(probe, &request, properties);
         let mut neighbour = Neighbour::new(probe, request, &wider.step, findings, spec, walks);
         neighbour.change = format!("{} of {}", neighbour.change, roles.join(" or "));
         all.push(neighbour);
     }
     all
+}
+
+/// The check in which a fault of disks strikes only these roles.
+fn with_disks_of(probe: Probe<'_>, check: &CheckRequest, fault: Fault, roles: &[&str]) -> CheckRequest {
+    check.with_instance(check.instance.edit_environment(probe.entry, |environment| {
+        fault.change(environment, |setting| {
+            if let FaultSetting::Saves(saves) = setting {
+                saves.of_roles = roles.iter().map(|&it| it.to_owned()).collect();
+            }
+        });
+    }))
 }
 
 /// What the search of an instance has shown, before any walks.
