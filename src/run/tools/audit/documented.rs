@@ -1,8 +1,8 @@
 //! Which checks of a spec expect a violation that a neighbour has?
 //!
 //! A check *documents* the violation if it has no deviations, makes the same kind of change, and expects it. For a crash
-//! or a fault of a disk, the role matters too. A check with a lost save of the cache documents that of the cache, and
-//! leaves that of the store undocumented. For other faults any role counts.
+//! or a fault of a disk, the role matters too. A check in which the cache loses a save does not document a violation
+//! in which the store loses a save. For other faults the role does not matter.
 
 use crate::cluster::Entry;
 use crate::model::{Environment, Fault, FaultSetting};
@@ -13,12 +13,12 @@ use crate::spec::CheckRequest;
 pub(super) struct Documentation {
     /// The name of the first check that documents it.
     pub(super) check: Option<String>,
-    /// The roles that the neighbour's fault strikes, and that of no documenting check does.
+    /// The roles that the neighbour's fault strikes, and for which no check expects the violation.
     pub(super) other_roles: Vec<&'static str>,
 }
 
 impl Documentation {
-    /// For a violation of `property` in `neighbour`, to which `change` has led.
+    /// Looks up a violation of `property` in `neighbour`, to which `change` has led.
     pub(super) fn of(
         spec: &[&CheckRequest],
         entry: &dyn Entry,
