@@ -2,9 +2,10 @@
 
 use std::io::Write as _;
 
+use quorate_core::cluster::Entry;
+use quorate_core::exit::Exit;
+
 use crate::account::{Account, RunResult, denials, deny};
-use crate::cluster::Entry;
-use crate::exit::Exit;
 use crate::project::{Error, Selection, Workspace};
 use crate::report;
 use crate::run::{CheckResult, Job, Runner};

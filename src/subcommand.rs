@@ -4,7 +4,7 @@ use std::io::{self, Write};
 use std::path::Path;
 use std::sync::atomic::AtomicBool;
 
-use crate::exit::Exit;
+use quorate_core::exit::Exit;
 
 /// A subcommand of your own. Add it with [`Program::subcommand`](crate::cli::Program::subcommand).
 #[derive(Clone, Copy, Debug)]

@@ -7,13 +7,14 @@
 //! to continue, repeat the command with --resume kept          a remedy: the user can act on it
 //! ```
 
-use crate::engine::{Attempt, Method, StopReason, Verdict};
-use crate::model::{Environment, NetworkKind};
+use quorate_core::engine::{Attempt, Method, StopReason, Verdict};
+use quorate_core::model::{Environment, NetworkKind};
+use quorate_core::system::Census;
+use quorate_core::system::caveats::{Caveat, Kind};
+
 use crate::run::CheckOutcome;
 use crate::run::remedy::Change;
 use crate::spec::Expected;
-use crate::system::Census;
-use crate::system::caveats::{Caveat, Kind};
 use crate::text::numbers::{count, counted};
 use crate::text::shell::shell_word;
 

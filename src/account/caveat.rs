@@ -9,11 +9,11 @@
 //!   help: fix the model or the property, or add a deviation that breaks it  the advice
 //! ```
 
+use quorate_core::system::caveats::{Caveat, Subject};
+use quorate_core::system::{Lines, Vacuity};
 use serde::Serialize;
 
 use crate::caveats::{Kind, Level, Levels};
-use crate::system::caveats::{Caveat, Subject};
-use crate::system::{Lines, Vacuity};
 
 pub(crate) const SYMMETRY: &str = "symmetric states count as one";
 pub(crate) const STALE_MESSAGES: &str = "stale messages are discarded";

@@ -15,22 +15,22 @@
 //! places. [`survey`](super::survey) gives the same parts to what was found beside the checks.
 
 use indexmap::IndexMap;
+use quorate_core::exit::Exit;
+use quorate_core::system::Action;
+use quorate_core::trace::{Labels, Phrase, Trace, brief_labelled};
 
 use super::cause::{Cause, effect, faults, only_ignored_messages_wait, quote};
 use super::finding::Finding;
 use super::run::RunResult;
 use crate::caveats::{Kind, Level};
-use crate::exit::Exit;
 use crate::program;
 use crate::run::against::{
     Answer, Change, Divergence, Flip, KnownFailures, Place, Places, Regression, Runs, Shown, Side, SourceLine, Survey,
 };
 use crate::run::{CheckResult, Failure, Rank};
-use crate::system::Action;
 use crate::text::numbers::{count, counted};
 use crate::text::visible::visible;
 use crate::text::wrap::WIDTH;
-use crate::trace::{Labels, Phrase, Trace, brief_labelled};
 
 /// What an account is about.
 #[derive(Clone, Copy)]

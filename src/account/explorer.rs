@@ -6,12 +6,13 @@
 
 use std::collections::BTreeSet;
 
+use quorate_core::system::Explain;
+use quorate_core::system::caveats::{Caveat, Kind, Subject};
+
 use super::caveat::ReportedCaveat;
 use super::gather::{NotableSetting, notable_settings};
 use crate::run::{CheckOutcome, Failure};
 use crate::spec::CheckRequest;
-use crate::system::Explain;
-use crate::system::caveats::{Caveat, Kind, Subject};
 
 /// The witnesses that a check has missed, as warnings. Reports list them as failures, which the explorer does not have.
 pub(crate) fn missed_witnesses(outcome: &CheckOutcome) -> impl Iterator<Item = ReportedCaveat> {

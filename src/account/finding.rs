@@ -11,14 +11,14 @@
 
 use std::time::Duration;
 
+use quorate_core::cluster::Entry;
+use quorate_core::system::Breakdown;
+use quorate_core::trace::{Code, Labels, Outcome, Step, Trace, event_of};
 use serde::Serialize;
 
 use super::cause::Cause;
-use crate::cluster::Entry;
 use crate::program;
 use crate::program::printing::Prints;
-use crate::system::Breakdown;
-use crate::trace::{Code, Labels, Outcome, Step, Trace, event_of};
 
 /// How a run ends.
 #[derive(Clone, Copy, Serialize)]

@@ -9,16 +9,17 @@
 //! 4. what all verdicts rest on: "symmetric states count as one";
 //! 5. the behaviour that no search explores.
 
+use quorate_core::engine::{StopReason, Verdict};
+use quorate_core::system::caveats::{Caveat, Kind, Level, Subject};
+use quorate_core::system::{self, FairClass, Fairness, StepKind};
+use quorate_core::trace;
+
 use super::attempts;
 use super::caveat::{ReportedCaveat, STALE_MESSAGES, SYMMETRY};
-use crate::engine::{StopReason, Verdict};
 use crate::run::remedy::Loosening;
 use crate::run::{CheckOutcome, CheckResult};
 use crate::spec::CheckRequest;
-use crate::system::caveats::{Caveat, Kind, Level, Subject};
-use crate::system::{self, FairClass, Fairness, StepKind};
 use crate::text::numbers::{counted, listed};
-use crate::trace;
 
 /// Something that the verdicts of a check rest on, unlike those of most checks.
 pub(super) struct NotableSetting {

@@ -12,17 +12,18 @@
 
 use std::time::Duration;
 
+use quorate_core::cluster::{Entry, HANDLERS_BEHAVE};
+use quorate_core::engine::{Attempt, Limits, Method, StopReason, Verdict};
+use quorate_core::exit::Exit;
+use quorate_core::model::Reductions;
+use quorate_core::system::{PropertyCard, ShowsIn};
+
 use crate::caveats::Kind;
-use crate::cluster::{Entry, HANDLERS_BEHAVE};
-use crate::engine::{Attempt, Limits, Method, StopReason, Verdict};
-use crate::exit::Exit;
-use crate::model::Reductions;
 use crate::program;
 use crate::project::ModelOptions;
 use crate::run::remedy::{BoundEdit, Loosening};
 use crate::run::{CheckOutcome, CheckResult};
 use crate::spec::{CheckRequest, Size};
-use crate::system::{PropertyCard, ShowsIn};
 use crate::text::shell::shell_word;
 
 const STATES_FACTOR: u64 = 10;

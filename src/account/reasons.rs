@@ -8,16 +8,16 @@
 //! unused-fault is denied: allowed, but never happened: crash
 //! ```
 
+use quorate_core::engine::Verdict;
+use quorate_core::exit::Exit;
+use quorate_core::sort::Arrange;
+use quorate_core::trace::Trace;
 use serde::Serialize;
 
 use super::attempts::clear;
 use super::undecided::{UndecidedGroup, undecided};
-use crate::engine::Verdict;
-use crate::exit::Exit;
 use crate::run::{CheckConclusion, CheckOutcome, CheckResult, Denial, Failure, Rank, Unsupported};
-use crate::sort::Arrange;
 use crate::text::visible::visible;
-use crate::trace::Trace;
 
 /// The reason of a check for which the run had no time left.
 pub(crate) const OUT_OF_TIME: &str = "the time limit of the whole run was reached";

@@ -3,8 +3,9 @@
 //! A [`RunResult`] borrows all that is known when a run ends. If one check has passed and another is undecided, it has
 //! both in the order of the run, and its exit is [`Exit::Undecided`].
 
-use crate::cluster::Entry;
-use crate::exit::Exit;
+use quorate_core::cluster::Entry;
+use quorate_core::exit::Exit;
+
 use crate::run::{CheckResult, Followup};
 
 /// A run that has ended.

@@ -7,12 +7,13 @@
 //! The sizes come first, then the network and the faults, and last what the search ignores or merges. Defaults are
 //! included, because a verdict depends on them as much as on what the user has typed. Those that are off are left out.
 
+use quorate_core::cluster::{Entry, Instance};
+use quorate_core::model::{Hints, ParamValue, Parameter};
+use quorate_core::trace;
+
 use super::caveat::{STALE_MESSAGES, SYMMETRY};
 use crate::caveats::Kind;
-use crate::cluster::{Entry, Instance};
-use crate::model::{Hints, ParamValue, Parameter};
 use crate::run::CheckResult;
-use crate::trace;
 
 /// The setting of a check. `entry` is its protocol, if the catalogue has it.
 pub(crate) fn setting(checked: &CheckResult, entry: Option<&dyn Entry>) -> String {

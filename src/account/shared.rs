@@ -6,16 +6,17 @@
 //!
 //! Only checks of the same protocol refute or share caveats. A check is *correct* if it enables no deviation.
 
+use quorate_core::engine::Verdict;
+use quorate_core::sort::Arrange;
+use quorate_core::system::caveats::{Caveat, Subject};
+use quorate_core::system::{Lines, Oversight};
+
 use super::caveat::ReportedCaveat;
 use super::gather::caveats;
 use super::unreached;
 use crate::caveats::Kind;
-use crate::engine::Verdict;
 use crate::run::{CheckResult, is_proved};
-use crate::sort::Arrange;
 use crate::spec::CheckRequest;
-use crate::system::caveats::{Caveat, Subject};
-use crate::system::{Lines, Oversight};
 use crate::text::visible::visible;
 
 /// The most checks that are named in a line. The others are counted.

@@ -16,11 +16,11 @@
 //! variant has lost.
 
 use indexmap::IndexMap;
+use quorate_core::exit::Exit;
 
 use super::change::{ChangeAccount, Topic, finding_and_sentence, flip_text, in_checks};
 use super::run::RunResult;
 use crate::caveats::{Kind, Level};
-use crate::exit::Exit;
 use crate::run::against::{
     Answer, Baseline, Excuse, Gain, KnownFailure, KnownFailures, Loss, Regression, Survey, Uncounted,
 };

@@ -6,7 +6,8 @@
 //! agreement, validity: undecided: the limit on states was reached; no violation in the first 9 steps
 //! ```
 
-use crate::engine::{Method, StopReason, Verdict};
+use quorate_core::engine::{Method, StopReason, Verdict};
+
 use crate::run::CheckOutcome;
 use crate::text::numbers::counted;
 

@@ -12,12 +12,13 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use quorate_core::model::{FAULTS, Fault};
+use quorate_core::system::{Caveat, Lines};
+
 use super::caveat::ReportedCaveat;
 use crate::caveats::Kind;
-use crate::model::{FAULTS, Fault};
 use crate::run::CheckResult;
 use crate::spec::CheckRequest;
-use crate::system::{Caveat, Lines};
 
 /// The most ranges whose code is quoted. The sentence names all.
 const QUOTED_MAX: usize = 5;

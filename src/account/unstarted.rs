@@ -5,8 +5,9 @@
 
 use std::path::Path;
 
-use crate::cluster::Instance;
-use crate::model::Environment;
+use quorate_core::cluster::Instance;
+use quorate_core::model::Environment;
+
 use crate::project::Error;
 use crate::project::models::protocol_name;
 use crate::run::{CheckConclusion, CheckResult};

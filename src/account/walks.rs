@@ -4,10 +4,11 @@
 //! `bound-reached` and the headline "no violation in 100 walks, with 1 warning". With `--deny warnings`, the warning is an
 //! error, and the check does not pass.
 
+use quorate_core::exit::Exit;
+
 use super::caveat::ReportedCaveat;
 use super::headline::Headline;
 use crate::caveats::Level;
-use crate::exit::Exit;
 use crate::run::WalkResult;
 
 /// The caveats, the answer and the exit of the walks of one check.

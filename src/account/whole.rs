@@ -10,6 +10,11 @@
 use std::cell::OnceCell;
 use std::collections::BTreeMap;
 
+use quorate_core::cluster::{Entry, HANDLERS_BEHAVE, find_entry};
+use quorate_core::exit::Exit;
+use quorate_core::sort::Arrange;
+use quorate_core::trace::Trace;
+
 use super::caveat::ReportedCaveat;
 use super::change::ChangeAccount;
 use super::finding::Finding;
@@ -18,12 +23,8 @@ use super::reasons::{Reason, failing_traces, reasons, severity};
 use super::run::RunResult;
 use super::shared::{Shared, distinct, standing};
 use crate::caveats::{Kind, Level};
-use crate::cluster::{Entry, HANDLERS_BEHAVE, find_entry};
-use crate::exit::Exit;
 use crate::program::CodeOrigin;
 use crate::run::{CheckResult, Failure, Rank};
-use crate::sort::Arrange;
-use crate::trace::Trace;
 
 /// The input of all report formats.
 pub(crate) struct Account<'a> {

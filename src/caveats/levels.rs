@@ -8,9 +8,8 @@
 //! 2. Otherwise the strongest rule that covers the kind decides, except as in the example.
 //! 3. Without a rule, the kind has the level of its row.
 
+use quorate_core::system::caveats::{Kind, Level};
 use serde::{Deserialize, Serialize};
-
-use crate::system::caveats::{Kind, Level};
 
 /// A name after `deny` or `allow`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]

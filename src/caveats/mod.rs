@@ -7,8 +7,7 @@
 mod levels;
 
 pub(crate) use levels::{Levels, Selector};
-
-pub(crate) use crate::system::caveats::{Kind, Level};
+pub(crate) use quorate_core::system::caveats::{Kind, Level};
 
 #[cfg(test)]
 mod tests {

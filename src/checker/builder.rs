@@ -7,19 +7,19 @@ use std::net::ToSocketAddrs;
 use std::sync::Arc;
 use std::time::Duration;
 
+use quorate_core::cluster::Entry;
+use quorate_core::foreign::{
+    ActorEntry, CheckOptions, Checkable, ClusteredModel, DeclaredReads, Design, DesignModel, Helper, Route,
+    SharedActor, SharedHistory,
+};
+use quorate_core::model::{ParamValue, Params};
+use quorate_core::system::Level;
 use stateright::actor::ActorModel;
 use stateright::{CheckerVisitor, HasDiscoveries, Model};
 
 use super::design::IntoDesign;
 use super::reductions;
 use super::spawned::{QuorateChecker, Visitor, named};
-use crate::cluster::Entry;
-use crate::foreign::{
-    ActorEntry, CheckOptions, Checkable, ClusteredModel, DeclaredReads, Design, DesignModel, Helper, Route,
-    SharedActor, SharedHistory,
-};
-use crate::model::{ParamValue, Params};
-use crate::system::Level;
 
 /// Gives every stateright model the method [`quorate`](Self::quorate).
 pub trait Quorate: Model {

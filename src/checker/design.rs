@@ -1,8 +1,8 @@
 //! Gives a design without nodes the command line.
 
-use crate::cluster::Entry;
-use crate::foreign::{Design, DesignEntry, DesignModel};
-use crate::model::{Deviation, Deviations, NoDeviation, ParamValue, Params};
+use quorate_core::cluster::Entry;
+use quorate_core::foreign::{Design, DesignEntry, DesignModel};
+use quorate_core::model::{Deviation, Deviations, NoDeviation, ParamValue, Params};
 
 /// Makes any stateright model a protocol of a catalogue, which gives it the command line, specs and the explorer.
 ///

@@ -5,12 +5,12 @@
 use std::cell::Cell;
 use std::io::Write as _;
 
+use quorate_core::engine::{Ending, StopReason, Verdict};
+use quorate_core::foreign::{Checkable, Conclusion, Doubt, ModelRun, Monitor, Route};
 use quorate_core::nearest::nearest;
+use quorate_core::system::Level;
 use stateright::Expectation;
 
-use crate::engine::{Ending, StopReason, Verdict};
-use crate::foreign::{Checkable, Conclusion, Doubt, ModelRun, Monitor, Route};
-use crate::system::Level;
 use crate::text::numbers::counted;
 
 pub(super) const INCOMPLETE_REMEDY: &str = "Unlike stateright, quorate does not let an incomplete search pass. Remove the cause, or add `.allow_incomplete()`.";

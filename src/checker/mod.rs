@@ -48,8 +48,7 @@ mod spawned;
 
 pub use builder::{Quorate, QuorateBuilder, SpawnModel, actor_entry};
 pub use design::{BuildDesign, model_entry};
-pub use spawned::QuorateChecker;
-
-pub use crate::foreign::{Design, Fair};
+pub use quorate_core::foreign::{Design, Fair};
 /// The argument of [`QuorateBuilder::fairness`].
-pub use crate::system::Level as FairnessLevel;
+pub use quorate_core::system::Level as FairnessLevel;
+pub use spawned::QuorateChecker;

@@ -1,15 +1,14 @@
 //! The reductions and the walks, for an `ActorModel` that is too large for the full search.
 
+use quorate_core::auto::Searches;
+use quorate_core::cluster::{Entry, Instance};
+use quorate_core::engine::{Method, Paths, Progress, Settings, Statistics, StopWhen, Verdict};
+use quorate_core::foreign::{ActorEntry, ClusteredModel, Help, Monitor};
+use quorate_core::model::Reductions;
+use quorate_core::settle::{Question, answer};
+use quorate_core::system::caveats::Kind;
+use quorate_core::system::{PropertyKind, PropertySet};
 use stateright::HasDiscoveries;
-
-use crate::auto::Searches;
-use crate::cluster::{Entry, Instance};
-use crate::engine::{Method, Paths, Progress, Settings, Statistics, StopWhen, Verdict};
-use crate::foreign::{ActorEntry, ClusteredModel, Help, Monitor};
-use crate::model::Reductions;
-use crate::settle::{Question, answer};
-use crate::system::caveats::Kind;
-use crate::system::{PropertyKind, PropertySet};
 
 /// Ends all searches at the limits of a check.
 struct Limited<'a>(&'a Monitor);

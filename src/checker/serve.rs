@@ -4,14 +4,15 @@ use std::io::{self, Write as _};
 use std::net::{TcpListener, ToSocketAddrs};
 use std::sync::atomic::AtomicBool;
 
+use quorate_core::cluster::{AssumptionCard, Entry, Instance, Roles};
+use quorate_core::foreign::{CheckFailure, Checkable, Route};
+use quorate_core::model::{DeviationCard, Environment, NetworkKind, Parameter, ProtocolInfo, Reductions};
+use quorate_core::system::{Explain, ObservableCard, PropertyCard};
+use quorate_core::trace::Code;
+
 use super::shown::{self, instance, name_of};
 use super::spawned::QuorateChecker;
-use crate::cluster::{AssumptionCard, Entry, Instance, Roles};
 use crate::explorer::{Explorer, Offered, token};
-use crate::foreign::{CheckFailure, Checkable, Route};
-use crate::model::{DeviationCard, Environment, NetworkKind, Parameter, ProtocolInfo, Reductions};
-use crate::system::{Explain, ObservableCard, PropertyCard};
-use crate::trace::Code;
 
 pub(super) fn serve<M: Checkable>(checker: &QuorateChecker<M>, addresses: impl ToSocketAddrs) -> io::Result<()> {
     let addresses: Vec<_> = addresses.to_socket_addrs()?.collect();

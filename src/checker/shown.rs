@@ -1,11 +1,12 @@
 //! The runs of a stateright model, as quorate prints them.
 
-use crate::cluster::Instance;
-use crate::engine::Path;
-use crate::foreign::{CheckFailure, Checkable, ModelRun, Replay, Route};
+use quorate_core::cluster::Instance;
+use quorate_core::engine::Path;
+use quorate_core::foreign::{CheckFailure, Checkable, ModelRun, Replay, Route};
+use quorate_core::running::caught;
+use quorate_core::trace::{Labels, Trace, story_labelled};
+
 use crate::report::{self, Detail};
-use crate::running::caught;
-use crate::trace::{Labels, Trace, story_labelled};
 
 /// The width of a message. The test harness hides that of the terminal.
 const COLUMNS: usize = 120;

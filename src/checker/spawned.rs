@@ -5,12 +5,12 @@ use std::thread::JoinHandle;
 use std::time::{Duration, Instant};
 
 use parking_lot::{Condvar, Mutex};
+use quorate_core::engine::{StopReason, Verdict};
+use quorate_core::foreign::{CheckFailure, CheckOptions, Checkable, Conclusion, ModelRun, Monitor, Route};
 use stateright::report::{ReportData, ReportDiscovery, Reporter};
 use stateright::{Checker, CheckerVisitor, Expectation, HasDiscoveries, Model, Path, Property};
 
 use super::{messages, shown};
-use crate::engine::{StopReason, Verdict};
-use crate::foreign::{CheckFailure, CheckOptions, Checkable, Conclusion, ModelRun, Monitor, Route};
 
 pub(super) type Visitor<M> = Box<dyn CheckerVisitor<M> + Send + Sync>;
 

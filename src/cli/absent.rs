@@ -6,10 +6,11 @@ fn needs_cli(what: &str) -> String {
 }
 
 pub(super) mod loading {
+    use quorate_core::exit::Exit;
+
     use crate::cli::models::Wanted;
     use crate::cli::stamps::Stamps;
     use crate::cli::{Error, Session, Streams};
-    use crate::exit::Exit;
 
     pub(in crate::cli) fn with_models(
         session: &Session<'_>,
@@ -53,9 +54,10 @@ pub(super) mod workers {
     use std::sync::Arc;
     use std::time::Instant;
 
+    use quorate_core::engine::{Allowance, Link};
+    use quorate_core::exit::Exit;
+
     use crate::cli::{Error, Session, Streams};
-    use crate::engine::{Allowance, Link};
-    use crate::exit::Exit;
     use crate::spec::Profile;
 
     pub(in crate::cli) fn work_for_first_task(

@@ -5,10 +5,10 @@ use std::io;
 use std::path::Path;
 
 use clap::{ArgMatches, CommandFactory};
+use quorate_core::exit::Exit;
 
 use super::args::{Cli, with_groups, with_option_table, with_short_help};
 use super::{Error, Session, Streams};
-use crate::exit::Exit;
 use crate::program::subcommands;
 use crate::subcommand::{Invocation, Subcommand};
 

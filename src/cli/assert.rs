@@ -2,9 +2,10 @@
 
 use std::io::Write;
 
+use quorate_core::cluster::Entry;
+use quorate_core::exit::Exit;
+
 use super::Session;
-use crate::cluster::Entry;
-use crate::exit::Exit;
 
 /// Checks a spec within `cargo test`: panics with the table and the stories if a verdict is not as expected, if
 /// something is undecided, or if the spec has mistakes.

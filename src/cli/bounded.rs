@@ -7,12 +7,13 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant};
 
+use quorate_core::exit::Exit;
+use quorate_core::logs::Verdict;
+use quorate_core::memory::{Meter, Resident};
+use quorate_core::trace::Bounds;
+
 use super::args::logs::LimitArgs;
 use super::{Error, Session};
-use crate::exit::Exit;
-use crate::logs::Verdict;
-use crate::memory::{Meter, Resident};
-use crate::trace::Bounds;
 
 const OUT_OF_MEMORY: &str = "the limit on memory was reached";
 

@@ -2,10 +2,11 @@
 
 use std::path::{Path, PathBuf};
 
+use quorate_core::engine::Allowance;
+
 use super::args::HardwareArgs;
 use super::workers::Workers;
 use super::{Error, Session, Streams};
-use crate::engine::Allowance;
 use crate::run::{Hardware, Runner};
 
 /// What a run has acquired. Dropping it ends the workers.

@@ -3,12 +3,13 @@
 use std::path::Path;
 use std::time::{Duration, Instant};
 
+use quorate_core::cluster::Entry;
+use quorate_core::exit::Exit;
+
 use super::client_files::{ClientFiles, FILES_MAX};
 use super::models::Wanted;
 use super::stamps::Stamps;
 use super::{Error, Session, Streams};
-use crate::cluster::Entry;
-use crate::exit::Exit;
 use crate::external::activity::calls_if_idle;
 use crate::external::{Loader, Model, ProgramsEntry};
 use crate::project::models::{is_spec, protocol_name};

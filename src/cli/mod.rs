@@ -66,6 +66,9 @@ use std::io::Write;
 use std::process::ExitCode;
 
 use clap::FromArgMatches;
+use quorate_core::cluster::Entry;
+use quorate_core::exit::Exit;
+use quorate_core::running::print_caught_panics_once;
 
 #[cfg(not(feature = "cli"))]
 use self::absent::{loading, unpacking, workers};
@@ -79,15 +82,12 @@ use self::terminal::process::{Supervised, streams_of_process};
 use self::terminal::{overflow, signals, terminal_width};
 #[cfg(test)]
 pub(crate) use self::tests::CATALOGUE as CATALOGUE_OF_TESTS;
-use crate::cluster::Entry;
-use crate::exit::Exit;
 pub use crate::program::Program;
 #[doc(hidden)]
 pub use crate::program::{AssumedAway, Chapter, Famous, LeftOut, Linked, Question, Spared, Story, Topic};
 pub(in crate::cli) use crate::project::Error;
 use crate::project::profile::PRINT;
 use crate::report;
-use crate::running::print_caught_panics_once;
 pub use crate::subcommand::{Invocation, Subcommand};
 
 /// The program: reads the command line of the process, and ends with the code of its [`Exit`].

@@ -1,19 +1,21 @@
 //! Reads runs from files, reports, pages, codes and addresses.
 
+use quorate_core::cluster::Instance;
+use quorate_core::engine::Path;
+use quorate_core::system::Explain;
+use quorate_core::trace::{
+    Astray, CODE_PREFIX, Code, Labels, Trace, instance_of_code, instance_of_trace, retake, settled,
+};
 use serde::Deserialize;
 use serde_json::Value as Json;
 
 use super::Session;
 use crate::account::Cause;
-use crate::cluster::Instance;
-use crate::engine::Path;
 use crate::project::{Error, Workspace, find};
 use crate::report::json;
 use crate::report::viewer::PAGE_DATA_TAG;
 use crate::run::share::Timings;
 use crate::spec::suggestion;
-use crate::system::Explain;
-use crate::trace::{Astray, CODE_PREFIX, Code, Labels, Trace, instance_of_code, instance_of_trace, retake, settled};
 
 /// A trace, and its source for messages.
 pub(crate) struct Found {

@@ -5,8 +5,9 @@ use std::path::PathBuf;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 
+use quorate_core::cluster::Entry;
+
 use super::terminal::{Streams, signals};
-use crate::cluster::Entry;
 use crate::project::profile::variable;
 use crate::project::trust::{SAFE_ROOTS, Trust};
 use crate::project::{CheckPlan, Error, Selection, Workspace};

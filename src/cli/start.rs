@@ -1,7 +1,8 @@
 //! What new users see: without arguments, and after a run of the whole library.
 
+use quorate_core::exit::Exit;
+
 use super::Session;
-use crate::exit::Exit;
 use crate::program;
 use crate::project::{find, profile};
 use crate::report::incidents::Summary;

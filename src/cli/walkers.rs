@@ -9,13 +9,14 @@ use std::sync::Arc;
 use std::sync::atomic::Ordering;
 use std::time::Duration;
 
+use quorate_core::exit::Exit;
+use quorate_core::simulate::tally::Tally;
+use quorate_core::simulate::{Progress, Stopped};
+
 use super::terminal::{Streams, signals};
 use super::{Error, Session, models};
-use crate::exit::Exit;
 use crate::run::share::{Answer, WalkJob};
 use crate::run::{NotWalked, take_walks};
-use crate::simulate::tally::Tally;
-use crate::simulate::{Progress, Stopped};
 
 /// A child process. Dropping it ends the process.
 pub(super) struct LocalWorker(pub(super) std::process::Child);

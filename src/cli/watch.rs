@@ -5,10 +5,11 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
+use quorate_core::exit::Exit;
+
 use super::models::Named;
 use super::stamps::Stamps;
 use super::{Error, Session, Streams};
-use crate::exit::Exit;
 use crate::report::style::{FAINT, paint};
 use crate::text::file_kind::is_python;
 

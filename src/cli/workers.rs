@@ -7,15 +7,16 @@ use std::process::{Command, Stdio};
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
+use quorate_core::engine::{Allowance, Link, LinkEnd, LinkEndCause, PROCESSES_MAX, serve};
+use quorate_core::exit::Exit;
+use quorate_core::memory::{self, Ceiling};
+use quorate_core::running;
+
 use super::shares::slurm::Step;
 use super::walkers::LocalWorker;
 use super::{Error, Session, Streams, models};
-use crate::engine::{Allowance, Link, LinkEnd, LinkEndCause, PROCESSES_MAX, serve};
-use crate::exit::Exit;
-use crate::memory::{self, Ceiling};
 use crate::network::{Dialer, Mesh, Secret, hosts};
 use crate::program::Launch;
-use crate::running;
 use crate::spec::Profile;
 
 /// A worker prints this, and its address.

@@ -3,14 +3,14 @@
 //! After "Does 3PC block when the coordinator dies?" it has that question and its answer as its title, and opens a run in
 //! which the coordinator dies. It names the premise that no live node is suspected, with a link to the check without it.
 
+use quorate_core::cluster::Entry;
+use quorate_core::engine::Verdict;
 use serde::Serialize;
 
 use super::checks::Checks;
 use super::runs::Runs;
 use crate::account::ReportedCaveat;
 use crate::caveats::{Kind, Level};
-use crate::cluster::Entry;
-use crate::engine::Verdict;
 use crate::program::{self, Question};
 use crate::run::faults::{check_needing_fault, counterexample_with_fault, run_past_fault};
 use crate::run::{CheckResult, Runner};

@@ -7,14 +7,14 @@
 use std::collections::BTreeMap;
 
 use parking_lot::Mutex;
+use quorate_core::cluster::{Entry, Instance};
+use quorate_core::model::Environment;
+use quorate_core::system::{FairClass, Level};
+use quorate_core::trace::Code;
 use serde::Serialize;
 
 use super::contents::Offered;
-use crate::cluster::{Entry, Instance};
-use crate::model::Environment;
 use crate::spec::{CheckRequest, Resolved};
-use crate::system::{FairClass, Level};
-use crate::trace::Code;
 
 /// The name of a check that is in no spec, and is not about the defaults of its protocol.
 pub(super) const OF_EXPLORER: &str = "as in the explorer";

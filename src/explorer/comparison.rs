@@ -1,14 +1,14 @@
 //! The same schedule in another variant of the protocol, and where the two runs diverge.
 
+use quorate_core::cluster::Instance;
+use quorate_core::engine::{Ending, Path};
+use quorate_core::system::{Action, Explain, Successors};
+use quorate_core::trace::{Code, Contrast, Labels, Written};
 use serde::Serialize;
 
 use super::response::HttpError;
 use super::runs::{Run, Runs};
-use crate::cluster::Instance;
-use crate::engine::{Ending, Path};
 use crate::report::viewer::ContrastView;
-use crate::system::{Action, Explain, Successors};
-use crate::trace::{Code, Contrast, Labels, Written};
 
 #[derive(Debug, Serialize)]
 pub(super) struct Comparison {

@@ -1,7 +1,8 @@
 //! What the explorer offers.
 
+use quorate_core::cluster::Entry;
+
 use crate::account::Cause;
-use crate::cluster::Entry;
 use crate::spec::{CheckRequest, Incident};
 
 /// The protocols and checks that the explorer offers.

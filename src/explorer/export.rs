@@ -1,12 +1,13 @@
 //! A run as a file to download.
 
+use quorate_core::system::Snapshot;
+use quorate_core::trace::Trace;
+
 use super::response::{HttpError, Response};
 use super::runs::{Run, Runs};
 use crate::report::traces::{ReplayedTrace, TRACE_FORMATS, all_options, page_run, test_export};
 use crate::report::viewer::{Explanation, Export, OfflineRun, Page, PageRun, Sources, annotated_svg};
 use crate::spec::suggestion;
-use crate::system::Snapshot;
-use crate::trace::Trace;
 
 /// The run in the format with this name.
 pub(super) fn export(runs: &Runs<'_>, run: &Run, name: &str) -> Result<Response, HttpError> {

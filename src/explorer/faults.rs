@@ -10,14 +10,15 @@
 
 use std::sync::Arc;
 
+use quorate_core::cluster::Instance;
+use quorate_core::model::Budget;
+use quorate_core::system::{Action, InFlight, Snapshot};
+use quorate_core::trace::{Code, Written};
+
 use super::comparison::{same_steps, take};
 use super::response::HttpError;
 use super::runs::{Run, Runs};
 use super::settings::why_disabled;
-use crate::cluster::Instance;
-use crate::model::Budget;
-use crate::system::{Action, InFlight, Snapshot};
-use crate::trace::{Code, Written};
 
 /// The run in which the node of a lane crashes after `at` steps.
 pub(super) fn with_crash(runs: &Runs<'_>, run: &Run, at: usize, lane: usize) -> Result<Arc<Run>, HttpError> {

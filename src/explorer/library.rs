@@ -1,13 +1,13 @@
 //! The famous bugs, questions, incidents, checks and protocols on the home page.
 
+use quorate_core::cluster::{Entry, Instance};
+use quorate_core::model::Environment;
+use quorate_core::trace::{Code, setting};
 use serde::Serialize;
 
 use super::contents::Offered;
-use crate::cluster::{Entry, Instance};
-use crate::model::Environment;
 use crate::program::{Famous, Story, chapters, famous, topic};
 use crate::spec::{Expected, Incident, describe};
-use crate::trace::{Code, setting};
 
 #[derive(Debug, Serialize)]
 pub(super) struct Library<'c> {

@@ -6,13 +6,13 @@
 use std::collections::BTreeSet;
 
 use indexmap::IndexSet;
+use quorate_core::engine::Path;
+use quorate_core::system::{Action, Explain, Payload, Successors, Value, Word};
+use quorate_core::traversal::{Ended, Order, Traversal};
 use serde::Serialize;
 
 use super::response::HttpError;
-use crate::engine::Path;
 use crate::report::viewer::displayed;
-use crate::system::{Action, Explain, Payload, Successors, Value, Word};
-use crate::traversal::{Ended, Order, Traversal};
 
 const STATES_MAX: usize = 20_000;
 const NODE_STATES_MAX: usize = 2_000;
@@ -33,7 +33,8 @@ pub(super) struct Machine {
 
 pub(super) fn machine(system: &dyn Explain, path: &Path, lane: usize) -> Result<Machine, HttpError> {
     let nodes = system.snapshot(&path.states[0]).nodes;
-    let lanes = system.report_internals().declarations.map(crate::system::Declarations::lanes).unwrap_or_default();
+    let lanes =
+        system.report_internals().declarations.map(quorate_core::system::Declarations::lanes).unwrap_or_default();
     let node = lanes.get(lane).map_or(Some(lane), |lane| nodes.iter().position(|node| node.name == lane.name));
     let node = node.ok_or_else(|| HttpError::bad("the state of a program is unknown"))?;
     let name = &nodes.get(node).ok_or_else(|| HttpError::bad(format!("there are only {} nodes", nodes.len())))?.name;

@@ -45,15 +45,15 @@ use std::net::{TcpListener, TcpStream};
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::{io, thread};
 
-pub use crate::compat::explorer::*;
-use crate::memory::Ceiling;
-use crate::report::viewer::served;
-use crate::run::Runner;
 pub(crate) use contents::Offered;
 use guard::Guard;
 use http::{Connection, POLL};
+use quorate_core::memory::Ceiling;
 use routes::{Revision, Router};
 use semaphore::Semaphore;
+
+use crate::report::viewer::served;
+use crate::run::Runner;
 
 /// Open connections, each with a thread. Further ones wait in the listener's queue.
 const CONNECTIONS_MAX: usize = 128;

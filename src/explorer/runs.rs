@@ -3,22 +3,22 @@
 use std::sync::{Arc, OnceLock};
 
 use parking_lot::Mutex;
+use quorate_core::cluster::{Entry, Instance, find_entry};
+use quorate_core::engine::{Ending, Path};
+use quorate_core::memory::{Meter, Resident};
+use quorate_core::model::Environment;
+use quorate_core::settle::Start;
+use quorate_core::system::{Explain, PropertyKind, ShowsIn, Successors, Word};
+use quorate_core::trace::{
+    Astray, Bounds, Code, Labels, NO_RETURN_STATES_MAX, NoReturn, Trace, analysed_within, contrast_within,
+    instance_of_code, retake, settled, start_difference, with_sequel,
+};
 use serde::Serialize;
 
 use super::library::{IncidentCard, declared_environment};
 use super::response::HttpError;
-use crate::cluster::{Entry, Instance, find_entry};
-use crate::engine::{Ending, Path};
-use crate::memory::{Meter, Resident};
-use crate::model::Environment;
 use crate::report::numbers::bytes;
 use crate::report::viewer::{Explanation, RunView, Sources};
-use crate::settle::Start;
-use crate::system::{Explain, PropertyKind, ShowsIn, Successors, Word};
-use crate::trace::{
-    Astray, Bounds, Code, Labels, NO_RETURN_STATES_MAX, NoReturn, Trace, analysed_within, contrast_within,
-    instance_of_code, retake, settled, start_difference, with_sequel,
-};
 
 const RUNS_KEPT: usize = 64;
 /// Systems are cached because they memoise their handlers.

@@ -7,6 +7,16 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
 use parking_lot::Mutex;
+use quorate_core::auto;
+use quorate_core::cluster::{Entry, Instance};
+use quorate_core::engine::{
+    Activity, Ended, Limits, Method, Paths, Progress, Settings, Statistics, StopReason, StopWhen, Verdict,
+};
+use quorate_core::exit::Exit;
+use quorate_core::model::Reductions;
+use quorate_core::settle::{Start, Verdicts, answer};
+use quorate_core::system::{FairClass, FairnessOverride, Level, PropertyCard, PropertySet};
+use quorate_core::trace::Trace;
 use serde::{Deserialize, Serialize};
 
 use super::answers::{Answer, Asked};
@@ -16,23 +26,12 @@ use super::response::HttpError;
 use super::runs::Runs;
 use crate::account::growth::{GrowthAccount, standing};
 use crate::account::{ReportedCaveat, Tone, caveats, missed_witnesses, onward_caveats};
-use crate::auto;
 use crate::caveats::Kind;
-use crate::cluster::{Entry, Instance};
-use crate::engine::{
-    Activity, Ended, Limits, Method, Paths, Progress, Settings, Statistics, StopReason, StopWhen, Verdict,
-};
-use crate::exit::Exit;
-use crate::model::Reductions;
 use crate::project::SelectedProperties;
-use crate::run::Division;
 use crate::run::growth::{Origin, STEPS_DEFAULT, grow_outward};
-use crate::run::{CheckConclusion, Claims, Job, RunLimits, Runner, WORK_DEFAULT, by_importance};
-use crate::settle::{Start, Verdicts, answer};
+use crate::run::{CheckConclusion, Claims, Division, Job, RunLimits, Runner, WORK_DEFAULT, by_importance};
 use crate::spec::{CheckRequest, Expected, Resolved};
-use crate::system::{FairClass, FairnessOverride, Level, PropertyCard, PropertySet};
 use crate::text::numbers::counted;
-use crate::trace::Trace;
 
 const NOT_BEGUN: &str = "incomplete: stopped before it began";
 const RUNNING_MAX: usize = 2;

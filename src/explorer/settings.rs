@@ -2,18 +2,18 @@
 
 use std::collections::BTreeMap;
 
+use quorate_core::cluster::Instance;
+use quorate_core::model::{Budget, Domain, FAULTS, FaultOptions, Parameter};
+use quorate_core::system::{Action, Explain, Word};
+use quorate_core::trace::{Code, Labels, Written};
 use serde::{Deserialize, Serialize};
 use serde_json::{Value as Json, json};
 
 use super::comparison::same_steps;
 use super::response::HttpError;
 use super::runs::{Run, Runs};
-use crate::cluster::Instance;
-use crate::model::{Budget, Domain, FAULTS, FaultOptions, Parameter};
 use crate::report::viewer::options;
 use crate::spec::{CheckRequest, Resolved};
-use crate::system::{Action, Explain, Word};
-use crate::trace::{Code, Labels, Written};
 
 /// The fields of the settings form.
 pub(super) fn settings(runs: &Runs<'_>, run: &Run) -> Result<Json, HttpError> {

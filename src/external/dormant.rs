@@ -8,8 +8,7 @@ use std::hash::Hash;
 
 use indexmap::IndexMap;
 use parking_lot::RwLock;
-
-use crate::dynamic::{Event, Outcome, Term};
+use quorate_core::dynamic::{Event, Outcome, Term};
 
 /// Random walks find new values without end, so a table starts again at this size.
 const ENTRIES_MAX: usize = 1 << 16;

@@ -2,14 +2,14 @@
 
 use std::collections::BTreeMap;
 
+use quorate_core::cluster::Instance;
+use quorate_core::dynamic::Term;
+use quorate_core::system::Lines;
 use serde_json::json;
 
 use super::Model;
 use super::pool::{CallError, VERSION};
 use super::wire::unreached_code;
-use crate::cluster::Instance;
-use crate::dynamic::Term;
-use crate::system::Lines;
 
 impl Model {
     /// The source files that it has reported so far, by their path from its folder.

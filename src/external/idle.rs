@@ -9,10 +9,10 @@ use std::sync::atomic::{AtomicU64, AtomicUsize, Ordering};
 use std::time::{Duration, Instant};
 
 use parking_lot::{Condvar, Mutex};
+use quorate_core::{cancel, memory};
 
 use super::launch::Launcher;
 use super::process::Process;
-use crate::{cancel, memory};
 
 /// Processes may take this fraction of the limit on memory. The rest is for states.
 const MEMORY_DIVISOR: u64 = 2;

@@ -45,6 +45,8 @@ use std::sync::Arc;
 use std::sync::atomic::AtomicBool;
 use std::time::Duration;
 
+use quorate_core::cluster::DynamicEntry;
+
 #[cfg(feature = "cli")]
 pub(crate) use self::launch::LIBRARY;
 use self::launch::Launcher;
@@ -53,7 +55,6 @@ use self::process::Limits;
 pub(crate) use self::programs_entry::ProgramsEntry;
 pub use self::stores::register_stores;
 use self::wire::Program;
-use crate::cluster::DynamicEntry;
 
 /// Long enough for a busy machine. The Python library notices an endless loop much earlier, by its CPU time.
 const TIMEOUT: Duration = Duration::from_secs(30);

@@ -3,6 +3,8 @@
 use std::sync::Arc;
 use std::time::Instant;
 
+use quorate_core::dynamic::Term;
+use quorate_core::model::Refusal;
 use serde_json::Value as Json;
 
 use super::activity::RunningCall;
@@ -10,8 +12,6 @@ use super::idle::Processes;
 use super::launch::Launcher;
 use super::process::{Failure, Process};
 use super::stores;
-use crate::dynamic::Term;
-use crate::model::Refusal;
 use crate::text::visible::visible;
 
 /// The version of the protocol of JSON lines.

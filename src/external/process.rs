@@ -6,8 +6,9 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant};
 
+use quorate_core::memory;
+
 use super::relay::Relay;
-use crate::memory;
 
 /// The longest answer. States of this size would exhaust the memory long before a search ends.
 const LINE_BYTES_MAX: usize = 4 << 20;
@@ -200,7 +201,7 @@ impl Process {
         let limits = &self.limits;
         let waited = self.sent.elapsed();
         if waited > CANCELLED_AFTER {
-            crate::cancel::point();
+            quorate_core::cancel::point();
         }
         let is_stuck = self.is_loading && waited > LOAD_TIME_MIN;
         match self.memory.exceeded_limit(limits.memory_bytes) {

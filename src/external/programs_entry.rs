@@ -1,8 +1,8 @@
 //! The checks of programs in a spec, in a catalogue.
 
-use crate::cluster::{AssumptionCard, DynamicEntry, Entry, Instance, Roles};
-use crate::model::{DeviationCard, Environment, NetworkKind, Parameter, ProtocolInfo, Reductions};
-use crate::system::{Explain, ObservableCard, PropertyCard};
+use quorate_core::cluster::{AssumptionCard, DynamicEntry, Entry, Instance, Roles};
+use quorate_core::model::{DeviationCard, Environment, NetworkKind, Parameter, ProtocolInfo, Reductions};
+use quorate_core::system::{Explain, ObservableCard, PropertyCard};
 
 /// The path of their spec is no alias of it, since that word selects the checks.
 pub(crate) struct ProgramsEntry {

@@ -4,11 +4,10 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::ops::RangeBounds;
 
 use parking_lot::Mutex;
+use quorate_core::dynamic::{Effect, Term};
 use quorate_core::nearest::nearest;
+use quorate_core::system::caveats::{Caveat, Kind};
 use serde_json::Value as Json;
-
-use crate::dynamic::{Effect, Term};
-use crate::system::caveats::{Caveat, Kind};
 
 /// The keys of `model` whose absence changes verdicts.
 const KEYS: &str =

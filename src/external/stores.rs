@@ -4,8 +4,9 @@
 
 use std::sync::OnceLock;
 
+use quorate_core::dynamic::{StoreSteps, Term};
+
 use super::process::{Failure, Process};
-use crate::dynamic::{StoreSteps, Term};
 
 const NO_STORES: &str = "this program has no stores; use the program `quorate`, or call \
     `quorate::external::register_stores(quorate_stores::python::answer)` first";

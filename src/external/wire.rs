@@ -7,6 +7,13 @@ use std::time::Duration;
 
 use indexmap::IndexMap;
 use parking_lot::{Mutex, MutexGuard};
+use quorate_core::dynamic::{
+    Description, DynamicProtocol, Effect, Event, Forgotten, Handlers, InFlight, Judgement, Outcome, Setting,
+    StoreSteps, Term,
+};
+use quorate_core::model::{Edition, NetworkKind, ParamValue};
+use quorate_core::system::caveats::{DeclaredCaveat, DeclaredKind};
+use quorate_core::system::{Caption, Caveat, Diagram, Excerpt, Grounds, Lines, Rejections, ShownNode, Value};
 use serde::de::DeserializeOwned;
 use serde_json::{Map, Value as Json, json};
 use sha2::{Digest, Sha256};
@@ -17,14 +24,7 @@ use super::launch::Launcher;
 use super::pool::{CallError, Pool, VERSION, excerpt};
 use super::slips::Slips;
 use super::stores;
-use crate::dynamic::{
-    Description, DynamicProtocol, Effect, Event, Forgotten, Handlers, InFlight, Judgement, Outcome, Setting,
-    StoreSteps, Term,
-};
-use crate::model::{Edition, NetworkKind, ParamValue};
 use crate::program::printing;
-use crate::system::caveats::{DeclaredCaveat, DeclaredKind};
-use crate::system::{Caption, Caveat, Diagram, Excerpt, Grounds, Lines, Rejections, ShownNode, Value};
 use crate::text::visible::visible;
 
 /// A table has a cell for each probe in a model's code.

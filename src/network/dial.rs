@@ -6,12 +6,12 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant};
 
+use quorate_core::engine::build;
 use serde::{Deserialize, Serialize};
 use socket2::{SockRef, TcpKeepalive};
 
 use super::handshake::{Secret, Side, read_array};
 use super::mesh::{Mesh, name};
-use crate::engine::build;
 
 /// The time for one attempt to connect, and for each answer in a handshake.
 const PATIENCE: Duration = Duration::from_secs(10);

@@ -2,7 +2,7 @@
 
 use std::net::Ipv6Addr;
 
-use crate::engine::PROCESSES_MAX;
+use quorate_core::engine::PROCESSES_MAX;
 
 /// The port of a worker, unless another is given.
 pub(crate) const PORT: u16 = 7411;

@@ -12,15 +12,14 @@ use std::thread::Thread;
 use std::time::{Duration, Instant};
 
 use parking_lot::{Condvar, Mutex, MutexGuard};
+use quorate_core::engine::{Channel, Link, LinkEnd, LinkEndCause};
+use quorate_core::running;
 use timely_bytes::arc::Bytes;
 use timely_communication::allocator::ProcessBuilder;
 use timely_communication::allocator::zero_copy::bytes_slab::BytesRefill;
 use timely_communication::allocator::zero_copy::initialize::initialize_networking_from_sockets;
 use timely_communication::allocator::zero_copy::stream::Stream;
 use timely_communication::{Allocator, Bytesable, Hooks};
-
-use crate::engine::{Channel, Link, LinkEnd, LinkEndCause};
-use crate::running;
 
 /// The tag of a process's last message: a [`LinkEnd`] in JSON. Channels have the lower tags.
 const FAREWELL: u8 = Channel::COUNT as u8;

@@ -4,8 +4,8 @@
 //! recovery for it. `check 3pc --partitions 1` holds, because its detector never suspects a live node. That assumption
 //! hides what a partition does to `agreement`.
 
-use crate::cluster::Instance;
-use crate::model::{Environment, FAULTS};
+use quorate_core::cluster::Instance;
+use quorate_core::model::{Environment, FAULTS};
 
 /// A role that crashes only if the command line names it.
 #[doc(hidden)]

@@ -14,7 +14,10 @@ use std::ffi::OsStr;
 use std::path::Path;
 use std::sync::OnceLock;
 
+use quorate_core::cluster::{Entry, Instance, accepted_names, find_entry};
+use quorate_core::model::Protocol;
 use quorate_core::nearest::named;
+use quorate_core::sort::Arrange;
 
 pub use self::defaults::{AssumedAway, Spared};
 pub use self::launch::Linked;
@@ -26,9 +29,6 @@ pub(crate) use self::launch::{
 pub(crate) use self::launch::{Naming, Supervisor};
 pub(crate) use self::origin::CodeOrigin;
 pub use self::questions::{Chapter, Famous, Question, Story, Topic};
-use crate::cluster::{Entry, Instance, accepted_names, find_entry};
-use crate::model::Protocol;
-use crate::sort::Arrange;
 #[cfg(feature = "commands")]
 use crate::subcommand::Subcommand;
 use crate::text::shell::shell_word;

@@ -1,6 +1,7 @@
 //! Textbook questions about the protocols of a program, and the names that textbooks use.
 
-use crate::engine::Verdict;
+use quorate_core::engine::Verdict;
+
 use crate::text::shell::shell_word;
 
 /// The protocols of one subject, such as consensus.

@@ -19,12 +19,12 @@ use std::sync::atomic::{AtomicBool, AtomicI32, AtomicU64, Ordering};
 use std::time::{Duration, Instant};
 
 use parking_lot::Mutex;
+use quorate_core::exit::Exit;
+use quorate_core::memory::Ceiling;
+use quorate_core::running::{self, Call, Handler, Listener};
 use rustix::process::{Pid, Signal, kill_process};
 
 use super::launch::Launch;
-use crate::exit::Exit;
-use crate::memory::Ceiling;
-use crate::running::{self, Call, Handler, Listener};
 
 const UNFINISHED: &str = "unfinished";
 const CALLS: &str = "calls";

@@ -3,9 +3,10 @@
 use std::io;
 use std::path::PathBuf;
 
-use crate::exit::Exit;
+use quorate_core::exit::Exit;
+use quorate_core::trace::TraceError;
+
 use crate::spec::Mistakes;
-use crate::trace::TraceError;
 
 /// An error that ends a run before it has results.
 #[derive(Debug, thiserror::Error)]

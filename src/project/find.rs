@@ -3,12 +3,13 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Component, Path, PathBuf};
 
+use quorate_core::sort::Arrange;
+
 use super::error::Error;
 use super::trust::{SAFE_ROOTS, is_same_file};
 use super::workspace::Workspace;
 use super::{left_out, models};
 use crate::program;
-use crate::sort::Arrange;
 use crate::spec::{self, CheckRequest, ParsedSpec, ProjectFile, Source, named, nearest};
 use crate::text::visible::visible;
 
@@ -185,7 +186,10 @@ pub(crate) fn shipped_checks(workspace: Workspace<'_>, protocol: &str) -> Vec<Ch
 /// The checks of some protocols that `--name` can select: those of the project, and the built-in ones. An invalid spec is
 /// left out, because a search must not hide the names that are needed to fix it.
 #[cfg(feature = "commands")]
-pub(crate) fn searchable_checks(workspace: Workspace<'_>, entries: &[&dyn crate::cluster::Entry]) -> Vec<CheckRequest> {
+pub(crate) fn searchable_checks(
+    workspace: Workspace<'_>,
+    entries: &[&dyn quorate_core::cluster::Entry],
+) -> Vec<CheckRequest> {
     let names = BTreeSet::from_iter(entries.iter().map(|entry| entry.card().name));
     let mut files = all_specs(workspace).ok().filter(|own| !are_shipped(own)).unwrap_or_default();
     files.extend(shipped().into_iter().filter(|file| names.contains(stem(file).as_str())));

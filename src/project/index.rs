@@ -3,13 +3,13 @@
 //! "raft vote twice" finds the deviation `vote-many`, and its command `quorate check raft --deviation vote-many`. A deviation
 //! is also found by the words of the checks that reveal it, and a question by the options of its check.
 
+use quorate_core::cluster::Entry;
+use quorate_core::model::{Clocks, Domain, FAULTS, ParamValue, Parameter};
+use quorate_core::system::{PropertyCard, ShowsIn};
 use serde::Serialize;
 
-use crate::cluster::Entry;
-use crate::model::{Clocks, Domain, FAULTS, ParamValue, Parameter};
 use crate::program;
 use crate::spec::{CheckRequest, Size};
-use crate::system::{PropertyCard, ShowsIn};
 use crate::text::ranking::{Document, Hit, Ranking, best_first, first_sentence, words};
 use crate::text::shell::command_line;
 

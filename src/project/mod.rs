@@ -33,5 +33,3 @@ pub use select::Selection;
 pub(crate) use select::{CheckPlan, Purpose};
 pub(crate) use spared::CrashRoles;
 pub use workspace::Workspace;
-
-pub use crate::compat::project::*;

@@ -6,10 +6,10 @@
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
+use quorate_core::cluster::Entry;
 use toml_edit::{DocumentMut, Item, TableLike};
 
 use super::workspace::Workspace;
-use crate::cluster::Entry;
 use crate::program::{self, LIBRARY_PREFIX, Launch};
 use crate::spec::Programs;
 use crate::text::file_kind::{is_python, is_rust};

@@ -5,19 +5,19 @@
 
 use std::collections::BTreeSet;
 
+use quorate_core::cluster::{Entry, Instance, find_entry};
+use quorate_core::model::{
+    Choosing, Clocks, Crashes, Defaults, Delay, Environment, FAULTS, Fault, FaultOptions, FaultSetting, Partitions,
+    Time, Timing, WithinSteps,
+};
+use quorate_core::system::FairClass;
 use toml_edit::{Array, InlineTable, Key, Value};
 
 use super::budget_words;
 use super::error::Error;
 use super::spared::{CrashRoles, as_on_command_line};
 use super::workspace::Workspace;
-use crate::cluster::{Entry, Instance, find_entry};
-use crate::model::{
-    Choosing, Clocks, Crashes, Defaults, Delay, Environment, FAULTS, Fault, FaultOptions, FaultSetting, Partitions,
-    Time, Timing, WithinSteps,
-};
 use crate::spec::{self, CheckRequest, GivenTime, Source, TimeTable};
-use crate::system::FairClass;
 use crate::text::shell::command_line;
 
 /// The options that choose an instance of a protocol without a spec.

@@ -3,15 +3,15 @@
 use std::collections::BTreeMap;
 use std::path::Path;
 
+use quorate_core::cluster::{AnyCluster, AssumptionCard, Entry, EntryInternals, HANDLERS_BEHAVE, Instance, Roles};
+use quorate_core::model::{DeviationCard, LogInvariant, NetworkKind, Parameter, ProtocolInfo, Reductions};
+use quorate_core::system::{Explain, ObservableCard, PropertyCard};
 use serde::{Deserialize, Serialize};
 
 use super::error::Error;
 use super::workspace::Workspace;
-use crate::cluster::{AnyCluster, AssumptionCard, Entry, EntryInternals, HANDLERS_BEHAVE, Instance, Roles};
-use crate::model::{DeviationCard, LogInvariant, NetworkKind, Parameter, ProtocolInfo, Reductions};
 use crate::program;
 use crate::spec::{CheckRequest, named, suggestion};
-use crate::system::{Explain, ObservableCard, PropertyCard};
 
 /// Says so if a deviation is declared to break a property that its protocol does not have.
 pub(crate) fn unknown_target(entry: &dyn Entry) -> Option<String> {

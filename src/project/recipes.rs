@@ -6,14 +6,15 @@
 
 use std::path::PathBuf;
 
+use quorate_core::cluster::Entry;
+use quorate_core::model::{DeviationCard, Environment};
+use quorate_core::sort::Arrange;
+
 use super::error::Error;
 use super::find;
 use super::options::ModelOptions;
 use super::workspace::Workspace;
-use crate::cluster::Entry;
-use crate::model::{DeviationCard, Environment};
 use crate::program;
-use crate::sort::Arrange;
 use crate::spec::{CheckRequest, Size, named};
 
 /// The checks of one protocol, from which recipes are taken.

@@ -3,6 +3,11 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 
+use quorate_core::cluster::Entry;
+use quorate_core::engine::Method;
+use quorate_core::logs::Scenario;
+use quorate_core::model::Reductions;
+
 use super::error::Error;
 use super::find::{self, Located, Root};
 use super::options::ModelOptions;
@@ -11,10 +16,6 @@ use super::properties::{Protocols, unknown_target};
 use super::recipes;
 use super::workspace::Workspace;
 use crate::caveats::Levels;
-use crate::cluster::Entry;
-use crate::engine::Method;
-use crate::logs::Scenario;
-use crate::model::Reductions;
 use crate::program;
 use crate::spec::{CheckRequest, ParsedSpec, Profile, Settings, Size, nearest};
 use crate::text::shell::shell_word;

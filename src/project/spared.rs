@@ -10,7 +10,8 @@
 //!
 //! If every role is spared, `--crashes 1` can only mean those roles. They crash, and the report has a note.
 
-use crate::cluster::Entry;
+use quorate_core::cluster::Entry;
+
 use crate::program;
 use crate::spec::CheckRequest;
 

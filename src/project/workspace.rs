@@ -2,11 +2,12 @@
 
 use std::path::{Path, PathBuf};
 
+use quorate_core::cluster::{Entry, accepted_names};
+
 use super::error::Error;
 use super::text::Text;
 use super::trust::Trust;
 use super::{files, left_out};
-use crate::cluster::{Entry, accepted_names};
 use crate::program::{is_target_file, model_file, protocol_named};
 use crate::spec::{named, suggestion};
 use crate::text::file_kind::is_python;

@@ -1,13 +1,13 @@
 //! The assumptions and limits behind the verdicts of a search.
 
+use quorate_core::engine::{Ended, Method, StopReason, Verdict};
+use quorate_core::model::Reductions;
+use quorate_core::system::{ActionKind, Observation};
+use quorate_core::trace;
 use serde::Serialize;
 
 use crate::account::{STALE_MESSAGES, SYMMETRY};
-use crate::engine::{Ended, Method, StopReason, Verdict};
-use crate::model::Reductions;
 use crate::run::{CheckOutcome, CheckResult};
-use crate::system::{ActionKind, Observation};
-use crate::trace;
 
 /// The record of one check.
 #[derive(Serialize)]

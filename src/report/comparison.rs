@@ -1,9 +1,10 @@
 //! What two traces have in common, step by step.
 
+use quorate_core::cluster::Entry;
+use quorate_core::subsequence::common;
+use quorate_core::trace::{Labels, Trace, setting};
+
 use super::style::{BAD, FAINT, GOOD, paint};
-use crate::cluster::Entry;
-use crate::subsequence::common;
-use crate::trace::{Labels, Trace, setting};
 
 /// The steps of both, aligned by what they have in common: `-` only in the first, `+` only in the second.
 pub fn comparison(before: &Trace, after: &Trace) -> String {

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use crate::cluster::Entry;
+use quorate_core::cluster::Entry;
 
 /// The family of models in files, and of protocols at the root of their crate.
 const OTHER: &str = "other";

@@ -1,12 +1,12 @@
 //! The cells of a sweep as a table: the last axis across, the others down.
 
 use indexmap::IndexMap;
+use quorate_core::engine::Verdict;
+use quorate_core::exit::Exit;
 
 use super::numbers::counted;
 use super::style::{BAD, DOUBTFUL, FAINT, GOOD, STRONG, paint};
 use super::text::visible::{cut, padded, visible, width as width_of};
-use crate::engine::Verdict;
-use crate::exit::Exit;
 use crate::run::{CheckConclusion, CheckOutcome, CheckResult};
 use crate::spec::{Axis, Cell};
 

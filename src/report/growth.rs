@@ -17,6 +17,7 @@
 use std::fmt::Write;
 
 use indexmap::IndexMap;
+use quorate_core::cluster::Entry;
 use serde_json::json;
 use toml_edit::{InlineTable, Value};
 
@@ -27,7 +28,6 @@ use super::terminal::closing::result_line;
 use super::terminal::detail::Layout;
 use super::terminal::single::title;
 use crate::account::growth::{GrownInstance, GrowthAccount, PropertyExtent};
-use crate::cluster::Entry;
 use crate::text::document;
 use crate::text::numbers::counted;
 use crate::text::style::{BAD, DOUBTFUL, FAINT, GOOD, STRONG, paint};

@@ -2,13 +2,13 @@
 
 use std::fmt::Write;
 
+use quorate_core::logs::Verdict;
+use quorate_core::logs::history::{Call, Doubt, History, Outcome, Unexplained};
 use serde_json::{Value as Json, json};
 
 use super::logs::{painted, reason, shown};
 use super::numbers::{count, counted};
 use super::visible;
-use crate::logs::Verdict;
-use crate::logs::history::{Call, Doubt, History, Outcome, Unexplained};
 
 /// Whether the history in `file` is linearizable.
 pub fn checked(outcome: &Outcome, history: &History, file: &str) -> String {

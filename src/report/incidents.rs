@@ -1,6 +1,8 @@
 //! The list of incidents, and the report of one: its link, the counterexample of the bug, the verdict of the fix, and
 //! where the model differs from the report.
 
+use quorate_core::engine::Verdict;
+use quorate_core::exit::Exit;
 use serde::Serialize;
 use serde_json::json;
 
@@ -11,11 +13,8 @@ use super::terminal::table::status_word;
 use super::text::visible::visible;
 use super::text::wrap::wrapped;
 use crate::account::RunResult;
-use crate::engine::Verdict;
-use crate::exit::Exit;
 use crate::run::{CheckOutcome, CheckResult};
-use crate::spec::ParsedSpec;
-use crate::spec::{CheckRequest, Expected, Incident};
+use crate::spec::{CheckRequest, Expected, Incident, ParsedSpec};
 
 /// An incident with its name and protocol.
 #[derive(Serialize)]

@@ -1,12 +1,13 @@
 //! What a new user sees first: one real bug with its run, and the next commands.
 
+use quorate_core::cluster::Entry;
+use quorate_core::trace::{Labels, Trace, outline_labelled};
+
 use super::incidents::Summary;
 use super::style::{BAD, FAINT, STRONG, paint};
-use crate::cluster::Entry;
 use crate::program;
 use crate::text::visible::{visible, width as width_of};
 use crate::text::wrap::wrapped_within;
-use crate::trace::{Labels, Trace, outline_labelled};
 
 /// An incident with the counterexample of its bug, and three commands to try.
 pub(crate) fn invitation(summary: &Summary, trace: &Trace, catalogue: &[&dyn Entry], width: usize) -> String {

@@ -2,13 +2,13 @@
 
 use std::fmt::Write;
 
+use quorate_core::logs::{Breach, Comparison, Log, Mismatch, Outcome, Place, Verdict};
+use quorate_core::system::Value;
 use serde_json::{Value as Json, json};
 
 use super::numbers::{count, counted};
 use super::style::{BAD, DOUBTFUL, GOOD, paint};
 use super::{cut, padded, visible, width};
-use crate::logs::{Breach, Comparison, Log, Mismatch, Outcome, Place, Verdict};
-use crate::system::Value;
 
 /// Longer lines and values are cut. The JSON report has the values in full.
 const COLUMNS_MAX: usize = 500;

@@ -91,7 +91,6 @@ pub(crate) use {
     terminal::summary::{larger_note, summary},
 };
 
-pub use crate::compat::report::root::*;
 use crate::text;
 pub use crate::text::shell::command_line;
 pub use crate::text::visible::{cut, padded, visible, width};

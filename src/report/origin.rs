@@ -1,9 +1,9 @@
 //! How reports say where the checked code comes from: `code: the crate mine in ./`.
 
+use quorate_core::cluster::{Entry, find_entry};
 use serde_json::Value as Json;
 
 use super::style::{FAINT, paint};
-use crate::cluster::{Entry, find_entry};
 use crate::program::{self, CodeOrigin};
 use crate::text::visible::visible;
 

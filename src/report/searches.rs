@@ -1,7 +1,8 @@
 //! Which search decided a property, and how far each search has come.
 
-use crate::cluster::HANDLERS_BEHAVE;
-use crate::engine::{Ended, Method, SearchRun, Statistics, StopReason, Verdict};
+use quorate_core::cluster::HANDLERS_BEHAVE;
+use quorate_core::engine::{Ended, Method, SearchRun, Statistics, StopReason, Verdict};
+
 use crate::report::numbers::{bytes, count, counted, elapsed};
 use crate::run::CheckOutcome;
 use crate::text::wrap::hanging;

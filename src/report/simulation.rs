@@ -5,6 +5,12 @@
 //! member is removed or changes its meaning.
 
 use indexmap::IndexMap;
+use quorate_core::cluster::{Entry, HANDLERS_BEHAVE, Instance, find_entry};
+use quorate_core::exit::Exit;
+use quorate_core::simulate::{Bound, Covered, Estimate, Freshness, Simulation, Stopped, WalkSettings};
+use quorate_core::system::caveats::{Caveat, Kind, Subject};
+use quorate_core::system::{ActionKind, PropertyCard, PropertyKind, ShowsIn};
+use quorate_core::trace::{Labels, Trace, story_labelled};
 use serde::Serialize;
 
 use super::numbers::{count, counted};
@@ -17,17 +23,10 @@ use super::terminal::single::title;
 use super::text::document::text;
 use super::verdicts::kind_width;
 use crate::account::{Headline, ReportedCaveat, UnsupportedRow, WalkAccount, setting_of_instance};
-use crate::cluster::{Entry, HANDLERS_BEHAVE, Instance, find_entry};
-pub use crate::compat::report::simulation_reports::*;
-use crate::exit::Exit;
 use crate::program;
 use crate::program::CodeOrigin;
 use crate::run::{NotWalked, WalkFinding, WalkResult, Walked};
-use crate::simulate::{Bound, Covered, Estimate, Freshness, Simulation, Stopped, WalkSettings};
-use crate::system::caveats::{Caveat, Kind, Subject};
-use crate::system::{ActionKind, PropertyCard, PropertyKind, ShowsIn};
 use crate::text::wrap::hanging;
-use crate::trace::{Labels, Trace, story_labelled};
 
 /// The value of the member `format` of a report.
 pub const FORMAT: &str = "quorate-simulation";

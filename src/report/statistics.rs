@@ -1,15 +1,14 @@
 //! The numbers of every search.
 
 use indexmap::IndexMap;
+use quorate_core::engine::{Effort, SearchRun};
+use quorate_core::system::{ActionKind, Census};
 use serde::Serialize;
 
 use super::json::Numbers;
 use super::numbers::{bytes, count, elapsed};
 use super::style::{FAINT, STRONG, paint};
-pub use crate::compat::report::statistics_reports::*;
-use crate::engine::{Effort, SearchRun};
 use crate::run::{CheckOutcome, CheckResult};
-use crate::system::{ActionKind, Census};
 
 /// The length of the bar of the widest level.
 const BARS_MAX: u64 = 40;

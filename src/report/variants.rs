@@ -1,14 +1,13 @@
 //! The verdicts that each deviation changes.
 
+use quorate_core::engine::Verdict;
+use quorate_core::exit::Exit;
 use serde::Serialize;
 
 use super::numbers::counted;
 use super::style::{BAD, DOUBTFUL, FAINT, GOOD, NAME, paint};
 use super::text::visible::visible;
 use super::text::wrap::wrapped;
-pub use crate::compat::report::variant_reports::*;
-use crate::engine::Verdict;
-use crate::exit::Exit;
 use crate::program::CodeOrigin;
 use crate::run::CheckOutcome;
 pub use crate::run::variants::Caught;

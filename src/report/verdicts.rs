@@ -1,10 +1,11 @@
 //! The verdicts of a check in a few words.
 
-use crate::cluster::HANDLERS_BEHAVE;
-use crate::engine::Verdict;
+use quorate_core::cluster::HANDLERS_BEHAVE;
+use quorate_core::engine::Verdict;
+use quorate_core::system::PropertyCard;
+
 use crate::run::CheckResult;
 use crate::spec::{CheckRequest, Expected};
-use crate::system::PropertyCard;
 
 /// The violated properties by name, and the number of each other verdict.
 #[derive(Default)]

@@ -70,7 +70,3 @@ pub(crate) use trial::{
     CodeOf, Division, InstanceCode, Key, Ledger, Purpose, RunLimits, Trial, WORK_DEFAULT, WORK_UNIT, digest_of,
     load_key,
 };
-
-pub use crate::compat::results::{Checked, Conclusion, Outcome, Simulated};
-pub use crate::compat::run::*;
-pub use crate::compat::warning::Warning;

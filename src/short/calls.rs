@@ -9,11 +9,11 @@
 use std::hash::{DefaultHasher, Hash, Hasher};
 use std::sync::Arc;
 
+use quorate_core::running::{attempt, quietly};
+use quorate_core::system::Value;
 use serde::Serialize;
 
 use super::seen::Seen;
-use crate::running::{attempt, quietly};
-use crate::system::Value;
 
 /// What a condition takes from two nodes, as a tuple for each. The results may borrow, so they cannot be stored.
 #[doc(hidden)]

@@ -4,10 +4,10 @@ use std::borrow::Borrow;
 use std::ops::{Deref, RangeInclusive};
 use std::time::Duration;
 
+use quorate_core::model::{CallFact, ChoiceKey, Commands, Datum};
 use stateright::actor::{Command, Id, Out, model_timeout};
 
 use super::with_calls::FromCall;
-use crate::model::{CallFact, ChoiceKey, Commands, Datum};
 
 /// The roles of a protocol. [`protocol!`](crate::protocol) implements it.
 #[doc(hidden)]

@@ -5,7 +5,7 @@
 
 use std::marker::PhantomData;
 
-use crate::model::{CountDown, Countdown};
+use quorate_core::model::{CountDown, Countdown};
 
 /// A field with the type `T`.
 #[doc(hidden)]

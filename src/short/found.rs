@@ -1,11 +1,11 @@
 //! The evidence of a `bool` condition: the values that it reads.
 
+use quorate_core::model::{Datum, Operations};
+use quorate_core::system::{Evidence, Value};
 use serde::Serialize;
 use stateright::actor::{Envelope, Id};
 
 use super::seen::{Change, Seen};
-use crate::model::{Datum, Operations};
-use crate::system::{Evidence, Value};
 
 /// A longer value is cut. The trace has all of it.
 const CHARS_MAX: usize = 240;

@@ -3,10 +3,10 @@
 use std::borrow::Cow;
 use std::sync::Arc;
 
+use quorate_core::model::{Cause, Node, Step};
 use stateright::actor::{Actor, Id, Out};
 
 use super::context::{Context, Input, Roles};
-use crate::model::{Cause, Node, Step};
 
 /// The actor of a protocol whose roles are declared with fields. The id of a node decides its role.
 #[derive(Clone, Debug)]

@@ -172,9 +172,10 @@ pub use setup::{NoChoice, NoTimer};
 pub mod prelude {
     pub use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
+    pub use quorate_core::model::{Ids, Sequential};
+    pub use quorate_core::system::{Evidence, Fairness, Level};
+
     pub use crate::Id;
-    pub use crate::model::{Ids, Sequential};
-    pub use crate::system::{Evidence, Fairness, Level};
 }
 
 /// What the generated code uses.

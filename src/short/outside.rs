@@ -7,9 +7,8 @@
 use std::fmt::Debug;
 use std::hash::Hash;
 
+use quorate_core::model::ParamType;
 use serde::Serialize;
-
-use crate::model::ParamType;
 
 /// The traits of a value in a state.
 #[doc(hidden)]

@@ -3,7 +3,7 @@
 //! The macro calls the method on `&&&Permuting(value)`. The compiler removes one reference after the other, and takes
 //! the first trait that applies. If a clone keeps an id that should change, the searches refute the symmetry.
 
-use crate::model::{Permute, Rename, Renaming};
+use quorate_core::model::{Permute, Rename, Renaming};
 
 #[doc(hidden)]
 pub struct Permuting<'a, T>(pub &'a T);

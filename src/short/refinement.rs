@@ -3,8 +3,8 @@
 use std::fmt::Debug;
 use std::hash::Hash;
 
-use crate::model::{Condition, Node, Property, Protocol, World};
-use crate::system::{Evidence, PropertyCard, PropertyKind};
+use quorate_core::model::{Condition, Node, Property, Protocol, World};
+use quorate_core::system::{Evidence, PropertyCard, PropertyKind};
 
 /// How many of the possible actions a failure lists.
 const SHOWN_MAX: usize = 4;

@@ -2,9 +2,8 @@
 
 use std::ops::Deref;
 
+use quorate_core::system::Evidence;
 use stateright::actor::Id;
-
-use crate::system::Evidence;
 
 /// A node as a condition sees it. It dereferences to the node's fields.
 ///

@@ -2,10 +2,9 @@
 
 use std::sync::LazyLock;
 
+use quorate_core::model::{Rename, Renaming};
 use serde::Serialize;
 use stateright::actor::Id;
-
-use crate::model::{Rename, Renaming};
 
 /// The most nodes that a cluster has.
 const NODES_MAX: usize = 64;

@@ -3,9 +3,8 @@
 //! A protocol has one history, so this one has two parts. With `history BTreeSet<u8>; calls Cell;`, `cx.record(7)` adds
 //! to `facts`, and `cx.invoke(Op::Read)` to `calls`. A condition gets the first as `history`, and the second as `calls`.
 
+use quorate_core::model::{CallFact, Datum, History, Operations, Permute, Rename, Renaming};
 use serde::Serialize;
-
-use crate::model::{CallFact, Datum, History, Operations, Permute, Rename, Renaming};
 
 #[doc(hidden)]
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize)]

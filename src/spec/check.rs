@@ -4,18 +4,18 @@ use std::collections::BTreeMap;
 use std::path::Path;
 
 use indexmap::IndexMap;
+use quorate_core::auto::Searches;
+use quorate_core::engine::{Limits, Method, Settings, StopWhen};
+use quorate_core::logs::Scenario;
+use quorate_core::model::Reductions;
+use quorate_core::settle::Question;
+use quorate_core::system::{
+    Explain, FairClass, Fairness, FairnessOverride, Level, PropertyCard, PropertyKind, PropertySet, ShowsIn,
+};
 use serde::{Deserialize, Serialize};
 
 use super::{Cell, Incident, Inherited, Programs, Resolved, is_like};
-use crate::auto::Searches;
 use crate::caveats::Levels;
-use crate::engine::{Limits, Method, Settings, StopWhen};
-use crate::logs::Scenario;
-use crate::model::Reductions;
-use crate::settle::Question;
-use crate::system::{
-    Explain, FairClass, Fairness, FairnessOverride, Level, PropertyCard, PropertyKind, PropertySet, ShowsIn,
-};
 
 /// A spec: one file of checks, usually for one protocol.
 #[derive(Clone, Debug, PartialEq)]

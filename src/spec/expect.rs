@@ -1,13 +1,13 @@
 //! What a check expects of each property.
 
 use indexmap::IndexMap;
+use quorate_core::cluster::HANDLERS_BEHAVE;
+use quorate_core::engine::Method;
+use quorate_core::system::{ActionKind, PropertyCard, PropertyKind, ShowsIn};
 
 use super::names::Names;
 use super::reader::{Entry, Form, Node, Reader, quoted};
 use super::{Expected, named as meant};
-use crate::cluster::HANDLERS_BEHAVE;
-use crate::engine::Method;
-use crate::system::{ActionKind, PropertyCard, PropertyKind, ShowsIn};
 
 const WILDCARD: &str = "*";
 const BOUND_KEYS: &[&str] = &["at_most_steps", "shape"];

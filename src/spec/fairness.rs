@@ -1,7 +1,8 @@
 //! Reads `fairness`, which overrides the fairness that the properties declare.
 
+use quorate_core::system::{FairClass, FairnessOverride, Level};
+
 use super::reader::{Form, Node, Reader, quoted};
-use crate::system::{FairClass, FairnessOverride, Level};
 
 /// A level for all classes, or a table with a level for some.
 pub(super) fn read(reader: &mut Reader, node: &Node) -> FairnessOverride {

@@ -3,20 +3,19 @@
 use std::ops::Range;
 
 use indexmap::IndexMap;
+use quorate_core::cluster::{Entry, Instance, accepted_names, find_entry};
+use quorate_core::engine::{Limits, Method};
+use quorate_core::model::{ParamValue, Reductions};
 
-use super::incident;
 use super::names::Names;
 use super::programs::{self, Programs};
 use super::reader::{Form, Node, Reader, Section, Words};
 use super::sweep::{self, Cell};
 use super::untested::{self, Rule};
 use super::{
-    CheckRequest, Expected, Lock, Mistakes, ParsedSpec, Resolved, Size, Source, expect, fairness, instance, levels,
-    properties, scenario,
+    CheckRequest, Expected, Lock, Mistakes, ParsedSpec, Resolved, Size, Source, expect, fairness, incident, instance,
+    levels, properties, scenario,
 };
-use crate::cluster::{Entry, Instance, accepted_names, find_entry};
-use crate::engine::{Limits, Method};
-use crate::model::{ParamValue, Reductions};
 use crate::program::{checked_elsewhere, protocol_named};
 
 const MANIFEST_KEYS: &[&str] = &["protocol", "incident", "skip_properties", "not_tested", "deny", "allow", "check"];

@@ -1,11 +1,11 @@
 //! Reads the mapping of a log from TOML.
 
+use quorate_core::logs::mapping::{Assignment, Condition, Expression, Key, Mapping, Rule, Sentence};
+use quorate_core::logs::{Event, FieldPath};
 use serde_json::Value as Json;
 
 use super::reader::{Form, Node, Reader, Words};
 use super::{Mistakes, Source};
-use crate::logs::mapping::{Assignment, Condition, Expression, Key, Mapping, Rule, Sentence};
-use crate::logs::{Event, FieldPath};
 
 const MAPPING_KEYS: &[&str] = &["complete", "unlogged", "time_unit", "names", "new_nodes", "rule"];
 const RULE_KEYS: &[&str] = &[

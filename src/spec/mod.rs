@@ -62,5 +62,3 @@ pub use project::{PROFILE_KEYS, Profile, Project, read_profile, read_project};
 pub use quantity::{duration, size};
 pub use quorate_core::nearest::{named, nearest};
 pub use sweep::{Axis, Cell};
-
-pub use crate::compat::spec::*;

@@ -1,8 +1,8 @@
 //! The names that a protocol declares.
 
-use crate::cluster::{Entry, handlers_behave};
-use crate::model::Parameter;
-use crate::system::PropertyCard;
+use quorate_core::cluster::{Entry, handlers_behave};
+use quorate_core::model::Parameter;
+use quorate_core::system::PropertyCard;
 
 /// The names that a check of this protocol can use.
 pub(super) struct Names<'c> {

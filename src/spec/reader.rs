@@ -6,11 +6,11 @@
 use std::ops::Range;
 use std::time::Duration;
 
+use quorate_core::model::FAULTS;
+use quorate_core::sort::Arrange;
 use toml_edit::{Document, Item, Key, TableLike, Value};
 
 use super::{Lines, Mistake, Mistakes, Source, named, nearest, quantity};
-use crate::model::FAULTS;
-use crate::sort::Arrange;
 use crate::text::ranking::{Document as Described, Ranking, first_sentence};
 
 /// An error lists up to this many known names. Of more, it shows the best few with their descriptions.

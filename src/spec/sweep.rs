@@ -16,6 +16,8 @@
 
 use std::ops::Range;
 
+use quorate_core::model::{Domain, FAULTS, ParamValue};
+use quorate_core::sort::Arrange;
 use serde::{Deserialize, Serialize};
 
 use super::Source;
@@ -23,8 +25,6 @@ use super::condition::{self, Operand, Scope, UNLIMITED};
 use super::instance::{FAULT_KEYS, ModelDefaults, reading};
 use super::names::Names;
 use super::reader::{Entry, Form, Node, Reader, Section};
-use crate::model::{Domain, FAULTS, ParamValue};
-use crate::sort::Arrange;
 
 /// The top-level keys that can be swept.
 const AXES: &[&str] = &["protocol", "params", "deviations", "network", "no_op", "faults", "limits"];

@@ -15,11 +15,11 @@ use std::cell::Cell;
 use std::ops::Range;
 
 use indexmap::IndexMap;
+use quorate_core::cluster::{Entry, HANDLERS_BEHAVE, Instance, accepted_names};
 
 use super::names::Names;
 use super::reader::{Node, Reader};
 use super::{named, sweep};
-use crate::cluster::{Entry, HANDLERS_BEHAVE, Instance, accepted_names};
 
 const RULE_KEYS: &[&str] = &["property", "where", "reason"];
 

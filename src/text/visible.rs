@@ -3,9 +3,8 @@
 use std::borrow::Cow;
 use std::fmt::Write;
 
+use quorate_core::wrap::is_hidden;
 use unicode_width::{UnicodeWidthChar, UnicodeWidthStr};
-
-use crate::wrap::is_hidden;
 
 /// Escapes invisible characters.
 ///

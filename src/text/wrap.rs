@@ -1,7 +1,8 @@
 //! Paragraphs beside a label.
 
+use quorate_core::wrap::wrap;
+
 use super::visible::with_visible_marks;
-use crate::wrap::wrap;
 
 /// The most characters of a line.
 pub(crate) const WIDTH: usize = 100;

@@ -37,8 +37,6 @@ use crate::system::{
 };
 
 impl TransitionSystem for AnyCluster {
-    crate::compat::former_methods!(impl TransitionSystem);
-
     forward! { |cluster| cluster.steps;
         fn successors(&self, state: &[Word], out: &mut Successors);
         fn labelled(&self, state: &[Word], out: &mut Successors, labels: &mut Vec<Label>);
@@ -219,8 +217,6 @@ fn fits_edition(cluster: &AnyCluster, edition: Edition, saved: &[u32]) -> bool {
 }
 
 impl Explain for AnyCluster {
-    crate::compat::former_methods!(impl Explain);
-
     fn action(&self, state: &[Word], index: usize) -> Action {
         action(&self.steps, state, index)
     }

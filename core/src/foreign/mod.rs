@@ -84,7 +84,6 @@ mod timers;
 
 pub use self::design::{Design, Fair};
 pub use self::opaque::StaterightModel;
-pub use crate::compat::foreign::*;
 #[doc(hidden)]
 pub use {
     self::actors::{SharedActor, SharedHistory},

@@ -84,7 +84,4 @@ pub use values::gather::Gather;
 pub use values::ids::Ids;
 pub use values::rename::{Permute, Rename, Renaming};
 
-pub use crate::compat::steps::{SAVE_KEY, SYNC_PREFIX};
 pub use crate::refusal::Refusal;
-
-pub use crate::compat::model::*;

@@ -51,5 +51,3 @@ pub use {
     rounds::WalkPlan,
     settings::{WalkSettings, WalkStrategy},
 };
-
-pub use crate::compat::simulate::*;

@@ -32,8 +32,6 @@ fn unique_hash((first, second): (u32, u32)) -> Option<u32> {
 }
 
 impl PairInterner {
-    crate::compat::former_pair_interner_items!();
-
     /// The number of `pair`, a new one if it was not seen before. First numbers are dense.
     ///
     /// # Panics

@@ -26,8 +26,6 @@ use super::{
 /// A [`TransitionSystem`] that can decode its states and steps into plain data.
 #[allow(unused_variables, reason = "the defaults ignore their arguments")]
 pub trait Explain: TransitionSystem {
-    crate::compat::former_methods!(trait Explain);
-
     /// The transition with the given index in the order of [`TransitionSystem::successors`].
     ///
     /// # Panics
@@ -49,7 +47,6 @@ pub trait Explain: TransitionSystem {
     /// them. Violations found in this system are still real, but their absence proves nothing. Called after a complete
     /// search.
     fn second_search(&self) -> Option<Box<dyn SecondSearch + '_>> {
-        crate::compat::defer!(self.second_search());
         None
     }
 
@@ -127,8 +124,6 @@ pub trait SecondSearch: Sync {
     fn suspect_all(&self) -> bool {
         false
     }
-
-    crate::compat::former_methods!(trait SecondSearch);
 
     /// The deadlock properties among `properties` that may be violated, by a test that is cheaper than a search of
     /// [`systems`](Self::systems). The default rules out none. The test passes its size in bytes to `has_room`, and must

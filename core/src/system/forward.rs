@@ -34,7 +34,6 @@ macro_rules! forward {
 macro_rules! forward_group {
     // The methods of `TransitionSystem` that depend on neither the initial states nor the steps.
     ($field:ident: tables) => {
-        $crate::compat::former_methods!(impl TransitionSystem);
         system::forward! { |this| this.$field;
             fn word_count(&self) -> usize;
             fn properties(&self) -> &[system::PropertyCard];
@@ -76,7 +75,6 @@ macro_rules! forward_group {
     };
     // The methods of `Explain` that describe single states and steps.
     ($field:ident: explanations) => {
-        $crate::compat::former_methods!(impl Explain);
         system::forward! { |this| this.$field;
             fn action(&self, state: &[Word], index: usize) -> system::Action;
             fn snapshot(&self, state: &[Word]) -> system::Snapshot;

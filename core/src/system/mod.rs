@@ -100,8 +100,6 @@ pub use value::{Payload, Value};
 #[doc(hidden)]
 pub use views::*;
 
-pub use crate::compat::steps::CutLinks;
-pub use crate::compat::system::*;
 #[doc(hidden)]
 pub use crate::refusal::Breakdown;
 pub use crate::store::{Interner, PairInterner, memo, table};

@@ -78,9 +78,7 @@ pub trait TransitionSystem: Send + Sync {
     }
 
     /// Called between search levels with the number of states so far. It may affect caching, but never results.
-    fn end_level(&self, distinct: u64) {
-        crate::compat::defer!(self.end_level(distinct));
-    }
+    fn end_level(&self, distinct: u64) {}
 
     // ---- Deadlocks and liveness
 
@@ -188,7 +186,6 @@ pub trait TransitionSystem: Send + Sync {
     /// Serialises the interning tables, so that a later system of the same kind, possibly in another process, can
     /// resume. `None` if the system does not support checkpoints.
     fn save_tables(&self) -> Option<Vec<u32>> {
-        crate::compat::defer!(self.save_tables());
         None
     }
 
@@ -197,13 +194,11 @@ pub trait TransitionSystem: Send + Sync {
     /// # Errors
     /// If the data does not match this system. The system is then unusable.
     fn restore_tables(&self, saved: &[u32]) -> Result<(), String> {
-        crate::compat::defer!(self.restore_tables(saved));
         Err("this model does not support checkpoints".to_owned())
     }
 
     /// Whether tables saved by another build can be restored. If not, the search starts over.
     fn can_restore_tables(&self, saved: &[u32]) -> bool {
-        crate::compat::defer!(self.can_restore_tables(saved));
         true
     }
 
@@ -252,7 +247,6 @@ pub trait TransitionSystem: Send + Sync {
     /// Audits the model's code after a search by running it again, and returns a message for each problem. A system
     /// that caches nothing has nothing to compare.
     fn audit(&self) -> Vec<String> {
-        crate::compat::defer!(self.audit());
         Vec::new()
     }
 
@@ -263,8 +257,6 @@ pub trait TransitionSystem: Send + Sync {
     fn internals(&self) -> SearchInternals<'_> {
         SearchInternals::NONE
     }
-
-    crate::compat::former_methods!(trait TransitionSystem);
 }
 
 /// The default label of the step that makes these edits to `state`.

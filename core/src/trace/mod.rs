@@ -81,6 +81,5 @@ pub use {
     text::story::{event_of, standstill, story_of_steps},
 };
 
-pub use crate::compat::trace::*;
 #[doc(hidden)]
 pub use labels::starts::start_difference;

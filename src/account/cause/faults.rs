@@ -11,14 +11,15 @@
 
 use std::time::{Duration, Instant};
 
+use quorate_core::cancel;
+use quorate_core::cluster::{Entry, find_entry};
+use quorate_core::model::Budget;
+use quorate_core::system::{Action, Explain, Meaning, StepKind};
+use quorate_core::trace::{Labels, Need, Trace, Written, needs_of};
+
 use super::late::LateMessage;
 use super::quotes::quote;
-use crate::cancel;
-use crate::cluster::{Entry, find_entry};
-use crate::model::Budget;
-use crate::system::{Action, Explain, Meaning, StepKind};
 use crate::text::numbers::counted;
-use crate::trace::{Labels, Need, Trace, Written, needs_of};
 
 /// The most faults that are named. The others are counted.
 const NAMED_MAX: usize = 3;

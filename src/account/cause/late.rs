@@ -11,9 +11,10 @@
 //! leaves the most steps possible is chosen. If a fault or a deviation explains the run, it must stay the same run: all
 //! steps are possible, and at most one message is different.
 
+use quorate_core::system::{Action, ActionKind, Explain, InFlight, ShowsIn};
+use quorate_core::trace::{Labels, Outcome, Trace, Written};
+
 use super::rerun::{Rerun, State, ask, delivery, message_of, sent_messages};
-use crate::system::{Action, ActionKind, Explain, InFlight, ShowsIn};
-use crate::trace::{Labels, Outcome, Trace, Written};
 
 /// The most new messages that are delivered after the steps of the run.
 const ADDED_STEPS_MAX: usize = 32;

@@ -6,9 +6,10 @@
 
 use std::collections::BTreeMap;
 
+use quorate_core::system::{Action, ActionKind, Explain, InFlight};
+use quorate_core::trace::{Labels, Trace};
+
 use super::rerun::{Move, Rerun, ask, delivery, message_of};
-use crate::system::{Action, ActionKind, Explain, InFlight};
-use crate::trace::{Labels, Trace};
 
 /// The most steps that continue the run.
 const ADDED_STEPS_MAX: usize = 100;

@@ -26,18 +26,20 @@ mod rerun;
 use std::collections::BTreeSet;
 use std::time::Duration;
 
+use quorate_core::cluster::{Entry, Instance, find_entry};
+use quorate_core::model::{Environment, FAULTS, WithinSteps};
+use quorate_core::running::places_of_panic;
+use quorate_core::system::{Action, Breakdown, Explain};
+use quorate_core::trace::{
+    Contrast, Ending, Labels, NoReturn, Outcome, Replay, Step, Trace, invalidating_step, retake,
+};
 use serde::{Deserialize, Serialize};
 
 use self::faults::{Blame, FaultyRun};
 pub(crate) use self::late::LateMessage;
 pub(crate) use self::missed::missed_messages;
 pub(super) use self::quotes::{effect, quote};
-use crate::cluster::{Entry, Instance, find_entry};
-use crate::model::{Environment, FAULTS, WithinSteps};
-use crate::running::places_of_panic;
-use crate::system::{Action, Breakdown, Explain};
 use crate::text::visible::visible;
-use crate::trace::{Contrast, Ending, Labels, NoReturn, Outcome, Replay, Step, Trace, invalidating_step, retake};
 
 /// A report's name for the correct protocol. That may be a fork with a bug of its own, so no report calls it correct.
 const PLAIN: &str = "the protocol without the deviation";

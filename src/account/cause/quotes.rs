@@ -1,7 +1,8 @@
 //! How does a cause quote the words of a model?
 
+use quorate_core::trace::Phrase;
+
 use crate::text::visible::{cut, visible};
-use crate::trace::Phrase;
 
 /// The width at which a quote is cut.
 const QUOTE_WIDTH_MAX: usize = 100;

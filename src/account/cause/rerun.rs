@@ -7,11 +7,11 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
 
-use crate::engine::Path;
-use crate::running::{attempt, quietly};
-use crate::sort::Arrange;
-use crate::system::{Action, Explain, InFlight, PropertySet, ShowsIn, Successors, Word};
-use crate::trace::{Trace, Written, retake};
+use quorate_core::engine::Path;
+use quorate_core::running::{attempt, quietly};
+use quorate_core::sort::Arrange;
+use quorate_core::system::{Action, Explain, InFlight, PropertySet, ShowsIn, Successors, Word};
+use quorate_core::trace::{Trace, Written, retake};
 
 /// The most states whose steps are computed for one question. A report makes no claim that needs more.
 const STATES_MAX: usize = 600;

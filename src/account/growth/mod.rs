@@ -4,6 +4,11 @@
 //!
 //! Each instance is named by how it differs from the given one. The serialised form is that of `--output json`.
 
+use quorate_core::cluster::{HANDLERS_BEHAVE, Instance};
+use quorate_core::engine::{Method, StopReason};
+use quorate_core::exit::Exit;
+use quorate_core::system::caveats::Caveat;
+use quorate_core::trace::Trace;
 use serde::Serialize;
 
 use super::caveat::ReportedCaveat;
@@ -11,16 +16,11 @@ use super::headline::Tone;
 use super::setting::setting_of_instance;
 use super::survey::division_note;
 use crate::caveats::{Kind, Level};
-use crate::cluster::{HANDLERS_BEHAVE, Instance};
-use crate::engine::{Method, StopReason};
-use crate::exit::Exit;
 use crate::program;
 use crate::project::ModelOptions;
 use crate::run::growth::{Candidate, Extent, Growth, Knowledge, Origin};
 use crate::run::{CheckConclusion, WORK_UNIT, premises_about_faults};
-use crate::system::caveats::Caveat;
 use crate::text::numbers::{counted, listed};
-use crate::trace::Trace;
 
 const GIVEN: &str = "the given instance";
 

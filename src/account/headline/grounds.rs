@@ -10,16 +10,17 @@
 //! [`Weight`] has the order in which the assumptions get that place. Each consequence is the result of a trial, or of a
 //! command that the tests of the library run.
 
+use quorate_core::cluster::Entry;
+use quorate_core::system::Caveat;
+
 use crate::account::caveat::ReportedCaveat;
 use crate::caveats::Kind;
-use crate::cluster::Entry;
 use crate::program;
 use crate::project::CrashRoles;
 use crate::run::faults::{Consequence, KnownFailure, consequence};
 use crate::run::growth::neighbours::value;
 use crate::run::{CheckResult, RunLimits, lifted_checks};
 use crate::spec::CheckRequest;
-use crate::system::Caveat;
 
 /// How much an assumption has to do with the user's question. The first has most.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]

@@ -17,6 +17,10 @@
 mod grounds;
 
 use indexmap::{IndexMap, IndexSet};
+use quorate_core::cluster::{Entry, HANDLERS_BEHAVE};
+use quorate_core::engine::{StopReason, Verdict};
+use quorate_core::exit::Exit;
+use quorate_core::system::caveats::Subject;
 use serde::Serialize;
 
 #[cfg(feature = "commands")]
@@ -26,11 +30,7 @@ pub(crate) use self::grounds::{Grounds, Premise};
 use super::caveat::ReportedCaveat;
 use super::undecided::undecided;
 use crate::caveats::{Kind, Level};
-use crate::cluster::{Entry, HANDLERS_BEHAVE};
-use crate::engine::{StopReason, Verdict};
-use crate::exit::Exit;
 use crate::run::{CheckOutcome, CheckResult, Walked, by_importance};
-use crate::system::caveats::Subject;
 use crate::text::numbers::counted;
 
 /// A longer sentence would take the result line beyond 120 columns.

@@ -4,13 +4,13 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use clap::{Args, ValueEnum};
+use quorate_core::engine::{Method, PROCESSES_MAX};
 
 use super::followup::FollowupArgs;
 use super::levels::LevelArgs;
 use super::model::InstanceArgs;
 use super::share::{CheckShareArgs, ShareArgs};
 use super::values::{FormatArg, expected};
-use crate::engine::{Method, PROCESSES_MAX};
 use crate::project::{Purpose, Selection};
 use crate::spec::{self, Profile, Size};
 

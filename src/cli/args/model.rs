@@ -3,8 +3,8 @@
 use std::sync::LazyLock;
 
 use clap::Args;
+use quorate_core::model::{FAULTS, Fault};
 
-use crate::model::{FAULTS, Fault};
 use crate::project::ModelOptions;
 
 #[derive(Args, Clone, Debug, Default)]

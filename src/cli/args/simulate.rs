@@ -4,6 +4,8 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 use clap::{Args, ValueEnum};
+use quorate_core::simulate::{Precision, WalkSettings, WalkStrategy, Weights};
+use quorate_core::system::ActionKind;
 
 use super::check::{SelectionArgs, UndecidedArg};
 use super::levels::LevelArgs;
@@ -12,9 +14,7 @@ use super::share::WalkShareArgs;
 use super::values::expected;
 use crate::project::{Error, Purpose, Selection};
 use crate::run::PCT_DEPTH;
-use crate::simulate::{Precision, WalkSettings, WalkStrategy, Weights};
 use crate::spec::{self, Profile};
-use crate::system::ActionKind;
 
 #[derive(Args, Debug, Default)]
 pub(crate) struct SimulateArgs {

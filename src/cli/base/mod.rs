@@ -13,13 +13,14 @@ use std::path::{Path, PathBuf};
 use std::rc::Rc;
 use std::time::Duration;
 
+use quorate_core::cluster::Entry;
+
 pub(super) use self::git::Checkout;
 #[cfg(feature = "cli")]
 pub(super) use self::source::source;
 #[cfg(not(feature = "cli"))]
 pub(super) use super::absent::source::source;
 use super::{Error, Session};
-use crate::cluster::Entry;
 use crate::program::{self, Launch};
 use crate::project::CheckPlan;
 use crate::project::files::{relative, sources_below};

@@ -2,12 +2,13 @@
 
 use std::path::{Path, PathBuf};
 
+use quorate_core::cluster::{Entry, Instance};
+use quorate_core::system::Lines;
+
 use crate::cli::Session;
 use crate::cli::loading::loader;
-use crate::cluster::{Entry, Instance};
 use crate::external::{Loader, Model};
 use crate::run::source::{ModelSource, Safeguard, Texts};
-use crate::system::Lines;
 
 struct Loaded {
     loader: Loader,

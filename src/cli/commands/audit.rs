@@ -1,5 +1,7 @@
 //! `quorate audit`: how much a green spec proves.
 
+use quorate_core::cluster::Entry;
+use quorate_core::exit::Exit;
 use serde_json::Value as Json;
 
 use crate::cli::args::{AuditArgs, FormatArg};
@@ -8,8 +10,6 @@ use crate::cli::loading::with_models;
 use crate::cli::models::Named;
 use crate::cli::shares::Sharing;
 use crate::cli::{Error, Session, Streams};
-use crate::cluster::Entry;
-use crate::exit::Exit;
 use crate::report::audit::{json, safeguards, text};
 use crate::report::origin;
 use crate::run::Runner;

@@ -3,6 +3,9 @@
 use std::path::Path;
 use std::time::Instant;
 
+use quorate_core::engine::{Paths, Verdict};
+use quorate_core::exit::Exit;
+
 use super::grow::grow;
 use crate::account::denied_so_far;
 use crate::cli::args::CheckArgs;
@@ -15,8 +18,6 @@ use crate::cli::progress::shown;
 use crate::cli::saved::timings;
 use crate::cli::shares::{Sharing, provenance};
 use crate::cli::{Session, Streams, history, workers};
-use crate::engine::{Paths, Verdict};
-use crate::exit::Exit;
 use crate::project::{CheckPlan, Error};
 use crate::report::numbers::counted;
 use crate::report::{Table, visible};

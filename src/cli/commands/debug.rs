@@ -1,15 +1,16 @@
 //! `quorate replay --debug`: runs the steps of a trace in a process in which `breakpoint()` stops.
 
+use quorate_core::cluster::Entry;
+use quorate_core::exit::Exit;
+use quorate_core::trace::{Labels, retake};
+
 use crate::cli::args::ReplayArgs;
 use crate::cli::loading::loader;
 use crate::cli::saved::{Found, read_one, system};
 use crate::cli::{Error, Session, Streams};
-use crate::cluster::Entry;
-use crate::exit::Exit;
 use crate::report::style::{STRONG, paint};
 use crate::text::file_kind::is_python;
 use crate::text::visible::visible;
-use crate::trace::{Labels, retake};
 
 pub(super) fn debug(session: &Session<'_>, args: &ReplayArgs, streams: &mut Streams<'_>) -> Result<Exit, Error> {
     let [source] = &args.files[..] else { return Err(Error::Usage("--debug takes one trace".to_owned())) };

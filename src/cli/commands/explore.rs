@@ -4,6 +4,9 @@ use std::net::{Ipv4Addr, SocketAddr, TcpListener};
 use std::path::PathBuf;
 
 use clap::{Args, FromArgMatches};
+use quorate_core::cluster::Entry;
+use quorate_core::exit::Exit;
+use quorate_core::trace::Code;
 
 use crate::cli::args::{CheckArgs, ExploreArgs};
 use crate::cli::loading::with_models;
@@ -12,14 +15,11 @@ use crate::cli::saved::{Saved, cause_beside, is_run, load_one};
 use crate::cli::stamps::Stamps;
 use crate::cli::watch::neighbours;
 use crate::cli::{Session, Streams};
-use crate::cluster::Entry;
-use crate::exit::Exit;
 use crate::explorer::{Explorer, Offered, Port, token};
 use crate::program;
 use crate::project::{Error, Workspace, find, recipes};
 use crate::report::style::{FAINT, STRONG, paint};
 use crate::spec::{CheckRequest, Expected};
-use crate::trace::Code;
 
 /// What the page opens with.
 struct Opened<'c> {

@@ -2,16 +2,17 @@
 
 use std::path::Path;
 
+use quorate_core::cluster::Entry;
+use quorate_core::engine::StopReason;
+use quorate_core::exit::Exit;
+use quorate_core::memory::Ceiling;
+
 use crate::account::growth::{GrowthAccount, standing};
 use crate::cli::args::CheckArgs;
 use crate::cli::output::{Destination, GrowthFormat, growth_outputs};
 use crate::cli::progress::Line;
 use crate::cli::shares::Sharing;
 use crate::cli::{Session, Streams};
-use crate::cluster::Entry;
-use crate::engine::StopReason;
-use crate::exit::Exit;
-use crate::memory::Ceiling;
 use crate::program;
 use crate::project::profile::variable;
 use crate::project::{CheckPlan, Error, models};

@@ -1,8 +1,9 @@
 //! `quorate incidents`: the bug reports that specs reproduce.
 
+use quorate_core::exit::Exit;
+
 use crate::cli::args::{FormatArg, ListArgs};
 use crate::cli::{Session, Streams};
-use crate::exit::Exit;
 use crate::project::{Error, find};
 use crate::report::incidents::{Summary, json, list};
 

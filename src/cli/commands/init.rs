@@ -2,11 +2,12 @@
 
 use std::path::PathBuf;
 
+use quorate_core::cluster::Entry;
+use quorate_core::engine::{Ended, Verdict};
+use quorate_core::exit::Exit;
+
 use crate::cli::args::InitArgs;
 use crate::cli::{Session, Streams};
-use crate::cluster::Entry;
-use crate::engine::{Ended, Verdict};
-use crate::exit::Exit;
 use crate::program;
 use crate::project::recipes::Recipes;
 use crate::project::{Error, ModelOptions, models};

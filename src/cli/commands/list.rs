@@ -1,11 +1,12 @@
 //! `quorate list`: the protocols of the catalogue and the files of the project's models, or what some words find among
 //! them. It runs none of these.
 
+use quorate_core::cluster::Entry;
+use quorate_core::exit::Exit;
+
 use crate::cli::args::{FindArgs, FormatArg};
 use crate::cli::models::not_loaded;
 use crate::cli::{Error, Session, Streams};
-use crate::cluster::Entry;
-use crate::exit::Exit;
 use crate::project::find;
 use crate::project::index::{Index, Item, ItemKind};
 use crate::report::style::{FAINT, STRONG, paint};

@@ -4,15 +4,16 @@ use std::io::BufRead;
 use std::path::PathBuf;
 use std::time::Duration;
 
+use quorate_core::cluster::Entry;
+use quorate_core::exit::Exit;
+use quorate_core::logs::{self, Log, LogError, Mapping, Model, Place, Stall, Verdict};
+
 use super::explore;
 use crate::cli::args::logs::{CheckArgs, CompareArgs, Output, SharedArgs, TemplateArgs};
 use crate::cli::args::{ExploreArgs, InstanceArgs, WithInstance};
 use crate::cli::bounded::Bounded;
 use crate::cli::stream::{Readings, Stream};
 use crate::cli::{Error, Session, Streams};
-use crate::cluster::Entry;
-use crate::exit::Exit;
-use crate::logs::{self, Log, LogError, Mapping, Model, Place, Stall, Verdict};
 use crate::report::style::{DOUBTFUL, FAINT, paint};
 use crate::report::{self, cut, origin, visible};
 use crate::spec::{Source, named, read_mapping};

@@ -3,16 +3,17 @@
 use std::path::{Path, PathBuf};
 use std::time::Instant;
 
+use quorate_core::exit::Exit;
+use quorate_core::simulate::WalkSettings;
+
 use crate::account::{WalkAccount, denied_so_far};
 use crate::cli::args::{CheckArgs, MergeArgs};
 use crate::cli::output::finish::Report;
 use crate::cli::output::{Documents, Outputs, artifacts};
 use crate::cli::{Error, Session, Streams};
-use crate::exit::Exit;
 use crate::report::{Detail, simulation};
 use crate::run::share::{self, MergedShares};
 use crate::run::{Followup, WalkResult};
-use crate::simulate::WalkSettings;
 
 pub(super) fn merge(
     session: &Session<'_>,

@@ -20,6 +20,8 @@ mod simulate;
 mod trace;
 mod variants;
 
+use quorate_core::exit::Exit;
+
 use crate::cli::args::{Cli, Command, ReportCommand};
 use crate::cli::hints::after_error;
 use crate::cli::loading::with_models;
@@ -28,7 +30,6 @@ use crate::cli::output::unstarted::fail;
 use crate::cli::stamps::Stamps;
 use crate::cli::watch::{require_files, watch};
 use crate::cli::{Error, Session, Streams};
-use crate::exit::Exit;
 
 /// Runs a command. `command` is the whole command line, for reports, and `words` are its arguments.
 pub(super) fn run(

@@ -1,14 +1,15 @@
 //! `quorate replay`: replays traces, and reports whether they still apply.
 
+use quorate_core::exit::Exit;
+use quorate_core::system::{Action, Explain};
+use quorate_core::trace::{self, Labels, Replay, Trace, Written, lenient};
+
 use crate::cli::args::ReplayArgs;
 use crate::cli::saved::{Found, check_steps, load, refused_start, system};
 use crate::cli::{Error, Session, Streams};
-use crate::exit::Exit;
 use crate::report::origin;
 use crate::report::style::{BAD, FAINT, GOOD, STRONG, paint};
-use crate::system::{Action, Explain};
 use crate::text::visible::visible;
-use crate::trace::{self, Labels, Replay, Trace, Written, lenient};
 
 pub(super) fn replay(session: &Session<'_>, args: &ReplayArgs, streams: &mut Streams<'_>) -> Result<Exit, Error> {
     let mut exit = Exit::Expected;

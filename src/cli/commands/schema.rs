@@ -1,7 +1,8 @@
 //! `quorate schema`: the JSON Schemas of input and output files.
 
+use quorate_core::exit::Exit;
+
 use crate::cli::{Error, Streams};
-use crate::exit::Exit;
 use crate::report::schema::SCHEMAS;
 use crate::spec::suggestion;
 

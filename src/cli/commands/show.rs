@@ -1,8 +1,9 @@
 //! `quorate show`: describes a protocol.
 
+use quorate_core::exit::Exit;
+
 use crate::cli::args::{FormatArg, ShowArgs};
 use crate::cli::{Session, Streams};
-use crate::exit::Exit;
 use crate::project::recipes::Recipes;
 use crate::project::{Error, find};
 use crate::report::{Detail, outline, protocols};

@@ -1,5 +1,9 @@
 //! `quorate simulate`: random walks that look for violations or estimate quantities.
 
+use quorate_core::exit::Exit;
+use quorate_core::simulate::WalkSettings;
+use quorate_core::simulate::tally::{self, Tally};
+
 use super::merge::report_walks;
 use crate::account::WalkAccount;
 use crate::caveats::Levels;
@@ -7,13 +11,10 @@ use crate::cli::args::SimulateArgs;
 use crate::cli::output::{Documents, artifacts};
 use crate::cli::shares::{merge_walks, provenance, write_share};
 use crate::cli::{Error, Session, Streams, walkers};
-use crate::exit::Exit;
 use crate::report::{Detail, simulation};
 use crate::run::share::file::{Header, Results, Share, Walks, digest_of_run};
 use crate::run::share::{MergedShares, WalkJob};
 use crate::run::{ReportOptions, Runner, walk_check};
-use crate::simulate::WalkSettings;
-use crate::simulate::tally::{self, Tally};
 use crate::spec::CheckRequest;
 
 pub(super) fn simulate(session: &Session<'_>, args: &SimulateArgs, streams: &mut Streams<'_>) -> Result<Exit, Error> {

@@ -2,30 +2,30 @@
 
 use std::path::Path;
 
+use quorate_core::cluster::{Entry, find_entry};
+use quorate_core::exit::Exit;
+use quorate_core::trace::{
+    Code, Labels, NO_RETURN_STATES_MAX, Trace, analysed_within, minimise_within, story, story_labelled, story_of_steps,
+    test_source,
+};
+
 use super::logs;
 use crate::cli::args::TraceCommand;
 use crate::cli::args::logs::LimitArgs;
 use crate::cli::bounded::Bounded;
 use crate::cli::saved::{Replayed, check_steps, load_one, read_one, replay_found, replay_saved};
 use crate::cli::{Error, Session, Streams};
-use crate::cluster::{Entry, find_entry};
-use crate::exit::Exit;
 use crate::program;
 use crate::program::printing::Prints;
 use crate::project::ModelOptions;
 use crate::project::models::is_spec;
-use crate::report::labelled_comparison;
-use crate::report::origin;
 use crate::report::style::{FAINT, paint};
 use crate::report::traces::{
     ReplayedTrace, TraceFormat, page_run, python_regression_test, python_test, rust_regression_test,
 };
 use crate::report::viewer::Page;
+use crate::report::{labelled_comparison, origin};
 use crate::spec::Resolved;
-use crate::trace::{
-    Code, Labels, NO_RETURN_STATES_MAX, Trace, analysed_within, minimise_within, story, story_labelled, story_of_steps,
-    test_source,
-};
 
 pub(super) fn trace(session: &Session<'_>, command: &TraceCommand, streams: &mut Streams<'_>) -> Result<Exit, Error> {
     match command {

@@ -1,12 +1,13 @@
 //! `quorate variants`: runs a protocol with and without each deviation, and prints which verdicts differ.
 
+use quorate_core::cluster::Entry;
+use quorate_core::engine::Limits;
+use quorate_core::exit::Exit;
+
 use crate::cli::args::{FormatArg, UndecidedArg, VariantsArgs};
 use crate::cli::progress::shown;
 use crate::cli::shares::Sharing;
 use crate::cli::{Error, Session, Streams};
-use crate::cluster::Entry;
-use crate::engine::Limits;
-use crate::exit::Exit;
 use crate::program;
 use crate::project::unknown_target;
 use crate::report::origin;

@@ -4,8 +4,7 @@
 //! `--nodes 5`, and the loose word `slow`.
 
 use clap::{Arg, Command};
-
-use crate::model::FAULTS;
+use quorate_core::model::FAULTS;
 
 /// The flags whose value is a list.
 const LISTS: [&str; 3] = ["deviation", "property", "assume"];

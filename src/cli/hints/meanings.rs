@@ -5,10 +5,10 @@
 //! `-p mode=asynchronous`. The kind that the user has chosen only counts more.
 
 use clap::Command;
+use quorate_core::cluster::Entry;
+use quorate_core::model::{Domain, FAULTS, Parameter};
 
 use super::draft::{Piece, option};
-use crate::cluster::Entry;
-use crate::model::{Domain, FAULTS, Parameter};
 use crate::project::budget_words::{FOREVER, ending_key};
 use crate::project::index::{ItemKind, items_of};
 use crate::report::REPORT_FORMATS;

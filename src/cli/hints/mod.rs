@@ -23,18 +23,18 @@ mod repair;
 
 use clap::Command;
 use clap::error::{ContextKind, ErrorKind};
+use quorate_core::cluster::Entry;
+use quorate_core::sort::Arrange;
 
 use self::draft::{Draft, Piece, is_about_model};
 use self::meanings::{topic_of, without_habit};
 use self::repair::{Repair, Suggestion, sentences};
 use super::{Error, Session, added};
-use crate::cluster::Entry;
 use crate::program;
 use crate::project::index::{Index, Item, ItemKind};
 use crate::project::{Workspace, find};
 use crate::report::Detail;
 use crate::report::style::{FAINT, STRONG, paint};
-use crate::sort::Arrange;
 use crate::spec::{CheckRequest, Size, nearest};
 use crate::text::ranking::{Hit, words};
 use crate::text::shell::command_line;

@@ -4,12 +4,12 @@
 //! Every further one differs from it in one option. Each is parsed as a real command would be, so it runs as printed.
 
 use clap::{ArgMatches, Command, FromArgMatches};
+use quorate_core::cluster::{Entry, HANDLERS_BEHAVE};
+use quorate_core::model::{Domain, Parameter};
 
 use super::draft::{Draft, Piece, is_about_model, option};
 use super::meanings::{Meanings, Replacement, is_lasting};
 use crate::cli::args::InstanceArgs;
-use crate::cluster::{Entry, HANDLERS_BEHAVE};
-use crate::model::{Domain, Parameter};
 use crate::program;
 use crate::project::budget_words::{FOREVER, ending_key};
 use crate::project::{ModelOptions, Workspace};

@@ -5,6 +5,8 @@ use std::io;
 use std::path::PathBuf;
 use std::process::{Command, ExitStatus};
 
+use quorate_core::exit::Exit;
+
 use super::builder::{Compiled, shown};
 use super::ending;
 use super::route::Part;
@@ -13,7 +15,6 @@ use crate::cli::args::Cli;
 use crate::cli::models::{Named, targets};
 use crate::cli::{Error, Session};
 use crate::compile::{BuildError, Code, Package};
-use crate::exit::Exit;
 use crate::program::{self, CodeOrigin, Launch, Naming, Supervisor};
 use crate::text::shell::shell_word;
 use crate::text::visible::visible;

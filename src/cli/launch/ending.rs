@@ -9,8 +9,9 @@ use std::io;
 use std::process::{Child, ExitStatus};
 use std::time::Duration;
 
+use quorate_core::exit::Exit;
+
 use crate::cli::{Error, Session};
-use crate::exit::Exit;
 #[cfg(unix)]
 use crate::program::supervision::{Notes, Supervising};
 

@@ -7,6 +7,8 @@ use std::ffi::OsStr;
 use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 
+use quorate_core::exit::Exit;
+
 use super::child::Handover;
 use super::words::Words;
 use crate::cli::args::{CheckArgs, Command};
@@ -15,7 +17,6 @@ use crate::cli::output::artifacts::INDEX;
 use crate::cli::output::unstarted::fail;
 use crate::cli::output::{Destination, Outputs};
 use crate::cli::{Error, Session, Streams};
-use crate::exit::Exit;
 use crate::project::PropertyNames;
 use crate::report::{Whole, joined};
 use crate::text::style::{STRONG, paint};

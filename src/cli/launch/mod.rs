@@ -35,6 +35,8 @@ mod words;
 
 use std::ffi::OsString;
 
+use quorate_core::exit::Exit;
+
 use self::builder::Builder;
 use self::child::Handover;
 use self::route::{Part, Router};
@@ -45,7 +47,6 @@ use super::output::unstarted::fail;
 use super::stamps::Stamps;
 use super::watch::watch;
 use super::{Error, Session, Streams};
-use crate::exit::Exit;
 use crate::program::{self, LIBRARY_PREFIX, Launch, Linked};
 use crate::text::visible::visible;
 

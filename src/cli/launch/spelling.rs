@@ -5,7 +5,8 @@
 
 use std::path::Path;
 
-use crate::cluster::Entry;
+use quorate_core::cluster::Entry;
+
 use crate::compile::{Outline, Package};
 use crate::program;
 use crate::project::{Workspace, find, models};

@@ -3,6 +3,8 @@
 use std::collections::BTreeSet;
 use std::path::Path;
 
+use quorate_core::trace::{Outcome, Trace};
+
 use crate::account::{Account, RunResult, failing_traces};
 use crate::cli::{Error, Session, Streams};
 use crate::project::files::{self, free_name, slug};
@@ -10,7 +12,6 @@ use crate::report::style::{FAINT, paint};
 use crate::report::{Artifact, index_page, labelled_page, trace_page};
 use crate::run::{CheckResult, WalkResult};
 use crate::spec::CheckRequest;
-use crate::trace::{Outcome, Trace};
 
 /// The page of a folder of artifacts that a reader opens first.
 pub(crate) const INDEX: &str = "index.html";

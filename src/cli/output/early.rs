@@ -5,14 +5,15 @@
 
 use std::time::Duration;
 
+use quorate_core::exit::Exit;
+use quorate_core::trace::Outcome;
+
 use super::artifacts::Folder;
 use super::finish::Report;
 use crate::cli::Streams;
-use crate::exit::Exit;
 use crate::report::{Detail, FailureLog};
 use crate::run::{Board, CheckConclusion, CheckResult};
 use crate::text::visible::visible;
-use crate::trace::Outcome;
 
 /// A run that ends within this time prints its failures only in its report.
 const SHORT_RUN: Duration = Duration::from_secs(1);

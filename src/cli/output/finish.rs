@@ -3,13 +3,14 @@
 use std::path::Path;
 use std::time::Instant;
 
+use quorate_core::cluster::find_entry;
+use quorate_core::exit::Exit;
+
 use super::{Outputs, artifacts, github, repository, switched_off};
 use crate::account::{Account, CheckAccount, Grounds, RunResult, denials, deny};
 use crate::cli::args::CheckArgs;
 use crate::cli::hardware::Acquired;
 use crate::cli::{Session, Streams, start};
-use crate::cluster::find_entry;
-use crate::exit::Exit;
 use crate::project::{CheckPlan, find};
 use crate::report::incidents::{Summary, story};
 use crate::report::{self, Detail, Layout, ReportFormat, Runs, statistics};

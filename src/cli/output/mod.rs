@@ -15,9 +15,10 @@ use std::fs::File;
 use std::io::{self, Write};
 use std::path::{Path, PathBuf};
 
+use quorate_core::exit::Exit;
+
 use crate::account::Account;
 use crate::cli::{Session, Streams};
-use crate::exit::Exit;
 use crate::project::{Error, files};
 use crate::report::{self, REPORT_FORMATS, ReportFormat};
 use crate::run::CheckResult;

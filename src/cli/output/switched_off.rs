@@ -4,11 +4,12 @@
 
 use std::collections::BTreeMap;
 
+use quorate_core::cluster::{Entry, Instance};
+use quorate_core::system::Lines;
+
 use crate::cli::Session;
 use crate::cli::base::source;
-use crate::cluster::{Entry, Instance};
 use crate::run::{CheckConclusion, CheckResult, is_proved};
-use crate::system::Lines;
 
 /// Adds these lines to the outcomes. Each answer costs a process, so only the checks that need one get it.
 pub(super) fn add(session: &Session<'_>, checks: &mut [CheckResult]) {

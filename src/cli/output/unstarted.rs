@@ -3,13 +3,14 @@
 use std::path::{Path, PathBuf};
 use std::time::Instant;
 
+use quorate_core::exit::Exit;
+
 use super::finish::{Report, print_failure};
 use super::{Destination, Outputs};
 use crate::account::unstarted;
 use crate::cli::args::CheckArgs;
 use crate::cli::models::Named;
 use crate::cli::{Error, Session, Streams};
-use crate::exit::Exit;
 
 /// Prints an error of `check`. If it is a mistake in a file, each report has it too, in the place of an earlier run's.
 pub(in crate::cli) fn fail(

@@ -5,11 +5,12 @@ mod forecast;
 use std::io::Write;
 use std::time::{Duration, Instant};
 
+use quorate_core::engine::{Activity, Method, Phase, Stage, Statistics};
+use quorate_core::exit::Exit;
+use quorate_core::memory::Resident;
+
 use self::forecast::{Forecast, forecast};
 use crate::cli::{Session, Streams};
-use crate::engine::{Activity, Method, Phase, Stage, Statistics};
-use crate::exit::Exit;
-use crate::memory::Resident;
 use crate::report::numbers::{bytes, count, counted};
 use crate::report::{cut, width as width_of};
 use crate::run::{Board, Claims, EventListener, Live, RunEvent};
@@ -242,9 +243,10 @@ impl Line {
 
 #[cfg(test)]
 mod tests {
+    use quorate_core::cluster::Instance;
+    use quorate_core::engine::{Frontier, Progress};
+
     use super::*;
-    use crate::cluster::Instance;
-    use crate::engine::{Frontier, Progress};
     use crate::run::Job;
     use crate::spec::Resolved;
 

@@ -7,14 +7,14 @@ use std::cell::RefCell;
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 
+use quorate_core::engine;
+use quorate_core::exit::Exit;
 use sha2::{Digest, Sha256};
 
 use super::arguments::{OF_MACHINE, with_levels_of, without_options};
 use crate::cli::args::ShareArgs;
 use crate::cli::base::Bases;
 use crate::cli::{Error, Session, Streams};
-use crate::engine;
-use crate::exit::Exit;
 use crate::project::files;
 use crate::run::share::file::{Header, Provenance, Results, Share};
 use crate::run::share::{Expectation, MergedShares, ledger_of_shares, merge_expected_shares};

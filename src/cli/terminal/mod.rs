@@ -9,7 +9,8 @@ pub(super) mod signals;
 use std::cell::Cell;
 use std::io::{IsTerminal, Write};
 
-use crate::exit::Exit;
+use quorate_core::exit::Exit;
+
 use crate::project::Error;
 use crate::report::mistakes;
 use crate::report::style::{BAD, DOUBTFUL, paint};

@@ -2,7 +2,8 @@
 
 use std::panic::{catch_unwind, set_hook, take_hook};
 
-use crate::cluster::Entry;
+use quorate_core::cluster::Entry;
+
 use crate::report::style::{DOUBTFUL, paint};
 
 /// The warning, if a protocol needs it. This replaces the panic hook for a moment, so call it before threads start.

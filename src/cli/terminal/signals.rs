@@ -8,7 +8,8 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, OnceLock};
 use std::time::{Duration, Instant};
 
-use crate::exit::Exit;
+use quorate_core::exit::Exit;
+
 use crate::run::Hurry;
 
 /// Signals that follow the first within this time are the same request.
@@ -46,7 +47,7 @@ pub(crate) fn listen(interrupted: &Arc<AtomicBool>) {
         if crate::program::supervision::takes_signal(&requests.interrupted) {
             return;
         }
-        crate::cancel::signal();
+        quorate_core::cancel::signal();
         if !requests.hear(Instant::now()) {
             std::process::exit(i32::from(Exit::Interrupted.code()));
         }

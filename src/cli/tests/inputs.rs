@@ -150,7 +150,8 @@ fn a_sweep_with_too_many_cells_is_refused_at_once() {
 fn assertion_without_the_command_line_follows_the_profile_and_names_the_failure() {
     let project = Project::new(&format!("{GREEN}{RED}tags = [\"red\"]\n"));
     let folder = project.path(".").display().to_string();
-    let assert = || crate::running::caught(|| crate::assertion::assert_spec(&folder, "specs/counters.toml", CATALOGUE));
+    let assert =
+        || quorate_core::running::caught(|| crate::assertion::assert_spec(&folder, "specs/counters.toml", CATALOGUE));
     let message = assert().unwrap_err();
     assert!(message.contains("exit code 1") && message.contains("counters: red"), "{message}");
     project.write("quorate.toml", "[profile.default]\nskip_tag = \"red\"\n");

@@ -10,11 +10,11 @@ mod protocol;
 
 use std::path::PathBuf;
 
+use quorate_core::exit::Exit;
 use tempfile::TempDir;
 
 pub(crate) use self::protocol::CATALOGUE;
 use super::Session;
-use crate::exit::Exit;
 
 /// A folder of its own for a test.
 struct Project {

@@ -3,11 +3,10 @@
 use std::borrow::Cow;
 use std::time::Duration;
 
+use quorate_core::cluster::{Entry, entry};
+use quorate_core::model::{Deviations, Node, Property, Protocol, ProtocolInfo, Roster};
+use quorate_core::system::Evidence;
 use stateright::actor::{Actor, Id, Out};
-
-use crate::cluster::{Entry, entry};
-use crate::model::{Deviations, Node, Property, Protocol, ProtocolInfo, Roster};
-use crate::system::Evidence;
 
 /// The catalogue of the tests.
 pub(crate) const CATALOGUE: &[&dyn Entry] = &[entry::<Counters>()];

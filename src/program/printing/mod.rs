@@ -21,8 +21,9 @@ mod steps;
 use std::cell::RefCell;
 use std::sync::atomic::{AtomicBool, Ordering};
 
+use quorate_core::cluster::Entry;
+
 pub(crate) use self::steps::Prints;
-use crate::cluster::Entry;
 use crate::text::file_kind::is_python;
 
 /// Whether the source of some model in Python uses `print`.

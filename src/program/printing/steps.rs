@@ -2,10 +2,11 @@
 //!
 //! A trace does not store it. So the run is replayed, and the handler of each step runs once more, alone.
 
+use quorate_core::cluster::{Entry, find_entry};
+use quorate_core::trace::{Trace, retake};
+
 use super::{capture, may_print};
-use crate::cluster::{Entry, find_entry};
 use crate::text::visible::visible;
-use crate::trace::{Trace, retake};
 
 /// Further lines of one step are counted.
 const LINES_MAX: usize = 40;

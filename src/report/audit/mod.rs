@@ -5,12 +5,12 @@ pub(crate) mod safeguards;
 
 use std::fmt::Write as _;
 
+use quorate_core::exit::Exit;
 use serde_json::{Value as Json, json};
 
 use super::numbers::counted;
 use super::style::{BAD, DOUBTFUL, FAINT, GOOD, NAME, paint};
 use super::text::visible::visible;
-use crate::exit::Exit;
 use crate::run::audit::AuditResult;
 use crate::run::audit::beyond::{Beyond, Neighbour, Violated, Violation};
 use crate::run::audit::vacuity::{Breaks, Row, Vacuity};

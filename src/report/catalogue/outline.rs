@@ -1,8 +1,9 @@
 //! A protocol on a terminal: in full if that is short or asked for, and else with only the names of its lists.
 
+use quorate_core::cluster::Entry;
+use quorate_core::model::DeviationCard;
+
 use super::protocols::{checks_within, head, lists, row, title};
-use crate::cluster::Entry;
-use crate::model::DeviationCard;
 use crate::report::numbers::counted;
 use crate::report::style::{FAINT, paint};
 use crate::report::terminal::detail::Layout;

@@ -5,16 +5,16 @@
 
 use std::fmt::Write;
 
-use crate::cluster::Entry;
-pub use crate::compat::pages::*;
-use crate::model::{Domain, Parameter};
+use quorate_core::cluster::Entry;
+use quorate_core::model::{Domain, Parameter};
+use quorate_core::sort::Arrange;
+use quorate_core::system::{PropertyCard, ShowsIn};
+use quorate_core::trace::{Labels, Trace, outline_labelled, setting};
+
 use crate::report::numbers::count;
-use crate::sort::Arrange;
 use crate::spec::{CheckRequest, Expected, Size};
-use crate::system::{PropertyCard, ShowsIn};
 use crate::text::visible::visible;
 use crate::text::wrap::WIDTH;
-use crate::trace::{Labels, Trace, outline_labelled, setting};
 
 /// A protocol and its checks.
 pub(crate) type ProtocolChecks<'a> = (&'a dyn Entry, Vec<CheckRequest>);

@@ -1,16 +1,15 @@
 //! Descriptions of protocols, for `list` and `show`.
 
+use quorate_core::cluster::{Entry, Instance};
+use quorate_core::model::{DeviationCard, Domain, Environment, NetworkKind, ParamValue, Parameter};
+use quorate_core::system::{PropertyCard, PropertyKind};
 use serde::Serialize;
 
 use super::pages::verdict;
-use crate::cluster::{Entry, Instance};
-pub use crate::compat::report::protocol_reports::*;
-use crate::model::{DeviationCard, Domain, Environment, NetworkKind, ParamValue, Parameter};
 use crate::report::families::by_family;
 use crate::report::numbers::count;
 use crate::report::style::{BAD, FAINT, NAME, STRONG, paint};
 use crate::spec::CheckRequest;
-use crate::system::{PropertyCard, PropertyKind};
 use crate::text::visible::visible;
 use crate::text::wrap::{WIDTH, wrapped_within};
 

@@ -2,14 +2,15 @@
 
 use std::fmt::Write;
 
+use quorate_core::cluster::Entry;
+use quorate_core::engine::Ended;
+use quorate_core::model::DeviationCard;
+use quorate_core::system::PropertyCard;
+use quorate_core::system::caveats::{Caveat, Subject};
+
 use crate::caveats::Kind;
-use crate::cluster::Entry;
-use crate::engine::Ended;
-use crate::model::DeviationCard;
 use crate::run::CheckOutcome;
 use crate::spec::Expected;
-use crate::system::PropertyCard;
-use crate::system::caveats::{Caveat, Subject};
 
 /// The spec of the default instance, which expects all properties to hold and all witnesses to be reached.
 pub fn starter(entry: &dyn Entry) -> String {

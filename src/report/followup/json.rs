@@ -2,8 +2,7 @@
 
 use serde_json::{Value as Json, json};
 
-use crate::account::RunResult;
-use crate::account::{Account, ChangeAccount, Topic, excuse_text};
+use crate::account::{Account, ChangeAccount, RunResult, Topic, excuse_text};
 use crate::run::against::{Change, Changed, KnownFailure, Regression, Runs, Shown, Side, Survey, Uncounted};
 use crate::run::causes::Novelty;
 
@@ -98,6 +97,6 @@ pub(in crate::report) fn counterexamples(run: &RunResult<'_>, check_ix: usize) -
         Novelty::Lacks(step) => json!({ "by": "lacks", "step": step }),
     };
     let others = run.followup.causes.iter().filter(|it| it.check_ix == check_ix).flat_map(|it| &it.others);
-    let row = |(trace, novelties): &(crate::trace::Trace, Vec<Novelty>)| json!({ "property": trace.property, "differs": novelties.iter().map(novelty).collect::<Json>(), "trace": trace });
+    let row = |(trace, novelties): &(quorate_core::trace::Trace, Vec<Novelty>)| json!({ "property": trace.property, "differs": novelties.iter().map(novelty).collect::<Json>(), "trace": trace });
     others.map(row).collect()
 }

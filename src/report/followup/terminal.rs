@@ -1,18 +1,17 @@
 //! Changes and further counterexamples on a terminal.
 
 use indexmap::IndexMap;
+use quorate_core::exit::Exit;
+use quorate_core::trace::brief_labelled;
 
-use crate::account::RunResult;
-use crate::account::{Account, ChangeAccount, Finding, diff};
+use crate::account::{Account, ChangeAccount, Finding, RunResult, diff};
 use crate::caveats::Level;
-use crate::exit::Exit;
 use crate::report::numbers::counted;
 use crate::report::style::{BAD, DOUBTFUL, FAINT, GOOD, STRONG, paint};
 use crate::report::{Layout, failure_reports};
 use crate::run::causes::{Causes, Novelty};
 use crate::text::visible::visible;
 use crate::text::wrap::wrapped_within;
-use crate::trace::brief_labelled;
 
 /// Adds the changes and the further counterexamples to a report: after one that has counterexamples, and before a summary.
 /// A summary also gets the failed checks.

@@ -3,17 +3,18 @@
 //!
 //! The syntax follows GitHub's "Workflow commands". A message escapes `%` and line ends, a property also `:` and `,`.
 
+use quorate_core::exit::Exit;
+use quorate_core::sort::Arrange;
+use quorate_core::trace::brief_labelled;
+
 use crate::account::{Account, ChangeAccount, CheckAccount, Finding, Topic};
 use crate::caveats::Level;
-use crate::exit::Exit;
 use crate::report::numbers::counted;
 use crate::report::{origin, plain};
 use crate::run::{CheckConclusion, CheckResult};
-use crate::sort::Arrange;
 use crate::spec::CheckRequest;
 use crate::text::visible::{cut, visible, with_visible_marks};
 use crate::text::wrap::WIDTH;
-use crate::trace::brief_labelled;
 
 /// The runner keeps this many annotations of one level from each step.
 const ANNOTATIONS_MAX: usize = 10;

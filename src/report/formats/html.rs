@@ -4,15 +4,16 @@
 
 use std::time::Instant;
 
+use quorate_core::exit::Exit;
+use quorate_core::sort::Arrange;
+use quorate_core::trace::{Bounds, Code, NO_RETURN_STATES_MAX, Outcome, Trace, analysed_within, retake};
+
 use crate::account::{Account, ChangeAccount, CheckAccount, RunResult, Tone, diff, failing_traces, open_command};
-use crate::exit::Exit;
 use crate::report::numbers::counted;
 use crate::report::traces::{ReplayedTrace, page_run};
 use crate::report::viewer::{Page, PageChange, PageCheck, PageLinks, PageRun, PageSummary};
 use crate::report::{origin, plain, status_word, total_line, verdicts};
 use crate::run::CheckResult;
-use crate::sort::Arrange;
-use crate::trace::{Bounds, Code, NO_RETURN_STATES_MAX, Outcome, Trace, analysed_within, retake};
 
 /// Traces of failures on one page. Further rows show the command that opens their trace.
 const FAILURES_MAX: usize = 200;

@@ -3,12 +3,12 @@
 //! Only the program that has a protocol can replay its runs, and name their steps. So each program renders its own checks,
 //! and these functions join what they have rendered. The parts keep their order.
 
+use quorate_core::exit::Exit;
 use serde_json::{Value as Json, json};
 
 use super::json::Ending;
 use super::{junit, markdown};
 use crate::account::Tone;
-use crate::exit::Exit;
 use crate::report::viewer::{PAGE_DATA_TAG, render_page};
 use crate::text::document;
 

@@ -32,23 +32,23 @@
 //! does not know. A trace in a report is what a trace file holds.
 
 use indexmap::IndexMap;
+use quorate_core::cluster::Instance;
+use quorate_core::engine::{Ended, Method, Statistics, Verdict};
+use quorate_core::exit::Exit;
+use quorate_core::system::{ActionKind, Fairness, PropertyKind};
+use quorate_core::trace::Trace;
 use serde::Serialize;
 use serde_json::{Value as Json, json};
 
 use crate::account::{Account, Finding, Headline, ReportedCaveat, UnsupportedRow, caveats, clear, undecided};
 use crate::caveats::Kind;
-use crate::cluster::Instance;
-use crate::engine::{Ended, Method, Statistics, Verdict};
-use crate::exit::Exit;
 use crate::program::CodeOrigin;
 use crate::report::assurance::Assurance;
 use crate::report::followup::json::{against, counterexamples};
 use crate::report::simulation;
 use crate::run::{CheckConclusion, CheckOutcome, CheckResult, Failure};
 use crate::spec::{Cell, Lock, Size};
-use crate::system::{ActionKind, Fairness, PropertyKind};
 use crate::text::document::text;
-use crate::trace::Trace;
 
 /// The value of the member `format`.
 pub const FORMAT: &str = "quorate-report";

@@ -9,12 +9,13 @@
 
 use std::fmt::Write;
 
+use quorate_core::exit::Exit;
+use quorate_core::trace::story_labelled;
+
 use crate::account::{Account, ChangeAccount, CheckAccount, Finding};
-use crate::exit::Exit;
 use crate::report::plain;
 use crate::run::CheckResult;
 use crate::text::xml::{escaped, quoted};
-use crate::trace::story_labelled;
 
 pub(in crate::report) fn report(account: &Account<'_>) -> String {
     let mut protocols: Vec<&str> = Vec::new();

@@ -2,9 +2,11 @@
 
 use std::fmt::Write;
 
+use quorate_core::cluster::Entry;
+use quorate_core::exit::Exit;
+use quorate_core::trace::{Trace, story_labelled};
+
 use crate::account::{Account, Cause, ChangeAccount, CheckAccount, Finding, Shared, diff, with_warnings};
-use crate::cluster::Entry;
-use crate::exit::Exit;
 use crate::report::grid::{Grid, grids, words};
 use crate::report::numbers::{count, elapsed};
 use crate::report::terminal::table::{row_status, total_line};
@@ -12,7 +14,6 @@ use crate::report::traces::mermaid;
 use crate::report::{origin, plain, status_word, verdicts};
 use crate::text::markdown::{escaped, longest_run};
 use crate::text::visible::visible;
-use crate::trace::{Trace, story_labelled};
 
 /// The offline page of a failure among the artifacts of a CI job.
 #[cfg_attr(not(feature = "commands"), allow(dead_code, reason = "only the command line writes artifacts"))]

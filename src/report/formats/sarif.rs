@@ -8,17 +8,17 @@
 use std::path::Path;
 
 use indexmap::IndexMap;
+use quorate_core::exit::Exit;
+use quorate_core::sort::Arrange;
+use quorate_core::trace::{Trace, standstill};
 use serde_json::{Value as Json, json};
 
 use crate::account::{
     Account, ChangeAccount, CheckAccount, Finding, OUT_OF_TIME, ReportedCaveat, failure_text, trace_of,
 };
-use crate::exit::Exit;
 use crate::run::{CheckConclusion, CheckOutcome, Failure};
-use crate::sort::Arrange;
 use crate::spec::CheckRequest;
 use crate::text::visible::with_visible_marks;
-use crate::trace::{Trace, standstill};
 
 const SCHEMA: &str = "https://json.schemastore.org/sarif-2.1.0.json";
 /// GitHub rejects a file with more results.

@@ -2,13 +2,13 @@
 
 use std::collections::BTreeMap;
 
+use quorate_core::engine::Verdict;
+use quorate_core::system::{Census, Variety};
+
 use crate::account::advice_on_size;
-use crate::engine::Verdict;
 use crate::report::numbers::{count, counted};
 use crate::report::style::{FAINT, paint};
-use crate::run::ADVISED_STATES;
-use crate::run::{CheckOutcome, CheckResult};
-use crate::system::{Census, Variety};
+use crate::run::{ADVISED_STATES, CheckOutcome, CheckResult};
 use crate::text::visible::visible;
 
 /// The census of a check that has stalled, and the remedies.

@@ -1,11 +1,11 @@
 //! The end of the report of a single check: the properties that are off, and the answer in one line.
 
 use indexmap::IndexMap;
+use quorate_core::system::caveats::{Caveat, Subject};
 
 use crate::account::{Headline, Tone};
 use crate::report::style::{BAD, DOUBTFUL, FAINT, GOOD, paint};
 use crate::run::{CheckOutcome, CheckResult};
-use crate::system::caveats::{Caveat, Subject};
 use crate::text::visible::visible;
 use crate::text::wrap::hanging;
 

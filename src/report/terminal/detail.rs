@@ -3,15 +3,16 @@
 use std::path::Path;
 use std::time::Duration;
 
+use quorate_core::cluster::{Entry, find_entry};
+use quorate_core::sort::Arrange;
+use quorate_core::trace::{Outcome, Trace, brief_labelled, story_labelled};
+
 use super::code_file::{save, set_cause};
 use crate::account::{Cause, Finding, deviations};
-use crate::cluster::{Entry, find_entry};
 use crate::report::style::{FAINT, paint};
 use crate::run::Unsupported;
-use crate::sort::Arrange;
 use crate::text::visible::visible;
 use crate::text::wrap::{WIDTH, wrapped_within};
-use crate::trace::{Outcome, Trace, brief_labelled, story_labelled};
 
 /// How much is printed of a counterexample.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -1,16 +1,16 @@
 //! The text report of a check that did not pass: reasons and counterexamples.
 
+use quorate_core::cluster::{HANDLERS_BEHAVE, find_entry};
+use quorate_core::exit::Exit;
+use quorate_core::trace::Trace;
+
 use super::detail::Layout;
 use super::table::status_word;
-use crate::account::undecided;
-use crate::account::{Account, OUT_OF_TIME, again_command, clear, error_text, failing_traces, next_command};
-use crate::cluster::{HANDLERS_BEHAVE, find_entry};
-use crate::exit::Exit;
+use crate::account::{Account, OUT_OF_TIME, again_command, clear, error_text, failing_traces, next_command, undecided};
 use crate::report::style::{BAD, DOUBTFUL, FAINT, STRONG, paint};
 use crate::run::{CheckConclusion, CheckOutcome, CheckResult, Failure};
 use crate::text::numbers::counted;
 use crate::text::visible::visible;
-use crate::trace::Trace;
 
 /// The checks that did not pass, the worst first. It leaves out what a change or a worse check shows.
 #[cfg_attr(not(feature = "commands"), allow(dead_code, reason = "only the command line compares versions"))]

@@ -3,19 +3,20 @@
 //! The first command does without the main assumption, and the second one shows a known failure. `--verbose` has every
 //! property and the command of every assumption.
 
+use quorate_core::cluster::{Entry, HANDLERS_BEHAVE};
+use quorate_core::engine::Verdict;
+use quorate_core::exit::Exit;
+use quorate_core::system::Caveat;
+
 use super::caveats::own_caveats;
 use super::detail::Layout;
 use super::known::known_failure;
 use super::single::{Runs, heading, is_said_above, properties, search_lines, stories, uncommon_rows};
 use crate::account::{CheckAccount, Grounds, Premise, ReportedCaveat};
 use crate::caveats::Kind;
-use crate::cluster::{Entry, HANDLERS_BEHAVE};
-use crate::engine::Verdict;
-use crate::exit::Exit;
 use crate::program::{self, CodeOrigin};
 use crate::report::style::{GOOD, paint};
 use crate::run::{CheckOutcome, CheckResult, by_importance};
-use crate::system::Caveat;
 use crate::text::visible::visible;
 use crate::text::wrap::hanging;
 

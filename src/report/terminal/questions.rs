@@ -1,14 +1,16 @@
 //! Textbook questions on a terminal: in `show`, above the check that answers them, and after a related check.
 
+use quorate_core::cluster::Entry;
+use quorate_core::engine::Verdict;
+use quorate_core::model::FAULTS;
+use quorate_core::trace::step_lines;
+
 use super::closing::closing_line;
 use super::detail::Layout;
 use super::known::{nearest_failure, with_answer, with_command};
 use super::pass::pass_report;
 use super::single::{Runs, single_report};
 use crate::account::{CheckAccount, Grounds};
-use crate::cluster::Entry;
-use crate::engine::Verdict;
-use crate::model::FAULTS;
 use crate::program::{self, Question};
 use crate::project::ModelOptions;
 use crate::report::style::{FAINT, paint};
@@ -17,7 +19,6 @@ use crate::run::{CheckOutcome, CheckResult, commands_for_untested};
 use crate::spec::CheckRequest;
 use crate::text::visible::visible;
 use crate::text::wrap::hanging;
-use crate::trace::step_lines;
 
 /// The most questions after a check.
 const RELATED_MAX: usize = 2;

@@ -1,22 +1,23 @@
 //! The text report of a single check: the counterexamples, then the verdicts and what they rest on.
 
+use quorate_core::cluster::{HANDLERS_BEHAVE, find_entry};
+use quorate_core::engine::{StopReason, Verdict};
+use quorate_core::sort::Arrange;
+use quorate_core::system::{FairClass, Fairness, Level, PropertyCard, ShowsIn};
+
 use super::caveats::own_caveats;
 use super::census::after_limit;
 use super::closing::off_line;
 use super::detail::Layout;
 use crate::account::{CheckAccount, ReportedCaveat, clear, error_text, setting, undecided};
 use crate::caveats::Kind;
-use crate::cluster::{HANDLERS_BEHAVE, find_entry};
-use crate::engine::{StopReason, Verdict};
 use crate::report::numbers::counted;
 use crate::report::origin;
 use crate::report::searches::{brief_numbers, doubt_about_length, numbers, origin, other_searches};
 use crate::report::style::{BAD, DOUBTFUL, FAINT, GOOD, STRONG, paint};
 use crate::report::verdicts::kind_width;
 use crate::run::{CheckConclusion, CheckOutcome, CheckResult, Failure, by_importance};
-use crate::sort::Arrange;
 use crate::spec::{Expected, named};
-use crate::system::{FairClass, Fairness, Level, PropertyCard, ShowsIn};
 use crate::text::visible::visible;
 use crate::text::wrap::{hanging, wrapped_within};
 

@@ -2,11 +2,12 @@
 
 use std::collections::BTreeMap;
 
-use crate::cluster::Entry;
+use quorate_core::cluster::Entry;
+use quorate_core::sort::Arrange;
+
 use crate::report::families::by_family;
 use crate::report::numbers::counted;
 use crate::report::style::{FAINT, NAME, paint};
-use crate::sort::Arrange;
 use crate::text::visible::width as width_of;
 
 /// A line for each family of the catalogue, in `width` columns.

@@ -3,6 +3,9 @@
 use std::cmp::Reverse;
 
 use indexmap::IndexMap;
+use quorate_core::cluster::{Entry, find_entry};
+use quorate_core::exit::Exit;
+use quorate_core::sort::Arrange;
 
 use super::caveats::shared_caveats;
 use super::detail::Layout;
@@ -10,14 +13,11 @@ use super::start::family_lines;
 use super::table::{Table, total_line};
 use crate::account::{Account, RunResult};
 use crate::caveats::Level;
-use crate::cluster::{Entry, find_entry};
-use crate::exit::Exit;
 use crate::report::families::by_family;
 use crate::report::grid::sweeps_within;
 use crate::report::numbers::{counted, elapsed};
 use crate::report::style::{DOUBTFUL, FAINT, GOOD, paint};
 use crate::run::CheckResult;
-use crate::sort::Arrange;
 use crate::text::visible::{cut, visible, width as width_of};
 
 /// The longest table that is printed without `--verbose`.

@@ -1,14 +1,15 @@
 //! The verdict table: one row for each check, by protocol, then one line in total.
 
+use quorate_core::engine::{Method, Verdict};
+use quorate_core::exit::Exit;
+use quorate_core::system::PropertyCard;
+
 use crate::account::{Account, Tone, with_warnings};
-use crate::engine::{Method, Verdict};
-use crate::exit::Exit;
 use crate::report::numbers::{count, counted, elapsed};
 use crate::report::style::{BAD, DOUBTFUL, FAINT, GOOD, STRONG, paint};
 use crate::report::verdicts;
 use crate::run::{CheckConclusion, CheckResult};
 use crate::spec::CheckRequest;
-use crate::system::PropertyCard;
 use crate::text::visible::{cut, padded, visible, width as width_of};
 
 /// Longer verdicts are cut. The text of a failure and the JSON report have them in full.

@@ -1,10 +1,10 @@
 //! A trace as a test: in Python for a model in a file, and in Rust.
 
+use quorate_core::trace::{Labels, Trace};
 use serde_json::Value as Json;
 
 use crate::program;
 use crate::text::visible::visible;
-use crate::trace::{Labels, Trace};
 
 /// A trace of random walks may be of an instance that no search completes.
 #[cfg(feature = "commands")]

@@ -1,8 +1,8 @@
 //! What an export format is, and the trace that it gets.
 
-use crate::engine::Path;
-use crate::system::{Explain, Snapshot};
-use crate::trace::{Labels, Trace};
+use quorate_core::engine::Path;
+use quorate_core::system::{Explain, Snapshot};
+use quorate_core::trace::{Labels, Trace};
 
 /// A replayed trace.
 #[derive(Clone, Copy)]

@@ -1,17 +1,18 @@
 //! A trace as an offline page and as SVG.
 
+use quorate_core::cluster::Entry;
+use quorate_core::engine::Path;
+use quorate_core::model::Environment;
+use quorate_core::system::{Explain, Word};
+use quorate_core::trace::{Labels, Trace, test_source, with_sequel};
+
 use super::as_test::python_test;
 use super::{ReplayedTrace, TraceFormat, texts};
-use crate::cluster::Entry;
-use crate::engine::Path;
-use crate::model::Environment;
 use crate::program::catalogue_path;
 use crate::report::viewer::{
     Counterexample, Explanation, Export, OfflineRun, Options, Page, PageRun, RunView, Sources, annotated_svg,
     labelled_options,
 };
-use crate::system::{Explain, Word};
-use crate::trace::{Labels, Trace, test_source, with_sequel};
 
 /// The most enabled and disabled actions on one page. Later steps list none.
 const OPTIONS_MAX: usize = 20_000;

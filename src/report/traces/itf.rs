@@ -4,11 +4,11 @@
 //! format has it: a tuple as `#tup`, a map as `#map`, a whole number beyond 2^53 as `#bigint`; a variant, and a value
 //! that is absent, as Apalache writes its variants: `{"tag": …, "value": …}`.
 
+use quorate_core::system::{InFlight, NodeSnapshot, Payload, Snapshot, Value};
+use quorate_core::trace::{Ending, setting};
 use serde_json::{Map, Value as Json, json};
 
 use super::ReplayedTrace;
-use crate::system::{InFlight, NodeSnapshot, Payload, Snapshot, Value};
-use crate::trace::{Ending, setting};
 
 /// Numbers up to here are exact in every reader of JSON.
 const EXACT_MAX: i128 = (1 << 53) - 1;

@@ -1,11 +1,12 @@
 //! Markdown for a comment on a pull request: verdict, cause, diagram, steps, and the command to replay them.
 
+use quorate_core::trace::{Labels, story_labelled};
+
 use super::ReplayedTrace;
 use super::mermaid::mermaid;
 use crate::account::Cause;
 use crate::program;
 use crate::text::markdown::{escaped, longest_run};
-use crate::trace::{Labels, story_labelled};
 
 /// The most characters of a comment. GitHub accepts 65,536; the rest is left for the user's own text.
 pub const LIMIT_CHARS: usize = 60_000;

@@ -4,9 +4,10 @@
 //! crashes and restarts are notes. The most important effect of a step follows as a note of its own.
 //! Each step has its number in its text, because `autonumber` counts only arrows.
 
-use crate::system::{Action, Lane, Meaning};
+use quorate_core::system::{Action, Lane, Meaning};
+use quorate_core::trace::{Ending, Labels, Trace};
+
 use crate::text::visible::with_visible_marks;
-use crate::trace::{Ending, Labels, Trace};
 
 /// The width of a line, in characters.
 const LINE_CHARS_MAX: usize = 72;
@@ -98,7 +99,7 @@ impl Ids<'_> {
 
 /// Wraps a text at spaces.
 fn wrapped(text: &str) -> String {
-    let lines = crate::wrap::wrap(text.split_whitespace(), [LINE_CHARS_MAX; 2]);
+    let lines = quorate_core::wrap::wrap(text.split_whitespace(), [LINE_CHARS_MAX; 2]);
     lines.iter().map(|line| escaped(line)).collect::<Vec<_>>().join("<br/>")
 }
 

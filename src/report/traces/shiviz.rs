@@ -6,8 +6,8 @@
 
 use std::collections::BTreeMap;
 
-use crate::system::Action;
-use crate::trace::{Labels, Trace, causes};
+use quorate_core::system::Action;
+use quorate_core::trace::{Labels, Trace, causes};
 
 /// The host at which lost messages are logged.
 const NETWORK: &str = "network";

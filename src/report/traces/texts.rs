@@ -1,9 +1,10 @@
 //! The export formats that are plain text. An offline page contains the trace in each of them.
 
+use quorate_core::trace::story_labelled;
+
 use super::format::TraceFormat;
 use super::mermaid::mermaid;
 use super::{itf, markdown, shiviz};
-use crate::trace::story_labelled;
 
 /// The formats of this file, in the order of a page's menu.
 pub(super) const ALL: [TraceFormat; 7] = [TEXT, JSON, ITF, MERMAID, MARKDOWN, SHIVIZ, CODE];

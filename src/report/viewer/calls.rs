@@ -1,10 +1,9 @@
 //! The calls of clients, if the history contains [`Operations`](crate::model::Operations).
 
+use quorate_core::model;
+use quorate_core::system::Value;
+use quorate_core::trace::shown_calls;
 use serde::Serialize;
-
-use crate::model;
-use crate::system::Value;
-use crate::trace::shown_calls;
 
 /// One call of one client.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
@@ -53,10 +52,11 @@ fn in_history(history: &Value) -> Vec<Call> {
 mod tests {
     use std::collections::BTreeMap;
 
+    use quorate_core::model::{CallFact, History, Operations};
+    use quorate_core::system::words::for_display;
+
     use super::*;
     use crate::Id;
-    use crate::model::{CallFact, History, Operations};
-    use crate::system::words::for_display;
 
     #[test]
     fn a_record_with_the_name_and_the_fields_of_a_call_is_no_call() {

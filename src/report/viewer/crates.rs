@@ -6,9 +6,9 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use parking_lot::Mutex;
+use quorate_core::sort::Arrange;
 
 use crate::program::Launch;
-use crate::sort::Arrange;
 
 /// The most files that are read of one crate.
 const FILES_MAX: usize = 2_000;

@@ -4,12 +4,12 @@
 
 use std::collections::BTreeMap;
 
+use quorate_core::sort::Arrange;
+use quorate_core::system::{Action, ActionKind, Cut, InFlight, Meaning, Snapshot, StepKind, Value};
+use quorate_core::trace::{Labels, Part, Step};
 use serde::Serialize;
 
 use super::words::{cut, kind};
-use crate::sort::Arrange;
-use crate::system::{Action, ActionKind, Cut, InFlight, Meaning, Snapshot, StepKind, Value};
-use crate::trace::{Labels, Part, Step};
 
 /// The most characters of a label.
 const LABEL_CHARS: usize = 72;

@@ -5,9 +5,10 @@
 
 use std::ops::Range;
 
+use quorate_core::system::{Action, Excerpt, Payload, Value};
+
 use super::crates::SourceFile;
 use super::rust::{function, indent, word};
-use crate::system::{Action, Excerpt, Payload, Value};
 
 /// Through how many functions a handler may pass its input before the `match`.
 const DEPTH_MAX: usize = 2;

@@ -1,11 +1,11 @@
 //! The violations, witnesses and linearizations along a run.
 
+use quorate_core::engine::Path;
+use quorate_core::sort::Arrange;
+use quorate_core::system::{Explain, PropertyCard, PropertyKind, PropertySet, ShowsIn, is_deadlock, is_wrong_start};
 use serde::Serialize;
 
 use super::diagram::Flag;
-use crate::engine::Path;
-use crate::sort::Arrange;
-use crate::system::{Explain, PropertyCard, PropertyKind, PropertySet, ShowsIn, is_deadlock, is_wrong_start};
 
 /// A property with its findings.
 #[derive(Clone, Debug, Serialize)]

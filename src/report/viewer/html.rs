@@ -4,6 +4,9 @@
 //! everything else.
 
 use base64::prelude::{BASE64_STANDARD, Engine};
+use quorate_core::cluster::Entry;
+use quorate_core::system::Explain;
+use quorate_core::trace::{Ending, Join, Labels, Moment, Trace, standstill};
 use serde::Serialize;
 
 use super::annotations::{Annotations, Counterexample};
@@ -11,10 +14,7 @@ use super::assets::{ASSETS, framed, import_map, sha256_base64};
 use super::{Options, RunView, Sources};
 use crate::account::{Cause, ReportedCaveat, Tone, deviations, explore_command};
 use crate::caveats::Level;
-use crate::cluster::Entry;
 use crate::program::load_option;
-use crate::system::Explain;
-use crate::trace::{Ending, Join, Labels, Moment, Trace, standstill};
 
 /// The start of the element that holds the data of a page.
 pub(crate) const PAGE_DATA_TAG: &str = "<script type=\"application/json\" id=\"runs\">";

@@ -55,5 +55,3 @@ pub use run_view::{ChangeView, ContrastView, Goal, RunView, StateView, StepView,
 pub(crate) use sources::Sources;
 pub(crate) use svg::annotated_svg;
 pub use svg::svg;
-
-pub use crate::compat::former::viewer::*;

@@ -1,13 +1,12 @@
 //! The lanes of a state, as the model declares them.
 
-use serde::Serialize;
-
-use crate::sort::Arrange;
-use crate::system::words::for_display;
-use crate::system::{
+use quorate_core::sort::Arrange;
+use quorate_core::system::words::for_display;
+use quorate_core::system::{
     Action, Explain, Lane, LaneKind, NodeSnapshot, Payload, ShownTable, ShownTask, Snapshot, Value, Word,
 };
-use crate::trace::{Labels, Written, shown_snapshot};
+use quorate_core::trace::{Labels, Written, shown_snapshot};
+use serde::Serialize;
 
 /// One lane in one state.
 #[derive(Default, Serialize)]
@@ -84,7 +83,8 @@ impl Pending {
 /// A state in the form that the page shows.
 pub(crate) fn displayed(system: &dyn Explain, state: &[Word]) -> Snapshot {
     let mut snapshot = for_display(|| shown_snapshot(system, state));
-    let lanes = system.report_internals().declarations.map(crate::system::Declarations::lanes).unwrap_or_default();
+    let lanes =
+        system.report_internals().declarations.map(quorate_core::system::Declarations::lanes).unwrap_or_default();
     for node in &mut snapshot.nodes {
         let store = lanes.iter().find(|lane| lane.name == node.name).and_then(|lane| lane.store.as_deref());
         for value in [&mut node.state, &mut node.storage].into_iter().flatten() {

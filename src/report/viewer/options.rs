@@ -5,12 +5,14 @@
 
 use std::collections::BTreeSet;
 
+use quorate_core::model::{Budget, ChoiceKey, Environment, NetworkKind};
+use quorate_core::system::{
+    Action, ActionKind, Cut, Explain, InFlight, Meaning, NodeSnapshot, Snapshot, Successors, Word,
+};
+use quorate_core::trace::{Labels, Written};
 use serde::Serialize;
 
 use super::words::{cut, kind, subject};
-use crate::model::{Budget, ChoiceKey, Environment, NetworkKind};
-use crate::system::{Action, ActionKind, Cut, Explain, InFlight, Meaning, NodeSnapshot, Snapshot, Successors, Word};
-use crate::trace::{Labels, Written};
 
 /// The most disabled actions that are listed.
 const IMPOSSIBLE_MAX: usize = 60;

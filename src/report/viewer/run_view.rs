@@ -4,6 +4,13 @@
 
 use std::collections::BTreeMap;
 
+use quorate_core::cluster::Instance;
+use quorate_core::engine::Path;
+use quorate_core::system::words::for_display;
+use quorate_core::system::{Action, Explain, InFlight, PropertyKind, Snapshot};
+use quorate_core::trace::{
+    Change, Contrast, Ending, Labels, NoReturn, Outcome, Part, Step, Trace, Written, causes_of, shown_snapshot, steps,
+};
 use serde::Serialize;
 use serde_json::Value as Json;
 
@@ -12,13 +19,6 @@ use super::diagram::Diagram;
 use super::findings::{OrderTold, PropertyTold, flags, orders, properties};
 use super::nodes::{NodeView, displayed};
 use super::words::{kind, sentence, subject};
-use crate::cluster::Instance;
-use crate::engine::Path;
-use crate::system::words::for_display;
-use crate::system::{Action, Explain, InFlight, PropertyKind, Snapshot};
-use crate::trace::{
-    Change, Contrast, Ending, Labels, NoReturn, Outcome, Part, Step, Trace, Written, causes_of, shown_snapshot, steps,
-};
 
 /// The version of the document.
 pub const TELLING_VERSION: u32 = 1;
@@ -166,8 +166,10 @@ impl RunView {
         let keeps_delivered = instance.environment.keeps_delivered();
         let causes = causes_of(&snapshots[0], &taken, keeps_delivered);
         let loop_to = match path.ending {
-            crate::engine::Ending::Loop { from, .. } => Some(from),
-            crate::engine::Ending::Found | crate::engine::Ending::Stop { .. } | crate::engine::Ending::Trap => None,
+            quorate_core::engine::Ending::Loop { from, .. } => Some(from),
+            quorate_core::engine::Ending::Found
+            | quorate_core::engine::Ending::Stop { .. }
+            | quorate_core::engine::Ending::Trap => None,
         };
         let properties = properties(system, path);
         let mut diagram = Diagram::labelled(&snapshots, &taken, &causes, keeps_delivered, loop_to, labels);

@@ -3,8 +3,9 @@
 //! It goes by indentation, as rustfmt writes it. A parser such as `syn` would lengthen the first build of every crate
 //! with a protocol, and could not read the inside of a macro either.
 
+use quorate_core::system::Excerpt;
+
 use super::crates::SourceFile;
-use crate::system::Excerpt;
 
 /// The traits that have handlers.
 const TRAITS: [&str; 6] = ["Actor", "Role", "Machine", "Member", "Replica", "Program"];

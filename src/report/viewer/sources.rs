@@ -3,13 +3,13 @@
 use std::collections::BTreeMap;
 
 use indexmap::IndexSet;
+use quorate_core::cluster::Instance;
+use quorate_core::engine::Path;
+use quorate_core::system::{Compiled, Excerpt, Explain, Handler};
 use serde::Serialize;
 
 use super::crates::Crate;
 use super::{dispatch, rust};
-use crate::cluster::Instance;
-use crate::engine::Path;
-use crate::system::{Compiled, Excerpt, Explain, Handler};
 
 const TOOLKIT: [&str; 3] = ["quorate", "quorate_core", "quorate_tokio"];
 

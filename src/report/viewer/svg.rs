@@ -2,13 +2,14 @@
 //!
 //! From the top, it has the title with the evidence, the lanes with a row for each step, and a legend.
 
+use quorate_core::trace::Labels;
+use quorate_core::wrap::wrap;
+
 use super::annotations::{Annotations, Counterexample, MessageStyle, ShownLog};
 use super::diagram::{Arrow, Diagram, Event, Flag, Span};
 use super::run_view::RunView;
 use super::words::cut;
 use crate::text::xml::escaped;
-use crate::trace::Labels;
-use crate::wrap::wrap;
 
 /// Pixels from row to row, at least.
 const ROW: usize = 36;

@@ -1,7 +1,7 @@
 //! Descriptions of steps.
 
-use crate::system::{Action, Meaning, StepKind};
-use crate::trace::{Labels, Step};
+use quorate_core::system::{Action, Meaning, StepKind};
+use quorate_core::trace::{Labels, Step};
 
 /// Truncates a text to one line of `chars_max` characters.
 pub(super) fn cut(text: &str, chars_max: usize) -> String {

@@ -6,7 +6,8 @@
 
 use std::time::Instant;
 
-use crate::engine::{Attempt, Method, StopReason};
+use quorate_core::engine::{Attempt, Method, StopReason};
+
 use crate::run::result::{CheckConclusion, CheckOutcome};
 use crate::run::search::{Hardware, Search, Tuning};
 

@@ -4,12 +4,13 @@
 //! passes. It fails if the property holds, if the trace lacks the *shape* that the check describes, or if the
 //! "violation" is only a panic in the property's code.
 
-use crate::cluster::HANDLERS_BEHAVE;
-use crate::exit::Exit;
+use quorate_core::cluster::HANDLERS_BEHAVE;
+use quorate_core::exit::Exit;
+use quorate_core::trace::breakdown;
+
 use crate::run::result::{CheckOutcome, Failure, another_shape, failures_of, is_proof_despite_reductions};
 use crate::run::search::ReplayedRun;
 use crate::spec::{CheckRequest, Expected};
-use crate::trace::breakdown;
 
 /// Returns the failures of a check, in the order of its report. `runs` is indexed by property.
 pub(super) fn judge(

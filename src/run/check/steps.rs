@@ -4,12 +4,14 @@
 
 use std::time::{Duration, Instant};
 
+use quorate_core::cluster::{Entry, handlers_behave};
+use quorate_core::engine::{Decisions, Statistics, StopReason};
+use quorate_core::system::PropertyCard;
+
 use super::crowding::with_room_for_reductions;
 use super::judge::judge;
 use super::passes::{Pass, Passes};
 use super::survey::survey;
-use crate::cluster::{Entry, handlers_behave};
-use crate::engine::{Decisions, Statistics, StopReason};
 use crate::run::explain::analysis::analyse;
 use crate::run::explain::continuing::continue_briefly;
 use crate::run::explain::editions::accept_former_lock;
@@ -18,7 +20,6 @@ use crate::run::explain::shortening::{simplify, unexpected};
 use crate::run::result::{CheckConclusion, CheckOutcome, CheckResult, Failure};
 use crate::run::search::{ReplayedRun, Search, build, explore, replay, with_needed_tick};
 use crate::spec::CheckRequest;
-use crate::system::PropertyCard;
 
 /// A check that continues may find many violations. So many are analysed, unless the user has selected the properties.
 const ANALYSED_MAX: usize = 2;

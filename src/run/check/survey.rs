@@ -14,8 +14,13 @@
 //!
 //! The survey comes before any replay, because a replay adds steps to the tables of the system.
 
+use quorate_core::engine::{Attempt, Checkpoints, Decisions, Ended, Method, Phase, StopReason};
+use quorate_core::running::attempt;
+use quorate_core::settle::{Answer, Environments};
+use quorate_core::system::caveats::{Caveat, Covering, Kind, Subject, merge};
+use quorate_core::system::{Breakdown, Explain};
+
 use super::passes::{Pass, Passes};
-use crate::engine::{Attempt, Checkpoints, Decisions, Ended, Method, Phase, StopReason};
 use crate::run::explain::census::{census, needs_census, oversights};
 use crate::run::explain::confirm::coverage::unused_code;
 use crate::run::explain::confirm::deviations::no_deviation_breaks;
@@ -25,11 +30,7 @@ use crate::run::result::{CheckOutcome, is_proved};
 use crate::run::search::vacuity::of_holding_properties;
 use crate::run::search::{Built, Search, add_unexplored_behaviour, step_work, take};
 use crate::run::trial::{Purpose, RunLimits};
-use crate::running::attempt;
-use crate::settle::{Answer, Environments};
 use crate::spec::Expected;
-use crate::system::caveats::{Caveat, Covering, Kind, Subject, merge};
-use crate::system::{Breakdown, Explain};
 
 /// What the later steps of a check need from the system and the answer, which the replay consumes.
 pub(super) struct Deferred {

@@ -9,14 +9,15 @@
 //! These searches get what is left of the check's limits, and change no verdict. At a limit, a caveat is reported as
 //! unconfirmed, and a trace without its analysis.
 
+use quorate_core::engine::Verdict;
+use quorate_core::memory;
+use quorate_core::system::Caveat;
+use quorate_core::trace::{Bounds, NO_RETURN_STATES_MAX, analysed_after_search};
+
 use super::confirm::caveats::{add_declared, add_suspicions, confirm_raised};
-use crate::engine::Verdict;
-use crate::memory;
 use crate::run::result::{CheckOutcome, Failure, by_importance};
 use crate::run::search::{ReplayedRun, Search};
 use crate::run::trial::{Purpose, RunLimits, supervised};
-use crate::system::Caveat;
-use crate::trace::{Bounds, NO_RETURN_STATES_MAX, analysed_after_search};
 
 /// Completes an outcome that has its traces and failures. `runs` is indexed by property, and `declared` are the caveats
 /// of the model as a whole. At most `analysed_max` failures are analysed, because each analysis is a search.

@@ -4,13 +4,14 @@
 //! 9,000 values and is still growing. The full search has them in its tables. After any other search, or one on workers, a
 //! small full search provides them.
 
-use crate::cluster::AnyCluster;
-use crate::engine::{Decisions, Ended, Method, StopReason};
+use quorate_core::cluster::AnyCluster;
+use quorate_core::engine::{Decisions, Ended, Method, StopReason};
+use quorate_core::system::{Caveat, Census, Explain};
+
 use crate::run::result::CheckOutcome;
 use crate::run::search::Search;
 use crate::run::trial::{Purpose, RunLimits, Trial};
 use crate::spec::CheckRequest;
-use crate::system::{Caveat, Census, Explain};
 
 /// The notes on oversights, after a search of `system`.
 pub(in crate::run) fn oversights(check: &CheckRequest, system: &dyn Explain, found: &Decisions) -> Vec<Caveat> {

@@ -14,15 +14,16 @@
 
 use std::sync::Arc;
 
-use crate::cluster::HANDLERS_BEHAVE;
-use crate::engine::{Decisions, Method, Statistics, StopReason, StopWhen, Verdict};
+use quorate_core::cluster::HANDLERS_BEHAVE;
+use quorate_core::engine::{Decisions, Method, Statistics, StopReason, StopWhen, Verdict};
+use quorate_core::settle::Answer;
+use quorate_core::system::{Explain, PropertyCard, PropertySet, ShowsIn};
+use quorate_core::trace::breakdown;
+
 use crate::run::result::by_importance;
 use crate::run::search::{Built, Search, code_work};
 use crate::run::trial::{Purpose, RunLimits, Trial};
-use crate::settle::Answer;
 use crate::spec::CheckRequest;
-use crate::system::{Explain, PropertyCard, PropertySet, ShowsIn};
-use crate::trace::breakdown;
 
 /// A counter without a bound has few states on each level, and ever longer runs.
 const EXTRA_DEPTH: u32 = 100;

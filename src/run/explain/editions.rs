@@ -6,7 +6,8 @@
 //! library has changed, and the check passes with a note. If no edition does, the model has changed, and the failure
 //! stays.
 
-use crate::model::Edition;
+use quorate_core::model::Edition;
+
 use crate::run::result::{CheckOutcome, Failure, lockable_counts};
 use crate::run::search::Search;
 use crate::run::trial::{Purpose, RunLimits, Trial};

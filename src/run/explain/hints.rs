@@ -1,14 +1,15 @@
 //! Applies the [hints](crate::model::Hints) of a protocol to a check.
 
-use crate::cluster::Entry;
-use crate::engine::Verdict;
-use crate::model::{Caution, Environment, Hints};
+use quorate_core::cluster::Entry;
+use quorate_core::engine::Verdict;
+use quorate_core::model::{Caution, Environment, Hints};
+use quorate_core::system::caveats::{Caveat, Kind, Subject};
+use quorate_core::system::{FairClass, Level, Oversight, PropertyCard, ShowsIn};
+
 use crate::program;
 use crate::project::{CrashRoles, ModelOptions};
 use crate::run::result::{CheckConclusion, CheckOutcome, CheckResult, Failure, is_proved};
 use crate::spec::CheckRequest;
-use crate::system::caveats::{Caveat, Kind, Subject};
-use crate::system::{FairClass, Level, Oversight, PropertyCard, ShowsIn};
 
 /// What tests a property that holds in an instance that quorate has chosen for another property.
 const OWN_INSTANCE: &str = "a check with parameters of your choice";

@@ -11,13 +11,14 @@
 
 use std::cmp::Reverse;
 
-use crate::cluster::Entry;
-use crate::engine::{Ended, StopReason};
-use crate::model::{Domain, FAULTS, ParamValue, Parameter};
+use quorate_core::cluster::Entry;
+use quorate_core::engine::{Ended, StopReason};
+use quorate_core::model::{Domain, FAULTS, ParamValue, Parameter};
+use quorate_core::sort::Arrange;
+use quorate_core::system::caveats::{Caveat, Kind};
+
 use crate::run::trial::{Purpose, RunLimits, Trial, WorkPool, load_work, supervised};
-use crate::sort::Arrange;
 use crate::spec::{CheckRequest, InstanceRequest, Resolved};
-use crate::system::caveats::{Caveat, Kind};
 use crate::text::numbers::listed;
 
 /// A setting with a smaller factor is not named.

@@ -7,16 +7,17 @@
 //!
 //! A report lists a setting under "may help" only if a short search with it has also decided the check.
 
-use crate::auto::Searches;
-use crate::cluster::Entry;
-use crate::engine::{Attempt, Method, StopReason, Verdict};
-use crate::model::{Environment, InFlightAtCrash, NetworkKind, Time};
+use quorate_core::auto::Searches;
+use quorate_core::cluster::Entry;
+use quorate_core::engine::{Attempt, Method, StopReason, Verdict};
+use quorate_core::model::{Environment, InFlightAtCrash, NetworkKind, Time};
+use quorate_core::system::Census;
+
 use crate::project::{ModelOptions, Workspace};
 use crate::run::result::CheckOutcome;
 use crate::run::result::remedy::{Change, Remedy};
 use crate::run::trial::{Purpose, RunLimits, Trial, supervised};
 use crate::spec::CheckRequest;
-use crate::system::Census;
 
 /// With fewer states it is the limit that is small, and not the model that is large.
 pub(crate) const ADVISED_STATES: u64 = 10_000;

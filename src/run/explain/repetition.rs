@@ -7,14 +7,15 @@
 use std::collections::BTreeSet;
 use std::sync::atomic::{AtomicBool, Ordering};
 
+use quorate_core::cluster::Entry;
+use quorate_core::engine::{Ended, Frontier, Method, Progress, Statistics, StopReason, Verdict};
+use quorate_core::system::caveats::{Caveat, Kind, Subject};
+
 use super::untested::doubt_deviations;
-use crate::cluster::Entry;
-use crate::engine::{Ended, Frontier, Method, Progress, Statistics, StopReason, Verdict};
 use crate::run::result::{CheckConclusion, CheckOutcome, CheckResult};
 use crate::run::search::{Hardware, Search, Tuning};
 use crate::run::trial::{Purpose, RunLimits, Trial};
 use crate::spec::{CheckRequest, Resolved};
-use crate::system::caveats::{Caveat, Kind, Subject};
 
 /// Adds a warning if the deviations of a check never acted, and one for each assumption that removed nothing.
 pub(in crate::run) fn warn_of_unused(search: &Search<'_>, checked: &mut CheckResult) {

@@ -1,13 +1,14 @@
 //! Limitations of a check that are known before the search.
 
-use crate::auto::Searches;
-use crate::cluster::Entry;
-use crate::engine::{Method, Silent, Statistics, StopReason};
+use quorate_core::auto::Searches;
+use quorate_core::cluster::Entry;
+use quorate_core::engine::{Method, Silent, Statistics, StopReason};
+use quorate_core::system::{ActionKind, Explain, Snapshot, Successors};
+use quorate_core::traversal::{Order, Traversal};
+
 use crate::run::result::{CheckOutcome, CheckResult};
 use crate::run::trial::{Meter, Purpose, RunLimits, Trial};
 use crate::spec::{CheckRequest, Expected};
-use crate::system::{ActionKind, Explain, Snapshot, Successors};
-use crate::traversal::{Order, Traversal};
 
 /// Describes what limits the verdicts of a check, one sentence each.
 ///

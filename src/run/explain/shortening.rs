@@ -12,14 +12,15 @@
 //!
 //! Only unexpected violations get a simpler run, because a check may also expect the shape of its shortest one.
 
-use crate::cluster::Entry;
-use crate::engine::{Method, Paths, Statistics, StopReason, StopWhen};
+use quorate_core::cluster::Entry;
+use quorate_core::engine::{Method, Paths, Statistics, StopReason, StopWhen};
+use quorate_core::system::{PropertySet, ShowsIn};
+use quorate_core::trace::{Bounds, breakdown, without_needless_faults};
+
 use crate::run::result::{CheckConclusion, CheckOutcome, by_importance};
 use crate::run::search::{ReplayedRun, Search, step_work, traces_of};
 use crate::run::trial::{Purpose, RunLimits, Trial, TrialResult, supervised};
 use crate::spec::{CheckRequest, Expected};
-use crate::system::{PropertySet, ShowsIn};
-use crate::trace::{Bounds, breakdown, without_needless_faults};
 
 /// Replaces the runs and the traces of the unexpected violations of a check by simpler ones, where there are any.
 pub(in crate::run) fn simplify(search: &Search<'_>, outcome: &mut CheckOutcome, runs: &mut [ReplayedRun]) {

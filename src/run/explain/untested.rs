@@ -3,14 +3,15 @@
 //! `check lock --deviation no-fencing` ends with "holds", and has tested nothing if the deviation never acted. The user has
 //! asked about the deviation, so that check is undecided. A spec can say that it knows, with the key `not_tested`.
 
-use crate::cluster::{Entry, Instance};
-use crate::engine::{Method, StopReason, Verdict};
+use quorate_core::cluster::{Entry, Instance};
+use quorate_core::engine::{Method, StopReason, Verdict};
+use quorate_core::system::caveats::{Caveat, Kind, Subject};
+
 use crate::project::Workspace;
 use crate::project::recipes::Recipes;
 use crate::run::result::{CheckConclusion, CheckOutcome, CheckResult, Failure, is_proved};
 use crate::run::search::vacuity::may_be_the_claim;
 use crate::spec::CheckRequest;
-use crate::system::caveats::{Caveat, Kind, Subject};
 
 /// Warns if a model passes that has no property, unless the user has `named` the built-in one.
 pub(in crate::run) fn warn_without_property(checked: &mut CheckResult, entry: &dyn Entry, named: &[String]) {

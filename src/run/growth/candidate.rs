@@ -13,19 +13,19 @@
 //! follow a reduction that has run out of work.
 
 use indexmap::IndexMap;
+use quorate_core::cluster::HANDLERS_BEHAVE;
+use quorate_core::engine::{Method, StopReason, Verdict};
+use quorate_core::model::NetworkKind;
+use quorate_core::system::caveats::{Caveat, Kind};
+use quorate_core::trace::Trace;
 
 use super::neighbours::Change;
 use super::origin::{Origin, Track};
 use super::point::Point;
 use super::probe::ProbeResult;
-use crate::cluster::HANDLERS_BEHAVE;
-use crate::engine::{Method, StopReason, Verdict};
-use crate::model::NetworkKind;
 use crate::run::result::{CheckConclusion, CheckOutcome, CheckResult};
 use crate::run::trial::WORK_UNIT;
 use crate::spec::{CheckRequest, InstanceRequest, Resolved};
-use crate::system::caveats::{Caveat, Kind};
-use crate::trace::Trace;
 
 /// The least allowance of a search. Few instances with enough work each show more than many with too little.
 pub(super) const ALLOWANCE_MIN: u64 = 4 * WORK_UNIT;

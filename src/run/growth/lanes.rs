@@ -9,11 +9,11 @@ use std::sync::mpsc::{Receiver, RecvTimeoutError, Sender, channel};
 use std::time::Duration;
 
 use parking_lot::Mutex;
+use quorate_core::engine::{Progress, Statistics};
 
 use super::candidate::ALLOWANCE_MIN;
 use super::chart::{Growth, Guide, Reaction};
 use super::probe::{Probe, ProbeResult};
-use crate::engine::{Progress, Statistics};
 use crate::run::trial::RunLimits;
 
 /// The most probes that are chosen and not yet taken. It must not depend on the machine.

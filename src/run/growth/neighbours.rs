@@ -3,11 +3,12 @@
 //! A step changes one parameter, allows one more fault, or takes a harder network. From two clients and a crash of the
 //! server, the steps lead to three clients, to two crashes, to a crash of the server or a client, and so on.
 
-use crate::cluster::{Instance, Roles};
-use crate::model::{Domain, Environment, FAULTS, Fault, NetworkKind, ParamValue, Parameter};
+use quorate_core::cluster::{Instance, Roles};
+use quorate_core::model::{Domain, Environment, FAULTS, Fault, NetworkKind, ParamValue, Parameter};
+use quorate_core::system::StepKind;
+
 use crate::program;
 use crate::spec::InstanceRequest;
-use crate::system::StepKind;
 
 /// What a neighbour changes.
 #[derive(Clone)]

@@ -4,10 +4,11 @@
 //! for the given command with `-p clients=3` and one crash. Suppose that the model allows `clients - 1` lost messages. The
 //! second one then follows from the parameter, and is not named.
 
+use quorate_core::cluster::{Entry, HANDLERS_BEHAVE};
+use quorate_core::engine::Method;
+use quorate_core::model::{Parameter, Reductions};
+
 use super::point::{Difference, Point};
-use crate::cluster::{Entry, HANDLERS_BEHAVE};
-use crate::engine::Method;
-use crate::model::{Parameter, Reductions};
 use crate::run::result::CheckOutcome;
 use crate::spec::{CheckRequest, InstanceRequest, Resolved};
 

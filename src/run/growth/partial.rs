@@ -10,18 +10,19 @@
 //!
 //! The verdicts stay those of the check.
 
+use quorate_core::cluster::{Entry, HANDLERS_BEHAVE};
+use quorate_core::system::caveats::Kind;
+
 use super::candidate::Candidate;
 use super::chart::{Growth, Guide, Step};
 use super::extent::is_tested;
 use super::lanes::grow;
 use super::origin::{Origin, Reference, Start};
 use super::smaller::{WITH_FAULTS_FIRST, grow_up_to};
-use crate::cluster::{Entry, HANDLERS_BEHAVE};
 use crate::program;
 use crate::project::ModelOptions;
 use crate::run::trial::{Purpose, RunLimits};
 use crate::spec::CheckRequest;
-use crate::system::caveats::Kind;
 use crate::text::numbers::listed;
 
 /// The deviations get the work of the smaller instances divided by this.

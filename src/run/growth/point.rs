@@ -4,12 +4,13 @@
 //! servers says nothing about three. Three servers with two crashes *have all runs* of three servers with one, because a
 //! budget need not be spent. Only that order carries a verdict from one instance to another.
 
+use quorate_core::cluster::Instance;
+use quorate_core::model::{Environment, FAULTS, NetworkKind, ParamValue, Parameter};
+use quorate_core::system::StepKind;
+
 use super::neighbours::{Change, is_of_delivery, value};
-use crate::cluster::Instance;
-use crate::model::{Environment, FAULTS, NetworkKind, ParamValue, Parameter};
 use crate::project::option_of_unusual;
 use crate::spec::{Budgets, InstanceRequest};
-use crate::system::StepKind;
 
 const UNLIMITED: u32 = u32::MAX;
 /// From the kindest to the hardest.

@@ -4,9 +4,10 @@
 //! has not been asked about the parameters of that request, the probe does that first. So a model in a file is loaded on the
 //! thread that searches it, and only if it is searched.
 
+use quorate_core::cluster::HANDLERS_BEHAVE;
+use quorate_core::engine::{Method, Paths, StopWhen};
+
 use super::origin::{Origin, Track};
-use crate::cluster::HANDLERS_BEHAVE;
-use crate::engine::{Method, Paths, StopWhen};
 use crate::run::explain::apply_hints;
 use crate::run::explain::shortening::simplify_findings;
 use crate::run::result::CheckResult;

@@ -8,6 +8,8 @@
 //! it starts wherever a share has started.
 
 use indexmap::IndexMap;
+use quorate_core::cluster::HANDLERS_BEHAVE;
+use quorate_core::model::{Domain, FAULTS, ParamValue};
 use serde::{Deserialize, Serialize};
 
 use super::candidate::Candidate;
@@ -18,8 +20,6 @@ use super::neighbours::{Change, value};
 use super::origin::{Origin, Start};
 use super::point::Point;
 use super::probe::ask_model;
-use crate::cluster::HANDLERS_BEHAVE;
-use crate::model::{Domain, FAULTS, ParamValue};
 use crate::run::trial::{Key, RunLimits, digest_of, load_work};
 use crate::spec::{CheckRequest, Resolved};
 

@@ -2,17 +2,18 @@
 
 use std::collections::BTreeSet;
 
+use quorate_core::engine::{Attempt, Decisions, Ended, Method, Statistics, StopReason, Verdict};
+use quorate_core::exit::Exit;
+use quorate_core::settle::Verdicts;
+use quorate_core::system::caveats::{Caveat, Kind, Subject};
+use quorate_core::system::{ActionKind, Breakdown, Census, Fairness, Lines, Observation, PropertyCard, StepKind};
+use quorate_core::trace::Trace;
+
 use super::failure::{Failure, failures_of};
 use super::remedy::{BoundEdit, Change, Remedy};
 use super::taken::TakenSteps;
 use super::unsupported::Unsupported;
-use crate::engine::{Attempt, Decisions, Ended, Method, Statistics, StopReason, Verdict};
-use crate::exit::Exit;
-use crate::settle::Verdicts;
 use crate::spec::{CheckRequest, Expected};
-use crate::system::caveats::{Caveat, Kind, Subject};
-use crate::system::{ActionKind, Breakdown, Census, Fairness, Lines, Observation, PropertyCard, StepKind};
-use crate::trace::Trace;
 
 /// A search that is interrupted after fewer steps has only just begun.
 const STALLED_STEPS: u64 = 10_000;

@@ -2,14 +2,14 @@
 
 use std::fmt;
 
+use quorate_core::engine::{Decisions, Ended, Method, StopReason, Verdict};
+use quorate_core::exit::Exit;
+use quorate_core::system::PropertyCard;
+use quorate_core::trace::Trace;
 use serde::{Deserialize, Serialize};
 
 use super::remote::{StopReasonDef, VerdictDef};
-use crate::engine::{Decisions, Ended, Method, StopReason, Verdict};
-use crate::exit::Exit;
 use crate::spec::{CheckRequest, Expected, Lock, is_like};
-use crate::system::PropertyCard;
-use crate::trace::Trace;
 
 /// A difference between the result of a search and what its check expects.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -287,9 +287,10 @@ pub(crate) fn lockable_counts(decisions: &Decisions) -> Option<Lock> {
 
 #[cfg(test)]
 mod tests {
+    use quorate_core::engine::{Finding, SearchRun, Statistics};
+    use quorate_core::system::{PropertyKind, PropertySet};
+
     use super::*;
-    use crate::engine::{Finding, SearchRun, Statistics};
-    use crate::system::{PropertyKind, PropertySet};
 
     const HOLDS: Expected = Expected::Holds;
     const VIOLATED: Expected = Expected::Violated { at_most_steps: None };

@@ -1,12 +1,13 @@
 //! The order of findings in every report. The least rank is the worst finding.
 
+use quorate_core::cluster::{Entry, HANDLERS_BEHAVE};
+use quorate_core::sort::Arrange;
+use quorate_core::system::PropertyCard;
+use quorate_core::trace::Trace;
+
 use super::checked::CheckResult;
 use super::failure::Failure;
-use crate::cluster::{Entry, HANDLERS_BEHAVE};
-use crate::sort::Arrange;
 use crate::spec::CheckRequest;
-use crate::system::PropertyCard;
-use crate::trace::Trace;
 
 /// The rank of a violation. The fields are compared in their order.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]

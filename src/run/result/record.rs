@@ -5,6 +5,16 @@
 use std::sync::Arc;
 
 use indexmap::IndexMap;
+use quorate_core::cluster::{Entry, Instance};
+use quorate_core::engine::{
+    Attempt, Cuts, Decisions, Ended, Finding, Limits, Method, SearchRun, Statistics, StopReason, Subtotals,
+};
+use quorate_core::logs::Scenario;
+use quorate_core::model::{NoOpDelivery, Reductions};
+use quorate_core::system::{
+    Caveat, Census, Fairness, FairnessOverride, Observation, PropertyCard, PropertyKind, PropertySet,
+};
+use quorate_core::trace::{Trace, analysed, instance_of_trace, retake};
 use serde::{Deserialize, Serialize};
 
 use super::checked::{CheckConclusion, CheckOutcome, CheckResult};
@@ -14,15 +24,7 @@ use super::remote::StopReasonDef;
 use super::taken::TakenSteps;
 use super::unsupported::Unsupported;
 use crate::caveats::Levels;
-use crate::cluster::{Entry, Instance};
-use crate::engine::{
-    Attempt, Cuts, Decisions, Ended, Finding, Limits, Method, SearchRun, Statistics, StopReason, Subtotals,
-};
-use crate::logs::Scenario;
-use crate::model::{NoOpDelivery, Reductions};
 use crate::spec::{Cell, CheckRequest, Expected, Inherited, Lock, Programs, Resolved, Size};
-use crate::system::{Caveat, Census, Fairness, FairnessOverride, Observation, PropertyCard, PropertyKind, PropertySet};
-use crate::trace::{Trace, analysed, instance_of_trace, retake};
 
 /// A check, for `#[serde(with)]`.
 #[derive(Serialize, Deserialize)]
@@ -261,7 +263,7 @@ impl OutcomeRecord {
             decisions.add(search?);
         }
         #[expect(clippy::disallowed_methods, reason = "the runner of the share has settled them")]
-        let decisions = crate::settle::Verdicts::restored(decisions);
+        let decisions = quorate_core::settle::Verdicts::restored(decisions);
         Ok(CheckOutcome {
             properties,
             expected,

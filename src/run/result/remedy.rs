@@ -1,8 +1,7 @@
 //! The settings that may decide a check that is undecided, or let one pass that fails at a bound.
 
+use quorate_core::model::ParamValue;
 use serde::{Deserialize, Serialize};
-
-use crate::model::ParamValue;
 
 /// A setting that the check accepts, and that may help it.
 #[derive(Clone, Debug, Serialize, Deserialize)]

@@ -1,8 +1,7 @@
 //! Serde's [remote definitions](https://serde.rs/remote-derive.html) for the engine's types in a failure.
 
+use quorate_core::engine::{StopReason, Verdict};
 use serde::{Deserialize, Serialize};
-
-use crate::engine::{StopReason, Verdict};
 
 #[derive(Serialize, Deserialize)]
 #[serde(remote = "StopReason")]

@@ -3,12 +3,12 @@
 //! A check with `--crashes 1` says nothing about crashes if no node of the model can crash. The full search counts its
 //! steps by kind, so a complete one with no crash shows that. An incomplete one shows only which faults were seen.
 
+use quorate_core::engine::{Ended, SearchRun, Statistics, Subtotals};
+use quorate_core::model::{Clocks, Environment, FAULTS};
+use quorate_core::system::{ActionKind, StepKind};
 use serde::{Deserialize, Serialize};
 
-use crate::engine::{Ended, SearchRun, Statistics, Subtotals};
-use crate::model::{Clocks, Environment, FAULTS};
 use crate::spec::CheckRequest;
-use crate::system::{ActionKind, StepKind};
 
 /// The steps that a full search has taken.
 #[derive(Clone, Debug, Serialize, Deserialize)]

@@ -2,13 +2,12 @@
 
 use std::fmt;
 
+use quorate_core::cluster::Instance;
+use quorate_core::engine::Path;
+use quorate_core::model::Refusal;
+use quorate_core::system::{Breakdown, Explain};
+use quorate_core::trace::{Trace, breakdown};
 use serde::{Deserialize, Serialize};
-
-use crate::cluster::Instance;
-use crate::engine::Path;
-use crate::model::Refusal;
-use crate::system::{Breakdown, Explain};
-use crate::trace::{Trace, breakdown};
 
 /// The model does something that cannot be explored. A search stops the node there, so none of its verdicts counts.
 #[derive(Clone, Debug, Serialize, Deserialize)]

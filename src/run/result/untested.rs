@@ -3,11 +3,12 @@
 //! "At most one leader" holds in an instance in which no election can start. The check has a caveat about that, and these
 //! methods read it for reports.
 
+use quorate_core::cluster::HANDLERS_BEHAVE;
+use quorate_core::engine::{StopReason, Verdict};
+use quorate_core::system::caveats::{Kind, Subject};
+
 use super::checked::CheckResult;
-use crate::cluster::HANDLERS_BEHAVE;
-use crate::engine::{StopReason, Verdict};
 use crate::spec::Expected;
-use crate::system::caveats::{Kind, Subject};
 
 impl CheckResult {
     /// Why a property that holds is not tested, if it is not.

@@ -5,14 +5,14 @@ use std::sync::mpsc::{Receiver, Sender, channel};
 use std::time::{Duration, Instant};
 
 use parking_lot::{Condvar, Mutex};
+use quorate_core::engine::{Activity, Frontier, Phase, Progress, Stage, Statistics};
+use quorate_core::running::{self, Call};
+use quorate_core::sort::Arrange;
 
 use super::claims::Claims;
 use super::interrupt::Interrupt;
 use super::job::Job;
-use crate::engine::{Activity, Frontier, Phase, Progress, Stage, Statistics};
 use crate::run::result::CheckResult;
-use crate::running::{self, Call};
-use crate::sort::Arrange;
 use crate::spec::Expected;
 use crate::text::numbers::{counted, elapsed};
 use crate::text::visible::visible;

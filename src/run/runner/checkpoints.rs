@@ -5,11 +5,11 @@ use std::io::Write;
 use std::path::PathBuf;
 use std::time::Duration;
 
+use quorate_core::cluster::original_name;
+use quorate_core::engine::{CheckpointError, Checkpoints};
 use serde_json::Value as Json;
 
 use super::job::Job;
-use crate::cluster::original_name;
-use crate::engine::{CheckpointError, Checkpoints};
 use crate::project::files::{free_name, slug};
 use crate::project::{Error, Workspace};
 use crate::text::visible::visible;

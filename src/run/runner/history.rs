@@ -5,9 +5,9 @@
 
 use std::collections::BTreeMap;
 
+use quorate_core::exit::Exit;
 use serde::{Deserialize, Serialize};
 
-use crate::exit::Exit;
 use crate::run::result::CheckResult;
 use crate::run::trial::WORK_UNIT;
 use crate::spec::CheckRequest;

@@ -2,8 +2,8 @@
 
 use std::sync::atomic::{AtomicBool, Ordering};
 
-use crate::engine::{self, Statistics};
-use crate::simulate::{self, Covered};
+use quorate_core::engine::{self, Statistics};
+use quorate_core::simulate::{self, Covered};
 
 /// Passes an interruption on to a search or to walks, and ignores their progress.
 #[derive(Clone, Copy, Default)]

@@ -1,10 +1,11 @@
 //! A check of a run, with what it needs to start.
 
+use quorate_core::cluster::Entry;
+use quorate_core::engine::{Checkpoints, Limits};
+
 #[cfg(feature = "commands")]
 use super::history::History;
 use super::history::LastResult;
-use crate::cluster::Entry;
-use crate::engine::{Checkpoints, Limits};
 use crate::project::CheckPlan;
 use crate::spec::CheckRequest;
 

@@ -15,16 +15,17 @@
 
 use std::sync::atomic::{AtomicBool, Ordering};
 
+use quorate_core::cluster::HANDLERS_BEHAVE;
+use quorate_core::engine::{Progress, Statistics, StopReason, Verdict};
+use quorate_core::system::caveats::{Caveat, Kind};
+
 use super::board::Watcher;
 use super::job::Job;
-use crate::cluster::HANDLERS_BEHAVE;
-use crate::engine::{Progress, Statistics, StopReason, Verdict};
 use crate::run::explain::multipliers::note_on_multipliers;
 use crate::run::growth::partial::PartialResults;
 use crate::run::result::{CheckConclusion, CheckOutcome, CheckResult};
 use crate::run::trial::{RunLimits, WORK_UNIT};
 use crate::spec::{CheckRequest, Size};
-use crate::system::caveats::{Caveat, Kind};
 
 /// After this much work a check is long.
 const LONG_WORK: u64 = 16 * WORK_UNIT;

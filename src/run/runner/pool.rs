@@ -5,14 +5,15 @@ use std::panic::{AssertUnwindSafe, catch_unwind, resume_unwind};
 use std::sync::mpsc::channel;
 use std::time::{Duration, Instant};
 
+use quorate_core::engine::{Statistics, StopReason};
+use quorate_core::exit::Exit;
+use quorate_core::memory::Usage;
+
 use super::board::Board;
 use super::events::{EventListener, Results};
 use super::interrupt::Hurry;
 use super::job::Job;
 use super::schedule::{Schedule, Turn};
-use crate::engine::{Statistics, StopReason};
-use crate::exit::Exit;
-use crate::memory::Usage;
 use crate::run::check::abandoned;
 use crate::run::result::{CheckConclusion, CheckResult};
 use crate::run::trial::WORK_UNIT;

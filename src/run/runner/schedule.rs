@@ -15,8 +15,9 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
+use quorate_core::engine::Limits;
+
 use super::history::LastResult;
-use crate::engine::Limits;
 use crate::spec::Size;
 
 /// Checks run side by side only if each gets this much memory.

@@ -3,6 +3,11 @@
 use std::sync::atomic::AtomicBool;
 use std::time::{Duration, Instant};
 
+use quorate_core::engine::{Allowance, Decisions, Limits, Method, Paths, Progress, StopWhen};
+use quorate_core::memory::{Ceiling, Usage};
+use quorate_core::running;
+use quorate_core::settle::Verdicts;
+
 use super::board::Board;
 use super::events::EventListener;
 use super::history::LastResult;
@@ -12,15 +17,11 @@ use super::memory::memory_share;
 use super::partial::with_partial_results;
 use super::pool::Pool;
 use super::schedule::{Schedule, Turn};
-use crate::engine::{Allowance, Decisions, Limits, Method, Paths, Progress, StopWhen};
-use crate::memory::{Ceiling, Usage};
 use crate::project::{CheckPlan, ModelOptions};
 use crate::run::check::{Check, Pass, Passes};
 use crate::run::result::{CheckConclusion, CheckResult};
 use crate::run::search::{Hardware, RunOptions, Search};
 use crate::run::trial::{Division, Purpose, RunLimits, Trial};
-use crate::running;
-use crate::settle::Verdicts;
 use crate::spec::{CheckRequest, Profile};
 
 /// How checks are run. By default they use all cores and three quarters of the free memory, and trace violations.

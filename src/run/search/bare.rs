@@ -5,6 +5,9 @@
 
 use std::time::Instant;
 
+use quorate_core::settle::{Answer, Environments};
+use quorate_core::system::caveats::{Caveat, Kind, Subject};
+
 use super::build::{Built, build};
 use super::explore::explore;
 use super::replay::{ReplayedRun, replay};
@@ -12,8 +15,6 @@ use super::setup::Search;
 use super::tick::with_needed_tick;
 use super::vacuity;
 use crate::run::result::{CheckConclusion, CheckOutcome};
-use crate::settle::{Answer, Environments};
-use crate::system::caveats::{Caveat, Kind, Subject};
 
 /// Builds, explores and replays. Returns the outcome, and the runs of its traces, indexed by property.
 ///

@@ -5,8 +5,8 @@
 
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 
-use crate::engine::{Activity, Frontier, Phase, Progress, Statistics, StopReason};
-use crate::system::Explain;
+use quorate_core::engine::{Activity, Frontier, Phase, Progress, Statistics, StopReason};
+use quorate_core::system::Explain;
 
 /// A step counts once for each so many words of a state.
 const WORDS_PER_STEP: usize = 5;

@@ -9,15 +9,16 @@
 
 use std::sync::Arc;
 
+use quorate_core::cluster::Instance;
+use quorate_core::engine::{Method, Path};
+use quorate_core::model::{Environment, NoOpDelivery, Refusal};
+use quorate_core::proof::Reduction;
+use quorate_core::settle::Environments;
+use quorate_core::system::{Declarations, Explain, PropertyKind};
+use quorate_core::trace::{Trace, in_whole, until_stuck};
+
 use super::setup::Search;
-use crate::cluster::Instance;
-use crate::engine::{Method, Path};
-use crate::model::{Environment, NoOpDelivery, Refusal};
-use crate::proof::Reduction;
 use crate::run::result::{CheckConclusion, CheckOutcome, Unsupported};
-use crate::settle::Environments;
-use crate::system::{Declarations, Explain, PropertyKind};
-use crate::trace::{Trace, in_whole, until_stuck};
 
 /// The path to the finding of one property, if one was recorded, and the unreduced system to which it belongs.
 #[derive(Clone)]

@@ -7,10 +7,11 @@
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-use crate::cancel;
-use crate::cluster::Entry;
-use crate::engine::{Checkpoints, Link, Method, Paths, Progress, StopWhen};
-use crate::memory::Resident;
+use quorate_core::cancel;
+use quorate_core::cluster::Entry;
+use quorate_core::engine::{Checkpoints, Link, Method, Paths, Progress, StopWhen};
+use quorate_core::memory::Resident;
+
 use crate::spec::CheckRequest;
 
 /// Each thread has buffers of its own. So beyond two, a search gets one for each so many bytes of its memory.

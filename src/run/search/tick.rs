@@ -6,8 +6,9 @@
 
 use std::path::{Path, PathBuf};
 
+use quorate_core::engine::Checkpoints;
+
 use super::setup::Search;
-use crate::engine::Checkpoints;
 use crate::run::result::CheckConclusion;
 use crate::spec::CheckRequest;
 

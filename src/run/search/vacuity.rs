@@ -6,11 +6,12 @@
 //! Sometimes that is the very claim. A history that records only double payments never changes in a correct protocol. Such a
 //! property counts as tested, unless the caller knows that no bug could break it in this instance.
 
-use crate::cluster::Entry;
-use crate::engine::{Decisions, Method, Verdict};
+use quorate_core::cluster::Entry;
+use quorate_core::engine::{Decisions, Method, Verdict};
+use quorate_core::system::caveats::{Caveat, Kind, Subject};
+use quorate_core::system::{Explain, PropertyCard, PropertyKind, ShowsIn, Vacuity};
+
 use crate::spec::CheckRequest;
-use crate::system::caveats::{Caveat, Kind, Subject};
-use crate::system::{Explain, PropertyCard, PropertyKind, ShowsIn, Vacuity};
 
 /// At most one caveat for each property that holds: that it is not tested, or else that it assumes retransmission.
 ///

@@ -2,19 +2,19 @@
 
 use std::time::Instant;
 
+use quorate_core::cluster::{AnyCluster, Entry, Instance};
+use quorate_core::engine::Path;
+use quorate_core::exit::Exit;
+use quorate_core::simulate::tally::{self, Tally};
+use quorate_core::simulate::{Hit, Progress, Quantity, Simulation, Stopped, WalkPlan, WalkSettings, WalkStrategy};
+use quorate_core::sort::Arrange;
+use quorate_core::system::caveats::{Caveat, Certainty, Kind, Subject};
+use quorate_core::system::{ActionKind, Explain, Feature, PropertyCard, PropertySet, ShowsIn};
+use quorate_core::trace::{Bounds, Code, Trace, analysed_after_search, canonical, minimise};
 use serde::{Deserialize, Serialize};
 
-use crate::cluster::{AnyCluster, Entry, Instance};
-use crate::engine::Path;
-use crate::exit::Exit;
 use crate::run::result::Unsupported;
-use crate::simulate::tally::{self, Tally};
-use crate::simulate::{Hit, Progress, Quantity, Simulation, Stopped, WalkPlan, WalkSettings, WalkStrategy};
-use crate::sort::Arrange;
 use crate::spec::{CheckRequest, Expected, nearest};
-use crate::system::caveats::{Caveat, Certainty, Kind, Subject};
-use crate::system::{ActionKind, Explain, Feature, PropertyCard, PropertySet, ShowsIn};
-use crate::trace::{Bounds, Code, Trace, analysed_after_search, canonical, minimise};
 
 /// The depth of PCT that finds most of the library's deviations: `docs/performance.md` has the figures.
 pub(crate) const PCT_DEPTH: u32 = 5;

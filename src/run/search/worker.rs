@@ -1,12 +1,12 @@
 //! Describes the system of a check to the workers of a distributed search.
 
+use quorate_core::cluster::{Entry, Instance, find_entry};
+use quorate_core::model::Reductions;
+use quorate_core::system::{Explain, PropertyCard};
 use serde::{Deserialize, Serialize};
 
-use crate::cluster::{Entry, Instance, find_entry};
-use crate::model::Reductions;
 use crate::project::SelectedProperties;
 use crate::spec::CheckRequest;
-use crate::system::{Explain, PropertyCard};
 
 #[derive(Debug, Serialize, Deserialize)]
 struct Job {

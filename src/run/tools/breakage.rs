@@ -3,7 +3,8 @@
 //! Suppose that the variant violates `agreement` in 9 steps. That counts if the model holds. It also counts if the model is
 //! undecided, and has no violation in the first 12 steps. If it is clear for only 7, it may have the same run.
 
-use crate::engine::{StopReason, Verdict};
+use quorate_core::engine::{StopReason, Verdict};
+
 use crate::run::result::CheckOutcome;
 
 /// What a variant does to one property. A property *fails* if it is violated, or is a witness that is unreachable.

@@ -1,14 +1,13 @@
 //! Runs a protocol with and without each deviation, and judges whether each breaks what it names.
 
+use quorate_core::cluster::Entry;
+use quorate_core::engine::{Limits, Paths, StopWhen, Verdict};
+use quorate_core::exit::Exit;
+use quorate_core::memory::Ceiling;
+use quorate_core::model::DeviationCard;
 use serde::Serialize;
 
 use super::breakage::Breakage;
-use crate::cluster::Entry;
-pub use crate::compat::variants::*;
-use crate::engine::{Limits, Paths, StopWhen, Verdict};
-use crate::exit::Exit;
-use crate::memory::Ceiling;
-use crate::model::DeviationCard;
 use crate::project::recipes::Recipes;
 use crate::project::{Error, ModelOptions, Workspace};
 use crate::run::result::record::Record;

@@ -5,7 +5,7 @@
 
 use std::sync::atomic::{AtomicU64, Ordering};
 
-use crate::cluster::Entry;
+use quorate_core::cluster::Entry;
 
 /// What `--work 1` stands for.
 pub(crate) const WORK_UNIT: u64 = 5_000_000;

@@ -21,6 +21,9 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use parking_lot::Mutex;
+use quorate_core::cluster::{Entry, Instance};
+use quorate_core::engine::Limits;
+use quorate_core::sort::Arrange;
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 use serde_json::Value as Json;
@@ -28,9 +31,6 @@ use sha2::{Digest, Sha256};
 
 use super::RunLimits;
 use crate::caveats::{Kind, Levels};
-use crate::cluster::{Entry, Instance};
-use crate::engine::Limits;
-use crate::sort::Arrange;
 use crate::spec::CheckRequest;
 
 /// Which part of a command's searches this process does.

@@ -6,15 +6,16 @@
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::{Duration, Instant};
 
+use quorate_core::cancel::{self, Cancelled};
+use quorate_core::cluster::Entry;
+use quorate_core::engine::{Frontier, Progress, Statistics, StopReason};
+use quorate_core::running::{attempt, quietly};
+use quorate_core::simulate::{self, Covered};
+use quorate_core::system::Explain;
+
 use super::budget::Purpose;
 use super::result::Unknown;
-use crate::cancel::{self, Cancelled};
-use crate::cluster::Entry;
-use crate::engine::{Frontier, Progress, Statistics, StopReason};
 use crate::run::search::{Search, code_work, step_work};
-use crate::running::{attempt, quietly};
-use crate::simulate::{self, Covered};
-use crate::system::Explain;
 
 /// A step of a walk or of a search outside the engine, in steps of the full search.
 const PLAIN_STEP_WORK: u64 = 10;

@@ -14,19 +14,20 @@
 
 use std::time::Duration;
 
+use quorate_core::cluster::Entry;
+use quorate_core::engine::{self, Limits, Method, Paths, Progress, SearchRun, Settings, StopWhen};
+use quorate_core::model::Reductions;
+use quorate_core::settle::Answer;
+use quorate_core::simulate::{Simulation, WalkPlan, WalkSettings};
+use quorate_core::system::Explain;
+
 use super::budget::{BUILD_WORK, Purpose, Work, WorkPool};
 use super::meter::{Meter, PARTING_TIME, RunLimits, WithinCodeWork, contained};
 use super::result::{TrialResult, Unknown};
-use crate::cluster::Entry;
-use crate::engine::{self, Limits, Method, Paths, Progress, SearchRun, Settings, StopWhen};
-use crate::model::Reductions;
 use crate::project::SelectedProperties;
 use crate::run::result::{CheckConclusion, CheckResult};
 use crate::run::search::{Built, Hardware, Metered, RunOptions, Search, Tuning, bare, build, explore};
-use crate::settle::Answer;
-use crate::simulate::{Simulation, WalkPlan, WalkSettings};
 use crate::spec::CheckRequest;
-use crate::system::Explain;
 
 /// A search that the user has not asked for.
 #[derive(Clone)]

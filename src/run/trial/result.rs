@@ -2,10 +2,11 @@
 
 use std::fmt;
 
-use crate::engine::{StopReason, Verdict};
+use quorate_core::engine::{StopReason, Verdict};
+use quorate_core::system::Breakdown;
+
 use crate::run::result::{CheckConclusion, CheckResult};
 use crate::run::search::ReplayedRun;
-use crate::system::Breakdown;
 
 /// Whether a property has a counterexample or a witness.
 #[derive(Clone, Debug, PartialEq, Eq)]

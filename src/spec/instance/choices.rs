@@ -1,8 +1,8 @@
 //! Reads parameters, deviations and assumptions, and validates them against the protocol.
 
 use indexmap::IndexMap;
+use quorate_core::model::{Domain, ParamValue, Parameter};
 
-use crate::model::{Domain, ParamValue, Parameter};
 use crate::spec::named;
 use crate::spec::names::Names;
 use crate::spec::reader::{Entry, Form, Node, Reader};

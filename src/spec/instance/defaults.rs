@@ -6,11 +6,11 @@
 use std::sync::Arc;
 
 use indexmap::IndexMap;
+use quorate_core::cluster::{Entry, EntryInternals, Instance, Roles};
+use quorate_core::model::{Defaults, Environment, NetworkKind, ParamValue, Time};
 
 use super::environment::given_faults;
 use super::given::GivenFaults;
-use crate::cluster::{Entry, EntryInternals, Instance, Roles};
-use crate::model::{Defaults, Environment, NetworkKind, ParamValue, Time};
 use crate::spec::reader::{Node, Reader};
 use crate::spec::{Mistake, Source};
 

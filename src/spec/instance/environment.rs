@@ -2,12 +2,13 @@
 
 use std::sync::LazyLock;
 
-use super::given::{GivenFaults, GivenTime, TimeTable};
-use crate::model::{
+use quorate_core::model::{
     Budget, Choosing, Clocks, Crashes, Delay, Environment, FAULTS, FaultOptions, FaultSetting, InFlightAcrossSides,
     InFlightAtCrash, Losses, NetworkKind, NoOpDelivery, Partitions, Pauses, WithinSteps,
 };
-use crate::sort::Arrange;
+use quorate_core::sort::Arrange;
+
+use super::given::{GivenFaults, GivenTime, TimeTable};
 use crate::spec::nearest;
 use crate::spec::reader::{Form, Node, Reader, Section, Words};
 

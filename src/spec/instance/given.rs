@@ -3,7 +3,7 @@
 //! `time = { mode = "timed", tick_ms = 500 }` says nothing about the delay, so that stays the model's. A fault is given
 //! as a whole: `crashes = 2` replaces the model's `crashes = { total = 1, restart = false }`, and its nodes restart.
 
-use crate::model::{Choosing, Clocks, Delay, Environment, FAULTS, Fault, FaultSetting, Time, Timing};
+use quorate_core::model::{Choosing, Clocks, Delay, Environment, FAULTS, Fault, FaultSetting, Time, Timing};
 
 /// The value of the key `time`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use quorate_core::model::{Delay, Time};
 use serde::{Deserialize, Serialize};
 
 use super::choices;
@@ -9,7 +10,6 @@ use super::defaults::{ModelDefaults, NoDefaults};
 use super::environment::{NETWORKS, NO_OPS, given_faults, given_time};
 use super::request::{InstanceRequest, Misfit};
 use super::resolved::Resolved;
-use crate::model::{Delay, Time};
 use crate::spec::names::Names;
 use crate::spec::reader::{Reader, Section};
 

@@ -4,12 +4,12 @@
 //! crashes. If it also sets their budget to 1, it gets one that is final, with any number of clients.
 
 use indexmap::IndexMap;
+use quorate_core::cluster::Instance;
+use quorate_core::model::{Budget, Environment, FAULTS, Fault, NetworkKind, NoOpDelivery, ParamValue};
+use quorate_core::system::StepKind;
 
 use super::defaults::ModelDefaults;
 use super::given::{GivenFaults, GivenTime, TickTooShort};
-use crate::cluster::Instance;
-use crate::model::{Budget, Environment, FAULTS, Fault, NetworkKind, NoOpDelivery, ParamValue};
-use crate::system::StepKind;
 
 /// The settings of an instance that were given. All others are the model's.
 #[derive(Clone, Debug, Default)]

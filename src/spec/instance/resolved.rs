@@ -12,13 +12,13 @@ use std::fmt;
 use std::ops::Deref;
 use std::sync::Arc;
 
+use quorate_core::cluster::{Entry, Instance};
+use quorate_core::model::Environment;
+use quorate_core::settle::with_tick;
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 
 use super::defaults::{Described, ModelDefaults, describe};
 use super::request::InstanceRequest;
-use crate::cluster::{Entry, Instance};
-use crate::model::Environment;
-use crate::settle::with_tick;
 
 /// The instance of a check.
 #[derive(Clone)]
@@ -131,7 +131,7 @@ impl Resolved {
 
     /// The same instance, without the parameters that only repeat their defaults.
     #[cfg(feature = "explorer")]
-    pub(crate) fn without_default_values(&self, parameters: &[crate::model::Parameter]) -> Self {
+    pub(crate) fn without_default_values(&self, parameters: &[quorate_core::model::Parameter]) -> Self {
         let mut plain = self.clone();
         for parameter in parameters {
             if plain.params.get(parameter.name) == Some(&parameter.domain.default_value()) {

@@ -10,11 +10,12 @@
 //!
 //! A property that a check names in `properties` or in `expect` is never skipped.
 
+use quorate_core::cluster::HANDLERS_BEHAVE;
+use quorate_core::system::{PropertyCard, PropertyKind};
+
 use super::named;
 use super::names::Names;
 use super::reader::{Form, Node, Reader, Section};
-use crate::cluster::HANDLERS_BEHAVE;
-use crate::system::{PropertyCard, PropertyKind};
 
 /// The properties that a check has by name in `properties`.
 pub(super) fn listed(check: &Section<'_>, names: &Names<'_>) -> Vec<String> {

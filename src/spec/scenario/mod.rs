@@ -9,8 +9,9 @@
 //!
 //! The lines are read when the check runs, because only its instance has the nodes and their values.
 
+use quorate_core::logs::Scenario;
+
 use super::reader::{Reader, Section};
-use crate::logs::Scenario;
 
 const EXPECTED: &str = "lines in the format of logs, between ''' and '''";
 /// The keys that are about another search.

@@ -11,11 +11,12 @@ mod terms;
 
 use std::collections::BTreeMap;
 
+use quorate_core::sort::Arrange;
+
 #[cfg(feature = "commands")]
 pub(crate) use self::terms::is_negated;
 pub(crate) use self::terms::words;
 use self::terms::{Wanted, term};
-use crate::sort::Arrange;
 
 /// The weights of the name, the description and the context.
 const WEIGHTS: [f64; 3] = [3.0, 1.8, 1.2];

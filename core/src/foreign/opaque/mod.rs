@@ -211,8 +211,6 @@ impl<M> TransitionSystem for StaterightModel<M>
 where
     M: Model<State: Clone + Debug + PartialEq + Hash + Send + Sync, Action: Debug> + Send + Sync,
 {
-    crate::compat::former_methods!(impl checkpoints);
-
     fn word_count(&self) -> usize {
         1
     }

@@ -25,6 +25,4 @@ impl Topology {
     pub fn connects(&self, one: Id, other: Id) -> bool {
         self.reaches(one, other) && self.reaches(other, one)
     }
-
-    crate::compat::former_topology_items!();
 }

@@ -152,8 +152,6 @@ pub enum Action {
 }
 
 impl Action {
-    crate::compat::former_action_items!();
-
     /// The action of a save that fails or ends in doubt.
     #[doc(hidden)]
     pub fn failed_save(node: String, choice: Value) -> Self {

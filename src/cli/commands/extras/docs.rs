@@ -1,17 +1,18 @@
 //! `quorate docs`: a website with a page for each protocol.
 
+use quorate_core::cluster::Entry;
+use quorate_core::exit::Exit;
+use quorate_core::trace::Trace;
+
 use crate::cli::args::extras::DocsArgs;
 use crate::cli::output::artifacts;
 use crate::cli::progress::shown;
 use crate::cli::{Session, Streams};
-use crate::cluster::Entry;
-use crate::exit::Exit;
 use crate::project::{Error, find};
 use crate::report::pages::{self, ProtocolChecks};
 use crate::report::{Detail, failure_report, site};
 use crate::run::{CheckResult, EventListener, Job, RunEvent};
 use crate::spec::CheckRequest;
-use crate::trace::Trace;
 
 /// The first page, before the table of protocols.
 const INDEX: &str = "\

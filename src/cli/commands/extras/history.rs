@@ -1,5 +1,8 @@
 //! `quorate history check`.
 
+use quorate_core::exit::Exit;
+use quorate_core::logs::history::{self, History, Object};
+
 use crate::cli::args::extras::{HistoryArgs, HistoryModel};
 use crate::cli::args::{ExploreArgs, FormatArg};
 use crate::cli::bounded::Bounded;
@@ -7,9 +10,7 @@ use crate::cli::commands::explore;
 use crate::cli::commands::logs::{usage, warn};
 use crate::cli::stream::{Readings, Stream};
 use crate::cli::{Error, Session, Streams};
-use crate::exit::Exit;
 use crate::explorer::Offered;
-use crate::logs::history::{self, History, Object};
 use crate::report;
 
 pub(super) fn check(session: &Session<'_>, args: &HistoryArgs, streams: &mut Streams<'_>) -> Result<Exit, Error> {

@@ -2,9 +2,10 @@
 
 use std::path::Path;
 
+use quorate_core::exit::Exit;
+
 use crate::cli::added::command_line;
 use crate::cli::{Session, Streams};
-use crate::exit::Exit;
 use crate::project::Error;
 
 pub(super) fn completions(shell: clap_complete::Shell, streams: &mut Streams<'_>) -> Result<Exit, Error> {

@@ -6,9 +6,10 @@ mod manual;
 mod new;
 mod worker;
 
+use quorate_core::exit::Exit;
+
 use crate::cli::args::extras::{Extra, HistoryCommand};
 use crate::cli::{Error, Session, Streams};
-use crate::exit::Exit;
 
 pub(super) fn run(session: &Session<'_>, command: Extra, streams: &mut Streams<'_>) -> Result<Exit, Error> {
     match command {

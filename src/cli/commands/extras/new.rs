@@ -1,8 +1,9 @@
 //! `quorate new`: writes a crate, or a Python file, with a small protocol.
 
+use quorate_core::exit::Exit;
+
 use crate::cli::args::extras::NewArgs;
 use crate::cli::{Session, Streams};
-use crate::exit::Exit;
 use crate::external::LIBRARY;
 use crate::project::scaffold::library::write_library;
 use crate::project::scaffold::python::write_python;

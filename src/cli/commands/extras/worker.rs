@@ -1,11 +1,12 @@
 //! `quorate worker`: takes part in the searches of one `quorate check --hosts`.
 
+use quorate_core::engine::Allowance;
+use quorate_core::exit::Exit;
+
 use crate::cli::args::extras::WorkerArgs;
 use crate::cli::hardware::disk_folder;
 use crate::cli::workers::work;
 use crate::cli::{Error, Session, Streams};
-use crate::engine::Allowance;
-use crate::exit::Exit;
 
 pub(super) fn worker(session: &Session<'_>, args: &WorkerArgs, streams: &mut Streams<'_>) -> Result<Exit, Error> {
     let disk = args.disk.as_deref().map(|folder| disk_folder(session, folder)).transpose()?;

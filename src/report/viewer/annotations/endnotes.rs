@@ -11,14 +11,14 @@
 //! without the fault, coordinator can send Commit
 //! ```
 
+use quorate_core::system::{Explain, InFlight, ShownTask};
+use quorate_core::trace::{Ending, Labels, Part, Trace, standstill};
 use serde::Serialize;
 
 use super::messages::MessageStyle;
 use crate::account::{LateMessage, missed_messages};
 use crate::report::viewer::run_view::RunView;
 use crate::report::viewer::words::cut;
-use crate::system::{Explain, InFlight, ShownTask};
-use crate::trace::{Ending, Labels, Part, Trace, standstill};
 
 const NOTE_CHARS_MAX: usize = 140;
 /// The most endnotes about messages that their receivers ignore.

@@ -16,9 +16,10 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use quorate_core::trace::{Contrast, Ending, Labels, Outcome, Part, StepTraits};
+
 use crate::report::viewer::diagram::Arrow;
 use crate::report::viewer::run_view::{ContrastView, RunView};
-use crate::trace::{Contrast, Ending, Labels, Outcome, Part, StepTraits};
 
 /// A race usually takes a read and a write of each client.
 const REQUESTS_MAX: usize = 2;

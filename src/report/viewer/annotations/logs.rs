@@ -14,12 +14,12 @@
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
 
+use quorate_core::trace::Labels;
 use serde::Serialize;
 use serde_json::Value as Json;
 
 use crate::report::viewer::run_view::RunView;
 use crate::report::viewer::words::cut;
-use crate::trace::Labels;
 
 /// A longer log shows its last entries.
 const ENTRIES_MAX: usize = 4;

@@ -5,12 +5,12 @@
 
 use std::collections::BTreeMap;
 
+use quorate_core::trace::Labels;
 use serde::Serialize;
 
 use crate::report::viewer::diagram::{Arrow, Band, Diagram};
 use crate::report::viewer::run_view::RunView;
 use crate::report::viewer::words::cut;
-use crate::trace::Labels;
 
 /// A longer name does not fit between two lanes.
 const NAME_CHARS_MAX: usize = 26;

@@ -21,14 +21,14 @@ mod remarks;
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use serde::Serialize;
-
-use super::run_view::RunView;
-use crate::trace::Labels;
 pub(crate) use endnotes::Counterexample;
 use endnotes::{Endnote, LateArrow, Wait};
 pub(super) use logs::ShownLog;
 pub(super) use messages::MessageStyle;
+use quorate_core::trace::Labels;
+use serde::Serialize;
+
+use super::run_view::RunView;
 
 /// The annotations of one diagram.
 #[derive(Debug, Default, Serialize)]

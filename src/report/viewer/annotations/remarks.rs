@@ -9,11 +9,12 @@
 
 use std::collections::BTreeMap;
 
+use quorate_core::trace::{Contrast, Labels, Outcome};
+
 use super::endnotes::LateArrow;
 use super::messages::MessageStyle;
 use crate::report::viewer::run_view::RunView;
 use crate::report::viewer::words::cut;
-use crate::trace::{Contrast, Labels, Outcome};
 
 const REMARK_CHARS_MAX: usize = 110;
 

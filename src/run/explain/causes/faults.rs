@@ -4,15 +4,16 @@
 
 use std::collections::VecDeque;
 
+use quorate_core::engine::{Method, Paths};
+use quorate_core::model::FAULTS;
+use quorate_core::system::StepKind;
+use quorate_core::trace::{Labels, Trace};
+
 use super::signature::{Novelty, Signature};
 use super::sought::Sought;
-use crate::engine::{Method, Paths};
-use crate::model::FAULTS;
 use crate::run::explain::shortening::simplify_findings;
 use crate::run::trial::Finding;
 use crate::spec::{Expected, Resolved};
-use crate::system::StepKind;
-use crate::trace::{Labels, Trace};
 
 /// Adds to `others`, and returns `false` if a limit has ended the search.
 pub(super) fn search(sought: Sought<'_>, others: &mut Vec<(Trace, Vec<Novelty>)>) -> bool {

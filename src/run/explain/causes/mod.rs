@@ -16,15 +16,16 @@ mod signature;
 mod sought;
 mod states;
 
+use quorate_core::cluster::Entry;
+use quorate_core::system::ShowsIn;
+use quorate_core::trace::{Labels, Outcome, Trace};
+
 pub(in crate::run) use self::essence::essence;
 pub(crate) use self::signature::Novelty;
 use self::sought::Sought;
-use crate::cluster::Entry;
 use crate::run::result::CheckResult;
 use crate::run::trial::{Purpose, RunLimits, WorkPool, supervised};
 use crate::spec::CheckRequest;
-use crate::system::ShowsIn;
-use crate::trace::{Labels, Outcome, Trace};
 
 /// The counterexamples of one property besides the first.
 #[derive(Clone, Debug)]

@@ -2,9 +2,9 @@
 
 use std::collections::BTreeSet;
 
-use crate::running::places_of_panic;
-use crate::system::{Action, ActionKind, Breakdown, Explain, Grounds, StepKind, Value};
-use crate::trace::{Labels, Trace};
+use quorate_core::running::places_of_panic;
+use quorate_core::system::{Action, ActionKind, Breakdown, Explain, Grounds, StepKind, Value};
+use quorate_core::trace::{Labels, Trace};
 
 /// What sets a counterexample apart from an earlier one.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -35,9 +35,15 @@ impl Symptom {
         }
         let places =
             if let Some(Breakdown::Panic(message)) = breakdown { places_of_panic(message) } else { Vec::new() };
-        let evidence = &crate::compat::evidence::without_values(evidence);
-        if places.is_empty() { Self::Evidence(evidence.to_owned()) } else { Self::Panic(places) }
+        if places.is_empty() { Self::Evidence(without_values(evidence)) } else { Self::Panic(places) }
     }
+}
+
+/// What the evidence of all runs that fail in one way probably has in common, for a model that declares no place.
+fn without_values(evidence: &str) -> String {
+    // Numbers, and values in brackets, differ from run to run.
+    let words = evidence.split(['[', '{', '(']).next().unwrap_or_default();
+    words.replace(|letter: char| letter.is_ascii_digit() || letter == '-', "")
 }
 
 /// Kinds of step are in words, and name roles and not nodes: `crash of server`.

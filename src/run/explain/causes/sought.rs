@@ -1,9 +1,10 @@
 //! The input of both searches.
 
-use crate::cluster::Entry;
+use quorate_core::cluster::Entry;
+use quorate_core::trace::Trace;
+
 use crate::run::trial::{Purpose, RunLimits, Trial, WorkPool};
 use crate::spec::CheckRequest;
-use crate::trace::Trace;
 
 /// The search for the other counterexamples of one property.
 #[derive(Clone, Copy)]

@@ -4,17 +4,17 @@
 //! violation counts if its signature is new, and if it needs each of its faults.
 
 use indexmap::IndexMap;
+use quorate_core::engine::{Ending, Limits, Path};
+use quorate_core::memory::{self, Resident};
+use quorate_core::system::{
+    Action, Breakdown, Evidence, Explain, PropertySet, ShowsIn, StepKind, Successors, Word, is_deadlock,
+};
+use quorate_core::trace::{Labels, Trace, Written, breakdown};
 
 use super::essence::essence;
 use super::signature::{Novelty, Signature, Symptom};
 use super::sought::Sought;
-use crate::engine::{Ending, Limits, Path};
-use crate::memory::{self, Resident};
 use crate::run::trial::Meter;
-use crate::system::{
-    Action, Breakdown, Evidence, Explain, PropertySet, ShowsIn, StepKind, Successors, Word, is_deadlock,
-};
-use crate::trace::{Labels, Trace, Written, breakdown};
 
 /// The work of one transition here, in steps of the full search.
 const TRANSITION_WORK: u64 = 20;

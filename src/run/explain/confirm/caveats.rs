@@ -7,16 +7,17 @@
 
 use std::collections::BTreeSet;
 
-use crate::cluster::Instance;
-use crate::engine::{Ending, Path, Verdict};
-use crate::memory;
+use quorate_core::cluster::Instance;
+use quorate_core::engine::{Ending, Path, Verdict};
+use quorate_core::memory;
+use quorate_core::system::Explain;
+use quorate_core::system::caveats::{Caveat, Certainty, Kind, Reach};
+use quorate_core::trace::{Labels, step_lines};
+
 use crate::run::result::CheckOutcome;
 use crate::run::search::Search;
 use crate::run::trial::{Purpose, RunLimits, Trial};
-use crate::system::Explain;
-use crate::system::caveats::{Caveat, Certainty, Kind, Reach};
 use crate::text::wrap::WIDTH;
-use crate::trace::{Labels, step_lines};
 
 /// Replaces the raised caveats of an outcome by those that a real run has, or may have. They come last, in sorted order.
 pub(in crate::run) fn confirm_raised(outcome: &mut CheckOutcome, search: &Search<'_>) {

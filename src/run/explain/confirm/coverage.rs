@@ -7,12 +7,13 @@
 //! - Line 20 runs if a short full search or a random walk reaches it, because these take only real steps.
 //! - If neither reaches line 30, the report says that it never ran "in the runs that were tried".
 
-use crate::engine::{Decisions, Ended, Method, Statistics};
+use quorate_core::engine::{Decisions, Ended, Method, Statistics};
+use quorate_core::simulate::{WalkSettings, WalkStrategy};
+use quorate_core::system::caveats::{Caveat, Certainty, Kind, Subject};
+use quorate_core::system::{ActionKind, Explain};
+
 use crate::run::search::Search;
 use crate::run::trial::{Purpose, RunLimits, Trial};
-use crate::simulate::{WalkSettings, WalkStrategy};
-use crate::system::caveats::{Caveat, Certainty, Kind, Subject};
-use crate::system::{ActionKind, Explain};
 
 const BATCHES_MAX: u64 = 8;
 const WALKS_PER_BATCH: u64 = 32;

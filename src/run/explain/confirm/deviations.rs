@@ -4,8 +4,9 @@
 //! what an instance without any payment shows. So the instance is searched again with each *deviation*, a deliberate bug,
 //! that is declared to break the property. If one does break it, this instance tests the property.
 
-use crate::cluster::Entry;
-use crate::engine::Method;
+use quorate_core::cluster::Entry;
+use quorate_core::engine::Method;
+
 use crate::run::result::CheckConclusion;
 use crate::run::trial::{Finding, Purpose, RunLimits, Trial};
 use crate::spec::CheckRequest;

@@ -3,7 +3,8 @@
 //! A reduction does not count its steps by kind, and it also takes steps that no run has. So after its proof, a fault counts
 //! only if the start of a full search has it. Otherwise the report says that the fault was not seen to happen.
 
-use crate::engine::{Decisions, Method};
+use quorate_core::engine::{Decisions, Method};
+
 use crate::run::result::TakenSteps;
 use crate::run::search::Search;
 use crate::run::trial::{Purpose, RunLimits, Trial};

@@ -7,13 +7,14 @@
 //! Made-up states can miss the one that fails. So there is no warning if a deviation, a deliberate bug, may break the
 //! invariant.
 
+use quorate_core::engine::{Decisions, Verdict};
+use quorate_core::system::caveats::{Caveat, Kind, Subject};
+use quorate_core::system::{Declarations, Explain, PropertyKind, Rejections, ValuesOf};
+
 use super::deviations::no_deviation_breaks;
-use crate::engine::{Decisions, Verdict};
 use crate::run::result::is_proved;
 use crate::run::search::Search;
 use crate::run::trial::{Purpose, RunLimits};
-use crate::system::caveats::{Caveat, Kind, Subject};
-use crate::system::{Declarations, Explain, PropertyKind, Rejections, ValuesOf};
 
 /// For each invariant that holds, the caveats about its idle assertions, and then an example of what it rules out. An
 /// invariant that is vacuous by the `earlier` caveats gets none, because that says more.

@@ -5,12 +5,13 @@
 //! reaches it without that option. Then the model is fine, and the user has chosen not to test the witness. The failure
 //! becomes a note that it needs "a check without -p terms=1".
 
-use crate::cluster::Entry;
-use crate::engine::Method;
+use quorate_core::cluster::Entry;
+use quorate_core::engine::Method;
+use quorate_core::system::caveats::{Caveat, Kind, Subject};
+
 use crate::run::result::{CheckConclusion, CheckOutcome, CheckResult, Failure};
 use crate::run::trial::{Finding, Purpose, RunLimits, Trial};
 use crate::spec::Resolved;
-use crate::system::caveats::{Caveat, Kind, Subject};
 
 /// Each of these searches tries all options before the next one begins.
 const SEARCHES: [(Purpose, Method); 4] = [

@@ -3,8 +3,9 @@
 //! `check 2pc --crashes 1` holds if every crashed node restarts. A trial searches the same instance with a crash that is
 //! final, and finds that `termination` is violated.
 
-use crate::cluster::Entry;
-use crate::engine::{StopWhen, Verdict};
+use quorate_core::cluster::Entry;
+use quorate_core::engine::{StopWhen, Verdict};
+
 use crate::run::result::{CheckOutcome, CheckResult, by_importance};
 use crate::run::trial::{Finding, Purpose, RunLimits, Trial};
 use crate::spec::CheckRequest;

@@ -6,9 +6,10 @@
 //!
 //! A check that answers a textbook question comes first, if the question is about the faults that the user has allowed.
 
-use crate::cluster::Entry;
-use crate::engine::Verdict;
-use crate::model::{FAULTS, ParamValue};
+use quorate_core::cluster::Entry;
+use quorate_core::engine::Verdict;
+use quorate_core::model::{FAULTS, ParamValue};
+
 use crate::program::{self, Question};
 use crate::project::ModelOptions;
 use crate::run::result::{CheckResult, by_importance};

@@ -6,17 +6,18 @@
 //!
 //! If no spec has such a check, another property of the user's own instance may need the fault.
 
-use crate::cluster::Entry;
-use crate::engine::{Limits, Paths, StopWhen, Verdict};
-use crate::model::{FAULTS, Fault};
+use quorate_core::cluster::Entry;
+use quorate_core::engine::{Limits, Paths, StopWhen, Verdict};
+use quorate_core::model::{FAULTS, Fault};
+use quorate_core::sort::Arrange;
+use quorate_core::system::StepKind;
+use quorate_core::trace::Trace;
+
 use crate::program;
 use crate::project::ModelOptions;
 use crate::run::result::{CheckResult, by_importance};
 use crate::run::trial::{Finding, Purpose, RunLimits, Trial, WorkPool};
-use crate::sort::Arrange;
 use crate::spec::{CheckRequest, Size};
-use crate::system::StepKind;
-use crate::trace::Trace;
 
 /// How many checks of specs are tried.
 const CANDIDATES_MAX: usize = 4;
@@ -70,7 +71,7 @@ pub(crate) fn check_needing_fault(
 
 /// The counterexample with which a report leads. `None` if that is a failure of the model's code.
 fn main_counterexample<'r>(checked: &'r CheckResult, entry: &dyn Entry) -> Option<&'r Trace> {
-    if checked.verdict_of(crate::cluster::HANDLERS_BEHAVE) == Some(Verdict::Violated) {
+    if checked.verdict_of(quorate_core::cluster::HANDLERS_BEHAVE) == Some(Verdict::Violated) {
         return None;
     }
     let outcome = checked.outcome()?;

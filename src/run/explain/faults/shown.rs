@@ -1,11 +1,12 @@
 //! The run with a fault that illustrates a verdict. The [`Injector`] builds it from the runs of the check.
 
-use crate::cluster::Entry;
-use crate::engine::{Path, Silent, Verdict};
+use quorate_core::cluster::Entry;
+use quorate_core::engine::{Path, Silent, Verdict};
+use quorate_core::system::{Explain, PropertySet};
+use quorate_core::trace::{Code, Injector, Labels, Outcome, Trace, retake};
+
 use crate::run::result::CheckResult;
 use crate::run::trial::{Purpose, RunLimits, Trial};
-use crate::system::{Explain, PropertySet};
-use crate::trace::{Code, Injector, Labels, Outcome, Trace, retake};
 
 /// A run that is neither a counterexample nor a witness, and so has no trace.
 pub(crate) struct Illustration {

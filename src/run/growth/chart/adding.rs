@@ -2,13 +2,15 @@
 
 use std::collections::BTreeSet;
 
+use quorate_core::cluster::HANDLERS_BEHAVE;
+use quorate_core::engine::Method;
+use quorate_core::model::NetworkKind;
+use quorate_core::system::{ShowsIn, StepKind};
+
 use super::choosing::CHEAP_WORK;
 use super::resolving::without_point;
 use super::{Frame, Growth, Guide, Step};
 use crate::caveats::Kind;
-use crate::cluster::HANDLERS_BEHAVE;
-use crate::engine::Method;
-use crate::model::NetworkKind;
 use crate::run::growth::candidate::{Candidate, Knowledge, SearchRecord};
 use crate::run::growth::neighbours::{Change, by_environment, by_parameters};
 use crate::run::growth::origin::{Origin, Reference, Start, Track};
@@ -16,7 +18,6 @@ use crate::run::growth::point::{Point, RequestKey};
 use crate::run::result::CheckOutcome;
 use crate::run::trial::{WORK_UNIT, digest_of};
 use crate::spec::{CheckRequest, InstanceRequest, Resolved};
-use crate::system::{ShowsIn, StepKind};
 
 /// The distance at which deadlocks and liveness start, so that safety is ahead of them.
 const PROGRESS_DISTANCE: i32 = 2;

@@ -4,8 +4,9 @@
 //! doubling of the estimated work. So a second crash of a small instance (distance 2) comes before a first one (distance 1)
 //! of an instance that takes eight times as long.
 
+use quorate_core::cluster::HANDLERS_BEHAVE;
+
 use super::{Growth, Guide};
-use crate::cluster::HANDLERS_BEHAVE;
 use crate::run::growth::candidate::Candidate;
 use crate::run::growth::origin::{Start, Track};
 use crate::run::growth::probe::Probe;

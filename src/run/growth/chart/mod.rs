@@ -12,8 +12,10 @@ mod sharing;
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
+use quorate_core::model::{Environment, NetworkKind, ParamValue};
+use quorate_core::trace::Trace;
+
 pub(crate) use self::sharing::Split;
-use crate::model::{Environment, NetworkKind, ParamValue};
 use crate::run::growth::candidate::{Candidate, Knowledge};
 use crate::run::growth::neighbours::Change;
 use crate::run::growth::origin::{Origin, Reference, Track};
@@ -21,7 +23,6 @@ use crate::run::growth::point::{Point, RequestKey};
 use crate::run::result::CheckResult;
 use crate::run::trial::Division;
 use crate::spec::Described;
-use crate::trace::Trace;
 
 /// Steers a growth for one of its users.
 pub(crate) trait Guide {

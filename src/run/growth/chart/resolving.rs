@@ -4,8 +4,9 @@
 //! candidate begins with only a request. Its probe asks the model, and the answer also serves all other candidates with the
 //! same parameters. A few of those that are never searched are described at the end, so that a report can name them.
 
+use quorate_core::model::{Budget, Environment, FAULTS, NetworkKind};
+
 use super::{Growth, Kin};
-use crate::model::{Budget, Environment, FAULTS, NetworkKind};
 use crate::run::growth::point::Point;
 use crate::run::growth::probe::ask_model;
 use crate::run::result::CheckConclusion;

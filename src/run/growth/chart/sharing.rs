@@ -14,11 +14,12 @@
 //! The merge is a growth that searches nothing. Each candidate takes what any share has found for its request, and stays
 //! undecided without that. Proofs and violations pass between instances by the usual rules.
 
+use quorate_core::engine::{Method, Verdict};
+use quorate_core::model::{FAULTS, Parameter};
+use quorate_core::system::StepKind;
 use serde::{Deserialize, Serialize};
 
 use super::Growth;
-use crate::engine::{Method, Verdict};
-use crate::model::{FAULTS, Parameter};
 use crate::run::growth::candidate::Candidate;
 use crate::run::growth::neighbours::{Change, is_of_delivery};
 use crate::run::growth::origin::Track;
@@ -26,7 +27,6 @@ use crate::run::growth::point::RequestKey;
 use crate::run::growth::probe::{Probe, ProbeResult};
 use crate::run::result::record::Record;
 use crate::run::trial::{CodeOf, Division, Key, RunLimits};
-use crate::system::StepKind;
 
 /// What the shares of a growth divide.
 #[derive(Clone, Copy, Default, PartialEq, Eq)]

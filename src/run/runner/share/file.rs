@@ -6,12 +6,12 @@ use std::fmt;
 use std::path::PathBuf;
 use std::str::FromStr;
 
+use quorate_core::engine::Limits;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value as Json, json};
 use sha2::{Digest, Sha256};
 
 use super::walks::{Answer, WalkJob};
-use crate::engine::Limits;
 use crate::run::result::record::Record;
 use crate::run::search::walks::ReportOptions;
 use crate::run::trial::{InstanceCode, LedgerEntries};
@@ -178,7 +178,7 @@ impl Share {
         let data = data.ok_or("the share is damaged: its checksum differs")?;
         let different = |error| format!("the share cannot be read ({error}); merge it with quorate {}", report.quorate);
         let data: Json = serde_json::from_str(data).map_err(different)?;
-        let data = crate::compat::shares::upgraded(data);
+        let data = crate::stored::shares::upgraded(data);
         let share: Self = serde_json::from_value(data).map_err(different)?;
         Ok((share, report.quorate))
     }

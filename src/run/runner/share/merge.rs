@@ -2,14 +2,15 @@
 
 use std::path::PathBuf;
 
+use quorate_core::cluster::Entry;
+use quorate_core::simulate::WalkSettings;
+use quorate_core::sort::Arrange;
+
 use super::file::{Results, Searches, Share, Walks};
 use super::set::{Expectation, read_all};
-use crate::cluster::Entry;
 use crate::project::{Error, Workspace};
 use crate::run::result::CheckResult;
 use crate::run::search::walks::WalkResult;
-use crate::simulate::WalkSettings;
-use crate::sort::Arrange;
 use crate::spec::CheckRequest;
 use crate::text::visible::visible;
 

@@ -12,5 +12,3 @@ pub(crate) use partition::cost_us;
 pub use partition::{Assignment, Timings};
 pub(crate) use set::{Expectation, command_to_merge, ledger_of_shares};
 pub(crate) use walks::{Answer, WalkJob};
-
-pub use crate::compat::shares::{Merged, merge};

@@ -1,14 +1,14 @@
 //! The walks of a check as data, so that other processes can take some of them.
 
+use quorate_core::cluster::Entry;
+use quorate_core::engine::Limits;
+use quorate_core::simulate::WalkSettings;
+use quorate_core::simulate::tally::{self, SettingsDef, Tally};
 use serde::{Deserialize, Serialize};
 
-use crate::cluster::Entry;
-use crate::engine::Limits;
 use crate::run::result::record::CheckDef;
 use crate::run::runner::Runner;
 use crate::run::search::walks::{NOT_REPEATED, NotWalked, ReportOptions, WalkResult, conclude_walks, walks_of};
-use crate::simulate::WalkSettings;
-use crate::simulate::tally::{self, SettingsDef, Tally};
 use crate::spec::CheckRequest;
 
 /// Some walks of a check.

@@ -2,21 +2,22 @@
 
 use std::cell::LazyCell;
 
+use quorate_core::cluster::{Entry, Instance};
+use quorate_core::engine::Paths;
+use quorate_core::system::Breakdown;
+use quorate_core::trace::{Labels, Trace};
+
 use super::changed::Changed;
 use super::divergence::{self, Divergence};
 use super::locate::{Clues, Edits, Place, Places, Undone};
 use super::runs::{self, Runs, Side};
 use super::version::{Answer, Answers, Question, Version};
 use super::walker::Local;
-use crate::cluster::{Entry, Instance};
-use crate::engine::Paths;
 use crate::run::result::{CheckOutcome, CheckResult, Rank};
 use crate::run::runner::Runner;
 use crate::run::tools::source::hunks::Hunk;
 use crate::run::trial::{CodeOf, Key, Meter, Purpose, Trial, WorkPool, digest_of, load_work, supervised};
 use crate::spec::{CheckRequest, Expected};
-use crate::system::Breakdown;
-use crate::trace::{Labels, Trace};
 
 /// The base gets at least this many times the work of the new version.
 const BASE_FACTOR: u64 = 10;

@@ -1,9 +1,9 @@
 //! How the result of one check differs from that of the base.
 
+use quorate_core::engine::{StopReason, Verdict};
 use serde::Serialize;
 
 use super::version::{Answer, Answers};
-use crate::engine::{StopReason, Verdict};
 use crate::run::result::{CheckOutcome, Failure};
 use crate::spec::Lock;
 

@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use indexmap::IndexMap;
+use quorate_core::sort::Arrange;
 
 use super::case::{BASE_CANNOT_RUN, Base, Case, Compared, Subject, guarded};
 use super::group::{Change, grouped};
@@ -11,9 +12,7 @@ use super::lost::losses;
 use super::survey::{Survey, SurveyLimit, Surveyor};
 use crate::project::{Workspace, find};
 use crate::run::result::{CheckResult, Rank};
-use crate::run::runner::Job;
-use crate::run::runner::Runner;
-use crate::sort::Arrange;
+use crate::run::runner::{Job, Runner};
 
 /// The result of comparing all checks.
 #[derive(Clone, Debug, Default)]

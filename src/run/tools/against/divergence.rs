@@ -3,12 +3,12 @@
 //! A field that only one version has is not compared: it matters once it changes a message, a timer or another field.
 //! The same goes for the fields of the history.
 
+use quorate_core::system::{Action, InFlight, PropertyKind, Snapshot, Value};
+use quorate_core::trace::{Change, Labels, Part, Phrase, Step, Trace};
 use serde_json::Value as Json;
 
 use super::walker::{Local, START, Walker, matching, targets};
 use crate::run::explain::causes::essence;
-use crate::system::{Action, InFlight, PropertyKind, Snapshot, Value};
-use crate::trace::{Change, Labels, Part, Phrase, Step, Trace};
 
 /// Steps count from 1. Actions and effects are in the words of their version.
 #[derive(Clone, Debug, PartialEq, Eq)]

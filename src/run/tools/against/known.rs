@@ -11,15 +11,15 @@
 
 use std::path::Path;
 
+use quorate_core::cluster::{Entry, HANDLERS_BEHAVE, Instance};
+use quorate_core::engine::Limits;
+use quorate_core::model::{FAULTS, Parameter};
 use serde::Serialize;
 use toml_edit::{ArrayOfTables, DocumentMut, Item, Table, value};
 
 use super::regression::check_text;
 use super::survey::{STEPS_MAX, Surveyor};
 use super::version::Answer;
-use crate::cluster::{Entry, HANDLERS_BEHAVE, Instance};
-use crate::engine::Limits;
-use crate::model::{FAULTS, Parameter};
 use crate::project::find;
 use crate::run::growth::neighbours::{Change, is_same};
 use crate::run::growth::{Candidate, Extent, Growth, Guide, Origin, Split, Step, grow};

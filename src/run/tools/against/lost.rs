@@ -6,18 +6,19 @@
 //!
 //! A variant may pay that price on purpose, so a loss fails no check.
 
+use quorate_core::cluster::Entry;
+use quorate_core::engine::{Method, Paths, Verdict};
+use quorate_core::model::Budget;
+use quorate_core::system::ShowsIn;
+
 use super::case::guarded;
 use super::survey::{Loss, Surveyor};
 use super::version::{Answer, Answers, Question};
-use crate::cluster::Entry;
-use crate::engine::{Method, Paths, Verdict};
-use crate::model::Budget;
 use crate::program;
 use crate::project::{ModelOptions, find};
 use crate::run::result::CheckResult;
 use crate::run::trial::{Purpose, Trial, WorkPool};
 use crate::spec::CheckRequest;
-use crate::system::ShowsIn;
 
 /// The losses in the instance of the first of these checks that has no fault, and proves progress. `None` outside a fork.
 pub(super) fn losses(surveyor: Surveyor<'_>, check_ixs: &[usize]) -> Option<Vec<Loss>> {

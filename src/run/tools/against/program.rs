@@ -12,18 +12,18 @@ use std::process::{Child, Command, Stdio};
 use std::time::{Duration, Instant};
 
 use indexmap::IndexMap;
+use quorate_core::cluster::Instance;
+use quorate_core::system::{Action, InFlight, NodeSnapshot, Snapshot};
+use quorate_core::trace::{Code, Labels, Step};
 use serde::Deserialize;
 use serde::de::DeserializeOwned;
 use serde_json::Value as Json;
 use tempfile::TempDir;
 
 use super::walker::{SEVERAL_STARTS, Walker};
-use crate::cluster::Instance;
 use crate::project::profile::{MODEL_TIMEOUT, PYTHON, PYTHON_CACHE};
 use crate::run::runner::Interrupt;
-use crate::system::{Action, InFlight, NodeSnapshot, Snapshot};
 use crate::text::visible::{cut, visible};
-use crate::trace::{Code, Labels, Step};
 
 /// How long a program may take to start, to answer a request, or to end after its time limit.
 const PATIENCE: Duration = Duration::from_secs(30);

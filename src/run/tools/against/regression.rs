@@ -18,15 +18,15 @@
 
 use std::fmt::Write;
 
+use quorate_core::cluster::{Entry, HANDLERS_BEHAVE, Instance};
+use quorate_core::engine::{Method, Paths};
+use quorate_core::model::{FAULTS, NetworkKind};
 use toml_edit::{InlineTable, Value};
 
 use super::case::{Base, Case, Shown, Subject, blame_feature, guarded};
 use super::changed::{Changed, Flip};
 use super::locate::Places;
 use super::version::{Answer, Answers, Question, broken_safety, is_safety};
-use crate::cluster::{Entry, HANDLERS_BEHAVE, Instance};
-use crate::engine::{Method, Paths};
-use crate::model::{FAULTS, NetworkKind};
 use crate::project::{ModelOptions, Workspace, models};
 use crate::run::growth::neighbours::{Change, value};
 use crate::run::result::{CheckOutcome, CheckResult, Rank};

@@ -6,12 +6,12 @@
 use std::collections::BTreeMap;
 
 use indexmap::IndexMap;
+use quorate_core::system::Action;
+use quorate_core::trace::Labels;
 
 use super::walker::{START, Walker, matching, targets};
 use crate::run::explain::causes::essence;
 use crate::run::trial::Meter;
-use crate::system::Action;
-use crate::trace::Labels;
 
 /// The pair before a pair with the action from there, and the number of steps from the start.
 type Origin = (Option<(usize, usize)>, usize);

@@ -11,22 +11,21 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
+use quorate_core::cluster::{Entry, HANDLERS_BEHAVE};
+use quorate_core::engine::{Limits, Verdict};
+use quorate_core::sort::Arrange;
 use serde::Serialize;
 
 use super::case::Base;
 use super::locate::Places;
 use super::regression::{Baseline, Excuse, Judgement, Regression, Suspect};
 use super::version::ParameterRow;
-use crate::cluster::{Entry, HANDLERS_BEHAVE};
-use crate::engine::{Limits, Verdict};
 use crate::project::Workspace;
 use crate::run::growth::neighbours::{Change, value};
 use crate::run::growth::{Candidate, Growth, Guide, Origin, Reaction, Split, Start, Step, Track, grow};
 use crate::run::result::{CheckOutcome, CheckResult};
-use crate::run::runner::Job;
-use crate::run::runner::Runner;
+use crate::run::runner::{Job, Runner};
 use crate::run::trial::{Division, RunLimits, WORK_DEFAULT};
-use crate::sort::Arrange;
 use crate::spec::{CheckRequest, Resolved};
 use crate::text::numbers::listed;
 

@@ -5,21 +5,21 @@
 
 use std::time::Duration;
 
+use quorate_core::cluster::{Entry, HANDLERS_BEHAVE, Instance};
+use quorate_core::engine::{Ended, Limits, Method, Paths, Verdict};
+use quorate_core::model::{Domain, ParamValue};
+use quorate_core::system::PropertyKind;
+use quorate_core::trace::Labels;
 use serde::{Deserialize, Serialize};
 use toml_edit::{InlineTable, Value};
 
 use super::program::Program;
 use super::walker::{Local, Walker};
-use crate::cluster::{Entry, HANDLERS_BEHAVE, Instance};
-use crate::engine::{Ended, Limits, Method, Paths, Verdict};
-use crate::model::{Domain, ParamValue};
 use crate::project::ModelOptions;
 use crate::run::result::{CheckOutcome, lockable_counts};
 use crate::run::runner::Runner;
 use crate::run::trial::{Purpose, Trial, WORK_UNIT, WorkPool};
 use crate::spec::{self, CheckRequest, Expected, Lock, Source};
-use crate::system::PropertyKind;
-use crate::trace::Labels;
 
 /// Another version of a protocol.
 pub(crate) enum Version {

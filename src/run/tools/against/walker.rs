@@ -1,14 +1,14 @@
 //! Steps through one instance of a version, in this process or in another.
 
 use indexmap::IndexSet;
+use quorate_core::cluster::{Entry, Instance};
+use quorate_core::engine::{Ending, Path};
+use quorate_core::system::words::for_display;
+use quorate_core::system::{Action, Explain, Snapshot, Successors, Word};
+use quorate_core::trace::{Labels, Step, Written, shown_snapshot, start_difference, steps};
 
-use crate::cluster::{Entry, Instance};
-use crate::engine::{Ending, Path};
 use crate::run::explain::causes::essence;
 use crate::run::search::code_work;
-use crate::system::words::for_display;
-use crate::system::{Action, Explain, Snapshot, Successors, Word};
-use crate::trace::{Labels, Step, Written, shown_snapshot, start_difference, steps};
 
 /// States have numbers, and this is that of the initial one. A transition is a state and an index of its actions.
 pub(super) const START: usize = 0;

@@ -4,21 +4,21 @@
 //! A violation fails the audit unless the spec [documents](super::documented) it.
 
 use indexmap::IndexMap;
+use quorate_core::cluster::HANDLERS_BEHAVE;
+use quorate_core::engine::{Limits, Verdict};
+use quorate_core::model::{Budget, Fault, FaultSetting, Reductions};
+use quorate_core::parallel;
+use quorate_core::system::StepKind;
 use serde::Serialize;
 
 use super::documented::Documentation;
 use super::probe::{Answer, Probe};
-use crate::cluster::HANDLERS_BEHAVE;
-use crate::engine::{Limits, Verdict};
-use crate::model::{Budget, Fault, FaultSetting, Reductions};
-use crate::parallel;
 use crate::project::ModelOptions;
 use crate::run::growth::neighbours::Change;
 use crate::run::growth::{Candidate, Growth, Guide, Origin, Split, Start, Step, grow};
 use crate::run::result::CheckConclusion;
 use crate::run::trial::RunLimits;
 use crate::spec::{CheckRequest, Expected};
-use crate::system::StepKind;
 
 /// The change as an option.
 fn label(change: &Change) -> String {

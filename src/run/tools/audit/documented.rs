@@ -4,8 +4,9 @@
 //! or a fault of a disk, the role matters too. A check in which the cache loses a save does not document a violation
 //! in which the store loses a save. For other faults the role does not matter.
 
-use crate::cluster::Entry;
-use crate::model::{Environment, Fault, FaultSetting};
+use quorate_core::cluster::Entry;
+use quorate_core::model::{Environment, Fault, FaultSetting};
+
 use crate::run::growth::neighbours::{Change, can_crash};
 use crate::spec::CheckRequest;
 

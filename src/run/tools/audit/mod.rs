@@ -14,16 +14,17 @@ mod probe;
 pub(crate) mod safeguards;
 pub(crate) mod vacuity;
 
-pub use self::beyond::Beyond;
-pub use self::vacuity::Vacuity;
 use std::io;
 use std::sync::OnceLock;
 use std::time::Duration;
 
+use quorate_core::exit::Exit;
+use quorate_core::memory::Ceiling;
+use quorate_core::parallel;
+
+pub use self::beyond::Beyond;
 use self::probe::Probe;
-use crate::exit::Exit;
-use crate::memory::Ceiling;
-use crate::parallel;
+pub use self::vacuity::Vacuity;
 use crate::project::{Error, ModelOptions, Workspace, find};
 use crate::run::runner::Runner;
 use crate::run::trial::Division;

@@ -3,13 +3,14 @@
 use std::sync::OnceLock;
 use std::time::Duration;
 
-use crate::cluster::Entry;
-use crate::engine::{Method, Verdict};
-use crate::model::Refusal;
+use quorate_core::cluster::Entry;
+use quorate_core::engine::{Method, Verdict};
+use quorate_core::model::Refusal;
+use quorate_core::simulate::{WalkSettings, WalkStrategy};
+
 use crate::run::result::record::Record;
 use crate::run::search::walks::PCT_DEPTH;
 use crate::run::trial::{CodeOf, Division, Key, Purpose, RunLimits, Trial, digest_of};
-use crate::simulate::{WalkSettings, WalkStrategy};
 use crate::spec::CheckRequest;
 
 /// Searches instances of one protocol, on one thread each.

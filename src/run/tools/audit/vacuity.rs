@@ -4,13 +4,13 @@
 //! has been violated in that same instance.
 
 use indexmap::IndexMap;
+use quorate_core::engine::Verdict;
+use quorate_core::exit::Exit;
+use quorate_core::model::DeviationCard;
+use quorate_core::parallel;
 use serde::Serialize;
 
 use super::probe::{Answer, Probe};
-use crate::engine::Verdict;
-use crate::exit::Exit;
-use crate::model::DeviationCard;
-use crate::parallel;
 use crate::spec::CheckRequest;
 
 /// Audits the `selected` checks. `spec` has all checks of the protocol.

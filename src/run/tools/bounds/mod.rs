@@ -21,11 +21,13 @@ mod text;
 
 use std::collections::BTreeSet;
 
+use quorate_core::cluster::Entry;
+use quorate_core::engine::{Method, StopReason, Verdict};
+use quorate_core::model::{Domain, ParamValue};
+use quorate_core::system::{PropertyCard, ShowsIn};
+
 use self::text::CheckText;
 use crate::caveats::{Kind, Level};
-use crate::cluster::Entry;
-use crate::engine::{Method, StopReason, Verdict};
-use crate::model::{Domain, ParamValue};
 use crate::project::{Workspace, find};
 use crate::run::growth::neighbours;
 use crate::run::result::remedy::{BoundEdit, Loosening};
@@ -33,7 +35,6 @@ use crate::run::result::{CheckConclusion, CheckOutcome, CheckResult, Failure, fa
 use crate::run::runner::Job;
 use crate::run::trial::{Finding, Purpose, RunLimits, Trial, WorkPool, load_work, supervised};
 use crate::spec::{CheckRequest, Resolved};
-use crate::system::{PropertyCard, ShowsIn};
 
 /// A count is raised by at most this much.
 const RAISE_MAX: usize = 2;

@@ -5,10 +5,11 @@
 //!
 //! A variant that gets stuck without a crash too has an ordinary bug, and gets no such edit.
 
+use quorate_core::engine::Verdict;
+use quorate_core::model::Crashes;
+
 use super::text::{CheckText, Edited};
 use super::{Bounded, is_safety};
-use crate::engine::Verdict;
-use crate::model::Crashes;
 use crate::run::result::remedy::{BoundEdit, Loosening};
 use crate::run::result::{CheckOutcome, Failure, failures_of};
 use crate::run::trial::Finding;

@@ -1,9 +1,9 @@
 //! Which lines of a spec make an edit? The edited text is parsed again, so that it means what was tried.
 
 use indexmap::IndexMap;
+use quorate_core::cluster::Entry;
 use toml_edit::{Array, DocumentMut, InlineTable, Item, Table, value};
 
-use crate::cluster::Entry;
 use crate::project::Workspace;
 use crate::run::growth::neighbours;
 use crate::run::result::remedy::{Loosening, SpecEdit};

@@ -2,9 +2,10 @@
 
 use std::collections::BTreeSet;
 
+use quorate_core::subsequence::common;
+
 use super::comments::code_lines;
 use super::model::Texts;
-use crate::subsequence::common;
 use crate::text::file_kind::is_python;
 
 /// Adjacent lines that differ.

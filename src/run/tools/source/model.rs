@@ -3,10 +3,9 @@
 use std::collections::BTreeMap;
 use std::path::PathBuf;
 
+use quorate_core::cluster::{Entry, Instance};
+use quorate_core::system::Lines;
 use serde::{Deserialize, Serialize};
-
-use crate::cluster::{Entry, Instance};
-use crate::system::Lines;
 
 /// Source files, by their path from the folder of the model.
 pub(crate) type Texts = BTreeMap<String, String>;

@@ -14,16 +14,17 @@ mod sharing;
 
 use std::time::Duration;
 
+use quorate_core::cluster::{Entry, HANDLERS_BEHAVE};
+use quorate_core::engine::{Method, StopWhen, Verdict};
+use quorate_core::memory::Ceiling;
+use quorate_core::parallel;
+
 use self::result::Setting;
 pub(crate) use self::result::{Fallible, Mask, Safeguards, SettingRow, Tested, Variant};
 use self::rounds::{Round, Rounds};
 pub(crate) use self::searches::{Catch, STATES_DEFAULT};
 use self::searches::{Searcher, Tried, is_caught};
 use self::sharing::{keep_code, keep_errors, keep_results, kept_setting, kept_variant};
-use crate::cluster::{Entry, HANDLERS_BEHAVE};
-use crate::engine::{Method, StopWhen, Verdict};
-use crate::memory::Ceiling;
-use crate::parallel;
 use crate::project::{Error, ModelOptions, Workspace, find};
 use crate::run::result::CheckConclusion;
 use crate::run::runner::Runner;

@@ -1,16 +1,16 @@
 //! What the trials of all variants add up to.
 
+use quorate_core::cluster::HANDLERS_BEHAVE;
+use quorate_core::engine::Verdict;
+use quorate_core::exit::Exit;
+use quorate_core::system::PropertyCard;
 use serde::Serialize;
 
 use super::searches::{Catch, Tried};
-use crate::cluster::HANDLERS_BEHAVE;
-use crate::engine::Verdict;
-use crate::exit::Exit;
 use crate::run::result::CheckOutcome;
 use crate::run::tools::audit::vacuity::{Audited, Breaks, Vacuity};
 use crate::run::tools::source::Safeguard;
 use crate::spec::{CheckRequest, Expected};
-use crate::system::PropertyCard;
 
 /// A check, and its result for the model as it is.
 pub(super) struct Setting {

@@ -2,15 +2,15 @@
 
 use std::cmp::Reverse;
 
+use quorate_core::cluster::{Entry, HANDLERS_BEHAVE};
+use quorate_core::engine::{Ended, Method, Paths, StopWhen, Verdict};
+use quorate_core::trace::Labels;
 use serde::{Deserialize, Serialize};
 
-use crate::cluster::{Entry, HANDLERS_BEHAVE};
-use crate::engine::{Ended, Method, Paths, StopWhen, Verdict};
 use crate::run::result::{CheckConclusion, CheckOutcome};
 use crate::run::tools::breakage::Breakage;
 use crate::run::trial::{Purpose, RunLimits, Trial, TrialResult, WorkPool};
 use crate::spec::CheckRequest;
-use crate::trace::Labels;
 
 const FEW_STATES: u64 = 2_000;
 /// The limit of each search, unless the user gives one on states or on time. Beyond it the commuting search is tried.

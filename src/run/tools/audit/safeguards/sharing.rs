@@ -4,9 +4,10 @@
 //! then 10 of the variants. The merge takes the search of each setting that has come furthest. A variant was compared with that
 //! of its own share, which can only leave it less decided.
 
+use quorate_core::cluster::{Entry, Instance};
+
 use super::result::{Setting, SettingRow, Variant};
 use super::searches::Tried;
-use crate::cluster::{Entry, Instance};
 use crate::run::result::record::Record;
 use crate::run::result::{CheckConclusion, CheckResult};
 use crate::run::trial::{CodeOf, Division, Key, digest_of};

@@ -1,68 +1,28 @@
-//! Released items of [`run::share`](crate::run::share), and the shares that releases wrote.
+//! Shares of 0.4 and older, whose checks have no member `aliases`.
+//!
+//! Those releases kept further facts of a check in its tags, each behind a prefix, and what was not explored in the
+//! description of `handlers-behave`.
 
-use std::path::PathBuf;
-
+use quorate_core::cluster::HANDLERS_BEHAVE;
+use quorate_core::engine::Method;
+use quorate_core::simulate::WalkStrategy;
+use quorate_core::system::{Observation, PropertySet};
 use serde_json::{Value as Json, json};
 
-use super::check::{self, ALIAS, CENSUS, Check, SEARCH, WARNING, is_plain, requests};
-use super::results::{Checked, PANIC, Simulated, clauses, released, results};
-use crate::cluster::HANDLERS_BEHAVE;
-use crate::engine::Method;
-use crate::project::{Error, Workspace};
-use crate::run::share::{Assignment, MergedShares, Partition, Timings, merge_shares};
-use crate::simulate::{Settings, Strategy, WalkStrategy};
-use crate::system::PropertySet;
+const ALIAS: &str = "alias:";
+const SEARCH: &str = "search:";
+const WARNING: &str = "warning:";
+const CENSUS: &str = "census:";
+/// The prefixes of all tags that the user has not written.
+const PREFIXES: [&str; 8] = [ALIAS, SEARCH, WARNING, CENSUS, "not-tested:", "skipped:", "scenario:", "levels:"];
+/// Starts the reason of a refusal that is a panic.
+const PANIC: &str = "the check ended with a panic: ";
+/// Starts a clause of the description of `handlers-behave`.
+const NOT_EXPLORED: &str = "not explored: ";
+/// The depths of PCT that stand for the strategies without a name of their own.
+const STRATEGIES: [(u32, WalkStrategy); 2] = [(u32::MAX, WalkStrategy::Bursts), (u32::MAX - 1, WalkStrategy::Mixed)];
 
-/// The results of all shares of a run, in its order.
-#[non_exhaustive]
-pub enum Merged {
-    /// Those of searches, and the microseconds of the slowest share.
-    Searches(Vec<Checked>, u64),
-    /// Those of random walks.
-    #[non_exhaustive]
-    Walks {
-        /// The result of each check, with the settings of its walks.
-        simulated: Vec<(Simulated, Settings)>,
-        /// The limit on steps of the whole run.
-        steps_max: u32,
-        /// `false` if a share was interrupted.
-        is_complete: bool,
-    },
-}
-
-/// Reads the JSON reports of all shares of a run.
-///
-/// # Errors
-/// If a share is missing, given twice, damaged, or from another run.
-pub fn merge(workspace: Workspace<'_>, files: &[PathBuf]) -> Result<Merged, Error> {
-    Ok(match merge_shares(workspace, files)? {
-        MergedShares::Searches(checked, elapsed_us) => Merged::Searches(released(checked), elapsed_us),
-        MergedShares::Walks { simulated, steps_max, is_complete } => {
-            let simulated = simulated.into_iter().map(|(result, settings)| (result.into(), settings.into())).collect();
-            Merged::Walks { simulated, steps_max, is_complete }
-        }
-    })
-}
-
-impl Assignment {
-    /// Removes the checks of other runners. `options` describes all other settings that the shares must agree on.
-    pub fn take(checks: &mut Vec<Check>, partition: Partition, timings: &Timings, options: &str) -> Self {
-        let mut own = requests(checks);
-        let assignment = Self::retain(&mut own, partition, timings, options);
-        *checks = check::released(own);
-        assignment
-    }
-
-    /// Adds the results of this share to its JSON report, for [`merge`].
-    ///
-    /// # Panics
-    /// If `report` is not a JSON object.
-    pub fn add_to(&self, report: &str, checked: &[Checked], elapsed_us: u64) -> String {
-        self.with_results(report, &results(checked), elapsed_us)
-    }
-}
-
-/// A share in today's layout. Releases wrote the released types, whose checks have no member `aliases`.
+/// The data of a share, in today's layout.
 pub(crate) fn upgraded(mut share: Json) -> Json {
     for (path, index) in [("/results/Searches/records", 1), ("/results/Walks/results", 0)] {
         let pairs = share.pointer_mut(path).and_then(Json::as_array_mut).into_iter().flatten();
@@ -76,13 +36,14 @@ fn upgrade(record: &mut Json) {
     let tags: Vec<String> = serde_json::from_value(record["check"]["tags"].take()).unwrap_or_default();
     let with = |prefix: &'static str| tags.iter().filter_map(move |tag| tag.strip_prefix(prefix));
     let decoded = |prefix| with(prefix).filter_map(|text| serde_json::from_str(text).ok()).collect::<Vec<Json>>();
-    record["check"]["tags"] = tags.iter().filter(|tag| is_plain(tag)).cloned().collect();
+    record["check"]["tags"] =
+        tags.iter().filter(|tag| !PREFIXES.iter().any(|prefix| tag.starts_with(prefix))).cloned().collect();
     record["check"]["aliases"] = with(ALIAS).collect();
     record["check"]["method"] = with(SEARCH).next().into();
     if let Some(strategy) = record.pointer_mut("/settings/strategy")
-        && let Ok(released) = serde_json::from_value::<Strategy>(strategy.clone())
+        && let Some((_, named)) = STRATEGIES.iter().find(|(depth, _)| strategy["Pct"]["depth"] == *depth)
     {
-        *strategy = json!(WalkStrategy::from(&released));
+        *strategy = json!(named);
     }
     if let Some(reason) = record["conclusion"]["Refused"].as_str() {
         record["conclusion"] =
@@ -134,4 +95,11 @@ fn upgraded_search(search: &Json) -> Json {
         "unsound": search["refused"],
         "statistics": statistics,
     })
+}
+
+/// Divides a description of `handlers-behave` into the property itself, what was not explored, and the observation.
+fn clauses(claim: &str) -> (&str, Vec<&str>, Option<Observation>) {
+    let observation = Observation::ALL.iter().copied().find(|observation| claim.ends_with(observation.clause()));
+    let not_explored = claim.split("; ").filter_map(|clause| clause.strip_prefix(NOT_EXPLORED)).collect();
+    (claim.split("; ").next().unwrap_or_default(), not_explored, observation)
 }

@@ -1,0 +1,3 @@
+//! Upgrades the files that earlier releases stored, before they are parsed.
+
+pub(crate) mod shares;
