@@ -6,11 +6,11 @@ use crate::account::Cause;
 use crate::spec::{CheckRequest, Incident};
 
 /// The protocols and checks that the explorer offers.
-pub(crate) struct Offered<'c> {
+pub struct Offered<'c> {
     /// The protocols.
     pub(crate) catalogue: &'c [&'c dyn Entry],
     /// The checks that the home page lists.
-    pub(crate) checks: Vec<CheckRequest>,
+    pub checks: Vec<CheckRequest>,
     /// The bug reports that some of the checks reproduce, each with the name of its spec.
     pub(crate) incidents: Vec<(String, Incident)>,
     /// The code of a run that was compared with a base, and its cause.
@@ -21,13 +21,13 @@ pub(crate) struct Offered<'c> {
 
 impl<'c> Offered<'c> {
     /// These protocols, without checks.
-    pub(crate) fn of(catalogue: &'c [&'c dyn Entry]) -> Self {
+    pub fn of(catalogue: &'c [&'c dyn Entry]) -> Self {
         Self { catalogue, checks: Vec::new(), incidents: Vec::new(), change: None, read_command: |_, _| None }
     }
 }
 
 impl std::fmt::Debug for Offered<'_> {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        f.debug_struct("Contents").field("checks", &self.checks.len()).finish_non_exhaustive()
+        f.debug_struct("Offered").field("checks", &self.checks.len()).finish_non_exhaustive()
     }
 }

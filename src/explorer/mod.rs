@@ -45,7 +45,7 @@ use std::net::{TcpListener, TcpStream};
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::{io, thread};
 
-pub(crate) use contents::Offered;
+pub use contents::Offered;
 use guard::Guard;
 use http::{Connection, POLL};
 use quorate_core::memory::Ceiling;
@@ -79,7 +79,7 @@ impl Port {
 /// The explorer with its options.
 #[derive(Clone, Copy, Debug)]
 #[must_use]
-pub(crate) struct Explorer<'c> {
+pub struct Explorer<'c> {
     contents: &'c Offered<'c>,
     memory_bytes: Option<u64>,
     /// Why the models could not be loaded.
@@ -90,12 +90,12 @@ pub(crate) struct Explorer<'c> {
 
 impl<'c> Explorer<'c> {
     /// An explorer of these protocols and checks.
-    pub(crate) fn new(contents: &'c Offered<'c>) -> Self {
+    pub fn new(contents: &'c Offered<'c>) -> Self {
         Self { contents, memory_bytes: None, error: None, follows_files: false }
     }
 
     /// Limits the memory of searches, and of showing a run. The default is three quarters of the free memory.
-    pub(crate) fn memory(self, memory_bytes: Option<u64>) -> Self {
+    pub fn memory(self, memory_bytes: Option<u64>) -> Self {
         Self { memory_bytes, ..self }
     }
 
@@ -112,7 +112,7 @@ impl<'c> Explorer<'c> {
     }
 
     /// Serves the page on `listener`, which listens on the loopback interface, until `ended` is set.
-    pub(crate) fn serve(self, listener: TcpListener, token: &str, ended: &AtomicBool) -> io::Result<()> {
+    pub fn serve(self, listener: TcpListener, token: &str, ended: &AtomicBool) -> io::Result<()> {
         self.serve_while(&mut Port::new(listener), token, ended, &|| true)
     }
 

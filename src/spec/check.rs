@@ -19,15 +19,15 @@ use crate::caveats::Levels;
 
 /// A spec: one file of checks, usually for one protocol.
 #[derive(Clone, Debug, PartialEq)]
-pub(crate) struct ParsedSpec {
+pub struct ParsedSpec {
     /// The file name, as the user gave it.
-    pub(crate) file: String,
+    pub file: String,
     /// The default protocol of the checks.
-    pub(crate) protocol: Option<String>,
+    pub protocol: Option<String>,
     /// The checks, in file order. A sweep contributes its cells in the order of its axes.
-    pub(crate) checks: Vec<CheckRequest>,
+    pub checks: Vec<CheckRequest>,
     /// The bug report that it reproduces.
-    pub(crate) incident: Option<Incident>,
+    pub incident: Option<Incident>,
 }
 
 impl ParsedSpec {
@@ -54,35 +54,35 @@ impl ParsedSpec {
 
 /// One instance of a protocol, with the expected verdicts.
 #[derive(Clone, Debug, PartialEq)]
-pub(crate) struct CheckRequest {
+pub struct CheckRequest {
     /// The name, unique in its file. For a cell, the name of the sweep followed by the cell's label.
-    pub(crate) name: String,
+    pub name: String,
     /// The file and line that define it. `None` if it was built from command-line options.
-    pub(crate) place: Option<(String, usize)>,
+    pub place: Option<(String, usize)>,
     /// Its position in a sweep, if it is a cell of one.
-    pub(crate) cell: Option<Cell>,
+    pub cell: Option<Cell>,
     /// How long it may take.
-    pub(crate) size: Size,
+    pub size: Size,
     /// Tags for selecting it.
-    pub(crate) tags: Vec<String>,
+    pub tags: Vec<String>,
     /// Its former names, oldest first. They keep command lines and checkpoints working after a rename.
-    pub(crate) aliases: Vec<String>,
+    pub aliases: Vec<String>,
     /// The kind of search that it asks for, if any.
-    pub(crate) method: Option<Method>,
+    pub method: Option<Method>,
     /// The lines that guide its search. With them, `method` has no effect.
     pub(crate) scenario: Option<Scenario>,
     /// The instance to search.
-    pub(crate) instance: Resolved,
+    pub instance: Resolved,
     /// The programs that it runs, if it is a check of unmodified programs.
     pub(crate) programs: Option<Box<Programs>>,
     /// The limits of the search.
-    pub(crate) limits: Limits,
+    pub limits: Limits,
     /// Overrides the fairness that the properties declare.
-    pub(crate) fairness: FairnessOverride,
+    pub fairness: FairnessOverride,
     /// The reductions to apply.
-    pub(crate) reductions: Reductions,
+    pub reductions: Reductions,
     /// Whether the check passes if a limit leaves a property undecided.
-    pub(crate) undecided_allowed: bool,
+    pub undecided_allowed: bool,
     /// The properties that its spec leaves out. They are neither searched for nor reported.
     pub(crate) skipped: Vec<String>,
     /// The properties that the command line has selected. Empty for all.
@@ -90,13 +90,13 @@ pub(crate) struct CheckRequest {
     /// Whether quorate has chosen the instance, to show its deviation on a property that is not selected.
     pub(crate) has_borrowed_instance: bool,
     /// The expected verdicts, by property name, in the order in which the protocol declares them.
-    pub(crate) expect: IndexMap<String, Expected>,
+    pub expect: IndexMap<String, Expected>,
     /// For expected violations: the steps that the counterexample must contain, in this order. Other steps may come
     /// between them. Each is a pattern for the text of an [`Action`](crate::system::Action), such as `crash acceptor*`
     /// or `deliver *Promise*`.
-    pub(crate) shapes: IndexMap<String, Vec<String>>,
+    pub shapes: IndexMap<String, Vec<String>>,
     /// Why it knowingly does not test a property, a deviation or an assumption, by name.
-    pub(crate) not_tested: IndexMap<String, String>,
+    pub not_tested: IndexMap<String, String>,
     /// The warnings that it denies or allows.
     pub(crate) levels: Levels,
     /// The properties that its `expect` or its `properties` has by name, and not by default or through `*`.
@@ -104,9 +104,9 @@ pub(crate) struct CheckRequest {
     /// The bounds that its spec leaves to the model.
     pub(crate) inherited: Inherited,
     /// The counts recorded by an earlier run.
-    pub(crate) lock: Option<Lock>,
+    pub lock: Option<Lock>,
     /// The source of a published count or trace length.
-    pub(crate) source: Option<String>,
+    pub source: Option<String>,
 }
 
 impl CheckRequest {
@@ -166,12 +166,12 @@ impl CheckRequest {
     }
 
     /// Its oldest name, which names its checkpoint folder.
-    pub(crate) fn original_name(&self) -> &str {
+    pub fn original_name(&self) -> &str {
         self.aliases.first().unwrap_or(&self.name)
     }
 
     /// Whether its name or an alias matches a [pattern](is_like).
-    pub(crate) fn is_named(&self, pattern: &str) -> bool {
+    pub fn is_named(&self, pattern: &str) -> bool {
         is_like(&self.name, pattern) || self.aliases.iter().any(|alias| is_like(alias, pattern))
     }
 
@@ -183,7 +183,7 @@ impl CheckRequest {
     }
 
     /// The expected verdict of a property.
-    pub(crate) fn expected(&self, property: &PropertyCard) -> Expected {
+    pub fn expected(&self, property: &PropertyCard) -> Expected {
         self.expect.get(&property.name).copied().unwrap_or(Expected::of_kind(property.kind))
     }
 
@@ -248,7 +248,7 @@ impl CheckRequest {
     }
 
     /// Removes the counts, lengths and shapes that it expects.
-    pub(crate) fn loosen(&mut self) {
+    pub fn loosen(&mut self) {
         (self.lock, self.shapes) = (None, IndexMap::new());
         for expected in self.expect.values_mut().filter(|expected| expected.at_most_steps().is_some()) {
             *expected = Expected::Violated { at_most_steps: None };
@@ -257,7 +257,7 @@ impl CheckRequest {
 
     /// When the search may stop early: once it has every expected finding, provided that one is a violation and no
     /// other expectation needs a complete search.
-    pub(crate) fn stop_when(properties: &[PropertyCard], expect: &[Expected]) -> StopWhen {
+    pub fn stop_when(properties: &[PropertyCard], expect: &[Expected]) -> StopWhen {
         let violation = expect.iter().any(|expected| matches!(expected, Expected::Violated { .. }));
         // Liveness is decided only after a complete search.
         let needs_all = |(expected, card): (&Expected, &PropertyCard)| {

@@ -63,7 +63,7 @@ type Seen = IndexMap<String, Range<usize>>;
 /// # Errors
 /// Returns all errors at once: an invalid value is treated as absent, and reading continues. Names in the checks of an
 /// unknown protocol are not validated.
-pub(crate) fn parse(source: Source, catalogue: &[&dyn Entry]) -> Result<ParsedSpec, Mistakes> {
+pub fn parse(source: Source, catalogue: &[&dyn Entry]) -> Result<ParsedSpec, Mistakes> {
     let file = source.name.clone();
     let place_known = !source.from_options;
     let (mut reader, root) = Reader::new(source)?;

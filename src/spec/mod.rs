@@ -45,12 +45,11 @@ mod sweep;
 mod tests;
 mod untested;
 
-pub(crate) use check::{CheckRequest, ParsedSpec};
-pub use check::{Expected, Lock, Size};
+pub use check::{CheckRequest, Expected, Lock, ParsedSpec, Size};
 pub use incident::Incident;
 pub(crate) use instance::{Budgets, Described, GivenTime, Inherited, InstanceRequest, Resolved, TimeTable, describe};
 pub use lock::{Counted, lock};
-pub(crate) use manifest::parse;
+pub use manifest::parse;
 pub use mapping::read_mapping;
 pub(crate) use mistake::Lines;
 pub use mistake::{Mistake, Mistakes, Place, Source};

@@ -7,6 +7,7 @@
 //! | `effort` | how many cases the tests take |
 //! | `kept` | a folder for checkpoints that is removed after the test |
 //! | `released` | the files that released versions wrote |
+//! | `search` | searches of one system, without a check around them |
 //! | `server` | an explorer that serves for one test, and plain HTTP to talk to it |
 
 #![allow(clippy::unwrap_used, reason = "in a test a panic is the message")]
@@ -16,13 +17,14 @@ pub mod driver;
 pub mod effort;
 pub mod kept;
 pub mod released;
+pub mod search;
 pub mod server;
 
 use std::path::{Path, PathBuf};
 
-use quorate::cluster::Entry;
-use quorate::engine::{Limits, Paths, Settings};
-use quorate::spec::{self, Manifest, Source};
+use quorate::__private::testing::{ParsedSpec, Source, parse};
+use quorate_core::cluster::Entry;
+use quorate_core::engine::{Limits, Paths, Settings};
 
 pub use self::effort::sample;
 
@@ -32,11 +34,11 @@ pub fn root() -> PathBuf {
 }
 
 /// The checks that are shipped with a protocol.
-pub fn manifest(entry: &dyn Entry, catalogue: &[&dyn Entry]) -> Manifest {
+pub fn manifest(entry: &dyn Entry, catalogue: &[&dyn Entry]) -> ParsedSpec {
     let [library, gallery] = ["specs", "specs/gallery"].map(|folder| format!("{folder}/{}.toml", entry.card().name));
     let file = if root().join(&gallery).exists() { gallery } else { library };
     let text = std::fs::read_to_string(root().join(&file)).unwrap_or_else(|error| panic!("{file}: {error}"));
-    spec::read(Source::file(file, text), catalogue).unwrap_or_else(|mistakes| panic!("{mistakes:?}"))
+    parse(Source::file(file, text), catalogue).unwrap_or_else(|mistakes| panic!("{mistakes:?}"))
 }
 
 /// Whether to rewrite generated pages: `QUORATE_BLESS=1`.

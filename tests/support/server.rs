@@ -8,9 +8,8 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::thread::JoinHandle;
 use std::time::Duration;
 
+use quorate::__private::testing::{CheckRequest, Explorer, Offered};
 use quorate::cluster::Entry;
-use quorate::explorer::{self, Contents};
-use quorate::spec::Check;
 use serde_json::Value as Json;
 
 /// The token of every test.
@@ -42,23 +41,24 @@ impl Server {
     }
 
     /// Serves the protocols of a catalogue, and lists these checks.
-    pub fn with_checks(catalogue: &'static [&'static dyn Entry], checks: Vec<Check>) -> Self {
+    pub fn with_checks(catalogue: &'static [&'static dyn Entry], checks: Vec<CheckRequest>) -> Self {
         Self::within(catalogue, checks, None)
     }
 
     /// Like [`with_checks`](Self::with_checks), with a limit on memory.
-    pub fn within(catalogue: &'static [&'static dyn Entry], checks: Vec<Check>, memory_bytes: Option<u64>) -> Self {
+    pub fn within(
+        catalogue: &'static [&'static dyn Entry],
+        checks: Vec<CheckRequest>,
+        memory_bytes: Option<u64>,
+    ) -> Self {
         let listener = TcpListener::bind((Ipv4Addr::LOCALHOST, 0)).unwrap();
         let port = listener.local_addr().unwrap().port();
         let ended = Arc::new(AtomicBool::new(false));
         let flag = Arc::clone(&ended);
         let thread = std::thread::spawn(move || {
-            let contents = Contents { catalogue, checks };
-            let served = match memory_bytes {
-                None => explorer::serve(listener, &contents, TOKEN, &flag),
-                limit => explorer::Server::new(&contents).memory(limit).serve(listener, TOKEN, &flag),
-            };
-            served.unwrap();
+            let mut offered = Offered::of(catalogue);
+            offered.checks = checks;
+            Explorer::new(&offered).memory(memory_bytes).serve(listener, TOKEN, &flag).unwrap();
         });
         Self { port, ended, thread: Some(thread) }
     }

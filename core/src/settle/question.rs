@@ -55,7 +55,7 @@ impl<'a> Question<'a> {
     }
 
     /// Asks about a system that the caller has built. Its assumptions and its boundary are thus part of the model.
-    pub(crate) fn of_system(system: &'a dyn Explain, settings: &'a Settings) -> Self {
+    pub fn of_system(system: &'a dyn Explain, settings: &'a Settings) -> Self {
         Self {
             system,
             settings,

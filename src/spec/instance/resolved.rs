@@ -22,7 +22,7 @@ use super::request::InstanceRequest;
 
 /// The instance of a check.
 #[derive(Clone)]
-pub(crate) struct Resolved {
+pub struct Resolved {
     instance: Instance,
     source: Source,
 }
@@ -75,7 +75,7 @@ impl Resolved {
     }
 
     /// The plain instance, for a trace or a report.
-    pub(crate) fn to_instance(&self) -> Instance {
+    pub fn to_instance(&self) -> Instance {
         self.instance.clone()
     }
 
@@ -119,7 +119,7 @@ impl Resolved {
     }
 
     /// The instance of a request that also gives each setting which `change` changes.
-    pub(crate) fn edit_environment(&self, entry: &dyn Entry, change: impl FnOnce(&mut Environment)) -> Self {
+    pub fn edit_environment(&self, entry: &dyn Entry, change: impl FnOnce(&mut Environment)) -> Self {
         // This instance may have a shorter tick than its request.
         let present = self.edit(entry, |_| ());
         let Ok(defaults) = present.defaults(entry) else { return present };
