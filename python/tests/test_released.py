@@ -107,6 +107,23 @@ class Released(Case):
     def test_a_model_with_zookeeper_from_release_0_8(self) -> None:
         self.assert_opens("0.8/zookeeper")
 
+    def test_a_model_with_a_connection_from_release_0_9(self) -> None:
+        self.assert_opens("0.9/connection")
+
+    def test_a_model_with_a_key_that_expires_from_release_0_9(self) -> None:
+        self.assert_opens("0.9/expiry")
+
+    def test_a_model_with_a_budget_of_timeouts_from_release_0_9(self) -> None:
+        self.assert_opens("0.9/timeouts")
+
+    @long
+    def test_a_model_with_several_tasks_from_release_0_9(self) -> None:
+        self.assert_opens("0.9/tasks")
+
+    @long
+    def test_a_model_with_zookeeper_from_release_0_9(self) -> None:
+        self.assert_opens("0.9/zookeeper")
+
     def test_the_locks_of_release_0_5_pass(self):
         self.copy_release("0.5/locked")
         self.quorate("check clock.toml connections.toml expiry.toml sessions.toml", 0)

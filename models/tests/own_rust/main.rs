@@ -8,6 +8,7 @@
 mod builds;
 mod mixed;
 mod names;
+mod released;
 mod wild;
 
 use std::io::{BufRead, BufReader};

@@ -27,6 +27,7 @@
 //! | `questions` | the textbook questions have their answers |
 //! | `raft` | Raft's starting situations are reachable |
 //! | `released` | a program replays the runs that a release stored for a model on a store |
+//! | `released_faults` | the traces, shares and checkpoints of a release open for each kind of fault |
 //! | `resends` | the two laws about spent resends, on each protocol that bounds them |
 //! | `runners` | runs in several processes, and the scripts for CI systems |
 //! | `searches` | the choice of a search |
@@ -69,6 +70,7 @@ mod questions;
 mod raft;
 mod reach;
 mod released;
+mod released_faults;
 mod resends;
 mod resources;
 mod runners;

@@ -18,6 +18,7 @@ class StoredFormats(Case):
         self.assert_opens("0.6")
         self.assert_opens("0.7")
         self.assert_opens("0.8")
+        self.assert_opens("0.9")
 
     def assert_opens(self, release):
         released.copy(release, self.folder)

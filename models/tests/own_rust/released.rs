@@ -1,0 +1,42 @@
+//! The Rust that a release wrote or checked still compiles, and has the same verdicts.
+
+use quorate_test_support::{released, root};
+
+use crate::Home;
+
+/// A home with a crate of `tests/released/crates`, which gets quorate from this repository.
+fn home_with_crate(subfolder: &str) -> Home {
+    let home = Home::new();
+    released::copy(&format!("crates/{subfolder}"), &home.path("mine"));
+
+    let manifest = home.read("mine/Cargo.toml.in").replace("QUORATE", root().to_str().unwrap());
+    home.write("mine/Cargo.toml", &manifest);
+    home
+}
+
+#[test]
+fn the_crate_of_new_meets_its_spec() {
+    home_with_crate("0.9/my-design").run("cd mine && quorate check", 0, "as expected");
+}
+
+#[test]
+fn a_short_fork_meets_its_spec_and_equals_its_original() {
+    let home = home_with_crate("0.9/fork");
+
+    home.run("cd mine && quorate check", 0, "as expected");
+    home.run("cd mine && quorate check version-column --against library --work 1", 0, "unchanged");
+}
+
+#[test]
+fn the_runs_and_the_checkpoint_of_a_design_open() {
+    let home = Home::new();
+    released::copy("0.9/design", &home.path(""));
+
+    for run in ["never-four.json", "never-four.q1", "empty.json", "empty.q1"] {
+        home.run(&format!("quorate replay {run} --load jugs.rs"), 0, "confirmed");
+    }
+
+    // The checkpoint ends at depth 2. A search from the start would have two states at depth 1.
+    home.run("quorate check jugs.rs --search full --resume saved --max-depth 1", 3, "3 distinct states");
+    home.run("quorate check jugs.rs --search full --resume saved", 1, "never-four is violated after 6 steps");
+}
