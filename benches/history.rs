@@ -4,9 +4,9 @@
 
 use std::time::Instant;
 
-use quorate::logs::Verdict;
-use quorate::logs::history::{History, Object, check};
-use quorate::trace::Bounds;
+use quorate_core::logs::Verdict;
+use quorate_core::logs::history::{History, Object, check};
+use quorate_core::trace::Bounds;
 
 const CALLS: usize = 100_000;
 const CLIENTS: usize = 10;

@@ -19,9 +19,10 @@ use std::fmt::Debug;
 use std::hash::Hash;
 use std::process::Command;
 
-use quorate::cluster::Cluster;
-use quorate::engine::{Ended, Limits, Paths, Settings, Silent, StopWhen, explore};
-use quorate::model::{Budget, Environment, Losses, NetworkKind, NoOpDelivery, Protocol};
+use quorate_core::cluster::Cluster;
+use quorate_core::engine::{Ended, Limits, Paths, Settings, Silent, StopWhen};
+use quorate_core::model::{Budget, Environment, Losses, NetworkKind, NoOpDelivery, Protocol};
+use quorate_test_support::search::explore;
 use stateright::actor::{Actor, ActorModel};
 use stateright::{Checker, Model};
 
@@ -191,8 +192,8 @@ fn ours<P: Protocol>(protocol: P, environment: &Environment, depth: Option<u32>)
 fn ours_with<P: Protocol>(settings: &Settings, protocol: P, environment: &Environment) -> u64 {
     let cluster = Cluster::new(protocol, environment).expect("the instance makes sense");
     let found = explore(&cluster, settings, &Silent);
-    assert!(settings.limits.depth.is_some() || found.ended == Ended::Complete, "the search saw everything");
-    found.statistics.distinct
+    assert!(settings.limits.depth.is_some() || found.first().ended == Ended::Complete, "the search saw everything");
+    found.statistics().distinct
 }
 
 fn theirs<A, H>(model: ActorModel<A, (), H>, depth: Option<u32>) -> u64

@@ -13,7 +13,7 @@ mod rounds;
 use std::collections::BTreeMap;
 
 use quorate::checker::*;
-use quorate::model::NetworkKind::{Fifo, Unordered};
+use quorate_core::model::NetworkKind::{Fifo, Unordered};
 use stateright::{Checker, Model};
 
 use measure::{Took, measure};

@@ -2,11 +2,12 @@
 
 use std::borrow::Cow;
 
-use quorate::cluster::Cluster;
-use quorate::engine::{Settings, Silent, StopWhen, explore};
-use quorate::model::{Environment, Facts, Node, Property, Protocol, Roster, Step};
-use quorate::system::Evidence;
 use quorate::{Actor, Id, Out};
+use quorate_core::cluster::Cluster;
+use quorate_core::engine::{Settings, Silent, StopWhen};
+use quorate_core::model::{Environment, Facts, Node, Property, Protocol, Roster, Step};
+use quorate_core::system::Evidence;
+use quorate_test_support::search::explore;
 use stateright::actor::model_timeout;
 
 /// More than a byte holds.
@@ -72,7 +73,7 @@ impl Protocol for Counters {
 fn depths(protocol: impl Protocol) -> Vec<Option<u32>> {
     let cluster = Cluster::new(protocol, &Environment::default()).unwrap();
     let found = explore(&cluster, &Settings { threads: 1, stop_when: StopWhen::Never, ..Settings::default() }, &Silent);
-    found.findings.iter().map(|finding| Some(finding.as_ref()?.depth)).collect()
+    found.findings().iter().map(|finding| Some(finding.as_ref()?.depth)).collect()
 }
 
 #[test]

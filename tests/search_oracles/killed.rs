@@ -6,9 +6,10 @@ use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Stdio};
 use std::time::Duration;
 
-use quorate::cluster::Cluster;
-use quorate::engine::{Checkpoints, Exploration, Paths, Settings, Silent, explore_keeping};
-use quorate::model::{Budget, Crashes, Environment};
+use quorate_core::cluster::Cluster;
+use quorate_core::engine::{Checkpoints, Decisions, Paths, Resources, Settings, Silent};
+use quorate_core::model::{Budget, Crashes, Environment};
+use quorate_test_support::search::explore_with;
 use serde_json::json;
 
 use crate::peers::two_phase::{Kind, TwoPhase};
@@ -20,14 +21,14 @@ const IS_EAGER: &str = "QUORATE_TEST_KILLED_EAGER";
 const KILLS: u64 = 20;
 
 /// The result as text, without timing and memory figures.
-fn summary(exploration: &Exploration) -> String {
-    let mut statistics = exploration.statistics.clone();
+fn summary(decisions: &Decisions) -> String {
+    let mut statistics = decisions.statistics().clone();
     (statistics.elapsed_us, statistics.graph_us, statistics.peak_bytes) = (0, 0, 0);
     // States are numbers that differ from run to run.
     let finding =
-        |finding: &quorate::engine::Finding| (finding.depth, finding.path.as_ref().map(|path| path.steps.clone()));
-    let findings: Vec<_> = exploration.findings.iter().map(|found| found.as_ref().map(finding)).collect();
-    format!("{:?} {findings:?} {statistics:?}", exploration.ended)
+        |finding: &quorate_core::engine::Finding| (finding.depth, finding.path.as_ref().map(|path| path.steps.clone()));
+    let findings: Vec<_> = decisions.findings().iter().map(|found| found.as_ref().map(finding)).collect();
+    format!("{:?} {findings:?} {statistics:?}", decisions.first().ended)
 }
 
 /// The child process. It resumes from the folder's checkpoint if there is one.
@@ -45,8 +46,8 @@ fn a_child_that_searches() {
         folder: kept,
     };
     let settings = Settings { threads: 2, paths: Paths::All, ..Settings::default() };
-    let exploration = explore_keeping(&cluster, &settings, &Silent, &checkpoints).unwrap();
-    std::fs::write(folder.join("result.tmp"), summary(&exploration)).unwrap();
+    let decisions = explore_with(&cluster, &settings, &Silent, Some(&checkpoints), Resources::default()).unwrap();
+    std::fs::write(folder.join("result.tmp"), summary(&decisions)).unwrap();
     std::fs::rename(folder.join("result.tmp"), folder.join("result")).unwrap();
 }
 

@@ -6,6 +6,7 @@ use std::time::Duration;
 use quorate_test_support::effort::is_thorough;
 
 use super::*;
+use crate::settle::{Question, answer};
 use crate::system::{
     Action, ActionKind, Evidence, Explain, PropertyCard, PropertyKind, PropertySet, Snapshot, Successors,
     TransitionSystem, Value, Word,
@@ -130,10 +131,39 @@ pub(super) fn settings(threads: usize) -> Settings {
     Settings { threads, paths: Paths::All, ..Settings::default() }
 }
 
-pub(super) fn without_time(mut exploration: Exploration) -> Exploration {
-    (exploration.statistics.elapsed_us, exploration.statistics.graph_us) = (0, 0);
-    exploration.statistics.peak_bytes = 0;
-    exploration
+/// The settled verdicts of the full search.
+pub(crate) fn explore(system: &dyn Explain, settings: &Settings, progress: &dyn Progress) -> Decisions {
+    explore_with(system, settings, progress, None, Resources::default()).expect("only checkpoints and disks fail")
+}
+
+/// Like [`explore`], with checkpoints.
+pub(crate) fn explore_keeping(
+    system: &dyn Explain,
+    settings: &Settings,
+    progress: &dyn Progress,
+    checkpoints: &Checkpoints,
+) -> Result<Decisions, String> {
+    explore_with(system, settings, progress, Some(checkpoints), Resources::default())
+}
+
+/// Like [`explore`], with any of checkpoints, a disk and workers.
+pub(super) fn explore_with(
+    system: &dyn Explain,
+    settings: &Settings,
+    progress: &dyn Progress,
+    checkpoints: Option<&Checkpoints>,
+    resources: Resources<'_>,
+) -> Result<Decisions, String> {
+    let question = Question::of_system(system, settings).with(checkpoints, resources);
+    #[allow(clippy::disallowed_methods, reason = "the test asks for this search")]
+    let answer = answer(&question, progress)?;
+    Ok(answer.decided().decisions().clone())
+}
+
+pub(super) fn without_time(mut decisions: Decisions) -> Decisions {
+    let statistics = &mut decisions.first_mut().statistics;
+    (statistics.elapsed_us, statistics.graph_us, statistics.peak_bytes) = (0, 0, 0);
+    decisions
 }
 
 /// Every third case outside of CI, because each takes seconds without optimisation.
@@ -146,19 +176,19 @@ fn threads_change_nothing() {
     let system = Numbers::new(100_000, 7, 15);
     let alone = without_time(explore(&system, &settings(1), &Silent));
     for threads in [2, 8] {
-        assert_eq!(without_time(explore(&system, &settings(threads), &Silent)).findings, alone.findings);
+        assert_eq!(without_time(explore(&system, &settings(threads), &Silent)).findings(), alone.findings());
     }
 }
 
 #[test]
 fn paths_are_shortest_and_every_property_has_a_verdict() {
-    let exploration = explore(&Numbers::new(1_000, 2, 9), &settings(1), &Silent);
-    let verdict = |ix: usize| exploration.verdict(ix, Numbers::new(1, 1, 1).cards[ix].kind);
+    let found = explore(&Numbers::new(1_000, 2, 9), &settings(1), &Silent);
+    let verdict = |ix: usize| found.verdict(ix, Numbers::new(1, 1, 1).cards[ix].kind);
     assert_eq!(
         [0, 1, 2, 3].map(verdict),
         [Verdict::Violated, Verdict::Reachable, Verdict::Violated, Verdict::Unreachable]
     );
-    let path = exploration.findings[0].as_ref().and_then(|finding| finding.path.clone()).expect("it was asked for");
+    let path = found.findings()[0].as_ref().and_then(|finding| finding.path.clone()).expect("it was asked for");
     assert_eq!(path.states.last().map(|state| state[0]), Some(700));
     assert_eq!(path.steps.len(), shortest(700));
     let numbers: Vec<u32> = path.states.iter().map(|state| state[0]).collect();
@@ -183,9 +213,9 @@ fn a_search_that_was_cut_never_says_holds() {
     let system = Numbers::new(50_000, 2, 9);
     let limits = |limits| Settings { limits, ..settings(1) };
     let cut = |settings: &Settings| {
-        let exploration = explore(&system, settings, &Silent);
-        assert_eq!(exploration.verdict(3, PropertyKind::Sometimes), exploration.verdict(3, PropertyKind::Always));
-        (exploration.ended, exploration.statistics.distinct < 50_000)
+        let found = explore(&system, settings, &Silent);
+        assert_eq!(found.verdict(3, PropertyKind::Sometimes), found.verdict(3, PropertyKind::Always));
+        (found.first().ended, found.statistics().distinct < 50_000)
     };
     let by = |how| (Ended::Cut(how), true);
     assert_eq!(cut(&limits(Limits { states: Some(5_000), ..Limits::default() })), by(StopReason::States));
@@ -197,10 +227,10 @@ fn a_search_that_was_cut_never_says_holds() {
 #[test]
 fn a_depth_limit_beyond_the_last_level_cuts_nothing() {
     let system = Numbers::new(3_000, 2, 9);
-    let depth = explore(&system, &settings(1), &Silent).statistics.depth;
+    let depth = explore(&system, &settings(1), &Silent).statistics().depth;
     for (limit, ended) in [(depth - 1, Ended::Cut(StopReason::Depth)), (depth, Ended::Complete)] {
         let settings = Settings { limits: Limits { depth: Some(limit), ..Limits::default() }, ..settings(1) };
-        assert_eq!(explore(&system, &settings, &Silent).ended, ended);
+        assert_eq!(explore(&system, &settings, &Silent).first().ended, ended);
     }
 }
 
@@ -219,10 +249,10 @@ fn search_stops_after_the_level_of_its_finding() {
     let system = Numbers::new(100_000, 2, 9);
     for threads in [1, 3] {
         let stop_when = StopWhen::AllFound(PropertySet::EMPTY.with(0).with(1));
-        let exploration = explore(&system, &Settings { stop_when, ..settings(threads) }, &Silent);
-        assert_eq!(exploration.ended, Ended::Stopped);
-        assert_eq!(exploration.statistics.depth as usize, shortest(900).max(shortest(700)));
-        assert_eq!(exploration.verdict(3, PropertyKind::Sometimes), Verdict::Undecided(StopReason::Stopped));
+        let found = explore(&system, &Settings { stop_when, ..settings(threads) }, &Silent);
+        assert_eq!(found.first().ended, Ended::Stopped);
+        assert_eq!(found.statistics().depth as usize, shortest(900).max(shortest(700)));
+        assert_eq!(found.verdict(3, PropertyKind::Sometimes), Verdict::Undecided(StopReason::Stopped));
     }
 }
 
@@ -237,9 +267,13 @@ fn liveness_analysis_stops_at_the_memory_limit() {
             explore(&numbers, &Settings { limits, ..settings(1) }, &Silent)
         };
         let all = within(None);
-        assert_eq!((all.graph_cut, all.verdict(2, kind)), (None, Verdict::Violated));
-        let found = within(Some(all.statistics.peak_bytes));
-        assert_eq!((found.ended, found.graph_cut), (Ended::Complete, Some(StopReason::Memory)), "{kind:?}");
+        assert_eq!((all.first().graph_cut, all.verdict(2, kind)), (None, Verdict::Violated));
+        let found = within(Some(all.statistics().peak_bytes));
+        assert_eq!(
+            (found.first().ended, found.first().graph_cut),
+            (Ended::Complete, Some(StopReason::Memory)),
+            "{kind:?}"
+        );
         assert_eq!(found.verdict(2, kind), Verdict::Undecided(StopReason::Memory));
     }
 }
@@ -251,9 +285,9 @@ mod nightly {
     #[ignore = "long"]
     fn every_state_is_counted_once_however_wide_the_words_become() {
         for (width, bits) in sample([(1, 1), (3, 9), (6, 20), (12, 22), (30, 22), (60, 22), (85, 22)]) {
-            let exploration = explore(&Numbers::new(30_000, width, bits), &settings(2), &Silent);
-            assert_eq!(exploration.statistics.distinct, 30_000, "{width} words of up to {bits} bits");
-            assert_eq!(exploration.ended, Ended::Complete);
+            let found = explore(&Numbers::new(30_000, width, bits), &settings(2), &Silent);
+            assert_eq!(found.statistics().distinct, 30_000, "{width} words of up to {bits} bits");
+            assert_eq!(found.first().ended, Ended::Complete);
         }
     }
 
@@ -267,10 +301,14 @@ mod nightly {
             let limits = Limits { memory_bytes: Some(memory_bytes), ..Limits::default() };
             let settings = Settings { limits, ..settings(2) };
             let folder = std::env::temp_dir();
-            assert_eq!(explore(&system, &settings, &Silent).ended, Ended::Cut(StopReason::Memory));
+            assert_eq!(explore(&system, &settings, &Silent).first().ended, Ended::Cut(StopReason::Memory));
             let resources = Resources { disk: Some(&folder), workers: None };
             let found = without_time(explore_with(&system, &settings, &Silent, None, resources).unwrap());
-            assert_eq!((found.statistics, found.findings), (expected.statistics, expected.findings), "{width} words");
+            assert_eq!(
+                (found.statistics(), found.findings()),
+                (expected.statistics(), expected.findings()),
+                "{width} words"
+            );
         }
     }
 
@@ -285,13 +323,13 @@ mod nightly {
             explore(&numbers, &Settings { limits, ..settings(1) }, &Silent)
         };
         let whole = within(None);
-        assert_eq!((whole.graph_cut, whole.verdict(2, PropertyKind::Eventually)), (None, Verdict::Violated));
-        let most = whole.statistics.peak_bytes;
+        assert_eq!((whole.first().graph_cut, whole.verdict(2, PropertyKind::Eventually)), (None, Verdict::Violated));
+        let most = whole.statistics().peak_bytes;
         let found = within(Some(most - 1));
-        assert_eq!((found.ended, found.graph_cut), (Ended::Complete, Some(StopReason::Memory)));
+        assert_eq!((found.first().ended, found.first().graph_cut), (Ended::Complete, Some(StopReason::Memory)));
         assert_eq!(found.verdict(2, PropertyKind::Eventually), Verdict::Undecided(StopReason::Memory));
         assert_eq!(found.verdict(0, PropertyKind::Always), Verdict::Violated);
-        assert!(found.statistics.peak_bytes < most);
+        assert!(found.statistics().peak_bytes < most);
     }
 
     /// Progress reports the queued states between rounds, and 0 at the end.
@@ -310,7 +348,7 @@ mod nightly {
             let numbers = Numbers::new(300_000, 3, 9);
             let found = explore(&numbers, &Settings { stop_when: StopWhen::Never, ..settings(threads) }, &reported);
             let reported = reported.0.into_inner().unwrap();
-            assert!(reported.iter().all(|(distinct, queued)| distinct + queued <= 2 * found.statistics.distinct));
+            assert!(reported.iter().all(|(distinct, queued)| distinct + queued <= 2 * found.statistics().distinct));
             assert!(reported.iter().any(|(_, queued)| *queued > 1_000));
             assert_eq!(reported.last(), Some(&(300_000, 0)));
         }

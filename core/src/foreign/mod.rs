@@ -8,9 +8,9 @@
 //! counterexamples, liveness, undecided verdicts at limits, and checkpoints.
 //!
 //! ```
-//! use quorate::engine::{Settings, Silent, explore};
-//! use quorate::foreign::StaterightModel;
-//! use quorate::stateright::{Model, Property};
+//! use quorate_core::engine::{Settings, Silent, decide};
+//! use quorate_core::foreign::StaterightModel;
+//! use stateright::{Model, Property};
 //!
 //! /// A counter that must never reach seven.
 //! struct Counter;
@@ -37,9 +37,9 @@
 //! }
 //!
 //! let system = StaterightModel::new(Counter);
-//! let found = explore(&system, &Settings::default(), &Silent);
-//! assert_eq!(found.statistics.distinct, 11);
-//! let violation = found.findings[0].as_ref().expect("seven is reached");
+//! let found = decide(&system, &Settings::default(), &Silent);
+//! assert_eq!(found.statistics().distinct, 11);
+//! let violation = found.findings()[0].as_ref().expect("seven is reached");
 //! assert_eq!(violation.depth, 4);
 //! ```
 //!

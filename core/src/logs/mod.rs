@@ -5,10 +5,10 @@
 //! only after a complete search found no such run, or if it violates a property. `docs/logs.md` describes the formats.
 //!
 //! ```no_run
-//! use quorate::logs::{Log, LogError, Mapping, Model, Verdict, check};
-//! use quorate::trace::Bounds;
+//! use quorate_core::logs::{Log, LogError, Mapping, Model, Verdict, check};
+//! use quorate_core::trace::Bounds;
 //!
-//! # fn test(entry: &dyn quorate::cluster::Entry, instance: &quorate::cluster::Instance) -> Result<(), LogError> {
+//! # fn test(entry: &dyn quorate_core::cluster::Entry, instance: &quorate_core::cluster::Instance) -> Result<(), LogError> {
 //! let model = Model::new(entry, instance, Mapping::default())?;
 //! let log = Log::parse(&model, r#"{"node": "server0", "timer": "Election"}"#)?;
 //! assert_eq!(check(&model, &log, 100_000, &Bounds::NONE).verdict, Verdict::Accepted);

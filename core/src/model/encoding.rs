@@ -57,7 +57,7 @@ thread_local! {
 }
 
 /// Calls `evaluate`, whose conditions get this topology.
-pub(crate) fn with_topology<T>(topology: Topology, evaluate: impl FnOnce() -> T) -> T {
+pub fn with_topology<T>(topology: Topology, evaluate: impl FnOnce() -> T) -> T {
     /// Restores the outer topology, even if a condition panics.
     struct Outer(Topology);
     impl Drop for Outer {

@@ -57,6 +57,8 @@ pub use deviation::{Deviation, DeviationCard, Deviations, NoDeviation};
 pub use disk::{Disk, SaveCompletion, SaveOutcome, StoragePart, WriteAhead};
 #[doc(hidden)]
 pub use encoding::ChoiceKey;
+#[doc(hidden)]
+pub use encoding::with_topology;
 pub use environment::{
     Budget, Choosing, Clocks, Crashes, Delay, Edition, Environment, FaultOptions, InFlightAcrossSides, InFlightAtCrash,
     LookAhead, Losses, NetworkKind, NoOpDelivery, Partitions, Pauses, Time, Timing, Topology, WithinSteps,

@@ -47,7 +47,7 @@ impl<P: Protocol> Property<P> {
     /// and after a step, and returns evidence against the invariant. It is evaluated only for steps that change what it
     /// reads.
     pub fn always_step(name: &str, about: &str) -> StepPropertyBuilder<P> {
-        StepPropertyBuilder::from_card(PropertyCard::new(name, PropertyKind::AlwaysStep, about))
+        StepPropertyBuilder { card: PropertyCard::new(name, PropertyKind::AlwaysStep, about), protocol: PhantomData }
     }
 
     /// Every run reaches a state in which nothing is missing. Its condition returns what is missing.
@@ -112,12 +112,8 @@ pub struct PropertyBuilder<P> {
 }
 
 impl<P: Protocol> PropertyBuilder<P> {
-    pub(crate) fn from_card(card: PropertyCard) -> Self {
-        Self { card, protocol: PhantomData }
-    }
-
     fn new(kind: PropertyKind, name: &str, about: &str) -> Self {
-        Self::from_card(PropertyCard::new(name, kind, about))
+        Self { card: PropertyCard::new(name, kind, about), protocol: PhantomData }
     }
 
     /// The condition reads the history only.
@@ -182,10 +178,6 @@ pub struct StepPropertyBuilder<P> {
 }
 
 impl<P: Protocol> StepPropertyBuilder<P> {
-    pub(crate) fn from_card(card: PropertyCard) -> Self {
-        Self { card, protocol: PhantomData }
-    }
-
     /// The condition reads the history only.
     pub fn by_history(
         self,

@@ -51,7 +51,6 @@ pub use self::question::Question;
 pub use self::start::Start;
 pub use self::ticks::with_tick;
 pub use self::verdicts::{Answer, Environments, Verdicts};
-use crate::auto::Decided;
 use crate::engine::Progress;
 use crate::system::caveats::{Caveat, Kind, Subject};
 use crate::system::{Explain, PropertySet};
@@ -63,35 +62,23 @@ use crate::system::{Explain, PropertySet};
 /// fits the scenario.
 pub fn answer(question: &Question<'_>, progress: &dyn Progress) -> Result<Answer, String> {
     let settings = subjects::settings_of_first(question);
-    let answer = answer_after(question, progress, || question.under(&settings).search(progress))?;
+    let started = std::time::Instant::now();
+    let mut answer = settle_after(question, progress, &question.under(&settings))?;
+
+    let settle = |further: &Question<'_>| settle_after(further, progress, further).ok();
+    subjects::judge(question, &settle, started, &mut answer);
+
     match &answer.misfit {
         Some(misfit) => Err(misfit.to_string()),
         None => Ok(answer),
     }
 }
 
-/// Runs the caller's own first `search` of the question's system, and settles its verdicts. Only that search can fail.
-pub(crate) fn answer_after<E>(
-    question: &Question<'_>,
-    progress: &dyn Progress,
-    search: impl FnOnce() -> Result<Decided, E>,
-) -> Result<Answer, E> {
-    let started = std::time::Instant::now();
-    let mut answer = settle_after(question, progress, search)?;
-
-    let settle = |further: &Question<'_>| settle_after(further, progress, || further.search(progress)).ok();
-    subjects::judge(question, &settle, started, &mut answer);
-    Ok(answer)
-}
-
-/// Like [`answer_after`], only for the subject that the question's system has.
-fn settle_after<E>(
-    question: &Question<'_>,
-    progress: &dyn Progress,
-    search: impl FnOnce() -> Result<Decided, E>,
-) -> Result<Answer, E> {
+/// Runs the search that `first` asks for, and settles its verdicts for the subject that the question's system has. Only
+/// that search can fail.
+fn settle_after(question: &Question<'_>, progress: &dyn Progress, first: &Question<'_>) -> Result<Answer, String> {
     let searcher = Searcher::new(question, progress);
-    let mut decided = search()?;
+    let mut decided = first.search(progress)?;
     let searched_at = std::time::Instant::now();
 
     // This step may replace the whole first search, so it precedes the inquiry.

@@ -1,6 +1,6 @@
 //! Simulation by random walks.
 //!
-//! [`simulate`] takes random walks through the states of a system, for systems that are too large to be searched
+//! A [`WalkPlan`] takes random walks through the states of a system, for systems that are too large to be searched
 //! completely. It reports the violations and witnesses that the walks found, how much they covered and whether they
 //! still find new states, and on request it estimates quantities of a run. **It never reports that a property holds.**
 //!

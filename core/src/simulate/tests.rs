@@ -1,5 +1,7 @@
 //! Tests of random walks on a simple counter model.
 
+#![allow(clippy::disallowed_methods, reason = "the tests ask for these walks")]
+
 use std::time::Duration;
 
 use super::*;
@@ -76,13 +78,22 @@ impl Explain for Counters {
     }
 }
 
-fn strategies() -> [Strategy; 4] {
-    [Strategy::Uniform, Strategy::Weighted(Weights::default()), Strategy::Pct { depth: 3 }, Strategy::Coverage]
+fn strategies() -> [WalkStrategy; 4] {
+    [
+        WalkStrategy::Uniform,
+        WalkStrategy::Weighted(Weights::default()),
+        WalkStrategy::Pct { depth: 3 },
+        WalkStrategy::Coverage,
+    ]
+}
+
+fn simulate(system: &Counters, settings: &WalkSettings) -> Simulation {
+    WalkPlan::new(settings).take(system, &Silent)
 }
 
 /// The result without its timing.
-fn summary(system: &Counters, settings: &Settings) -> String {
-    format!("{:?}", Simulation { elapsed_us: 0, ..simulate(system, settings, &Silent) })
+fn summary(system: &Counters, settings: &WalkSettings) -> String {
+    format!("{:?}", Simulation { elapsed_us: 0, ..simulate(system, settings) })
 }
 
 #[test]
@@ -90,14 +101,14 @@ fn the_number_of_threads_changes_nothing() {
     let system = counters(4);
     for strategy in strategies() {
         for stop_at_violation in [true, false] {
-            let settings = |threads| Settings {
+            let settings = |threads| WalkSettings {
                 threads,
                 strategy: strategy.clone(),
                 stop_at_violation,
                 walks_max: 300,
                 steps_max: 40,
                 quantities: vec![Quantity::Steps, Quantity::Property(1)],
-                ..Settings::default()
+                ..WalkSettings::default()
             };
             assert_eq!(summary(&system, &settings(1)), summary(&system, &settings(8)), "{strategy:?}");
         }
@@ -108,8 +119,8 @@ fn the_number_of_threads_changes_nothing() {
 fn each_finding_has_a_path_to_it() {
     let system = counters(3);
     for strategy in strategies() {
-        let settings = Settings { strategy, seed: 5, ..Settings::default() };
-        let result = simulate(&system, &settings, &Silent);
+        let settings = WalkSettings { strategy, seed: 5, ..WalkSettings::default() };
+        let result = simulate(&system, &settings);
         assert_eq!(result.stopped, Stopped::Violation);
         assert_eq!(result.walks, result.first(0).unwrap().walk + 1);
         for meeting in &result.meetings {
@@ -123,28 +134,33 @@ fn each_finding_has_a_path_to_it() {
 #[test]
 fn coverage_saturates() {
     let system = counters(3);
-    let settings =
-        Settings { stop_at_violation: false, walk_on: true, walks_max: 2_000, steps_max: 60, ..Settings::default() };
-    let result = simulate(&system, &settings, &Silent);
+    let settings = WalkSettings {
+        stop_at_violation: false,
+        walk_on: true,
+        walks_max: 2_000,
+        steps_max: 60,
+        ..WalkSettings::default()
+    };
+    let result = simulate(&system, &settings);
     assert_eq!((result.covered.states, result.covered.states_are_more), (16, false));
     assert_eq!((result.fresh.walks, result.fresh.states, result.fresh.local_transitions), (500, 0, 0));
-    let few = Settings { states_max: 7, ..settings };
-    let result = simulate(&system, &few, &Silent);
+    let few = WalkSettings { states_max: 7, ..settings };
+    let result = simulate(&system, &few);
     assert_eq!((result.covered.states, result.covered.states_are_more), (7, true));
 }
 
 #[test]
 fn walks_end_at_rest_or_are_cut() {
     let system = counters(3);
-    let settings = Settings { stop_at_violation: false, walk_on: true, walks_max: 200, ..Settings::default() };
-    let result = simulate(&system, &settings, &Silent);
+    let settings = WalkSettings { stop_at_violation: false, walk_on: true, walks_max: 200, ..WalkSettings::default() };
+    let result = simulate(&system, &settings);
     assert_eq!(
         (result.walks_at_rest, result.walks_cut, result.met[2]),
         (200, 0, 200),
         "crashes alone are not progress"
     );
-    let short = Settings { steps_max: 3, ..settings };
-    let result = simulate(&system, &short, &Silent);
+    let short = WalkSettings { steps_max: 3, ..settings };
+    let result = simulate(&system, &short);
     assert_eq!((result.walks_at_rest, result.walks_cut, result.steps), (0, 200, 600));
 }
 
@@ -153,9 +169,14 @@ fn walks_end_at_rest_or_are_cut() {
 fn a_walk_at_rest_may_take_a_fault() {
     let system = Counters { crashes_late: true, ..counters(2) };
     for strategy in strategies() {
-        let settings =
-            Settings { strategy, stop_at_violation: false, walk_on: true, walks_max: 400, ..Settings::default() };
-        let result = simulate(&system, &settings, &Silent);
+        let settings = WalkSettings {
+            strategy,
+            stop_at_violation: false,
+            walk_on: true,
+            walks_max: 400,
+            ..WalkSettings::default()
+        };
+        let result = simulate(&system, &settings);
         let crashes = result.actions[ActionKind::Crash as usize];
         // Half of the walks end at the first rest, half of the others at the second, and so on.
         assert!((300..500).contains(&crashes), "{}: {crashes} crashes", settings.strategy.word());
@@ -166,38 +187,38 @@ fn a_walk_at_rest_may_take_a_fault() {
 #[test]
 fn a_run_ends_when_its_estimates_are_precise() {
     let system = counters(3);
-    let settings = Settings {
+    let settings = WalkSettings {
         stop_at_violation: false,
         walk_on: true,
         walks_max: 100_000,
         quantities: vec![Quantity::Steps, Quantity::Property(0)],
         precision: Some(Precision::Relative(0.05)),
-        ..Settings::default()
+        ..WalkSettings::default()
     };
-    let result = simulate(&system, &settings, &Silent);
+    let result = simulate(&system, &settings);
     assert_eq!(result.stopped, Stopped::Precision);
     let steps = result.estimates[0].as_ref().unwrap();
     assert!(steps.interval.half_width() <= 0.05 * steps.mean && result.walks < 5_000, "{result:?}");
     assert_eq!(result.estimates[1].as_ref().unwrap().mean, 1.0);
 }
 
-/// Settings for complete walks, with these weights overridden.
-fn weighted(changed: &[(ActionKind, f64)]) -> Settings {
+/// WalkSettings for complete walks, with these weights overridden.
+fn weighted(changed: &[(ActionKind, f64)]) -> WalkSettings {
     let mut weights = Weights::default();
     changed.iter().for_each(|(kind, weight)| weights.0[*kind as usize] = *weight);
-    Settings {
-        strategy: Strategy::Weighted(weights),
+    WalkSettings {
+        strategy: WalkStrategy::Weighted(weights),
         stop_at_violation: false,
         walk_on: true,
         walks_max: 1_000,
-        ..Settings::default()
+        ..WalkSettings::default()
     }
 }
 
 #[test]
 fn a_fault_without_weight_is_as_rare_at_rest_as_elsewhere() {
     let system = Counters { crashes_late: true, ..counters(2) };
-    let crashes = |settings: &Settings| simulate(&system, settings, &Silent).actions[ActionKind::Crash as usize];
+    let crashes = |settings: &WalkSettings| simulate(&system, settings).actions[ActionKind::Crash as usize];
     assert!(crashes(&weighted(&[])) > 800, "half of the walks have one, a quarter two, and so on");
     assert_eq!(crashes(&weighted(&[(ActionKind::Crash, 1e-6)])), 0);
     let tenth = crashes(&weighted(&[(ActionKind::Crash, 0.1)]));
@@ -212,7 +233,7 @@ fn a_fault_without_weight_is_as_rare_at_rest_as_elsewhere() {
 fn a_fault_does_not_stand_in_for_steps_without_weight() {
     let system = counters(2);
     let settings = weighted(&[(ActionKind::Timeout, 0.0), (ActionKind::Crash, 1e-6)]);
-    let result = simulate(&system, &settings, &Silent);
+    let result = simulate(&system, &settings);
     assert_eq!((result.steps, result.walks_at_rest), (0, 1_000));
 }
 
@@ -220,19 +241,19 @@ fn a_fault_does_not_stand_in_for_steps_without_weight() {
 fn unevaluated_property_has_no_estimate() {
     let mut system = counters(3);
     system.cards.push(PropertyCard::new("ends", PropertyKind::Eventually, String::new()));
-    let settings = |steps_max| Settings {
+    let settings = |steps_max| WalkSettings {
         steps_max,
         quantities: vec![Quantity::Property(2), Quantity::Property(3), Quantity::Property(0)],
         ..weighted(&[])
     };
-    let whole = simulate(&system, &settings(1_000), &Silent);
+    let whole = simulate(&system, &settings(1_000));
     assert_eq!(whole.estimates[0].as_ref().unwrap().mean, 1.0);
     assert_eq!((&whole.estimates[1], &whole.evaluated[2..]), (&None, &[1_000, 0][..]));
-    let cut = simulate(&system, &settings(3), &Silent);
+    let cut = simulate(&system, &settings(3));
     assert_eq!((&cut.estimates[0], &cut.evaluated[2..]), (&None, &[0, 0][..]), "no walk reached a final state");
     assert_eq!(cut.estimates[2].as_ref().unwrap().mean, 0.0);
     // Some walks come to rest within these steps.
-    let some = simulate(&system, &settings(7), &Silent);
+    let some = simulate(&system, &settings(7));
     let runs = some.estimates[0].as_ref().unwrap().runs;
     assert!(runs == some.evaluated[2] && (1..1_000).contains(&runs), "{runs}");
 }
@@ -241,12 +262,12 @@ fn unevaluated_property_has_no_estimate() {
 fn a_mean_without_variance_is_not_precise() {
     let system = Counters { crashes_late: true, ..counters(2) };
     let stopped = |quantity, precision| {
-        let settings = Settings {
+        let settings = WalkSettings {
             quantities: vec![quantity],
             precision: Some(precision),
             ..weighted(&[(ActionKind::Crash, 1e-3)])
         };
-        simulate(&system, &settings, &Silent).stopped
+        simulate(&system, &settings).stopped
     };
     // Crashes are so rare that the sample says little about their frequency.
     assert_eq!(stopped(Quantity::Actions(ActionKind::Crash), Precision::Relative(0.1)), Stopped::Count);
@@ -257,8 +278,8 @@ fn a_mean_without_variance_is_not_precise() {
     let mut system = counters(3);
     system.cards.push(PropertyCard::new("ends", PropertyKind::Eventually, String::new()));
     let both = |quantities| {
-        let settings = Settings { quantities, precision: Some(Precision::Absolute(0.1)), ..weighted(&[]) };
-        simulate(&system, &settings, &Silent).stopped
+        let settings = WalkSettings { quantities, precision: Some(Precision::Absolute(0.1)), ..weighted(&[]) };
+        simulate(&system, &settings).stopped
     };
     assert_eq!(both(vec![Quantity::Property(3)]), Stopped::Count);
     assert_eq!(both(vec![Quantity::Property(3), Quantity::Property(0)]), Stopped::Precision);
@@ -267,9 +288,9 @@ fn a_mean_without_variance_is_not_precise() {
 #[test]
 fn a_limit_ends_the_run() {
     let system = counters(30);
-    let within = |settings: &Settings, states, memory_bytes| {
+    let within = |settings: &WalkSettings, states, memory_bytes| {
         let limits = crate::engine::Limits { states, memory_bytes, ..Default::default() };
-        let result = super::simulate_within(&system, settings, limits, &Silent);
+        let result = WalkPlan::new(settings).within(limits).take(&system, &Silent);
         (result.stopped, result.walks)
     };
     let stopped = |settings| within(&settings, None, None);
@@ -278,11 +299,11 @@ fn a_limit_ends_the_run() {
     assert_eq!(within(&settings, Some(100), None), (Stopped::States, 16));
     assert_eq!(within(&settings, None, Some(1_000)), (Stopped::Memory, 16));
     // A stall of the machine cancels the first round, so there are several attempts.
-    let hurried = Settings { time_max: Some(Duration::from_nanos(1)), ..settings.clone() };
+    let hurried = WalkSettings { time_max: Some(Duration::from_nanos(1)), ..settings.clone() };
     let first_uncancelled = (0..100).map(|_| stopped(hurried.clone())).find(|(_, walks)| *walks >= 16);
     assert_eq!(first_uncancelled, Some((Stopped::Time, 16)));
-    assert_eq!(stopped(Settings { time_max: Some(Duration::ZERO), ..settings.clone() }), (Stopped::Time, 0));
+    assert_eq!(stopped(WalkSettings { time_max: Some(Duration::ZERO), ..settings.clone() }), (Stopped::Time, 0));
     // States are counted up to the limit, however few are remembered otherwise.
-    let few = Settings { states_max: 7, ..settings };
+    let few = WalkSettings { states_max: 7, ..settings };
     assert_eq!(within(&few, Some(100), None), (Stopped::States, 16));
 }

@@ -3,7 +3,7 @@
 use std::borrow::Cow;
 
 use quorate::checker::*;
-use quorate::cluster::Entry;
+use quorate_core::cluster::Entry;
 use serde_json::Value as Json;
 use stateright::Expectation::{Always, Eventually, Sometimes};
 use stateright::actor::{Actor, ActorModel, Id, Network, Out, model_peers, model_timeout};

@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use quorate::checker::*;
-use quorate::cluster::Entry;
+use quorate_core::cluster::Entry;
 use quorate_test_support::effort::{by_effort, first_seed};
 use serde_json::Value as Json;
 use stateright::{Checker, Model, Property};
@@ -76,8 +76,8 @@ fn assert_findings_replay(entry: &dyn Entry, check: &Json, seed: u64) {
 
     for property in check["properties"].as_array().unwrap().iter().filter(|it| it["verdict"] == "violated") {
         std::fs::write(&file, property["trace"].to_string()).unwrap();
-        let trace = quorate::trace::Trace::parse(&property["trace"].to_string(), "trace.json").unwrap();
-        let code = quorate::trace::Code::of_trace(&trace, &[entry]).unwrap();
+        let trace = quorate_core::trace::Trace::parse(&property["trace"].to_string(), "trace.json").unwrap();
+        let code = quorate_core::trace::Code::of_trace(&trace, &[entry]).unwrap();
 
         for run in [file.to_str().unwrap(), &code] {
             let (_, text) = printed(entry, &format!("replay {run}"));

@@ -3,7 +3,7 @@
 use std::borrow::Cow;
 
 use quorate::checker::*;
-use quorate::foreign::Checkable;
+use quorate_core::foreign::Checkable;
 use stateright::Expectation::{Always, Eventually, Sometimes};
 use stateright::actor::{Actor, ActorModel, ActorModelState, Id, LossyNetwork, Network, Out, model_timeout};
 use stateright::{Checker, HasDiscoveries, Model, Property};

@@ -3,8 +3,8 @@
 #[path = "../../released/0.3/stateright/model.rs"]
 mod model;
 
-use quorate::foreign::StaterightModel;
-use quorate::trace::{Code, Replay, Trace, retake, story};
+use quorate_core::foreign::StaterightModel;
+use quorate_core::trace::{Code, Replay, Trace, retake, story};
 use quorate_test_support::released;
 
 #[test]

@@ -3,13 +3,14 @@
 use std::hash::Hash;
 
 use indexmap::IndexSet;
-use quorate::cluster::Cluster;
-use quorate::engine::{Ended, Exploration, Finding, Path, Silent, StopReason, explore};
-use quorate::model::{Environment, Protocol};
-use quorate::system::{
+use quorate_core::cluster::Cluster;
+use quorate_core::engine::{Decisions, Ended, Finding, Path, Silent, StopReason};
+use quorate_core::model::{Environment, Protocol};
+use quorate_core::system::{
     Action, Explain, PropertyKind, PropertySet, Snapshot, Successor, Successors, TransitionSystem, Word,
 };
 pub use quorate_test_support::everything;
+use quorate_test_support::search::explore;
 use stateright::Model;
 
 use super::naive::{Bounds, Census};
@@ -33,14 +34,14 @@ pub fn agree<P: Protocol>(
         let mut settings = everything(threads);
         settings.limits.depth = (!expected.complete).then(|| expected.depth());
         let mut found = explore(&cluster, &settings, &Silent);
-        if found.refused.as_ref().is_some_and(|why| why.starts_with("time stands still")) {
+        if found.first().unsound.as_ref().is_some_and(|why| why.starts_with("time stands still")) {
             // A Zeno run leaves no findings, so only the counts can be compared.
             return compare(&Census { nearest: Vec::new(), ..expected.clone() }, &found).map(|()| expected);
         }
         // The reference finds the deadlocks in which no step is left. `drawn_runs` tests the others.
         for (ix, card) in cluster.properties().iter().enumerate() {
             if card.kind == PropertyKind::NoDeadlock && expected.nearest[ix].is_none() {
-                found.findings[ix] = None;
+                found.findings_mut()[ix] = None;
             }
         }
         compare(&expected, &found)?;
@@ -54,7 +55,7 @@ pub fn agree<P: Protocol>(
 ///
 /// # Errors
 /// If a path does not lead to its finding.
-pub fn replay_findings(system: &dyn Explain, found: &Exploration) -> Result<Vec<Option<Vec<Action>>>, String> {
+pub fn replay_findings(system: &dyn Explain, found: &Decisions) -> Result<Vec<Option<Vec<Action>>>, String> {
     let described = |(property_ix, finding): (usize, &Option<Finding>)| match finding {
         None => Ok(None),
         Some(Finding { path: None, .. }) => Err(format!("no path to the finding of property {property_ix}")),
@@ -63,7 +64,7 @@ pub fn replay_findings(system: &dyn Explain, found: &Exploration) -> Result<Vec<
             walk(system, path, property_ix).map(Some)
         }
     };
-    found.findings.iter().enumerate().map(described).collect()
+    found.findings().iter().enumerate().map(described).collect()
 }
 
 /// Compares counts and findings with the naive search. Properties that it did not check, such as `handlers-behave`,
@@ -71,14 +72,14 @@ pub fn replay_findings(system: &dyn Explain, found: &Exploration) -> Result<Vec<
 ///
 /// # Errors
 /// What differs.
-pub fn compare(expected: &Census, found: &Exploration) -> Result<(), String> {
-    same("distinct states by distance", &expected.widths, &found.statistics.widths)?;
-    same("distinct states", &expected.distinct(), &found.statistics.distinct)?;
-    same("depth", &expected.depth(), &found.statistics.depth)?;
-    same("steps", &expected.generated, &found.statistics.generated)?;
+pub fn compare(expected: &Census, found: &Decisions) -> Result<(), String> {
+    same("distinct states by distance", &expected.widths, &found.statistics().widths)?;
+    same("distinct states", &expected.distinct(), &found.statistics().distinct)?;
+    same("depth", &expected.depth(), &found.statistics().depth)?;
+    same("steps", &expected.generated, &found.statistics().generated)?;
     let end = if expected.complete { Ended::Complete } else { Ended::Cut(StopReason::Depth) };
-    same("end", &end, &found.ended)?;
-    let depths: Vec<Option<u32>> = found.findings.iter().map(|f| f.as_ref().map(|finding| finding.depth)).collect();
+    same("end", &end, &found.first().ended)?;
+    let depths: Vec<Option<u32>> = found.findings().iter().map(|f| f.as_ref().map(|finding| finding.depth)).collect();
     let mut nearest = expected.nearest.clone();
     nearest.resize(depths.len(), None);
     same("distance of the findings", &nearest, &depths)

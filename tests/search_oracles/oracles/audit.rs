@@ -11,12 +11,13 @@ use std::collections::HashMap;
 use std::hash::{DefaultHasher, Hash, Hasher};
 use std::sync::atomic::{AtomicU64, Ordering};
 
-use quorate::cluster::{Cluster, Entry, HANDLERS_BEHAVE, entry};
-use quorate::engine::{Silent, Verdict, explore};
-use quorate::exit::Exit;
-use quorate::model::{Deviations, NetworkKind, NoDeviation, Property, Protocol, ProtocolInfo, Roster};
-use quorate::system::{PropertyKind, TransitionSystem};
 use quorate::{Actor, Id, Out};
+use quorate_core::cluster::{Cluster, Entry, HANDLERS_BEHAVE, entry};
+use quorate_core::engine::{Silent, Verdict};
+use quorate_core::exit::Exit;
+use quorate_core::model::{Deviations, NetworkKind, NoDeviation, Property, Protocol, ProtocolInfo, Roster};
+use quorate_core::system::{PropertyKind, TransitionSystem};
+use quorate_test_support::search::explore;
 use serde::Serialize;
 use stateright::actor::model_timeout;
 

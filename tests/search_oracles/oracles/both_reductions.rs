@@ -3,11 +3,12 @@
 use std::borrow::Cow;
 use std::time::Duration;
 
-use quorate::cluster::Cluster;
-use quorate::engine::{Checkpoints, Ended, Limits, Settings, Silent, StopReason, Verdict, explore, explore_keeping};
-use quorate::model::{Environment, Node, Property, Protocol, Reductions, Roster, Symmetry};
-use quorate::system::{Evidence, PropertyKind};
 use quorate::{Actor, Envelope, Id, Out, rename};
+use quorate_core::cluster::Cluster;
+use quorate_core::engine::{Checkpoints, Ended, Limits, Resources, Settings, Silent, StopReason, Verdict};
+use quorate_core::model::{Environment, Node, Property, Protocol, Reductions, Roster, Symmetry};
+use quorate_core::system::{Evidence, PropertyKind};
+use quorate_test_support::search::{explore, explore_with};
 use serde::Serialize;
 
 use super::agreement::everything;
@@ -109,12 +110,12 @@ fn message_stale_for_only_some_senders_is_detected() {
     };
     let both = Reductions::SYMMETRY.and(Reductions::STALE_MESSAGES);
     let calm = search(None, both);
-    assert_eq!((calm.refused.as_deref(), calm.verdict(0, PropertyKind::Always)), (None, Verdict::Holds));
+    assert_eq!((calm.first().unsound.as_deref(), calm.verdict(0, PropertyKind::Always)), (None, Verdict::Holds));
     // Only one of the members greets in the reduced search.
     for member in 1..=3 {
         let afraid_of = Some(Id::from(member));
         assert_eq!(search(afraid_of, Reductions::NONE).verdict(0, PropertyKind::Always), Verdict::Violated);
-        assert!(search(afraid_of, both).refused.is_some(), "member {member}");
+        assert!(search(afraid_of, both).first().unsound.is_some(), "member {member}");
     }
 }
 
@@ -132,10 +133,10 @@ fn a_corrected_declaration_is_noticed_in_a_checkpoint() {
             resume: resume.then(|| folder.path().to_owned()),
         };
         let limits = Limits { depth, ..Limits::default() };
-        explore_keeping(&cluster, &Settings { limits, ..everything(1) }, &Silent, &checkpoints)
+        explore_with(&cluster, &Settings { limits, ..everything(1) }, &Silent, Some(&checkpoints), Resources::default())
     };
-    assert_eq!(search(true, Some(1), false).unwrap().ended, Ended::Cut(StopReason::Depth));
+    assert_eq!(search(true, Some(1), false).unwrap().first().ended, Ended::Cut(StopReason::Depth));
     let refused = search(false, None, true).unwrap_err().to_string();
     assert!(refused.contains("code has changed"), "{refused}");
-    assert_eq!(search(true, None, true).unwrap().ended, Ended::Complete);
+    assert_eq!(search(true, None, true).unwrap().first().ended, Ended::Complete);
 }

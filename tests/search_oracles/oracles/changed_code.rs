@@ -3,17 +3,18 @@
 use std::borrow::Cow;
 use std::hash::{Hash, Hasher};
 
-use quorate::cluster::Cluster;
-use quorate::engine::{Ended, Exploration, Limits, Settings, Silent, Statistics, explore, explore_keeping};
-use quorate::foreign::StaterightModel;
-use quorate::model::{
+use quorate::stateright::Model;
+use quorate::stateright::actor::model_timeout;
+use quorate::{Actor, Id, Out};
+use quorate_core::cluster::Cluster;
+use quorate_core::engine::{Decisions, Ended, Limits, Resources, SearchRun, Settings, Silent, Statistics};
+use quorate_core::foreign::StaterightModel;
+use quorate_core::model::{
     Assumption, Budget, Condition, Crashes, Environment, NetworkKind, Node, Property, Protocol, Reductions, Roster,
     Symmetry, WithinSteps,
 };
-use quorate::stateright::Model;
-use quorate::stateright::actor::model_timeout;
-use quorate::system::{Evidence, Explain, TransitionSystem};
-use quorate::{Actor, Id, Out};
+use quorate_core::system::{Evidence, Explain, TransitionSystem};
+use quorate_test_support::search::{explore, explore_with};
 
 use super::agreement::everything;
 use super::environments::{calm, losses};
@@ -115,9 +116,10 @@ fn cluster(version: Version, reductions: Reductions) -> Cluster<Version> {
     Cluster::reduced(version, &environment.with_crashes_within(WithinSteps::Saves), reductions).unwrap()
 }
 
-fn result(found: Exploration) -> (Ended, Option<String>, Vec<Option<u32>>, Statistics) {
-    let depths = found.findings.iter().map(|finding| Some(finding.as_ref()?.depth)).collect();
-    (found.ended, found.refused, depths, Statistics { elapsed_us: 0, graph_us: 0, peak_bytes: 0, ..found.statistics })
+fn result(found: Decisions) -> (Ended, Option<String>, Vec<Option<u32>>, Statistics) {
+    let depths = found.findings().iter().map(|finding| Some(finding.as_ref()?.depth)).collect();
+    let SearchRun { ended, unsound, statistics, .. } = found.first().clone();
+    (ended, unsound, depths, Statistics { elapsed_us: 0, graph_us: 0, peak_bytes: 0, ..statistics })
 }
 
 /// Stops `old` at each of `depths` and resumes with `new`. Returns how often that was refused.
@@ -131,8 +133,9 @@ fn refusals<S: Explain>(
     let is_refused = |depth: &u32| {
         let kept = Kept::new(&format!("changed-{name}"));
         let cut = Settings { limits: Limits { depth: Some(*depth), ..Limits::default() }, ..everything(1) };
-        explore_keeping(&old(), &cut, &Silent, &kept.anew()).unwrap();
-        let resumed = explore_keeping(&new(), &everything(1), &Silent, &kept.going_on()).map(result);
+        explore_with(&old(), &cut, &Silent, Some(&kept.anew()), Resources::default()).unwrap();
+        let resumed =
+            explore_with(&new(), &everything(1), &Silent, Some(&kept.going_on()), Resources::default()).map(result);
         match &resumed {
             Ok(found) => assert_eq!(*found, expected, "{name}, resumed at depth {depth}"),
             Err(error) => assert!(error.to_string().contains("has changed since"), "{name}: {error}"),

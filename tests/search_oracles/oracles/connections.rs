@@ -4,11 +4,12 @@ use std::borrow::Cow;
 
 use proptest::collection::vec;
 use proptest::prelude::*;
-use quorate::cluster::Cluster;
-use quorate::engine::{Ended, Silent, Verdict, explore};
-use quorate::model::{Budget, Environment, NetworkKind, Property, Protocol, Reductions, Roster};
-use quorate::system::{Evidence, Feature, TransitionSystem};
 use quorate::{Actor, Id, Out};
+use quorate_core::cluster::Cluster;
+use quorate_core::engine::{Ended, Silent, Verdict};
+use quorate_core::model::{Budget, Environment, NetworkKind, Property, Protocol, Reductions, Roster};
+use quorate_core::system::{Evidence, Feature, TransitionSystem};
+use quorate_test_support::search::explore;
 use serde::Serialize;
 
 use super::actors::table::{Drawn, drawn, reducible, talkative};
@@ -119,7 +120,7 @@ fn what_connections_do_not_support_is_refused() {
     let cluster = Cluster::new(sessions(), &calm(NetworkKind::Fifo)).unwrap();
     assert!(!cluster.internals().views.features().contains(&Feature::ClosingConnections), "no fault can close them");
     let mut lossy = calm(NetworkKind::Fifo);
-    lossy.loss.total = quorate::model::Budget::AtMost(1);
+    lossy.loss.total = quorate_core::model::Budget::AtMost(1);
     let cluster = Cluster::new(sessions(), &lossy).unwrap();
     assert!(cluster.internals().views.features().contains(&Feature::ClosingConnections));
 }
@@ -167,7 +168,7 @@ proptest! {
         let mut settings = everything(1);
         settings.limits.states = Some(500);
         let plain = explore(&Cluster::new(drawn, &environment).unwrap(), &settings, &Silent);
-        if plain.ended == Ended::Complete {
+        if plain.first().ended == Ended::Complete {
             let found = explore(&reduced, &settings, &Silent);
             for (ix, card) in reduced.properties().iter().enumerate() {
                 let verdict = found.verdict(ix, card.kind);
@@ -181,8 +182,8 @@ proptest! {
         let [first, later] = [(); 2].map(|()| Cluster::new(drawn.clone(), &environment).unwrap());
         let mut settings = everything(1);
         settings.limits.depth = Some(2);
-        let widths = explore(&first, &settings, &Silent).statistics.widths;
+        let widths = explore(&first, &settings, &Silent).statistics().widths.clone();
         later.restore_tables(&first.save_tables().unwrap()).map_err(TestCaseError::fail)?;
-        prop_assert_eq!(explore(&later, &settings, &Silent).statistics.widths, widths);
+        prop_assert_eq!(&explore(&later, &settings, &Silent).statistics().widths, &widths);
     }
 }

@@ -2,7 +2,7 @@
 
 use proptest::prelude::*;
 use proptest::test_runner::TestRunner;
-use quorate::model::{Countdown, Time, Timing};
+use quorate_core::model::{Countdown, Time, Timing};
 
 use super::actors::table::{Drawn, drawn};
 use super::agreement::walk_together;

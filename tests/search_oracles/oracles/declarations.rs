@@ -4,15 +4,16 @@ use std::borrow::Cow;
 use std::collections::BTreeSet;
 use std::sync::atomic::{AtomicU32, Ordering};
 
-use quorate::cluster::Cluster;
-use quorate::engine::{Exploration, Paths, Progress, Settings, Silent, Statistics, StopReason, Verdict, explore};
-use quorate::model::{
+use quorate::{Actor, Envelope, Id, Out, rename};
+use quorate_core::cluster::Cluster;
+use quorate_core::engine::{Decisions, Paths, Progress, Settings, Silent, Statistics, StopReason, Verdict};
+use quorate_core::model::{
     Condition, Environment, Facts, History, NetworkKind, Node, Property, Protocol, Reductions, Rename, Renaming,
     Roster, Step, Symmetry,
 };
-use quorate::system::{Evidence, Explain, PropertyKind, TransitionSystem};
-use quorate::trace::in_whole;
-use quorate::{Actor, Envelope, Id, Out, rename};
+use quorate_core::system::{Evidence, Explain, PropertyKind, TransitionSystem};
+use quorate_core::trace::in_whole;
+use quorate_test_support::search::explore;
 use serde::Serialize;
 use stateright::actor::model_timeout;
 
@@ -199,7 +200,7 @@ impl Protocol for Meeting {
     }
 }
 
-fn meeting(wrong: u8, reductions: Reductions) -> Exploration {
+fn meeting(wrong: u8, reductions: Reductions) -> Decisions {
     let settings = Settings { paths: Paths::All, ..everything(2) };
     explore(&Cluster::reduced(Meeting { wrong }, &calm(), reductions).unwrap(), &settings, &Silent)
 }
@@ -209,17 +210,17 @@ fn refused(wrong: u8, reductions: Reductions) -> String {
     for ix in [0, 1, 2] {
         assert_eq!(found.verdict(ix, PropertyKind::Always), Verdict::Undecided(StopReason::Refused));
     }
-    found.refused.unwrap()
+    found.first().unsound.clone().unwrap()
 }
 
 #[test]
 fn a_right_declaration_is_confirmed() {
     let whole = meeting(NOTHING, Reductions::NONE);
     let reduced = meeting(NOTHING, Reductions::SYMMETRY);
-    assert_eq!(reduced.refused, None);
-    assert!(reduced.statistics.distinct * 4 < whole.statistics.distinct);
-    for (whole, reduced) in whole.findings.iter().zip(&reduced.findings) {
-        let depth = |finding: &Option<quorate::engine::Finding>| finding.as_ref().map(|finding| finding.depth);
+    assert_eq!(reduced.first().unsound, None);
+    assert!(reduced.statistics().distinct * 4 < whole.statistics().distinct);
+    for (whole, reduced) in whole.findings().iter().zip(reduced.findings()) {
+        let depth = |finding: &Option<quorate_core::engine::Finding>| finding.as_ref().map(|finding| finding.depth);
         assert_eq!(depth(whole), depth(reduced));
     }
 }
@@ -243,11 +244,11 @@ fn panic_message_with_a_name_is_reported() {
     let reduced = Cluster::reduced(Meeting { wrong: GETS_TIRED }, &calm(), Reductions::SYMMETRY).unwrap();
     let settings = Settings { paths: Paths::All, ..everything(2) };
     let found = explore(&reduced, &settings, &Silent);
-    assert_eq!(found.refused, None);
+    assert_eq!(found.first().unsound, None);
     let behave = reduced.properties().len() - 1;
     assert_eq!(found.verdict(behave, reduced.properties()[behave].kind), Verdict::Violated);
     let whole = Cluster::new(Meeting { wrong: GETS_TIRED }, &calm()).unwrap();
-    let path = in_whole(&reduced, found.findings[behave].as_ref().unwrap().path.as_ref().unwrap(), &whole).unwrap();
+    let path = in_whole(&reduced, found.findings()[behave].as_ref().unwrap().path.as_ref().unwrap(), &whole).unwrap();
     let evidence = whole.evidence(path.states.last().unwrap(), behave).unwrap();
     assert!(evidence.sentence.ends_with("is tired"), "{}", evidence.sentence);
 }
@@ -257,11 +258,11 @@ fn panic_message_with_a_name_is_reported() {
 fn initial_stale_messages_do_not_break_traces() {
     let reduced = Cluster::reduced(Meeting { wrong: GREETS }, &calm(), Reductions::STALE_MESSAGES).unwrap();
     let found = explore(&reduced, &Settings { paths: Paths::All, ..everything(2) }, &Silent);
-    assert_eq!(found.refused, None);
+    assert_eq!(found.first().unsound, None);
     let whole = Cluster::new(Meeting { wrong: GREETS }, &calm()).unwrap();
     assert!(!whole.snapshot(&whole.initial()[0]).network.is_empty());
     assert!(reduced.snapshot(&reduced.initial()[0]).network.is_empty());
-    let path = found.findings[0].as_ref().unwrap().path.as_ref().unwrap();
+    let path = found.findings()[0].as_ref().unwrap().path.as_ref().unwrap();
     assert_eq!(in_whole(&reduced, path, &whole).unwrap().steps.len(), path.steps.len());
 }
 
@@ -271,7 +272,7 @@ fn property_that_reads_stale_messages_is_undecided() {
     let verdict = |reductions| {
         let cluster = Cluster::reduced(Meeting { wrong: GREETS }, &calm(), reductions).unwrap();
         let found = explore(&cluster, &everything(2), &Silent);
-        assert_eq!((found.refused.as_ref(), cluster.properties()[4].name.as_str()), (None, "greeted"));
+        assert_eq!((found.first().unsound.as_ref(), cluster.properties()[4].name.as_str()), (None, "greeted"));
         (cluster.preserves(4), found.verdict(4, PropertyKind::Sometimes))
     };
     assert_eq!(verdict(Reductions::NONE), (true, Verdict::Reachable));
@@ -288,7 +289,7 @@ fn reductions_preserve_handlers_behave() {
             &everything(2),
             &Silent,
         );
-        assert_eq!(found.refused, None);
+        assert_eq!(found.first().unsound, None);
         assert_eq!(found.verdict(6, PropertyKind::Always), Verdict::Holds);
     }
 }
@@ -306,7 +307,7 @@ fn interrupted_verification_decides_nothing() {
     }
     let cluster = Cluster::reduced(Meeting { wrong: NOTHING }, &calm(), Reductions::SYMMETRY).unwrap();
     let found = explore(&cluster, &everything(1), &Silent);
-    let rounds = found.statistics.widths.len() as u32;
+    let rounds = found.statistics().widths.len() as u32;
     let cluster = Cluster::reduced(Meeting { wrong: NOTHING }, &calm(), Reductions::SYMMETRY).unwrap();
     let found = explore(&cluster, &everything(1), &Impatient(AtomicU32::new(100 - 2 * rounds - 1)));
     assert_eq!(found.verdict(1, PropertyKind::Always), Verdict::Undecided(StopReason::Interrupted));
@@ -315,12 +316,12 @@ fn interrupted_verification_decides_nothing() {
 #[test]
 fn wrong_stale_declaration_is_rejected() {
     let duplicating = quiet(NetworkKind::Duplicating);
-    let refused = |found: Exploration| found.refused.unwrap_or_default();
-    fn search(wrong: u8, environment: &Environment) -> Exploration {
+    let refused = |found: Decisions| found.first().unsound.clone().unwrap_or_default();
+    fn search(wrong: u8, environment: &Environment) -> Decisions {
         let cluster = Cluster::reduced(Meeting { wrong }, environment, Reductions::STALE_MESSAGES).unwrap();
         explore(&cluster, &everything(2), &Silent)
     }
-    assert_eq!(search(NOTHING, &duplicating).refused, None);
+    assert_eq!(search(NOTHING, &duplicating).first().unsound, None);
     assert!(refused(search(NOT_STALE, &duplicating)).contains("changes something"));
     assert!(refused(search(NO_LONGER_STALE, &duplicating)).contains("no longer in"));
 }

@@ -7,9 +7,10 @@ use std::cell::Cell;
 
 use proptest::prelude::*;
 use proptest::test_runner::{TestCaseResult, TestRunner};
-use quorate::cluster::Cluster;
-use quorate::engine::{Ended, Exploration, Limits, Settings, Silent, Verdict, explore};
-use quorate::model::{Environment, NetworkKind, NoOpDelivery, Protocol, Reductions, Time};
+use quorate_core::cluster::Cluster;
+use quorate_core::engine::{Decisions, Ended, Limits, Settings, Silent, Verdict};
+use quorate_core::model::{Environment, NetworkKind, NoOpDelivery, Protocol, Reductions, Time};
+use quorate_test_support::search::explore;
 
 use super::actors::lively::Lively;
 use super::actors::table::{reducible, repeat_stale_messages};
@@ -19,13 +20,13 @@ use super::environments::any_environment;
 const BOTH: Reductions = Reductions { symmetry: true, stale_messages: true };
 
 /// `None` if the reductions are not possible in this environment, or the instance is large.
-fn search<P: Protocol + Clone>(protocol: &P, environment: &Environment, reductions: Reductions) -> Option<Exploration> {
+fn search<P: Protocol + Clone>(protocol: &P, environment: &Environment, reductions: Reductions) -> Option<Decisions> {
     let cluster = Cluster::reduced(protocol.clone(), environment, reductions).ok()?;
     let settings = Settings { limits: Limits { states: Some(500), ..Limits::default() }, ..everything(1) };
-    Some(explore(&cluster, &settings, &Silent)).filter(|found| found.ended == Ended::Complete)
+    Some(explore(&cluster, &settings, &Silent)).filter(|found| found.first().ended == Ended::Complete)
 }
 
-fn agree<P: Protocol>(plain: &Exploration, short: &Exploration, shortcut: &str) -> TestCaseResult {
+fn agree<P: Protocol>(plain: &Decisions, short: &Decisions, shortcut: &str) -> TestCaseResult {
     for (ix, property) in P::properties().iter().enumerate() {
         let verdicts = [plain, short].map(|found| found.verdict(ix, property.card.kind));
         if !verdicts.iter().any(|verdict| matches!(verdict, Verdict::Undecided(_))) {
@@ -47,9 +48,9 @@ fn compare<P: Protocol + Clone>(protocol: &P, environment: &Environment, counts:
     for (reductions, smaller) in [Reductions::SYMMETRY, Reductions::STALE_MESSAGES, BOTH].iter().zip(&counts.smaller) {
         let Some(reduced) = search(protocol, environment, *reductions) else { continue };
         agree::<P>(&plain, &reduced, &reductions.words().join(" and "))?;
-        if reduced.refused.is_some() {
+        if reduced.first().unsound.is_some() {
             counts.refused.update(|count| count + 1);
-        } else if reduced.statistics.distinct < plain.statistics.distinct {
+        } else if reduced.statistics().distinct < plain.statistics().distinct {
             smaller.update(|count| count + 1);
         }
     }

@@ -12,15 +12,15 @@ use std::collections::{BTreeMap, BTreeSet};
 use indexmap::IndexSet;
 use proptest::prelude::*;
 use proptest::test_runner::{Config, TestCaseResult, TestRunner};
-use quorate::cluster::{Cluster, Instance};
-use quorate::engine::{Ended, Exploration, Limits, Settings, Silent, Verdict, decide};
-use quorate::model::{
+use quorate_core::cluster::{Cluster, Instance};
+use quorate_core::engine::{Decisions, Ended, Limits, Settings, Silent, Verdict, decide};
+use quorate_core::model::{
     Budget, Condition, Countdown, Delay, Environment, NetworkKind, NoOpDelivery, Property, Protocol, Reductions, Time,
     Timing,
 };
-use quorate::simulate::{self, Walks};
-use quorate::system::{FairClass, Fairness, FairnessOverride, Level, PropertyKind, PropertySet};
-use quorate::trace::{Ending, Replay, Trace, replay};
+use quorate_core::simulate::{WalkPlan, WalkSettings, WalkStrategy};
+use quorate_core::system::{FairClass, Fairness, FairnessOverride, Level, PropertyKind, PropertySet};
+use quorate_core::trace::{Ending, Replay, Trace, replay};
 use stateright::Model;
 
 use super::actors::lively::{FIRST, Lively, SEEN_TWICE};
@@ -319,19 +319,18 @@ fn replay_all(
     cluster: &Cluster<Lively>,
     protocol: &Lively,
     environment: &Environment,
-    found: &Exploration,
+    found: &Decisions,
     counts: &Counts,
 ) -> TestCaseResult {
-    for (ix, finding) in found.findings.iter().enumerate() {
+    for (ix, finding) in found.findings().iter().enumerate() {
         let Some(finding) = finding else { continue };
-        let (second, mut environment) =
-            (found.future.as_ref().filter(|_| found.unpreserved.contains(ix)), environment.clone());
+        let (second, mut environment) = (found.deciding(ix).system.as_deref(), environment.clone());
         if second.is_some() {
             environment.no_op = NoOpDelivery::Consume;
         }
         let (protocol_name, params, deviations) = Default::default();
         let instance = Instance { protocol: protocol_name, params, deviations, environment };
-        let trace = Trace::of(second.map_or(cluster, |it| &*it.system), finding.path.as_ref().unwrap(), &instance, ix);
+        let trace = Trace::of(second.unwrap_or(cluster), finding.path.as_ref().unwrap(), &instance, ix);
         let fresh = Cluster::new(protocol.clone(), &instance.environment).unwrap();
         let replayed = replay(&fresh, &Trace::parse(&trace.to_json(), "trace.json").unwrap(), ix);
         prop_assert!(matches!(replayed, Replay::Confirmed { .. }), "{}: {replayed}", trace.property);
@@ -402,8 +401,8 @@ fn compare_verdicts(
         // Messages that wait can pile up without end.
         let limits = Limits { states: Some(2 * STATES_MAX as u64), depth: Some(60), ..Limits::default() };
         #[allow(clippy::disallowed_methods, reason = "the naive judge also ignores the runs that a bound cuts")]
-        let found = Exploration::from(&decide(&cluster, &Settings { fairness, limits, ..everything(1) }, &Silent));
-        let is_complete = found.ended == Ended::Complete && found.refused.is_none();
+        let found = decide(&cluster, &Settings { fairness, limits, ..everything(1) }, &Silent);
+        let is_complete = found.first().ended == Ended::Complete && found.first().unsound.is_none();
         for (ix, (property, is_found)) in properties.iter().zip(&expected).enumerate() {
             let case = format!("{} with {no_op:?} and {reductions:?}", property.card.name);
             match found.verdict(ix, property.card.kind) {
@@ -415,7 +414,7 @@ fn compare_verdicts(
         if !reductions.stale_messages {
             replay_all(&cluster, protocol, &environment, &found, counts)?;
         }
-        if found.future.is_some() {
+        if found.second().is_some() {
             counts.add(format!("a second search with the reductions {:?}", reductions.words()));
         }
     }
@@ -432,16 +431,17 @@ fn walk(
     counts: &Counts,
 ) -> TestCaseResult {
     let cluster = Cluster::new(protocol.clone(), environment).unwrap();
-    let settings = simulate::Settings {
+    let settings = WalkSettings {
         threads: 1,
-        strategy: simulate::Strategy::MIXED,
+        strategy: WalkStrategy::Mixed,
         steps_max: 24,
         walks_max: 4,
         walk_on: true,
         stop_at_violation: false,
         ..Default::default()
     };
-    let walked = Walks::new(&settings).judging(PropertySet::ALL, fairness).take(&cluster, &Silent);
+    #[allow(clippy::disallowed_methods, reason = "the test asks for these walks")]
+    let walked = WalkPlan::new(&settings).judging(PropertySet::ALL, fairness).take(&cluster, &Silent);
     for (ix, meeting) in (0..expected.len()).filter_map(|ix| Some((ix, walked.first(ix)?))) {
         let (protocol_name, params, deviations) = Default::default();
         let instance = Instance { protocol: protocol_name, params, deviations, environment: environment.clone() };

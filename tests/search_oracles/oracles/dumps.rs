@@ -6,8 +6,8 @@ use std::collections::{BTreeMap, HashMap, HashSet};
 use std::fmt;
 
 use proptest::prelude::*;
-use quorate::machine::{Dump, Observe, SerdeDump, Wrapped};
-use quorate::system::Value;
+use quorate_core::machine::{Dump, Observe, SerdeDump, Wrapped};
+use quorate_core::system::Value;
 use serde::Serialize;
 
 #[derive(Clone, Debug, PartialEq, Eq)]

@@ -1,7 +1,7 @@
 //! Test environments: a grid of corner cases, and a random generator.
 
 use proptest::prelude::*;
-use quorate::model::{
+use quorate_core::model::{
     Budget, Choosing, Clocks, Crashes, Delay, Environment, InFlightAcrossSides, InFlightAtCrash, Losses, NetworkKind,
     NoOpDelivery, Partitions, Pauses, Time, Timing, WithinSteps,
 };

@@ -5,15 +5,16 @@ use proptest::collection::vec;
 use proptest::prelude::*;
 use proptest::strategy::ValueTree;
 use proptest::test_runner::TestRunner;
-use quorate::cluster::Instance;
-use quorate::engine::{Ending, Exploration, Finding, Path, Silent, Verdict, explore};
-use quorate::model::Environment;
-use quorate::system::{
+use quorate_core::cluster::Instance;
+use quorate_core::engine::{Decisions, Ending, Finding, Path, Silent, Verdict};
+use quorate_core::model::Environment;
+use quorate_core::system::{
     Action, ActionKind, Evidence, Explain, FairClass, FairInstance, FairInstances, Fairness, Level, PropertyCard,
     PropertyKind, PropertySet, Snapshot, Successors, TransitionSystem, Value, Word,
 };
-use quorate::trace::{Need, Replay, Trace, minimise, needs_of, replay};
+use quorate_core::trace::{Need, Replay, Trace, minimise, needs_of, replay};
 use quorate_test_support::effort::{case_count, floor};
+use quorate_test_support::search::explore;
 
 use super::agreement::everything;
 
@@ -359,10 +360,10 @@ fn instance() -> Instance {
 }
 
 /// What was found, as plain data.
-fn traces(system: &System, found: &Exploration) -> Vec<Option<Trace>> {
+fn traces(system: &System, found: &Decisions) -> Vec<Option<Trace>> {
     let path = |finding: &Option<Finding>| -> Option<Path> { finding.as_ref()?.path.clone() };
     let trace = |(ix, finding)| Some(Trace::of(system, &path(finding)?, &instance(), ix));
-    found.findings.iter().enumerate().map(trace).collect()
+    found.findings().iter().enumerate().map(trace).collect()
 }
 
 fn agree(system: &System) -> Result<(), TestCaseError> {
@@ -412,7 +413,7 @@ fn random_systems_are_diverse() {
             strong += u32::from(other.is_violated(ix) && !system.is_violated(ix));
         }
         let found = explore(&system, &everything(1), &Silent);
-        let is_loop = |trace: &Trace| matches!(trace.ending, Some(quorate::trace::Ending::Loop { .. }));
+        let is_loop = |trace: &Trace| matches!(trace.ending, Some(quorate_core::trace::Ending::Loop { .. }));
         loops += traces(&system, &found).iter().flatten().filter(|trace| is_loop(trace)).count();
     }
     assert!(violated.iter().all(|count| (20..360).contains(count)), "{violated:?}");

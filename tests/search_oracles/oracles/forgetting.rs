@@ -2,14 +2,13 @@
 
 use std::borrow::Cow;
 
-use quorate::cluster::{Cluster, entry};
-use quorate::engine::{
-    Ended, Exploration, Finding, Limits, Settings, Silent, StopReason, Verdict, explore, explore_keeping,
-};
-use quorate::exit::Exit;
-use quorate::model::{NetworkKind, Node, Property, Protocol, Roster};
-use quorate::system::{Evidence, PropertyKind};
 use quorate::{Actor, Id, Out};
+use quorate_core::cluster::{Cluster, entry};
+use quorate_core::engine::{Decisions, Ended, Finding, Limits, Resources, Settings, Silent, StopReason, Verdict};
+use quorate_core::exit::Exit;
+use quorate_core::model::{NetworkKind, Node, Property, Protocol, Roster};
+use quorate_core::system::{Evidence, PropertyKind};
+use quorate_test_support::search::{explore, explore_with};
 use stateright::{Checker, Model};
 
 use super::agreement::everything;
@@ -24,16 +23,16 @@ fn cluster() -> Cluster<Hoard> {
     Cluster::new(HOARD, &calm(NetworkKind::Unordered)).unwrap()
 }
 
-fn same(one: &Exploration, other: &Exploration) {
-    assert_eq!(one.ended, other.ended);
+fn same(one: &Decisions, other: &Decisions) {
+    assert_eq!(one.first().ended, other.first().ended);
     // The numbers of states depend on threads; the steps of a path do not.
-    let ways = |found: &Exploration| -> Vec<Option<(u32, Option<Vec<usize>>)>> {
+    let ways = |found: &Decisions| -> Vec<Option<(u32, Option<Vec<usize>>)>> {
         let way = |finding: &Finding| (finding.depth, finding.path.as_ref().map(|path| path.steps.clone()));
-        found.findings.iter().map(|finding| finding.as_ref().map(way)).collect()
+        found.findings().iter().map(|finding| finding.as_ref().map(way)).collect()
     };
     assert_eq!(ways(one), ways(other));
-    assert_eq!(one.statistics.widths, other.statistics.widths);
-    assert_eq!(one.statistics.actions, other.statistics.actions);
+    assert_eq!(one.statistics().widths, other.statistics().widths);
+    assert_eq!(one.statistics().actions, other.statistics().actions);
 }
 
 mod nightly {
@@ -44,13 +43,13 @@ mod nightly {
     fn one_actor_that_holds_everything_agrees() {
         let theirs = HOARD.actor_model().checker().spawn_bfs().join().unique_state_count() as u64;
         let remembering = explore(&cluster(), &Settings { remember_all: true, ..everything(1) }, &Silent);
-        assert_eq!(remembering.statistics.distinct, theirs);
+        assert_eq!(remembering.statistics().distinct, theirs);
         assert_eq!(remembering.verdict(0, PropertyKind::Always), Verdict::Holds);
         assert_eq!(remembering.verdict(1, PropertyKind::Sometimes), Verdict::Reachable);
         for threads in [1, 2] {
             let forgetting = explore(&cluster(), &everything(threads), &Silent);
             same(&forgetting, &remembering);
-            let bytes = [&forgetting, &remembering].map(|found| found.effort.table_bytes);
+            let bytes = [&forgetting, &remembering].map(|found| found.first().effort.table_bytes);
             assert!(bytes[0] < bytes[1], "{threads} threads: {bytes:?}");
         }
     }
@@ -62,9 +61,17 @@ mod nightly {
         let alone = explore(&cluster(), &everything(2), &Silent);
         let kept = Kept::new("forgetting");
         let limits = Limits { states: Some(55_000), ..Limits::default() };
-        let cut = explore_keeping(&cluster(), &Settings { limits, ..everything(2) }, &Silent, &kept.anew()).unwrap();
-        assert_eq!(cut.ended, Ended::Cut(StopReason::States));
-        let went_on = explore_keeping(&cluster(), &everything(1), &Silent, &kept.going_on()).unwrap();
+        let cut = explore_with(
+            &cluster(),
+            &Settings { limits, ..everything(2) },
+            &Silent,
+            Some(&kept.anew()),
+            Resources::default(),
+        )
+        .unwrap();
+        assert_eq!(cut.first().ended, Ended::Cut(StopReason::States));
+        let went_on =
+            explore_with(&cluster(), &everything(1), &Silent, Some(&kept.going_on()), Resources::default()).unwrap();
         same(&went_on, &alone);
     }
 
@@ -147,7 +154,7 @@ fn a_message_that_is_missed_in_an_unlogged_step_is_noticed_after_a_resume() {
         // Resume at the last level, so that caching is not switched off again.
         checkpoints.every = std::time::Duration::ZERO;
         let cluster = Cluster::new(Late, &calm(NetworkKind::Unordered)).unwrap();
-        let found = explore_keeping(&cluster, &everything(1), &Silent, &checkpoints).unwrap();
+        let found = explore_with(&cluster, &everything(1), &Silent, Some(&checkpoints), Resources::default()).unwrap();
         assert_eq!(found.verdict(0, PropertyKind::NoDeadlock), Verdict::Violated);
     }
 }

@@ -3,9 +3,9 @@
 use std::borrow::Cow;
 use std::collections::BTreeSet;
 
-use quorate::machine::{Generator, IoOf, Machine, Observed, RealNode};
 use quorate::stateright::actor::Command;
 use quorate::{Actor, Id, Out};
+use quorate_core::machine::{Generator, IoOf, Machine, Observed, RealNode};
 
 /// Draws among this many things.
 type Draw = fn(&mut Generator, usize) -> Vec<usize>;

@@ -6,11 +6,11 @@ use std::collections::BTreeSet;
 
 use quorate::Id;
 use quorate::cli::Session;
-use quorate::cluster::{Entry, entry};
-use quorate::exit::Exit;
-use quorate::machine::{IoOf, Machine, RealNode};
-use quorate::model::{Deviations, Node, Property, Protocol, ProtocolInfo, Roster};
-use quorate::system::Evidence;
+use quorate_core::cluster::{Entry, entry};
+use quorate_core::exit::Exit;
+use quorate_core::machine::{IoOf, Machine, RealNode};
+use quorate_core::model::{Deviations, Node, Property, Protocol, ProtocolInfo, Roster};
+use quorate_core::system::Evidence;
 
 quorate::params! {
     /// The size of the model.

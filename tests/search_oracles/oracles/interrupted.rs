@@ -4,13 +4,14 @@
 use std::borrow::Cow;
 use std::collections::BTreeSet;
 
-use quorate::cluster::Cluster;
-use quorate::engine::{Ended, Exploration, Silent, explore};
-use quorate::model::{
+use quorate::{Actor, Envelope, Id, Out, rename};
+use quorate_core::cluster::Cluster;
+use quorate_core::engine::{Decisions, Ended, Silent};
+use quorate_core::model::{
     Budget, Crashes, Environment, Losses, Node, Property, Protocol, Reductions, Roster, Symmetry, WithinSteps,
 };
-use quorate::system::{Action, Evidence, Explain, TransitionSystem};
-use quorate::{Actor, Envelope, Id, Out, rename};
+use quorate_core::system::{Action, Evidence, Explain, TransitionSystem};
+use quorate_test_support::search::explore;
 use serde::Serialize;
 
 use super::agreement::everything;
@@ -128,15 +129,15 @@ fn environment(within_steps: WithinSteps, lost_saves: u32) -> Environment {
     Environment { crashes, lost_saves, ..Environment::default() }.with_crashes_within(within_steps)
 }
 
-fn search(saves_first: bool, environment: &Environment, reductions: Reductions) -> (Cluster<Election>, Exploration) {
+fn search(saves_first: bool, environment: &Environment, reductions: Reductions) -> (Cluster<Election>, Decisions) {
     let cluster = Cluster::reduced(Election { saves_first }, environment, reductions).unwrap();
     let found = explore(&cluster, &everything(1), &Silent);
-    assert_eq!((&found.ended, &found.refused), (&Ended::Complete, &None));
+    assert_eq!((&found.first().ended, &found.first().unsound), (&Ended::Complete, &None));
     (cluster, found)
 }
 
-fn states(found: &Exploration) -> u64 {
-    found.statistics.distinct
+fn states(found: &Decisions) -> u64 {
+    found.statistics().distinct
 }
 
 /// The mistake shows only if the voter crashes between the message and the save. For nodes that save first such crashes
@@ -146,7 +147,7 @@ fn a_vote_that_is_sent_before_it_is_saved_is_given_twice() {
     let [never, saves, messages] = [WithinSteps::Never, WithinSteps::Saves, WithinSteps::Messages]
         .map(|within_steps| environment(within_steps, 0));
     let is_found =
-        |saves_first, environment| search(saves_first, environment, Reductions::NONE).1.findings[0].is_some();
+        |saves_first, environment| search(saves_first, environment, Reductions::NONE).1.findings()[0].is_some();
     assert_eq!([&never, &saves, &messages].map(|environment| is_found(false, environment)), [false, true, true]);
     assert_eq!([&never, &saves, &messages].map(|environment| is_found(true, environment)), [false; 3]);
     let [without, with] = [&never, &saves].map(|environment| states(&search(true, environment, Reductions::NONE).1));
@@ -156,7 +157,7 @@ fn a_vote_that_is_sent_before_it_is_saved_is_given_twice() {
 #[test]
 fn a_crash_within_a_step_says_how_far_the_step_had_come() {
     let (cluster, found) = search(false, &environment(WithinSteps::Saves, 0), Reductions::NONE);
-    let path = found.findings[0].as_ref().unwrap().path.as_ref().unwrap();
+    let path = found.findings()[0].as_ref().unwrap().path.as_ref().unwrap();
     let actions = path.states.iter().zip(&path.steps).map(|(state, step)| cluster.action(state, *step));
     let described: Vec<String> = actions
         .filter(|action| matches!(action, Action::CrashWithin { .. }))
@@ -173,7 +174,7 @@ fn reductions_find_the_same_with_fewer_states() {
             let (_, whole) = search(saves_first, &environment, Reductions::NONE);
             for reductions in [Reductions::SYMMETRY, Reductions { symmetry: true, stale_messages: true }] {
                 let (_, reduced) = search(saves_first, &environment, reductions);
-                let depths = [&whole, &reduced].map(|found| found.findings[0].as_ref().map(|finding| finding.depth));
+                let depths = [&whole, &reduced].map(|found| found.findings()[0].as_ref().map(|finding| finding.depth));
                 assert_eq!(depths[0], depths[1]);
                 assert!(states(&reduced) < states(&whole));
             }
@@ -188,6 +189,6 @@ fn a_search_with_such_crashes_can_be_continued() {
         let saved = cluster.save_tables().unwrap();
         let later = Cluster::new(Election { saves_first: false }, &environment).unwrap();
         later.restore_tables(&saved).unwrap();
-        assert_eq!(explore(&later, &everything(2), &Silent).findings, found.findings);
+        assert_eq!(explore(&later, &everything(2), &Silent).findings(), found.findings());
     }
 }

@@ -5,10 +5,11 @@ use std::cell::Cell;
 
 use proptest::prelude::*;
 use proptest::test_runner::TestRunner;
-use quorate::cluster::Cluster;
-use quorate::engine::{Limits, Settings, Silent, Verdict, explore};
-use quorate::model::{Budget, Condition, Delay, Environment, NetworkKind, NoOpDelivery, Protocol, Time, Timing};
-use quorate::system::{Fairness, PropertyCard, PropertyKind, ShowsIn};
+use quorate_core::cluster::Cluster;
+use quorate_core::engine::{Limits, Settings, Silent, Verdict};
+use quorate_core::model::{Budget, Condition, Delay, Environment, NetworkKind, NoOpDelivery, Protocol, Time, Timing};
+use quorate_core::system::{Fairness, PropertyCard, PropertyKind, ShowsIn};
+use quorate_test_support::search::explore;
 
 use super::actors::lively::{FIRST, Lively, SEEN_TWICE};
 use super::actors::table::{close_choices_for_good, talkative};
@@ -53,11 +54,11 @@ fn assert_kept(applies: fn(&PropertyCard) -> bool, pair: fn(u8, u32) -> [Environ
         for (ix, property) in Lively::properties().iter().enumerate() {
             let card = &property.card;
             // Only some networks must deliver an ignored message, which a condition on the network can see.
-            if applies(card) && !matches!(property.condition, Condition::World(_)) && fewer.findings[ix].is_some() {
+            if applies(card) && !matches!(property.condition, Condition::World(_)) && fewer.findings()[ix].is_some() {
                 let is_lost = matches!(more.verdict(ix, card.kind), Verdict::Holds | Verdict::Unreachable);
                 prop_assert!(!is_lost, "{}", card.name);
                 kept.update(|count| {
-                    count + u32::from(card.kind.assumes_fairness() == has_fairness && more.findings[ix].is_some())
+                    count + u32::from(card.kind.assumes_fairness() == has_fairness && more.findings()[ix].is_some())
                 });
             }
         }

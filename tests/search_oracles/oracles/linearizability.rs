@@ -2,7 +2,7 @@
 
 use proptest::prelude::*;
 use quorate::Id;
-use quorate::model::{CallFact, History, Operations, Sequential};
+use quorate_core::model::{CallFact, History, Operations, Sequential};
 use stateright::semantics::register::{Register, RegisterOp, RegisterRet};
 use stateright::semantics::{ConsistencyTester, LinearizabilityTester};
 

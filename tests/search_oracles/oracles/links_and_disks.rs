@@ -4,15 +4,16 @@
 
 use proptest::collection::vec;
 use proptest::prelude::*;
-use quorate::cluster::Cluster;
-use quorate::engine::{Ending, Path, Silent, Verdict, decide, explore};
-use quorate::model::{
+use quorate::{Actor, Id, Out};
+use quorate_core::cluster::Cluster;
+use quorate_core::engine::{Ending, Path, Silent, Verdict, decide};
+use quorate_core::model::{
     Budget, Disk, Environment, FaultOptions, NetworkKind, Property, Protocol, Reductions, Roster, StoragePart,
     Symmetry, Time, Timing, WithinSteps,
 };
-use quorate::system::{Evidence, Explain, Successors, TransitionSystem};
-use quorate::trace::in_whole;
-use quorate::{Actor, Id, Out};
+use quorate_core::system::{Evidence, Explain, Successors, TransitionSystem};
+use quorate_core::trace::in_whole;
+use quorate_test_support::search::explore;
 
 use super::actors::table::{Drawn, drawn, writing, written};
 use super::agreement::{agree, everything, walk_together};
@@ -118,7 +119,7 @@ fn symmetry_leaves_one_state_for_each_unlabelled_graph() {
         environment.pauses.total = Budget::Unlimited;
         let states = [Reductions::NONE, Reductions::SYMMETRY].map(|reductions| {
             let cluster = Cluster::reduced(Writers { count, writes: &[] }, &environment, reductions).unwrap();
-            explore(&cluster, &everything(1), &Silent).statistics.distinct
+            explore(&cluster, &everything(1), &Silent).statistics().distinct
         });
         assert_eq!(states, expected);
     }
@@ -153,7 +154,7 @@ fn a_named_cut_is_the_only_partition() {
 fn symmetry_is_refused_if_a_named_cut_breaks_it() {
     let reduced = |entry| Cluster::reduced(Writers { count: 3, writes: &[] }, &cutting(&[entry]), Reductions::SYMMETRY);
     assert!(reduced("n2 <-> *").err().unwrap().contains("remove the reduction `symmetry`"));
-    assert_eq!(explore(&reduced("* <-> *").unwrap(), &everything(1), &Silent).statistics.distinct, 2);
+    assert_eq!(explore(&reduced("* <-> *").unwrap(), &everything(1), &Silent).statistics().distinct, 2);
 }
 
 /// Three idle nodes, with properties about their links.
@@ -340,8 +341,8 @@ proptest! {
         let [first, later] = [(); 2].map(|()| Cluster::new(drawn.clone(), &environment).unwrap());
         let mut settings = everything(1);
         settings.limits.depth = Some(2);
-        let widths = explore(&first, &settings, &Silent).statistics.widths;
+        let widths = explore(&first, &settings, &Silent).statistics().widths.clone();
         later.restore_tables(&first.save_tables().unwrap()).map_err(TestCaseError::fail)?;
-        prop_assert_eq!(explore(&later, &settings, &Silent).statistics.widths, widths);
+        prop_assert_eq!(&explore(&later, &settings, &Silent).statistics().widths, &widths);
     }
 }

@@ -6,14 +6,14 @@
 use std::borrow::Cow;
 
 use quorate::cli::Session;
-use quorate::cluster::{Entry as CatalogueEntry, entry};
-use quorate::exit::Exit;
-use quorate::machine::log::laws::{self, Logs};
-use quorate::machine::log::{Entry, Fact, Past, Status};
-use quorate::model::{Condition, Deviations, Facts, Node, Property, Protocol, ProtocolInfo, Roster, Step};
 use quorate::stateright::actor::model_timeout;
-use quorate::system::Evidence;
 use quorate::{Actor, Id, Out};
+use quorate_core::cluster::{Entry as CatalogueEntry, entry};
+use quorate_core::exit::Exit;
+use quorate_core::machine::log::laws::{self, Logs};
+use quorate_core::machine::log::{Entry, Fact, Past, Status};
+use quorate_core::model::{Condition, Deviations, Facts, Node, Property, Protocol, ProtocolInfo, Roster, Step};
+use quorate_core::system::Evidence;
 
 use crate::peers::plain::NoParams;
 

@@ -2,12 +2,13 @@
 
 use std::sync::atomic::{AtomicU64, Ordering};
 
-use quorate::engine::{Exploration, Limits, Settings, Silent, Verdict, explore};
-use quorate::system::{
+use quorate_core::engine::{Decisions, Limits, Settings, Silent, Verdict};
+use quorate_core::system::{
     Action, ActionKind, Evidence, Explain, PropertyCard, PropertyKind, PropertySet, Snapshot, Successors,
     TransitionSystem, Value, Word,
 };
 use quorate_test_support::effort::{case_count, first_seed};
+use quorate_test_support::search::explore;
 
 const DEPTH: u32 = 12;
 const DONE: Word = 0;
@@ -30,13 +31,13 @@ impl Piles {
         Self { stuck, loop_length, enough: NEVER, expansions: AtomicU64::new(0), cards }
     }
 
-    fn search(&self, threads: usize) -> Exploration {
+    fn search(&self, threads: usize) -> Decisions {
         let limits = Limits { depth: Some(DEPTH), ..Limits::default() };
         explore(self, &Settings { threads, limits, ..Settings::default() }, &Silent)
     }
 
     fn depth_of_deadlock(&self, threads: usize) -> Option<u32> {
-        self.search(threads).findings[0].as_ref().map(|finding| finding.depth)
+        self.search(threads).findings()[0].as_ref().map(|finding| finding.depth)
     }
 }
 
@@ -108,7 +109,7 @@ fn endless_idle_steps_are_not_followed_far_from_every_state() {
     assert!(![Verdict::Holds, Verdict::Violated].contains(&found.verdict(0, PropertyKind::NoDeadlock)));
 
     // With a fixed limit there would be over 256.
-    let per_state = piles.expansions.into_inner() / found.statistics.distinct;
+    let per_state = piles.expansions.into_inner() / found.statistics().distinct;
     assert!(per_state < 128, "{per_state} expansions for each state");
 }
 

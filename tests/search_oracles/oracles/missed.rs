@@ -1,9 +1,9 @@
 //! Small protocols whose verdicts depend on a message that arrives in vain. Each is also compared with the naive judge,
 //! with and without `no_op = "consume"`, and its counterexamples are replayed. The first node should reach state 2.
 
-use quorate::model::NetworkKind::{Duplicating, Fifo, Unordered};
-use quorate::model::{Budget, Environment, NetworkKind, Time, Timing, WithinSteps};
-use quorate::system::{FairClass, FairnessOverride, Level};
+use quorate_core::model::NetworkKind::{Duplicating, Fifo, Unordered};
+use quorate_core::model::{Budget, Environment, NetworkKind, Time, Timing, WithinSteps};
+use quorate_core::system::{FairClass, FairnessOverride, Level};
 
 use super::actors::lively::Lively;
 use super::actors::table::{Drawn, written};

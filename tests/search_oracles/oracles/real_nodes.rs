@@ -9,17 +9,18 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 use std::sync::{Arc, Mutex};
 
 use quorate::cli::Session;
-use quorate::cluster::{Cluster, Entry, entry};
-use quorate::engine::{Exploration, Silent, StopReason, Verdict, explore};
-use quorate::exit::Exit;
-use quorate::machine::{IoOf, Machine, Packet, Random, RealNode};
-use quorate::model::{
+use quorate::stateright::actor::{Command, model_timeout};
+use quorate::{Actor, Id, Out};
+use quorate_core::cluster::{Cluster, Entry, entry};
+use quorate_core::engine::{Decisions, Silent, StopReason, Verdict};
+use quorate_core::exit::Exit;
+use quorate_core::machine::{IoOf, Machine, Packet, Random, RealNode};
+use quorate_core::model::{
     Budget, Crashes, Deviations, Environment, NetworkKind, Node, Property, Protocol, ProtocolActor, ProtocolInfo,
     Reductions, Rename, Roster, Symmetry, WithinSteps,
 };
-use quorate::stateright::actor::{Command, model_timeout};
-use quorate::system::{Evidence, PropertyKind, Value};
-use quorate::{Actor, Id, Out};
+use quorate_core::system::{Evidence, PropertyKind, Value};
+use quorate_test_support::search::explore;
 use quorate_test_support::server::Server;
 use tempfile::TempDir;
 
@@ -307,7 +308,7 @@ fn crashing(network: NetworkKind, within_steps: WithinSteps) -> Environment {
         .with_crashes_within(within_steps)
 }
 
-fn search<A: Subject>(pair: Pair<A>, environment: &Environment, reductions: Reductions) -> Exploration {
+fn search<A: Subject>(pair: Pair<A>, environment: &Environment, reductions: Reductions) -> Decisions {
     explore(&Cluster::reduced(pair, environment, reductions).unwrap(), &everything(2), &Silent)
 }
 
@@ -334,12 +335,12 @@ fn a_real_node_has_the_states_and_verdicts_of_the_actor() {
         let [all, orbits] = [Reductions::NONE, Reductions::SYMMETRY].map(|reductions| {
             let plain = search(pair::<Plain>(None), &environment, reductions);
             let real = search(pair::<Real>(None), &environment, reductions);
-            assert_eq!(real.refused, None);
-            assert_eq!(real.statistics.widths, plain.statistics.widths);
+            assert_eq!(real.first().unsound, None);
+            assert_eq!(real.statistics().widths, plain.statistics().widths);
             for (ix, kind) in [PropertyKind::Always, PropertyKind::EventuallyAlways].into_iter().enumerate() {
                 assert_eq!(real.verdict(ix, kind), plain.verdict(ix, kind));
             }
-            real.statistics.distinct
+            real.statistics().distinct
         });
         assert!(orbits < all);
     }
@@ -358,7 +359,7 @@ fn hidden_state_is_reported_with_both_runs() {
         for reductions in [Reductions::NONE, Reductions::SYMMETRY] {
             let found = search(pair::<Real>(Some(quirk)), &calm(NetworkKind::Unordered), reductions);
             assert_eq!(found.verdict(0, PropertyKind::Always), Verdict::Undecided(StopReason::Refused), "{quirk:?}");
-            let refused = found.refused.unwrap();
+            let refused = found.first().unsound.clone().unwrap();
             for part in ["is incomplete", "both       boot", difference] {
                 assert!(refused.contains(part), "{refused}");
             }
@@ -376,7 +377,7 @@ mod nightly {
         for thread_count in [1, 2, 4, 8].repeat(75) {
             let cluster = Cluster::new(pair::<Muted>(Some(Quirk::Answers)), &calm(NetworkKind::Unordered)).unwrap();
             let found = explore(&cluster, &everything(thread_count), &Silent);
-            assert_eq!(found.verdict(0, PropertyKind::Always), Verdict::Holds, "{:?}", found.refused);
+            assert_eq!(found.verdict(0, PropertyKind::Always), Verdict::Holds, "{:?}", found.first().unsound);
         }
     }
 }
@@ -386,7 +387,7 @@ fn a_difference_that_shows_only_once_is_reported() {
     let refusal_with = |message_count| {
         MESSAGES_LEFT.store(message_count, Ordering::Relaxed);
         let cluster = Cluster::new(pair::<Real>(Some(Quirk::Flaky)), &calm(NetworkKind::Unordered)).unwrap();
-        explore(&cluster, &everything(1), &Silent).refused
+        explore(&cluster, &everything(1), &Silent).first().unsound.clone()
     };
     assert_eq!(refusal_with(usize::MAX), None);
     // The last message of all goes to a twin.
@@ -451,7 +452,7 @@ fn each_random_number_is_tried_and_no_other_change_is_made() {
     let pair = pair::<Real>(Some(Quirk::Draws));
     let changes = Arc::clone(&pair.changes);
     let found = search(pair, &calm(NetworkKind::Unordered), Reductions::NONE);
-    assert_eq!(found.verdict(1, PropertyKind::EventuallyAlways), Verdict::Holds, "{:?}", found.refused);
+    assert_eq!(found.verdict(1, PropertyKind::EventuallyAlways), Verdict::Holds, "{:?}", found.first().unsound);
     let mut changes = changes.lock().unwrap();
     changes.retain(|[before, after]| before != after);
     assert_eq!(changes.symmetric_difference(&changes_with_draws()).next(), None);
@@ -496,7 +497,7 @@ fn a_trace_replays_and_opens_in_the_explorer() {
 #[test]
 fn a_resumed_search_rebuilds_its_nodes() {
     let folder = TempDir::new().unwrap();
-    let whole = search(pair::<Plain>(None), &calm(NetworkKind::Unordered), Reductions::NONE).statistics.distinct;
+    let whole = search(pair::<Plain>(None), &calm(NetworkKind::Unordered), Reductions::NONE).statistics().distinct;
     assert_run(&folder, "check pair --max-depth 2 --checkpoint saved", Exit::Undecided, "the limit on depth");
     assert_run(&folder, "check pair --resume saved", Exit::Expected, &format!(" {whole} distinct states"));
 }

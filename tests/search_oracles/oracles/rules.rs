@@ -3,11 +3,12 @@
 
 use proptest::collection::vec;
 use proptest::prelude::*;
-use quorate::engine::{Silent, explore};
-use quorate::system::{
+use quorate_core::engine::Silent;
+use quorate_core::system::{
     Action, ActionKind, Evidence, Explain, PropertyCard, PropertyKind, PropertySet, Snapshot, Successors,
     TransitionSystem, Value, Word,
 };
+use quorate_test_support::search::explore;
 use stateright::Model;
 
 use super::agreement::{compare, everything, replay_findings};

@@ -3,11 +3,12 @@
 use std::fmt::Debug;
 use std::hash::Hash;
 
-use quorate::engine::{Exploration, Settings, Silent, Verdict, explore};
-use quorate::system::{
+use quorate_core::engine::{Decisions, Settings, Silent, Verdict};
+use quorate_core::system::{
     Action, ActionKind, Evidence, Explain, FairInstance, FairInstances, FairnessOverride, Interner, Level,
     PropertyCard, PropertyKind, PropertySet, Snapshot, Successors, TransitionSystem, Value, Word,
 };
+use quorate_test_support::search::explore;
 
 /// An enabled step.
 #[derive(Clone, Debug)]
@@ -76,7 +77,7 @@ impl<S: Clone + Debug + Eq + Hash + Send + Sync> Shared<S> {
     }
 
     /// Runs a complete search. `level` overrides the fairness that the properties declare.
-    pub fn explored(&self, level: Option<Level>) -> Exploration {
+    pub fn explored(&self, level: Option<Level>) -> Decisions {
         let fairness = level.map(FairnessOverride::all).unwrap_or_default();
         explore(self, &Settings { threads: 1, fairness, ..Settings::default() }, &Silent)
     }
@@ -86,7 +87,7 @@ impl<S: Clone + Debug + Eq + Hash + Send + Sync> Shared<S> {
         self.of(&self.explored(level))
     }
 
-    pub fn of(&self, found: &Exploration) -> Vec<Verdict> {
+    pub fn of(&self, found: &Decisions) -> Vec<Verdict> {
         self.clauses.iter().enumerate().map(|(ix, clause)| found.verdict(ix, clause.card.kind)).collect()
     }
 

@@ -5,10 +5,11 @@ use std::cell::Cell;
 use indexmap::IndexSet;
 use proptest::prelude::*;
 use proptest::test_runner::{TestCaseResult, TestRunner};
-use quorate::cluster::Cluster;
-use quorate::engine::{Silent, explore};
-use quorate::model::{Environment, NoOpDelivery};
-use quorate::system::{ActionKind, Explain, Successors, Word};
+use quorate_core::cluster::Cluster;
+use quorate_core::engine::Silent;
+use quorate_core::model::{Environment, NoOpDelivery};
+use quorate_core::system::{ActionKind, Explain, Successors, Word};
+use quorate_test_support::search::explore;
 
 use super::actors::lively::{FIRST, Lively, SEEN_TWICE};
 use super::actors::table::drawn;
@@ -61,7 +62,7 @@ mod nightly {
                     ruled_out[kind as usize] += u64::from(successors.ruled_out(kind));
                 }
             }
-            let found = explore(system, &everything(1), &Silent).statistics;
+            let found = explore(system, &everything(1), &Silent).statistics().clone();
             prop_assert_eq!(
                 (found.distinct, found.actions, found.ruled_out),
                 (states.len() as u64, actions, ruled_out)

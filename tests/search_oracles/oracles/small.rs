@@ -2,7 +2,7 @@
 
 use proptest::collection::vec;
 use proptest::prelude::*;
-use quorate::model::{NetworkKind, Protocol};
+use quorate_core::model::{NetworkKind, Protocol};
 use quorate_test_support::sample;
 
 use super::actors::choosers::Choosers;

@@ -7,10 +7,11 @@
 use std::fmt::Debug;
 use std::hash::Hash;
 
-use quorate::cluster::Cluster;
-use quorate::engine::{Ended, Exploration, Limits, Settings, Silent, Verdict, explore};
-use quorate::model::{Budget, Environment, NetworkKind, NoOpDelivery, Protocol};
-use quorate::system::PropertyKind;
+use quorate_core::cluster::Cluster;
+use quorate_core::engine::{Decisions, Ended, Limits, Settings, Silent, Verdict};
+use quorate_core::model::{Budget, Environment, NetworkKind, NoOpDelivery, Protocol};
+use quorate_core::system::PropertyKind;
+use quorate_test_support::search::explore;
 use stateright::actor::{Actor, ActorModel};
 use stateright::{Checker, Expectation, Model};
 
@@ -36,7 +37,7 @@ fn network(kind: NetworkKind, lossy: bool) -> Environment {
     Environment { loss: losses(total), ..calm(kind) }
 }
 
-fn explored<P: Protocol>(protocol: P, environment: &Environment) -> Exploration {
+fn explored<P: Protocol>(protocol: P, environment: &Environment) -> Decisions {
     let cluster = Cluster::new(protocol, environment).unwrap();
     explore(&cluster, &everything(2), &Silent)
 }
@@ -71,13 +72,13 @@ where
     A::State: Send + Sync,
     A::Random: Send + Sync,
     A::Storage: Send + Sync,
-    I: quorate::model::Datum + Ord,
+    I: quorate_core::model::Datum + Ord,
     Registers<A>: Protocol,
 {
     let found = explored(registers(), &network(kind, lossy));
-    assert_eq!(found.ended, Ended::Complete);
-    assert_eq!(found.statistics.distinct, theirs(registers().actor_model(kind, lossy)), "{kind:?}, lossy: {lossy}");
-    found.statistics.distinct
+    assert_eq!(found.first().ended, Ended::Complete);
+    assert_eq!(found.statistics().distinct, theirs(registers().actor_model(kind, lossy)), "{kind:?}, lossy: {lossy}");
+    found.statistics().distinct
 }
 
 #[test]
@@ -125,7 +126,7 @@ fn two_phase_commit_agrees() {
             let found = explored(protocol(), &network(kind, lossy));
             // Choices of neighbouring actors collide in stateright's hash: count exactly.
             let expected = search(&protocol().actor_model(kind, lossy), Bounds::NONE, &[]).distinct();
-            assert_eq!(found.statistics.distinct, expected, "{participants} {kind:?}, lossy: {lossy}, {who:?}");
+            assert_eq!(found.statistics().distinct, expected, "{participants} {kind:?}, lossy: {lossy}, {who:?}");
         }
     }
 }
@@ -135,7 +136,7 @@ fn two_phase_commit_agrees() {
 fn verdicts_and_shortest_paths_match_the_examples() {
     fn judged<P: Protocol>(protocol: P) -> [(Verdict, Option<u32>); 2] {
         let found = explored(protocol, &calm(Unordered));
-        let depth = |ix: usize| found.findings[ix].as_ref().map(|finding| finding.depth);
+        let depth = |ix: usize| found.findings()[ix].as_ref().map(|finding| finding.depth);
         [(found.verdict(0, PropertyKind::Always), depth(0)), (found.verdict(1, PropertyKind::Sometimes), depth(1))]
     }
     let (holds, reachable) = ((Verdict::Holds, None), |depth| (Verdict::Reachable, Some(depth)));
@@ -155,7 +156,7 @@ fn small_actors_agree_with_the_exact_count_of_actor_model() {
         ActorModel<P::Actor>: Model<State: PartialEq + Hash>,
     {
         let expected = search(&actor_model(actors, (), (), kind, lossy), Bounds::NONE, &[]);
-        let found = explored(protocol, &network(kind, lossy)).statistics;
+        let found = explored(protocol, &network(kind, lossy)).statistics().clone();
         assert_eq!(
             (found.distinct, &found.widths),
             (expected.distinct(), &expected.widths),
@@ -191,8 +192,8 @@ fn raft_agrees_with_the_exact_count() {
     let cluster = Cluster::new(raft(), &environment).unwrap();
     let found = explore(&cluster, &settings, &Silent);
     let exact = search(&raft().actor_model(Unordered, 0), Bounds::depth(6), &[]);
-    assert_eq!(found.statistics.widths, exact.widths);
-    assert_eq!(found.statistics.generated, exact.generated);
+    assert_eq!(found.statistics().widths, exact.widths);
+    assert_eq!(found.statistics().generated, exact.generated);
     let theirs = raft().actor_model(Unordered, 0).checker().target_max_depth(7).spawn_bfs().join();
-    assert_eq!(found.statistics.distinct, theirs.unique_state_count() as u64);
+    assert_eq!(found.statistics().distinct, theirs.unique_state_count() as u64);
 }

@@ -1,8 +1,8 @@
 //! Algorithms with textbook verdicts, for safety and for liveness with and without fairness; counts of distinct states
 //! are those that TLC finds for the specification of the same abstraction in tlaplus/Examples.
 
-use quorate::engine::{Ended, Ending, Verdict};
-use quorate::system::{ActionKind, Level, PropertyKind};
+use quorate_core::engine::{Ended, Ending, Verdict};
+use quorate_core::system::{ActionKind, Level, PropertyKind};
 
 use super::shared::{Act, Shared, step};
 
@@ -53,7 +53,7 @@ fn philosophers_who_hand_over_forks_do_not_starve_if_all_are_fair() {
         .claim(PropertyKind::LeadsTo, |(_, _, hungry)| hungry[1])
         .claim(PropertyKind::LeadsTo, |(_, _, hungry)| hungry[2]);
     let found = table.explored(None);
-    assert_eq!((found.statistics.distinct, found.statistics.depth + 1), (67, 29));
+    assert_eq!((found.statistics().distinct, found.statistics().depth + 1), (67, 29));
     assert_eq!(table.of(&found), [HOLDS; 4]);
     assert_eq!(table.verdicts(Some(Level::Nothing)), [HOLDS, VIOLATED, VIOLATED, VIOLATED]);
 }
@@ -121,12 +121,15 @@ fn petersons_lock_excludes_and_lets_everybody_in_if_all_are_fair() {
         .asked(PropertyKind::LeadsTo, |(at, _, _)| at[1] != 4, |(at, _, _)| (1..4).contains(&at[1]))
         .claim(PropertyKind::AlwaysPossible, |(at, _, _)| at[0] != 4);
     let found = lock.explored(None);
-    assert_eq!((found.statistics.distinct, found.statistics.generated + 1, found.statistics.depth + 1), (42, 77, 11));
+    assert_eq!(
+        (found.statistics().distinct, found.statistics().generated + 1, found.statistics().depth + 1),
+        (42, 77, 11)
+    );
     assert_eq!(lock.of(&found), [HOLDS; 4]);
     let unfair = lock.explored(Some(Level::Progress));
     assert_eq!(lock.of(&unfair), [HOLDS, VIOLATED, VIOLATED, HOLDS]);
     // The other process loops, in six steps.
-    let path = unfair.findings[1].as_ref().unwrap().path.as_ref().unwrap();
+    let path = unfair.findings()[1].as_ref().unwrap().path.as_ref().unwrap();
     let Ending::Loop { from, .. } = path.ending else { panic!("{path:?}") };
     assert_eq!(path.steps.len() - from, 6);
 }
@@ -161,7 +164,7 @@ fn the_bakery_serves_everybody_if_all_are_fair_while_numbers_last() {
         .asked(PropertyKind::LeadsTo, |(at, _, _)| at[0] != 5, |(at, _, _)| (1..5).contains(&at[0]))
         .claim(PropertyKind::NoDeadlock, |_| true);
     let found = bakery.explored(None);
-    assert!(found.statistics.ruled_out.iter().sum::<u64>() > 0, "numbers grow beyond every bound");
+    assert!(found.statistics().ruled_out.iter().sum::<u64>() > 0, "numbers grow beyond every bound");
     assert_eq!(bakery.of(&found), [HOLDS; 3]);
     // A waiting process blocks the other, so they alternate even without weak fairness, as long as the run does not
     // stop.
@@ -263,7 +266,7 @@ fn the_alternating_bit_gets_through_a_lossy_link_that_is_strongly_fair() {
         .asked(PropertyKind::LeadsTo, |link| link.4 != 1, |link| link.3 == 1 && link.2[0] != link.2[1])
         .claim(PropertyKind::AlwaysPossible, |link| link.2[0] != link.2[1]);
     let found = link.explored(Some(Level::Strong));
-    assert_eq!((found.statistics.distinct, found.ended), (240, Ended::Complete));
+    assert_eq!((found.statistics().distinct, found.first().ended), (240, Ended::Complete));
     assert_eq!(link.of(&found), [HOLDS; 3]);
     assert_eq!(link.verdicts(Some(Level::Weak)), [VIOLATED, VIOLATED, HOLDS]);
 }
@@ -292,7 +295,7 @@ fn duelling_proposers_never_choose_and_never_choose_twice() {
     for level in [Level::Weak, Level::Strong] {
         let found = duel.explored(Some(level));
         assert_eq!(duel.of(&found), [HOLDS, VIOLATED, HOLDS]);
-        let path = found.findings[1].as_ref().unwrap().path.as_ref().unwrap();
+        let path = found.findings()[1].as_ref().unwrap().path.as_ref().unwrap();
         assert!(matches!(path.ending, Ending::Loop { .. }), "{path:?}");
     }
 }
@@ -334,7 +337,7 @@ fn termination_is_detected_if_the_token_is_passed_on() {
             |(active, ..)| !active.iter().any(|active| *active),
         );
     let found = detection.explored(None);
-    assert_eq!((found.statistics.distinct, found.statistics.depth + 1), (302, 9));
+    assert_eq!((found.statistics().distinct, found.statistics().depth + 1), (302, 9));
     assert_eq!(detection.of(&found), [HOLDS; 2]);
     assert_eq!(detection.verdicts(Some(Level::Nothing)), [HOLDS, VIOLATED]);
 }

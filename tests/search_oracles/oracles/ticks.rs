@@ -4,13 +4,14 @@ use std::borrow::Cow;
 use std::ops::Range;
 use std::time::Duration;
 
-use quorate::cluster::Cluster;
-use quorate::engine::{Exploration, Silent, Verdict, explore};
-use quorate::model::{
+use quorate::{Actor, Id, Out};
+use quorate_core::cluster::Cluster;
+use quorate_core::engine::{Decisions, Silent, Verdict};
+use quorate_core::model::{
     Budget, Clocks, Crashes, Delay, Environment, Partitions, Pauses, Property, Protocol, Roster, Time, Timing,
 };
-use quorate::system::{ActionKind, Evidence, Explain, PropertyKind, Successors, TransitionSystem, Word};
-use quorate::{Actor, Id, Out};
+use quorate_core::system::{ActionKind, Evidence, Explain, PropertyKind, Successors, TransitionSystem, Word};
+use quorate_test_support::search::explore;
 
 use super::agreement::everything;
 
@@ -74,7 +75,7 @@ impl Protocol for Nodes {
     fn history(&self) {}
 
     fn properties() -> Vec<Property<Self>> {
-        let fired = |_: &Self, node: &quorate::model::Node<'_, Node>| node.state == Some(&true);
+        let fired = |_: &Self, node: &quorate_core::model::Node<'_, Node>| node.state == Some(&true);
         vec![
             Property::always("last-is-not-first", "").by_nodes(fired, |_, fired: &[bool]| {
                 let is_first = fired.last() == Some(&true) && !fired[0];
@@ -90,7 +91,7 @@ fn quiet(after: u64) -> Node {
     Node { after, sends: false, answers: false }
 }
 
-fn search(nodes: Vec<Node>, environment: &Environment) -> Exploration {
+fn search(nodes: Vec<Node>, environment: &Environment) -> Decisions {
     explore(&Cluster::new(Nodes(nodes), environment).unwrap(), &everything(1), &Silent)
 }
 
@@ -161,10 +162,13 @@ fn zeno_run_decides_nothing() {
     let answering = Node { answers: true, ..quiet(1) };
     let pair = |sends| vec![Node { sends, ..answering.clone() }, answering.clone()];
     let found = search(pair(true), &timed(0, Clocks::Perfect));
-    let refused = found.refused.unwrap();
+    let refused = found.first().unsound.clone().unwrap();
     assert!(refused.starts_with("time stands still after step 0"), "{refused}");
     for (nodes, delay) in [(pair(false), 0), (pair(true), 1)] {
         let found = search(nodes, &timed(delay, Clocks::Perfect));
-        assert_eq!((found.refused.as_deref(), found.verdict(1, PropertyKind::Eventually)), (None, Verdict::Holds));
+        assert_eq!(
+            (found.first().unsound.as_deref(), found.verdict(1, PropertyKind::Eventually)),
+            (None, Verdict::Holds)
+        );
     }
 }

@@ -8,16 +8,17 @@ use std::cell::Cell;
 use proptest::collection::vec;
 use proptest::prelude::*;
 use proptest::test_runner::TestRunner;
-use quorate::cluster::Cluster;
-use quorate::engine::{Ended, Silent, Verdict, decide, explore};
-use quorate::model::{
+use quorate::stateright::actor::model_timeout;
+use quorate::{Actor, Id, Out};
+use quorate_core::cluster::Cluster;
+use quorate_core::engine::{Ended, Silent, Verdict, decide};
+use quorate_core::model::{
     Awaited, Budget, Environment, Facts, InFlightAcrossSides, InFlightAtCrash, NetworkKind, NoOpDelivery, Property,
     Protocol, Reductions, Roster, Step, StoragePart, Symmetry, Time,
 };
-use quorate::proof::{Obstacle, Reduction, decidable};
-use quorate::stateright::actor::model_timeout;
-use quorate::system::{Evidence, Feature, StepKind, TransitionSystem};
-use quorate::{Actor, Id, Out};
+use quorate_core::proof::{Obstacle, Reduction, decidable};
+use quorate_core::system::{Evidence, Feature, StepKind, TransitionSystem};
+use quorate_test_support::search::explore;
 
 use super::actors::table::{Drawn, Member, Tally, drawn, reducible, talkative};
 use super::agreement::{agree, everything, walk_together};
@@ -88,7 +89,7 @@ impl Protocol for Retry {
     fn history(&self) {}
 
     fn properties() -> Vec<Property<Self>> {
-        let of_client = |claim: quorate::model::PropertyBuilder<Self>, is_found: fn(u8) -> bool| {
+        let of_client = |claim: quorate_core::model::PropertyBuilder<Self>, is_found: fn(u8) -> bool| {
             claim.by_nodes(
                 |_: &Self, node| node.state.copied().filter(|_| node.id == Id::from(1)),
                 move |_, read| read[1].is_some_and(is_found).then(|| Evidence::new("it is so")),
@@ -159,7 +160,7 @@ fn a_peer_that_never_answers_does_not_hang_its_client() {
 
 #[test]
 fn the_reduced_search_declines_unless_timeouts_are_unlimited() {
-    let reduced = <dyn Reduction>::named(quorate::engine::Method::Reduced).unwrap();
+    let reduced = <dyn Reduction>::named(quorate_core::engine::Method::Reduced).unwrap();
     let declines = |total| {
         let cluster = Cluster::new(Retry::default(), &with_timeouts(total)).unwrap();
         decidable(reduced, &cluster, Default::default()).err()
@@ -215,7 +216,7 @@ impl Protocol for Awaiting {
     }
 
     fn properties() -> Vec<Property<Self>> {
-        let read = |_: &Self, node: &quorate::model::Node<'_, Member>| node.state == Some(&2);
+        let read = |_: &Self, node: &quorate_core::model::Node<'_, Member>| node.state == Some(&2);
         let found = |is_found: bool| is_found.then(|| Evidence::new("it is so"));
         vec![
             Property::sometimes("first-last", "the first node is in the last state")
@@ -288,7 +289,7 @@ fn symmetry_changes_no_verdict_with_timeouts() {
         let search =
             |with| explore(&Cluster::reduced(protocol.clone(), &environment, with).unwrap(), &settings, &Silent);
         let plain = search(Reductions::NONE);
-        if plain.ended != Ended::Complete {
+        if plain.first().ended != Ended::Complete {
             return Ok(());
         }
         let reduced = search(Reductions::SYMMETRY);
@@ -296,9 +297,10 @@ fn symmetry_changes_no_verdict_with_timeouts() {
             let verdict = reduced.verdict(ix, card.kind);
             prop_assert!(matches!(verdict, Verdict::Undecided(_)) || verdict == plain.verdict(ix, card.kind));
         }
-        let is_smaller = reduced.refused.is_none() && reduced.statistics.distinct < plain.statistics.distinct;
+        let is_smaller =
+            reduced.first().unsound.is_none() && reduced.statistics().distinct < plain.statistics().distinct;
         smaller.update(|count| count + u32::from(is_smaller));
-        refused.update(|count| count + u32::from(reduced.refused.is_some() && first == 2));
+        refused.update(|count| count + u32::from(reduced.first().unsound.is_some() && first == 2));
         Ok(())
     });
     compared.unwrap();

@@ -1,7 +1,7 @@
 //! Two specifications of tlaplus/Examples, with the counts and the verdicts of TLC.
 
-use quorate::engine::{Ended, Verdict};
-use quorate::system::{Level, PropertyKind};
+use quorate_core::engine::{Ended, Verdict};
+use quorate_core::system::{Level, PropertyKind};
 
 use super::shared::{Act, Shared, step};
 
@@ -39,10 +39,10 @@ fn replicated_logs_need_never_be_in_sync() {
         .claim(PropertyKind::LeadsTo, |lags| lags[0] != lags[1])
         .claim(PropertyKind::AlwaysPossible, |lags| lags[0] != lags[1]);
     let found = logs.explored(Some(Level::Weak));
-    let counts = (found.ended, found.statistics.distinct, found.statistics.depth + 1);
+    let counts = (found.first().ended, found.statistics().distinct, found.statistics().depth + 1);
     assert_eq!(counts, (Ended::Complete, 37, 4));
     assert_eq!(logs.of(&found), [Verdict::Holds, Verdict::Violated, Verdict::Holds]);
-    assert!(found.findings[1].as_ref().unwrap().depth <= 5);
+    assert!(found.findings()[1].as_ref().unwrap().depth <= 5);
 }
 
 /// A node of `ewd998/EWD998PCal`.
@@ -122,7 +122,7 @@ mod nightly {
             .claim(PropertyKind::Always, |state| is_detected(state) && !has_terminated(state))
             .asked(PropertyKind::LeadsTo, |state| !is_detected(state), has_terminated);
         let found = ring.explored(Some(Level::Weak));
-        let counts = (found.ended, found.statistics.distinct, found.statistics.depth + 1);
+        let counts = (found.first().ended, found.statistics().distinct, found.statistics().depth + 1);
         assert_eq!(counts, (Ended::Complete, 321_370, 47));
         assert_eq!(ring.of(&found), [Verdict::Holds, Verdict::Holds]);
         assert_eq!(ring.verdicts(Some(Level::Nothing)), [Verdict::Holds, Verdict::Violated]);

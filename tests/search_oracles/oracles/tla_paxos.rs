@@ -4,8 +4,8 @@
 
 use std::collections::BTreeSet;
 
-use quorate::engine::{Ended, Verdict};
-use quorate::system::PropertyKind;
+use quorate_core::engine::{Ended, Verdict};
+use quorate_core::system::PropertyKind;
 
 use super::shared::{Act, Shared, step};
 
@@ -148,9 +148,9 @@ impl<const BALLOTS: usize> Paxos<BALLOTS> {
 /// Distinct states, and the depth as TLC counts it: the states on the longest shortest path.
 fn counted<S: Clone + std::fmt::Debug + Eq + std::hash::Hash + Send + Sync>(system: &Shared<S>) -> (u64, u32) {
     let found = system.explored(None);
-    assert_eq!(found.ended, Ended::Complete);
+    assert_eq!(found.first().ended, Ended::Complete);
     assert_eq!(system.of(&found), [Verdict::Holds, Verdict::Reachable]);
-    (found.statistics.distinct, found.statistics.depth + 1)
+    (found.statistics().distinct, found.statistics().depth + 1)
 }
 
 fn counted_paxos<const BALLOTS: usize>() -> (u64, u32) {

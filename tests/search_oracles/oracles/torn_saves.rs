@@ -2,14 +2,15 @@
 
 use std::borrow::Cow;
 
-use quorate::cluster::Cluster;
-use quorate::engine::{Silent, explore};
-use quorate::model::{
+use quorate::{Actor, Id, Out, rename};
+use quorate_core::cluster::Cluster;
+use quorate_core::engine::Silent;
+use quorate_core::model::{
     Assumption, Budget, Condition, Crashes, Environment, Losses, NetworkKind, Node, Property, Protocol, Reductions,
     Roster, Symmetry,
 };
-use quorate::system::Evidence;
-use quorate::{Actor, Id, Out, rename};
+use quorate_core::system::Evidence;
+use quorate_test_support::search::explore;
 use serde::Serialize;
 
 use super::agreement::everything;
@@ -110,7 +111,7 @@ fn refused(torn: Vec<Id>) -> Option<String> {
         ..calm(NetworkKind::Unordered)
     };
     let cluster = Cluster::reduced(Visiting { torn }, &environment, Reductions::SYMMETRY).unwrap();
-    explore(&cluster, &everything(1), &Silent).refused
+    explore(&cluster, &everything(1), &Silent).first().unsound.clone()
 }
 
 /// Tries both members, because the search only ever tears the save of the representative.

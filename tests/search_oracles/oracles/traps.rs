@@ -8,13 +8,14 @@ use std::fmt::Debug;
 use std::sync::atomic::{AtomicU32, Ordering};
 use std::time::{Duration, Instant};
 
-use quorate::cluster::{Cluster, HANDLERS_BEHAVE};
-use quorate::engine::{
-    Ended, Exploration, Limits, Progress, Settings, Silent, Statistics, StopReason, StopWhen, Verdict, explore,
-};
-use quorate::model::{Budget, Crashes, Environment, NetworkKind, Property, Protocol, Roster};
-use quorate::system::{Evidence, PropertyKind, PropertySet, TransitionSystem};
 use quorate::{Actor, Id, Out};
+use quorate_core::cluster::{Cluster, HANDLERS_BEHAVE};
+use quorate_core::engine::{
+    Decisions, Ended, Limits, Progress, Settings, Silent, Statistics, StopReason, StopWhen, Verdict,
+};
+use quorate_core::model::{Budget, Crashes, Environment, NetworkKind, Property, Protocol, Roster};
+use quorate_core::system::{Evidence, PropertyKind, PropertySet, TransitionSystem};
+use quorate_test_support::search::explore;
 use serde::Serialize;
 use stateright::actor::model_timeout;
 use stateright::{Checker, Expectation, Model};
@@ -139,7 +140,7 @@ impl<const BELOW: u32> Sketch<BELOW> {
         Cluster::new(Self(nodes.to_vec()), environment).unwrap()
     }
 
-    fn explored(nodes: &[Node], settings: &Settings) -> Exploration {
+    fn explored(nodes: &[Node], settings: &Settings) -> Decisions {
         explore(&Self::cluster(nodes, &calm(NetworkKind::Unordered)), settings, &Silent)
     }
 }
@@ -159,7 +160,7 @@ fn limited(limits: Limits) -> Settings {
     Settings { limits, ..everything(1) }
 }
 
-fn below(found: &Exploration) -> Verdict {
+fn below(found: &Decisions) -> Verdict {
     found.verdict(0, PropertyKind::Always)
 }
 
@@ -177,9 +178,9 @@ fn timers_of_neighbours_are_not_confused() {
 
     let found = Sketch::<1>::explored(&nodes, &everything(1));
     assert_eq!(below(&found), Verdict::Violated);
-    assert_eq!(found.findings[0].as_ref().unwrap().depth, 3);
+    assert_eq!(found.findings()[0].as_ref().unwrap().depth, 3);
     let model = actor_model(nodes.to_vec(), (), (), NetworkKind::Unordered, false);
-    assert_eq!(found.statistics.distinct, search(&model, Bounds::NONE, &[]).distinct());
+    assert_eq!(found.statistics().distinct, search(&model, Bounds::NONE, &[]).distinct());
 }
 
 /// Stateright's breadth-first search overwrites the path to a violation at each later violation: what it reports as
@@ -192,7 +193,7 @@ fn counterexamples_are_shortest() {
     assert_eq!(theirs.into_actions().len(), 51);
 
     let found = Sketch::<3>::explored(&nodes, &everything(1));
-    assert_eq!(found.findings[0].as_ref().unwrap().path.as_ref().unwrap().steps.len(), 3);
+    assert_eq!(found.findings()[0].as_ref().unwrap().path.as_ref().unwrap().steps.len(), 3);
 }
 
 /// Stateright says that properties hold after a search that was cut by depth, count or time.
@@ -205,7 +206,7 @@ fn a_cut_search_decides_nothing() {
 
     let cut = |limits, cut| {
         let found = Sketch::<40>::explored(&nodes, &limited(limits));
-        assert_eq!((found.ended, below(&found)), (Ended::Cut(cut), Verdict::Undecided(cut)));
+        assert_eq!((found.first().ended, below(&found)), (Ended::Cut(cut), Verdict::Undecided(cut)));
         assert_eq!(found.verdict(1, PropertyKind::Sometimes), Verdict::Undecided(cut));
     };
     cut(Limits { depth: Some(10), ..Limits::default() }, StopReason::Depth);
@@ -236,13 +237,13 @@ fn a_stopped_search_decides_only_what_it_found() {
     for stop_when in [StopWhen::AllFound(PropertySet::EMPTY), StopWhen::AllFound(PropertySet::EMPTY.with(0))] {
         let settings = Settings { stop_when, ..everything(1) };
         let found = Sketch::<40>::explored(&[Node::Counter { until: 50 }], &settings);
-        assert_eq!(found.ended, Ended::Stopped);
+        assert_eq!(found.first().ended, Ended::Stopped);
         assert_eq!(found.verdict(1, PropertyKind::Sometimes), Verdict::Undecided(StopReason::Stopped));
     }
     // Nothing to find: it sees everything.
     let settings = Settings { stop_when: StopWhen::Violated, ..everything(1) };
     let found = Sketch::<99>::explored(&[Node::Counter { until: 50 }], &settings);
-    assert_eq!((found.ended, below(&found)), (Ended::Complete, Verdict::Holds));
+    assert_eq!((found.first().ended, below(&found)), (Ended::Complete, Verdict::Holds));
 }
 
 /// The depth limit counts steps, and states at the limit are checked. Stateright's limit n checks states up to n - 2
@@ -254,7 +255,7 @@ fn states_at_the_depth_limit_are_checked() {
         [(9, Verdict::Undecided(StopReason::Depth)), (10, Verdict::Violated), (11, Verdict::Violated)]
     {
         let found = Sketch::<10>::explored(&nodes, &limited(Limits { depth: Some(limit), ..Limits::default() }));
-        assert_eq!((below(&found), found.statistics.distinct), (verdict, u64::from(limit) + 1));
+        assert_eq!((below(&found), found.statistics().distinct), (verdict, u64::from(limit) + 1));
     }
     for (limit, discovered) in [(4, false), (5, true)] {
         let model = open(&nodes, NetworkKind::Unordered);
@@ -268,11 +269,11 @@ fn states_at_the_depth_limit_are_checked() {
 fn search_that_exactly_fits_its_limits_is_complete() {
     let limits = Limits { depth: Some(50), states: Some(51), ..Limits::default() };
     let found = Sketch::<99>::explored(&[Node::Counter { until: 50 }], &limited(limits));
-    assert_eq!((found.ended, found.statistics.distinct), (Ended::Cut(StopReason::Depth), 51));
+    assert_eq!((found.first().ended, found.statistics().distinct), (Ended::Cut(StopReason::Depth), 51));
     // The last firing takes the timer away.
     let limits = Limits { depth: Some(51), states: Some(52), ..Limits::default() };
     let found = Sketch::<99>::explored(&[Node::Counter { until: 50 }], &limited(limits));
-    assert_eq!((found.ended, below(&found)), (Ended::Complete, Verdict::Holds));
+    assert_eq!((found.first().ended, below(&found)), (Ended::Complete, Verdict::Holds));
 }
 
 /// A panic in a model kills stateright's worker: its report is "done", and no path to the panic is known.
@@ -282,7 +283,7 @@ fn handler_panic_is_a_violation_with_a_trace() {
     let cluster = Sketch::<40>::cluster(&[Node::Panics { at: 5 }], &calm(NetworkKind::Unordered));
     let built_in = cluster.properties().iter().position(|card| card.name == HANDLERS_BEHAVE).unwrap();
     assert_eq!(found.verdict(built_in, PropertyKind::Always), Verdict::Violated);
-    let path = found.findings[built_in].as_ref().unwrap().path.as_ref().unwrap();
+    let path = found.findings()[built_in].as_ref().unwrap().path.as_ref().unwrap();
     assert_eq!(path.steps.len(), 6);
 }
 
@@ -293,7 +294,7 @@ fn a_handler_that_gives_two_answers_is_a_violation() {
     let found = explore(&cluster, &everything(2), &Silent);
     let built_in = cluster.properties().iter().position(|card| card.name == HANDLERS_BEHAVE).unwrap();
     assert_eq!(found.verdict(built_in, PropertyKind::Always), Verdict::Violated);
-    assert_eq!(found.findings[built_in].as_ref().unwrap().depth, 1);
+    assert_eq!(found.findings()[built_in].as_ref().unwrap().depth, 1);
 }
 
 /// With one thread, its default, stateright looks at its time limit only when it has nothing left to do.
@@ -346,7 +347,7 @@ fn a_depth_limit_does_not_hide_what_is_near() {
         let found =
             explore(&Whole::new(graph.clone()), &limited(Limits { depth: Some(3), ..Limits::default() }), &Silent);
         assert_eq!(below(&found), Verdict::Violated);
-        assert_eq!(found.findings[0].as_ref().unwrap().depth, 3);
+        assert_eq!(found.findings()[0].as_ref().unwrap().depth, 3);
         theirs.push(graph.checker().target_max_depth(5).spawn_dfs().join().discovery("not 9").is_some());
     }
     theirs.sort_unstable();
@@ -361,7 +362,7 @@ fn without_properties_everything_is_seen() {
     assert_eq!(theirs.unique_state_count(), 1);
 
     let found = Sketch::<0>::explored(&nodes, &everything(1));
-    assert_eq!((found.ended, found.statistics.distinct), (Ended::Complete, 52));
+    assert_eq!((found.first().ended, found.statistics().distinct), (Ended::Complete, 52));
 }
 
 /// When every property has been found in one state, stateright does not look beyond that state.
@@ -376,7 +377,7 @@ fn early_findings_do_not_end_the_search() {
     assert_eq!(theirs.unique_state_count(), 1);
 
     let found = Sketch::<1>::explored(&nodes, &everything(1));
-    assert_eq!((below(&found), found.statistics.distinct), (Verdict::Violated, 52));
+    assert_eq!((below(&found), found.statistics().distinct), (Verdict::Violated, 52));
 }
 
 /// On a duplicating network stateright keeps the last message that was delivered in the state: 449 states for the 128
@@ -388,7 +389,7 @@ fn a_duplicating_network_remembers_only_what_is_in_flight() {
     assert_eq!(model.checker().spawn_bfs().join().unique_state_count(), 449);
 
     let cluster = Sketch::<0>::cluster(&nodes, &calm(NetworkKind::Duplicating));
-    assert_eq!(explore(&cluster, &everything(1), &Silent).statistics.distinct, 128);
+    assert_eq!(explore(&cluster, &everything(1), &Silent).statistics().distinct, 128);
 }
 
 /// A message that changes nothing stays, whether or not the handler touched its state; in stateright the touch is a
@@ -398,7 +399,7 @@ fn touching_a_state_without_changing_it_is_no_step() {
     let nodes = [Node::Sender { to: 1.into(), numbers: vec![1] }, Node::Fidget];
     let model = open(&nodes, NetworkKind::Unordered);
     assert_eq!(model.checker().spawn_bfs().join().unique_state_count(), 2);
-    assert_eq!(Sketch::<0>::explored(&nodes, &everything(1)).statistics.distinct, 1);
+    assert_eq!(Sketch::<0>::explored(&nodes, &everything(1)).statistics().distinct, 1);
 }
 
 /// In stateright properties see the memory of a node that is down, which also multiplies the states.
@@ -417,7 +418,7 @@ fn crashed_nodes_have_no_state() {
     let found = explore(&Sketch::<99>::cluster(&nodes, &environment), &everything(1), &Silent);
     assert_eq!(found.verdict(1, PropertyKind::Sometimes), Verdict::Reachable);
     // Seven states with the node up, and one with it down.
-    assert_eq!(found.statistics.distinct, 8);
+    assert_eq!(found.statistics().distinct, 8);
 }
 
 /// Stateright bounds how many nodes are down at once, never how often: a count of starts grows forever.
@@ -427,8 +428,8 @@ fn crashes_are_bounded_over_the_whole_run() {
     let environment = Environment { crashes, ..calm(NetworkKind::Unordered) };
     let nodes = [Node::Phoenix];
     let found = explore(&Sketch::<4>::cluster(&nodes, &environment), &everything(1), &Silent);
-    assert_eq!((found.ended, below(&found)), (Ended::Complete, Verdict::Violated));
-    assert_eq!(found.findings[0].as_ref().unwrap().depth, 6);
+    assert_eq!((found.first().ended, below(&found)), (Ended::Complete, Verdict::Violated));
+    assert_eq!(found.findings()[0].as_ref().unwrap().depth, 6);
     let found = explore(&Sketch::<5>::cluster(&nodes, &environment), &everything(1), &Silent);
     assert_eq!(below(&found), Verdict::Holds);
 
@@ -442,7 +443,7 @@ fn messages_to_unknown_ids_are_discarded() {
     let nodes = [Node::Sender { to: 7.into(), numbers: vec![1, 1, 2] }];
     let cluster = Sketch::<0>::cluster(&nodes, &calm(NetworkKind::Unordered));
     let initial = cluster.initial().remove(0);
-    assert!(quorate::system::Explain::snapshot(&cluster, &initial).network.is_empty());
+    assert!(quorate_core::system::Explain::snapshot(&cluster, &initial).network.is_empty());
 }
 
 /// An observer of the whole world sees every copy of a message in flight. In stateright `iter_all` never ends on an
@@ -549,7 +550,7 @@ mod choices {
         assert_eq!(search(&wrapped, Bounds::NONE, &[]).distinct(), 2);
 
         let cluster = Cluster::new(OneServer, &calm(NetworkKind::Unordered)).unwrap();
-        assert_eq!(explore(&cluster, &everything(1), &Silent).statistics.distinct, 3);
+        assert_eq!(explore(&cluster, &everything(1), &Silent).statistics().distinct, 3);
     }
 }
 
@@ -586,11 +587,11 @@ fn liveness_violations_are_found_on_cycles_and_joining_paths() {
     let joined = OddAtLast(vec![(0, 1), (0, 2), (1, 4), (2, 4), (4, 6)]);
     for (model, steps) in [(round, 2), (joined, 3)] {
         assert!(model.clone().checker().spawn_bfs().join().discovery("odd").is_none(), "it is missed there");
-        let found = explore(&Whole::new(model), &everything(1), &quorate::engine::Silent);
+        let found = explore(&Whole::new(model), &everything(1), &quorate_core::engine::Silent);
         assert_eq!(found.verdict(0, PropertyKind::Eventually), Verdict::Violated);
-        assert_eq!(found.findings[0].as_ref().unwrap().depth, steps);
+        assert_eq!(found.findings()[0].as_ref().unwrap().depth, steps);
     }
     let kept = OddAtLast(vec![(0, 1), (0, 2), (1, 4), (2, 3), (3, 4), (4, 4)]);
-    let found = explore(&Whole::new(kept), &everything(1), &quorate::engine::Silent);
+    let found = explore(&Whole::new(kept), &everything(1), &quorate_core::engine::Silent);
     assert_eq!(found.verdict(0, PropertyKind::Eventually), Verdict::Holds);
 }

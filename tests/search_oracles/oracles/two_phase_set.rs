@@ -5,9 +5,10 @@
 
 use std::collections::BTreeSet;
 
-use quorate::cluster::Cluster;
-use quorate::engine::{Ended, Verdict, explore};
-use quorate::model::NetworkKind;
+use quorate_core::cluster::Cluster;
+use quorate_core::engine::{Ended, Verdict};
+use quorate_core::model::NetworkKind;
+use quorate_test_support::search::explore;
 use stateright::{Checker, Model, Property};
 
 use super::agreement::everything;
@@ -127,14 +128,14 @@ impl Model for TwoPhaseSet {
 }
 
 /// Distinct states that our search sees of a system in which everything holds and every witness is reached.
-fn ours(system: &dyn quorate::system::Explain) -> u64 {
-    let found = explore(system, &everything(2), &quorate::engine::Silent);
-    assert_eq!(found.ended, Ended::Complete);
+fn ours(system: &dyn quorate_core::system::Explain) -> u64 {
+    let found = explore(system, &everything(2), &quorate_core::engine::Silent);
+    assert_eq!(found.first().ended, Ended::Complete);
     for (ix, card) in system.properties().iter().enumerate() {
         let good = if card.kind.is_witness() { Verdict::Reachable } else { Verdict::Holds };
         assert_eq!(found.verdict(ix, card.kind), good, "{}", card.name);
     }
-    found.statistics.distinct
+    found.statistics().distinct
 }
 
 /// `TwoPhase` of tlaplus/Examples has 288 states for three resource managers, in a graph of depth 11 where TLC
@@ -159,7 +160,7 @@ fn depth_matches_the_published_one() {
     assert_eq!(census.depth() + 1, 11);
     let actors = TwoPhase { participants: 3, kind: Kind::Unasked };
     let cluster = Cluster::new(actors, &calm(NetworkKind::Duplicating)).unwrap();
-    let found = explore(&cluster, &everything(1), &quorate::engine::Silent);
-    assert_eq!(found.statistics.widths, census.widths);
-    assert_eq!(found.statistics.generated, census.generated);
+    let found = explore(&cluster, &everything(1), &quorate_core::engine::Silent);
+    assert_eq!(found.statistics().widths, census.widths);
+    assert_eq!(found.statistics().generated, census.generated);
 }

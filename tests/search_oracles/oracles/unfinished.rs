@@ -3,11 +3,12 @@
 use std::borrow::Cow;
 use std::sync::atomic::{AtomicUsize, Ordering};
 
-use quorate::cluster::Cluster;
-use quorate::engine::{Exploration, Paths, Progress, Settings, Statistics, Verdict, explore};
-use quorate::model::{Delay, Environment, Node, Property, Protocol, Roster, Time, Timing, World};
-use quorate::system::{Evidence, PropertyKind};
 use quorate::{Actor, Id, Out};
+use quorate_core::cluster::Cluster;
+use quorate_core::engine::{Decisions, Paths, Progress, Settings, Statistics, Verdict};
+use quorate_core::model::{Delay, Environment, Node, Property, Protocol, Roster, Time, Timing, World};
+use quorate_core::system::{Evidence, PropertyKind};
+use quorate_test_support::search::explore;
 
 use super::agreement::everything;
 
@@ -86,7 +87,7 @@ impl Progress for InterruptAfter {
 }
 
 /// Searches with and without paths, and interrupted at every possible moment. The first two are not interrupted.
-fn all_searches<const GRAPH: bool>(loops: bool, environment: &Environment) -> Vec<Exploration> {
+fn all_searches<const GRAPH: bool>(loops: bool, environment: &Environment) -> Vec<Decisions> {
     let search = |paths, asked| {
         let cluster = Cluster::new(Alone::<GRAPH>(InOrder { loops }), environment).unwrap();
         explore(&cluster, &Settings { paths, ..everything(1) }, &InterruptAfter(AtomicUsize::new(asked)))
@@ -113,6 +114,6 @@ fn a_deadlock_behind_a_missed_message_is_never_reported_as_holding() {
 #[test]
 fn nothing_holds_until_time_is_known_to_pass() {
     let searches = all_searches::<false>(true, &without_delay());
-    assert!(searches[..2].iter().all(|found| found.refused.is_some()));
+    assert!(searches[..2].iter().all(|found| found.first().unsound.is_some()));
     assert!(searches.iter().all(|found| found.verdict(STAYS_AT_ZERO, PropertyKind::Always) != Verdict::Holds));
 }

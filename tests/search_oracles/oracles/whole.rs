@@ -5,7 +5,7 @@
 use std::fmt::Debug;
 use std::hash::Hash;
 
-use quorate::system::{
+use quorate_core::system::{
     Action, ActionKind, Evidence, Explain, Interner, PropertyCard, PropertyKind, PropertySet, Snapshot, Successors,
     TransitionSystem, Value, Word,
 };

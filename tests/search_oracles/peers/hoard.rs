@@ -4,9 +4,9 @@
 use std::borrow::Cow;
 use std::sync::atomic::{AtomicU32, Ordering};
 
-use quorate::model::{Deviations, NetworkKind, NoDeviation, Node, Property, Protocol, ProtocolInfo, Roster};
-use quorate::system::Evidence;
 use quorate::{Actor, Id, Out};
+use quorate_core::model::{Deviations, NetworkKind, NoDeviation, Node, Property, Protocol, ProtocolInfo, Roster};
+use quorate_core::system::Evidence;
 use stateright::Expectation;
 use stateright::actor::ActorModel;
 

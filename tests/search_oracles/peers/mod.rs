@@ -24,7 +24,7 @@ pub mod two_phase;
 use std::fmt::Debug;
 use std::hash::Hash;
 
-use quorate::model::NetworkKind;
+use quorate_core::model::NetworkKind;
 use stateright::actor::{Actor, ActorModel, LossyNetwork, Network};
 
 /// These actors on a network without or with unlimited loss, for stateright's checkers.

@@ -9,12 +9,12 @@ quorate::params! {
 #[macro_export]
 macro_rules! plain_protocol {
     ($name:literal) => {
-        const CARD: quorate::model::ProtocolInfo =
-            quorate::model::ProtocolInfo { name: $name, title: $name, source: "", modelled: "", left_out: "" };
+        const CARD: quorate_core::model::ProtocolInfo =
+            quorate_core::model::ProtocolInfo { name: $name, title: $name, source: "", modelled: "", left_out: "" };
         type Params = $crate::peers::plain::NoParams;
-        type Deviation = quorate::model::NoDeviation;
+        type Deviation = quorate_core::model::NoDeviation;
 
-        fn new(_: Self::Params, _: quorate::model::Deviations<Self::Deviation>) -> Result<Self, String> {
+        fn new(_: Self::Params, _: quorate_core::model::Deviations<Self::Deviation>) -> Result<Self, String> {
             Err(concat!($name, " is built by hand").to_owned())
         }
     };

@@ -3,9 +3,9 @@
 use std::borrow::Cow;
 use std::collections::BTreeSet;
 
-use quorate::model::{NetworkKind, Property, Protocol, Roster};
-use quorate::system::Evidence;
 use quorate::{Actor, Id, Out};
+use quorate_core::model::{NetworkKind, Property, Protocol, Roster};
+use quorate_core::system::Evidence;
 use serde::Serialize;
 use stateright::Expectation;
 use stateright::actor::{ActorModel, model_timeout};

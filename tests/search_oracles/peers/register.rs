@@ -3,9 +3,9 @@
 use std::fmt::Debug;
 use std::hash::Hash;
 
-use quorate::model::{Cause, Datum, Facts, History, NetworkKind, Property, Protocol, ProtocolActor, Roster, Step};
-use quorate::system::Evidence;
 use quorate::{Actor, Id};
+use quorate_core::model::{Cause, Datum, Facts, History, NetworkKind, Property, Protocol, ProtocolActor, Roster, Step};
+use quorate_core::system::Evidence;
 use serde::{Serialize, Serializer};
 use stateright::Expectation;
 use stateright::actor::ActorModel;

@@ -3,9 +3,9 @@
 use std::borrow::Cow;
 use std::collections::BTreeSet;
 
-use quorate::model::{NetworkKind, Property, Protocol, Roster};
-use quorate::system::Evidence;
 use quorate::{Actor, Id, Out};
+use quorate_core::model::{NetworkKind, Property, Protocol, Roster};
+use quorate_core::system::Evidence;
 use serde::Serialize;
 use stateright::Expectation;
 use stateright::actor::ActorModel;
@@ -189,7 +189,7 @@ impl Protocol for TwoPhase {
     fn history(&self) {}
 
     fn properties() -> Vec<Property<Self>> {
-        let read = |_: &Self, node: &quorate::model::Node<'_, Member>| match node.state {
+        let read = |_: &Self, node: &quorate_core::model::Node<'_, Member>| match node.state {
             Some(State::Done(choice)) => Some(*choice),
             _ => None,
         };

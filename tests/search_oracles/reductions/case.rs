@@ -5,10 +5,10 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 
-use quorate::engine::{Decisions, Ended, Limits, Path, Paths, Settings, Silent, StopReason, Verdict, decide};
-use quorate::model::{NoOpDelivery, Reductions};
-use quorate::proof::{Reduction, decidable};
-use quorate::system::{ActionKind, Explain, FairnessOverride, PropertySet, Successors, Word};
+use quorate_core::engine::{Decisions, Ended, Limits, Path, Paths, Settings, Silent, StopReason, Verdict, decide};
+use quorate_core::model::{NoOpDelivery, Reductions};
+use quorate_core::proof::{Reduction, decidable};
+use quorate_core::system::{ActionKind, Explain, FairnessOverride, PropertySet, Successors, Word};
 use quorate_test_support::effort::{case_count, first_seed};
 
 use super::THINNING;

@@ -3,9 +3,9 @@
 //! Equal verdicts alone are weak evidence, because most lost runs change none. So the search must also know each step that
 //! a node takes in any run, and there is a property for each class of final states, and of states on fair cycles.
 
-use quorate::engine::Method;
-use quorate::proof::commuting::{Guard, Tuning, inspect};
-use quorate::system::{ActionKind, Feature};
+use quorate_core::engine::Method;
+use quorate_core::proof::commuting::{Guard, Tuning, inspect};
+use quorate_core::system::{ActionKind, Feature};
 
 use super::case::{Case, Graph, Mistake, Tally};
 use super::generators::{Dice, Family, renews_timers};

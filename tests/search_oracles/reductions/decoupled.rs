@@ -5,10 +5,10 @@
 
 use std::collections::BTreeMap;
 
-use quorate::engine::{Method, StopReason};
-use quorate::proof::decoupled::{Guard, Inspection, inspect};
-use quorate::proof::{Ledger, Obstacle, Proof, WorkLimit, decidable};
-use quorate::system::{ActionKind, FairnessOverride, Feature, ForgettingRule, Word};
+use quorate_core::engine::{Method, StopReason};
+use quorate_core::proof::decoupled::{Guard, Inspection, inspect};
+use quorate_core::proof::{Ledger, Obstacle, Proof, WorkLimit, decidable};
+use quorate_core::system::{ActionKind, FairnessOverride, Feature, ForgettingRule, Word};
 use quorate_test_support::effort::is_thorough;
 
 use super::case::{Case, Graph, Mistake, Tally};

@@ -1,9 +1,9 @@
 //! The reduced search against the full search, for deadlocks and liveness.
 
-use quorate::engine::{Method, Verdict};
-use quorate::proof::decidable;
-use quorate::proof::reduced::{Guard, Rounds, inspect_rounds};
-use quorate::system::{FairClass, FairnessOverride, Level, PropertySet, ShowsIn};
+use quorate_core::engine::{Method, Verdict};
+use quorate_core::proof::decidable;
+use quorate_core::proof::reduced::{Guard, Rounds, inspect_rounds};
+use quorate_core::system::{FairClass, FairnessOverride, Level, PropertySet, ShowsIn};
 
 use super::case::{Case, Mistake, Tally};
 use super::generators::Family;

@@ -6,9 +6,9 @@
 use std::fmt::Debug;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 
-use quorate::engine::Method;
-use quorate::proof::Reduction;
-use quorate::system::Feature;
+use quorate_core::engine::Method;
+use quorate_core::proof::Reduction;
+use quorate_core::system::Feature;
 use quorate_test_support::effort::{case_count, first_seed, floor, is_thorough};
 
 use super::THINNING;

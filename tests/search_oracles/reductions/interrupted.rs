@@ -5,9 +5,9 @@
 
 use std::sync::atomic::{AtomicUsize, Ordering};
 
-use quorate::engine::{Method, Path, Paths, Progress, Settings, Statistics, StopReason, Verdict, decide};
-use quorate::proof::{Ledger, Proof, Reduction, Stage, Supervisor, WorkLimit, decidable};
-use quorate::system::{FairnessOverride, PropertySet, ShowsIn};
+use quorate_core::engine::{Method, Path, Paths, Progress, Settings, Statistics, StopReason, Verdict, decide};
+use quorate_core::proof::{Ledger, Proof, Reduction, Stage, Supervisor, WorkLimit, decidable};
+use quorate_core::system::{FairnessOverride, PropertySet, ShowsIn};
 use quorate_test_support::effort::floor;
 
 use super::case::{Case, Tally};

@@ -1,10 +1,11 @@
 //! An election that is declared symmetric, with flaws that show in one state of one node.
 
-use quorate::cluster::{Entry, Instance, entry};
-use quorate::engine::{Method, Path, Settings, Silent, Stage, StopReason, explore};
-use quorate::model::{Environment, ParamValue, Reductions};
-use quorate::proof::{Ledger, Proof, Reduction, Supervisor};
-use quorate::system::{Explain, FairnessOverride, PropertySet};
+use quorate_core::cluster::{Entry, Instance, entry};
+use quorate_core::engine::{Method, Path, Settings, Silent, Stage, StopReason};
+use quorate_core::model::{Environment, ParamValue, Reductions};
+use quorate_core::proof::{Ledger, Proof, Reduction, Supervisor};
+use quorate_core::system::{Explain, FairnessOverride, PropertySet};
+use quorate_test_support::search::explore;
 
 mod election {
     quorate::protocol! {
@@ -119,7 +120,8 @@ fn a_flaw_between_one_pair_of_five_nodes_is_found() {
 fn the_full_search_refuses_a_flaw_between_any_pair() {
     for (odd, from) in (0..9).map(|both| (both / 3, both % 3)).filter(|(odd, from)| odd != from) {
         let system = election(&[("nodes", 3), ("odd", odd), ("from", from)], Reductions::SYMMETRY);
-        let refused = explore(&*system, &Settings { threads: 1, ..Settings::default() }, &Silent).refused;
+        let refused =
+            explore(&*system, &Settings { threads: 1, ..Settings::default() }, &Silent).first().unsound.clone();
         assert!(refused.as_ref().is_some_and(|it| it.contains("handles Yes")), "{refused:?}");
     }
 }

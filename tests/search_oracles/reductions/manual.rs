@@ -1,7 +1,7 @@
 //! The manual says what the reductions answer.
 
-use quorate::proof::REDUCTIONS;
-use quorate::system::Feature;
+use quorate_core::proof::REDUCTIONS;
+use quorate_core::system::Feature;
 use quorate_test_support::{hold, root};
 
 const PAGE: &str = "docs/searches.md";

@@ -2,10 +2,10 @@
 
 #![allow(clippy::disallowed_methods, reason = "these tests are about single searches")]
 
-use quorate::cluster::{Instance, entry};
-use quorate::engine::{Settings, Silent, decide};
-use quorate::model::{Environment, NetworkKind, NoOpDelivery};
-use quorate::proof::resend::{Guard, inspect};
+use quorate_core::cluster::{Instance, entry};
+use quorate_core::engine::{Settings, Silent, decide};
+use quorate_core::model::{Environment, NetworkKind, NoOpDelivery};
+use quorate_core::proof::resend::{Guard, inspect};
 
 mod bursts {
     quorate::protocol! {

@@ -3,13 +3,13 @@
 use std::borrow::Cow;
 use std::time::Duration;
 
-use quorate::cluster::Cluster;
-use quorate::engine::Method;
-use quorate::model::{Deviations, Environment, NoDeviation, Node, Property, Protocol, ProtocolInfo, Roster};
-use quorate::proof::decidable;
-use quorate::proof::reduced::{Guard, Rounds, inspect_rounds};
-use quorate::system::{FairnessOverride, PropertySet};
-use quorate::{Actor, Id, Out};
+use quorate_core::cluster::Cluster;
+use quorate_core::engine::Method;
+use quorate_core::model::{Deviations, Environment, NoDeviation, Node, Property, Protocol, ProtocolInfo, Roster};
+use quorate_core::proof::decidable;
+use quorate_core::proof::reduced::{Guard, Rounds, inspect_rounds};
+use quorate_core::system::{FairnessOverride, PropertySet};
+use stateright::actor::{Actor, Id, Out};
 
 use super::case::{Case, Mistake, Tally};
 use super::generators::{Family, NoParams, found};

@@ -4,11 +4,11 @@
 
 #![allow(clippy::disallowed_methods, reason = "these tests are about single searches")]
 
-use quorate::auto::Searches;
-use quorate::engine::{Limits, Method, Path, Paths, Settings, Silent, Verdict, decide};
-use quorate::proof::resend::{FewCopies, Guard, inspect};
-use quorate::system::{Explain, PropertyKind, PropertySet, ShowsIn, Successors};
-use quorate::trace::{Replay, Trace, replay};
+use quorate_core::auto::Searches;
+use quorate_core::engine::{Limits, Method, Path, Paths, Settings, Silent, Verdict, decide};
+use quorate_core::proof::resend::{FewCopies, Guard, inspect};
+use quorate_core::system::{Explain, PropertyKind, PropertySet, ShowsIn, Successors};
+use quorate_core::trace::{Replay, Trace, replay};
 use quorate_test_support::effort::{case_count, first_seed};
 
 use super::THINNING;

@@ -6,13 +6,13 @@
 
 use std::collections::BTreeMap;
 
-use quorate::auto::Searches;
-use quorate::engine::{Attempt, Decisions, Ended, Limits, Path, Paths, Settings, Silent, StopReason, Verdict};
-use quorate::logs::{self, Log, Mapping, Model, Scenario};
-use quorate::model::{NoOpDelivery, Reductions};
-use quorate::system::{Action, Explain, PropertySet, ShowsIn, Snapshot, Successors, Word};
-use quorate::trace::{Bounds, Replay, Trace, replay};
+use quorate_core::auto::Searches;
+use quorate_core::engine::{Attempt, Decisions, Ended, Limits, Path, Paths, Settings, Silent, StopReason, Verdict};
+use quorate_core::logs::{self, Log, Mapping, Model, Scenario};
+use quorate_core::model::{NoOpDelivery, Reductions};
 use quorate_core::settle::{Question, answer};
+use quorate_core::system::{Action, Explain, PropertySet, ShowsIn, Snapshot, Successors, Word};
+use quorate_core::trace::{Bounds, Replay, Trace, replay};
 use quorate_test_support::effort::{case_count, first_seed, floor};
 use serde_json::{Value as Json, json};
 

@@ -2,10 +2,10 @@
 //!
 //! They are no `Family`, because the unit tests of the core compile those without the macro.
 
-use quorate::cluster::{Instance, entry};
-use quorate::engine::Method;
-use quorate::model::{Budget, Environment, NetworkKind, ParamValue, Reductions};
-use quorate::proof::REDUCTIONS;
+use quorate_core::cluster::{Instance, entry};
+use quorate_core::engine::Method;
+use quorate_core::model::{Budget, Environment, NetworkKind, ParamValue, Reductions};
+use quorate_core::proof::REDUCTIONS;
 use quorate_test_support::effort::{case_count, first_seed, floor};
 
 use super::case::{Case, Tally};

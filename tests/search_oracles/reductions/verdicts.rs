@@ -2,12 +2,12 @@
 
 #![allow(clippy::disallowed_methods, reason = "these tests are about single searches")]
 
-use quorate::auto::Searches;
-use quorate::engine::{Ended, Limits, Method, Paths, Settings, Silent, Verdict};
-use quorate::model::{NoOpDelivery, Reductions};
-use quorate::proof::{REDUCTIONS, Reduction};
-use quorate::system::{Feature, PropertySet, ShowsIn};
-use quorate::trace::{Replay, Trace, replay};
+use quorate_core::auto::Searches;
+use quorate_core::engine::{Ended, Limits, Method, Paths, Settings, Silent, Verdict};
+use quorate_core::model::{NoOpDelivery, Reductions};
+use quorate_core::proof::{REDUCTIONS, Reduction};
+use quorate_core::system::{Feature, PropertySet, ShowsIn};
+use quorate_core::trace::{Replay, Trace, replay};
 use quorate_test_support::effort::floor;
 
 use super::THINNING;

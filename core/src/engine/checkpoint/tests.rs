@@ -7,11 +7,8 @@ use proptest::sample::Index;
 use serde_json::json;
 
 use super::*;
-use crate::engine::tests::{Numbers, settings, without_time};
-use crate::engine::{
-    Ended, Exploration, Limits, Resources, Settings, Silent, StopReason, StopWhen, explore, explore_keeping,
-    explore_with,
-};
+use crate::engine::tests::{Numbers, explore, explore_keeping, explore_with, settings, without_time};
+use crate::engine::{Decisions, Ended, Limits, Resources, Settings, Silent, StopReason, StopWhen};
 use quorate_test_support::damage::config;
 
 fn checkpoints(folder: &Path, resume: bool) -> Checkpoints {
@@ -31,7 +28,7 @@ fn to_depth(depth: u32) -> Settings {
     Settings { limits: Limits { depth: Some(depth), ..Limits::default() }, ..settings(2) }
 }
 
-fn should_continue(folder: &Path, settings: &Settings, resume: bool) -> Exploration {
+fn should_continue(folder: &Path, settings: &Settings, resume: bool) -> Decisions {
     explore_keeping(&numbers(), settings, &Silent, &checkpoints(folder, resume)).unwrap()
 }
 
@@ -44,13 +41,16 @@ mod nightly {
         let folder = tempfile::tempdir().unwrap();
         let alone = without_time(explore(&numbers(), &settings(1), &Silent));
         let mut last = should_continue(folder.path(), &to_depth(0), false);
-        for depth in 1..=alone.statistics.depth + 1 {
+        for depth in 1..=alone.statistics().depth + 1 {
             last = should_continue(folder.path(), &to_depth(depth), true);
-            assert_eq!(last.statistics.distinct, alone.statistics.widths.iter().take(depth as usize + 1).sum::<u64>());
+            assert_eq!(
+                last.statistics().distinct,
+                alone.statistics().widths.iter().take(depth as usize + 1).sum::<u64>()
+            );
         }
         let last = without_time(last);
-        assert_eq!((last.ended, &last.findings), (alone.ended, &alone.findings));
-        assert_eq!(last.statistics, alone.statistics);
+        assert_eq!((last.first().ended, last.findings()), (alone.first().ended, alone.findings()));
+        assert_eq!(last.statistics(), alone.statistics());
     }
 }
 
@@ -59,13 +59,13 @@ fn search_resumes_after_stopping_within_a_level() {
     let folder = tempfile::tempdir().unwrap();
     let alone = without_time(explore(&numbers(), &settings(1), &Silent));
     let cut = Settings { limits: Limits { states: Some(20_000), ..Limits::default() }, ..settings(1) };
-    assert!(should_continue(folder.path(), &cut, false).statistics.distinct < 30_000);
-    assert_eq!(without_time(should_continue(folder.path(), &settings(1), true)).statistics, alone.statistics);
+    assert!(should_continue(folder.path(), &cut, false).statistics().distinct < 30_000);
+    assert_eq!(without_time(should_continue(folder.path(), &settings(1), true)).statistics(), alone.statistics());
 }
 
 fn refusal(folder: &Path, identity: Json) -> String {
     let checkpoints = Checkpoints { identity, ..checkpoints(folder, true) };
-    explore_keeping(&numbers(), &settings(1), &Silent, &checkpoints).unwrap_err().to_string()
+    explore_keeping(&numbers(), &settings(1), &Silent, &checkpoints).unwrap_err()
 }
 
 #[test]
@@ -94,7 +94,7 @@ fn damaged_or_mismatched_checkpoint_is_rejected() {
         std::fs::write(&file, whole).unwrap();
     }
     let again = explore_keeping(&numbers(), &settings(1), &Silent, &checkpoints(folder.path(), false));
-    assert!(matches!(again, Err(CheckpointError::Taken { .. })));
+    assert_eq!(again.unwrap_err(), CheckpointError::Taken { path: folder.path().to_owned() }.to_string());
 }
 
 #[test]
@@ -178,7 +178,7 @@ fn a_full_disk_does_not_end_the_search() {
     let heard = Heard::default();
     let often = Checkpoints { every: Duration::ZERO, ..checkpoints(folder.path(), false) };
     let kept = explore_keeping(&numbers(), &settings(1), &heard, &often).unwrap();
-    assert_eq!(kept.statistics.distinct, 30_000);
+    assert_eq!(kept.statistics().distinct, 30_000);
     assert!(heard.0.into_inner().unwrap()[0].contains("could not be written"));
     assert!(!folder.path().join("checkpoint").exists());
 }
@@ -189,19 +189,19 @@ fn resumed_search_stops_at_the_same_finding() {
     let stopping = Settings { stop_when: StopWhen::Violated, ..settings(1) };
     let alone = without_time(explore(&numbers(), &stopping, &Silent));
     should_continue(folder.path(), &Settings { stop_when: StopWhen::Violated, ..to_depth(4) }, false);
-    assert_eq!(without_time(should_continue(folder.path(), &stopping, true)).findings, alone.findings);
+    assert_eq!(without_time(should_continue(folder.path(), &stopping, true)).findings(), alone.findings());
 }
 
 #[test]
 fn a_condition_that_was_corrected_is_evaluated_for_all_states() {
     let folder = tempfile::tempdir().unwrap();
     let before = should_continue(folder.path(), &to_depth(6), false);
-    assert_eq!(before.findings[0], None);
+    assert_eq!(before.findings()[0], None);
     let corrected = numbers().never(4);
     let found = explore_keeping(&corrected, &settings(1), &Silent, &checkpoints(folder.path(), true)).unwrap();
     let alone = explore(&corrected, &settings(1), &Silent);
-    assert_eq!(found.findings[0].as_ref().map(|found| found.depth), Some(3));
-    assert_eq!(found.findings, alone.findings);
+    assert_eq!(found.findings()[0].as_ref().map(|found| found.depth), Some(3));
+    assert_eq!(found.findings(), alone.findings());
 }
 
 /// Writes a checkpoint as another build does.
@@ -225,14 +225,14 @@ fn checkpoint_of_another_build_gives_the_same_result() {
     // The further steps lead to known states, so only the counts of steps differ.
     let changed = numbers().with_step(|_| Some(0));
     let alone = without_time(explore(&changed, &settings(1), &Silent));
-    assert!(alone.statistics.widths[..DEEP as usize].iter().sum::<u64>() > 10_000);
-    for depth in [0, 5, DEEP, alone.statistics.depth - 1] {
+    assert!(alone.statistics().widths[..DEEP as usize].iter().sum::<u64>() > 10_000);
+    for depth in [0, 5, DEEP, alone.statistics().depth - 1] {
         let folder = of_another_build(&numbers(), depth);
         let resume = |settings| explore_keeping(&changed, &settings, &Silent, &checkpoints(folder.path(), true));
         // The second time, the checkpoint is one of this build.
-        assert_eq!(resume(to_depth(0)).unwrap().statistics.depth, depth);
+        assert_eq!(resume(to_depth(0)).unwrap().statistics().depth, depth);
         let found = without_time(resume(settings(2)).unwrap());
-        assert_eq!((&found.findings, &found.statistics), (&alone.findings, &alone.statistics));
+        assert_eq!((found.findings(), found.statistics()), (alone.findings(), alone.statistics()));
     }
 }
 
@@ -259,7 +259,7 @@ fn a_level_with_as_many_other_states_is_refused() {
     let folder = of_another_build(&numbers().with_step(|number| (number == 0).then_some(20_001)), 1);
     let changed = numbers().with_step(|number| (number == 0).then_some(20_003));
     let refused = explore_keeping(&changed, &settings(1), &Silent, &checkpoints(folder.path(), true)).unwrap_err();
-    assert!(refused.to_string().contains("reaches other states at depth 1;"), "{refused}");
+    assert!(refused.contains("reaches other states at depth 1;"), "{refused}");
 }
 
 #[test]
@@ -268,6 +268,6 @@ fn a_replay_that_runs_out_of_time_decides_nothing_and_keeps_the_checkpoint() {
     let manifest = Folder::new(folder.path()).read_manifest().unwrap();
     let hurried = Settings { limits: Limits { time: Some(Duration::ZERO), ..Limits::default() }, ..settings(1) };
     let found = should_continue(folder.path(), &hurried, true);
-    assert_eq!((found.ended, found.statistics.depth), (Ended::Cut(StopReason::Time), 0));
+    assert_eq!((found.first().ended, found.statistics().depth), (Ended::Cut(StopReason::Time), 0));
     assert_eq!(Folder::new(folder.path()).read_manifest().unwrap(), manifest);
 }

@@ -6,10 +6,8 @@ use std::sync::mpsc::{Receiver, Sender, channel};
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
-use super::super::tests::{Numbers, sample, settings, without_time};
-use super::super::{
-    Ended, Exploration, Paths, Resources, Settings, Silent, StopReason, Workers, explore, explore_with,
-};
+use super::super::tests::{Numbers, explore, explore_with, sample, settings, without_time};
+use super::super::{Decisions, Ended, Paths, Resources, Settings, Silent, StopReason, Workers};
 use super::{Allowance, Channel, Link, LinkEnd, LinkEndCause, serve};
 use crate::system::{
     Action, Evidence, Explain, PropertyCard, PropertySet, Snapshot, Successors, TransitionSystem, Word,
@@ -71,12 +69,12 @@ impl Link for End {
 
 type Build<'a> = &'a (dyn Fn() -> Box<dyn Explain> + Sync);
 
-fn distributed(build: Build<'_>, settings: &Settings) -> Exploration {
+fn distributed(build: Build<'_>, settings: &Settings) -> Decisions {
     breaking_after(usize::MAX, build, settings).0
 }
 
 /// Searches in a network that breaks when the leader has received so many messages. Also returns how many it received.
-fn breaking_after(messages_max: usize, build: Build<'_>, settings: &Settings) -> (Exploration, usize) {
+fn breaking_after(messages_max: usize, build: Build<'_>, settings: &Settings) -> (Decisions, usize) {
     fn queue(_: usize) -> Queue {
         let (sender, receiver) = channel();
         (sender, Mutex::new(receiver))
@@ -105,15 +103,15 @@ fn breaking_after(messages_max: usize, build: Build<'_>, settings: &Settings) ->
 fn a_violation_keeps_its_path_when_the_workers_are_lost() {
     let build = || Box::new(Numbers::new(66_000, 1, 1).never(4_095).going_back().with_step(|_| None)) as _;
     let (whole, message_count) = breaking_after(usize::MAX, &build, &settings(1));
-    assert!(whole.findings[0].as_ref().is_some_and(|finding| finding.path.is_some()));
+    assert!(whole.findings()[0].as_ref().is_some_and(|finding| finding.path.is_some()));
 
     // The last messages are parcels for the path. Those before them belong to the levels after the violation.
     let (while_retracing, _) = breaking_after(message_count - 1, &build, &settings(1));
-    assert_eq!((while_retracing.ended, &while_retracing.findings), (Ended::Complete, &whole.findings));
+    assert_eq!((while_retracing.first().ended, while_retracing.findings()), (Ended::Complete, whole.findings()));
     let (while_searching, _) = breaking_after(message_count * 3 / 4, &build, &settings(1));
     assert_eq!(
-        (while_searching.ended, while_searching.findings),
-        (Ended::Cut(StopReason::Interrupted), whole.findings)
+        (while_searching.first().ended, while_searching.findings()),
+        (Ended::Cut(StopReason::Interrupted), whole.findings())
     );
 }
 
@@ -122,7 +120,7 @@ fn a_violation_keeps_its_path_when_the_workers_are_lost() {
 fn workers_know_the_states_from_before_they_joined() {
     let build = || Box::new(Numbers::new(SIZE, 1, 1).never(SIZE).going_back()) as Box<dyn Explain>;
     let found = distributed(&build, &Settings { paths: Paths::None, ..settings(1) });
-    assert_eq!(found.statistics.distinct, u64::from(SIZE));
+    assert_eq!(found.statistics().distinct, u64::from(SIZE));
 }
 
 /// Notices a wrong declaration in one state: when it is expanded, or else when it is evaluated.
@@ -198,7 +196,7 @@ mod nightly {
             let build = || Box::new(Numbers::new(SIZE, width, bits).never(131_071)) as Box<dyn Explain>;
             let expected = without_time(explore(&*build(), &settings(1), &Silent));
             let found = distributed(&build, &settings(1));
-            assert_eq!((found.statistics, found.findings), (expected.statistics, expected.findings));
+            assert_eq!((found.statistics(), found.findings()), (expected.statistics(), expected.findings()));
         }
     }
 
@@ -208,7 +206,7 @@ mod nightly {
         for flaw in sample((131_067..131_072).flat_map(|number| [(number, false), (number, true)])) {
             let flawed = || Flawed { numbers: Numbers::new(SIZE, 1, 1), flaw, is_noticed: AtomicBool::new(false) };
             assert_eq!(
-                distributed(&|| Box::new(flawed()), &settings(1)).refused.as_deref(),
+                distributed(&|| Box::new(flawed()), &settings(1)).first().unsound.as_deref(),
                 Some("flawed"),
                 "{flaw:?}"
             );

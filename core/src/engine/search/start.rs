@@ -78,17 +78,6 @@ pub(crate) fn decide_beside(
         .expect("only checkpoints fail")
 }
 
-/// Runs the full search, and writes or resumes checkpoints. The system must be unused, because restoring gives its
-/// words their numbers.
-pub(crate) fn decide_keeping(
-    system: &dyn Explain,
-    settings: &Settings,
-    progress: &dyn Progress,
-    checkpoints: &Checkpoints,
-) -> Result<Decisions, CheckpointError> {
-    search(system, settings, progress, Extras { checkpoints: Some(checkpoints), ..Extras::default() })
-}
-
 /// Runs the full search with any of checkpoints, a disk, workers and other searches. The system must be unused, because
 /// restoring a checkpoint gives its words their numbers.
 ///

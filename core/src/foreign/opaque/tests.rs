@@ -8,9 +8,8 @@ use serde_json::json;
 use stateright::Property;
 
 use super::*;
-use crate::engine::{
-    Checkpoints, Ended, Limits, Paths, Settings, Silent, StopReason, Verdict, explore, explore_keeping,
-};
+use crate::engine::tests::{explore, explore_keeping};
+use crate::engine::{Checkpoints, Ended, Limits, Paths, Settings, Silent, StopReason, Verdict};
 use crate::system::PropertyKind;
 
 /// `a * x + b * y = c` over bytes, as in stateright's tests: each step counts one of the two up.
@@ -92,8 +91,8 @@ fn counts_all_states_and_finds_the_nearest_solution() {
     for threads in [1, 3] {
         let system = StaterightModel::new(Equation { a: 2, b: 10, c: 14 });
         let found = explore(&system, &settings(threads), &Silent);
-        assert_eq!((found.ended, found.statistics.distinct), (Ended::Complete, 256 * 256));
-        let path = found.findings[0].as_ref().and_then(|finding| finding.path.clone()).unwrap();
+        assert_eq!((found.first().ended, found.statistics().distinct), (Ended::Complete, 256 * 256));
+        let path = found.findings()[0].as_ref().and_then(|finding| finding.path.clone()).unwrap();
         // 2 * 2 + 10 * 1: three steps, and no fewer.
         assert_eq!(path.steps.len(), 3);
         assert_eq!(system.state(path.states.last().unwrap()), &(2, 1));
@@ -118,16 +117,16 @@ fn eventually_is_decided_on_the_graph() {
 #[test]
 fn a_run_that_leaves_the_boundary_does_not_stop_there() {
     let found = explore(&StaterightModel::new(Graph(&[(0, 2), (2, 4), (4, 10)])), &settings(1), &Silent);
-    assert_eq!(found.statistics.distinct, 3);
+    assert_eq!(found.statistics().distinct, 3);
     assert_eq!(found.verdict(0, PropertyKind::Eventually), Verdict::Holds);
 }
 
 #[test]
 fn without_an_initial_state_nothing_is_decided() {
     let found = explore(&StaterightModel::new(Graph(&[(10, 1)])), &settings(1), &Silent);
-    assert_eq!(found.statistics.distinct, 0);
+    assert_eq!(found.statistics().distinct, 0);
     assert_eq!(found.verdict(0, PropertyKind::Eventually), Verdict::Undecided(StopReason::Refused));
-    assert!(found.refused.is_some_and(|why| why.contains("no initial state")));
+    assert!(found.first().unsound.as_ref().is_some_and(|why| why.contains("no initial state")));
 }
 
 /// Step and `leads_to` properties, with and without fairness. From 0 a run may cycle through 2 forever, or leave for 1.
@@ -147,7 +146,8 @@ fn step_and_leads_to_properties_are_checked() {
     assert_eq!(verdicts(&system()), [Verdict::Violated; 3]);
     let fair = system().fair(Level::Weak, |to| u32::from(*to));
     assert_eq!(verdicts(&fair), [Verdict::Holds, Verdict::Violated, Verdict::Holds]);
-    let path = explore(&fair, &settings(1), &Silent).findings[1].as_ref().and_then(|found| found.path.clone()).unwrap();
+    let path =
+        explore(&fair, &settings(1), &Silent).findings()[1].as_ref().and_then(|found| found.path.clone()).unwrap();
     let ends = path.states.last_chunk::<2>().unwrap();
     assert_eq!(ends.each_ref().map(|state| *fair.state(state)), [2, 1]);
 }
@@ -164,12 +164,12 @@ fn model_search_resumes_from_a_checkpoint() {
     };
     let cut = Settings { limits: Limits { states: Some(20_000), ..Limits::default() }, ..settings(2) };
     let first = explore_keeping(&StaterightModel::new(model()), &cut, &Silent, &checkpoints(false)).unwrap();
-    assert!(matches!(first.ended, Ended::Cut(_)));
+    assert!(matches!(first.first().ended, Ended::Cut(_)));
     let alone = explore(&StaterightModel::new(model()), &settings(1), &Silent);
     let went_on = explore_keeping(&StaterightModel::new(model()), &settings(2), &Silent, &checkpoints(true)).unwrap();
-    assert_eq!(went_on.statistics.widths, alone.statistics.widths);
-    assert_eq!(went_on.statistics.generated, alone.statistics.generated);
-    assert_eq!(went_on.findings[0].as_ref().unwrap().depth, alone.findings[0].as_ref().unwrap().depth);
+    assert_eq!(went_on.statistics().widths, alone.statistics().widths);
+    assert_eq!(went_on.statistics().generated, alone.statistics().generated);
+    assert_eq!(went_on.findings()[0].as_ref().unwrap().depth, alone.findings()[0].as_ref().unwrap().depth);
 }
 
 /// Two counters below 40, and the model's token, which counts the states in memory.
@@ -218,7 +218,7 @@ impl<const WEIGHT: u32> Model for Grid<WEIGHT> {
 fn expanded_states_are_dropped() {
     let system = StaterightModel::new(Grid::<40> { token: Arc::default(), wraps: false, calls: None });
     let found = explore(&system, &Settings { paths: Paths::None, ..Settings::default() }, &Silent);
-    assert_eq!((found.statistics.distinct, Arc::strong_count(&system.model().token)), (1_600, 1));
+    assert_eq!((found.statistics().distinct, Arc::strong_count(&system.model().token)), (1_600, 1));
 }
 
 #[test]
@@ -226,8 +226,8 @@ fn dropped_states_are_rebuilt_for_cycles_and_paths() {
     for calls in [None, Some(AtomicU64::new(0))] {
         let system = StaterightModel::new(Grid::<40> { token: Arc::default(), wraps: true, calls });
         let found = explore(&system, &Settings { paths: Paths::All, ..Settings::default() }, &Silent);
-        assert_eq!(found.statistics.distinct, 1_600);
-        let path = found.findings[0].as_ref().unwrap().path.as_ref().unwrap();
+        assert_eq!(found.statistics().distinct, 1_600);
+        let path = found.findings()[0].as_ref().unwrap().path.as_ref().unwrap();
         assert_eq!((path.steps.len(), system.state(&path.states[8]).0), (8, [3, 5]));
     }
 }
@@ -236,5 +236,5 @@ fn dropped_states_are_rebuilt_for_cycles_and_paths() {
 fn siblings_with_equal_hashes_are_not_confused() {
     let system = StaterightModel::new(Grid::<1> { token: Arc::default(), wraps: true, calls: Some(AtomicU64::new(0)) });
     let limits = Limits { states: Some(10_000), ..Limits::default() };
-    assert_eq!(explore(&system, &Settings { limits, ..Settings::default() }, &Silent).statistics.distinct, 1_600);
+    assert_eq!(explore(&system, &Settings { limits, ..Settings::default() }, &Silent).statistics().distinct, 1_600);
 }

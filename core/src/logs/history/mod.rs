@@ -1,15 +1,15 @@
 //! Decides whether a recorded history of calls is linearizable. `docs/logs.md` describes the formats.
 //!
 //! ```
-//! use quorate::logs::Verdict;
-//! use quorate::logs::history::{History, Object, check};
-//! use quorate::trace::Bounds;
+//! use quorate_core::logs::Verdict;
+//! use quorate_core::logs::history::{History, Object, check};
+//! use quorate_core::trace::Bounds;
 //!
 //! let text = "0 :invoke :write 1\n0 :ok :write 1\n1 :invoke :read nil\n1 :ok :read nil";
 //! let history = History::read(Object::Register, &mut text.as_bytes())?;
 //! let outcome = check(&history, 1_000, &Bounds::NONE);
 //! assert_eq!((outcome.verdict, outcome.unexplained.map(|one| one.call.returned)), (Verdict::Rejected, Some(Some(4))));
-//! # Ok::<(), quorate::logs::LogError>(())
+//! # Ok::<(), quorate_core::logs::LogError>(())
 //! ```
 //!
 //! | file | contains |

@@ -2,9 +2,9 @@
 
 use std::borrow::Cow;
 
-use quorate::model::{Property, Protocol, Roster};
-use quorate::system::Evidence;
 use quorate::{Actor, Id, Out};
+use quorate_core::model::{Property, Protocol, Roster};
+use quorate_core::system::Evidence;
 use serde::Serialize;
 
 /// Nodes that vote for a number, may change their vote, and send it to the next node.

@@ -3,9 +3,9 @@
 use std::borrow::Cow;
 use std::collections::BTreeSet;
 
-use quorate::model::{Property, Protocol, Roster};
-use quorate::system::Evidence;
 use quorate::{Actor, Id, Out};
+use quorate_core::model::{Property, Protocol, Roster};
+use quorate_core::system::Evidence;
 
 /// Nodes that broadcast what they know whenever it changes.
 pub struct Gossip {

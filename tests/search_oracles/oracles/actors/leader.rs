@@ -2,9 +2,9 @@
 
 use std::borrow::Cow;
 
-use quorate::model::{Property, Protocol, Roster};
-use quorate::system::Evidence;
 use quorate::{Actor, Id, Out};
+use quorate_core::model::{Property, Protocol, Roster};
+use quorate_core::system::Evidence;
 use serde::Serialize;
 use stateright::actor::model_timeout;
 

@@ -1,11 +1,11 @@
 //! Random protocols with every kind of property, and with assumptions.
 
-use quorate::model::{
+use quorate::{Actor, Envelope, Id};
+use quorate_core::model::{
     Assumption, Condition, Countdown, Facts, Node, Property, PropertyBuilder, Protocol, Reductions, Retransmission,
     Roster, Step, StoragePart, Symmetry,
 };
-use quorate::system::{Evidence, Fairness, Level};
-use quorate::{Actor, Envelope, Id};
+use quorate_core::system::{Evidence, Fairness, Level};
 
 use super::table::{Drawn, Member, Tally};
 

@@ -6,13 +6,13 @@ use std::time::Duration;
 
 use proptest::collection::vec;
 use proptest::prelude::*;
-use quorate::model::{
+use quorate_core::model::{
     Cause, Countdown, Deviations, Disk, Facts, History, NoDeviation, Node, Property, Protocol, ProtocolInfo,
     Reductions, Rename, Renaming, Roster, SaveCompletion, SaveOutcome, Step, StoragePart, Symmetry,
 };
-use quorate::system::Evidence;
-use quorate::{Actor, Envelope, Id, Out};
+use quorate_core::system::Evidence;
 use serde::Serialize;
+use stateright::actor::{Actor, Envelope, Id, Out};
 
 const STATE_COUNT: u8 = 3;
 const MSG_COUNT: u8 = 2;
@@ -108,7 +108,7 @@ pub enum Choice {
     Saved(SaveCompletion<u8>),
 }
 
-quorate::rename! {
+quorate_core::rename! {
     enum Choice { Option(option), Saved(save) }
 }
 
@@ -436,7 +436,7 @@ impl History for Tally {
 
 const ROLES: [&str; 2] = ["a", "b"];
 
-quorate::params! {
+quorate_core::params! {
     /// Nothing to set.
     pub struct NoParams {}
 }

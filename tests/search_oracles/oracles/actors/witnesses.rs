@@ -2,9 +2,9 @@
 
 use std::borrow::Cow;
 
-use quorate::model::{Cause, Facts, History, Property, Protocol, Roster, Step};
-use quorate::system::Evidence;
 use quorate::{Actor, Id, Out};
+use quorate_core::model::{Cause, Facts, History, Property, Protocol, Roster, Step};
+use quorate_core::system::Evidence;
 use serde::Serialize;
 use stateright::actor::model_timeout;
 

@@ -1,7 +1,7 @@
 //! Connections: what closes them, and what is lost then.
 
-use quorate::model::{NetworkKind, Protocol};
 use quorate::{Envelope, Id};
+use quorate_core::model::{NetworkKind, Protocol};
 
 use super::{MsgOf, Reference, WorldOf};
 

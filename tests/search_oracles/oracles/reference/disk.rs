@@ -1,7 +1,7 @@
 //! Saves that fail, and parts of the storage that are synced separately.
 
-use quorate::model::Protocol;
 use quorate::{Actor, Id};
+use quorate_core::model::Protocol;
 
 use super::state::NodeOf;
 use super::{Reference, WorldOf, is_left, once_each, spend};

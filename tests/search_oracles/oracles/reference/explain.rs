@@ -1,8 +1,8 @@
 //! Global states and moves as plain data, for comparison with the cluster's.
 
-use quorate::model::{Budget, Clocks, Protocol};
-use quorate::system::{Action, InFlight, NodeSnapshot, Snapshot, Value};
 use quorate::{Envelope, Id};
+use quorate_core::model::{Budget, Clocks, Protocol};
+use quorate_core::system::{Action, InFlight, NodeSnapshot, Snapshot, Value};
 use serde::Serialize;
 use stateright::Model;
 

@@ -5,8 +5,8 @@
 
 use std::borrow::Cow;
 
-use quorate::model::{Cause, InFlightAtCrash, Protocol, WithinSteps};
 use quorate::{Actor, Envelope, Id, Out};
+use quorate_core::model::{Cause, InFlightAtCrash, Protocol, WithinSteps};
 use stateright::actor::Command;
 
 use super::disk::SYNC_PREFIX;

@@ -1,8 +1,8 @@
 //! Evaluates properties on a global state.
 
 use quorate::Id;
-use quorate::model::{Condition, NetworkKind, Node, Property, Protocol, StepCondition, World};
-use quorate::system::PropertyKind;
+use quorate_core::model::{Condition, NetworkKind, Node, Property, Protocol, StepCondition, World};
+use quorate_core::system::PropertyKind;
 use stateright::Model;
 
 use super::super::naive::{self, Bounds, Census, Probe};
@@ -32,13 +32,13 @@ impl<P: Protocol> Reference<P> {
                 let ids = || (0..nodes.len()).map(quorate::Id::from);
                 let links = ids().flat_map(|from| ids().map(move |to| (from, to)));
                 let topology =
-                    quorate::model::Topology::without(links.filter(|(from, to)| !world.connects(*from, *to)));
+                    quorate_core::model::Topology::without(links.filter(|(from, to)| !world.connects(*from, *to)));
                 let world = World {
                     nodes,
                     history: &world.history,
                     in_flight: in_flight.iter().map(|(envelope, _)| envelope).collect(),
                 };
-                topology.during(|| condition(&self.protocol, &world))
+                quorate_core::model::with_topology(topology, || condition(&self.protocol, &world))
             }
             Condition::Step(_) => panic!("the condition is not about states"),
         };

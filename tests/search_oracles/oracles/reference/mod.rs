@@ -1,7 +1,7 @@
 //! A reference implementation of the cluster, written directly from its semantics on plain Rust values.
 //!
 //! [`Reference`] is a stateright [`Model`], usually searched by [`naive`](super::naive). It shares only
-//! `quorate::model` with the cluster. It computes every step from scratch, and keeps only those that timeouts look
+//! `quorate_core::model` with the cluster. It computes every step from scratch, and keeps only those that timeouts look
 //! ahead at.
 //!
 //! | file | what |
@@ -31,11 +31,11 @@ mod world;
 use std::borrow::Cow;
 use std::sync::Mutex;
 
-use quorate::model::{
+use quorate::{Actor, Envelope, Id, Out};
+use quorate_core::model::{
     Budget, Cause, Environment, Facts, FaultOptions, History, InFlightAcrossSides, InFlightAtCrash, Losses,
     NetworkKind, NoOpDelivery, Protocol, Roster, Step,
 };
-use quorate::{Actor, Envelope, Id, Out};
 use stateright::Model;
 use stateright::actor::Command;
 

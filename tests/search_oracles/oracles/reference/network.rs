@@ -2,8 +2,8 @@
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
-use quorate::model::{Environment, NetworkKind};
 use quorate::{Envelope, Id};
+use quorate_core::model::{Environment, NetworkKind};
 
 /// The messages in flight.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]

@@ -4,8 +4,8 @@ use std::collections::BTreeSet;
 use std::ops::Range;
 use std::time::Duration;
 
-use quorate::model::{Budget, Choosing, Clocks, Countdown, Node, Protocol};
 use quorate::{Actor, Envelope, Id};
+use quorate_core::model::{Budget, Choosing, Clocks, Countdown, Node, Protocol};
 
 use super::network::Pace;
 use super::state::{Clock, Due, NodeOf};

@@ -3,8 +3,8 @@
 use std::borrow::Cow;
 
 use indexmap::{IndexMap, IndexSet};
-use quorate::model::{Budget, Cause, Protocol};
 use quorate::{Actor, Id, Out};
+use quorate_core::model::{Budget, Cause, Protocol};
 use stateright::Model;
 use stateright::actor::Command;
 

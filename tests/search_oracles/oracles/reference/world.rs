@@ -1,7 +1,7 @@
 //! Faults of nodes and the network: crashes, pauses, partitions.
 
-use quorate::model::{Budget, Cause, InFlightAcrossSides, InFlightAtCrash, Losses, Protocol};
 use quorate::{Envelope, Id};
+use quorate_core::model::{Budget, Cause, InFlightAcrossSides, InFlightAtCrash, Losses, Protocol};
 
 use super::network::Pace;
 use super::state::{Global, Node, NodeOf};

@@ -6,10 +6,10 @@
 use std::borrow::Cow;
 use std::time::Duration;
 
-use quorate::model::{
+use quorate_core::model::{
     Budget, Deviations, Environment, NetworkKind, NoDeviation, Node, Property, Protocol, ProtocolInfo, Roster,
 };
-use quorate::{Actor, Id, Out};
+use stateright::actor::{Actor, Id, Out};
 
 use super::dice::Dice;
 use super::history::{Beginning, found};

@@ -6,13 +6,13 @@
 use std::borrow::Cow;
 use std::time::Duration;
 
-use quorate::model::{
+use quorate_core::model::{
     Assumption, Awaited, Budget, Cause, Choosing, Condition, Delay, Deviations, Environment, Facts, InFlightAtCrash,
     NetworkKind, NoDeviation, NoOpDelivery, Node, Property, PropertyBuilder, Protocol, ProtocolInfo, Reductions,
     Rename, Renaming, Roster, Step, Symmetry, Time, Timing, WithinSteps,
 };
-use quorate::{Actor, Id, Out};
 use serde::Serialize;
+use stateright::actor::{Actor, Id, Out};
 
 use super::dice::Dice;
 use super::history::{Beginning, Fact, found};

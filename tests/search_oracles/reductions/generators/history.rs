@@ -1,9 +1,9 @@
 //! The history of random protocols.
 
-use quorate::Id;
-use quorate::model::{History, Rename, Renaming};
-use quorate::system::Evidence;
+use quorate_core::model::{History, Rename, Renaming};
+use quorate_core::system::Evidence;
 use serde::Serialize;
+use stateright::actor::Id;
 
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize)]
 pub enum Fact {
@@ -13,7 +13,7 @@ pub enum Fact {
     Noise,
 }
 
-quorate::rename! {
+quorate_core::rename! {
     enum Fact { Value(value), Node(id), Noise }
 }
 

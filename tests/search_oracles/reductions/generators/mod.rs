@@ -21,8 +21,8 @@ mod trios;
 mod twists;
 mod written;
 
-use quorate::cluster::{Entry, Instance, entry};
-use quorate::model::{Environment, ParamValue};
+use quorate_core::cluster::{Entry, Instance, entry};
+use quorate_core::model::{Environment, ParamValue};
 
 use self::choosers::Choosers;
 use self::clients::Clients;

@@ -6,8 +6,10 @@
 use std::borrow::Cow;
 use std::time::Duration;
 
-use quorate::model::{Deviations, NoDeviation, Node, Property, Protocol, ProtocolInfo, Reductions, Roster, Symmetry};
-use quorate::{Actor, Id, Out};
+use quorate_core::model::{
+    Deviations, NoDeviation, Node, Property, Protocol, ProtocolInfo, Reductions, Roster, Symmetry,
+};
+use stateright::actor::{Actor, Id, Out};
 
 use super::dice::Dice;
 use super::history::{Beginning, found};

@@ -7,9 +7,9 @@
 use std::sync::{Arc, LazyLock};
 use std::time::Duration;
 
-use quorate::cluster::{DynamicEntry, Instance};
-use quorate::dynamic::{Description, DynamicProtocol, Effect, Event, Handlers, Outcome, Term};
-use quorate::model::{Budget, Delay, Environment, InFlightAtCrash, NetworkKind, ParamValue, Time, Timing};
+use quorate_core::cluster::{DynamicEntry, Instance};
+use quorate_core::dynamic::{Description, DynamicProtocol, Effect, Event, Handlers, Outcome, Term};
+use quorate_core::model::{Budget, Delay, Environment, InFlightAtCrash, NetworkKind, ParamValue, Time, Timing};
 use serde_json::json;
 
 use super::Subject;

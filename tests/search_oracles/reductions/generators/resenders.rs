@@ -5,12 +5,12 @@
 use std::borrow::Cow;
 use std::time::Duration;
 
-use quorate::model::{
+use quorate_core::model::{
     Assumption, Budget, Condition, Deviations, Environment, Facts, InFlightAcrossSides, InFlightAtCrash, NetworkKind,
     NoDeviation, NoOpDelivery, Node, Property, Protocol, ProtocolInfo, Roster, Step, WithinSteps,
 };
-use quorate::system::{FairClass, Fairness, Level};
-use quorate::{Actor, Id, Out};
+use quorate_core::system::{FairClass, Fairness, Level};
+use stateright::actor::{Actor, Id, Out};
 
 use super::dice::Dice;
 use super::history::{Beginning, Fact, found};

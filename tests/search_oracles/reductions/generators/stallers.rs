@@ -5,13 +5,13 @@
 use std::borrow::Cow;
 use std::time::Duration;
 
-use quorate::model::{
+use quorate_core::model::{
     Budget, Condition, Deviations, Environment, Facts, NetworkKind, NoDeviation, Node, Property, Protocol,
     ProtocolInfo, Reductions, Retransmission, Roster, Step, Symmetry,
 };
-use quorate::system::{FairClass, Fairness, Level};
-use quorate::{Actor, Envelope, Id, Out};
+use quorate_core::system::{FairClass, Fairness, Level};
 use serde::Serialize;
+use stateright::actor::{Actor, Envelope, Id, Out};
 
 use super::dice::Dice;
 use super::history::{Beginning, Fact, found};
@@ -65,7 +65,7 @@ pub struct Timer {
     owner: Id,
 }
 
-quorate::rename! {
+quorate_core::rename! {
     struct Timer { owner }
 }
 

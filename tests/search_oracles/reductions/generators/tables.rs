@@ -7,11 +7,11 @@ use std::cell::RefCell;
 use proptest::prelude::*;
 use proptest::strategy::ValueTree;
 use proptest::test_runner::{Config, RngSeed, TestRunner};
-use quorate::model::{
+use quorate_core::model::{
     Assumption, Condition, Deviations, Environment, Facts, NetworkKind, NoDeviation, Node, Property, Protocol,
     ProtocolInfo, Reductions, Roster, Step, StoragePart, Symmetry, Time,
 };
-use quorate::{Actor, Id};
+use stateright::actor::{Actor, Id};
 
 use super::environments::{any_environment, calm};
 use super::history::{Beginning, Fact, found};

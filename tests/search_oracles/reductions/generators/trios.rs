@@ -6,12 +6,12 @@
 use std::borrow::Cow;
 use std::time::Duration;
 
-use quorate::model::{
+use quorate_core::model::{
     Assumption, Budget, Deviations, Environment, Facts, NetworkKind, NoDeviation, Node, Property, Protocol,
     ProtocolInfo, Reductions, Roster, Step, Symmetry,
 };
-use quorate::{Actor, Id, Out};
 use serde::Serialize;
+use stateright::actor::{Actor, Id, Out};
 
 use super::dice::Dice;
 use super::history::{Beginning, Fact, found};
@@ -43,7 +43,7 @@ pub struct Note {
     about: Option<Id>,
 }
 
-quorate::rename! {
+quorate_core::rename! {
     struct Note { kind, about }
 }
 
@@ -53,7 +53,7 @@ pub struct State {
     peer: Option<Id>,
 }
 
-quorate::rename! {
+quorate_core::rename! {
     struct State { phase, peer }
 }
 

@@ -12,8 +12,8 @@
 //! `Handler`. In phase 1, a timeout then takes member 1 to phase 2, and member 2 to phase 3. A search that swaps the two
 //! unchecked never sees phase 3. It proves the property that forbids that state, and the full search contradicts it.
 
-use quorate::Id;
-use quorate::model::{Assumption, Budget, Condition, Environment, Facts, NoOpDelivery, Node, Property, Protocol};
+use quorate_core::model::{Assumption, Budget, Condition, Environment, Facts, NoOpDelivery, Node, Property, Protocol};
+use stateright::actor::Id;
 
 use super::dice::Dice;
 use super::history::{Beginning, Fact, found};
@@ -60,7 +60,7 @@ enum Reader {
 const ASSUMPTION_HASH: u8 = 1;
 const PROBE_HASH: u8 = 2;
 
-quorate::params! {
+quorate_core::params! {
     /// Which protocol of a generator.
     pub struct Draw {
         /// The seed, or the index of a written protocol.

@@ -2,8 +2,8 @@
 
 use std::time::Duration;
 
-use quorate::model::{Budget, Environment, NetworkKind};
-use quorate::{Actor, Id, Out};
+use quorate_core::model::{Budget, Environment, NetworkKind};
+use stateright::actor::{Actor, Id, Out};
 
 pub struct Written {
     pub name: &'static str,
