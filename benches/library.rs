@@ -9,12 +9,10 @@ use std::process::{Command, Stdio};
 use std::sync::Mutex;
 use std::time::{Duration, Instant};
 
-use quorate::engine::{Phase, Progress, Statistics};
+use quorate::__private::testing::{CheckPlan, CheckRequest, Expected, Job, Runner, Selection, Workspace};
 use quorate::model::ParamValue;
-use quorate::project::{Selected, Selection, Workspace};
-use quorate::run::{Job, Runner};
-use quorate::spec::{Check, Expected};
-use quorate::system::{PropertyCard, ShowsIn};
+use quorate_core::engine::{Phase, Progress, Statistics};
+use quorate_core::system::{PropertyCard, ShowsIn};
 use quorate_models::CATALOGUE;
 use serde_json::Value as Json;
 
@@ -122,7 +120,7 @@ impl Run {
 
 /// The names of a protocol's safety properties.
 fn safety(protocol: &str) -> String {
-    let cards = quorate::cluster::find_entry(CATALOGUE, protocol).expect("it is in the library").properties();
+    let cards = quorate_core::cluster::find_entry(CATALOGUE, protocol).expect("it is in the library").properties();
     let is_safety = |card: &&PropertyCard| {
         !card.kind.is_witness() && matches!(card.kind.shows_in(), ShowsIn::State | ShowsIn::Step)
     };
@@ -139,15 +137,15 @@ fn proofs(cases: &[(&str, &str)], unit: Duration, limit: Duration) {
     }
 }
 
-fn library() -> Selected<'static> {
+fn library() -> CheckPlan<'static> {
     let root = concat!(env!("CARGO_MANIFEST_DIR"), "/..");
-    Selection::default().load(Workspace::new(CATALOGUE, root.as_ref()), &mut |_| {}).expect("the specs are valid")
+    Selection::default().plan(Workspace::new(CATALOGUE, root.as_ref()), &mut |_| {}).expect("the specs are valid")
 }
 
 /// Tries each deviation whose checks all have a prepared start from the initial state, for 6 U.
 fn deviations(unit: Duration) {
     let selected = library();
-    let is_prepared = |check: &Check| {
+    let is_prepared = |check: &CheckRequest| {
         check.instance.params.get("start").is_some_and(|start| *start != ParamValue::Choice("empty".into()))
     };
     let (mut tried, mut found) = (0, 0);
@@ -155,25 +153,28 @@ fn deviations(unit: Duration) {
         CATALOGUE.iter().flat_map(|entry| entry.deviations().iter().map(move |card| (entry, card)))
     {
         let Some(property) = deviation.breaks else { continue };
-        let shows = |check: &&Check| {
+        let shows = |check: &&CheckRequest| {
             (check.instance.protocol.as_str(), &check.instance.deviations[..])
                 == (entry.card().name, &[deviation.name.to_owned()][..])
                 && matches!(check.expect.get(property), Some(Expected::Violated { .. }))
         };
-        let checks: Vec<&Check> = selected.checks.iter().filter(shows).collect();
+        let checks: Vec<&CheckRequest> = selected.checks.iter().filter(shows).collect();
         let Some(&check) = checks.first().filter(|_| checks.iter().all(|check| is_prepared(check))) else { continue };
-        let mut check = Check { lock: None, shapes: Default::default(), ..check.clone() };
+        let mut check = check.clone();
+        check.loosen();
         // These confine a prepared start to the steps that matter there.
-        check
-            .instance
-            .params
-            .retain(|name, _| !["start", "candidates", "write_terms", "read_term"].contains(&name.as_str()));
+        check.instance = check.instance.edit(*entry, |request| {
+            request
+                .params
+                .retain(|name, _| !["start", "candidates", "write_terms", "read_term"].contains(&name.as_str()))
+        });
         check.expect.values_mut().for_each(|expected| *expected = Expected::Anything);
         check.expect.insert(property.to_owned(), Expected::Violated { at_most_steps: None });
         (check.limits.time, check.limits.depth, check.limits.states) = (Some(unit * 6), None, None);
         let started = Instant::now();
-        let checked =
-            Runner::of(&selected).threads(Some(1_usize)).run_one(&Job::new(check, *entry), &quorate::engine::Silent);
+        let checked = Runner::for_profile(&selected.profile, None, false)
+            .threads(Some(1_usize))
+            .check_one(&Job::of(check, *entry), &quorate_core::engine::Silent);
         let verdict = checked.outcome().map_or("refused", |outcome| {
             outcome
                 .properties
@@ -206,10 +207,11 @@ impl Progress for Clock {
 
 fn phases(unit: Duration) {
     let (selected, clock) = (library(), Clock(Mutex::new((Phase::Search, Instant::now(), BTreeMap::new()))));
-    let (runner, mut slowest) = (Runner::of(&selected).threads(Some(1_usize)), Vec::new());
-    for (job, check) in Job::all(&selected).iter().zip(&selected.checks) {
+    let (runner, mut slowest) =
+        (Runner::for_profile(&selected.profile, None, false).threads(Some(1_usize)), Vec::new());
+    for (job, check) in Job::of_plan(&selected).iter().zip(&selected.checks) {
         let started = Instant::now();
-        runner.run_one(job, &clock);
+        runner.check_one(job, &clock);
         clock.phase(Phase::Search);
         slowest.push((started.elapsed(), format!("{}: {}", check.instance.protocol, check.name)));
     }

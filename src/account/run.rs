@@ -29,6 +29,7 @@ pub(crate) struct RunResult<'a> {
 
 impl<'a> RunResult<'a> {
     /// A run of which only the checks are known. Its exit combines theirs, and without a catalogue it replays no trace.
+    #[cfg(any(test, not(feature = "commands")))]
     pub(crate) fn of_checks(checks: &'a [CheckResult]) -> Self {
         let exit = checks.iter().map(CheckResult::exit).fold(Exit::Expected, Exit::and);
         Self {

@@ -49,15 +49,15 @@ pub(crate) enum Purpose {
 }
 
 /// The checks that a [`Selection`] has found, with their limits applied.
-pub(crate) struct CheckPlan<'a> {
+pub struct CheckPlan<'a> {
     /// The checks, in order.
-    pub(crate) checks: Vec<CheckRequest>,
+    pub checks: Vec<CheckRequest>,
     /// For writing locks: the selected checks as their specs have them, without the settings of the run.
     pub(crate) as_written: Vec<CheckRequest>,
     /// How many checks are left out only because no size was chosen.
     pub(crate) larger_count: usize,
     /// The settings that apply.
-    pub(crate) profile: Profile,
+    pub profile: Profile,
     /// The files that were read.
     pub(crate) inputs: Vec<PathBuf>,
     /// Set if the target is a protocol and not a spec.
@@ -206,11 +206,7 @@ impl Selection {
     }
 
     /// Finds and reads the checks. `note` receives remarks for the user.
-    pub(crate) fn plan<'a>(
-        &self,
-        workspace: Workspace<'a>,
-        note: &mut dyn FnMut(&str),
-    ) -> Result<CheckPlan<'a>, Error> {
+    pub fn plan<'a>(&self, workspace: Workspace<'a>, note: &mut dyn FnMut(&str)) -> Result<CheckPlan<'a>, Error> {
         let of_command = self.of_command()?;
         profile::note_unknown(&self.variables, note);
         let protocol = self.protocol(workspace)?;

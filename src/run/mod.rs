@@ -34,7 +34,7 @@ mod search;
 mod tools;
 mod trial;
 
-pub(crate) use check::{Check, abandoned};
+pub(crate) use check::Check;
 #[cfg(feature = "explorer")]
 pub(crate) use explain::faults;
 #[cfg(feature = "commands")]
@@ -45,19 +45,16 @@ pub(crate) use explain::{
     ADVISED_STATES, apply_hints, causes, commands_for_untested, name_revealing_instances, no_deviation_breaks,
     note_on_size, note_on_time, restrictions_of,
 };
-pub use result::Failure;
 pub(crate) use result::record::Record;
-pub(crate) use result::{
-    CheckConclusion, CheckOutcome, CheckResult, Denial, Rank, Unsupported, by_importance, failures_of, is_proved,
-    lockable_counts, remedy,
-};
+pub(crate) use result::{CheckConclusion, CheckOutcome, Denial, Rank, Unsupported, by_importance, is_proved, remedy};
+pub use result::{CheckResult, Failure};
 #[cfg(feature = "commands")]
 pub(crate) use runner::History;
 pub use runner::{Board, Job, Runner, share};
 pub(crate) use runner::{Claims, EventListener, Hurry, Live, RunEvent, checkpoints, locks};
 pub use search::RunOptions;
-pub(crate) use search::walks::{NotWalked, PCT_DEPTH, WalkResult, take_walks, walk_check};
-pub use search::walks::{ReportOptions, WalkFinding, Walked};
+pub(crate) use search::walks::{NotWalked, PCT_DEPTH, WalkResult, take_walks};
+pub use search::walks::{ReportOptions, WalkFinding, Walked, walk_check};
 #[cfg(feature = "cli")]
 pub(crate) use search::worker;
 pub(crate) use search::{Hardware, Search};

@@ -200,7 +200,7 @@ impl CheckRequest {
 
     /// The expected verdict of a property that a reduction does not preserve. Any verdict passes unless the check names
     /// one.
-    pub(crate) fn expected_of_unpreserved(&self, property: &PropertyCard) -> Expected {
+    pub fn expected_of_unpreserved(&self, property: &PropertyCard) -> Expected {
         self.expect.get(&property.name).copied().unwrap_or(Expected::Anything)
     }
 

@@ -69,7 +69,7 @@ fn assert_has_position(wrong: &Mistakes) -> Result<(), TestCaseError> {
 
 #[test]
 fn fixtures_are_valid() {
-    let read = read(Source::file("a.toml", MANIFEST), CATALOGUE).unwrap_or_else(|wrong| panic!("{wrong}"));
+    let read = parse(Source::file("a.toml", MANIFEST), CATALOGUE).unwrap_or_else(|wrong| panic!("{wrong}"));
     assert_eq!(read.checks.len(), 7);
     read_project(Source::file("a.toml", PROJECT)).unwrap();
 }
@@ -79,7 +79,7 @@ proptest! {
 
     #[test]
     fn invalid_spec_is_rejected_with_a_position(text in damaged(MANIFEST.to_owned())) {
-        if let Err(wrong) = read(Source::file("a.toml", text.clone()), CATALOGUE) {
+        if let Err(wrong) = parse(Source::file("a.toml", text.clone()), CATALOGUE) {
             assert_has_position(&wrong)?;
         }
         // Writing no locks either returns an error or leaves the text unchanged.

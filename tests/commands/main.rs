@@ -23,7 +23,6 @@ mod diary;
 mod dice;
 mod errand;
 mod explorer;
-mod former_names;
 mod growth;
 mod imports;
 mod manifests;

@@ -2,26 +2,26 @@
 
 use std::time::Duration;
 
-use quorate::engine::StopWhen;
+use quorate::__private::testing;
+use quorate::__private::testing::{CheckRequest, Expected, Lock, ParsedSpec, Size, Source, parse};
 use quorate::model::{Budget, Choosing, Clocks, Delay, InFlightAtCrash, NetworkKind, NoOpDelivery, ParamValue, Timing};
-use quorate::spec::{Check, Expected, Lock, Manifest, Size, Source, read};
-use quorate::{report, spec};
+use quorate_core::engine::StopWhen;
 
 use crate::turnstile::CATALOGUE;
 
-fn manifest(text: &str) -> Manifest {
-    read(Source::file("specs/turnstile.toml", text), CATALOGUE).unwrap_or_else(|mistakes| panic!("{mistakes}"))
+fn manifest(text: &str) -> ParsedSpec {
+    parse(Source::file("specs/turnstile.toml", text), CATALOGUE).unwrap_or_else(|mistakes| panic!("{mistakes}"))
 }
 
-fn check(body: &str) -> Check {
+fn check(body: &str) -> CheckRequest {
     let text = format!("protocol = \"turnstile\"\n[[check]]\nname = \"c\"\n{body}");
     manifest(&text).checks.remove(0)
 }
 
 /// The error message for an invalid spec.
 fn message(text: &str) -> String {
-    let mistakes = read(Source::file("specs/turnstile.toml", text), CATALOGUE).unwrap_err();
-    anstream::adapter::strip_str(&report::mistakes(&mistakes)).to_string()
+    let mistakes = parse(Source::file("specs/turnstile.toml", text), CATALOGUE).unwrap_err();
+    anstream::adapter::strip_str(&testing::mistakes(&mistakes)).to_string()
 }
 
 /// The error message for an invalid check.
@@ -35,7 +35,7 @@ fn unset_keys_have_defaults() {
     assert_eq!((check.size, check.place.clone()), (Size::Small, Some(("specs/turnstile.toml".to_owned(), 2))));
     assert!(check.instance.params.is_empty() && check.instance.deviations.is_empty());
     assert_eq!(check.instance.environment, quorate::model::Environment::default());
-    assert_eq!((check.limits, check.lock), (quorate::engine::Limits::default(), None));
+    assert_eq!((check.limits, check.lock), (quorate_core::engine::Limits::default(), None));
     assert_eq!(check.expect["one-at-a-time"], Expected::Holds);
     assert_eq!(check.expect["enters"], Expected::Reachable);
     assert_eq!(check.expect["handlers-behave"], Expected::Holds);
@@ -112,9 +112,9 @@ fn a_search_stops_where_all_is_found_unless_something_needs_every_state() {
     let stop_when = |expect: &str| {
         let check = check(&format!("expect = {{ {expect} }}"));
         let mut cards = CATALOGUE[0].properties();
-        cards.push(quorate::cluster::handlers_behave());
+        cards.push(quorate_core::cluster::handlers_behave());
         let expected: Vec<Expected> = cards.iter().map(|card| check.expected(card)).collect();
-        match Check::stop_when(&cards, &expected) {
+        match CheckRequest::stop_when(&cards, &expected) {
             StopWhen::AllFound(set) => set.iter().map(|ix| cards[ix].name.clone()).collect::<Vec<_>>().join(" "),
             StopWhen::Never => "never".to_owned(),
             StopWhen::Violated => "violated".to_owned(),
@@ -262,7 +262,7 @@ fn a_long_line_is_shown_around_its_mistake() {
 #[test]
 fn a_message_is_also_one_line() {
     let text = "protocol = \"turnstil\"\n";
-    let mistakes = read(Source::file("a.toml", text), CATALOGUE).unwrap_err();
+    let mistakes = parse(Source::file("a.toml", text), CATALOGUE).unwrap_err();
     assert_eq!(
         mistakes.to_string(),
         "a.toml:1:1: the spec has no checks; expected `[[check]]`\n\
@@ -273,10 +273,10 @@ fn a_message_is_also_one_line() {
 #[test]
 fn file_name_does_not_affect_a_spec() {
     let text = "protocol = \"turnstile\"\n[[check]]\nname = \"c\"\n";
-    assert_eq!(spec::read(Source::file("x", text), CATALOGUE).unwrap().protocol.as_deref(), Some("turnstile"));
+    assert_eq!(testing::parse(Source::file("x", text), CATALOGUE).unwrap().protocol.as_deref(), Some("turnstile"));
 }
 
-fn sweep(body: &str) -> Vec<Check> {
+fn sweep(body: &str) -> Vec<CheckRequest> {
     manifest(&format!("protocol = \"turnstile\"\n[[check]]\nname = \"s\"\n{body}")).checks
 }
 
@@ -297,7 +297,7 @@ where = "params.clients == 1"
 expect = { all-enter = "reachable" }
 "#,
     );
-    let described = |check: &Check| {
+    let described = |check: &CheckRequest| {
         let expect = |name: &str| check.expect[name].word();
         format!("{} | {} | {}", check.name, expect("one-at-a-time"), expect("all-enter"))
     };

@@ -1,6 +1,6 @@
-//! Programs and files of all releases still work.
+//! The files of all releases still open.
 //!
-//! `tests/released` has a protocol, a program, a spec, a trace and a checkpoint from the first release, and the
+//! `tests/released` has a protocol, a spec, a trace and a checkpoint from the first release, and the
 //! report of a share from version 0.1.0. A folder for each release has a file of every kind that its build of that
 //! protocol wrote or read. Its README says how they were made.
 
@@ -9,16 +9,12 @@ use std::fs;
 use std::path::Path;
 
 use quorate::cli::Session;
-use quorate::engine::Verdict;
 use quorate::exit::Exit;
-use quorate::model::{Deviations, Protocol};
 use quorate_test_support::released;
 use serde_json::Value as Json;
 use tempfile::TempDir;
 
-#[path = "../released/api.rs"]
-mod api;
-#[allow(dead_code, deprecated, reason = "the example as it was released, with what its own tests use")]
+#[allow(dead_code, reason = "the example as it was released, with what its own tests use")]
 #[path = "../released/counter.rs"]
 mod counter;
 
@@ -33,13 +29,6 @@ fn run(folder: &Path, command: &[&str]) -> (Exit, String) {
     let (mut out, mut err) = (Vec::new(), Vec::new());
     let exit = session.run(command, &mut out, &mut err);
     (exit, String::from_utf8([out, err].concat()).unwrap())
-}
-
-#[test]
-fn a_program_compiles_and_finds_the_same() {
-    assert_eq!(api::lamp(), (4, [Verdict::Violated, Verdict::Holds]));
-    let counter = counter::Counter::new(counter::Params { clients: 2 }, Deviations::default()).unwrap();
-    assert_eq!(api::states(counter), 49);
 }
 
 #[test]
@@ -169,14 +158,4 @@ fn a_released_file_is_stored_once() {
         }
     }
     assert!(lines.is_empty(), "add these lines to tests/released/identical.txt, and delete each first file:\n{lines}");
-}
-
-/// A private field decides whether a type has these traits, so an edit can remove them unnoticed.
-#[test]
-fn types_with_locks_can_still_be_used_in_catch_unwind() {
-    fn survives_a_panic<T: std::panic::UnwindSafe + std::panic::RefUnwindSafe>() {}
-
-    survives_a_panic::<quorate::system::Interner<u32>>();
-    survives_a_panic::<quorate::system::PairInterner>();
-    survives_a_panic::<quorate::external::Model>();
 }

@@ -1,8 +1,8 @@
 //! The check that ARCHITECTURE.md follows has the states and the report that the page shows.
 
-use quorate::cluster::Instance;
 use quorate::model::{Budget, Environment, ParamValue};
-use quorate::system::Successors;
+use quorate_core::cluster::Instance;
+use quorate_core::system::Successors;
 
 use crate::counter::CATALOGUE;
 use crate::run;

@@ -3,7 +3,7 @@
 use std::borrow::Cow;
 
 use quorate::cluster::{Entry, entry};
-use quorate::model::{Card, Claim, Deviations, Node, Property, Protocol, Roster};
+use quorate::model::{Deviations, Node, Property, Protocol, ProtocolInfo, Roster};
 use quorate::serde::Serialize;
 use quorate::system::Evidence;
 use quorate::{Actor, Id, Out};
@@ -125,7 +125,7 @@ pub struct Counter {
 }
 
 impl Protocol for Counter {
-    const CARD: Card = Card {
+    const CARD: ProtocolInfo = ProtocolInfo {
         name: "counter",
         title: "A counter with compare-and-swap",
         source: "everyone's second distributed program",
@@ -152,7 +152,7 @@ impl Protocol for Counter {
 
     fn properties() -> Vec<Property<Self>> {
         vec![
-            Claim::always("no-lost-update", "the number is at least how many have been told that theirs was added")
+            Property::always("no-lost-update", "the number is at least how many have been told that theirs was added")
                 .by_nodes(standing, |_, all| {
                     let number = all.iter().find_map(|one| one.number)?;
                     let added: Vec<Id> =
@@ -160,12 +160,12 @@ impl Protocol for Counter {
                     let lost = added.len() > number as usize;
                     lost.then(|| Evidence::new(format!("{added:?} have each added one, and the number is {number}")))
                 }),
-            Claim::no_deadlock("all-add", "where nothing can happen any more, every client has added its one")
+            Property::no_deadlock("all-add", "where nothing can happen any more, every client has added its one")
                 .by_nodes(standing, |_, all| {
                     let waits = all.iter().position(|one| one.number.is_none() && !one.added)?;
                     Some(Evidence::new(format!("{:?} waits", Id::from(waits))))
                 }),
-            Claim::sometimes("somebody-retries", "a client finds that another was faster").by_nodes(
+            Property::sometimes("somebody-retries", "a client finds that another was faster").by_nodes(
                 standing,
                 |_, all| {
                     let retried = all.iter().position(|one| one.retried)?;

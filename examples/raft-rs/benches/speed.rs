@@ -11,18 +11,20 @@ mod symmetry;
 
 use std::time::Instant;
 
-use quorate::cluster::{Cluster, Instance, entry};
-use quorate::engine::{Exploration, Settings, Silent, explore};
+use quorate::cluster::entry;
 use quorate::machine::log::{Params, ReplicatedLog};
 use quorate::model::{Deviations, Protocol, Reductions};
-use quorate::system::{Explain, TransitionSystem};
+use quorate_core::cluster::{Cluster, Instance};
+use quorate_core::engine::{Decisions, SearchRun, Settings, Silent};
+use quorate_core::system::{Explain, TransitionSystem};
 use quorate_models::consensus::Raft;
+use quorate_test_support::search::explore;
 
 use crate::server::Server;
 
 const ROUND_COUNT: usize = 7;
 
-fn search(system: &dyn Explain) -> Exploration {
+fn search(system: &dyn Explain) -> Decisions {
     explore(system, &Settings { threads: 1, ..Settings::default() }, &Silent)
 }
 
@@ -36,7 +38,8 @@ fn print_spread(what: &str, mut values: Vec<f64>) {
     );
 }
 
-fn print_memory(what: &str, Exploration { statistics, effort, .. }: &Exploration) {
+fn print_memory(what: &str, found: &Decisions) {
+    let SearchRun { statistics, effort, .. } = found.first();
     let states = statistics.distinct;
     let [all, of_tables] = [statistics.peak_bytes, effort.table_bytes].map(|bytes| bytes / states);
     println!("{what}: {states} states, {all} bytes each, {of_tables} of them for inboxes and cached steps");
@@ -62,7 +65,7 @@ fn main() -> Result<(), String> {
         cluster.confirm(&|| true)?;
         let twins = start.elapsed();
         shares.push(100.0 * twins.div_duration_f64(total.saturating_sub(twins)));
-        rates.push(found.statistics.distinct as f64 / total.as_secs_f64());
+        rates.push(found.statistics().distinct as f64 / total.as_secs_f64());
         if round == 0 {
             print_memory("raft-rs", &found);
         }

@@ -2,10 +2,10 @@
 
 use std::collections::BTreeSet;
 
+use quorate::__private::testing::{CheckRequest, Expected, ParsedSpec, Size};
 use quorate::cluster::Entry;
 use quorate::model::{Deviations, NetworkKind, Params, Protocol};
-use quorate::spec::{Check, Expected, Manifest, Size};
-use quorate::system::{PropertyKind, PropertySet};
+use quorate_core::system::{PropertyKind, PropertySet};
 use quorate_models::CATALOGUE;
 use quorate_models::services::Checksum;
 use quorate_test_support::root;
@@ -17,7 +17,7 @@ pub fn is_flawed(entry: &dyn Entry) -> bool {
     entry.card().title.starts_with("Flawed ")
 }
 
-fn each_protocol(look: impl Fn(&dyn Entry, &Manifest)) {
+fn each_protocol(look: impl Fn(&dyn Entry, &ParsedSpec)) {
     for entry in CATALOGUE {
         look(*entry, &manifest(*entry));
     }
@@ -60,7 +60,7 @@ fn every_deviation_has_a_check_of_its_own_on_the_property_that_it_names() {
     each_protocol(|entry, manifest| {
         for deviation in entry.deviations() {
             let name = format!("{} {}", entry.card().name, deviation.name);
-            let own: Vec<&Check> =
+            let own: Vec<&CheckRequest> =
                 manifest.checks.iter().filter(|check| check.instance.deviations == [deviation.name]).collect();
             assert!(own.iter().any(|check| check.size == Size::Small), "{name} has no small check of its own");
             match deviation.breaks {
@@ -110,7 +110,7 @@ fn every_count_is_locked() {
         let unlocked: Vec<&str> = (manifest.checks.iter())
             .filter(|check| check.lock.is_none() && check.limits == Default::default())
             // The counts of a reduction depend on what it has guessed, and a lock would force the full search.
-            .filter(|check| matches!(check.method(), None | Some(quorate::engine::Method::Full)))
+            .filter(|check| matches!(check.method, None | Some(quorate_core::engine::Method::Full)))
             .map(|check| check.name.as_str())
             .collect();
         assert!(unlocked.is_empty(), "{}: {unlocked:?}", entry.card().name);

@@ -4,13 +4,14 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use quorate::__private::testing::Expected;
 use quorate::cli::Session;
-use quorate::cluster::{Entry, Instance};
-use quorate::engine::{Paths, Settings, Silent, StopWhen, decide};
+use quorate::cluster::Entry;
 use quorate::exit::Exit;
 use quorate::model::{Caution, Environment, Hints, Reductions};
-use quorate::spec::Expected;
-use quorate::system::PropertySet;
+use quorate_core::cluster::Instance;
+use quorate_core::engine::{Paths, Settings, Silent, StopWhen, decide};
+use quorate_core::system::PropertySet;
 use quorate_models::CATALOGUE;
 
 use crate::binary::{Empty, assert_check};

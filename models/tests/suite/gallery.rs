@@ -5,10 +5,11 @@
 use std::collections::BTreeSet;
 use std::fs;
 
-use quorate::cluster::find_entry;
+use quorate::__private::testing::protocol_page;
 use quorate::model::Protocol;
-use quorate::report::pages;
-use quorate::trace::{Code, Trace, confirm};
+use quorate::trace::confirm;
+use quorate_core::cluster::find_entry;
+use quorate_core::trace::{Code, Trace};
 use quorate_models::{CATALOGUE, commit, consensus, gallery, gossip, locks, replication};
 use quorate_test_support::{released, root};
 
@@ -100,7 +101,7 @@ fn the_binary_contains_the_specs_of_the_gallery() {
 #[test]
 fn the_page_of_a_protocol_names_its_spec_in_the_gallery() {
     let entry = find_entry(CATALOGUE, "raft-no-terms").unwrap();
-    let page = pages::protocol(entry, &manifest(entry).checks);
+    let page = protocol_page(entry, &manifest(entry).checks);
     assert!(page.contains("`quorate check specs/gallery/raft-no-terms.toml`"), "{page}");
 }
 

@@ -1,9 +1,10 @@
 //! A property of the library that holds could have failed, or its report says why not.
 
+use quorate::__private::testing::Expected;
 use quorate::cli::Session;
-use quorate::cluster::{Entry, HANDLERS_BEHAVE, Instance};
+use quorate::cluster::Entry;
 use quorate::model::Hints;
-use quorate::spec::Expected;
+use quorate_core::cluster::{HANDLERS_BEHAVE, Instance};
 use quorate_models::CATALOGUE;
 
 use crate::binary::{Empty, assert_check};
@@ -32,7 +33,7 @@ fn is_violated(folder: &Empty, entry: &dyn Entry, property: &str, options: &str)
 fn suspects(entry: &dyn Entry, property: &str) -> Vec<String> {
     let mut checks = manifest(entry).checks;
     checks.retain(|check| matches!(check.expect.get(property), Some(Expected::Violated { .. })));
-    let known = checks.into_iter().map(|check| check.instance.deviations);
+    let known = checks.into_iter().map(|check| check.instance.deviations.clone());
     let alone = entry.deviations().iter().map(|card| vec![card.name.to_owned()]);
 
     let mut suspects = Vec::new();

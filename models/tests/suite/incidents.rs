@@ -1,9 +1,10 @@
 //! Rules for every spec in `specs/incidents`.
 
-use quorate::cluster::find_entry;
-use quorate::engine::{Ended, Paths, Silent, Verdict};
+use quorate::__private::testing;
+use quorate::__private::testing::{Expected, ParsedSpec, RunOptions, Size, Source};
 use quorate::exit::Exit;
-use quorate::spec::{self, Expected, Manifest, RunOptions, Size, Source};
+use quorate_core::cluster::find_entry;
+use quorate_core::engine::{Ended, Paths, Silent, Verdict};
 use quorate_models::CATALOGUE;
 use quorate_test_support::root;
 
@@ -12,13 +13,12 @@ use crate::binary::Empty;
 /// Larger checks are left to `quorate check`, which compares them with the expectations that are tested here.
 const STATES_MAX: u64 = 30_000;
 
-fn incidents() -> Vec<Manifest> {
+fn incidents() -> Vec<ParsedSpec> {
     let files = root().join("specs/incidents").read_dir().unwrap().map(|file| file.unwrap().path());
     let read = files.map(|file| {
         let source = Source::file(file.display().to_string(), std::fs::read_to_string(&file).unwrap());
-        let (manifest, incident) =
-            spec::read_with_incident(source, CATALOGUE).unwrap_or_else(|error| panic!("{error}"));
-        let incident = incident.unwrap_or_else(|| panic!("{} has no `[incident]`", file.display()));
+        let manifest = testing::parse(source, CATALOGUE).unwrap_or_else(|error| panic!("{error}"));
+        let incident = manifest.incident.as_ref().unwrap_or_else(|| panic!("{} has no `[incident]`", file.display()));
         assert!(incident.differs.is_some(), "{} does not say where the model differs: add `differs`", file.display());
         manifest
     });
@@ -27,7 +27,7 @@ fn incidents() -> Vec<Manifest> {
 
 #[test]
 fn every_bug_is_violated_and_its_fix_holds_exhaustively_in_the_same_environment() {
-    for Manifest { file, checks, .. } in incidents() {
+    for ParsedSpec { file, checks, .. } in incidents() {
         let [bug, fix] = ["bug", "fix"].map(|name| checks.iter().find(|check| check.name == name).unwrap());
         assert_eq!(bug.instance.protocol, fix.instance.protocol, "{file}");
         assert_eq!((&bug.instance.environment, bug.fairness), (&fix.instance.environment, fix.fairness), "{file}");
@@ -48,11 +48,11 @@ fn every_bug_is_violated_and_its_fix_holds_exhaustively_in_the_same_environment(
         for (check, verdict) in [(bug, Verdict::Violated), (fix, Verdict::Holds)] {
             if check.lock.unwrap().states <= STATES_MAX {
                 let manner = RunOptions { threads: 1, paths: Paths::Violations, stop_when: None, audit: false };
-                let checked = spec::run(check.clone(), entry, manner, &Silent);
+                let checked = testing::run_check(&check, entry, manner, &Silent);
                 let outcome = checked.outcome().unwrap();
                 assert_eq!(checked.exit(), Exit::Expected, "{file}: {:?}", outcome.failures);
                 assert!(broken.iter().all(|ix| outcome.verdict(*ix) == verdict), "{file}: {}", check.name);
-                assert!(verdict == Verdict::Violated || outcome.exploration.ended == Ended::Complete, "{file}");
+                assert!(verdict == Verdict::Violated || outcome.decisions.first().ended == Ended::Complete, "{file}");
             }
         }
     }
@@ -70,9 +70,9 @@ fn incidents_are_built_in_even_inside_another_project() {
 }
 
 /// The `[incident]` table of a shipped incident.
-fn table(name: &str) -> spec::Incident {
+fn table(name: &str) -> testing::Incident {
     let text = std::fs::read_to_string(root().join(format!("specs/incidents/{name}.toml"))).unwrap();
-    spec::read_with_incident(Source::file(name.to_owned(), text), CATALOGUE).unwrap().1.unwrap()
+    testing::parse(Source::file(name.to_owned(), text), CATALOGUE).unwrap().incident.unwrap()
 }
 
 #[test]

@@ -4,11 +4,11 @@
 
 use std::collections::BTreeSet;
 
+use quorate::__private::testing::{CheckRequest, Expected};
 use quorate::cluster::Entry;
-use quorate::model::{Budget, Environment, FAULTS};
-use quorate::report::pages::{FaultGrid, faults};
-use quorate::spec::{Check, Expected};
-use quorate::system::{PropertyCard, ShowsIn};
+use quorate::model::{Budget, Environment};
+use quorate_core::model::FAULTS;
+use quorate_core::system::{PropertyCard, ShowsIn};
 use quorate_models::CATALOGUE;
 use quorate_test_support::{hold, root};
 
@@ -39,27 +39,27 @@ const OF_CONNECTION: &str = "advisory-lock";
 
 const PAGE: &str = "docs/locks.md";
 
-fn has_tag(check: &Check, wanted: &str) -> bool {
+fn has_tag(check: &CheckRequest, wanted: &str) -> bool {
     check.tags.iter().any(|tag| tag == wanted)
 }
 
-fn checks_of(column: &str) -> Vec<(&'static dyn Entry, Check)> {
+fn checks_of(column: &str) -> Vec<(&'static dyn Entry, CheckRequest)> {
     tagged(&[FAMILY, &format!("fault/{column}")])
 }
 
-fn tagged(tags: &[&str]) -> Vec<(&'static dyn Entry, Check)> {
+fn tagged(tags: &[&str]) -> Vec<(&'static dyn Entry, CheckRequest)> {
     let all = CATALOGUE.iter().flat_map(|entry| manifest(*entry).checks.into_iter().map(|check| (*entry, check)));
     all.filter(|(_, check)| tags.iter().all(|tag| has_tag(check, tag))).collect()
 }
 
 /// The value of a parameter, if the protocol has it.
-fn param(entry: &dyn Entry, check: &Check, name: &str) -> Option<String> {
+fn param(entry: &dyn Entry, check: &CheckRequest, name: &str) -> Option<String> {
     let default = entry.parameters().into_iter().find(|parameter| parameter.name == name)?.domain.default_value();
     Some(check.instance.params.get(name).unwrap_or(&default).to_string())
 }
 
 /// Everything that a check assumes about time.
-fn assumptions(entry: &dyn Entry, check: &Check) -> Vec<String> {
+fn assumptions(entry: &dyn Entry, check: &CheckRequest) -> Vec<String> {
     let environment = &check.instance.environment;
     let mut names = environment.protocol_assumptions();
     names.extend(environment.timing().map(|_| "timed".to_owned()));
@@ -112,7 +112,7 @@ fn all_checks_of_a_column_have_the_same_conditions() {
 }
 
 /// The text of a cell, from the word that [`faults`] has for it.
-fn cell(word: &str, scheme: &str, checks: &[(&dyn Entry, Check)]) -> String {
+fn cell(word: &str, scheme: &str, checks: &[(&dyn Entry, CheckRequest)]) -> String {
     let own = checks.iter().filter(|(_, check)| has_tag(check, &format!("scheme/{scheme}")));
     let mut names: Vec<String> = own.flat_map(|(entry, check)| assumptions(*entry, check)).collect();
     names.sort();
@@ -126,23 +126,45 @@ fn cell(word: &str, scheme: &str, checks: &[(&dyn Entry, Check)]) -> String {
     }
 }
 
+/// The value of a check's tag `scheme/NAME`.
+fn scheme_of(check: &CheckRequest) -> Option<&str> {
+    check.tags.iter().find_map(|tag| tag.strip_prefix("scheme/"))
+}
+
+/// The words of the table, from the best result to the worst.
+const RESULTS: [&str; 4] = ["safe", "blocks", "fenced", "**unsafe**"];
+
+/// What a check expects of a lock, as an index into [`RESULTS`].
+fn severity(entry: &dyn Entry, check: &CheckRequest) -> usize {
+    let is_progress = |card: &PropertyCard| matches!(card.kind.shows_in(), ShowsIn::Graph | ShowsIn::Deadlock);
+    let mut violated = entry.properties();
+    violated.retain(|card| matches!(check.expected(card), Expected::Violated { .. }));
+
+    if violated.iter().any(|card| card.name == EXCLUSION) {
+        // Fencing counts only if the check says that it holds.
+        if check.expect.get("no-stale-write") == Some(&Expected::Holds) { 2 } else { 3 }
+    } else {
+        usize::from(violated.iter().any(is_progress))
+    }
+}
+
+/// The worst result of a scheme among the checks of one column.
+fn worst(scheme: &str, checks: &[(&dyn Entry, CheckRequest)]) -> &'static str {
+    let of_scheme = checks.iter().filter(|(_, check)| scheme_of(check) == Some(scheme));
+    of_scheme.map(|(entry, check)| severity(*entry, check)).max().map_or("—", |ix| RESULTS[ix])
+}
+
 fn table_of_locks(page: &str) -> String {
-    let documented: Vec<(&dyn Entry, Vec<Check>)> =
-        CATALOGUE.iter().map(|entry| (*entry, manifest(*entry).checks)).collect();
-    let properties: Vec<PropertyCard> = CATALOGUE.iter().flat_map(|entry| entry.properties()).collect();
-    let is_aside =
-        |card: &&PropertyCard| matches!(card.kind.shows_in(), ShowsIn::State | ShowsIn::Step) && card.name != EXCLUSION;
-    let aside: Vec<&str> = properties.iter().filter(is_aside).map(|card| card.name.as_str()).collect();
-    let columns = COLUMNS.map(|(column, _)| column);
-    let grid = FaultGrid { family: FAMILY, columns: &columns, effect: "no-stale-write", aside: &aside };
-    let checks = columns.map(checks_of);
+    let checks = COLUMNS.map(|(column, _)| checks_of(column));
+    let schemes: std::collections::BTreeSet<&str> =
+        checks.iter().flatten().filter_map(|(_, check)| scheme_of(check)).collect();
+
     let mut table = format!("| lock | {} |\n|---|---|---|---|---|\n", COLUMNS.map(|(_, heading)| heading).join(" | "));
-    for line in faults(grid, &documented).lines().skip(2) {
-        let mut words = line.trim_matches('|').split(" | ").map(|cell| cell.trim().split([' ', ':']).next().unwrap());
-        let scheme = words.next().unwrap().trim_matches('`');
-        let cells: Vec<String> = words.zip(&checks).map(|(word, checks)| cell(word, scheme, checks)).collect();
+    for scheme in schemes {
+        let cells: Vec<String> = checks.iter().map(|checks| cell(worst(scheme, checks), scheme, checks)).collect();
         table += &format!("| `{scheme}` | {} |\n", cells.join(" | "));
     }
+
     for name in checks.iter().flatten().flat_map(|(entry, check)| assumptions(*entry, check)) {
         let is_explained = page.contains(&format!("\n| `{name}` |"));
         assert!(is_explained || !table.contains(&format!("`{name}`")), "{PAGE} does not explain `{name}`");
@@ -151,13 +173,13 @@ fn table_of_locks(page: &str) -> String {
 }
 
 /// Whether a check expects a violation of safety.
-fn shows_anomaly(entry: &dyn Entry, check: &Check) -> bool {
+fn shows_anomaly(entry: &dyn Entry, check: &CheckRequest) -> bool {
     let is_safety = |card: &PropertyCard| matches!(card.kind.shows_in(), ShowsIn::State | ShowsIn::Step);
     entry.properties().iter().any(|card| is_safety(card) && matches!(check.expected(card), Expected::Violated { .. }))
 }
 
 /// The entry of one scheme for one anomaly. A scheme with isolation levels has a check for each.
-fn anomaly_cell(checks: &[&(&dyn Entry, Check)]) -> String {
+fn anomaly_cell(checks: &[&(&dyn Entry, CheckRequest)]) -> String {
     let at = |level: &str| {
         let own = checks.iter().filter(|(entry, check)| param(*entry, check, "isolation").is_none_or(|it| it == level));
         own.map(|(entry, check)| shows_anomaly(*entry, check)).max()

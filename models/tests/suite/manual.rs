@@ -12,9 +12,10 @@ use std::path::{Path, PathBuf};
 use std::rc::Rc;
 
 use pulldown_cmark::{CodeBlockKind, Event, Options, Parser, Tag, TagEnd};
+use quorate::__private::testing;
+use quorate::__private::testing::Source;
 use quorate::cli::Session;
 use quorate::cluster::{Entry, entry};
-use quorate::spec::{self, Source};
 use quorate_models::CATALOGUE;
 use quorate_test_support::{blesses, root};
 
@@ -234,11 +235,11 @@ fn specs_in_the_manual_are_valid() {
                 continue;
             }
             let mistakes = if source.text.contains("[[check]]") {
-                spec::read(source, &catalogue).err()
+                testing::parse(source, &catalogue).err()
             } else if source.text.contains("[[rule]]") {
-                spec::read_mapping(source).err()
+                testing::read_mapping(source).err()
             } else {
-                spec::read_project(source).err()
+                testing::read_project(source).err()
             };
             assert!(mistakes.is_none(), "{mistakes:?}");
         }

@@ -1,12 +1,13 @@
 //! Removing a safeguard from a protocol, without changing its spec, fails the checks with the right message.
 
-use quorate::cluster::{AssumptionCard, Entry, Instance, Roles};
-use quorate::engine::{Paths, Silent, StopWhen};
+use quorate::__private::testing;
+use quorate::__private::testing::{CheckRequest, Expected, Failure, RunOptions, Size};
+use quorate::cluster::Entry;
 use quorate::exit::Exit;
 use quorate::model::{DeviationCard, NetworkKind, Parameter, ProtocolInfo, Reductions};
-use quorate::report;
-use quorate::spec::{self, Check, Expected, Failure, RunOptions, Size};
-use quorate::system::{Explain, ObservableCard, PropertyCard, PropertySet};
+use quorate_core::cluster::{AssumptionCard, Instance, Roles};
+use quorate_core::engine::{Paths, Silent, StopWhen};
+use quorate_core::system::{Explain, ObservableCard, PropertyCard, PropertySet};
 use quorate_models::CATALOGUE;
 
 use crate::library::manifest;
@@ -55,9 +56,9 @@ impl Entry for Mutant<'_> {
 }
 
 /// The smallest check of a deviation alone that expects it to break the property that it names.
-fn own_check(entry: &dyn Entry, deviation: &DeviationCard) -> Option<Check> {
+fn own_check(entry: &dyn Entry, deviation: &DeviationCard) -> Option<CheckRequest> {
     let property = deviation.breaks?;
-    let is_own = |check: &Check| {
+    let is_own = |check: &CheckRequest| {
         check.size == Size::Small
             && check.instance.deviations == [deviation.name]
             && matches!(check.expect.get(property), Some(Expected::Violated { .. }))
@@ -66,7 +67,7 @@ fn own_check(entry: &dyn Entry, deviation: &DeviationCard) -> Option<Check> {
 }
 
 /// The first guards of every protocol that has any.
-fn each_guard(look: impl Fn(&dyn Entry, &DeviationCard, Check)) {
+fn each_guard(look: impl Fn(&dyn Entry, &DeviationCard, CheckRequest)) {
     for entry in CATALOGUE {
         let guards = entry.deviations().iter().filter_map(|card| Some((card, own_check(*entry, card)?)));
         guards.take(4).for_each(|(card, check)| look(*entry, card, check));
@@ -78,7 +79,7 @@ fn without_one_guard_the_check_of_the_protocol_is_red() {
     each_guard(|entry, card, own| {
         let property = card.breaks.unwrap();
         let mut check = own;
-        check.instance.deviations.clear();
+        check.instance = check.instance.edit(entry, |request| request.deviations.clear());
         (check.lock, check.shapes) = (None, Default::default());
         check.expect = [(property.to_owned(), Expected::Holds)].into_iter().collect();
         let mutant = Mutant { original: entry, change: |all, one| all.push(one.to_owned()), deviation: card.name };
@@ -90,7 +91,7 @@ fn without_one_guard_the_check_of_the_protocol_is_red() {
             stop_when: Some(StopWhen::AllFound(named)),
             audit: false,
         };
-        let checked = spec::run(check, &mutant, manner, &Silent);
+        let checked = testing::run_check(&check, &mutant, manner, &Silent);
         let name = format!("{} without the guard of {}", entry.card().name, card.name);
         assert_eq!(checked.exit(), Exit::Differs, "{name}");
         let outcome = checked.outcome().unwrap();
@@ -98,7 +99,7 @@ fn without_one_guard_the_check_of_the_protocol_is_red() {
             let named = failure.property_ix().is_some_and(|ix| outcome.properties[ix].name == property);
             named && failure.word() == "violated" && failure.to_string().ends_with("where it should hold")
         };
-        let told = report::failures(&checked);
+        let told = testing::failures(&checked);
         assert!(outcome.failures.iter().any(caught), "{name}: {told}");
         let sentence = format!("{property} is violated ");
         assert!(told.contains("where it should hold") && told.contains(&sentence), "{name}: {told}");
@@ -117,9 +118,9 @@ fn with_the_guard_back_the_check_of_the_deviation_is_red() {
         let change: fn(&mut Vec<String>, &str) = |all, one| all.retain(|other| other != one);
         let mutant = Mutant { original: *entry, change, deviation: card.name };
         let manner = RunOptions { threads: 1, paths: Paths::Violations, stop_when: None, audit: false };
-        let checked = spec::run(check, &mutant, manner, &Silent);
+        let checked = testing::run_check(&check, &mutant, manner, &Silent);
         let words: Vec<&str> = checked.outcome().unwrap().failures.iter().map(Failure::word).collect();
-        let told = report::failures(&checked);
+        let told = testing::failures(&checked);
         // If the protocol violates another property by design, that violation is found instead.
         let is_told = words.contains(&"violation-not-found") && told.contains("expected violation no longer found")
             || words.contains(&"another-violated") && told.contains("violated instead");

@@ -6,13 +6,14 @@
 
 #![expect(clippy::disallowed_methods, reason = "these tests are about single searches")]
 
-use quorate::auto::Searches;
-use quorate::cluster::{Entry, Instance};
-use quorate::engine::{Limits, Paths, Settings, Silent, StopWhen, Verdict};
+use quorate::__private::testing::{CheckRequest, Expected};
+use quorate::cluster::Entry;
 use quorate::model::{Domain, ParamValue, Reductions};
-use quorate::spec::{Check, Expected};
-use quorate::system::{PropertyKind, PropertySet};
-use quorate::trace::lenient;
+use quorate_core::auto::Searches;
+use quorate_core::cluster::Instance;
+use quorate_core::engine::{Limits, Paths, Settings, Silent, StopWhen, Verdict};
+use quorate_core::system::{PropertyKind, PropertySet};
+use quorate_core::trace::lenient;
 use quorate_test_support::root;
 
 use crate::library::{entry_of, found, in_parallel, sample, small_checks};
@@ -39,7 +40,7 @@ fn with_one_more(entry: &dyn Entry, instance: &Instance) -> Option<Instance> {
 }
 
 /// The verdict in the larger `instance`.
-fn verdict(check: &Check, instance: &Instance, property: &str) -> Result<Verdict, String> {
+fn verdict(check: &CheckRequest, instance: &Instance, property: &str) -> Result<Verdict, String> {
     let entry = entry_of(check);
     let system = entry.build_for(&[property.to_owned()], instance, Reductions::NONE)?;
     // Most counterexamples replay there, which spares the search.
@@ -54,7 +55,7 @@ fn verdict(check: &Check, instance: &Instance, property: &str) -> Result<Verdict
     Ok(decided.decisions().verdict(0, system.properties()[0].kind))
 }
 
-fn has_comment(check: &Check) -> bool {
+fn has_comment(check: &CheckRequest) -> bool {
     let (file, line) = check.place.as_ref().unwrap();
     let text = std::fs::read_to_string(root().join(file)).unwrap();
     let above = Vec::from_iter(text.lines().take(*line));
@@ -67,7 +68,7 @@ mod nightly {
     #[test]
     #[ignore = "long"]
     fn a_violation_of_safety_survives_one_more_client() {
-        let case_of = |check: Check| {
+        let case_of = |check: CheckRequest| {
             let cards = entry_of(&check).properties().into_iter();
             let safety = cards.filter(|card| matches!(card.kind, PropertyKind::Always | PropertyKind::AlwaysStep));
             let violated = safety.filter(|card| matches!(check.expected(card), Expected::Violated { .. }));

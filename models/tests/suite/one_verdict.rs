@@ -1,11 +1,12 @@
 //! The released functions give the verdicts of `check`. `python/tests/test_one_verdict.py` has that law for the commands.
 
-use quorate::auto::Searches;
+use quorate::__private::testing;
+use quorate::__private::testing::{Job, Runner, Source};
 use quorate::cluster::Entry;
-use quorate::engine::{Silent, explore};
 use quorate::external::Loader;
-use quorate::run::{Job, Runner};
-use quorate::spec::{self, Source};
+use quorate_core::auto::Searches;
+use quorate_core::engine::Silent;
+use quorate_test_support::search::{explore, explore_by};
 use quorate_test_support::{everything, root};
 
 mod nightly {
@@ -29,20 +30,13 @@ mod nightly {
             let text = format!("protocol = '{name}'\n[[check]]\nname = 'plain'\n");
             std::fs::write(folder.path().join("spec.toml"), &text).unwrap();
             let entry = Loader::default().load(&file).unwrap().entry().unwrap();
-            let check = spec::read(Source::file("spec.toml".to_owned(), text), &[&entry]).unwrap().checks.remove(0);
+            let check = testing::parse(Source::file("spec.toml".to_owned(), text), &[&entry]).unwrap().checks.remove(0);
 
             let system = || entry.build(&check.instance).unwrap();
             let explorations = [
                 explore(&*system(), &everything(1), &Silent),
-                Searches::new(&entry, &check.instance)
-                    .explore(&*system(), &everything(1), &Silent)
-                    .unwrap()
-                    .into_exploration(),
-                Runner::default()
-                    .run_one(&Job::new(check.clone(), &entry), &Silent)
-                    .outcome()
-                    .unwrap()
-                    .exploration
+                explore_by(Searches::new(&entry, &check.instance), &*system(), &everything(1), &Silent).unwrap(),
+                (*Runner::default().check_one(&Job::of(check.clone(), &entry), &Silent).outcome().unwrap().decisions)
                     .clone(),
             ];
             assert_eq!(

@@ -6,7 +6,8 @@ mod rows;
 use std::collections::BTreeMap;
 
 use quorate::cluster::Entry;
-use quorate::model::{FAULTS, Hints};
+use quorate::model::Hints;
+use quorate_core::model::FAULTS;
 use quorate_models::CATALOGUE;
 use serde_json::Value;
 

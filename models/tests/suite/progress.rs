@@ -5,11 +5,12 @@
 
 use std::collections::BTreeMap;
 
-use quorate::cluster::{Entry, find_entry};
-use quorate::engine::StopWhen;
+use quorate::__private::testing::CheckRequest;
+use quorate::cluster::Entry;
 use quorate::exit::Exit;
-use quorate::spec::Check;
-use quorate::system::{ShowsIn, Successors, TransitionSystem, Word};
+use quorate_core::cluster::find_entry;
+use quorate_core::engine::StopWhen;
+use quorate_core::system::{ShowsIn, Successors, TransitionSystem, Word};
 use quorate_models::CATALOGUE;
 
 use crate::binary::{Empty, assert_check};
@@ -52,14 +53,14 @@ fn cycles(system: &dyn TransitionSystem, state: &[Word], is_open: &mut BTreeMap<
     found
 }
 
-fn can_run_forever(entry: &dyn Entry, check: &Check) -> bool {
+fn can_run_forever(entry: &dyn Entry, check: &CheckRequest) -> bool {
     let system = entry.build(&check.instance).unwrap();
     system.initial().iter().any(|state| cycles(&*system, state, &mut BTreeMap::new()))
 }
 
 /// Whether the check has a cycle of old copies on a duplicating network. Copies never have to arrive, so that is no
 /// retry loop.
-fn has_cycles_of_copies(check: &Check) -> bool {
+fn has_cycles_of_copies(check: &CheckRequest) -> bool {
     let is = |name: &str, value: &str| check.instance.params.get(name).is_some_and(|set| set.to_string() == value);
     match check.instance.protocol.as_str() {
         // A copy of a heartbeat or of its reply restores a contact that a timer has ended.
@@ -71,10 +72,11 @@ fn has_cycles_of_copies(check: &Check) -> bool {
 }
 
 /// Whether the lock of a check bounds the number of its states.
-fn is_small_and_complete(entry: &dyn Entry, check: &Check) -> bool {
+fn is_small_and_complete(entry: &dyn Entry, check: &CheckRequest) -> bool {
     let properties = entry.properties();
     let expected: Vec<_> = properties.iter().map(|card| check.expected(card)).collect();
-    let is_complete = Check::stop_when(&properties, &expected) == StopWhen::Never && check.limits == Default::default();
+    let is_complete =
+        CheckRequest::stop_when(&properties, &expected) == StopWhen::Never && check.limits == Default::default();
     is_complete && check.reductions.is_none() && check.lock.is_some_and(|lock| lock.states <= STATES_MAX)
 }
 
@@ -103,7 +105,7 @@ fn a_client_that_retries_forever_is_a_cycle_and_a_violation() {
     let mut check =
         manifest(entry).checks.into_iter().find(|check| check.name == "a retry compares the old value").unwrap();
     assert!(can_run_forever(entry, &check));
-    check.instance.deviations.clear();
+    check.instance = check.instance.edit(entry, |request| request.deviations.clear());
     assert!(!can_run_forever(entry, &check));
 
     let args = ["check", "optimistic", "-p", "scheme=compare", "--deviation", "retry-with-old-value"];

@@ -5,10 +5,10 @@ mod list;
 
 use std::collections::BTreeSet;
 
+use quorate::__private::testing::{Expected, Size};
 use quorate::cli::Topic;
-use quorate::cluster::{accepted_names, find_entry};
-use quorate::model::FAULTS;
-use quorate::spec::{Expected, Size};
+use quorate_core::cluster::{accepted_names, find_entry};
+use quorate_core::model::FAULTS;
 use quorate_models::CATALOGUE;
 use quorate_test_support::root;
 

@@ -196,9 +196,9 @@ fn the_erased_entries_are_the_effect_and_the_cause_of_a_rollback() {
     let folder = crate::binary::Empty::new("rollback");
     let (_, report, text) = folder.run(&command.split(' ').collect::<Vec<_>>());
     assert!(text.contains("erases entries 1-2") && text.contains("server1 removes `2 entries from log`"), "{text}");
-    let (_, trace) = quorate::report::json::traces_in(&report).unwrap().unwrap().remove(0);
-    let trace = quorate::trace::Trace::parse(&trace, "report").unwrap();
-    assert_eq!(quorate::trace::Labels::of(&trace, &[]).note(5), "removes 2 entries from log");
+    let (_, trace) = quorate::__private::testing::traces_in(&report).unwrap().unwrap().remove(0);
+    let trace = quorate_core::trace::Trace::parse(&trace, "report").unwrap();
+    assert_eq!(quorate_core::trace::Labels::of(&trace, &[]).note(5), "removes 2 entries from log");
 }
 
 #[test]

@@ -2,7 +2,7 @@
 
 use quorate::cluster::Entry;
 use quorate::external::{Loader, register_stores};
-use quorate::trace::{Replay, Trace, replay, retake};
+use quorate_core::trace::{Replay, Trace, replay, retake};
 use quorate_test_support::released;
 
 use crate::binary::Empty;

@@ -1,6 +1,6 @@
 //! Two laws about spent resends, on each protocol that bounds them and on each of its deviations.
 
-use quorate::cluster::find_entry;
+use quorate_core::cluster::find_entry;
 use quorate_models::CATALOGUE;
 use serde_json::Value as Json;
 

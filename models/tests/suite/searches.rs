@@ -2,10 +2,11 @@
 
 use std::sync::atomic::{AtomicBool, Ordering};
 
-use quorate::auto::Searches;
-use quorate::cluster::find_entry;
-use quorate::engine::{Activity, Method, Progress, Settings, Statistics};
-use quorate::spec::{self, Source};
+use quorate::__private::testing;
+use quorate::__private::testing::Source;
+use quorate_core::auto::Searches;
+use quorate_core::cluster::find_entry;
+use quorate_core::engine::{Activity, Method, Progress, Settings, Statistics};
 use quorate_models::CATALOGUE;
 use serde_json::Value as Json;
 
@@ -345,7 +346,7 @@ impl Progress for UntilOthers {
 fn the_other_searches_begin_early_if_most_events_change_nothing() {
     let entry = find_entry(CATALOGUE, "pbft").unwrap();
     let text = "protocol = 'pbft'\n[[check]]\nname = 'three'\nparams = { views = 3 }\n".to_owned();
-    let check = spec::read(Source::file("spec.toml".to_owned(), text), &[entry]).unwrap().checks.remove(0);
+    let check = testing::parse(Source::file("spec.toml".to_owned(), text), &[entry]).unwrap().checks.remove(0);
     let system = entry.build_for(&["agreement".to_owned()], &check.instance, check.reductions).unwrap();
 
     let progress = UntilOthers(AtomicBool::new(false));

@@ -1,22 +1,22 @@
 //! The small checks of the library have their expected results, and their traces replay and read well.
 
+use quorate::__private::testing::{CheckRequest, Detail, counterexample};
 use quorate::cluster::Entry;
-use quorate::report::{Detail, counterexample};
-use quorate::spec::Check;
-use quorate::system::Action;
-use quorate::trace::{Code, Join, Labels, Outcome, Replay, Trace, confirm, outline_labelled, replay};
+use quorate::trace::confirm;
+use quorate_core::system::{Action, StepKind};
+use quorate_core::trace::{Code, Join, Labels, Outcome, Replay, Trace, outline_labelled, replay};
 use quorate_models::CATALOGUE;
 
 use crate::library::{Found, entry_of, found, in_parallel, is_wide, sample, search, small_checks};
 
-fn name(check: &Check) -> String {
+fn name(check: &CheckRequest) -> String {
     format!("{} {}", check.instance.protocol, check.name)
 }
 
 /// Most states of the library are in its wide checks. `quorate check` runs all checks.
 #[test]
 fn each_has_its_expected_result_and_its_traces_replay_after_a_round_trip_through_json() {
-    let (wide, narrow): (Vec<Check>, Vec<Check>) = small_checks().into_iter().partition(is_wide);
+    let (wide, narrow): (Vec<CheckRequest>, Vec<CheckRequest>) = small_checks().into_iter().partition(is_wide);
     in_parallel([sample(narrow, 1), sample(wide, 5)].concat(), |check| {
         let found = found(&check);
         assert!(found.failures.is_empty(), "{}: {:?}", name(&check), found.failures);
@@ -71,7 +71,9 @@ fn reads_well(trace: &Trace, name: &str) {
             }
             // The delivery stands for this step too.
             Action::Choose { .. } if labels.joins().get(ix + 1) == Some(&Some(Join::Sent)) => continue,
-            Action::Timeout { .. } | Action::Choose { .. } if !step.action.is_failed_save() => subject,
+            Action::Timeout { .. } | Action::Choose { .. } if labels.kind(ix, &step.action) != StepKind::FailSave => {
+                subject
+            }
             _ => continue,
         };
         assert!(steps.lines().any(|line| line.contains(&label)), "{name}: `{label}` is not on one line\n{text}");

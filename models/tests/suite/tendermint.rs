@@ -3,10 +3,11 @@
 use std::collections::BTreeSet;
 use std::sync::Mutex;
 
+use quorate::__private::testing;
+use quorate::__private::testing::{CheckRequest, RunOptions};
 use quorate::cluster::entry;
-use quorate::engine::{Paths, Silent};
 use quorate::model::{Deviations, Node, ParamValue, Property, Protocol, ProtocolInfo, Roster};
-use quorate::spec::{self, Check, RunOptions};
+use quorate_core::engine::{Paths, Silent};
 use quorate_models::byzantine::tendermint::{Block, Deviation, Member, Msg, Params, Tendermint};
 
 use crate::library::manifest;
@@ -50,17 +51,19 @@ fn outcome(_: &Recorded, node: &Node<'_, Member>) -> Outcome {
     Some((me.sent.iter().copied().filter(|msg| matches!(msg, Msg::Precommit(_, Some(_)))).collect(), me.decided))
 }
 
-fn reached(mut check: Check, safety_only: bool) -> BTreeSet<Vec<Outcome>> {
-    check.instance.params.insert("safety_only".to_owned(), ParamValue::Flag(safety_only));
+fn reached(mut check: CheckRequest, safety_only: bool) -> BTreeSet<Vec<Outcome>> {
+    check.instance = check.instance.edit(entry::<Recorded>(), |request| {
+        request.params.insert("safety_only".to_owned(), ParamValue::Flag(safety_only))
+    });
     check.expect.clear();
     let manner = RunOptions { threads: 1, paths: Paths::None, stop_when: None, audit: false };
-    spec::run(check, entry::<Recorded>(), manner, &Silent).outcome().unwrap();
+    testing::run_check(&check, entry::<Recorded>(), manner, &Silent).outcome().unwrap();
     REACHED.lock().unwrap().drain(..).collect()
 }
 
 #[test]
 fn safety_only_keeps_all_locks_and_decisions() {
-    let checks = manifest(quorate::cluster::find_entry(quorate_models::CATALOGUE, "tendermint").unwrap()).checks;
+    let checks = manifest(quorate_core::cluster::find_entry(quorate_models::CATALOGUE, "tendermint").unwrap()).checks;
     for name in [
         "one round, the proposer lies",
         "two rounds, one validator is silent",

@@ -1,10 +1,10 @@
 //! No property of linearizability holds without an answer to judge.
 
 use quorate::cli::Session;
-use quorate::cluster::Instance;
 use quorate::exit::Exit;
 use quorate::model::{Domain, ParamValue};
-use quorate::system::{PropertyCard, PropertyKind, Vacuity};
+use quorate_core::cluster::Instance;
+use quorate_core::system::{PropertyCard, PropertyKind, Vacuity};
 use quorate_models::CATALOGUE;
 
 fn is_about_linearizability(card: &PropertyCard) -> bool {
@@ -17,7 +17,7 @@ fn is_about_linearizability(card: &PropertyCard) -> bool {
 fn every_property_of_linearizability_counts_its_answers() {
     let mut count = 0;
     for entry in CATALOGUE.iter().filter(|entry| entry.properties().iter().any(is_about_linearizability)) {
-        let first = crate::library::manifest(*entry).checks.swap_remove(0).instance;
+        let first = crate::library::manifest(*entry).checks.swap_remove(0).instance.to_instance();
         let flags = entry.parameters().into_iter().filter(|one| matches!(one.domain, Domain::Flag { .. }));
         let flipped = flags.flat_map(|flag| [true, false].map(|value| (flag.name, value))).map(|(name, value)| {
             let mut instance = first.clone();

@@ -1,9 +1,10 @@
 //! Protocols that promise to save before they send really do.
 
-use quorate::cluster::find_entry;
-use quorate::engine::{Paths, Silent};
+use quorate::__private::testing;
+use quorate::__private::testing::RunOptions;
 use quorate::model::{Budget, InFlightAtCrash, WithinSteps};
-use quorate::spec::{self, RunOptions};
+use quorate_core::cluster::find_entry;
+use quorate_core::engine::{Paths, Silent};
 use quorate_models::CATALOGUE;
 
 use crate::library::manifest;
@@ -44,12 +45,14 @@ fn transitions(protocol: &str, within_steps: WithinSteps) -> u64 {
     let entry = find_entry(CATALOGUE, protocol).unwrap();
     let mut check = manifest(entry).checks.remove(0);
     check.limits.states = Some(1_000);
-    check.instance.environment.crashes.total = Budget::AtMost(1);
-    check.instance.environment = check.instance.environment.with_crashes_within(within_steps);
-    // Otherwise a message that the crash takes with it could be one more transition.
-    check.instance.environment.crashes.in_flight = InFlightAtCrash::Lost;
+    check.instance = check.instance.edit_environment(entry, |environment| {
+        environment.crashes.total = Budget::AtMost(1);
+        *environment = environment.clone().with_crashes_within(within_steps);
+        // Otherwise a message that the crash takes with it could be one more transition.
+        environment.crashes.in_flight = InFlightAtCrash::Lost;
+    });
     let manner = RunOptions { threads: 1, paths: Paths::Violations, stop_when: None, audit: false };
-    spec::run(check, entry, manner, &Silent).outcome().expect(protocol).exploration.statistics.generated
+    testing::run_check(&check, entry, manner, &Silent).outcome().expect(protocol).decisions.statistics().generated
 }
 
 /// If no message precedes a save, a crash before the save equals a crash before the step.

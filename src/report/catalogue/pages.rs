@@ -8,7 +8,7 @@ use std::fmt::Write;
 use quorate_core::cluster::Entry;
 use quorate_core::model::{Domain, Parameter};
 use quorate_core::sort::Arrange;
-use quorate_core::system::{PropertyCard, ShowsIn};
+use quorate_core::system::PropertyCard;
 use quorate_core::trace::{Labels, Trace, outline_labelled, setting};
 
 use crate::report::numbers::count;
@@ -30,7 +30,7 @@ fn with_links(text: &str) -> String {
 }
 
 /// Everything about one protocol: source, model, properties, parameters, deviations, and the verdict of each check.
-pub(crate) fn protocol_page(entry: &dyn Entry, checks: &[CheckRequest]) -> String {
+pub fn protocol_page(entry: &dyn Entry, checks: &[CheckRequest]) -> String {
     let card = entry.card();
     let mut page = format!("# {}\n\n{}\n\n", line(card.title), code(card.name));
     for (label, text) in [("Source", card.source), ("Modelled", card.modelled), ("Not modelled", card.left_out)] {
@@ -147,78 +147,6 @@ pub(crate) fn overview_page(documented: &[ProtocolChecks<'_>]) -> String {
         "states of the largest check",
     ];
     rows_of(heads, rows)
-}
-
-/// The definition of a table of schemes against faults.
-#[derive(Clone, Copy, Debug)]
-pub struct FaultGrid<'a> {
-    /// The tag of the checks that belong to it.
-    pub family: &'a str,
-    /// The faults, as in the tags `fault/NAME`.
-    pub columns: &'a [&'a str],
-    /// The property that fencing preserves when others are violated.
-    pub effect: &'a str,
-    /// Properties that do not depend on the scheme.
-    pub aside: &'a [&'a str],
-}
-
-/// Schemes against faults, from the checks that have the tag of the family, one `scheme/NAME` and one `fault/NAME` or
-/// more. Of several checks in a cell the worst counts.
-pub(crate) fn fault_table(grid: FaultGrid<'_>, documented: &[ProtocolChecks<'_>]) -> String {
-    let FaultGrid { family, columns, .. } = grid;
-    let tagged: Vec<(&dyn Entry, &CheckRequest)> = documented
-        .iter()
-        .flat_map(|(entry, checks)| checks.iter().map(|check| (*entry, check)))
-        .filter(|(_, check)| check.tags.iter().any(|tag| tag == family))
-        .collect();
-    let mut schemes: Vec<&str> =
-        tagged.iter().flat_map(|(_, check)| &check.tags).filter_map(|tag| tag.strip_prefix("scheme/")).collect();
-    schemes.arrange();
-    schemes.dedup();
-    let mut page = format!("| scheme | {} |\n|---|{}\n", columns.join(" | "), "---|".repeat(columns.len()));
-    for scheme in schemes {
-        push(&mut page, format_args!("| {} |", code(scheme)));
-        for column in columns {
-            let wanted = [format!("scheme/{scheme}"), format!("fault/{column}")];
-            let here = tagged.iter().filter(|(_, check)| wanted.iter().all(|tag| check.tags.contains(tag)));
-            // The cell shows the worst result.
-            let worst = here
-                .map(|(entry, check)| (outcome(grid, check, &entry.properties()), *entry, *check))
-                .max_by_key(|(found, ..)| found.0);
-            let cell = worst.map_or_else(
-                || "—".to_owned(),
-                |((badness, word), entry, check)| {
-                    let is_shown = badness > 0 && property_to_show(entry, check).is_some();
-                    format!("{word}: {}", if is_shown { linked(check, ".") } else { line(&check.name) })
-                },
-            );
-            push(&mut page, format_args!(" {cell} |"));
-        }
-        page.push('\n');
-    }
-    page
-}
-
-/// The severity of a result, and its description.
-fn outcome(grid: FaultGrid<'_>, check: &CheckRequest, properties: &[PropertyCard]) -> (u8, String) {
-    let mut fallen = violated(check, properties);
-    fallen.retain(|card| !grid.aside.contains(&card.name.as_str()));
-    let names = || fallen.iter().map(|card| code(&card.name)).collect::<Vec<_>>().join(", ");
-    let is_progress = |card: &&PropertyCard| match card.kind.shows_in() {
-        ShowsIn::Graph | ShowsIn::Deadlock => true,
-        ShowsIn::State | ShowsIn::Step => false,
-    };
-    // The check must explicitly expect the property to hold.
-    let is_kept = check.expect.get(grid.effect) == Some(&Expected::Holds);
-    if fallen.is_empty() {
-        (0, "safe".to_owned())
-    } else if fallen.iter().copied().all(|card| is_progress(&card)) {
-        (1, format!("blocks ({})", names()))
-    } else if is_kept {
-        (2, format!("fenced ({})", names()))
-    } else {
-        (3, format!("**unsafe** ({})", names()))
-    }
 }
 
 /// Whether the check is known to explore every state: only then its counts are locked.

@@ -91,11 +91,6 @@ pub(super) fn lists(entry: &dyn Entry, revealing: &dyn Fn(&DeviationCard) -> Opt
         + &section("properties", properties.iter().map(|card| (property(card), None)), columns)
 }
 
-/// The checks of a protocol, each with the verdict that it expects.
-pub(crate) fn check_list(entry: &dyn Entry, checks: &[CheckRequest]) -> String {
-    checks_within(entry, checks, WIDTH)
-}
-
 pub(super) fn checks_within(entry: &dyn Entry, checks: &[CheckRequest], columns: usize) -> String {
     let properties = entry.properties();
     let names: Vec<_> = checks.iter().map(|check| visible(&check.name)).collect();

@@ -20,7 +20,7 @@ const STALLED_STEPS: u64 = 10_000;
 
 /// A check and its result.
 #[derive(Clone, Debug)]
-pub(crate) struct CheckResult {
+pub struct CheckResult {
     /// The check.
     pub(crate) check: CheckRequest,
     /// The result.
@@ -66,17 +66,17 @@ impl CheckConclusion {
 
 /// A finished search and its evaluation. Lists are indexed by property.
 #[derive(Clone, Debug)]
-pub(crate) struct CheckOutcome {
+pub struct CheckOutcome {
     /// The properties, including the built-in ones.
-    pub(crate) properties: Vec<PropertyCard>,
+    pub properties: Vec<PropertyCard>,
     /// The expected verdicts.
     pub(crate) expected: Vec<Expected>,
     /// The result of the search.
-    pub(crate) decisions: Verdicts,
+    pub decisions: Verdicts,
     /// The trace of each finding that [`RunOptions::paths`](crate::run::RunOptions::paths) selects.
-    pub(crate) traces: Vec<Option<Trace>>,
+    pub traces: Vec<Option<Trace>>,
     /// The differences from the expectations.
-    pub(crate) failures: Vec<Failure>,
+    pub failures: Vec<Failure>,
     /// The [fingerprint](crate::system::TransitionSystem::fingerprint) of the protocol's behaviour, if the search was
     /// complete and found no violation.
     pub(crate) fingerprint: Option<u64>,
@@ -120,7 +120,7 @@ impl CheckResult {
     }
 
     /// The outcome, if the search ran.
-    pub(crate) fn outcome(&self) -> Option<&CheckOutcome> {
+    pub fn outcome(&self) -> Option<&CheckOutcome> {
         match &self.conclusion {
             CheckConclusion::Searched(outcome) => Some(outcome),
             _ => None,
@@ -134,7 +134,7 @@ impl CheckResult {
     }
 
     /// The recorded traces.
-    pub(crate) fn traces(&self) -> impl Iterator<Item = &Trace> {
+    pub fn traces(&self) -> impl Iterator<Item = &Trace> {
         let found = self.outcome().into_iter().flat_map(|outcome| outcome.traces.iter().flatten());
         found.chain(self.unsupported().and_then(|unsupported| unsupported.trace.as_ref()))
     }
@@ -159,7 +159,7 @@ impl CheckResult {
     }
 
     /// The exit code for this check.
-    pub(crate) fn exit(&self) -> Exit {
+    pub fn exit(&self) -> Exit {
         self.denials().iter().map(|denial| denial.kind.exit()).fold(self.exit_of_verdicts(), Exit::and)
     }
 
@@ -332,7 +332,7 @@ impl CheckOutcome {
     }
 
     /// The verdict of a property.
-    pub(crate) fn verdict(&self, property_ix: usize) -> Verdict {
+    pub fn verdict(&self, property_ix: usize) -> Verdict {
         self.decisions.verdict(property_ix, self.properties[property_ix].kind)
     }
 
@@ -368,7 +368,7 @@ impl CheckOutcome {
     }
 
     /// Length of the shortest path to the property's finding.
-    pub(crate) fn steps(&self, property_ix: usize) -> Option<u32> {
+    pub fn steps(&self, property_ix: usize) -> Option<u32> {
         self.decisions.findings()[property_ix].as_ref().map(|finding| finding.depth)
     }
 }

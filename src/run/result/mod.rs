@@ -19,7 +19,8 @@ mod taken;
 mod unsupported;
 mod untested;
 
-pub(crate) use self::checked::{CheckConclusion, CheckOutcome, CheckResult, Denial, is_proved};
+pub use self::checked::CheckResult;
+pub(crate) use self::checked::{CheckConclusion, CheckOutcome, Denial, is_proved};
 pub use self::failure::Failure;
 pub(super) use self::failure::{another_shape, is_proof_despite_reductions};
 pub(crate) use self::failure::{failures_of, lockable_counts};

@@ -11,7 +11,7 @@ use serde::{Deserialize, Serialize};
 
 /// The model does something that cannot be explored. A search stops the node there, so none of its verdicts counts.
 #[derive(Clone, Debug, Serialize, Deserialize)]
-pub(crate) struct Unsupported {
+pub struct Unsupported {
     pub(crate) refusal: Refusal,
     /// The run that leads there, if one was recorded.
     pub(crate) trace: Option<Trace>,

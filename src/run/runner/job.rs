@@ -21,12 +21,12 @@ pub struct Job<'c> {
 
 impl<'c> Job<'c> {
     /// A check of the protocol of `entry`.
-    pub(crate) fn of(check: CheckRequest, entry: &'c dyn Entry) -> Self {
+    pub fn of(check: CheckRequest, entry: &'c dyn Entry) -> Self {
         Self { check, entry, checkpoints: None, named: &[], last: LastResult::default() }
     }
 
     /// A job for each check of a plan.
-    pub(crate) fn of_plan(plan: &'c CheckPlan<'_>) -> Vec<Self> {
+    pub fn of_plan(plan: &'c CheckPlan<'_>) -> Vec<Self> {
         plan.checks.iter().map(|check| Self::in_plan(plan, check.clone())).collect()
     }
 

@@ -73,7 +73,7 @@ impl<'a> Runner<'a> {
     }
 
     /// `model` is set for a check without a spec.
-    pub(crate) fn for_profile(profile: &Profile, model: Option<&ModelOptions>, are_properties_named: bool) -> Self {
+    pub fn for_profile(profile: &Profile, model: Option<&ModelOptions>, are_properties_named: bool) -> Self {
         let runner = Self::default().threads(profile.threads).total_time(profile.time_in_all).like_check();
         let Some(model) = model else { return runner.with_pass(Pass::Premises, false) };
 
@@ -216,7 +216,7 @@ impl<'a> Runner<'a> {
     }
 
     /// Runs one check on this thread, which only `progress` can interrupt. A panic fails only this check.
-    pub(crate) fn check_one(self, job: &Job<'_>, progress: &dyn Progress) -> CheckResult {
+    pub fn check_one(self, job: &Job<'_>, progress: &dyn Progress) -> CheckResult {
         self.check_with(job, progress, &drop)
     }
 

@@ -35,11 +35,11 @@ pub struct ReportOptions {
 
 /// A check and the result of its walks.
 #[derive(Clone, Debug)]
-pub(crate) struct WalkResult {
+pub struct WalkResult {
     /// The check.
     pub(crate) check: CheckRequest,
     /// The result, or why there is none.
-    pub(crate) walked: Result<Walked, NotWalked>,
+    pub walked: Result<Walked, NotWalked>,
     /// The bounds of the model at which walks were cut, the runs that they lack, and the properties that are off.
     pub(crate) caveats: Vec<Caveat>,
 }
@@ -47,7 +47,7 @@ pub(crate) struct WalkResult {
 /// Why the walks of a check have no result.
 #[derive(Clone, Debug, thiserror::Error, Serialize, Deserialize)]
 #[serde(untagged)]
-pub(crate) enum NotWalked {
+pub enum NotWalked {
     /// The instance cannot be built, or a walk cannot be repeated.
     #[error("{0}")]
     Rejected(String),
@@ -91,7 +91,7 @@ pub struct WalkFinding {
 ///
 /// # Errors
 /// If there is no quantity of that name; the message has the known names.
-pub(crate) fn walk_check(
+pub fn walk_check(
     check: CheckRequest,
     entry: &dyn Entry,
     settings: &WalkSettings,

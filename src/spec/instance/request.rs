@@ -13,9 +13,9 @@ use super::given::{GivenFaults, GivenTime, TickTooShort};
 
 /// The settings of an instance that were given. All others are the model's.
 #[derive(Clone, Debug, Default)]
-pub(crate) struct InstanceRequest {
-    pub(crate) params: IndexMap<String, ParamValue>,
-    pub(crate) deviations: Vec<String>,
+pub struct InstanceRequest {
+    pub params: IndexMap<String, ParamValue>,
+    pub deviations: Vec<String>,
     pub(crate) assumptions: Vec<String>,
     pub(crate) network: Option<NetworkKind>,
     pub(super) no_op: Option<NoOpDelivery>,

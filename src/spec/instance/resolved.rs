@@ -104,7 +104,7 @@ impl Resolved {
     }
 
     /// The instance of a changed request.
-    pub(crate) fn edit<T>(&self, entry: &dyn Entry, change: impl FnOnce(&mut InstanceRequest) -> T) -> Self {
+    pub fn edit<T>(&self, entry: &dyn Entry, change: impl FnOnce(&mut InstanceRequest) -> T) -> Self {
         let mut request = self.request(entry);
         change(&mut request);
 

@@ -3,10 +3,11 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use quorate::cluster::Instance;
 use quorate::model::NoOpDelivery;
-use quorate::system::{Action, Explain, InFlight, PropertyKind, PropertySet, Successors, Value, Word};
-use quorate::trace::{Labels, Trace, Written, steps};
+use quorate::system::Value;
+use quorate_core::cluster::Instance;
+use quorate_core::system::{Action, Explain, InFlight, PropertyKind, PropertySet, Successors, Word};
+use quorate_core::trace::{Labels, Trace, Written, steps};
 use quorate_test_support::effort::{first_seed, multiple};
 use serde_json::Value as Json;
 
@@ -109,7 +110,7 @@ impl Followed {
     }
 
     fn ends_fairly(&self, trace: &Trace) -> bool {
-        let Some(quorate::trace::Ending::Stop { fairness, .. }) = trace.ending else { panic!("a loop") };
+        let Some(quorate_core::trace::Ending::Stop { fairness, .. }) = trace.ending else { panic!("a loop") };
         let mut successors = Successors::default();
         self.system.successors(self.last(), &mut successors);
         successors.iter().all(|one| one.optional || fairness.of_kind(one.kind) == quorate::system::Level::Nothing)
@@ -132,7 +133,7 @@ impl Followed {
     fn effects(&self, step: usize, instance: &Instance) -> Vec<String> {
         let (states, indices) = (self.states[step - 1..=step].to_vec(), vec![self.indices[step - 1]]);
         let snapshots: Vec<_> = states.iter().map(|state| self.system.snapshot(state)).collect();
-        let path = quorate::engine::Path { states, steps: indices, ending: Default::default() };
+        let path = quorate_core::engine::Path { states, steps: indices, ending: Default::default() };
         Labels::default().effects(&steps(&*self.system, &path, &snapshots, instance)[0])
     }
 }

@@ -1,8 +1,8 @@
 //! Every report format, against the schemas and limits of its readers.
 
+use quorate::__private::testing::SCHEMAS;
 use quorate::exit::Exit;
-use quorate::model::FAULTS;
-use quorate::report::schema::SCHEMAS;
+use quorate_core::model::FAULTS;
 use serde_json::Value as Json;
 
 use super::specs::EVERY_OUTCOME;

@@ -1,7 +1,7 @@
 //! Generated files: starter specs, completions, man pages and schemas.
 
+use quorate::__private::testing::SCHEMAS;
 use quorate::exit::Exit;
-use quorate::report::schema::SCHEMAS;
 
 use super::Project;
 

@@ -1,10 +1,10 @@
 //! What the server answers, and what it refuses.
 
+use quorate_core::trace::Code;
 use serde_json::{Value as Json, json};
 
 use super::relay::{CATALOGUE, HOSTILE, everything_code, instance};
 use super::server::{Server, TOKEN};
-use quorate::trace::Code;
 
 fn start() -> (Server, String) {
     (Server::of(CATALOGUE), Code::of_start(&instance(3, 4)))
@@ -188,7 +188,7 @@ fn a_link_to_a_protocol_that_has_changed_says_where() {
     // A run of four members, replayed with three: the third hop has another receiver.
     let four = instance(4, 4);
     let system = CATALOGUE[0].build(&four).unwrap();
-    let kinds = std::iter::repeat_n(quorate::system::ActionKind::Deliver, 4);
+    let kinds = std::iter::repeat_n(quorate_core::system::ActionKind::Deliver, 4);
     let code = Code::of(&*system, &super::relay::path(&*system, kinds), &instance(3, 4), "early").text();
     let view = server.json(&format!("/api/run?code={code}"));
     assert_eq!((&view["astray"]["step"], view["steps"].as_array().unwrap().len()), (&json!(3), 2));
@@ -249,7 +249,7 @@ fn every_fault_has_a_budget_in_the_settings() {
     let changed = reconfigure(json!({ "loss": "unlimited", "failed_saves": 2 }));
     let changed: Json = serde_json::from_str(&changed.body).unwrap();
     let faults = &server.json(&format!("/api/settings?code={}", changed["code"].as_str().unwrap()))["faults"];
-    assert!(faults.as_object().unwrap().keys().eq(quorate::model::FAULTS.map(|fault| fault.key)));
+    assert!(faults.as_object().unwrap().keys().eq(quorate_core::model::FAULTS.map(|fault| fault.key)));
     assert_eq!([&faults["loss"]["total"], &faults["failed_saves"]["total"]], [&json!("unlimited"), &json!(2)]);
     assert_eq!(reconfigure(json!({ "floods": 1 })).status, 400);
 }

@@ -1,8 +1,9 @@
 //! Long runs in Chromium: layout, folding and printing.
 
 use quorate::model::{Budget, Partitions};
-use quorate::system::ActionKind::{self, Choose, Deliver, Duplicate, Timeout};
-use quorate::trace::Code;
+use quorate_core::system::ActionKind;
+use quorate_core::system::ActionKind::{Choose, Deliver, Duplicate, Timeout};
+use quorate_core::trace::Code;
 use serde_json::json;
 
 use super::driver::Browser;

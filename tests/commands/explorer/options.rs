@@ -1,7 +1,8 @@
 //! Enabled actions, and the reasons for disabled ones.
 
-use quorate::report::viewer::{Options, options};
-use quorate::system::ActionKind::{self, Crash, Deliver, Partition, Pause};
+use quorate::__private::testing::{Options, options};
+use quorate_core::system::ActionKind;
+use quorate_core::system::ActionKind::{Crash, Deliver, Partition, Pause};
 
 use super::relay::{CATALOGUE, instance, path};
 

@@ -1,6 +1,6 @@
 //! The files of the page.
 
-use quorate::report::viewer::{ASSETS, import_map, sha256_base64};
+use quorate::__private::testing::{ASSETS, import_map, sha256_base64};
 
 /// The vendored files by their hash: preact 10.29.8 and htm 3.1.1 as npm has them.
 const PINNED: [(&str, &str); 3] = [

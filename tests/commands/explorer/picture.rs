@@ -1,8 +1,8 @@
 //! The diagram and its SVG.
 
-use quorate::engine::Ending;
-use quorate::report::viewer::{Diagram, RunView, svg};
-use quorate::system::ActionKind;
+use quorate::__private::testing::{Diagram, RunView, svg};
+use quorate_core::engine::Ending;
+use quorate_core::system::ActionKind;
 
 use super::relay::{CATALOGUE, EVERYTHING, HOSTILE, instance, path};
 

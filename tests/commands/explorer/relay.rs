@@ -3,15 +3,17 @@
 use std::borrow::Cow;
 use std::time::Duration;
 
-use quorate::cluster::{Entry, Instance, entry};
-use quorate::engine::{Ending, Path};
+use quorate::cluster::{Entry, entry};
 use quorate::model::{
     Budget, Crashes, Deviations, Environment, Losses, NoDeviation, Node, Partitions, Pauses, Property, Protocol,
     ProtocolInfo, Roster,
 };
-use quorate::system::{ActionKind, Evidence, Explain, Successors};
-use quorate::trace::Code;
+use quorate::system::Evidence;
 use quorate::{Actor, Id, Out};
+use quorate_core::cluster::Instance;
+use quorate_core::engine::{Ending, Path};
+use quorate_core::system::{ActionKind, Explain, Successors};
+use quorate_core::trace::Code;
 use serde::Serialize;
 
 /// The catalogue of these tests.

@@ -1,12 +1,12 @@
 //! The page in Chromium: by keyboard alone, by the mouse, and in a new browser.
 
-use quorate::cluster::Instance;
-use quorate::engine::{Silent, StopWhen, explore};
-use quorate::trace::Code;
-use serde_json::json;
-
+use quorate_core::cluster::Instance;
+use quorate_core::engine::{Silent, StopWhen};
+use quorate_core::trace::Code;
 use quorate_test_support::driver::{Browser, key};
+use quorate_test_support::search::explore;
 use quorate_test_support::server::Server;
+use serde_json::json;
 
 /// A shortest counterexample: a server of Raft that does not save its vote votes twice.
 pub(crate) fn raft_code() -> String {
@@ -25,10 +25,10 @@ pub(crate) fn raft_code() -> String {
     .unwrap();
     let entry = quorate_models::CATALOGUE.iter().find(|entry| entry.card().name == "raft").unwrap();
     let system = entry.build(&instance).unwrap();
-    let settings = quorate::engine::Settings { stop_when: StopWhen::Never, threads: 1, ..Default::default() };
+    let settings = quorate_core::engine::Settings { stop_when: StopWhen::Never, threads: 1, ..Default::default() };
     let exploration = explore(&*system, &settings, &Silent);
     let property_ix = system.properties().iter().position(|card| card.name == "election-safety").unwrap();
-    let path = exploration.findings[property_ix].as_ref().unwrap().path.as_ref().unwrap();
+    let path = exploration.findings()[property_ix].as_ref().unwrap().path.as_ref().unwrap();
     Code::of(&*system, path, &instance, "election-safety").text()
 }
 

@@ -2,7 +2,8 @@
 
 use std::path::Path;
 
-use quorate::spec::{self, Source};
+use quorate::__private::testing;
+use quorate::__private::testing::Source;
 use quorate_models::CATALOGUE;
 use quorate_test_support::driver::{Browser, key};
 use quorate_test_support::server::{Server, TOKEN};
@@ -65,7 +66,7 @@ mod nightly {
     #[test]
     #[ignore = "long"]
     fn a_check_is_searched_and_opens_its_violation_or_its_longest_witness() {
-        let checks = spec::read(Source::file("raft.toml".to_owned(), CHECKS.to_owned()), CATALOGUE).unwrap().checks;
+        let checks = testing::parse(Source::file("raft.toml".to_owned(), CHECKS.to_owned()), CATALOGUE).unwrap().checks;
         let (server, browser) = (Server::with_checks(CATALOGUE, checks), Browser::start());
         browser.open(&server.page(""));
         browser.expect(".checks li", "expected violation: election-safety");
@@ -102,7 +103,7 @@ mod nightly {
     #[ignore = "long"]
     fn paxos_with_a_crash_is_proved_without_touching_a_limit() {
         let text = "protocol = 'paxos'\n[[check]]\nname = 'a crash'\nfaults.crashes = 1\n".to_owned();
-        let checks = spec::read(Source::file("paxos.toml".to_owned(), text), CATALOGUE).unwrap().checks;
+        let checks = testing::parse(Source::file("paxos.toml".to_owned(), text), CATALOGUE).unwrap().checks;
         let server = Server::with_checks(CATALOGUE, checks);
         let browser = Browser::start();
         browser.open(&server.page(""));
@@ -190,8 +191,8 @@ mod nightly {
 #[test]
 fn a_run_without_a_violation_is_shared_as_a_file() {
     let server = Server::of(CATALOGUE);
-    let instance = quorate::trace::Code::parse(&super::browser::raft_code()).unwrap().instance;
-    let run = server.json(&format!("/api/run?code={}&at=0&take=0", quorate::trace::Code::of_start(&instance)));
+    let instance = quorate_core::trace::Code::parse(&super::browser::raft_code()).unwrap().instance;
+    let run = server.json(&format!("/api/run?code={}&at=0&take=0", quorate_core::trace::Code::of_start(&instance)));
     let file = Path::new(env!("CARGO_TARGET_TMPDIR")).join("by-hand.html");
     server.save_page(run["code"].as_str().unwrap(), &file);
     assert!(quorate(&["replay", file.to_str().unwrap()]).contains("confirmed"));

@@ -1,7 +1,7 @@
 //! The commands, as users run them.
 
 use quorate::exit::Exit;
-use quorate::trace::Code;
+use quorate_core::trace::Code;
 use quorate_models::CATALOGUE;
 
 use super::{Random, assert_accepted, assert_ends, assert_rejected, check, example, run};

@@ -1,10 +1,11 @@
 //! Long logs: lost messages, and states that the search forgets.
 
-use quorate::cluster::{Instance, find_entry};
-use quorate::logs::{self, Log, Model, Outcome, Verdict};
+use quorate::__private::testing::{Source, read_mapping};
 use quorate::model::{Environment, NetworkKind, ParamValue};
-use quorate::spec::{Source, read_mapping};
-use quorate::trace::{Bounds, Code};
+use quorate_core::cluster::{Instance, find_entry};
+use quorate_core::logs;
+use quorate_core::logs::{Log, Model, Outcome, Verdict};
+use quorate_core::trace::{Bounds, Code};
 use quorate_models::CATALOGUE;
 
 use super::{assert_accepted, assert_rejected, check};

@@ -3,12 +3,13 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-use quorate::cluster::Instance;
-use quorate::logs::{self, Log, Mapping, Model, Verdict};
+use quorate::__private::testing::{Source, read_mapping};
 use quorate::model::{Budget, Environment, NetworkKind, ParamValue, WithinSteps};
-use quorate::spec::{Source, read_mapping};
-use quorate::system::{Action, Explain, Successors, Word};
-use quorate::trace::Bounds;
+use quorate_core::cluster::Instance;
+use quorate_core::logs;
+use quorate_core::logs::{Log, Mapping, Model, Verdict};
+use quorate_core::system::{Action, Explain, Successors, Word};
+use quorate_core::trace::Bounds;
 use quorate_models::CATALOGUE;
 use serde_json::{Value as Json, json};
 
@@ -65,7 +66,7 @@ fn rejected(model: &Model, log: &Log) -> Option<usize> {
 fn every_protocol_accepts_its_own_runs_and_rejects_a_wrong_state() {
     let mapping = read_mapping(Source::file("map", r#"complete = ["receive", "timeout", "choose"]"#)).unwrap();
     for entry in CATALOGUE {
-        let (mut instance, mut random) = (manifest(*entry).checks.swap_remove(0).instance, Random(1));
+        let (mut instance, mut random) = (manifest(*entry).checks.swap_remove(0).instance.to_instance(), Random(1));
         instance.environment = instance.environment.with_crashes_within(WithinSteps::Never);
         let (name, model) = (&instance.protocol, Model::new(*entry, &instance, mapping.clone()).unwrap());
         read_mapping(Source::file(name, logs::template(&model))).unwrap();
@@ -86,7 +87,7 @@ fn every_protocol_accepts_its_own_runs_and_rejects_a_wrong_state() {
 fn every_protocol_continues_its_run_after_many_lines_that_say_nothing() {
     let mapping = read_mapping(Source::file("map", r#"complete = ["receive", "timeout", "choose"]"#)).unwrap();
     for entry in CATALOGUE {
-        let mut instance = manifest(*entry).checks.swap_remove(0).instance;
+        let mut instance = manifest(*entry).checks.swap_remove(0).instance.to_instance();
         instance.environment = instance.environment.with_crashes_within(WithinSteps::Never);
         let model = Model::new(*entry, &instance, mapping.clone()).unwrap();
         let mut lines = random_log(&*entry.build(&instance).unwrap(), &mut Random(3));

@@ -3,19 +3,20 @@
 //!
 //! A check whose search then has too many states is left out. At night, the larger checks take turns.
 
-use quorate::cluster::find_entry;
-use quorate::engine::{Limits, Paths, Settings, Silent, StopWhen, Verdict, explore};
+use quorate::__private::testing::{CheckRequest, Expected};
 use quorate::model::NoOpDelivery;
-use quorate::spec::{Check, Expected};
-use quorate::system::ShowsIn;
+use quorate_core::cluster::find_entry;
+use quorate_core::engine::{Limits, Paths, Settings, Silent, StopWhen, Verdict};
+use quorate_core::system::ShowsIn;
 use quorate_models::CATALOGUE;
 use quorate_test_support::effort::{by_effort, floor, in_turn};
+use quorate_test_support::search::explore;
 
 use super::shipped_checks;
 use crate::library::{in_parallel, sample};
 
 /// The properties whose verdicts are not the expected ones. `None` if none is decided.
-fn differences(mut check: Check, states_max: u64) -> Option<Vec<String>> {
+fn differences(mut check: CheckRequest, states_max: u64) -> Option<Vec<String>> {
     let entry = find_entry(CATALOGUE, &check.instance.protocol).unwrap();
     let mut cards = entry.properties();
     cards.retain(|card| {
@@ -27,12 +28,12 @@ fn differences(mut check: Check, states_max: u64) -> Option<Vec<String>> {
     if cards.is_empty() || is_large || check.instance.environment.consumes_no_ops() {
         return None;
     }
-    check.instance.environment.no_op = NoOpDelivery::Consume;
+    check.instance = check.instance.edit_environment(entry, |environment| environment.no_op = NoOpDelivery::Consume);
     let names: Vec<String> = cards.iter().map(|card| card.name.clone()).collect();
     let system = entry.build_for(&names, &check.instance, Default::default()).unwrap();
     let limits = Limits { states: Some(states_max), ..Limits::default() };
     let stop_when = match cards.iter().all(|card| card.kind.shows_in() == ShowsIn::Deadlock) {
-        true => StopWhen::AllFound(quorate::system::PropertySet::of(cards.len(), |_| true)),
+        true => StopWhen::AllFound(quorate_core::system::PropertySet::of(cards.len(), |_| true)),
         false => StopWhen::Never,
     };
     let settings =
@@ -52,8 +53,9 @@ fn differences(mut check: Check, states_max: u64) -> Option<Vec<String>> {
 fn consuming_ignored_messages_changes_no_verdict_of_a_shipped_check() {
     const SMALL_STATES_MAX: u64 = 20_000;
     let states_max = by_effort(SMALL_STATES_MAX, SMALL_STATES_MAX, 5_000_000);
-    let is_small = |check: &Check| check.lock.is_some_and(|lock| lock.states <= SMALL_STATES_MAX);
-    let (mut checks, larger): (Vec<Check>, Vec<Check>) = sample(shipped_checks(), 1).into_iter().partition(is_small);
+    let is_small = |check: &CheckRequest| check.lock.is_some_and(|lock| lock.states <= SMALL_STATES_MAX);
+    let (mut checks, larger): (Vec<CheckRequest>, Vec<CheckRequest>) =
+        sample(shipped_checks(), 1).into_iter().partition(is_small);
     checks.extend(in_turn(larger));
 
     let compared = in_parallel(checks, |check| differences(check, states_max));

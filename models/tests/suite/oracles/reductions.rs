@@ -2,41 +2,43 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use quorate::__private::testing;
+use quorate::__private::testing::{CheckRequest, Size, Source};
 use quorate::cluster::Entry;
-use quorate::engine::{Exploration, Limits, Paths, Settings, Silent, Verdict, explore, explore_keeping};
 use quorate::model::Reductions;
-use quorate::spec::{self, Check, Size, Source};
-use quorate::system::{Explain, PropertyKind, ShowsIn, Successors, Word};
-use quorate::trace::{Replay, Trace, in_whole, replay};
+use quorate_core::engine::{Decisions, Limits, Paths, Settings, Silent, Verdict};
+use quorate_core::system::{Explain, PropertyKind, ShowsIn, Successors, Word};
+use quorate_core::trace::{Replay, Trace, in_whole, replay};
 use quorate_models::CATALOGUE;
 use quorate_test_support::everything;
 use quorate_test_support::kept::Kept;
+use quorate_test_support::search::{explore, explore_with};
 use serde_json::Value as Json;
 
 use crate::library::{manifest, sample};
 
 /// The small checks of a shipped protocol.
-fn small_checks(protocol: &str) -> (&'static dyn Entry, Vec<Check>) {
+fn small_checks(protocol: &str) -> (&'static dyn Entry, Vec<CheckRequest>) {
     let entry = *CATALOGUE.iter().find(|entry| entry.card().name == protocol).unwrap();
     (entry, manifest(entry).checks.into_iter().filter(|check| check.size == Size::Small).collect())
 }
 
 fn searched(
     entry: &dyn Entry,
-    check: &Check,
+    check: &CheckRequest,
     reductions: Reductions,
     threads: usize,
-) -> (Box<dyn Explain>, Exploration) {
+) -> (Box<dyn Explain>, Decisions) {
     traced(entry, check, reductions, threads, Paths::None)
 }
 
 fn traced(
     entry: &dyn Entry,
-    check: &Check,
+    check: &CheckRequest,
     reductions: Reductions,
     threads: usize,
     paths: Paths,
-) -> (Box<dyn Explain>, Exploration) {
+) -> (Box<dyn Explain>, Decisions) {
     let system = entry.build_reduced(&check.instance, reductions).unwrap();
     // If a check stops at a violation, this search stops there too.
     let depth = check.limits.depth.or(check.lock.map(|lock| lock.depth));
@@ -46,12 +48,12 @@ fn traced(
 }
 
 /// Verdicts and lengths, by property; `None` if undecided.
-fn told(system: &dyn Explain, found: &Exploration) -> Vec<Option<(Verdict, Option<u32>)>> {
+fn told(system: &dyn Explain, found: &Decisions) -> Vec<Option<(Verdict, Option<u32>)>> {
     let cards = system.properties().iter().enumerate();
-    let told = |(ix, card): (usize, &quorate::system::PropertyCard)| {
-        let length = found.findings[ix].as_ref().map(|finding| finding.depth);
+    let told = |(ix, card): (usize, &quorate_core::system::PropertyCard)| {
+        let length = found.findings()[ix].as_ref().map(|finding| finding.depth);
         // A run that misses messages has a step for each one that the search tracked, and symmetry tracks more.
-        let length = length.filter(|_| !found.unpreserved.contains(ix));
+        let length = length.filter(|_| found.first().answers.contains(ix));
         // The lengths of lassos are not comparable.
         let length =
             length.filter(|_| card.kind.shows_in() != ShowsIn::Graph || card.kind == PropertyKind::AlwaysPossible);
@@ -78,7 +80,7 @@ fn reduced_searches_say_what_whole_ones_say() {
         let (entry, checks) = small_checks(protocol);
         let mut saved = 0_u64;
         // The depth of a check that is itself reduced is not that of the whole.
-        let is_small = |check: &Check| check.lock.is_some_and(|lock| lock.states <= 8_000);
+        let is_small = |check: &CheckRequest| check.lock.is_some_and(|lock| lock.states <= 8_000);
         let checks = checks.into_iter().filter(|check| check.reductions.is_none() && is_small(check));
         for check in sample(checks, 3) {
             let whole = searched(entry, &check, Reductions::NONE, 2);
@@ -94,7 +96,7 @@ fn reduced_searches_say_what_whole_ones_say() {
                 }
                 let (system, found) = searched(entry, &check, reductions, 2);
                 let name = format!("{protocol}, {}, {:?}, {environment:?}", check.name, reductions.words());
-                if let Some(refused) = &found.refused {
+                if let Some(refused) = &found.first().unsound {
                     // A deviation may make a stale message relevant, or break a symmetry.
                     assert!(!check.instance.deviations.is_empty(), "{name}: {refused}");
                     continue;
@@ -106,11 +108,11 @@ fn reduced_searches_say_what_whole_ones_say() {
                         "{name}, property {ix}: {expected:?} {reduced:?}"
                     );
                 }
-                assert!(found.statistics.distinct <= whole.1.statistics.distinct, "{name}");
-                saved += whole.1.statistics.distinct - found.statistics.distinct;
+                assert!(found.statistics().distinct <= whole.1.statistics().distinct, "{name}");
+                saved += whole.1.statistics().distinct - found.statistics().distinct;
                 let (_, alone) = searched(entry, &check, reductions, 1);
-                assert_eq!(alone.statistics.widths, found.statistics.widths, "{name}");
-                assert_eq!(alone.statistics.generated, found.statistics.generated, "{name}");
+                assert_eq!(alone.statistics().widths, found.statistics().widths, "{name}");
+                assert_eq!(alone.statistics().generated, found.statistics().generated, "{name}");
             }
         }
         assert!(saved > u64::from(quorate_test_support::effort::floor(100)), "{protocol}: {saved}");
@@ -255,13 +257,13 @@ fn as_many_states_as_orbits() {
     for (protocol, text, groups) in sample(cases, 2) {
         let source =
             Source::file("case.toml", format!("protocol = \"{protocol}\"\n[[check]]\nname = \"case\"\n{text}\n"));
-        let mut check = spec::read(source, CATALOGUE).unwrap().checks.remove(0);
+        let mut check = testing::parse(source, CATALOGUE).unwrap().checks.remove(0);
         let entry = *CATALOGUE.iter().find(|entry| entry.card().name == *protocol).unwrap();
         let Orbits { whole, orbits, depth } = Orbits::of(&*entry.build(&check.instance).unwrap(), groups);
         check.limits.depth = Some(depth);
         let (_, found) = searched(entry, &check, Reductions::SYMMETRY, 2);
-        assert_eq!(found.refused, None, "{protocol} {text}");
-        assert_eq!(found.statistics.distinct, orbits as u64, "{protocol} {text}: {whole} states");
+        assert_eq!(found.first().unsound, None, "{protocol} {text}");
+        assert_eq!(found.statistics().distinct, orbits as u64, "{protocol} {text}: {whole} states");
         assert!(orbits * 2 < whole + whole / 4, "{protocol} {text}: {orbits} of {whole}");
     }
 }
@@ -273,13 +275,13 @@ fn counterexamples_are_told_with_everybodys_own_name() {
     let check = checks.into_iter().find(|check| check.instance.deviations == ["half-quorum"]).unwrap();
     let (system, found) = traced(entry, &check, Reductions::SYMMETRY, 2, Paths::Violations);
     let whole = entry.build(&check.instance).unwrap();
-    let path = in_whole(&*system, found.findings[0].as_ref().unwrap().path.as_ref().unwrap(), &*whole).unwrap();
+    let path = in_whole(&*system, found.findings()[0].as_ref().unwrap().path.as_ref().unwrap(), &*whole).unwrap();
     let trace = Trace::of(&*whole, &path, &check.instance, 0);
     let again = entry.build(&check.instance).unwrap();
     assert!(matches!(replay(&*again, &trace, 0), Replay::Confirmed { .. }));
     // And the same one for every number of threads.
     let (other, alone) = traced(entry, &check, Reductions::SYMMETRY, 1, Paths::Violations);
-    let path = in_whole(&*other, alone.findings[0].as_ref().unwrap().path.as_ref().unwrap(), &*whole).unwrap();
+    let path = in_whole(&*other, alone.findings()[0].as_ref().unwrap().path.as_ref().unwrap(), &*whole).unwrap();
     assert_eq!(Trace::of(&*whole, &path, &check.instance, 0), trace);
 }
 
@@ -288,7 +290,7 @@ fn counterexamples_are_told_with_everybodys_own_name() {
 fn what_is_unsound_is_not_begun() {
     let refused = |text: &str, reduce: &str| {
         let text = format!("protocol = \"paxos\"\n[[check]]\nname = \"case\"\nreduce = [{reduce}]\n{text}\n");
-        let check = spec::read(Source::file("case.toml", text), CATALOGUE).unwrap().checks.remove(0);
+        let check = testing::parse(Source::file("case.toml", text), CATALOGUE).unwrap().checks.remove(0);
         let entry = *CATALOGUE.iter().find(|entry| entry.card().name == "paxos").unwrap();
         entry.build_reduced(&check.instance, check.reductions).err().unwrap_or_default()
     };
@@ -308,14 +310,14 @@ fn a_reduced_search_goes_on() {
     let reductions = Reductions::SYMMETRY.and(Reductions::STALE_MESSAGES);
     let (_, alone) = searched(entry, &check, reductions, 1);
     let kept = Kept::new("reduced");
-    let limits = Limits { states: Some(alone.statistics.distinct / 2), ..Limits::default() };
+    let limits = Limits { states: Some(alone.statistics().distinct / 2), ..Limits::default() };
     let cut = Settings { limits, ..everything(2) };
     let system = entry.build_reduced(&check.instance, reductions).unwrap();
-    let first = explore_keeping(&*system, &cut, &Silent, &kept.anew()).unwrap();
-    assert!(first.statistics.distinct < alone.statistics.distinct);
+    let first = explore_with(&*system, &cut, &Silent, Some(&kept.anew()), Default::default()).unwrap();
+    assert!(first.statistics().distinct < alone.statistics().distinct);
     let system = entry.build_reduced(&check.instance, reductions).unwrap();
-    let went_on = explore_keeping(&*system, &everything(1), &Silent, &kept.going_on()).unwrap();
-    assert_eq!(went_on.refused, None);
-    assert_eq!(went_on.statistics.widths, alone.statistics.widths);
+    let went_on = explore_with(&*system, &everything(1), &Silent, Some(&kept.going_on()), Default::default()).unwrap();
+    assert_eq!(went_on.first().unsound, None);
+    assert_eq!(went_on.statistics().widths, alone.statistics().widths);
     assert_eq!(told(&*system, &went_on), told(&*system, &alone));
 }

@@ -7,10 +7,11 @@
 
 use std::fmt::Write as _;
 
+use quorate::__private::testing;
+use quorate::__private::testing::{CheckRequest, Expected, ReportOptions, Size};
 use quorate::cluster::Entry;
-use quorate::simulate::{Settings, Strategy, Weights};
-use quorate::spec::{self, Check, Expected, ReportOptions, Simulated, Size};
-use quorate::system::{ActionKind, PropertyKind};
+use quorate_core::simulate::{WalkSettings, WalkStrategy, Weights};
+use quorate_core::system::{ActionKind, PropertyKind};
 use quorate_models::CATALOGUE;
 use quorate_test_support::{blesses, root, sample};
 
@@ -24,12 +25,12 @@ const SLACK: u32 = 2;
 const FILE: &str = "models/tests/suite/walks/deviations.txt";
 
 /// The strategies, and how many walks each may take.
-fn budget() -> [(Strategy, u64); 4] {
+fn budget() -> [(WalkStrategy, u64); 4] {
     [
-        (Strategy::Coverage, 20_000),
-        (Strategy::Weighted(Weights::default()), 60_000),
-        (Strategy::Pct { depth: 8 }, 100_000),
-        (Strategy::Pct { depth: 5 }, 100_000),
+        (WalkStrategy::Coverage, 20_000),
+        (WalkStrategy::Weighted(Weights::default()), 60_000),
+        (WalkStrategy::Pct { depth: 8 }, 100_000),
+        (WalkStrategy::Pct { depth: 5 }, 100_000),
     ]
 }
 
@@ -52,54 +53,64 @@ fn quick() -> Weights {
 }
 
 /// The smallest check of a deviation alone in which the property that it names is violated.
-fn own_check(entry: &dyn Entry, deviation: &str, property: &str) -> Check {
+fn own_check(entry: &dyn Entry, deviation: &str, property: &str) -> CheckRequest {
     let checks = manifest(entry).checks.into_iter().filter(|check| {
         check.size == Size::Small
             && check.instance.deviations == [deviation]
             && matches!(check.expect.get(property), Some(Expected::Violated { .. }))
     });
-    let states = |check: &Check| check.lock.map_or(u64::MAX, |lock| lock.states);
+    let states = |check: &CheckRequest| check.lock.map_or(u64::MAX, |lock| lock.states);
     checks.min_by_key(states).expect("the catalogue has one for each")
 }
 
 /// All strategies with the walks that each may take, in the order in which they are tried.
-fn tiers() -> Vec<Settings> {
-    let usual = Settings::default();
-    let first = budget().map(|(strategy, walks_max)| Settings { strategy, walks_max, ..usual.clone() });
+fn tiers() -> Vec<WalkSettings> {
+    let usual = WalkSettings::default();
+    let first = budget().map(|(strategy, walks_max)| WalkSettings { strategy, walks_max, ..usual.clone() });
     // A walk that violates something else first may go on to the property that is looked for.
     let further = [
-        (Strategy::Weighted(Weights::default()), 60_000),
-        (Strategy::Pct { depth: 8 }, 20_000),
-        (Strategy::Weighted(faulty()), 300_000),
+        (WalkStrategy::Weighted(Weights::default()), 60_000),
+        (WalkStrategy::Pct { depth: 8 }, 20_000),
+        (WalkStrategy::Weighted(faulty()), 300_000),
     ];
-    let further = further.map(|(strategy, walks_max)| Settings {
+    let further = further.map(|(strategy, walks_max)| WalkSettings {
         strategy,
         walks_max,
         stop_at_violation: false,
         walk_on: true,
         ..usual.clone()
     });
-    let last = Settings { strategy: Strategy::Weighted(quick()), walks_max: 1_500_000, ..usual.clone() };
+    let last = WalkSettings { strategy: WalkStrategy::Weighted(quick()), walks_max: 1_500_000, ..usual.clone() };
     first.into_iter().chain(further).chain([last]).collect()
 }
 
 /// The first walk that violates the property, minimised.
-fn walk(entry: &dyn Entry, check: &Check, property: &str, settings: &Settings) -> Option<spec::WalkFinding> {
+fn walk(
+    entry: &dyn Entry,
+    check: &CheckRequest,
+    property: &str,
+    settings: &WalkSettings,
+) -> Option<testing::WalkFinding> {
     let telling = ReportOptions { minimise: true, all: false };
-    let Simulated { walked, .. } =
-        spec::run_walks(check.clone(), entry, settings, &[], telling, &Deaf).expect("nothing is estimated");
+    let walked =
+        testing::walk_check(check.clone(), entry, settings, &[], telling, &Deaf).expect("nothing is estimated").walked;
     let told = walked.expect("the check was built before").told;
     told.into_iter().find(|told| told.trace.property == property)
 }
 
 /// The first walk of the budget that violates the property, minimised. Prefers the first strategy whose result is short
 /// enough, if there is one.
-fn meet(entry: &dyn Entry, check: &Check, property: &str, steps_max: u32) -> Option<(Strategy, spec::WalkFinding)> {
+fn meet(
+    entry: &dyn Entry,
+    check: &CheckRequest,
+    property: &str,
+    steps_max: u32,
+) -> Option<(WalkStrategy, testing::WalkFinding)> {
     let mut met = tiers()
         .into_iter()
         .filter_map(|settings| walk(entry, check, property, &settings).map(|told| (settings.strategy, told)));
     let first = met.next()?;
-    let is_short = |(_, told): &(Strategy, spec::WalkFinding)| told.trace.steps.len() as u32 <= steps_max;
+    let is_short = |(_, told): &(WalkStrategy, testing::WalkFinding)| told.trace.steps.len() as u32 <= steps_max;
     if is_short(&first) { Some(first) } else { met.find(is_short).or(Some(first)) }
 }
 
@@ -123,18 +134,21 @@ impl Known {
     fn take(
         &self,
         entry: &dyn Entry,
-        check: &Check,
+        check: &CheckRequest,
         property: &str,
         steps_max: u32,
-    ) -> Option<(Strategy, spec::WalkFinding)> {
-        let alone = |settings: Settings| match settings.strategy {
+    ) -> Option<(WalkStrategy, testing::WalkFinding)> {
+        let alone = |settings: WalkSettings| match settings.strategy {
             // It learns from the walks before.
-            Strategy::Coverage => Settings { walks_max: self.walk, ..settings },
-            Strategy::Uniform | Strategy::Weighted(_) | Strategy::Pct { .. } => {
-                Settings { first_walk: self.walk - 1, walks_max: 1, ..settings }
-            }
+            WalkStrategy::Coverage => WalkSettings { walks_max: self.walk, ..settings },
+            WalkStrategy::Uniform
+            | WalkStrategy::Weighted(_)
+            | WalkStrategy::Pct { .. }
+            | WalkStrategy::Bursts
+            | WalkStrategy::Mixed => WalkSettings { first_walk: self.walk - 1, walks_max: 1, ..settings },
         };
-        let may_be = |settings: &Settings| settings.strategy.word() == self.strategy && settings.walks_max >= self.walk;
+        let may_be =
+            |settings: &WalkSettings| settings.strategy.word() == self.strategy && settings.walks_max >= self.walk;
         let mut found = tiers().into_iter().filter(may_be).filter_map(|settings| {
             let settings = alone(settings);
             walk(entry, check, property, &settings).map(|told| (settings.strategy, told))

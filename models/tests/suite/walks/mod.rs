@@ -15,7 +15,7 @@ mod long_runs;
 mod priority;
 mod threads;
 
-use quorate::simulate::{Covered, Progress};
+use quorate_core::simulate::{Covered, Progress};
 
 /// Ignores progress, and never interrupts.
 struct Deaf;

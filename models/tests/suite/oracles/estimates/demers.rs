@@ -3,7 +3,7 @@
 //! The paper does not say how many runs it averages, and prints two or three digits. An estimate agrees with a figure
 //! if its interval, made wider by one unit of the last digit that is printed, contains it.
 
-use quorate::system::Explain;
+use quorate_core::system::Explain;
 use quorate_models::gossip::Epidemic;
 use quorate_test_support::sample;
 

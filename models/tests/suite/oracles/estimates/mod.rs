@@ -12,11 +12,13 @@ mod sites;
 
 use std::collections::BTreeMap;
 
-use quorate::cluster::{Entry, Instance};
-use quorate::engine::Silent;
+use quorate::cluster::Entry;
 use quorate::model::{Environment, ParamValue};
-use quorate::simulate::{Estimate, Quantity, Settings, Simulation, Strategy, Weights, simulate};
-use quorate::system::{Explain, Successors, Word};
+use quorate_core::cluster::Instance;
+use quorate_core::engine::Silent;
+use quorate_core::simulate::{Estimate, Quantity, Simulation, WalkSettings, WalkStrategy, Weights};
+use quorate_core::system::{Explain, Successors, Word};
+use quorate_test_support::search::simulate;
 
 /// The instance of a protocol with these parameters, without faults.
 fn build(entry: &dyn Entry, params: &[(&str, ParamValue)]) -> Box<dyn Explain> {
@@ -52,16 +54,16 @@ struct Walks {
 
 /// Runs weighted walks to their end, and estimates these observables.
 fn walks(system: &dyn Explain, names: &[&str], Walks { seed, walk_count, steps_max }: Walks) -> Vec<Estimate> {
-    let settings = Settings {
+    let settings = WalkSettings {
         seed,
         threads: 2,
-        strategy: Strategy::Weighted(Weights::default()),
+        strategy: WalkStrategy::Weighted(Weights::default()),
         steps_max,
         walks_max: walk_count,
         stop_at_violation: false,
         walk_on: true,
         quantities: names.iter().map(|name| Quantity::Observable(observable(system, name))).collect(),
-        ..Settings::default()
+        ..WalkSettings::default()
     };
     let Simulation { estimates, walks_cut, .. } = simulate(system, &settings, &Silent);
     assert_eq!(walks_cut, 0, "every run was taken to its end");
@@ -118,7 +120,7 @@ fn chain(system: &dyn Explain) -> (Vec<Box<[Word]>>, Vec<Chances>) {
         let kinds: Vec<_> = successors.iter().map(|successor| successor.kind).collect();
         assert!(kinds.windows(2).all(|pair| pair[0] == pair[1]), "steps of one kind only");
         let total: f64 = labels.iter().map(|label| label.weight).sum();
-        let step = |(successor, label): (quorate::system::Successor<'_>, &quorate::system::Label)| {
+        let step = |(successor, label): (quorate_core::system::Successor<'_>, &quorate_core::system::Label)| {
             let mut next = state.clone();
             successor.apply(&mut next);
             let number = *numbers.entry(next.clone()).or_insert_with(|| {

@@ -1,8 +1,8 @@
 //! The probability that a payment is undone: the table of section 11 of Nakamoto (2008), and the formula of
 //! Rosenfeld (2014).
 
-use quorate::simulate::Estimate;
-use quorate::system::Explain;
+use quorate_core::simulate::Estimate;
+use quorate_core::system::Explain;
 use quorate_models::chain::DoubleSpend;
 
 use super::{Walks, agree, build, count, exact, walks, word};
