@@ -184,6 +184,6 @@ proptest! {
         settings.limits.depth = Some(2);
         let widths = explore(&first, &settings, &Silent).statistics().widths.clone();
         later.restore_tables(&first.save_tables().unwrap()).map_err(TestCaseError::fail)?;
-        prop_assert_eq!(&explore(&later, &settings, &Silent).statistics().widths, &widths);
+        prop_assert_eq!(explore(&later, &settings, &Silent).statistics().widths.clone(), widths);
     }
 }
