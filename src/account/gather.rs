@@ -171,7 +171,7 @@ pub(super) fn notable_settings(check: &CheckRequest) -> Vec<NotableSetting> {
 
     if environment.timing().is_some() {
         settings.push(NotableSetting { sentence: trace::time(environment), is_inherited: check.inherited.has_time() });
-    } else if let Some(bound @ 1..) = environment.fault_options().timeouts.total.bound() {
+    } else if let Some(bound @ 1..) = environment.timeouts.total.bound() {
         // The bound may be a default of the model, which the name of the check does not show.
         let sentence = format!("at most {}", counted(bound.into(), "early timeout"));
         settings.push(NotableSetting { sentence, is_inherited: check.inherited.has_timeouts() });

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use quorate_core::cluster::Instance;
-use quorate_core::model::{Budget, Domain, FAULTS, FaultOptions, Parameter};
+use quorate_core::model::{Budget, Domain, FAULTS, Parameter};
 use quorate_core::system::{Action, Explain, Word};
 use quorate_core::trace::{Code, Labels, Written};
 use serde::{Deserialize, Serialize};
@@ -26,7 +26,7 @@ pub(super) fn settings(runs: &Runs<'_>, run: &Run) -> Result<Json, HttpError> {
         "parameters": entry.parameters().iter().map(parameter).collect::<Json>(),
         "deviations": deviations.collect::<Json>(),
         "faults": faults.into_iter().collect::<Json>(),
-        "fault_options": environment.fault_options(),
+        "has_nodes": environment.has_nodes(),
     }))
 }
 
@@ -56,10 +56,18 @@ pub(super) struct Reconfigured {
 struct Submitted {
     #[serde(flatten)]
     instance: Instance,
-    fault_options: Option<FaultOptions>,
+    partition_shape: Option<PartitionShape>,
     /// The budgets of faults, by key.
     #[serde(default)]
     totals: BTreeMap<String, Budget>,
+}
+
+/// The fields of the form that say which links a partition cuts, and for how long.
+#[derive(Deserialize)]
+struct PartitionShape {
+    one_way: bool,
+    links: Option<u32>,
+    longest: Option<u32>,
 }
 
 /// Replays `run` in another instance, which is given as JSON. `opened` is the check of the run's own instance.
@@ -69,10 +77,13 @@ pub(super) fn reconfigure(
     instance: &str,
     opened: Option<&CheckRequest>,
 ) -> Result<Reconfigured, HttpError> {
-    let Submitted { mut instance, fault_options, totals } =
+    let Submitted { mut instance, partition_shape, totals } =
         serde_json::from_str(instance).map_err(|error| HttpError::bad(format!("invalid settings: {error}")))?;
-    if let Some(submitted) = fault_options {
-        instance.environment = instance.environment.with_fault_options(|options| *options = submitted);
+    if let Some(PartitionShape { one_way, links, longest }) = partition_shape {
+        let partitions = &mut instance.environment.partitions;
+        partitions.one_way = one_way;
+        partitions.links = links;
+        partitions.longest = longest;
     }
     for (key, total) in totals {
         let fault = FAULTS.iter().find(|fault| fault.key == key);

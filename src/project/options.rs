@@ -6,10 +6,7 @@
 use std::collections::BTreeSet;
 
 use quorate_core::cluster::{Entry, Instance, find_entry};
-use quorate_core::model::{
-    Choosing, Clocks, Crashes, Defaults, Delay, Environment, FAULTS, Fault, FaultOptions, FaultSetting, Partitions,
-    Time, Timing, WithinSteps,
-};
+use quorate_core::model::{Choosing, Clocks, Defaults, Delay, Environment, FAULTS, Fault, FaultSetting, Time, Timing};
 use quorate_core::system::FairClass;
 use toml_edit::{Array, InlineTable, Key, Value};
 
@@ -61,7 +58,7 @@ impl ModelOptions {
             [one] => Some(one.to_owned()),
             ref all => Some(all.iter().copied().collect::<Array>().to_string()),
         };
-        let options = Self::new(params, deviations.clone(), environment.protocol_assumptions())
+        let options = Self::new(params, deviations.clone(), environment.assume.clone())
             .set("network", (usual != Some(environment.network)).then(|| word(&environment.network)))
             .set("no_op", unless_default(&environment.no_op))
             .set("time", time(&environment.time, &defaults.time));
@@ -221,13 +218,8 @@ fn budget(fault: Fault, environment: &Environment, defaults: &Defaults) -> Optio
             (!is_usual).then(|| unless_default(losses).unwrap_or_else(|| "0".to_owned()))
         }
         FaultSetting::Pauses(pauses) => unless_default(pauses),
-        FaultSetting::Crashes(crashes) => {
-            unless_default(&CrashOption { crashes: crashes.clone(), within_steps: environment.within_steps() })
-        }
-        FaultSetting::Partitions(partitions) => {
-            let FaultOptions { one_way, links, cut, longest_partition: longest, .. } = environment.fault_options();
-            unless_default(&PartitionOption { partitions: partitions.clone(), one_way, links, cut, longest })
-        }
+        FaultSetting::Crashes(crashes) => unless_default(crashes),
+        FaultSetting::Partitions(partitions) => unless_default(partitions),
     })
 }
 
@@ -239,25 +231,6 @@ pub(crate) fn option_of_unusual(fault: Fault, environment: &Environment) -> Opti
     let value = |environment: &Environment| budget(fault, environment, &Defaults::default());
     value(&of_any_role).filter(|value| value.starts_with('{'))?;
     Some(format!("{} = {}", fault.key, value(environment)?))
-}
-
-/// The value of `--crashes`.
-#[derive(Default, PartialEq, serde::Serialize)]
-struct CrashOption {
-    #[serde(flatten)]
-    crashes: Crashes,
-    within_steps: WithinSteps,
-}
-
-/// The value of `--partitions`.
-#[derive(Default, PartialEq, serde::Serialize)]
-struct PartitionOption {
-    #[serde(flatten)]
-    partitions: Partitions,
-    one_way: bool,
-    links: Option<u32>,
-    cut: Vec<String>,
-    longest: Option<u32>,
 }
 
 /// An environment setting in spec syntax: its non-default fields, or just the number.

@@ -98,7 +98,7 @@ impl<'s> Recipes<'s> {
             let calm = Environment {
                 network: environment.network,
                 no_op: environment.no_op,
-                assume: environment.protocol_assumptions(),
+                assume: environment.assume.clone(),
                 time: environment.time.clone(),
                 ..Environment::default()
             };

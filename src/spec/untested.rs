@@ -70,8 +70,8 @@ pub(super) fn read(
         }
     }
     let Some(own) = node.entry("not_tested").and_then(|node| reader.open_section(node)) else { return reasons };
-    let assumptions = instance.environment.protocol_assumptions();
-    let known = || claims(names).chain(instance.deviations.iter().chain(&assumptions).map(String::as_str));
+    let assumptions = &instance.environment.assume;
+    let known = || claims(names).chain(instance.deviations.iter().chain(assumptions).map(String::as_str));
     for entry in own.entries {
         match (named(&entry.key, known()), reason(reader, &entry.node)) {
             (Some(name), Some(reason)) => drop(reasons.insert(name.to_owned(), reason.to_owned())),

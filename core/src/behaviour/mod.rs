@@ -181,8 +181,8 @@ impl Erased {
         environment: &Environment,
         properties: Option<&[String]>,
     ) -> Result<Arc<dyn Behaviour>, String> {
-        let subject = environment.fault_options().subject;
-        *self.0.outline_mut() = self.outline(&environment.protocol_assumptions(), properties, subject)?;
+        let subject = environment.interpretation.subject;
+        *self.0.outline_mut() = self.outline(&environment.assume, properties, subject)?;
         Ok(self.0.into())
     }
 

@@ -24,7 +24,7 @@ pub(crate) fn real_form(
     properties: Option<&[String]>,
     reductions: Reductions,
 ) -> Result<AnyCluster, String> {
-    let assumed = [environment.protocol_assumptions(), vec![BOUNDARY.to_owned()]].concat();
+    let assumed = [environment.assume.clone(), vec![BOUNDARY.to_owned()]].concat();
     let behaviour = ActorBehaviour::erased(model, environment.network, None).select(&assumed, properties)?;
     let cluster = AnyCluster::new(behaviour, environment, reductions, None)?;
     let model = Arc::clone(model);

@@ -137,10 +137,11 @@ impl AnyCluster {
 
     /// The same protocol and properties in another environment, without reductions.
     pub(crate) fn in_environment(&self, environment: &Environment) -> Option<Self> {
+        let own = self.environment();
         match &self.rebuild {
             Some(rebuild) => rebuild(environment),
-            // The assumptions are part of the behaviour.
-            None if environment.assume != self.environment().assume => None,
+            // The assumptions, the subject and the edition are part of the behaviour.
+            None if environment.assume != own.assume || environment.interpretation != own.interpretation => None,
             None => Self::new(Arc::clone(self.steps.graphs().behaviour()), environment, Reductions::NONE, None).ok(),
         }
     }

@@ -83,7 +83,7 @@ impl DynamicEntry {
     fn checked_instance(&self, instance: &Instance) -> Result<Arc<Memoised>, String> {
         let code = self.instance(instance)?;
         let declared = &code.code.description().0;
-        let edition = instance.environment.fault_options().edition;
+        let edition = instance.environment.interpretation.edition;
         let usual = Setting {
             network: declared.network,
             has_duplicates: false,
@@ -97,7 +97,7 @@ impl DynamicEntry {
             let is_timed = instance.environment.timing().is_some();
             setting.has_duplicates = instance.environment.duplicates.total.allows_any();
             setting.is_timed = (is_timed == (declared.defaults().time == Time::Asynchronous)).then_some(is_timed);
-            let is_unlimited = instance.environment.fault_options().timeouts.total.bound().is_none();
+            let is_unlimited = instance.environment.timeouts.total.bound().is_none();
             let is_other = declared.timeouts.is_some_and(|usual| usual.bound().is_none() != is_unlimited);
             setting.has_unlimited_timeouts = (declared.editions && is_other).then_some(is_unlimited);
         }
@@ -258,7 +258,8 @@ impl CheckAdvice for DynamicEntry {
 impl Editions for DynamicEntry {
     fn in_edition(&self, instance: &Instance, edition: Edition) -> Option<Instance> {
         let has_editions = self.instance(instance).ok()?.code.description().0.editions;
-        let environment = instance.environment.clone().with_fault_options(|it| it.edition = edition);
+        let mut environment = instance.environment.clone();
+        environment.interpretation.edition = edition;
         has_editions.then(|| Instance { environment, ..instance.clone() })
     }
 }

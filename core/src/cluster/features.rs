@@ -5,8 +5,8 @@
 use super::steps::Steps;
 use crate::behaviour::Reads;
 use crate::model::{
-    Clocks, Crashes, Environment, FaultOptions, InFlightAcrossSides, InFlightAtCrash, Losses, NetworkKind, Partitions,
-    Pauses, Time, Timing,
+    Clocks, Crashes, Environment, InFlightAcrossSides, InFlightAtCrash, Interpretation, Losses, NetworkKind,
+    Partitions, Pauses, Time, Timing, WithinSteps,
 };
 use crate::system::Feature;
 
@@ -25,27 +25,35 @@ pub(super) fn of(steps: &Steps) -> Vec<Feature> {
         crashes,
         lost_saves,
         torn_saves,
+        failed_saves,
+        power_failures,
         pauses,
         partitions,
         time,
         // Each reduction chooses its own rule for ignored messages.
         no_op: _,
-        // The outline, the rules and the options have these entries decoded.
-        assume: _,
-    } = rules.environment();
-    // The reductions take the targets of faults, restarts and delays from the steps of the nodes.
-    let Crashes { total: crashes, at_once, in_flight, of_roles: _, restart } = crashes;
-    let Pauses { total: pauses, longest, resume, of_roles: _ } = pauses;
-    let Partitions { total: partitions, heal, in_flight: across_sides, sides: _, of_roles: _ } = partitions;
-    let clocks = match time {
-        Time::Asynchronous => None,
-        Time::Timed(Timing { clocks, tick_ms: _, delay: _, choices: _ }) => Some(*clocks),
-    };
-    let FaultOptions {
-        failed_saves,
-        power_failures,
         // The rules know whether any timer is subject to this budget.
         timeouts: _,
+        // The outline has the conditions of these names.
+        assume: _,
+        interpretation,
+    } = rules.environment();
+    // The reductions take the targets of faults, restarts and delays from the steps of the nodes.
+    let Crashes { total: crashes, at_once, in_flight, of_roles: _, restart, within_steps } = crashes;
+    let Pauses { total: pauses, longest, resume, of_roles: _ } = pauses;
+    let Partitions {
+        total: partitions,
+        heal,
+        in_flight: across_sides,
+        // These only select among the partitions.
+        sides: _,
+        of_roles: _,
+        one_way: _,
+        links: _,
+        cut: _,
+        longest: _,
+    } = partitions;
+    let Interpretation {
         // Only the full search is started with another value than the default.
         look_ahead: _,
         no_late_losses: _,
@@ -54,12 +62,11 @@ pub(super) fn of(steps: &Steps) -> Vec<Feature> {
         no_nodes: _,
         // It only selects among the conditions of a property.
         subject: _,
-        // These only select among the partitions.
-        one_way: _,
-        links: _,
-        cut: _,
-        longest_partition: _,
-    } = &rules.environment().fault_options();
+    } = interpretation;
+    let clocks = match time {
+        Time::Asynchronous => None,
+        Time::Timed(Timing { clocks, tick_ms: _, delay: _, choices: _ }) => Some(*clocks),
+    };
 
     let has = |feature: &Feature| match feature {
         Feature::Timed => clocks.is_some(),
@@ -80,7 +87,7 @@ pub(super) fn of(steps: &Steps) -> Vec<Feature> {
         Feature::UnlimitedCrashes => crashes.bound().is_none(),
         Feature::CrashesAtOnce => at_once.bound().is_some(),
         Feature::LossAtCrash => *in_flight != InFlightAtCrash::Kept,
-        Feature::CrashesWithinSteps => rules.interrupts_steps(),
+        Feature::CrashesWithinSteps => *within_steps != WithinSteps::Never,
         Feature::CrashNotices => outline.has_crash_notices && crashes.allows_any() && !restart,
         Feature::DiskFaults => {
             [lost_saves, torn_saves, failed_saves, power_failures].iter().any(|fault| fault.total.allows_any())
@@ -117,5 +124,5 @@ pub(super) fn of(steps: &Steps) -> Vec<Feature> {
 /// Without any fault, a connection is an ordinary channel.
 fn may_close_connections(environment: &Environment) -> bool {
     let calm = Environment { network: environment.network, no_op: environment.no_op, ..Environment::default() };
-    environment.clone().with_fault_options(|options| options.timeouts = Losses::default()) != calm
+    Environment { timeouts: Losses::default(), ..environment.clone() } != calm
 }

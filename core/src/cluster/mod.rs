@@ -121,7 +121,7 @@
 //! messages either wait for the heal, or are lost at the start of the partition and while it lasts. Waiting messages
 //! may be dropped. A partition must heal before the next one starts.
 //!
-//! [`FaultOptions`](crate::model::FaultOptions) selects other shapes. With `one_way`, messages from one of two sides
+//! [`Partitions`](crate::model::Partitions) also has other shapes. With `one_way`, messages from one of two sides
 //! to the other are cut. With `links`, any one to n links are cut that have an end in a targeted role: both directions
 //! of each, or with `one_way` one direction. With `cut`, exactly the links that it names are cut. A node always
 //! reaches itself. A partition that has lasted `longest_partition` ticks must heal before time passes, and a tick must

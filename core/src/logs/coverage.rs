@@ -98,10 +98,7 @@ impl Coverage {
         let environment = &implementation.instance.environment;
         let kinds = [
             ("saves", !is_mentioned("saved") && self.vocabularies.iter().any(|side| !side.saved.is_empty())),
-            (
-                "syncs",
-                sides.into_iter().any(has_parts) && !environment.fault_options().power_failures.total.allows_any(),
-            ),
+            ("syncs", sides.into_iter().any(has_parts) && !environment.power_failures.total.allows_any()),
             ("timers", !is_mentioned("timers") && has("timer")),
             ("open choices", !is_mentioned("choices") && has("choice")),
             ("the times of steps", environment.timing().is_some()),

@@ -84,7 +84,7 @@ impl Model {
     /// # Errors
     /// If the instance is invalid, has crashes within steps, or is not made of actors.
     pub fn new(entry: &dyn Entry, instance: &Instance, mapping: Mapping) -> Result<Self, LogError> {
-        if instance.environment.within_steps() != WithinSteps::Never {
+        if instance.environment.crashes.within_steps != WithinSteps::Never {
             return Err(LogError::Model("crashes within steps are not supported here; remove `within_steps`".into()));
         }
 
@@ -226,7 +226,7 @@ impl Model {
         environment.network != NetworkKind::Fifo
             && !self.watches_network
             && environment.timing().is_none()
-            && environment.protocol_assumptions().is_empty()
+            && environment.assume.is_empty()
     }
 
     /// Whether an unlogged step only removes a message that its receiver ignores. Every run after it is also possible
@@ -446,13 +446,12 @@ fn sizes(entry: &dyn Entry, instance: &Instance) -> Vec<&'static str> {
 
 /// Whether the protocol is correct, and no fault changes its messages or saves.
 fn keeps_promises(Instance { deviations, environment, .. }: &Instance) -> bool {
-    let options = environment.fault_options();
     let budgets = [
         environment.corruptions.total,
         environment.lost_saves.total,
         environment.torn_saves.total,
-        options.failed_saves.total,
-        options.power_failures.total,
+        environment.failed_saves.total,
+        environment.power_failures.total,
     ];
     deviations.is_empty() && !budgets.iter().any(|budget| budget.allows_any())
 }
@@ -462,8 +461,8 @@ fn as_in_production(mut environment: Environment) -> Environment {
     // A message that was logged as received is gone, even if its receiver ignored it.
     environment.no_op = if environment.keeps_delivered() { NoOpDelivery::Wait } else { NoOpDelivery::Consume };
     // Nothing bounds the timeouts of a running system.
-    if environment.fault_options().timeouts.total.allows_any() {
-        environment = environment.with_fault_options(|options| options.timeouts.total = Budget::Unlimited);
+    if environment.timeouts.total.allows_any() {
+        environment.timeouts.total = Budget::Unlimited;
     }
     environment
 }
@@ -471,7 +470,7 @@ fn as_in_production(mut environment: Environment) -> Environment {
 /// The environment without the faults that no node can tell from a delay, unless it is [`WATCHING`]. They would only
 /// multiply states.
 fn without_delays(mut environment: Environment) -> Environment {
-    if environment.timing().is_none() && environment.protocol_assumptions().is_empty() {
+    if environment.timing().is_none() && environment.assume.is_empty() {
         let none = Environment::default();
         environment.pauses = none.pauses;
         if environment.network != NetworkKind::Fifo {

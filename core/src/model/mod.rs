@@ -60,8 +60,9 @@ pub use encoding::ChoiceKey;
 #[doc(hidden)]
 pub use encoding::with_topology;
 pub use environment::{
-    Budget, Choosing, Clocks, Crashes, Delay, Edition, Environment, FaultOptions, InFlightAcrossSides, InFlightAtCrash,
-    LookAhead, Losses, NetworkKind, NoOpDelivery, Partitions, Pauses, Time, Timing, Topology, WithinSteps,
+    Budget, Choosing, Clocks, Crashes, Delay, Edition, Environment, InFlightAcrossSides, InFlightAtCrash,
+    Interpretation, LookAhead, Losses, NetworkKind, NoOpDelivery, Partitions, Pauses, Time, Timing, Topology,
+    WithinSteps,
 };
 #[doc(hidden)]
 pub use environment::{Defaults, FAULTS, Fault, FaultSetting};

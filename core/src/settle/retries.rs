@@ -94,7 +94,8 @@ impl Retries {
             return None;
         }
 
-        let mut without_late_losses = plain.clone().with_fault_options(|options| options.no_late_losses = true);
+        let mut without_late_losses = plain.clone();
+        without_late_losses.interpretation.no_late_losses = true;
         if !makes_assumption(&plain, assumption) {
             without_late_losses.assume.insert(0, assumption.to_owned());
         }

@@ -47,7 +47,7 @@ fn search_runs_of_verdicts(inquiry: &mut Inquiry<'_>, environment: &mut Environm
 
     while Misfit::of(inquiry.decisions).is_some() {
         let has_presumed_answer = inquiry.decisions.first().has_presumed_answer;
-        let is_near = environment.fault_options().look_ahead == LookAhead::Near;
+        let is_near = environment.interpretation.look_ahead == LookAhead::Near;
 
         let (wider, runs) = if has_presumed_answer {
             let whole = is_near.then(|| with_look_ahead(environment, LookAhead::Whole));
@@ -101,7 +101,7 @@ fn fit_elsewhere(inquiry: &Inquiry<'_>, mut environment: Environment) -> Option<
     };
 
     let has_timeouts = inquiry.system.internals().views.features().contains(&Feature::AwaitedTimeouts);
-    if has_timeouts && environment.fault_options().timeouts.total != Budget::Unlimited {
+    if has_timeouts && environment.timeouts.total != Budget::Unlimited {
         environment = with_look_ahead(&environment, LookAhead::Loops);
         if may_fit(&environment) {
             return Some("a timeout while its answer can still come (`--timeouts`)".to_owned());
@@ -119,7 +119,9 @@ fn has_no_fit(decisions: &Decisions) -> bool {
 }
 
 fn with_look_ahead(environment: &Environment, look_ahead: LookAhead) -> Environment {
-    environment.clone().with_fault_options(|options| options.look_ahead = look_ahead)
+    let mut wider = environment.clone();
+    wider.interpretation.look_ahead = look_ahead;
+    wider
 }
 
 fn shortcuts(inquiry: &Inquiry<'_>) -> Shortcuts {

@@ -66,7 +66,7 @@ pub(super) fn judge(question: &Question<'_>, settle: Settler<'_>, started: Insta
     }
 
     // A question about the instance of a stored trace may begin with any subject.
-    let first = cluster.environment().fault_options().subject;
+    let first = cluster.environment().interpretation.subject;
     let last = further_count(question);
     let answered_at = Instant::now();
 
@@ -135,7 +135,9 @@ fn answer_for(
     settings: &Settings,
     settle: Settler<'_>,
 ) -> Option<FurtherSubject> {
-    let environment = cluster.environment().clone().with_fault_options(|options| options.subject = subject);
+    let mut environment = cluster.environment().clone();
+    environment.interpretation.subject = subject;
+
     let system: Arc<dyn Explain> = Arc::new(cluster.in_environment(&environment)?);
     let instance = question.instance().map(|own| Instance { environment: environment.clone(), ..own.clone() });
 

@@ -68,7 +68,8 @@ fn decide_again(inquiry: &mut Inquiry<'_>, look_ahead: LookAhead, doubted: Prope
         return doubted;
     }
 
-    let environment = inquiry.searcher.environment().with_fault_options(|options| options.look_ahead = look_ahead);
+    let mut environment = inquiry.searcher.environment();
+    environment.interpretation.look_ahead = look_ahead;
     let further = inquiry.search(environment, doubted, None);
     if let Some(further) = &further {
         inquiry.adopt(further, doubted);

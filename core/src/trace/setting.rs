@@ -2,8 +2,8 @@
 
 use crate::cluster::Instance;
 use crate::model::{
-    Budget, Choosing, Clocks, Crashes, Delay, Environment, FAULTS, Fault, FaultOptions, FaultSetting,
-    InFlightAcrossSides, InFlightAtCrash, NetworkKind, NoOpDelivery, Partitions, Pauses, Timing, WithinSteps,
+    Budget, Choosing, Clocks, Crashes, Delay, Environment, FAULTS, Fault, FaultSetting, InFlightAcrossSides,
+    InFlightAtCrash, NetworkKind, NoOpDelivery, Partitions, Pauses, Timing, WithinSteps,
 };
 
 const NO_FAULTS: &str = "no faults";
@@ -46,7 +46,7 @@ pub fn circumstances(instance: &Instance) -> Vec<String> {
     parts.push(network(&instance.environment));
     parts.extend(timing(&instance.environment));
     parts.extend(faults(&instance.environment));
-    let assumptions = instance.environment.protocol_assumptions();
+    let assumptions = &instance.environment.assume;
     if !assumptions.is_empty() {
         parts.push(format!("assuming {}", assumptions.join(", ")));
     }
@@ -94,9 +94,9 @@ fn faults(environment: &Environment) -> Vec<String> {
     let details = |setting: FaultSetting<'_>| match setting {
         FaultSetting::Messages(losses) => to(&losses.of_roles),
         FaultSetting::Saves(losses) | FaultSetting::Timers(losses) => of(&losses.of_roles),
-        FaultSetting::Crashes(crashes) => crash_details(crashes, environment.within_steps()),
+        FaultSetting::Crashes(crashes) => crash_details(crashes),
         FaultSetting::Pauses(pauses) => pause_details(pauses),
-        FaultSetting::Partitions(partitions) => partition_details(partitions, &environment.fault_options()),
+        FaultSetting::Partitions(partitions) => partition_details(partitions),
     };
     let text = |fault: &Fault| Some(budget(fault.total(environment), fault.nouns)? + &fault.read(environment, details));
     let mut faults: Vec<String> = FAULTS.iter().filter_map(text).collect();
@@ -133,34 +133,34 @@ fn pause_details(pauses: &Pauses) -> String {
     of(&pauses.of_roles) + &bound
 }
 
-fn partition_details(partitions: &Partitions, options: &FaultOptions) -> String {
+fn partition_details(partitions: &Partitions) -> String {
     let mut text = of(&partitions.of_roles);
     if partitions.sides > 2 {
         text += &format!(" into {} sides", partitions.sides);
     }
-    if let Some(links) = options.links.and_then(|most| budget(Budget::AtMost(most), ["link", "links"])) {
+    if let Some(links) = partitions.links.and_then(|most| budget(Budget::AtMost(most), ["link", "links"])) {
         text += &format!(", cutting {links}");
     }
-    if !options.cut.is_empty() {
-        text += &format!(", cutting {}", options.cut.join(" and "));
+    if !partitions.cut.is_empty() {
+        text += &format!(", cutting {}", partitions.cut.join(" and "));
     }
-    if options.one_way {
+    if partitions.one_way {
         text += ", one way";
     }
-    if let Some(ticks) = options.longest_partition.and_then(|most| budget(Budget::AtMost(most), ["tick", "ticks"])) {
+    if let Some(ticks) = partitions.longest.and_then(|most| budget(Budget::AtMost(most), ["tick", "ticks"])) {
         text += &format!(", for {ticks}");
     }
     if !partitions.heal {
         text += ", permanent";
     }
     if partitions.in_flight == InFlightAcrossSides::Lost {
-        let has_sides = options.links.is_none() && !options.one_way && options.cut.is_empty();
+        let has_sides = partitions.links.is_none() && !partitions.one_way && partitions.cut.is_empty();
         text += if has_sides { ", messages between sides are lost" } else { ", messages on cut links are lost" };
     }
     text
 }
 
-fn crash_details(crashes: &Crashes, within_steps: WithinSteps) -> String {
+fn crash_details(crashes: &Crashes) -> String {
     let mut text = of(&crashes.of_roles);
     if let Some(bound) = crashes.at_once.bound() {
         text += &format!(", {bound} at once");
@@ -168,7 +168,7 @@ fn crash_details(crashes: &Crashes, within_steps: WithinSteps) -> String {
     if !crashes.restart {
         text += ", no restart";
     }
-    text += match within_steps {
+    text += match crashes.within_steps {
         WithinSteps::Never => "",
         WithinSteps::Saves => ", also before each save of a step",
         WithinSteps::Messages => ", also between the saves and messages of a step",
@@ -209,6 +209,7 @@ mod tests {
                     of_roles: vec!["acceptor".to_owned(), "proposer".to_owned()],
                     restart: false,
                     in_flight: InFlightAtCrash::Lost,
+                    within_steps: WithinSteps::Saves,
                 },
                 assume: vec!["few-down".to_owned()],
                 corruptions: Losses { total: Budget::AtMost(1), of_roles: vec!["learner".to_owned()] },
@@ -226,6 +227,7 @@ mod tests {
                     sides: 3,
                     heal: false,
                     in_flight: InFlightAcrossSides::Lost,
+                    ..Partitions::default()
                 },
                 time: Time::Timed(Timing {
                     tick_ms: 10,
@@ -233,8 +235,8 @@ mod tests {
                     clocks: Clocks::Skewed { ticks: 2 },
                     choices: Choosing::AtOnce,
                 }),
-            }
-            .with_crashes_within(WithinSteps::Saves),
+                ..Environment::default()
+            },
             ..plain
         };
         assert_eq!(

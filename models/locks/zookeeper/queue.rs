@@ -153,7 +153,7 @@ quorate::protocol! {
         fn hints(params: &Self::Params, environment: &Environment) -> Hints {
             // A session that can end at any moment frees every client that waits.
             let may_wait = !params.sessions_end
-                || !environment.protocol_assumptions().is_empty()
+                || !environment.assume.is_empty()
                 || environment.timing().is_some()
                 || params.rounds == 0
                 || environment.has_faults();

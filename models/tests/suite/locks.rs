@@ -61,7 +61,7 @@ fn param(entry: &dyn Entry, check: &CheckRequest, name: &str) -> Option<String> 
 /// Everything that a check assumes about time.
 fn assumptions(entry: &dyn Entry, check: &CheckRequest) -> Vec<String> {
     let environment = &check.instance.environment;
-    let mut names = environment.protocol_assumptions();
+    let mut names = environment.assume.clone();
     names.extend(environment.timing().map(|_| "timed".to_owned()));
     names.extend(param(entry, check, "expiry").filter(|expiry| expiry == "timely"));
     names
@@ -72,7 +72,7 @@ fn faults_of(column: &str, protocol: &str, check: &Environment) -> Environment {
     let (once, client) = (Budget::AtMost(1), vec!["client".to_owned()]);
     let is_server = |roles: &[String]| !roles.is_empty() && !roles.contains(&client[0]);
     let mut only = Environment { network: check.network, time: check.time.clone(), ..Environment::default() };
-    only.assume = check.protocol_assumptions();
+    only.assume.clone_from(&check.assume);
     match column {
         "crash" => (only.crashes.total, only.crashes.of_roles, only.crashes.restart) = (once, client, false),
         "loss" => (only.loss.total, only.loss.of_roles) = (once, client),

@@ -47,7 +47,7 @@ fn transitions(protocol: &str, within_steps: WithinSteps) -> u64 {
     check.limits.states = Some(1_000);
     check.instance = check.instance.edit_environment(entry, |environment| {
         environment.crashes.total = Budget::AtMost(1);
-        *environment = environment.clone().with_crashes_within(within_steps);
+        environment.crashes.within_steps = within_steps;
         // Otherwise a message that the crash takes with it could be one more transition.
         environment.crashes.in_flight = InFlightAtCrash::Lost;
     });

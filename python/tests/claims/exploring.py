@@ -28,7 +28,7 @@ def edited_in_form(explorer: Explorer, project: Project, code: str, request: Req
     params = {name: json.loads(value) for name, value in request.params.items()}
     totals = {key: fault["total"] for key, fault in fields["faults"].items()}
 
-    form = {**instance, "params": params, "totals": totals, "fault_options": fields["fault_options"]}
+    form = {**instance, "params": params, "totals": totals}
     edited = explorer.get("reconfigure", code=code, instance=json.dumps(form), check=0)["code"]
     claim = searched(explorer, f"the form with {params}", edited, request, check=0)
 

@@ -97,7 +97,7 @@ impl FaultyRun<'_> {
     pub(super) fn blame_timeouts(self) -> Blame {
         let Self { trace, labels, .. } = self;
         let timeouts = self.steps_where(|_, action| is_timeout(action, labels));
-        let is_unlimited = trace.instance.environment.fault_options().timeouts.total == Budget::Unlimited;
+        let is_unlimited = trace.instance.environment.timeouts.total == Budget::Unlimited;
         let Some(first_ix) = timeouts.first().filter(|_| is_unlimited) else { return Blame::Absent };
 
         let is_suspect = |action: &Action| is_timeout(action, labels) || self.is_own_fault(action);

@@ -381,16 +381,16 @@ fn violates_correct_protocol(trace: &Trace, catalogue: &[&dyn Entry]) -> Option<
 /// Whether steps that look the same lead to the same state. They do not show the range of a timer, the order of saves
 /// and messages, or a sync. Where those matter, a deviation may act long before it shows.
 fn steps_show_everything(environment: &Environment) -> bool {
-    let of_disks = [&environment.lost_saves, &environment.torn_saves, &environment.fault_options().power_failures];
+    let of_disks = [&environment.lost_saves, &environment.torn_saves, &environment.power_failures];
     environment.timing().is_none()
-        && environment.within_steps() == WithinSteps::Never
+        && environment.crashes.within_steps == WithinSteps::Never
         && of_disks.iter().all(|fault| !fault.total.allows_any())
 }
 
 /// Whether a delivery is disabled only if the receiver ignores the message, and not by an assumption or a delay.
 pub(super) fn only_ignored_messages_wait(environment: &Environment) -> bool {
     !environment.consumes_no_ops()
-        && environment.protocol_assumptions().is_empty()
+        && environment.assume.is_empty()
         && environment.timing().is_none_or(|timing| timing.delay.at_least == 0)
 }
 

@@ -265,7 +265,7 @@ impl Rules<'_> {
 
     /// Why a save of this node cannot fail.
     fn cannot_fail(&self, node: &str) -> String {
-        let failed = self.environment.fault_options().failed_saves;
+        let failed = &self.environment.failed_saves;
         if !failed.total.allows_any() {
             return "Failed saves are off".to_owned();
         }

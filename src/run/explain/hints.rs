@@ -75,7 +75,7 @@ fn ending_faults(environment: &Environment, hints: &Hints) -> Vec<LastingFault> 
     if partitions.total.allows_any() && partitions.heal {
         all.push(("every partition heals", |lasting| {
             lasting.partitions.heal = false;
-            *lasting = std::mem::take(lasting).with_fault_options(|options| options.longest_partition = None);
+            lasting.partitions.longest = None;
         }));
     }
     if pauses.total.allows_any() && pauses.resume {

@@ -86,7 +86,7 @@ impl Repetition<'_> {
 
     /// After a complete search: a warning for each assumption that has removed nothing.
     fn of_assumptions(&self) -> Vec<Caveat> {
-        let mut assumptions = self.check.instance.environment.protocol_assumptions();
+        let mut assumptions = self.check.instance.environment.assume.clone();
         let has_any_acted = self.outcome.decisions.statistics().ruled_out.iter().any(|steps| *steps > 0);
 
         // The statistics do not say which of several assumptions ruled out a step.

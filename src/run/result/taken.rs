@@ -67,10 +67,10 @@ impl TakenSteps {
 /// Power failures and early timeouts, if a check asks for them. Most models allow an early timeout by default, whether or
 /// not they have a timer, so that one does not count.
 fn allowed_subkinds(check: &CheckRequest) -> impl Iterator<Item = StepKind> {
-    let options = check.instance.environment.fault_options();
-    let has_timeouts = check.inherited.are_timeouts_chosen() && options.timeouts.total.allows_any();
+    let Environment { timeouts, power_failures, .. } = &check.instance.environment;
+    let has_timeouts = check.inherited.are_timeouts_chosen() && timeouts.total.allows_any();
 
-    let power_failure = options.power_failures.total.allows_any().then_some(StepKind::PowerFailure);
+    let power_failure = power_failures.total.allows_any().then_some(StepKind::PowerFailure);
     power_failure.into_iter().chain(has_timeouts.then_some(StepKind::EarlyTimeout))
 }
 

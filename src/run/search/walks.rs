@@ -229,7 +229,7 @@ fn missing_runs(system: &dyn Explain, instance: &Instance) -> impl Iterator<Item
     let shortcuts = system.internals().log.shortcuts();
     let is_fair = system.properties().iter().any(|card| card.kind.assumes_fairness());
     let has_budget = system.internals().views.features().contains(&Feature::AwaitedTimeouts)
-        && instance.environment.fault_options().timeouts.total.bound().is_some();
+        && instance.environment.timeouts.total.bound().is_some();
     let environment = &instance.environment;
     let has_few_resends = shortcuts.retry_bound.is_some_and(|name| environment.assume.iter().all(|it| it != name))
         && environment.can_lose_messages();

@@ -73,8 +73,8 @@ impl ModelDefaults {
 
     /// The environment of a check that gives only its time. The default of early timeouts depends on that.
     pub(super) fn environment_in(&self, time: Time) -> Environment {
-        let plain = Environment { network: self.network, ..Environment::default() };
-        let plain = plain.with_fault_options(|options| options.no_nodes = !self.has_nodes);
+        let mut plain = Environment { network: self.network, ..Environment::default() };
+        plain.interpretation.no_nodes = !self.has_nodes;
         self.faults.over(Defaults { time, ..self.timing.clone() }.applied_to(plain))
     }
 

@@ -3,10 +3,9 @@
 use std::sync::LazyLock;
 
 use quorate_core::model::{
-    Budget, Choosing, Clocks, Crashes, Delay, Environment, FAULTS, FaultOptions, FaultSetting, InFlightAcrossSides,
-    InFlightAtCrash, Losses, NetworkKind, NoOpDelivery, Partitions, Pauses, WithinSteps,
+    Budget, Choosing, Clocks, Crashes, Delay, Environment, FAULTS, FaultSetting, InFlightAcrossSides, InFlightAtCrash,
+    Losses, NetworkKind, NoOpDelivery, Partitions, Pauses, WithinSteps,
 };
-use quorate_core::sort::Arrange;
 
 use super::given::{GivenFaults, GivenTime, TimeTable};
 use crate::spec::nearest;
@@ -23,15 +22,13 @@ const WITHIN_STEPS: &Words<WithinSteps> =
 const ACROSS_SIDES: &Words<InFlightAcrossSides> =
     &[("kept", InFlightAcrossSides::Kept), ("lost", InFlightAcrossSides::Lost)];
 
-/// The keys of the table `faults`, as messages and audits list them: the fields of an environment come first.
+/// The faults that messages and audits list after all others.
+const LISTED_LAST: [&str; 3] = ["failed_saves", "power_failures", "timeouts"];
+
+/// The keys of the table `faults`, as messages and audits list them.
 pub(crate) static FAULT_KEYS: LazyLock<Vec<&str>> = LazyLock::new(|| {
-    let mut faults = FAULTS;
-    faults.arrange_by_key(|fault| {
-        let mut environment = Environment::default();
-        fault.allow_once(&mut environment);
-        environment.fault_options() != FaultOptions::default()
-    });
-    faults.map(|fault| fault.key).to_vec()
+    let others = FAULTS.iter().map(|fault| fault.key).filter(|key| !LISTED_LAST.contains(key));
+    others.chain(LISTED_LAST).collect()
 });
 
 const LOSS_KEYS: &[&str] = &["total", "of"];
@@ -61,22 +58,7 @@ pub(super) fn given_faults(reader: &mut Reader, node: &Node, roles: Option<&[&'s
         });
     }
 
-    if let Some(points) = faults.get("crashes").and_then(|crashes| crashes.entry("within_steps")) {
-        let points = reader.word(points, "value of `within_steps`:", WITHIN_STEPS);
-        settings = settings.with_crashes_within(points.unwrap_or_default());
-    }
-    if let Some(partitions) = faults.get("partitions") {
-        settings = settings.with_fault_options(|options| read_links(reader, partitions, options));
-    }
     GivenFaults::of(settings, |fault| faults.get(fault.key).is_some())
-}
-
-/// Reads which links a partition cuts, and for how long.
-fn read_links(reader: &mut Reader, partitions: &Node, options: &mut FaultOptions) {
-    options.one_way = partitions.entry("one_way").and_then(|node| reader.flag(node)).unwrap_or_default();
-    options.links = partitions.entry("links").and_then(|node| ticks(reader, node, 1, u16::MAX.into()));
-    options.cut = partitions.entry("cut").map(|node| cut(reader, node)).unwrap_or_default();
-    options.longest_partition = partitions.entry("longest").and_then(|node| ticks(reader, node, 1, u16::MAX.into()));
 }
 
 /// Reads a budget, or a table with `total`, `of` and other `keys`.
@@ -101,7 +83,16 @@ fn crashes(reader: &mut Reader, node: &Node, roles: Option<&[&'static str]>) -> 
     let at_once = node.entry("at_once").and_then(|node| budget(reader, node)).unwrap_or(Budget::Unlimited);
     let restart = node.entry("restart").and_then(|node| reader.flag(node)).unwrap_or(true);
     let in_flight = node.entry("in_flight").and_then(|node| reader.word(node, "value of `in_flight`:", IN_FLIGHT));
-    Crashes { total, at_once, of_roles, restart, in_flight: in_flight.unwrap_or_default() }
+    let points =
+        node.entry("within_steps").and_then(|node| reader.word(node, "value of `within_steps`:", WITHIN_STEPS));
+    Crashes {
+        total,
+        at_once,
+        of_roles,
+        restart,
+        in_flight: in_flight.unwrap_or_default(),
+        within_steps: points.unwrap_or_default(),
+    }
 }
 
 fn pauses(reader: &mut Reader, node: &Node, roles: Option<&[&'static str]>) -> Pauses {
@@ -124,6 +115,10 @@ fn partitions(reader: &mut Reader, node: &Node, roles: Option<&[&'static str]>) 
         sides: sides.map_or(2, |(sides, _)| sides),
         heal,
         in_flight: in_flight.unwrap_or_default(),
+        one_way: node.entry("one_way").and_then(|node| reader.flag(node)).unwrap_or_default(),
+        links: node.entry("links").and_then(|node| ticks(reader, node, 1, u16::MAX.into())),
+        cut: node.entry("cut").map(|node| cut(reader, node)).unwrap_or_default(),
+        longest: node.entry("longest").and_then(|node| ticks(reader, node, 1, u16::MAX.into())),
     }
 }
 

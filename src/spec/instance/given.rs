@@ -133,9 +133,6 @@ impl GivenFaults {
 
 /// An environment with all settings that one fault has in `source`.
 fn with_fault(mut environment: Environment, fault: Fault, source: &Environment) -> Environment {
-    let mut has_crash_points = false;
-    let mut has_links = false;
-
     fault.change(&mut environment, |setting| match setting {
         FaultSetting::Messages(own) | FaultSetting::Saves(own) | FaultSetting::Timers(own) => {
             fault.read(source, |given| {
@@ -146,28 +143,8 @@ fn with_fault(mut environment: Environment, fault: Fault, source: &Environment) 
             });
         }
         FaultSetting::Pauses(own) => own.clone_from(&source.pauses),
-        FaultSetting::Crashes(own) => {
-            own.clone_from(&source.crashes);
-            has_crash_points = true;
-        }
-        FaultSetting::Partitions(own) => {
-            own.clone_from(&source.partitions);
-            has_links = true;
-        }
+        FaultSetting::Crashes(own) => own.clone_from(&source.crashes),
+        FaultSetting::Partitions(own) => own.clone_from(&source.partitions),
     });
-
-    // These two faults have further options, which are no fields of their settings.
-    if has_crash_points {
-        environment = environment.with_crashes_within(source.within_steps());
-    }
-    if has_links {
-        let given = source.fault_options();
-        environment = environment.with_fault_options(|options| {
-            options.one_way = given.one_way;
-            options.links = given.links;
-            options.cut = given.cut;
-            options.longest_partition = given.longest_partition;
-        });
-    }
     environment
 }

@@ -130,7 +130,7 @@ impl InstanceRequest {
 
     /// Gives each setting in which `wanted` differs from the `present` environment.
     pub(super) fn give_differences(&mut self, wanted: &Environment, present: &Environment, defaults: &ModelDefaults) {
-        self.assumptions = wanted.protocol_assumptions();
+        self.assumptions.clone_from(&wanted.assume);
         if wanted.network != present.network {
             self.network = Some(wanted.network);
         }

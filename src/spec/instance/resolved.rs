@@ -175,9 +175,16 @@ impl PartialEq for Resolved {
     }
 }
 
+/// Shares store a hash of this text, so it must not change.
 impl fmt::Debug for Resolved {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        self.instance.fmt(f)
+        let Instance { protocol, params, deviations, environment } = &self.instance;
+        f.debug_struct("Instance")
+            .field("protocol", protocol)
+            .field("params", params)
+            .field("deviations", deviations)
+            .field("environment", &environment.for_digest())
+            .finish()
     }
 }
 

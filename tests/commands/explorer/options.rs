@@ -44,7 +44,8 @@ fn disabled_actions_have_a_reason() {
 #[test]
 fn a_one_way_cut_blocks_its_own_direction() {
     let mut instance = instance(3, 4);
-    instance.environment = instance.environment.with_fault_options(|it| (it.links, it.one_way) = (Some(1), true));
+    instance.environment.partitions.links = Some(1);
+    instance.environment.partitions.one_way = true;
     let system = CATALOGUE[0].build(&instance).unwrap();
     let blocked = |kinds: &[ActionKind]| {
         let path = path(&*system, kinds.iter().copied());

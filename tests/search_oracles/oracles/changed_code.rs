@@ -107,13 +107,14 @@ impl Protocol for Version {
 }
 
 fn cluster(version: Version, reductions: Reductions) -> Cluster<Version> {
-    let environment = Environment {
+    let mut environment = Environment {
         crashes: Crashes { total: Budget::AtMost(1), ..Crashes::default() },
         torn_saves: losses(Budget::AtMost(1)),
         assume: vec!["allowed".to_owned()],
         ..calm(NetworkKind::Unordered)
     };
-    Cluster::reduced(version, &environment.with_crashes_within(WithinSteps::Saves), reductions).unwrap()
+    environment.crashes.within_steps = WithinSteps::Saves;
+    Cluster::reduced(version, &environment, reductions).unwrap()
 }
 
 fn result(found: Decisions) -> (Ended, Option<String>, Vec<Option<u32>>, Statistics) {

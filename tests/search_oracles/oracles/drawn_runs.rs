@@ -15,8 +15,8 @@ use proptest::test_runner::{Config, TestCaseResult, TestRunner};
 use quorate_core::cluster::{Cluster, Instance};
 use quorate_core::engine::{Decisions, Ended, Limits, Settings, Silent, Verdict, decide};
 use quorate_core::model::{
-    Budget, Condition, Countdown, Delay, Environment, NetworkKind, NoOpDelivery, Property, Protocol, Reductions, Time,
-    Timing,
+    Budget, Condition, Countdown, Delay, Environment, NetworkKind, NoOpDelivery, Partitions, Property, Protocol,
+    Reductions, Time, Timing,
 };
 use quorate_core::simulate::{WalkPlan, WalkSettings, WalkStrategy};
 use quorate_core::system::{FairClass, Fairness, FairnessOverride, Level, PropertyKind, PropertySet};
@@ -109,7 +109,7 @@ impl Graph {
                             && environment.duplicates.total != Budget::Unlimited
                     }
                     Move::Corrupt(..) => environment.corruptions.total != Budget::Unlimited,
-                    Move::FailSave(..) => environment.fault_options().failed_saves.total != Budget::Unlimited,
+                    Move::FailSave(..) => environment.failed_saves.total != Budget::Unlimited,
                     _ => false,
                 };
                 match reference.next_state(&world, action).filter(|next| *next != world) {
@@ -275,11 +275,11 @@ fn environment() -> impl Strategy<Value = Environment> {
         match fault {
             0 => environment.loss.total = once,
             1 => environment.corruptions.total = once,
-            2 => environment.partitions = any.partitions,
+            2 => environment.partitions = Partitions { one_way: false, links: None, longest: None, ..any.partitions },
             3 => environment.pauses.total = once,
             4 | 5 => {
                 environment.crashes.total = once;
-                environment = environment.with_crashes_within(any.within_steps());
+                environment.crashes.within_steps = any.crashes.within_steps;
             }
             _ => {}
         }

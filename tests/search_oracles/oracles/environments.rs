@@ -65,7 +65,7 @@ fn worlds(role: &str) -> Vec<Environment> {
     let roles = || vec![role.to_owned()];
     let calm = Environment::default;
     let crashes = || Crashes { total: Budget::AtMost(2), ..Crashes::default() };
-    let within = |points| Environment { crashes: crashes(), ..calm() }.with_crashes_within(points);
+    let within = |within_steps| Environment { crashes: Crashes { within_steps, ..crashes() }, ..calm() };
     let pauses = |total| Pauses { total, ..Pauses::default() };
     let partitions = |total| Partitions { total, ..Partitions::default() };
     let lossy = InFlightAcrossSides::Lost;
@@ -125,19 +125,25 @@ fn made_at_once(mut environment: Environment) -> Environment {
 /// A random environment. Some faults target only the role `a`.
 pub fn any_environment() -> impl Strategy<Value = Environment> {
     // Boxed, because the three together overflow the stack of an unoptimised test.
-    prop_oneof![6 => any_without_options(), 1 => faulty_links().boxed(), 1 => faulty_disks().boxed()]
+    prop_oneof![6 => any_with_common_faults(), 1 => faulty_links().boxed(), 1 => faulty_disks().boxed()]
 }
 
 /// A random environment with partitions of any shape. In timed mode most are bounded.
 pub fn faulty_links() -> impl Strategy<Value = Environment> {
     let shape = (prop::bool::ANY, prop::option::of(1..=2_u32), 1..=2_u32);
-    (any_without_options(), any_partitions(), some_budget(), prop::option::of(any_time()), shape).prop_map(
+    (any_with_common_faults(), any_partitions(), some_budget(), prop::option::of(any_time()), shape).prop_map(
         |(base, partitions, total, time, (one_way, links, longest))| {
             let longest = time.as_ref().map(|_| longest);
-            let partitions = Partitions { total, sides: 2, heal: partitions.heal || longest.is_some(), ..partitions };
-            Environment { partitions, time: time.unwrap_or(base.time), ..base }.with_fault_options(|options| {
-                (options.one_way, options.links, options.longest_partition) = (one_way, links, longest);
-            })
+            let partitions = Partitions {
+                total,
+                sides: 2,
+                heal: partitions.heal || longest.is_some(),
+                one_way,
+                links,
+                longest,
+                ..partitions
+            };
+            Environment { partitions, time: time.unwrap_or(base.time), ..base }
         },
     )
 }
@@ -146,15 +152,13 @@ pub fn faulty_links() -> impl Strategy<Value = Environment> {
 pub fn faulty_disks() -> impl Strategy<Value = Environment> {
     let faults = || (some_budget(), any_roles()).prop_map(|(total, of_roles)| Losses { total, of_roles });
     let (power, torn) = (prop::option::weighted(0.7, faults()), prop::option::weighted(0.3, faults()));
-    (any_without_options(), some_budget(), faults(), power, torn).prop_map(
+    (any_with_common_faults(), some_budget(), faults(), power, torn).prop_map(
         |(mut environment, crashes, failed, power, torn)| {
             if power.is_some() {
                 environment.crashes.total = crashes;
                 environment.torn_saves = torn.unwrap_or(environment.torn_saves);
             }
-            environment.with_fault_options(|options| {
-                (options.failed_saves, options.power_failures) = (failed, power.unwrap_or_default());
-            })
+            Environment { failed_saves: failed, power_failures: power.unwrap_or_default(), ..environment }
         },
     )
 }
@@ -163,9 +167,11 @@ fn some_budget() -> impl Strategy<Value = Budget> {
     prop::sample::select(&[Budget::AtMost(1), Budget::AtMost(2), Budget::Unlimited][..])
 }
 
-fn any_without_options() -> impl Strategy<Value = Environment> {
+fn any_with_common_faults() -> impl Strategy<Value = Environment> {
     let points = prop::sample::select(&[WithinSteps::Never, WithinSteps::Saves, WithinSteps::Messages][..]);
-    (any_with_atomic_steps(), points).prop_map(|(environment, points)| environment.with_crashes_within(points)).boxed()
+    (any_with_atomic_steps(), points)
+        .prop_map(|(any, within_steps)| Environment { crashes: Crashes { within_steps, ..any.crashes }, ..any })
+        .boxed()
 }
 
 fn any_with_atomic_steps() -> impl Strategy<Value = Environment> {
@@ -180,7 +186,6 @@ fn any_with_atomic_steps() -> impl Strategy<Value = Environment> {
             let no_crash = !crashes.total.allows_any();
             let saves = |saves: Losses| if no_crash { Losses::default() } else { saves };
             Environment {
-                assume: Vec::new(),
                 network,
                 no_op,
                 loss,
@@ -192,6 +197,7 @@ fn any_with_atomic_steps() -> impl Strategy<Value = Environment> {
                 pauses,
                 partitions,
                 time,
+                ..Environment::default()
             }
         })
 }
@@ -220,8 +226,16 @@ fn any_time() -> impl Strategy<Value = Time> {
 
 fn any_partitions() -> impl Strategy<Value = Partitions> {
     let in_flight = prop::sample::select(&[InFlightAcrossSides::Kept, InFlightAcrossSides::Lost][..]);
-    (any_budget(), any_roles(), 2..=3_u8, prop::bool::ANY, in_flight)
-        .prop_map(|(total, of_roles, sides, heal, in_flight)| Partitions { total, of_roles, sides, heal, in_flight })
+    (any_budget(), any_roles(), 2..=3_u8, prop::bool::ANY, in_flight).prop_map(
+        |(total, of_roles, sides, heal, in_flight)| Partitions {
+            total,
+            of_roles,
+            sides,
+            heal,
+            in_flight,
+            ..Partitions::default()
+        },
+    )
 }
 
 fn any_budget() -> impl Strategy<Value = Budget> {
@@ -240,6 +254,13 @@ fn any_crashes() -> impl Strategy<Value = Crashes> {
     let at_once = prop_oneof![1 => Just(Budget::AtMost(1)), 2 => Just(Budget::Unlimited)];
     let in_flight = prop::sample::select(&[InFlightAtCrash::Kept, InFlightAtCrash::Lost][..]);
     (any_budget(), at_once, any_roles(), prop::bool::ANY, in_flight).prop_map(
-        |(total, at_once, of_roles, restart, in_flight)| Crashes { total, at_once, of_roles, restart, in_flight },
+        |(total, at_once, of_roles, restart, in_flight)| Crashes {
+            total,
+            at_once,
+            of_roles,
+            restart,
+            in_flight,
+            ..Crashes::default()
+        },
     )
 }

@@ -124,9 +124,10 @@ impl Protocol for Election {
 }
 
 fn environment(within_steps: WithinSteps, lost_saves: u32) -> Environment {
-    let crashes = Crashes { total: Budget::AtMost(1), of_roles: vec!["voter".to_owned()], ..Crashes::default() };
+    let crashes =
+        Crashes { total: Budget::AtMost(1), of_roles: vec!["voter".to_owned()], within_steps, ..Crashes::default() };
     let lost_saves = Losses { total: Budget::AtMost(lost_saves), of_roles: Vec::new() };
-    Environment { crashes, lost_saves, ..Environment::default() }.with_crashes_within(within_steps)
+    Environment { crashes, lost_saves, ..Environment::default() }
 }
 
 fn search(saves_first: bool, environment: &Environment, reductions: Reductions) -> (Cluster<Election>, Decisions) {

@@ -8,8 +8,8 @@ use quorate::{Actor, Id, Out};
 use quorate_core::cluster::Cluster;
 use quorate_core::engine::{Ending, Path, Silent, Verdict, decide};
 use quorate_core::model::{
-    Budget, Disk, Environment, FaultOptions, NetworkKind, Property, Protocol, Reductions, Roster, StoragePart,
-    Symmetry, Time, Timing, WithinSteps,
+    Budget, Disk, Environment, NetworkKind, Partitions, Property, Protocol, Reductions, Roster, StoragePart, Symmetry,
+    Time, Timing, WithinSteps,
 };
 use quorate_core::system::{Evidence, Explain, Successors, TransitionSystem};
 use quorate_core::trace::in_whole;
@@ -83,8 +83,9 @@ impl Protocol for Writers {
     }
 }
 
-fn partitioned(change: impl FnOnce(&mut FaultOptions)) -> Environment {
-    let mut environment = Environment::default().with_fault_options(change);
+fn partitioned(change: impl FnOnce(&mut Partitions)) -> Environment {
+    let mut environment = Environment::default();
+    change(&mut environment.partitions);
     environment.partitions.total = Budget::Unlimited;
     environment
 }
@@ -92,7 +93,8 @@ fn partitioned(change: impl FnOnce(&mut FaultOptions)) -> Environment {
 fn losing_power() -> Environment {
     let mut environment = Environment::default();
     environment.crashes.total = Budget::Unlimited;
-    environment.with_fault_options(|options| options.power_failures.total = Budget::AtMost(1))
+    environment.power_failures.total = Budget::AtMost(1);
+    environment
 }
 
 /// The steps that are possible after `steps`, sorted.
@@ -115,7 +117,7 @@ fn enabled(system: &dyn Explain, steps: &[&str]) -> Vec<String> {
 #[test]
 fn symmetry_leaves_one_state_for_each_unlabelled_graph() {
     for (count, one_way, expected) in [(3, true, [512, 104]), (4, false, [1024, 90])] {
-        let mut environment = partitioned(|options| (options.links, options.one_way) = (Some(6), one_way));
+        let mut environment = partitioned(|it| (it.links, it.one_way) = (Some(6), one_way));
         environment.pauses.total = Budget::Unlimited;
         let states = [Reductions::NONE, Reductions::SYMMETRY].map(|reductions| {
             let cluster = Cluster::reduced(Writers { count, writes: &[] }, &environment, reductions).unwrap();
@@ -127,7 +129,7 @@ fn symmetry_leaves_one_state_for_each_unlabelled_graph() {
 
 #[test]
 fn a_bounded_partition_heals_in_time_and_is_not_renewed_at_once() {
-    let mut environment = partitioned(|options| (options.one_way, options.longest_partition) = (true, Some(2)));
+    let mut environment = partitioned(|it| (it.one_way, it.longest) = (true, Some(2)));
     environment.time = Time::Timed(Timing::default());
     let cluster = Cluster::new(Writers { count: 2, writes: &[] }, &environment).unwrap();
     let cuts = ["partition n0 cannot reach n1", "partition n1 cannot reach n0"];
@@ -138,7 +140,7 @@ fn a_bounded_partition_heals_in_time_and_is_not_renewed_at_once() {
 }
 
 fn cutting(entries: &[&str]) -> Environment {
-    partitioned(|options| options.cut = entries.iter().map(|entry| (*entry).to_owned()).collect())
+    partitioned(|it| it.cut = entries.iter().map(|entry| (*entry).to_owned()).collect())
 }
 
 #[test]
@@ -233,7 +235,9 @@ fn a_power_failure_and_a_torn_save_have_their_own_budgets_and_counts() {
 /// The first node syncs and answers. Its crashes before and after that sync have the same action and snapshot.
 fn crashing_around_a_sync() -> (Drawn, Environment) {
     let drawn = written("0 start > 0 write; 0 m0 > 0 sync m0", "0 start > 0 m0");
-    (drawn, Environment { network: NetworkKind::Fifo, ..losing_power() }.with_crashes_within(WithinSteps::Messages))
+    let mut environment = Environment { network: NetworkKind::Fifo, ..losing_power() };
+    environment.crashes.within_steps = WithinSteps::Messages;
+    (drawn, environment)
 }
 
 #[test]
@@ -273,10 +277,10 @@ fn contradictory_and_oversized_settings_are_refused() {
         environment
     };
     for (environment, expected) in [
-        (partitioned(|options| options.links = Some(0)), "at least 1"),
-        (partitioned(|options| options.links = Some(9)), "more than 4096 ways"),
-        (partitioned(|options| options.longest_partition = Some(1)), "needs timed mode"),
-        (changed(partitioned(|options| options.one_way = true), |it| it.partitions.sides = 3), "has 2 sides"),
+        (partitioned(|it| it.links = Some(0)), "at least 1"),
+        (partitioned(|it| it.links = Some(9)), "more than 4096 ways"),
+        (partitioned(|it| it.longest = Some(1)), "needs timed mode"),
+        (changed(partitioned(|it| it.one_way = true), |it| it.partitions.sides = 3), "has 2 sides"),
         (cutting(&["n0 - n1"]), "`n0 - n1` in `partitions.cut`: expected `A <-> B`"),
         (cutting(&["n0 -> n11"]), "no node `n11`; did you mean `n1`?"),
         (cutting(&["n0 ->"]), "no node ``; the nodes are n0, n1"),
@@ -284,7 +288,7 @@ fn contradictory_and_oversized_settings_are_refused() {
         (cutting(&["n0 <-> n0"]), "always reaches itself"),
         (changed(cutting(&["n0 -> n1"]), |it| it.partitions.sides = 3), "names the links itself"),
         (changed(losing_power(), |it| it.crashes.total = Budget::NEVER), "need crashes"),
-        (changed(losing_power(), |it| it.assume[0].push('}')), "there is no assumption"),
+        (changed(losing_power(), |it| it.assume.push("faults {}}".to_owned())), "there is no assumption"),
     ] {
         let error = Cluster::new(Writers { count: 7, writes: &[] }, &environment).err().unwrap();
         assert!(error.contains(expected), "{error}");
@@ -318,8 +322,8 @@ proptest! {
             .filter(|(from, _, to)| is_link(from, to))
             .map(|(from, is_mutual, to)| format!("{from} {} {to}", if is_mutual { "<->" } else { "->" }))
             .collect();
-        let mut environment = environment.with_fault_options(|it| (it.one_way, it.links, it.cut) = (false, None, cut));
-        environment.partitions.of_roles.clear();
+        let partitions = Partitions { one_way: false, links: None, cut, of_roles: Vec::new(), ..environment.partitions };
+        let environment = Environment { partitions, ..environment };
         agree(|| drawn.clone(), &environment, Bounds::states(300)).map_err(TestCaseError::fail)?;
     }
 

@@ -15,7 +15,8 @@ fn fails(drawn: &Drawn, environment: &Environment, property: &str) -> bool {
 }
 
 fn crashing(network: NetworkKind, points: WithinSteps) -> Environment {
-    let mut environment = calm(network).with_crashes_within(points);
+    let mut environment = calm(network);
+    environment.crashes.within_steps = points;
     (environment.crashes.total, environment.crashes.of_roles) = (Budget::AtMost(1), vec!["a".to_owned()]);
     environment
 }
@@ -76,7 +77,7 @@ fn a_failed_save_puts_off_a_timer_forever_only_without_a_budget() {
     let mut fairness = FairnessOverride::default();
     fairness.set(FairClass::Choices, Level::Nothing);
     let fails = |budget| {
-        let environment = calm(Unordered).with_fault_options(|options| options.failed_saves = losses(budget));
+        let environment = Environment { failed_saves: losses(budget), ..calm(Unordered) };
         is_violated(&protocol, &environment, fairness, "gets-there")
     };
     assert_eq!([Budget::AtMost(1), Budget::Unlimited].map(fails), [false, true]);

@@ -304,8 +304,10 @@ fn pair<A: Subject>(quirk: Option<Quirk>) -> Pair<A> {
 }
 
 fn crashing(network: NetworkKind, within_steps: WithinSteps) -> Environment {
-    Environment { crashes: Crashes { total: Budget::AtMost(1), ..calm(network).crashes }, ..calm(network) }
-        .with_crashes_within(within_steps)
+    Environment {
+        crashes: Crashes { total: Budget::AtMost(1), within_steps, ..calm(network).crashes },
+        ..calm(network)
+    }
 }
 
 fn search<A: Subject>(pair: Pair<A>, environment: &Environment, reductions: Reductions) -> Decisions {

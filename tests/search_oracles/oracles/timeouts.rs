@@ -113,7 +113,9 @@ fn violated(retry: Retry, environment: &Environment) -> String {
 }
 
 fn with_timeouts(total: Budget) -> Environment {
-    Environment::default().with_fault_options(|options| options.timeouts.total = total)
+    let mut environment = Environment::default();
+    environment.timeouts.total = total;
+    environment
 }
 
 #[test]
@@ -240,9 +242,9 @@ fn environment() -> impl Strategy<Value = Environment> {
     (any_environment(), any_losses(), prop::bool::weighted(0.8)).prop_map(|(mut any, timeouts, is_asynchronous)| {
         if is_asynchronous {
             (any.time, any.pauses.longest) = (Time::Asynchronous, None);
-            any = any.with_fault_options(|options| options.longest_partition = None);
+            any.partitions.longest = None;
         }
-        any.with_fault_options(|options| options.timeouts = timeouts)
+        Environment { timeouts, ..any }
     })
 }
 

@@ -321,8 +321,7 @@ fn a_run_fits_a_scenario_if_it_explains_the_same_log() {
         // A log has unlimited timeouts, and pays for a fault that changes nothing.
         let Subject { entry, instance, .. } = &case.subject;
         let environment = &instance.environment;
-        let budgets =
-            [environment.fault_options().timeouts.total, environment.duplicates.total, environment.corruptions.total];
+        let budgets = [environment.timeouts.total, environment.duplicates.total, environment.corruptions.total];
         let Ok(model) = Model::new(*entry, instance, Mapping::default()) else { continue };
 
         let mut dice = Dice::of(&[case.seed, 301]);

@@ -73,7 +73,8 @@ impl Editions for CompiledEditions {
             return None;
         }
 
-        let environment = instance.environment.clone().with_fault_options(|it| it.edition = edition);
+        let mut environment = instance.environment.clone();
+        environment.interpretation.edition = edition;
         Some(Instance { environment, ..instance.clone() })
     }
 }

@@ -202,7 +202,7 @@ fn cluster(
 }
 
 fn cluster_of_steps(build: Build, instance: &Instance) -> Result<AnyCluster, String> {
-    let behaviour = build(instance)?.steps_only(&instance.environment.protocol_assumptions())?;
+    let behaviour = build(instance)?.steps_only(&instance.environment.assume)?;
     AnyCluster::new(behaviour, &instance.environment, Reductions::NONE, None)
 }
 

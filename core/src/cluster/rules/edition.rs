@@ -80,7 +80,7 @@ pub(crate) fn may_differ_from_next_edition(edition: Edition, environment: &Envir
 
     match edition {
         // The rules about sessions and keys need ticks. The one about resends belongs to an assumption.
-        Edition::FormerSessions => is_timed || !environment.protocol_assumptions().is_empty(),
+        Edition::FormerSessions => is_timed || !environment.assume.is_empty(),
         // Without `counts_down_times`, a deadline is forgotten in a crash.
         Edition::FormerDeadlines => is_timed && environment.crashes.total.allows_any(),
         // The current edition has no later one, and the others change only the Python library.

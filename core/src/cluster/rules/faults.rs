@@ -84,14 +84,12 @@ impl Layout {
         let torn_saves = budgets.place("torn saves", environment.torn_saves.total.bound());
         let pauses = budgets.place("pauses", environment.pauses.total.bound());
         let partitions = budgets.place("partitions", environment.partitions.total.bound());
-
-        let options = environment.fault_options();
-        let failed_saves = budgets.place("failed saves", options.failed_saves.total.bound());
-        let power_failures = budgets.place("power failures", options.power_failures.total.bound());
-        let longest = options.longest_partition.filter(|_| environment.partitions.total.allows_any());
+        let failed_saves = budgets.place("failed saves", environment.failed_saves.total.bound());
+        let power_failures = budgets.place("power failures", environment.power_failures.total.bound());
+        let longest = environment.partitions.longest.filter(|_| environment.partitions.total.allows_any());
         let partition_ticks = budgets.place("partition ticks", longest).zip(longest);
         let has_timeouts = targets.awaiting.contains(&true);
-        let timeouts = budgets.place("timeouts", options.timeouts.total.bound().filter(|_| has_timeouts));
+        let timeouts = budgets.place("timeouts", environment.timeouts.total.bound().filter(|_| has_timeouts));
 
         let split = environment.partitions.total.allows_any().then_some(budgets.end());
         let kind = environment.timing().map_or(Clocks::Perfect, |timing| timing.clocks);

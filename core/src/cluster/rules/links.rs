@@ -14,7 +14,6 @@
 
 use super::group::Group;
 use crate::behaviour::MemberInfo;
-use crate::model::FaultOptions;
 use crate::nearest::nearest;
 use crate::sort::Arrange;
 
@@ -28,15 +27,15 @@ pub(crate) type Links = Vec<(usize, usize)>;
 ///
 /// # Errors
 /// If there are too many.
-pub(super) fn of_links(may_be_cut_off: &[bool], most: u32, options: &FaultOptions) -> Result<Vec<Links>, String> {
-    let directions = if options.one_way { 1 } else { 2 };
+pub(super) fn of_links(may_be_cut_off: &[bool], most: u32, one_way: bool) -> Result<Vec<Links>, String> {
+    let directions = if one_way { 1 } else { 2 };
 
     // After each link, `cuts` has every subset of the links so far that is small enough. The first is the empty one,
     // which is no partition.
     let mut cuts = vec![Links::new()];
     for (from, to) in pairs(may_be_cut_off.len()) {
         // A link with both directions is taken once, from its lower end.
-        if (may_be_cut_off[from] || may_be_cut_off[to]) && (options.one_way || from < to) {
+        if (may_be_cut_off[from] || may_be_cut_off[to]) && (one_way || from < to) {
             let link = &[(from, to), (to, from)][..directions];
             let with_room = cuts.iter().filter(|cut| cut.len() / directions < most as usize);
             let larger: Vec<Links> = with_room.map(|cut| [cut, link].concat()).collect();
@@ -61,7 +60,7 @@ fn leaving(sides: &[u8], side: u8) -> Links {
     pairs(sides.len()).filter(|(from, to)| sides[*from] == side && sides[*to] != side).collect()
 }
 
-/// The cut that the entries of [`FaultOptions::cut`] name.
+/// The cut that the entries of [`Partitions::cut`](crate::model::Partitions::cut) name.
 ///
 /// # Errors
 /// If an entry is malformed, or the cut distinguishes nodes that `group` exchanges.

@@ -52,12 +52,9 @@ pub(crate) struct Rules {
     splits: Splits,
     layout: Layout,
     group: Option<Group>,
-    within_steps: WithinSteps,
     has_connections: bool,
     has_pools: bool,
     has_timeouts: bool,
-    look_ahead: LookAhead,
-    no_late_losses: bool,
     has_excess: bool,
     has_slots: bool,
     has_urgent_options: bool,
@@ -77,8 +74,7 @@ impl Rules {
         reductions: Reductions,
         tracked: Option<Messages>,
     ) -> Result<Self, String> {
-        let options = environment.fault_options();
-        let edition = EditionRules::of(options.edition);
+        let edition = EditionRules::of(environment.interpretation.edition);
         let targets = Targets::new(outline, environment, edition)?;
         let layout = Layout::new(outline, environment, &targets);
         let has_connections = !outline.connections.is_empty();
@@ -97,10 +93,10 @@ impl Rules {
         };
 
         let inbox = InboxRules::new(environment, tracked.is_some(), has_connections)?;
-        let splits = if !options.cut.is_empty() && environment.partitions.total.allows_any() {
-            Splits::only(links::named(&options.cut, &outline.members, group.as_ref())?)
+        let splits = if !environment.partitions.cut.is_empty() && environment.partitions.total.allows_any() {
+            Splits::only(links::named(&environment.partitions.cut, &outline.members, group.as_ref())?)
         } else {
-            Splits::shaped(&targets.cut_off, &environment.partitions, &options)?
+            Splits::shaped(&targets.cut_off, &environment.partitions)?
         };
 
         Ok(Self {
@@ -111,12 +107,9 @@ impl Rules {
             splits,
             layout,
             group,
-            within_steps: environment.within_steps(),
             has_connections,
             has_pools: !outline.pools.is_empty(),
             has_timeouts,
-            look_ahead: options.look_ahead,
-            no_late_losses: options.no_late_losses,
             has_excess: outline.marks.contains(&Mark::Excess),
             has_slots: outline.marks.contains(&Mark::Slot),
             has_urgent_options: outline.marks.contains(&Mark::Urgent),
@@ -160,12 +153,12 @@ impl Rules {
     ///
     /// A duplicating network needs that, because a message in flight there may be the copy of one that has arrived.
     pub(crate) fn ignores_pending_resends(&self) -> bool {
-        self.no_late_losses || self.inbox.keeps_delivered
+        self.environment.interpretation.no_late_losses || self.inbox.keeps_delivered
     }
 
     /// How far a search looks for the answer that a timer waits for.
     pub(crate) fn look_ahead(&self) -> LookAhead {
-        self.look_ahead
+        self.environment.interpretation.look_ahead
     }
 
     /// The links that are cut in a state.
@@ -237,12 +230,12 @@ impl Rules {
     }
 
     pub(crate) fn within_steps(&self) -> WithinSteps {
-        self.within_steps
+        self.environment.crashes.within_steps
     }
 
     /// Whether some crash may come within a step.
     pub(crate) fn interrupts_steps(&self) -> bool {
-        self.within_steps != WithinSteps::Never
+        self.within_steps() != WithinSteps::Never
     }
 
     /// Whether the node may crash within a step.

@@ -9,7 +9,7 @@
 //! A partition that is one-way, or cuts only some links, has no sides. It is a *cut*: a list of directions.
 
 use super::links::{self, Links};
-use crate::model::{FaultOptions, Partitions};
+use crate::model::Partitions;
 use crate::sort::Arrange;
 use crate::system::Word;
 
@@ -39,19 +39,15 @@ impl Splits {
         Ok(splits)
     }
 
-    /// Every partition of the shape that `options` selects.
+    /// Every partition of the shape that `partitions` selects.
     ///
     /// # Errors
     /// If there are too many.
-    pub(super) fn shaped(
-        may_be_cut_off: &[bool],
-        partitions: &Partitions,
-        options: &FaultOptions,
-    ) -> Result<Self, String> {
-        let cuts = match options.links {
+    pub(super) fn shaped(may_be_cut_off: &[bool], partitions: &Partitions) -> Result<Self, String> {
+        let cuts = match partitions.links {
             _ if !partitions.total.allows_any() => Vec::new(),
-            Some(most) => links::of_links(may_be_cut_off, most, options)?,
-            None if options.one_way => links::of_sides(&Self::new(may_be_cut_off, partitions)?.sides)?,
+            Some(most) => links::of_links(may_be_cut_off, most, partitions.one_way)?,
+            None if partitions.one_way => links::of_sides(&Self::new(may_be_cut_off, partitions)?.sides)?,
             None => return Self::new(may_be_cut_off, partitions),
         };
         Ok(Self { sides: Vec::new(), cuts })

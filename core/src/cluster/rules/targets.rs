@@ -9,7 +9,7 @@
 
 use super::edition::EditionRules;
 use crate::behaviour::{MemberInfo, Outline};
-use crate::model::{Budget, Clocks, Countdown, Delay, Environment, FaultOptions, Pauses, Time};
+use crate::model::{Budget, Clocks, Countdown, Delay, Environment, Pauses, Time};
 
 /// Which nodes a fault may hit, by node.
 #[derive(Clone, Debug)]
@@ -43,9 +43,20 @@ impl Targets {
     /// If a fault is aimed at a role that no member has, or needs another that is not allowed.
     pub(crate) fn new(outline: &Outline, environment: &Environment, edition: EditionRules) -> Result<Self, String> {
         let members = &outline.members;
-        let options = environment.fault_options();
-        let Environment { loss, duplicates, corruptions, crashes, lost_saves, torn_saves, pauses, partitions, .. } =
-            environment;
+        let Environment {
+            loss,
+            duplicates,
+            corruptions,
+            crashes,
+            lost_saves,
+            torn_saves,
+            failed_saves,
+            power_failures,
+            pauses,
+            partitions,
+            timeouts,
+            ..
+        } = environment;
 
         // If no node may be down, none may crash.
         let crashes_total = if crashes.at_once.allows_any() { crashes.total } else { Budget::NEVER };
@@ -56,15 +67,15 @@ impl Targets {
             return Err(format!("a partition needs at least 2 sides, not {}", partitions.sides));
         }
         check_time(&environment.time, pauses)?;
-        check_partitions(environment, &options)?;
-        if options.power_failures.total.allows_any() {
+        check_partitions(environment)?;
+        if power_failures.total.allows_any() {
             check_power_failures(outline, crashes_total)?;
         }
 
         let crashing = aimed(members, crashes_total, &crashes.of_roles)?;
         let losing_saves = aimed(members, lost_saves.total, &lost_saves.of_roles)?;
         let tearing_saves = aimed(members, torn_saves.total, &torn_saves.of_roles)?;
-        let losing_power = aimed(members, options.power_failures.total, &options.power_failures.of_roles)?;
+        let losing_power = aimed(members, power_failures.total, &power_failures.of_roles)?;
         let losing_power: Vec<bool> = (0..members.len()).map(|node| losing_power[node] && crashing[node]).collect();
 
         // A crash can undo as many saves as the budget allows, and can tear only the last.
@@ -74,9 +85,9 @@ impl Targets {
             if crashing[node] { lost.max(usize::from(tearing_saves[node])) } else { 0 }
         });
 
-        let timing_out = aimed(members, options.timeouts.total, &options.timeouts.of_roles)?;
+        let timing_out = aimed(members, timeouts.total, &timeouts.of_roles)?;
         let awaits = outline.awaits_answers && environment.timing().is_none();
-        let is_unlimited = options.timeouts.total == Budget::Unlimited;
+        let is_unlimited = timeouts.total == Budget::Unlimited;
         let awaiting = timing_out.iter().map(|&is_aimed| awaits && !(is_aimed && is_unlimited)).collect();
 
         Ok(Self {
@@ -88,7 +99,7 @@ impl Targets {
             crashing,
             losing_saves,
             tearing_saves,
-            failing_saves: aimed(members, options.failed_saves.total, &options.failed_saves.of_roles)?,
+            failing_saves: aimed(members, failed_saves.total, &failed_saves.of_roles)?,
             losing_power,
             awaiting,
             timing_out,
@@ -132,20 +143,20 @@ fn counting_down(outline: &Outline, environment: &Environment, edition: EditionR
 
 /// Refuses a partition with two shapes, or with a longest duration that nothing could enforce. Without a budget its
 /// settings play no part.
-fn check_partitions(environment: &Environment, options: &FaultOptions) -> Result<(), String> {
+fn check_partitions(environment: &Environment) -> Result<(), String> {
     let partitions = &environment.partitions;
     let has_shape =
-        options.links.is_some() || options.one_way || partitions.sides > 2 || !partitions.of_roles.is_empty();
+        partitions.links.is_some() || partitions.one_way || partitions.sides > 2 || !partitions.of_roles.is_empty();
 
-    let mistake = match (options.links, options.longest_partition) {
+    let mistake = match (partitions.links, partitions.longest) {
         _ if !partitions.total.allows_any() => return Ok(()),
-        _ if !options.cut.is_empty() && has_shape => {
+        _ if !partitions.cut.is_empty() && has_shape => {
             "`partitions.cut` names the links itself: remove `links`, `one_way`, `sides` and `of`"
         }
         (Some(0), _) => "`partitions.links` must be at least 1",
         (_, Some(0)) => "`partitions.longest` must be at least 1",
         (Some(_), _) if partitions.sides > 2 => "a partition with `links` has no sides: remove `sides`",
-        _ if options.one_way && partitions.sides > 2 => "a one-way partition has 2 sides: remove `sides`",
+        _ if partitions.one_way && partitions.sides > 2 => "a one-way partition has 2 sides: remove `sides`",
         (_, Some(_)) if environment.timing().is_none() => "`partitions.longest` needs timed mode",
         (_, Some(_)) if !partitions.heal => "`partitions.longest` and `heal = false` exclude each other",
         _ => return Ok(()),

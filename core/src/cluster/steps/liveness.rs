@@ -165,7 +165,7 @@ impl Steps {
                 environment.network == NetworkKind::Duplicating || environment.duplicates.total.bound().is_none()
             }
             (StepKind::Corrupt, _) => environment.corruptions.total.bound().is_none(),
-            (StepKind::FailSave, _) => environment.fault_options().failed_saves.total.bound().is_none(),
+            (StepKind::FailSave, _) => environment.failed_saves.total.bound().is_none(),
             // With an unlimited budget the timer would be an ordinary one, so it recurs only where it is free.
             (StepKind::EarlyTimeout, NodeEvent::Timeout(place)) => {
                 self.is_timeout_free(node, place, state, &mut Successors::default())

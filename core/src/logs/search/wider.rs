@@ -24,13 +24,14 @@ impl Wider {
         let shortcuts = model.cluster.internals().log.shortcuts();
 
         // A log has unlimited timeouts, unless the check allows none.
-        let options = environment.fault_options();
+        let may_time_out = environment.timeouts.total.allows_any();
         let has_timeouts = model.cluster.internals().views.features().contains(&Feature::AwaitedTimeouts);
-        if has_timeouts && !options.timeouts.total.allows_any() && options.look_ahead != LookAhead::Loops {
-            let wider = environment.clone().with_fault_options(|options| options.look_ahead = LookAhead::Loops);
+        if has_timeouts && !may_time_out && environment.interpretation.look_ahead != LookAhead::Loops {
+            let mut wider = environment.clone();
+            wider.interpretation.look_ahead = LookAhead::Loops;
             return Self::Environment(Box::new(wider));
         }
-        if shortcuts.has_presumed_answer && !options.timeouts.total.allows_any() {
+        if shortcuts.has_presumed_answer && !may_time_out {
             return Self::Unsearchable("too many states follow a call to tell whether its answer can come".to_owned());
         }
 

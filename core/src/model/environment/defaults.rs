@@ -24,8 +24,8 @@ impl Defaults {
     }
 
     /// An environment with these settings.
-    pub fn applied_to(self, environment: Environment) -> Environment {
-        let timeouts = self.timeouts_in(&self.time);
-        Environment { time: self.time, ..environment }.with_fault_options(|options| options.timeouts.total = timeouts)
+    pub fn applied_to(self, mut environment: Environment) -> Environment {
+        environment.timeouts.total = self.timeouts_in(&self.time);
+        Environment { time: self.time, ..environment }
     }
 }

@@ -2,7 +2,7 @@
 
 use serde::Serialize;
 
-use super::{Budget, Crashes, Environment, FaultOptions, Losses, NetworkKind, Partitions, Pauses};
+use super::{Budget, Crashes, Environment, Losses, NetworkKind, Partitions, Pauses};
 use crate::system::StepKind::{self, Corrupt, Crash, Drop, Duplicate, FailSave, LoseSave, Partition, Pause, TearSave};
 
 /// A kind of fault that has a budget.
@@ -18,7 +18,7 @@ pub struct Fault {
     /// The kind of step that shows that it happened. `None` if it may rightly have no effect.
     pub step: Option<StepKind>,
     needs_crash: bool,
-    select: for<'a> fn(&'a mut Environment, &'a mut FaultOptions) -> FaultSetting<'a>,
+    select: fn(&mut Environment) -> FaultSetting<'_>,
 }
 
 /// The budget of a fault, with its details.
@@ -47,7 +47,7 @@ pub const FAULTS: [Fault; 11] = [
         nouns: ["lost message", "lost messages"],
         step: Some(Drop),
         needs_crash: false,
-        select: |environment, _| FaultSetting::Messages(&mut environment.loss),
+        select: |environment| FaultSetting::Messages(&mut environment.loss),
     },
     Fault {
         key: "duplicates",
@@ -55,7 +55,7 @@ pub const FAULTS: [Fault; 11] = [
         nouns: ["duplicated message", "duplicated messages"],
         step: Some(Duplicate),
         needs_crash: false,
-        select: |environment, _| FaultSetting::Messages(&mut environment.duplicates),
+        select: |environment| FaultSetting::Messages(&mut environment.duplicates),
     },
     Fault {
         key: "corruptions",
@@ -63,7 +63,7 @@ pub const FAULTS: [Fault; 11] = [
         nouns: ["corrupted message", "corrupted messages"],
         step: Some(Corrupt),
         needs_crash: false,
-        select: |environment, _| FaultSetting::Messages(&mut environment.corruptions),
+        select: |environment| FaultSetting::Messages(&mut environment.corruptions),
     },
     Fault {
         key: "crashes",
@@ -72,7 +72,7 @@ pub const FAULTS: [Fault; 11] = [
         nouns: ["crash", "crashes"],
         step: Some(Crash),
         needs_crash: false,
-        select: |environment, _| FaultSetting::Crashes(&mut environment.crashes),
+        select: |environment| FaultSetting::Crashes(&mut environment.crashes),
     },
     Fault {
         key: "lost_saves",
@@ -80,7 +80,7 @@ pub const FAULTS: [Fault; 11] = [
         nouns: ["lost save", "lost saves"],
         step: Some(LoseSave),
         needs_crash: true,
-        select: |environment, _| FaultSetting::Saves(&mut environment.lost_saves),
+        select: |environment| FaultSetting::Saves(&mut environment.lost_saves),
     },
     Fault {
         key: "torn_saves",
@@ -88,7 +88,7 @@ pub const FAULTS: [Fault; 11] = [
         nouns: ["torn save", "torn saves"],
         step: Some(TearSave),
         needs_crash: true,
-        select: |environment, _| FaultSetting::Saves(&mut environment.torn_saves),
+        select: |environment| FaultSetting::Saves(&mut environment.torn_saves),
     },
     Fault {
         key: "failed_saves",
@@ -96,7 +96,7 @@ pub const FAULTS: [Fault; 11] = [
         nouns: ["failed save", "failed saves"],
         step: Some(FailSave),
         needs_crash: false,
-        select: |_, options| FaultSetting::Saves(&mut options.failed_saves),
+        select: |environment| FaultSetting::Saves(&mut environment.failed_saves),
     },
     // It loses nothing if every write is synced.
     Fault {
@@ -105,7 +105,7 @@ pub const FAULTS: [Fault; 11] = [
         nouns: ["power failure", "power failures"],
         step: None,
         needs_crash: true,
-        select: |_, options| FaultSetting::Saves(&mut options.power_failures),
+        select: |environment| FaultSetting::Saves(&mut environment.power_failures),
     },
     Fault {
         key: "pauses",
@@ -113,7 +113,7 @@ pub const FAULTS: [Fault; 11] = [
         nouns: ["pause", "pauses"],
         step: Some(Pause),
         needs_crash: false,
-        select: |environment, _| FaultSetting::Pauses(&mut environment.pauses),
+        select: |environment| FaultSetting::Pauses(&mut environment.pauses),
     },
     Fault {
         key: "partitions",
@@ -122,7 +122,7 @@ pub const FAULTS: [Fault; 11] = [
         nouns: ["partition", "partitions"],
         step: Some(Partition),
         needs_crash: false,
-        select: |environment, _| FaultSetting::Partitions(&mut environment.partitions),
+        select: |environment| FaultSetting::Partitions(&mut environment.partitions),
     },
     // A protocol may have no timer that waits for an answer.
     Fault {
@@ -131,7 +131,7 @@ pub const FAULTS: [Fault; 11] = [
         nouns: ["early timeout", "early timeouts"],
         step: None,
         needs_crash: false,
-        select: |_, options| FaultSetting::Timers(&mut options.timeouts),
+        select: |environment| FaultSetting::Timers(&mut environment.timeouts),
     },
 ];
 
@@ -143,15 +143,12 @@ impl Fault {
 
     /// Calls `change` with the setting of this fault in `environment`.
     pub fn change<T>(self, environment: &mut Environment, change: impl FnOnce(FaultSetting<'_>) -> T) -> T {
-        let mut options = environment.fault_options();
-        let result = change((self.select)(environment, &mut options));
-        *environment = std::mem::take(environment).with_fault_options(|old| *old = options);
-        result
+        change((self.select)(environment))
     }
 
     /// Calls `look` with a copy of the setting of this fault.
     pub fn read<T>(self, environment: &Environment, look: impl FnOnce(FaultSetting<'_>) -> T) -> T {
-        look((self.select)(&mut environment.clone(), &mut environment.fault_options()))
+        look((self.select)(&mut environment.clone()))
     }
 
     /// Its budget in `environment`.

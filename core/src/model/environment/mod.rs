@@ -2,7 +2,8 @@
 
 mod defaults;
 mod faults;
-mod options;
+mod interpretation;
+mod stored;
 mod ticks;
 mod topology;
 
@@ -10,13 +11,14 @@ use serde::{Deserialize, Serialize};
 
 pub use self::defaults::Defaults;
 pub use self::faults::{FAULTS, Fault, FaultSetting};
-pub use self::options::{Edition, FaultOptions, LookAhead};
+pub use self::interpretation::{Edition, Interpretation, LookAhead};
 pub use self::topology::Topology;
 
 /// The environment of a protocol: the network, the faults with their budgets, and the model of time.
 ///
 /// [`cluster`](crate::cluster) defines the exact rules.
 #[derive(Clone, Debug, PartialEq, Eq, Default, Serialize, Deserialize)]
+#[serde(from = "stored::Environment", into = "stored::Environment")]
 pub struct Environment {
     /// The network.
     pub network: NetworkKind,
@@ -27,32 +29,52 @@ pub struct Environment {
     /// How many messages may be delivered and stay in flight, and to which roles.
     pub duplicates: Losses,
     /// How many messages may arrive with another payload, and to which roles.
-    #[serde(default, skip_serializing_if = "is_default")]
     pub corruptions: Losses,
     /// How many nodes may crash, and how.
     pub crashes: Crashes,
     /// How many saves may be lost by crashes, and of which roles. A crash loses one or more of the last saves.
-    #[serde(default, skip_serializing_if = "is_default")]
     pub lost_saves: Losses,
     /// In how many crashes the last save may be written in part, and of which roles.
-    #[serde(default, skip_serializing_if = "is_default")]
     pub torn_saves: Losses,
+    /// How many calls of [`try_save`](crate::model::Disk::try_save) may fail or end in doubt, and of which roles.
+    pub failed_saves: Losses,
+    /// How many crashes may lose writes that are not [synced](crate::model::Disk::sync), and of which roles.
+    pub power_failures: Losses,
     /// How many nodes may be paused, and how.
-    #[serde(default, skip_serializing_if = "is_default")]
     pub pauses: Pauses,
     /// How often the network may split, and how.
-    #[serde(default, skip_serializing_if = "is_default")]
     pub partitions: Partitions,
-    /// The names of the [`Assumption`](super::Assumption)s that the check makes, its
-    /// [crash points](Self::with_crashes_within) and its [fault options](Self::fault_options).
-    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    /// How many timers may fire although the [answer](crate::model::Protocol::AWAITED) that they wait for can still
+    /// come, and of which roles.
+    pub timeouts: Losses,
+    /// The names of the [`Assumption`](super::Assumption)s that the check makes.
     pub assume: Vec<String>,
     /// The model of time.
-    #[serde(default, skip_serializing_if = "is_default")]
     pub time: Time,
+    /// What the checker has chosen for this search or run.
+    pub interpretation: Interpretation,
 }
 
 impl Environment {
+    /// Why a design takes no option for a network, a fault or time. It follows the name of the design.
+    #[doc(hidden)]
+    pub const WITHOUT_NODES: &str = "has no nodes, so it has no network, faults or time to set. \
+                                     Write a fault as one of its actions, and give its budget as a parameter";
+
+    /// Whether it is that of a protocol with nodes. A design without any has no network, faults or time.
+    #[doc(hidden)]
+    pub fn has_nodes(&self) -> bool {
+        !self.interpretation.no_nodes
+    }
+
+    /// Whether a message can be lost: by a drop, or at a crash or a partition.
+    #[doc(hidden)]
+    pub fn can_lose_messages(&self) -> bool {
+        self.loss.total.allows_any()
+            || self.crashes.total.allows_any() && self.crashes.in_flight == InFlightAtCrash::Lost
+            || self.partitions.total.allows_any() && self.partitions.in_flight == InFlightAcrossSides::Lost
+    }
+
     /// The bounds of timed mode; `None` where time is asynchronous.
     pub fn timing(&self) -> Option<&Timing> {
         match &self.time {
@@ -178,19 +200,21 @@ pub struct Losses {
 }
 
 /// A budget for crashes.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct Crashes {
     /// How many crashes in one run.
     pub total: Budget,
     /// How many nodes may be down at the same time.
     pub at_once: Budget,
     /// The roles that may crash; all if empty.
-    #[serde(default, rename = "of")]
+    #[serde(rename = "of")]
     pub of_roles: Vec<String>,
     /// Whether a crashed node may restart.
     pub restart: bool,
     /// What happens to messages to a node that crashes or is down.
     pub in_flight: InFlightAtCrash,
+    /// Where a node may crash within a step.
+    pub within_steps: WithinSteps,
 }
 
 impl Default for Crashes {
@@ -201,6 +225,7 @@ impl Default for Crashes {
             of_roles: Vec::new(),
             restart: true,
             in_flight: InFlightAtCrash::Kept,
+            within_steps: WithinSteps::Never,
         }
     }
 }
@@ -253,12 +278,12 @@ impl Default for Pauses {
 }
 
 /// A budget for partitions: the network splits into sides, and no message passes between them.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct Partitions {
     /// How many partitions in one run.
     pub total: Budget,
     /// The roles whose members may be cut off, from all others and from each other; all if empty.
-    #[serde(default, rename = "of")]
+    #[serde(rename = "of")]
     pub of_roles: Vec<String>,
     /// The largest number of sides; at least 2.
     pub sides: u8,
@@ -266,11 +291,30 @@ pub struct Partitions {
     pub heal: bool,
     /// What happens to messages between the sides.
     pub in_flight: InFlightAcrossSides,
+    /// Whether a partition cuts one direction only: from one side to the other, or of each link.
+    pub one_way: bool,
+    /// If set, a partition cuts up to this many links between pairs of nodes, and has no sides. At least 1.
+    pub links: Option<u32>,
+    /// If not empty, a partition cuts exactly these links. An entry is `A <-> B` for both directions, or `A -> B` for
+    /// one. Each side has names of nodes with commas between them, or `*` for all.
+    pub cut: Vec<String>,
+    /// In timed mode, the longest partition in ticks of true time. At least 1; `None` means without bound.
+    pub longest: Option<u32>,
 }
 
 impl Default for Partitions {
     fn default() -> Self {
-        Self { total: Budget::NEVER, of_roles: Vec::new(), sides: 2, heal: true, in_flight: InFlightAcrossSides::Kept }
+        Self {
+            total: Budget::NEVER,
+            of_roles: Vec::new(),
+            sides: 2,
+            heal: true,
+            in_flight: InFlightAcrossSides::Kept,
+            one_way: false,
+            links: None,
+            cut: Vec::new(),
+            longest: None,
+        }
     }
 }
 

@@ -22,9 +22,8 @@ impl Environment {
 
         let mut finer = Self { time: Time::Timed(timing), ..self.clone() };
         finer.pauses.longest = finer.pauses.longest.map(|ticks| ticks.saturating_mul(factor));
-        Some(finer.with_fault_options(|options| {
-            options.longest_partition = options.longest_partition.map(|ticks| ticks.saturating_mul(factor));
-        }))
+        finer.partitions.longest = finer.partitions.longest.map(|ticks| ticks.saturating_mul(factor));
+        Some(finer)
     }
 }
 

@@ -67,7 +67,7 @@ fn every_protocol_accepts_its_own_runs_and_rejects_a_wrong_state() {
     let mapping = read_mapping(Source::file("map", r#"complete = ["receive", "timeout", "choose"]"#)).unwrap();
     for entry in CATALOGUE {
         let (mut instance, mut random) = (manifest(*entry).checks.swap_remove(0).instance.to_instance(), Random(1));
-        instance.environment = instance.environment.with_crashes_within(WithinSteps::Never);
+        instance.environment.crashes.within_steps = WithinSteps::Never;
         let (name, model) = (&instance.protocol, Model::new(*entry, &instance, mapping.clone()).unwrap());
         read_mapping(Source::file(name, logs::template(&model))).unwrap();
         let system = entry.build(&instance).unwrap();
@@ -88,7 +88,7 @@ fn every_protocol_continues_its_run_after_many_lines_that_say_nothing() {
     let mapping = read_mapping(Source::file("map", r#"complete = ["receive", "timeout", "choose"]"#)).unwrap();
     for entry in CATALOGUE {
         let mut instance = manifest(*entry).checks.swap_remove(0).instance.to_instance();
-        instance.environment = instance.environment.with_crashes_within(WithinSteps::Never);
+        instance.environment.crashes.within_steps = WithinSteps::Never;
         let model = Model::new(*entry, &instance, mapping.clone()).unwrap();
         let mut lines = random_log(&*entry.build(&instance).unwrap(), &mut Random(3));
         let middle = lines.len() / 2;

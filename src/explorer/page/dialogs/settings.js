@@ -35,15 +35,14 @@ export function instanceOf(form, fields, instance) {
       { boolean: Boolean, number: Number, string: String }[typeof field.default](data.get(`param.${field.name}`));
     if (value !== field.default) params[field.name] = value;
   }
-  if (fields.fault_options.no_nodes) return { ...instance, params, deviations: data.getAll("deviation") };
+  if (!fields.has_nodes) return { ...instance, params, deviations: data.getAll("deviation") };
   const crashes = { ...fields.faults.crashes, of: JSON.parse(data.get("crashing")), restart: !data.has("stays_down") };
   const environment = { ...instance.environment, crashes, network: data.get("network") };
   const total = (name) => [name, data.get(name) === "unlimited" ? "unlimited" : Number(data.get(name))];
   const totals = Object.fromEntries(Object.keys(fields.faults).map(total));
   const bound = (name) => (data.get(name) ? Number(data.get(name)) : null);
-  const shape = { one_way: data.has("one_way"), links: bound("links"), longest_partition: bound("longest_partition") };
-  const fault_options = { ...fields.fault_options, ...shape };
-  return { ...instance, params, environment, fault_options, totals, deviations: data.getAll("deviation") };
+  const partition_shape = { one_way: data.has("one_way"), links: bound("links"), longest: bound("longest_partition") };
+  return { ...instance, params, environment, partition_shape, totals, deviations: data.getAll("deviation") };
 }
 
 function Crashes({ faults, run }) {
@@ -64,13 +63,13 @@ function Crashes({ faults, run }) {
 }
 
 /** `children` are further fields under More. */
-export function Settings({ fields: { faults, fault_options: options, parameters, deviations }, run, children }) {
+export function Settings({ fields: { faults, has_nodes, parameters, deviations }, run, children }) {
   const { instance } = run;
   const rare = Object.keys(faults).filter((name) => name !== "crashes" && !(name in COMMON));
   const spaced = (name) => name.replace("_", " ");
   const summary = (title, inUse) => html`<summary>${title} <small>${inUse.join(", ")}</small></summary>`;
   const choices = html`
-    ${parameters.length > 0 && html`<details class="parameters" open=${options.no_nodes}>
+    ${parameters.length > 0 && html`<details class="parameters" open=${!has_nodes}>
       ${summary("Parameters", Object.entries(instance.params).map(([name, value]) => `${name} = ${value}`))}
       <div class="fields">${parameters.map((field) => html`<${Parameter} field=${field} value=${instance.params[field.name]} />`)}</div>
     </details>`}
@@ -79,7 +78,7 @@ export function Settings({ fields: { faults, fault_options: options, parameters,
       <div class="fields">${deviations.map(({ name, about }) => html`
         <${Flag} label=${name} title=${about} name="deviation" value=${name} defaultChecked=${instance.deviations.includes(name)} />`)}</div>
     </details>`}`;
-  if (options.no_nodes) return html`${choices}${children && html`<details>${summary("More", [])}${children}</details>`}`;
+  if (!has_nodes) return html`${choices}${children && html`<details>${summary("More", [])}${children}</details>`}`;
   return html`
     <${Crashes} faults=${faults} run=${run} />
     <div class="common">${Object.entries(COMMON).map(([name, label]) => html`<${Budget} ...${{ label, name, faults }} />`)}</div>
@@ -93,13 +92,13 @@ export function Settings({ fields: { faults, fault_options: options, parameters,
       <h3>Partitions</h3>
       <div class="fields">
         <label title="Cut up to this many links instead of splitting the network into sides">
-          links<input type="number" name="links" min="1" placeholder="sides" defaultValue=${options.links} />
+          links<input type="number" name="links" min="1" placeholder="sides" defaultValue=${faults.partitions.links} />
         </label>
         <label title="The longest partition in ticks; needs timed mode">
           longest<input type="number" name="longest_partition" min="1" placeholder="no limit"
-            defaultValue=${options.longest_partition} />
+            defaultValue=${faults.partitions.longest} />
         </label>
-        <${Flag} label="one way" title="Cut one direction only" name="one_way" defaultChecked=${options.one_way} />
+        <${Flag} label="one way" title="Cut one direction only" name="one_way" defaultChecked=${faults.partitions.one_way} />
       </div>
       ${children}
     </details>`;

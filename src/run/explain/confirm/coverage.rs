@@ -32,7 +32,7 @@ pub(in crate::run) fn unused_code(
         return after_proof(search, system, decisions, unused_by_proof);
     }
 
-    let has_assumptions = !search.check.instance.environment.protocol_assumptions().is_empty();
+    let has_assumptions = !search.check.instance.environment.assume.is_empty();
     let ruled_out = if has_assumptions { all_ruled_out(decisions.statistics()) } else { None };
     ruled_out.into_iter().chain(unused_so_far(system)).collect()
 }

@@ -89,8 +89,8 @@ fn excuse(outcome: &mut CheckOutcome, property_ix: usize, property: String, with
 fn relaxations(chosen: &Resolved, entry: &dyn Entry) -> Vec<Relaxed> {
     let mut all = Vec::new();
 
-    for assumption in chosen.environment.protocol_assumptions() {
-        let instance = chosen.edit(entry, |request| request.assumptions.retain(|name| *name != assumption));
+    for assumption in &chosen.environment.assume {
+        let instance = chosen.edit(entry, |request| request.assumptions.retain(|name| name != assumption));
         all.push(Relaxed { instance, without: format!("--assume {assumption}") });
     }
 

@@ -21,7 +21,7 @@ impl<P: Protocol> Reference<P> {
     }
 
     pub fn save(&self, id: Id, node: &mut NodeOf<P::Actor>, saved: StorageOf<P>) {
-        if self.may_ever_crash(id) && self.may_strike(&self.options.power_failures, 0, id) {
+        if self.may_ever_crash(id) && self.may_strike(&self.environment.power_failures, 0, id) {
             let mut unsynced = Vec::new();
             for part in 0..self.protocol.storage_parts().len() {
                 let older = node.unsynced.iter().filter(|(of, _)| *of == part).map(|(_, version)| Some(version));
@@ -60,7 +60,7 @@ impl<P: Protocol> Reference<P> {
             return None;
         }
         let mut next = self.after(world.clone(), id, turn, &facts);
-        spend(&mut next.spent.failed_saves, self.options.failed_saves.total);
+        spend(&mut next.spent.failed_saves, self.environment.failed_saves.total);
         Some(next)
     }
 }

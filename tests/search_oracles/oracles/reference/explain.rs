@@ -33,7 +33,7 @@ impl<P: Protocol> Reference<P> {
         } else {
             network.sort();
         }
-        let longest = self.options.longest_partition.filter(|_| self.environment.partitions.total.allows_any());
+        let longest = self.environment.partitions.longest.filter(|_| self.environment.partitions.total.allows_any());
         let longest = longest.unwrap_or(0);
         let awaits = (0..self.roster.len()).any(|ix| self.awaits(ix.into()));
         let bounds = [
@@ -45,10 +45,10 @@ impl<P: Protocol> Reference<P> {
             ("torn saves", self.environment.torn_saves.total, world.spent.torn_saves),
             ("pauses", self.environment.pauses.total, world.spent.pauses),
             ("partitions", self.environment.partitions.total, world.spent.partitions),
-            ("failed saves", self.options.failed_saves.total, world.spent.failed_saves),
-            ("power failures", self.options.power_failures.total, world.spent.power_failures),
+            ("failed saves", self.environment.failed_saves.total, world.spent.failed_saves),
+            ("power failures", self.environment.power_failures.total, world.spent.power_failures),
             ("partition ticks", Budget::AtMost(longest), if world.just_healed { longest } else { world.partition_age }),
-            ("timeouts", if awaits { self.options.timeouts.total } else { Budget::NEVER }, world.spent.timeouts),
+            ("timeouts", if awaits { self.environment.timeouts.total } else { Budget::NEVER }, world.spent.timeouts),
         ];
         let left = |(name, budget, spent): (&str, Budget, u32)| {
             let bound = budget.bound().filter(|bound| *bound > 0)?;

@@ -131,7 +131,7 @@ impl<P: Protocol> Reference<P> {
     pub fn interruptions(&self, world: &WorldOf<P>, steps: &[MoveOf<P::Actor>]) -> Vec<MoveOf<P::Actor>> {
         let crashes = &self.environment.crashes;
         let mut interruptions = Vec::new();
-        for step in steps.iter().filter(|_| self.environment.within_steps() != WithinSteps::Never) {
+        for step in steps.iter().filter(|_| self.environment.crashes.within_steps != WithinSteps::Never) {
             let Some((id, _, effects)) = self.handled(world, step) else { continue };
             let is_up = world.nodes[usize::from(id)].memory.is_some();
             let down_count = world.nodes.iter().filter(|node| node.memory.is_none()).count() as u32;
@@ -145,7 +145,7 @@ impl<P: Protocol> Reference<P> {
                 let next = part.len();
                 part.iter().copied().eq(0..next) && matches!(effects[next], Effect::Save(_))
             };
-            let all = self.environment.within_steps() == WithinSteps::Messages;
+            let all = self.environment.crashes.within_steps == WithinSteps::Messages;
             // Before the first effect, a crash takes only the message with it.
             let uses_up = matches!(step, Move::Deliver(it) | Move::Corrupt(it, _) if !world.network.has_arrived(it) && self.consumes(it));
             let has_point = effects.iter().any(|effect| all || matches!(effect, Effect::Save(_)));
@@ -204,8 +204,8 @@ impl<P: Protocol> Reference<P> {
                 self.take(&mut next, envelope);
                 spend(&mut next.spent.corruptions, self.environment.corruptions.total);
             }
-            Move::FailSave(..) => spend(&mut next.spent.failed_saves, self.options.failed_saves.total),
-            Move::EarlyTimeout(..) => spend(&mut next.spent.timeouts, self.options.timeouts.total),
+            Move::FailSave(..) => spend(&mut next.spent.failed_saves, self.environment.failed_saves.total),
+            Move::EarlyTimeout(..) => spend(&mut next.spent.timeouts, self.environment.timeouts.total),
             Move::Duplicate(_) => self.spend_duplicate(&mut next),
             Move::Restart(_) if self.environment.bounds_delays() => next.network.send_again(|it| it.dst == id),
             _ => {}

@@ -33,8 +33,8 @@ use std::sync::Mutex;
 
 use quorate::{Actor, Envelope, Id, Out};
 use quorate_core::model::{
-    Budget, Cause, Environment, Facts, FaultOptions, History, InFlightAcrossSides, InFlightAtCrash, Losses,
-    NetworkKind, NoOpDelivery, Protocol, Roster, Step,
+    Budget, Cause, Environment, Facts, History, InFlightAcrossSides, InFlightAtCrash, Losses, NetworkKind,
+    NoOpDelivery, Protocol, Roster, Step,
 };
 use stateright::Model;
 use stateright::actor::Command;
@@ -49,7 +49,6 @@ use network::{Network, Pace};
 pub struct Reference<P: Protocol> {
     protocol: P,
     environment: Environment,
-    options: FaultOptions,
     roster: Roster<P::Actor>,
     ahead: Mutex<timeouts::Ahead<P>>,
 }
@@ -149,13 +148,7 @@ pub struct Turn<A: Actor<Timer: Ord>> {
 impl<P: Protocol> Reference<P> {
     /// The protocol in the environment.
     pub fn new(protocol: P, environment: &Environment) -> Self {
-        Self {
-            roster: protocol.roster(),
-            protocol,
-            environment: environment.clone(),
-            options: environment.fault_options(),
-            ahead: Mutex::default(),
-        }
+        Self { roster: protocol.roster(), protocol, environment: environment.clone(), ahead: Mutex::default() }
     }
 
     /// For a change that only properties notice.
@@ -317,7 +310,7 @@ impl<P: Protocol> Reference<P> {
             }
             for (key, choices) in &memory.choices {
                 let (choices, errors) = choices.split_at(if key == SAVE_KEY { 1 } else { choices.len() });
-                if self.may_strike(&self.options.failed_saves, world.spent.failed_saves, ix.into()) {
+                if self.may_strike(&self.environment.failed_saves, world.spent.failed_saves, ix.into()) {
                     moves.extend(errors.iter().map(|end| Move::FailSave(ix.into(), end.clone())));
                 }
                 moves.extend(choices.iter().map(|choice| Move::Choose(ix.into(), key.clone(), choice.clone())));

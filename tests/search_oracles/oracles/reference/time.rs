@@ -182,7 +182,7 @@ impl<P: Protocol> Reference<P> {
                 self.tick_node(ix.into(), &mut next.nodes[ix]);
             }
         }
-        if let Some(longest) = self.options.longest_partition
+        if let Some(longest) = self.environment.partitions.longest
             && world.is_partitioned()
         {
             next.partition_age += 1;

@@ -31,7 +31,7 @@ struct OrdinaryStep<P: Protocol> {
 impl<P: Protocol> Reference<P> {
     /// Whether the timers of a node may wait for answers.
     pub fn awaits(&self, id: Id) -> bool {
-        let timeouts = &self.options.timeouts;
+        let timeouts = &self.environment.timeouts;
         let is_always_free = timeouts.total == Budget::Unlimited && self.is_of_roles(id, &timeouts.of_roles);
         P::AWAITED.is_some() && self.environment.timing().is_none() && !is_always_free
     }
@@ -54,7 +54,7 @@ impl<P: Protocol> Reference<P> {
             };
             if peers.any(is_out_of_reach) || !self.can_be_answered(world, id, &timer, awaited) {
                 moves.push(Move::Timeout(id, timer));
-            } else if self.may_strike(&self.options.timeouts, world.spent.timeouts, id) {
+            } else if self.may_strike(&self.environment.timeouts, world.spent.timeouts, id) {
                 moves.push(Move::EarlyTimeout(id, timer));
             }
         }
@@ -159,7 +159,7 @@ impl<P: Protocol> Reference<P> {
             return None;
         }
         let mut next = self.after(world.clone(), id, turn, &facts);
-        spend(&mut next.spent.timeouts, self.options.timeouts.total);
+        spend(&mut next.spent.timeouts, self.environment.timeouts.total);
         Some(next)
     }
 

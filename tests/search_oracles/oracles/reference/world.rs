@@ -83,7 +83,7 @@ impl<P: Protocol> Reference<P> {
             }
             Move::PowerFailure(id, storage) => {
                 let mut next = self.down_with(world, id, Some(storage));
-                spend(&mut next.spent.power_failures, self.options.power_failures.total);
+                spend(&mut next.spent.power_failures, self.environment.power_failures.total);
                 Some(next)
             }
             _ => None,
@@ -147,7 +147,7 @@ impl<P: Protocol> Reference<P> {
             let torn = once_each(self.protocol.tear(before.as_ref(), saved));
             moves.extend(torn.into_iter().filter(|rest| rest != saved).map(|rest| Move::TearSave(id, rest)));
         }
-        if self.may_strike(&self.options.power_failures, world.spent.power_failures, id) {
+        if self.may_strike(&self.environment.power_failures, world.spent.power_failures, id) {
             moves.extend(self.after_power_failure(node).into_iter().map(|rest| Move::PowerFailure(id, rest)));
         }
         moves
@@ -211,7 +211,7 @@ impl<P: Protocol> Reference<P> {
         }
         let (count, sides) = (world.nodes.len(), usize::from(partitions.sides));
         let links = || (0..count * count).map(|code| (code / count, code % count)).filter(|(from, to)| from != to);
-        if !self.options.cut.is_empty() {
+        if !partitions.cut.is_empty() {
             let has = |side: &str, ix: usize| {
                 side == "*" || side.split(", ").any(|name| Some(name) == self.roster.name(ix.into()))
             };
@@ -220,16 +220,16 @@ impl<P: Protocol> Reference<P> {
                 (None, Some((senders, receivers))) => has(senders, from) && has(receivers, to),
                 (None, None) => panic!("`{entry}` has no arrow"),
             };
-            let cut = links().filter(|(from, to)| self.options.cut.iter().any(|entry| cuts(entry, *from, *to)));
+            let cut = links().filter(|(from, to)| partitions.cut.iter().any(|entry| cuts(entry, *from, *to)));
             return moves.push(Move::Cut(cut.collect()));
         }
-        if let Some(most) = self.options.links {
+        if let Some(most) = partitions.links {
             let is_target = |ix: usize| self.is_of_roles(ix.into(), &partitions.of_roles);
             let links: Vec<_> = links().filter(|(from, to)| is_target(*from) || is_target(*to)).collect();
-            let most = if self.options.one_way { most } else { 2 * most };
+            let most = if partitions.one_way { most } else { 2 * most };
             for set in (1..1_u32 << links.len()).filter(|set| set.count_ones() <= most) {
                 let cut: Vec<_> = (0..links.len()).filter(|ix| set >> ix & 1 == 1).map(|ix| links[ix]).collect();
-                if self.options.one_way || cut.iter().all(|(from, to)| cut.contains(&(*to, *from))) {
+                if partitions.one_way || cut.iter().all(|(from, to)| cut.contains(&(*to, *from))) {
                     moves.push(Move::Cut(cut));
                 }
             }
@@ -247,7 +247,7 @@ impl<P: Protocol> Reference<P> {
             }
         }
         for sides in once_each(splits) {
-            if self.options.one_way {
+            if partitions.one_way {
                 moves.push(Move::Cut(links().filter(|(from, to)| sides[*from] < sides[*to]).collect()));
                 moves.push(Move::Cut(links().filter(|(from, to)| sides[*from] > sides[*to]).collect()));
             } else {
@@ -257,7 +257,7 @@ impl<P: Protocol> Reference<P> {
     }
 
     pub fn heal(&self, world: &WorldOf<P>) -> WorldOf<P> {
-        let just_healed = self.options.longest_partition.is_some();
+        let just_healed = self.environment.partitions.longest.is_some();
         let mut next = WorldOf::<P> { sides: vec![], cut: vec![], partition_age: 0, just_healed, ..world.clone() };
         if self.environment.bounds_delays() {
             next.network.send_again(|it| !world.connects(it.src, it.dst) && !self.is_notice(it));

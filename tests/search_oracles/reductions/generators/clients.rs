@@ -119,7 +119,8 @@ impl Clients {
             timeouts = Budget::Unlimited;
             environment.crashes.at_once = Budget::Unlimited;
         }
-        environment.with_fault_options(|options| options.timeouts.total = timeouts)
+        environment.timeouts.total = timeouts;
+        environment
     }
 
     /// The same with faults of disks, crashes within steps, or corruptions.
@@ -132,7 +133,8 @@ impl Clients {
         environment.lost_saves.total = dice.pick(&[never, never, once, twice]);
         environment.torn_saves.total = dice.pick(&[never, never, once]);
         environment.corruptions.total = dice.pick(&[never, never, never, once]);
-        environment.with_crashes_within(dice.pick(&[WithinSteps::Never, WithinSteps::Saves, WithinSteps::Messages]))
+        environment.crashes.within_steps = dice.pick(&[WithinSteps::Never, WithinSteps::Saves, WithinSteps::Messages]);
+        environment
     }
 
     fn dice(&self, key: &[u64]) -> Dice {

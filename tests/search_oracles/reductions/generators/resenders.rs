@@ -95,7 +95,8 @@ impl Resenders {
         environment.crashes.at_once = dice.pick(&[Budget::AtMost(1), Budget::Unlimited]);
         environment.crashes.in_flight = dice.pick(&[InFlightAtCrash::Kept, InFlightAtCrash::Lost]);
         environment.lost_saves.total = budget(dice, 15);
-        environment.with_crashes_within(if dice.percent(25) { WithinSteps::Messages } else { WithinSteps::Never })
+        environment.crashes.within_steps = if dice.percent(25) { WithinSteps::Messages } else { WithinSteps::Never };
+        environment
     }
 
     fn dice_at(&self, topic: Topic, id: Id, phase: u8, event: u8) -> Dice {
