@@ -66,8 +66,8 @@ pub(super) fn machine(system: &dyn Explain, path: &Path, lane: usize) -> Result<
                 largest = largest.max(numbers[at]);
             }
             if numbers[at] != from {
-                let label =
-                    with_internals.map(|it| it.label(state, index).unwrap_or_else(|| action.kind().word().to_owned()));
+                let label = with_internals
+                    .map(|it| it.label(state, index).unwrap_or_else(|| action.kind().basic().word().to_owned()));
                 edges.insert((from, numbers[at], label.unwrap_or_else(|| event(&action))));
             }
         }
@@ -83,10 +83,10 @@ fn event(action: &Action) -> String {
     let name = match action {
         Action::Deliver { message, .. } | Action::Duplicate { message, .. } => name(message),
         Action::Timeout { timer, .. } => name(timer),
-        Action::Choose { choice, .. } => name(choice),
+        Action::Choose { choice, .. } | Action::FailSave { choice, .. } => name(choice),
         _ => None,
     };
-    name.unwrap_or_else(|| action.kind().word().to_owned())
+    name.unwrap_or_else(|| action.kind().basic().word().to_owned())
 }
 
 fn name(value: &Value) -> Option<String> {

@@ -142,11 +142,12 @@ pub(super) fn why_disabled(system: &dyn Explain, state: &[Word], instance: &Inst
     let mut disabled = options(system, state, &instance.environment).impossible.into_iter();
     // Without labels, so that the text identifies the action.
     let subject = Labels::default().action(action).subject();
-    let rule = disabled.find(|one| one.kind == action.kind().word() && (one.text == subject || one.text == "anywhere"));
+    let rule = disabled
+        .find(|one| one.kind == action.kind().basic().word() && (one.text == subject || one.text == "anywhere"));
     let otherwise = match action {
         Action::Deliver { .. } | Action::Drop { .. } | Action::Duplicate { .. } => "This message is not in flight",
         Action::Timeout { .. } => "This timer is not set",
-        Action::Choose { .. } => "The node does not have this choice",
+        Action::Choose { .. } | Action::FailSave { .. } => "The node does not have this choice",
         _ => "These settings do not allow it",
     };
     rule.map_or_else(|| otherwise.to_owned(), |rule| rule.why)

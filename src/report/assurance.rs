@@ -2,7 +2,7 @@
 
 use quorate_core::engine::{Ended, Method, StopReason, Verdict};
 use quorate_core::model::Reductions;
-use quorate_core::system::{ActionKind, Observation};
+use quorate_core::system::{Observation, StepKind};
 use quorate_core::trace;
 use serde::Serialize;
 
@@ -56,7 +56,7 @@ impl<'a> Assurance<'a> {
         let decisions = &outcome.decisions;
         let second = decisions.second();
         // Only the full search counts steps by kind.
-        let kinds = ActionKind::ALL.into_iter().zip(decisions.statistics().actions);
+        let kinds = StepKind::BASIC.into_iter().zip(decisions.statistics().actions);
         let kinds = kinds.filter(|_| decisions.first().method == Method::Full);
         let witnesses = outcome.properties.iter().enumerate().filter(|(_, card)| card.kind.is_witness());
         Self {
@@ -74,7 +74,7 @@ impl<'a> Assurance<'a> {
                 Ended::Cut(cut) => Some(cut.word()),
             },
             never_taken: kinds.filter(|(_, taken)| *taken == 0).map(|(kind, _)| kind.word()).collect(),
-            unused_faults: checked.unused_faults().into_iter().map(ActionKind::word).collect(),
+            unused_faults: checked.unused_faults().into_iter().map(StepKind::word).collect(),
             witnesses_not_reached: witnesses
                 .filter(|(ix, _)| outcome.verdict(*ix) != Verdict::Reachable)
                 .map(|(_, card)| card.name.as_str())

@@ -9,7 +9,7 @@ use quorate_core::cluster::{Entry, HANDLERS_BEHAVE, Instance, find_entry};
 use quorate_core::exit::Exit;
 use quorate_core::simulate::{Bound, Covered, Estimate, Freshness, Simulation, Stopped, WalkSettings};
 use quorate_core::system::caveats::{Caveat, Kind, Subject};
-use quorate_core::system::{ActionKind, PropertyCard, PropertyKind, ShowsIn};
+use quorate_core::system::{PropertyCard, PropertyKind, ShowsIn, StepKind};
 use quorate_core::trace::{Labels, Trace, story_labelled};
 use serde::Serialize;
 
@@ -416,7 +416,7 @@ fn walked_row(walked: &Walked) -> WalkedRow<'_> {
         walks_cut: simulation.walks_cut,
         steps: simulation.steps,
         longest_steps: simulation.steps_max,
-        actions: ActionKind::ALL.into_iter().zip(simulation.actions).map(|(kind, n)| (kind.word(), n)).collect(),
+        actions: StepKind::BASIC.into_iter().zip(simulation.actions).map(|(kind, n)| (kind.word(), n)).collect(),
         covered: simulation.covered,
         fresh: simulation.fresh,
         bound: simulation.bound,

@@ -2,7 +2,7 @@
 
 use indexmap::IndexMap;
 use quorate_core::engine::{Effort, SearchRun};
-use quorate_core::system::{ActionKind, Census};
+use quorate_core::system::{Census, StepKind};
 use serde::Serialize;
 
 use super::json::Numbers;
@@ -75,7 +75,7 @@ struct Row<'a> {
 pub(crate) fn as_json(checks: &[CheckResult]) -> String {
     let rows = checks.iter().filter_map(|checked| {
         let SearchRun { statistics, subtotals, effort, .. } = checked.outcome()?.decisions.first();
-        let kinds = ActionKind::ALL.into_iter().zip(statistics.actions);
+        let kinds = StepKind::BASIC.into_iter().zip(statistics.actions);
         Some(Row {
             protocol: &checked.check.instance.protocol,
             name: &checked.check.name,

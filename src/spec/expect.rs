@@ -3,7 +3,7 @@
 use indexmap::IndexMap;
 use quorate_core::cluster::HANDLERS_BEHAVE;
 use quorate_core::engine::Method;
-use quorate_core::system::{ActionKind, PropertyCard, PropertyKind, ShowsIn};
+use quorate_core::system::{PropertyCard, PropertyKind, ShowsIn, StepKind};
 
 use super::names::Names;
 use super::reader::{Entry, Form, Node, Reader, quoted};
@@ -164,7 +164,7 @@ pub(super) fn shapes(
 fn shape_step(reader: &mut Reader, node: &Node) -> Option<String> {
     let step = reader.text(node)?;
     let kind = step.split(' ').next().unwrap_or_default();
-    let words = ActionKind::ALL.map(ActionKind::word);
+    let words = StepKind::BASIC.map(StepKind::word);
     if !words.contains(&kind) && !kind.contains(['*', '?']) {
         reader.unknown(&node.span, "kind of step", kind, words);
         return None;

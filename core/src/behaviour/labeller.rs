@@ -118,7 +118,7 @@ impl Lookup<'_> {
             | Action::Duplicate { message, .. }
             | Action::Corrupt { arrives: message, .. } => (Labelled::Message, message),
             Action::Timeout { timer, .. } => (Labelled::Timer, timer),
-            Action::Choose { choice, .. } => (Labelled::Choice, choice),
+            Action::Choose { choice, .. } | Action::FailSave { choice, .. } => (Labelled::Choice, choice),
             // A snapshot does not show the number of a restart.
             Action::Restart { node } => {
                 let is_counted = self.behaviour.outline().counting_restarts.contains(&self.node(node)?);

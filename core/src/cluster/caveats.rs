@@ -12,7 +12,7 @@ use super::rules::WHOLE;
 use super::stepping::{Stepper, Trigger};
 use super::steps::Steps;
 use crate::behaviour::{Declaring, NodeView, Reason};
-use crate::system::{ActionKind, Caveat, Reach, Successors, Word};
+use crate::system::{Caveat, Reach, StepKind, Successors, Word};
 use crate::traversal::{Ended, Order, Traversal};
 
 /// Up to this many states the search is breadth-first, for short runs. Then it goes deep, where bounds are reached.
@@ -83,7 +83,7 @@ pub(super) fn raised_in(steps: &Steps, declaring: &dyn Declaring, states: &[Box<
 fn reason_of(trigger: Trigger, before: &NodeState) -> Option<Reason> {
     match (trigger.input, trigger.kind) {
         (Some(input), _) => Some(Reason::Input(input)),
-        (None, ActionKind::Restart) => Some(Reason::Restart(before.boot)),
+        (None, StepKind::Restart) => Some(Reason::Restart(before.boot)),
         (None, _) => None,
     }
 }

@@ -117,11 +117,14 @@ impl Declarations for Steps {
 /// The choice with this index, as an earlier version of the model saved it.
 pub(super) fn former_action(steps: &Steps, state: &[Word], index: usize) -> Option<Action> {
     let declaring = declaring(steps).filter(|it| it.has_former_options())?;
-    let Action::Choose { node: name, key, .. } = action(steps, state, index) else { return None };
+    let mut former = action(steps, state, index);
+    let (Action::Choose { choice: option, .. } | Action::FailSave { choice: option, .. }) = &mut former else {
+        return None;
+    };
     let Step::OfNode(node, step) = steps.nth_step(state, index) else { return None };
     let (choice, place) = steps.graphs().lists().option(steps.words().state(node, state[node]), step.number)?;
-    let choice = declaring.former_option(Input::Option { options: choice.options, place })?;
-    Some(Action::Choose { node: name, key, choice })
+    *option = declaring.former_option(Input::Option { options: choice.options, place })?;
+    Some(former)
 }
 
 fn declaring(steps: &Steps) -> Option<&dyn Declaring> {

@@ -30,7 +30,7 @@ pub(super) fn action_of_step(steps: &Steps, state: &[Word], step: Step<'_>) -> A
             None => action_of(steps.words(), node, state[node], step.kind, step.number),
             Some(within) => crash_within_step(steps, node, state[node], &step, within),
         },
-        Step::Global(GlobalStep::Partition(split)) => Action::Partition { sides: cut(graphs, split).into_sides() },
+        Step::Global(GlobalStep::Partition(split)) => Action::Partition { cut: cut(graphs, split) },
         Step::Global(GlobalStep::Heal) => Action::Heal,
         Step::Global(GlobalStep::Tick) => Action::Tick,
         Step::Global(GlobalStep::Gain(node)) => drift(node, 1),
@@ -67,7 +67,7 @@ pub(super) fn snapshot(words: &Words, state: &[Word]) -> Snapshot {
         nodes: (0..rules.node_count()).map(|node| node_snapshot(words, node, state)).collect(),
         network,
         ticks,
-        sides: cut(graphs, rules.layout().split_of(state)).into_sides(),
+        cut: cut(graphs, rules.layout().split_of(state)),
         history: value(graphs, Kind::History, words.history_of(state)),
         budgets: rules.layout().left(state),
     }
@@ -85,7 +85,7 @@ fn action_of(words: &Words, node: usize, word: Word, kind: StepKind, number: u32
         StepKind::Restart => Action::Restart { node: name },
         StepKind::Resume => Action::Resume { node: name },
         StepKind::Crash => Action::Crash { node: name },
-        StepKind::FailSave => Action::failed_save(name, option(graphs, node_state, number).1),
+        StepKind::FailSave => Action::FailSave { node: name, choice: option(graphs, node_state, number).1 },
         StepKind::LoseSave if number == 0 => Action::LoseSave { node: name },
         StepKind::LoseSave => Action::LoseSaves { node: name, saves: number + 1 },
         StepKind::TearSave | StepKind::PowerFailure => {

@@ -8,7 +8,7 @@ use super::rules::{Cost, Rules, WHOLE, message_of};
 use super::steps::{GlobalStep, Move, Step, Steps, read_moves};
 use super::words::Words;
 use crate::behaviour::Input;
-use crate::system::{ActionKind, StepKind, Successors, Word};
+use crate::system::{StepKind, Successors, Word};
 
 /// What a node has besides the state of its actor.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
@@ -22,7 +22,8 @@ pub(crate) struct Surroundings {
 /// What starts a step.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub(crate) struct Trigger {
-    pub(crate) kind: ActionKind,
+    /// A basic kind.
+    pub(crate) kind: StepKind,
     /// `None` for steps of the network and of time.
     pub(crate) node: Option<usize>,
     /// What the node's handler gets.
@@ -226,7 +227,7 @@ impl<'a> Stepper<'a> {
         let before = self.words.state(node, state[node]);
         Trigger {
             // A log shows a failed save as the choice that ends it.
-            kind: if kind == StepKind::FailSave { ActionKind::Choose } else { kind.action_kind() },
+            kind: if kind == StepKind::FailSave { StepKind::Choose } else { kind.basic() },
             node: event.map(|_| node),
             input: event.and_then(|event| self.graphs.input(&self.graphs.call(node, before, event))),
         }

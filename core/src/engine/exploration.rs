@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
 
-use crate::system::{ActionKind, Fairness, FairnessOverride, PropertyKind, PropertySet, StepKind, Word};
+use crate::system::{Fairness, FairnessOverride, PropertyKind, PropertySet, StepKind, Word};
 
 /// The settings of a search.
 #[derive(Clone, Debug)]
@@ -227,10 +227,10 @@ pub struct Statistics {
     pub depth: u32,
     /// Distinct states by their distance from an initial state.
     pub widths: Vec<u64>,
-    /// Transitions by [`ActionKind`], in its order.
-    pub actions: [u64; ActionKind::ALL.len()],
-    /// Steps that an assumption ruled out, by [`ActionKind`], in its order.
-    pub ruled_out: [u64; ActionKind::ALL.len()],
+    /// Transitions, indexed like [`StepKind::BASIC`].
+    pub actions: [u64; StepKind::BASIC.len()],
+    /// Steps that an assumption ruled out, indexed like [`StepKind::BASIC`].
+    pub ruled_out: [u64; StepKind::BASIC.len()],
     /// Microseconds spent on liveness, included in the total.
     pub graph_us: u64,
     /// Peak bytes of states and interning tables.
@@ -269,12 +269,12 @@ impl Subtotals {
             (StepKind::PowerFailure, self.power_failures),
             (StepKind::EarlyTimeout, self.early_timeouts),
         ];
-        let split = |(kind, total): (ActionKind, u64)| {
-            let part = parts.into_iter().find(|(part, _)| part.action_kind() == kind);
+        let split = |(kind, total): (StepKind, u64)| {
+            let part = parts.into_iter().find(|(part, _)| part.basic() == kind);
             let rest = total.saturating_sub(part.map_or(0, |(_, count)| count));
-            std::iter::once((kind.into(), rest)).chain(part)
+            std::iter::once((kind, rest)).chain(part)
         };
-        ActionKind::ALL.into_iter().zip(statistics.actions).flat_map(split).collect()
+        StepKind::BASIC.into_iter().zip(statistics.actions).flat_map(split).collect()
     }
 }
 

@@ -8,7 +8,7 @@ use quorate_test_support::effort::is_thorough;
 use super::*;
 use crate::settle::{Question, answer};
 use crate::system::{
-    Action, ActionKind, Evidence, Explain, PropertyCard, PropertyKind, PropertySet, Snapshot, Successors,
+    Action, Evidence, Explain, PropertyCard, PropertyKind, PropertySet, Snapshot, StepKind, Successors,
     TransitionSystem, Value, Word,
 };
 
@@ -86,7 +86,7 @@ impl TransitionSystem for Numbers {
                     out.edit(position, *word);
                 }
             }
-            out.finish_if_edited(ActionKind::Deliver, true);
+            out.finish_if_edited(StepKind::Deliver, true);
         }
     }
 

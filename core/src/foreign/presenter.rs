@@ -5,7 +5,7 @@ use std::fmt::Debug;
 use stateright::Model;
 
 use crate::machine::{canonical, debug_value};
-use crate::system::{Action, ActionKind, Level, NodeSnapshot, Snapshot, Value};
+use crate::system::{Action, Level, NodeSnapshot, Snapshot, StepKind, Value};
 
 /// The name of the single node in reports.
 const NODE: &str = "model";
@@ -24,7 +24,7 @@ pub(super) enum Renewals {
 /// Describes a model for reports, and its actions for fairness.
 pub(super) trait Presenter<M: Model>: Send + Sync {
     /// The kind of [`action`](Self::action), without the cost of formatting.
-    fn kind(&self, action: &M::Action) -> ActionKind;
+    fn kind(&self, action: &M::Action) -> StepKind;
 
     fn action(&self, model: &M, action: &M::Action) -> Action;
 
@@ -72,8 +72,8 @@ impl OneNode {
 }
 
 impl<M: Model<State: Debug, Action: Debug>> Presenter<M> for OneNode {
-    fn kind(&self, _: &M::Action) -> ActionKind {
-        ActionKind::Choose
+    fn kind(&self, _: &M::Action) -> StepKind {
+        StepKind::Choose
     }
 
     fn action(&self, _: &M, action: &M::Action) -> Action {

@@ -11,7 +11,7 @@ use crate::engine::Path;
 use crate::running::caught;
 use crate::store::Interner;
 use crate::system::{
-    Action, ActionKind, Evidence, Explain, Level, PropertyKind, Snapshot, TransitionSystem, Value, built_in_ix,
+    Action, Evidence, Explain, Level, PropertyKind, Snapshot, StepKind, TransitionSystem, Value, built_in_ix,
 };
 
 /// A model as a system that can be shown. After the model's own properties it has one more, which a panic violates.
@@ -183,9 +183,9 @@ impl<M: Checkable> Model for Guarded<M> {
 struct Stages<M: Model>(Arc<dyn Presenter<M>>);
 
 impl<M: Checkable> Presenter<Guarded<M>> for Stages<M> {
-    fn kind(&self, action: &Move<M::Action>) -> ActionKind {
+    fn kind(&self, action: &Move<M::Action>) -> StepKind {
         match action {
-            Move::Start(_) => ActionKind::Choose,
+            Move::Start(_) => StepKind::Choose,
             Move::Act(action) => self.0.kind(action),
         }
     }

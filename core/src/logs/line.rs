@@ -1,7 +1,7 @@
 //! What one line of a log says.
 
 use super::pattern::Pattern;
-use crate::system::ActionKind;
+use crate::system::StepKind;
 
 /// What happened to a node.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -43,20 +43,20 @@ impl Event {
     }
 
     /// How a node sees a step; `None` if it does not notice it.
-    pub(super) fn of(kind: ActionKind) -> Option<Self> {
+    pub(super) fn of(kind: StepKind) -> Option<Self> {
         match kind {
-            ActionKind::Deliver | ActionKind::Duplicate | ActionKind::Corrupt => Some(Self::Receive),
-            ActionKind::Timeout => Some(Self::Timeout),
-            ActionKind::Choose => Some(Self::Choose),
-            ActionKind::Crash | ActionKind::LoseSave | ActionKind::TearSave => Some(Self::Crash),
-            ActionKind::Restart => Some(Self::Restart),
-            ActionKind::Drop
-            | ActionKind::Pause
-            | ActionKind::Resume
-            | ActionKind::Partition
-            | ActionKind::Heal
-            | ActionKind::Tick
-            | ActionKind::Drift => None,
+            StepKind::Deliver | StepKind::Duplicate | StepKind::Corrupt => Some(Self::Receive),
+            StepKind::Timeout | StepKind::EarlyTimeout => Some(Self::Timeout),
+            StepKind::Choose | StepKind::FailSave => Some(Self::Choose),
+            StepKind::Crash | StepKind::LoseSave | StepKind::TearSave | StepKind::PowerFailure => Some(Self::Crash),
+            StepKind::Restart => Some(Self::Restart),
+            StepKind::Drop
+            | StepKind::Pause
+            | StepKind::Resume
+            | StepKind::Partition
+            | StepKind::Heal
+            | StepKind::Tick
+            | StepKind::Drift => None,
         }
     }
 

@@ -17,7 +17,7 @@ use crate::cluster::{AnyCluster, ClusterBuilder, Entry, Instance, Surroundings, 
 use crate::engine::{Ending, Path};
 use crate::model::{Budget, Environment, LogInvariant, NetworkKind, NoOpDelivery, ParamValue, Parameter, WithinSteps};
 use crate::refusal::Refusal;
-use crate::system::{ActionKind, Explain, Feature, Successors, TransitionSystem, Value, Word};
+use crate::system::{Explain, Feature, StepKind, Successors, TransitionSystem, Value, Word};
 use crate::trace::Code;
 
 /// The most values that are cached. Nearby lines mention the same states and messages, distant ones do not.
@@ -232,7 +232,7 @@ impl Model {
     /// Whether an unlogged step only removes a message that its receiver ignores. Every run after it is also possible
     /// without it.
     pub(super) fn is_useless(&self, before: &State, (step, after): &Successor) -> bool {
-        let Some(Trigger { kind: ActionKind::Deliver, node: Some(node), .. }) = *step else { return false };
+        let Some(Trigger { kind: StepKind::Deliver, node: Some(node), .. }) = *step else { return false };
         self.cluster.stepper().are_equal_but_inboxes(&before.words, &after.words)
             && after.unmatched.iter().all(|message| self.ends(*message).0 != node)
             && self.messages_may_stay()

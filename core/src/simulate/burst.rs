@@ -7,7 +7,7 @@
 use rustc_hash::FxHashSet;
 
 use crate::rng::WalkRng;
-use crate::system::{ActionKind, Label, Successors};
+use crate::system::{Label, StepKind, Successors};
 
 /// One in so many messages ends its burst early.
 const CUT_ODDS: usize = 16;
@@ -86,8 +86,8 @@ pub(super) struct Bursting {
 impl Bursting {
     /// The index of the next step. There must be one.
     pub(super) fn choose(&mut self, successors: &Successors, labels: &[Label], rng: &mut WalkRng) -> usize {
-        let kinds: Vec<ActionKind> = successors.iter().map(|successor| successor.kind).collect();
-        let delivery = |ix: usize| (kinds[ix] == ActionKind::Deliver).then(|| (labels[ix].node(), labels[ix].local[2]));
+        let kinds: Vec<StepKind> = successors.iter().map(|successor| successor.kind).collect();
+        let delivery = |ix: usize| (kinds[ix] == StepKind::Deliver).then(|| (labels[ix].node(), labels[ix].local[2]));
         let deliveries = || (0..labels.len()).filter_map(delivery);
         self.pending.extend(deliveries().filter(|delivery| self.burst.is_some() && !self.known.contains(delivery)));
         self.known = deliveries().collect();

@@ -11,7 +11,7 @@ use crate::engine::{Ending, Path};
 use crate::memory::Meter;
 use crate::rng::WalkRng;
 use crate::system::{
-    ActionKind, Explain, FairnessOverride, Label, PropertyKind, PropertySet, ShowsIn, Successors, Word, is_wrong_start,
+    Explain, FairnessOverride, Label, PropertyKind, PropertySet, ShowsIn, StepKind, Successors, Word, is_wrong_start,
 };
 
 /// Steps between two looks at the memory. A single walk can fill it if its states keep growing.
@@ -79,7 +79,7 @@ pub(super) struct Course {
     pub(super) end: End,
     /// Each property with a finding, and the number of steps to its first one and how they end, ordered by step.
     pub(super) met: Vec<(usize, u32, Ending)>,
-    pub(super) actions: [u64; ActionKind::ALL.len()],
+    pub(super) actions: [u64; StepKind::BASIC.len()],
     /// The states that no earlier round had seen, and every local transition that it took.
     pub(super) seen: Coverage,
     pub(super) threads: HashSet<u32, FxBuildHasher>,
@@ -123,7 +123,7 @@ impl WalkContext<'_> {
             steps: Vec::new(),
             end: End::Cut,
             met: Vec::new(),
-            actions: [0; ActionKind::ALL.len()],
+            actions: [0; StepKind::BASIC.len()],
             seen: Coverage::default(),
             threads: HashSet::default(),
             evaluated: self.groups.anywhere.union(self.groups.in_steps),
@@ -210,7 +210,7 @@ impl Walker<'_> {
         let before = (successor.visible && !open.is_empty()).then(|| self.state.clone());
         successor.apply(&mut self.state);
         self.course.steps.push(index as u32);
-        self.course.actions[successor.kind as usize] += 1;
+        self.course.actions[successor.kind.basic_ix()] += 1;
         self.course.seen.take(label.local, 1);
         self.course.threads.insert(label.thread);
         if let Some(before) = before {
@@ -259,7 +259,7 @@ impl Walker<'_> {
     fn finish(mut self) -> Course {
         let value = |(quantity, counted): (&Quantity, &f64)| match *quantity {
             Quantity::Steps => Some(self.course.steps.len() as f64),
-            Quantity::Actions(kind) => Some(self.course.actions[kind as usize] as f64),
+            Quantity::Actions(kind) => Some(self.course.actions[kind.basic_ix()] as f64),
             Quantity::Property(property_ix) => {
                 let found = f64::from(u8::from(self.found.contains(property_ix)));
                 self.course.evaluated.contains(property_ix).then_some(found)

@@ -7,7 +7,7 @@ use serde::{Deserialize, Serialize};
 use super::estimate::Estimate;
 use super::priority::Bound;
 use crate::engine::Path;
-use crate::system::ActionKind;
+use crate::system::StepKind;
 
 /// The settings of a simulation.
 #[derive(Clone, Debug)]
@@ -100,23 +100,15 @@ impl WalkStrategy {
 /// the total of the enabled faults if that is greater. With the default weights half of the runs end there. With a
 /// crash weight of 0.000001, one in a million crashes there.
 #[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize)]
-pub struct Weights(pub [f64; ActionKind::ALL.len()]);
+pub struct Weights(pub [f64; StepKind::BASIC.len()]);
 
 impl Default for Weights {
     /// Mostly steps of the protocol, and a fault now and then.
     fn default() -> Self {
-        Self(ActionKind::ALL.map(|kind| match kind {
-            ActionKind::Deliver | ActionKind::Choose => 10.0,
-            ActionKind::Timeout | ActionKind::Restart | ActionKind::Resume | ActionKind::Heal | ActionKind::Tick => 2.0,
-            ActionKind::Drop
-            | ActionKind::Duplicate
-            | ActionKind::Corrupt
-            | ActionKind::Crash
-            | ActionKind::LoseSave
-            | ActionKind::TearSave
-            | ActionKind::Pause
-            | ActionKind::Partition
-            | ActionKind::Drift => 1.0,
+        Self(StepKind::BASIC.map(|kind| match kind {
+            StepKind::Deliver | StepKind::Choose => 10.0,
+            StepKind::Timeout | StepKind::Restart | StepKind::Resume | StepKind::Heal | StepKind::Tick => 2.0,
+            _ => 1.0,
         }))
     }
 }
@@ -127,7 +119,7 @@ pub enum Quantity {
     /// How many steps it has.
     Steps,
     /// How many of them are of one kind.
-    Actions(ActionKind),
+    Actions(StepKind),
     /// An observable of the protocol, by its index.
     Observable(usize),
     /// Whether a property, by its index, is violated, or reached if it is a witness.
@@ -211,8 +203,8 @@ pub struct Simulation {
     pub steps: u64,
     /// Steps of the longest walk.
     pub steps_max: u32,
-    /// Steps by [`ActionKind`], in its order.
-    pub actions: [u64; ActionKind::ALL.len()],
+    /// Steps, indexed like [`StepKind::BASIC`].
+    pub actions: [u64; StepKind::BASIC.len()],
     /// What was covered.
     pub covered: Covered,
     /// How much the last walks added.

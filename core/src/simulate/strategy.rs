@@ -5,7 +5,7 @@ use super::coverage::Coverage;
 use super::priority::Priorities;
 use super::settings::{WalkStrategy, Weights};
 use crate::rng::WalkRng;
-use crate::system::{ActionKind, Label, Successors};
+use crate::system::{Label, StepKind, Successors};
 
 /// The choices of one walk.
 pub(super) enum Chooser<'a> {
@@ -44,7 +44,7 @@ impl<'a> Chooser<'a> {
         let odds = match self {
             Self::Weighted(weights) => {
                 let faults: f64 = classes(weights, successors, labels).iter().sum();
-                let end = (weights.0[ActionKind::Deliver as usize] / 10.0).max(faults);
+                let end = (weights.0[StepKind::Deliver.basic_ix()] / 10.0).max(faults);
                 if faults > 0.0 { end / (end + faults) } else { 1.0 }
             }
             Self::Uniform | Self::Priority(_) | Self::Coverage(_) | Self::Bursts(_) => 0.5,
@@ -71,7 +71,7 @@ impl<'a> Chooser<'a> {
                 // Steps without weight never happen: where the others are faults, the run is at rest.
                 let has_own = successors.iter().any(|successor| !successor.kind.is_fault());
                 let classes = classes(weights, successors, labels);
-                let moves = ActionKind::ALL.iter().any(|kind| !kind.is_fault() && classes[*kind as usize] > 0.0);
+                let moves = StepKind::BASIC.iter().any(|kind| !kind.is_fault() && classes[kind.basic_ix()] > 0.0);
                 if has_own && !moves && self.ends_at_rest(successors, labels, rng) {
                     return None;
                 }
@@ -89,11 +89,11 @@ impl<'a> Chooser<'a> {
 }
 
 /// The weight of each kind of action that is possible, and 0 for the others.
-fn classes(weights: &Weights, successors: &Successors, labels: &[Label]) -> [f64; ActionKind::ALL.len()] {
-    let mut classes = [0.0; ActionKind::ALL.len()];
+fn classes(weights: &Weights, successors: &Successors, labels: &[Label]) -> [f64; StepKind::BASIC.len()] {
+    let mut classes = [0.0; StepKind::BASIC.len()];
     for (successor, label) in successors.iter().zip(labels) {
         if label.weight > 0.0 {
-            classes[successor.kind as usize] = weights.0[successor.kind as usize];
+            classes[successor.kind.basic_ix()] = weights.0[successor.kind.basic_ix()];
         }
     }
     classes
@@ -101,9 +101,9 @@ fn classes(weights: &Weights, successors: &Successors, labels: &[Label]) -> [f64
 
 /// The kind first: how often a fault occurs does not depend on how many messages are in flight.
 fn weighted(classes: &[f64], successors: &Successors, labels: &[Label], rng: &mut WalkRng) -> Option<usize> {
-    let kinds: Vec<ActionKind> = successors.iter().map(|successor| successor.kind).collect();
+    let kinds: Vec<StepKind> = successors.iter().map(|successor| successor.kind).collect();
     let class = rng.weighted(classes)?;
-    let of_class = |(kind, label): (&ActionKind, &Label)| if *kind as usize == class { label.weight } else { 0.0 };
+    let of_class = |(kind, label): (&StepKind, &Label)| if kind.basic_ix() == class { label.weight } else { 0.0 };
     let odds: Vec<f64> = kinds.iter().zip(labels).map(of_class).collect();
     rng.weighted(&odds)
 }

@@ -10,7 +10,7 @@ use serde::{Deserialize, Serialize};
 
 use super::rounds::{VIOLATIONS_MAX, WalkPlan};
 use super::settings::{Covered, Freshness, Precision, Quantity, Simulation, Stopped, WalkSettings, WalkStrategy};
-use crate::system::{ActionKind, Explain};
+use crate::system::{Explain, StepKind};
 
 /// Settings without estimates, for `#[serde(with)]`.
 #[derive(Serialize, Deserialize)]
@@ -51,7 +51,7 @@ pub struct Tally {
     walks_cut: u64,
     steps: u64,
     steps_max: u32,
-    actions: [u64; ActionKind::ALL.len()],
+    actions: [u64; StepKind::BASIC.len()],
     covered: Covered,
     fresh: Freshness,
     met: Vec<u64>,

@@ -7,7 +7,7 @@ use std::time::Duration;
 use super::*;
 use crate::engine::Silent;
 use crate::system::{
-    Action, ActionKind, Evidence, Explain, PropertyCard, PropertyKind, PropertySet, Snapshot, Successors,
+    Action, Evidence, Explain, PropertyCard, PropertyKind, PropertySet, Snapshot, StepKind, Successors,
     TransitionSystem, Value, Word,
 };
 
@@ -43,13 +43,13 @@ impl TransitionSystem for Counters {
         for (ix, count) in state.iter().enumerate() {
             if *count < self.top {
                 out.edit(ix, count + 1);
-                out.finish_if_edited(ActionKind::Timeout, true);
+                out.finish_if_edited(StepKind::Timeout, true);
             }
         }
         let may_crash = state[0] > 0 && (!self.crashes_late || state.iter().all(|count| *count == self.top));
         if may_crash {
             out.edit(0, 0);
-            out.finish_if_edited(ActionKind::Crash, true);
+            out.finish_if_edited(StepKind::Crash, true);
         }
     }
 
@@ -177,7 +177,7 @@ fn a_walk_at_rest_may_take_a_fault() {
             ..WalkSettings::default()
         };
         let result = simulate(&system, &settings);
-        let crashes = result.actions[ActionKind::Crash as usize];
+        let crashes = result.actions[StepKind::Crash.basic_ix()];
         // Half of the walks end at the first rest, half of the others at the second, and so on.
         assert!((300..500).contains(&crashes), "{}: {crashes} crashes", settings.strategy.word());
         assert_eq!(result.walks_at_rest, 400);
@@ -203,9 +203,9 @@ fn a_run_ends_when_its_estimates_are_precise() {
 }
 
 /// WalkSettings for complete walks, with these weights overridden.
-fn weighted(changed: &[(ActionKind, f64)]) -> WalkSettings {
+fn weighted(changed: &[(StepKind, f64)]) -> WalkSettings {
     let mut weights = Weights::default();
-    changed.iter().for_each(|(kind, weight)| weights.0[*kind as usize] = *weight);
+    changed.iter().for_each(|(kind, weight)| weights.0[kind.basic_ix()] = *weight);
     WalkSettings {
         strategy: WalkStrategy::Weighted(weights),
         stop_at_violation: false,
@@ -218,13 +218,13 @@ fn weighted(changed: &[(ActionKind, f64)]) -> WalkSettings {
 #[test]
 fn a_fault_without_weight_is_as_rare_at_rest_as_elsewhere() {
     let system = Counters { crashes_late: true, ..counters(2) };
-    let crashes = |settings: &WalkSettings| simulate(&system, settings).actions[ActionKind::Crash as usize];
+    let crashes = |settings: &WalkSettings| simulate(&system, settings).actions[StepKind::Crash.basic_ix()];
     assert!(crashes(&weighted(&[])) > 800, "half of the walks have one, a quarter two, and so on");
-    assert_eq!(crashes(&weighted(&[(ActionKind::Crash, 1e-6)])), 0);
-    let tenth = crashes(&weighted(&[(ActionKind::Crash, 0.1)]));
+    assert_eq!(crashes(&weighted(&[(StepKind::Crash, 1e-6)])), 0);
+    let tenth = crashes(&weighted(&[(StepKind::Crash, 0.1)]));
     assert!((60..130).contains(&tenth), "one of eleven walks: {tenth}");
     // Only the ratio of weights counts.
-    let all = ActionKind::ALL.map(|kind| (kind, Weights::default().0[kind as usize] / 100.0));
+    let all = StepKind::BASIC.map(|kind| (kind, Weights::default().0[kind.basic_ix()] / 100.0));
     assert_eq!(crashes(&weighted(&all)), crashes(&weighted(&[])));
 }
 
@@ -232,7 +232,7 @@ fn a_fault_without_weight_is_as_rare_at_rest_as_elsewhere() {
 #[test]
 fn a_fault_does_not_stand_in_for_steps_without_weight() {
     let system = counters(2);
-    let settings = weighted(&[(ActionKind::Timeout, 0.0), (ActionKind::Crash, 1e-6)]);
+    let settings = weighted(&[(StepKind::Timeout, 0.0), (StepKind::Crash, 1e-6)]);
     let result = simulate(&system, &settings);
     assert_eq!((result.steps, result.walks_at_rest), (0, 1_000));
 }
@@ -265,14 +265,14 @@ fn a_mean_without_variance_is_not_precise() {
         let settings = WalkSettings {
             quantities: vec![quantity],
             precision: Some(precision),
-            ..weighted(&[(ActionKind::Crash, 1e-3)])
+            ..weighted(&[(StepKind::Crash, 1e-3)])
         };
         simulate(&system, &settings).stopped
     };
     // Crashes are so rare that the sample says little about their frequency.
-    assert_eq!(stopped(Quantity::Actions(ActionKind::Crash), Precision::Relative(0.1)), Stopped::Count);
-    assert_eq!(stopped(Quantity::Actions(ActionKind::Crash), Precision::Absolute(0.001)), Stopped::Count);
-    assert_eq!(stopped(Quantity::Actions(ActionKind::Crash), Precision::Absolute(0.02)), Stopped::Precision);
+    assert_eq!(stopped(Quantity::Actions(StepKind::Crash), Precision::Relative(0.1)), Stopped::Count);
+    assert_eq!(stopped(Quantity::Actions(StepKind::Crash), Precision::Absolute(0.001)), Stopped::Count);
+    assert_eq!(stopped(Quantity::Actions(StepKind::Crash), Precision::Absolute(0.02)), Stopped::Precision);
     assert_eq!(stopped(Quantity::Property(1), Precision::Relative(0.1)), Stopped::Precision);
     // A quantity that no walk evaluates is never precise.
     let mut system = counters(3);

@@ -20,7 +20,7 @@
 //!
 //! The target of a step is its state with all edits that name the step.
 
-use super::{ActionKind, PropertySet, StepKind, Successors, Word};
+use super::{PropertySet, StepKind, Successors, Word};
 
 /// The maximum number of states in a [`Batch`], so that a byte indexes them.
 pub(crate) const BATCH_STATES: usize = 1 << u8::BITS;
@@ -83,8 +83,8 @@ pub struct Batch {
     /// Indexed by position: edits that the system has yet to compute. In the place of the word, each has a number of
     /// the system's own, such as that of the messages to add. Empty except while the system expands the batch.
     pub(crate) pending: Vec<Vec<Edit>>,
-    /// Indexed by [`ActionKind`]: the number of steps that were [ruled out](Successors::ruled_out), in all states.
-    pub(crate) ruled_out: [u64; ActionKind::ALL.len()],
+    /// Indexed like [`StepKind::BASIC`]: the number of steps that were [ruled out](Successors::ruled_out), in all states.
+    pub(crate) ruled_out: [u64; StepKind::BASIC.len()],
 }
 
 impl Batch {
@@ -97,7 +97,7 @@ impl Batch {
             steps: Vec::new(),
             edits: vec![Vec::new(); word_count],
             pending: vec![Vec::new(); word_count],
-            ruled_out: [0; ActionKind::ALL.len()],
+            ruled_out: [0; StepKind::BASIC.len()],
         }
     }
 

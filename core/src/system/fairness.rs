@@ -38,7 +38,7 @@ use std::fmt;
 
 use serde::{Deserialize, Serialize};
 
-use super::ActionKind;
+use super::StepKind;
 
 /// A class of steps that share a fairness level.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
@@ -73,12 +73,12 @@ impl FairClass {
     }
 
     /// The class of a kind of step. `None` for faults, which never have to happen.
-    pub const fn of(kind: ActionKind) -> Option<Self> {
+    pub const fn of(kind: StepKind) -> Option<Self> {
         match kind {
-            ActionKind::Deliver => Some(Self::Deliveries),
-            ActionKind::Timeout | ActionKind::Tick => Some(Self::Timers),
-            ActionKind::Choose => Some(Self::Choices),
-            ActionKind::Restart | ActionKind::Resume | ActionKind::Heal => Some(Self::Restarts),
+            StepKind::Deliver => Some(Self::Deliveries),
+            StepKind::Timeout | StepKind::Tick => Some(Self::Timers),
+            StepKind::Choose => Some(Self::Choices),
+            StepKind::Restart | StepKind::Resume | StepKind::Heal => Some(Self::Restarts),
             _ => None,
         }
     }
@@ -189,8 +189,8 @@ impl Fairness {
     ///
     /// If timers are weakly fair, ticks are strongly fair. That excludes infinite runs in which time could pass again
     /// and again, but never does.
-    pub const fn of_kind(self, kind: ActionKind) -> Level {
-        if matches!(kind, ActionKind::Tick) && matches!(self.timers, Level::Weak) {
+    pub const fn of_kind(self, kind: StepKind) -> Level {
+        if matches!(kind, StepKind::Tick) && matches!(self.timers, Level::Weak) {
             return Level::Strong;
         }
 
@@ -246,8 +246,8 @@ impl FairnessOverride {
 /// timer, choice or node.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct FairInstance {
-    /// The kind of step.
-    pub kind: ActionKind,
+    /// The [basic](StepKind::basic) kind of step.
+    pub kind: StepKind,
     /// The node that takes the step.
     pub node: u32,
     /// Which of the node's messages, timers or choices.
@@ -285,7 +285,7 @@ mod tests {
         assert_eq!(Fairness::default().to_string(), "weak: deliveries, timers, choices, restarts");
         let mixed = Fairness::all(Level::Strong).with(FairClass::Restarts, Level::Nothing);
         assert_eq!(mixed.to_string(), "none: restarts; strong: deliveries, timers, choices");
-        assert_eq!(mixed.of_kind(ActionKind::Crash), Level::Nothing);
+        assert_eq!(mixed.of_kind(StepKind::Crash), Level::Nothing);
     }
 
     #[test]

@@ -86,9 +86,7 @@ pub use observation::Observation;
 pub(crate) use property::{KnownFindings, built_in_ix};
 pub use property::{PropertyCard, PropertyKind, PropertySet, ShowsIn};
 pub use snapshot::{InFlight, NodeSnapshot, Snapshot};
-pub use steps::{Action, ActionKind};
-#[doc(hidden)]
-pub use steps::{Cut, StepKind};
+pub use steps::{Action, Cut, StepKind};
 pub use successors::{Successor, Successors};
 pub use transitions::TransitionSystem;
 pub use vacuity::Vacuity;

@@ -28,7 +28,7 @@
 //!   It is *barred* if it cannot fire, because the budget of timeouts is spent.
 
 use super::{
-    ActionClasses, ActionKind, FairInstance, FairInstances, Fairness, Level, Successors, TimerClaims, TimerFairness,
+    ActionClasses, FairInstance, FairInstances, Fairness, Level, StepKind, Successors, TimerClaims, TimerFairness,
     TransitionSystem, Word,
 };
 
@@ -162,7 +162,7 @@ pub(crate) fn may_stop(
     }
 
     // Except for timers, the kind of a step decides. That is cheaper than computing instances.
-    let mut other_kinds = ActionKind::ALL.into_iter().filter(|kind| *kind != ActionKind::Timeout);
+    let mut other_kinds = StepKind::BASIC.into_iter().filter(|kind| *kind != StepKind::Timeout);
     if other_kinds.any(|kind| forbids_stop(kind, successors, fairness)) {
         return false;
     }
@@ -172,7 +172,7 @@ pub(crate) fn may_stop(
 
     let claims = timers.timer_claims(state);
     if claims.postponed.is_empty() {
-        return claims.deadlines.is_empty() && !forbids_stop(ActionKind::Timeout, successors, fairness);
+        return claims.deadlines.is_empty() && !forbids_stop(StepKind::Timeout, successors, fairness);
     }
 
     // Only the instances show whether each timer that can fire is a postponed one.
@@ -201,7 +201,7 @@ pub(crate) fn is_starved(
 }
 
 /// Whether steps of this kind have any fairness, and one is enabled that is not optional. It may lead beyond a bound.
-fn forbids_stop(kind: ActionKind, successors: &Successors, fairness: Fairness) -> bool {
+fn forbids_stop(kind: StepKind, successors: &Successors, fairness: Fairness) -> bool {
     fairness.of_kind(kind) > Level::Nothing
         && (successors.leads_beyond(kind) || successors.iter().any(|step| step.kind == kind && !step.optional))
 }

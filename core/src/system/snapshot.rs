@@ -17,7 +17,7 @@
 
 use serde::{Deserialize, Serialize};
 
-use super::{Value, present};
+use super::{Cut, Value, present};
 
 /// One node, as plain data. JSON omits the fields that are `None`.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -77,10 +77,9 @@ pub struct Snapshot {
     /// Otherwise empty and omitted from JSON.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub ticks: Vec<u8>,
-    /// The node names on each side of a partition. Empty and omitted from JSON if there is no partition. For a
-    /// one-way or partial partition, `[sender, "->", receiver]` for each direction that is cut.
-    #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub sides: Vec<Vec<String>>,
+    /// What the partition cuts. Empty and omitted from JSON if there is no partition.
+    #[serde(rename = "sides", default, skip_serializing_if = "Cut::is_empty")]
+    pub cut: Cut,
     /// The observer's history, or [`Value::Unit`] if it records nothing.
     pub history: Value,
     /// The remaining budget of each bounded fault, by name. An object in JSON.

@@ -24,7 +24,7 @@
 //! | *onward* | it is none of the following | yes | yes |
 //! | *voluntary* | it is optional, but a user is free to take it | no | yes |
 //! | *optional* | the system marks it so, like the delivery of an ignored message | no | no |
-//! | a *fault* | its [kind](ActionKind::is_fault) says so | no | no |
+//! | a *fault* | its [kind](StepKind::is_fault) says so | no | no |
 //!
 //! The onward and the voluntary steps are the *ways on*.
 //!
@@ -40,7 +40,7 @@
 //! | [`may_escape`](Successors::may_escape) | a way on |
 //! | [`has_cut`](Successors::has_cut) | any step |
 
-use super::{ActionKind, PropertySet, StepKind, Word};
+use super::{PropertySet, StepKind, Word};
 
 /// The transitions out of one state. A reusable buffer: filled by
 /// [`TransitionSystem::successors`](super::TransitionSystem::successors), read by searches.
@@ -52,10 +52,10 @@ pub struct Successors {
     edits: Vec<(u32, Word)>,
     /// Indexed by successor. Their `edits_end` ascend strictly, because each has an edit.
     entries: Vec<SuccessorEntry>,
-    /// Indexed by [`ActionKind`]: the number of steps that were assumed away or cut. `None` if all are 0, so that most
+    /// Indexed like [`StepKind::BASIC`]: the number of steps that were assumed away or cut. `None` if all are 0, so that most
     /// states need not reset the array.
-    ruled_out: Option<[u32; ActionKind::ALL.len()]>,
-    /// One bit for each [`ActionKind`]: whether a step of that kind is cut which is not optional.
+    ruled_out: Option<[u32; StepKind::BASIC.len()]>,
+    /// One bit for each basic [`StepKind`]: whether a step of that kind is cut which is not optional.
     cut_kinds: u32,
     /// Whether a voluntary step is cut.
     has_voluntary_cut: bool,
@@ -82,8 +82,8 @@ struct SuccessorEntry {
 /// One transition.
 #[derive(Clone, Copy, Debug)]
 pub struct Successor<'a> {
-    /// The kind of step.
-    pub kind: ActionKind,
+    /// The [basic](StepKind::basic) kind of the step. [`Successors::kind`] has the exact one.
+    pub kind: StepKind,
     /// Whether the step may give a requested property a new finding. An invisible step changes nothing that those
     /// properties read.
     pub visible: bool,
@@ -196,14 +196,7 @@ impl Successors {
     ///
     /// Returns whether a successor was added.
     #[inline]
-    pub fn finish_if_edited(&mut self, kind: ActionKind, visible: bool) -> bool {
-        self.finish(kind.into(), visible)
-    }
-
-    /// Completes the pending successor unless it has no edits, and returns whether it was added. Unlike
-    /// [`finish_if_edited`](Self::finish_if_edited), it takes the finer kind of a cluster's steps.
-    #[inline]
-    pub(crate) fn finish(&mut self, kind: StepKind, visible: bool) -> bool {
+    pub fn finish_if_edited(&mut self, kind: StepKind, visible: bool) -> bool {
         let is_edited = !self.unfinished().is_empty();
         if is_edited {
             self.push_entry(kind, visible);
@@ -262,35 +255,35 @@ impl Successors {
 
     /// Discards the pending edits, and counts the step as ruled out. It is not enabled, so it does not prevent a
     /// deadlock.
-    pub fn assume_away(&mut self, kind: ActionKind) {
+    pub fn assume_away(&mut self, kind: StepKind) {
         self.abandon();
-        self.ruled_out.get_or_insert_default()[kind as usize] += 1;
+        self.ruled_out.get_or_insert_default()[kind.basic_ix()] += 1;
     }
 
     /// Discards the pending edits because they leave the explored state space. The step is still enabled, so the state
     /// is not terminal.
-    pub fn rule_out(&mut self, kind: ActionKind) {
+    pub fn rule_out(&mut self, kind: StepKind) {
         self.assume_away(kind);
-        self.cut_kinds |= 1 << kind as u32;
+        self.cut_kinds |= 1 << kind.basic() as u32;
     }
 
     /// Discards the pending edits of a voluntary step that is cut. A run may stop before it, but a goal may lie behind
     /// it.
-    pub(crate) fn rule_out_voluntary(&mut self, kind: ActionKind) {
+    pub(crate) fn rule_out_voluntary(&mut self, kind: StepKind) {
         self.assume_away(kind);
         self.has_voluntary_cut = true;
     }
 
     /// Discards the pending edits of an optional step that is cut. A run may stop before it, and no goal may depend on
     /// it.
-    pub(crate) fn rule_out_optional(&mut self, kind: ActionKind) {
+    pub(crate) fn rule_out_optional(&mut self, kind: StepKind) {
         self.assume_away(kind);
         self.has_optional_cut = true;
     }
 
     /// Records that the next tick is cut, so that the state is not terminal. The tick is not counted as ruled out.
     pub(crate) fn cut_time(&mut self) {
-        self.cut_kinds |= 1 << ActionKind::Tick as u32;
+        self.cut_kinds |= 1 << StepKind::Tick as u32;
     }
 }
 
@@ -314,7 +307,7 @@ impl Successors {
         self.entries.iter().map(move |entry| {
             let edits = &self.edits[start..entry.edits_end as usize];
             start = entry.edits_end as usize;
-            Successor { kind: entry.kind.action_kind(), visible: entry.visible, optional: entry.optional, edits }
+            Successor { kind: entry.kind.basic(), visible: entry.visible, optional: entry.optional, edits }
         })
     }
 
@@ -359,27 +352,27 @@ impl Successors {
 
 /// The steps that were left out, as searches read them.
 impl Successors {
-    /// Number of steps of this kind that violate an assumption or leave the explored state space.
-    pub fn ruled_out(&self, kind: ActionKind) -> u32 {
-        self.ruled_out.map_or(0, |ruled_out| ruled_out[kind as usize])
+    /// Number of steps of this basic kind that violate an assumption or leave the explored state space.
+    pub fn ruled_out(&self, kind: StepKind) -> u32 {
+        self.ruled_out.map_or(0, |ruled_out| ruled_out[kind.basic_ix()])
     }
 
-    /// Number of steps ruled out, indexed by [`ActionKind`]. `None` if there are none.
+    /// Number of steps ruled out, indexed like [`StepKind::BASIC`]. `None` if there are none.
     #[inline]
-    pub fn all_ruled_out(&self) -> Option<&[u32; ActionKind::ALL.len()]> {
+    pub fn all_ruled_out(&self) -> Option<&[u32; StepKind::BASIC.len()]> {
         self.ruled_out.as_ref()
     }
 
-    /// Whether a step of this kind leaves the explored state space. Optional steps do not count.
-    pub fn leads_beyond(&self, kind: ActionKind) -> bool {
-        self.cut_kinds >> kind as u32 & 1 == 1
+    /// Whether a step of this basic kind leaves the explored state space. Optional steps do not count.
+    pub fn leads_beyond(&self, kind: StepKind) -> bool {
+        self.cut_kinds >> kind.basic() as u32 & 1 == 1
     }
 
     /// Whether an onward step is cut. The state is then no deadlock, whatever its transitions are.
     #[inline]
     pub(crate) fn escapes(&self) -> bool {
         // Most states have no cut, and skip the loop.
-        self.cut_kinds != 0 && ActionKind::ALL.into_iter().any(|kind| !kind.is_fault() && self.leads_beyond(kind))
+        self.cut_kinds != 0 && StepKind::BASIC.into_iter().any(|kind| !kind.is_fault() && self.leads_beyond(kind))
     }
 
     /// Whether an onward or a voluntary step is cut. A goal may then be reachable outside the explored states.

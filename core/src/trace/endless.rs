@@ -9,9 +9,9 @@ use crate::engine::{self, Path};
 use crate::refusal::Breakdown;
 use crate::sort::Arrange;
 use crate::system::{
-    Action, ActionKind, BlockedStep, Evidence, Explain, FairClass, Fairness, Level, Obligation, Obligations,
-    PropertyKind, PropertySet, ShowsIn, Successors, Value, Word, has_more_copies, is_deadlock,
-    is_stuck_with_any_copies, may_stop,
+    Action, BlockedStep, Evidence, Explain, FairClass, Fairness, Level, Obligation, Obligations, PropertyKind,
+    PropertySet, ShowsIn, StepKind, Successors, Value, Word, has_more_copies, is_deadlock, is_stuck_with_any_copies,
+    may_stop,
 };
 use crate::traversal::{Ended, Order, Traversal};
 
@@ -284,7 +284,7 @@ fn for_readers(system: &dyn Explain, state: &[Word], index: usize) -> Action {
 /// The name of an action's fairness instance.
 fn name(action: &Action) -> String {
     match action {
-        Action::Choose { node, key, .. } if !key.is_empty() => format!("{} {node}: {key}", ActionKind::Choose.word()),
+        Action::Choose { node, key, .. } if !key.is_empty() => format!("{} {node}: {key}", StepKind::Choose.word()),
         action => action.first_arrival().to_string(),
     }
 }

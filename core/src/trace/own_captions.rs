@@ -41,7 +41,7 @@ impl OwnCaptions {
 
     /// What a timeout or a choice stands for in the model.
     pub(super) fn meaning(&self, action: &Action) -> Option<Meaning> {
-        let is_own_step = matches!(action, Action::Timeout { .. } | Action::Choose { .. });
+        let is_own_step = matches!(action, Action::Timeout { .. } | Action::Choose { .. } | Action::FailSave { .. });
         self.of_action(action).filter(|_| is_own_step)?.meaning
     }
 }
@@ -50,7 +50,9 @@ impl OwnCaptions {
 pub(super) fn subject(action: &Action) -> Option<(Labelled, (&str, &str, &Value))> {
     match action {
         Action::Timeout { node, timer } => Some((Labelled::Timer, (node, node, timer))),
-        Action::Choose { node, choice, .. } => Some((Labelled::Choice, (node, node, choice))),
+        Action::Choose { node, choice, .. } | Action::FailSave { node, choice } => {
+            Some((Labelled::Choice, (node, node, choice)))
+        }
         Action::CrashWithin { step, .. } => subject(step),
         _ => Some((Labelled::Message, action.message()?)),
     }

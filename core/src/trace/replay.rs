@@ -246,7 +246,7 @@ fn diverged(step: usize, action: &Action, transitions: &[Transition]) -> Replay 
 pub(super) fn nearest<'a>(action: &Action, enabled: &'a [Action]) -> Option<&'a Action> {
     let nodes = action.nodes();
     let text = action.subject();
-    let other_kind = |other: &Action| other.kind() != action.kind();
+    let other_kind = |other: &Action| other.kind().basic() != action.kind().basic();
     let other_nodes = |other: &Action| {
         let alike = other.nodes().iter().zip(&nodes).filter(|(a, b)| a == b).count();
         nodes.len().max(other.nodes().len()) - alike

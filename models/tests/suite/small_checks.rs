@@ -3,7 +3,7 @@
 use quorate::__private::testing::{CheckRequest, Detail, counterexample};
 use quorate::cluster::Entry;
 use quorate::trace::confirm;
-use quorate_core::system::{Action, StepKind};
+use quorate_core::system::Action;
 use quorate_core::trace::{Code, Join, Labels, Outcome, Replay, Trace, outline_labelled, replay};
 use quorate_models::CATALOGUE;
 
@@ -71,9 +71,7 @@ fn reads_well(trace: &Trace, name: &str) {
             }
             // The delivery stands for this step too.
             Action::Choose { .. } if labels.joins().get(ix + 1) == Some(&Some(Join::Sent)) => continue,
-            Action::Timeout { .. } | Action::Choose { .. } if labels.kind(ix, &step.action) != StepKind::FailSave => {
-                subject
-            }
+            Action::Timeout { .. } | Action::Choose { .. } => subject,
             _ => continue,
         };
         assert!(steps.lines().any(|line| line.contains(&label)), "{name}: `{label}` is not on one line\n{text}");

@@ -170,7 +170,7 @@ fn fault(kind: StepKind, action: &Action) -> String {
         Action::Crash { node } | Action::CrashWithin { node, .. } => format!("{node} crashes"),
         Action::LoseSave { node } | Action::LoseSaves { node, .. } => format!("{node} crashes and loses saved data"),
         Action::TearSave { node, .. } => format!("{node} crashes and loses part of what it saved"),
-        Action::Choose { node, .. } if kind == StepKind::FailSave => format!("a save of {node} returns an error"),
+        Action::FailSave { node, .. } => format!("a save of {node} returns an error"),
         Action::Timeout { node, .. } if kind == StepKind::EarlyTimeout => {
             format!("{node} times out before its answer arrives")
         }

@@ -11,7 +11,7 @@
 //! leaves the most steps possible is chosen. If a fault or a deviation explains the run, it must stay the same run: all
 //! steps are possible, and at most one message is different.
 
-use quorate_core::system::{Action, ActionKind, Explain, InFlight, ShowsIn};
+use quorate_core::system::{Action, Explain, InFlight, ShowsIn, StepKind};
 use quorate_core::trace::{Labels, Outcome, Trace, Written};
 
 use super::rerun::{Rerun, State, ask, delivery, message_of, sent_messages};
@@ -149,7 +149,7 @@ fn effect(rerun: &mut Rerun<'_>, message: &InFlight, step_ix: usize, tolerance: 
 fn new_messages_go_wrong(rerun: &mut Rerun<'_>, mut state: State) -> Option<bool> {
     for _ in 0..ADDED_STEPS_MAX {
         let moves = rerun.moves(&state)?;
-        let mut deliveries = moves.iter().filter(|one| one.action.kind() == ActionKind::Deliver);
+        let mut deliveries = moves.iter().filter(|one| one.action.kind() == StepKind::Deliver);
         let Some(step) = deliveries.find(|one| rerun.has_new_message(&one.action)) else { break };
 
         if rerun.goes_wrong(&state, &step.after) {

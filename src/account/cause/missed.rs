@@ -6,7 +6,7 @@
 
 use std::collections::BTreeMap;
 
-use quorate_core::system::{Action, ActionKind, Explain, InFlight};
+use quorate_core::system::{Action, Explain, InFlight, StepKind};
 use quorate_core::trace::{Labels, Trace};
 
 use super::rerun::{Move, Rerun, ask, delivery, message_of};
@@ -23,8 +23,7 @@ pub(crate) fn missed_messages(system: &dyn Explain, trace: &Trace, labels: &Labe
 
     let missed = ask(system, trace, |mut rerun| {
         let taken = faultless_run(&mut rerun, &is_fault)?;
-        let added =
-            taken.iter().filter(|action| action.kind() == ActionKind::Deliver && !rerun.actions.contains(action));
+        let added = taken.iter().filter(|action| action.kind() == StepKind::Deliver && !rerun.actions.contains(action));
         Some(added.filter_map(message_of).collect())
     });
     missed.unwrap_or_default()
@@ -73,7 +72,7 @@ fn without_fault(action: Action) -> Option<Action> {
 /// The owed step that has waited longest. Timers come last, so that no node gives up while an answer is on its way. The
 /// nodes that a fault has `hit` come first, so that a message comes from them, and not through a third node.
 fn next_step<'m>(moves: &'m [Move], turns: &BTreeMap<Action, usize>, hit: &[String]) -> Option<&'m Move> {
-    let is_timer = |one: &Move| matches!(one.action.kind(), ActionKind::Timeout | ActionKind::Tick);
+    let is_timer = |one: &Move| matches!(one.action.kind(), StepKind::Timeout | StepKind::Tick);
     let is_of_hit = |one: &Move| one.action.nodes().first().is_some_and(|node| hit.iter().any(|other| other == node));
     moves.iter().filter(|one| one.is_owed).min_by_key(|one| (turns.get(&one.action), is_timer(one), !is_of_hit(one)))
 }

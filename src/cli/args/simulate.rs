@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use clap::{Args, ValueEnum};
 use quorate_core::simulate::{Precision, WalkSettings, WalkStrategy, Weights};
-use quorate_core::system::ActionKind;
+use quorate_core::system::StepKind;
 
 use super::check::{SelectionArgs, UndecidedArg};
 use super::levels::LevelArgs;
@@ -191,17 +191,17 @@ fn strategy(args: &WalkArgs, estimating: bool) -> Result<WalkStrategy, Error> {
 fn weights(given: &[String]) -> Result<Weights, Error> {
     let mut weights = Weights::default();
     for one in given {
-        let kind = |word: &str| ActionKind::ALL.into_iter().find(|kind| kind.word() == word.trim());
+        let kind = |word: &str| StepKind::BASIC.into_iter().find(|kind| kind.word() == word.trim());
         let number = |text: &str| text.trim().parse().ok().filter(|weight: &f64| weight.is_finite() && *weight >= 0.0);
         let read = one.split_once('=').and_then(|(word, weight)| Some((kind(word)?, number(weight)?)));
         let Some((kind, weight)) = read else {
-            let kinds: Vec<&str> = ActionKind::ALL.into_iter().map(ActionKind::word).collect();
+            let kinds: Vec<&str> = StepKind::BASIC.into_iter().map(StepKind::word).collect();
             return Err(Error::Usage(format!(
                 "`--weights {one}`: expected KIND=WEIGHT with a weight of at least 0; kinds: {}",
                 kinds.join(", ")
             )));
         };
-        weights.0[kind as usize] = weight;
+        weights.0[kind.basic_ix()] = weight;
     }
     Ok(weights)
 }

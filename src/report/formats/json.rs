@@ -35,7 +35,7 @@ use indexmap::IndexMap;
 use quorate_core::cluster::Instance;
 use quorate_core::engine::{Ended, Method, Statistics, Verdict};
 use quorate_core::exit::Exit;
-use quorate_core::system::{ActionKind, Fairness, PropertyKind};
+use quorate_core::system::{Fairness, PropertyKind, StepKind};
 use quorate_core::trace::Trace;
 use serde::Serialize;
 use serde_json::{Value as Json, json};
@@ -110,7 +110,7 @@ pub(in crate::report) struct Row<'a> {
     #[serde(skip_serializing_if = "Vec::is_empty")]
     counterexamples: Vec<Json>,
     #[serde(skip_serializing_if = "Vec::is_empty")]
-    unused_faults: Vec<ActionKind>,
+    unused_faults: Vec<StepKind>,
     #[serde(skip_serializing_if = "Option::is_none")]
     lock: Option<Lock>,
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -175,7 +175,7 @@ impl<'a> Numbers<'a> {
         let Statistics { distinct, generated, depth, ref widths, actions, ruled_out, graph_us, peak_bytes, elapsed_us } =
             *statistics;
         let by_word =
-            |numbers: [u64; ActionKind::ALL.len()]| ActionKind::ALL.map(ActionKind::word).into_iter().zip(numbers);
+            |numbers: [u64; StepKind::BASIC.len()]| StepKind::BASIC.map(StepKind::word).into_iter().zip(numbers);
         Self {
             distinct,
             generated,

@@ -73,7 +73,9 @@ impl Ids<'_> {
                 note(node, &timer.to_string())
             }
             Action::Timeout { node, timer } => note(node, &format!("timeout: {timer}")),
-            Action::Choose { node, .. } => note(node, &action.subject()[node.len() + 2..]),
+            Action::Choose { node, .. } | Action::FailSave { node, .. } => {
+                note(node, &action.subject()[node.len() + 2..])
+            }
             Action::Corrupt { from, to, message, arrives } => {
                 arrow(from, "->>", to, &format!("{message} (arrives as {arrives})"))
             }

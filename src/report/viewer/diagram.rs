@@ -5,7 +5,7 @@
 use std::collections::BTreeMap;
 
 use quorate_core::sort::Arrange;
-use quorate_core::system::{Action, ActionKind, Cut, InFlight, Meaning, Snapshot, StepKind, Value};
+use quorate_core::system::{Action, Cut, InFlight, Meaning, Snapshot, StepKind, Value};
 use quorate_core::trace::{Labels, Part, Step};
 use serde::Serialize;
 
@@ -181,17 +181,21 @@ impl Drawing<'_> {
         }
         after.arrange();
         after.dedup();
-        let is_own = matches!(step.action.kind(), ActionKind::Timeout | ActionKind::Choose);
+        let is_own = matches!(step.action.kind(), StepKind::Timeout | StepKind::Choose);
         let owner = step.action.place();
         let is_declared = meaning.is_some_and(|meaning| meaning != Meaning::Timeout);
         let text = match &action {
-            Action::Timeout { timer: text, .. } | Action::Choose { choice: text, .. } if is_declared => {
+            Action::Timeout { timer: text, .. }
+            | Action::Choose { choice: text, .. }
+            | Action::FailSave { choice: text, .. }
+                if is_declared =>
+            {
                 text.to_string()
             }
             Action::Tick => self.labels.ticks(row - 1, 1),
             action => label(action),
         };
-        let is_failed_save = StepKind::of(&step.action) == StepKind::FailSave;
+        let is_failed_save = step.action.kind() == StepKind::FailSave;
         let kind = if is_failed_save { "failed-save" } else { kind(&step.action, self.labels) };
         self.diagram.events.push(Event {
             kind,
@@ -264,10 +268,10 @@ impl Drawing<'_> {
     }
 
     fn bands(&mut self, states: &[Snapshot]) {
-        for (from, to) in intervals(states, |state| !state.sides.is_empty()) {
-            let sides = match Cut::of(&states[from].sides) {
+        for (from, to) in intervals(states, |state| !state.cut.is_empty()) {
+            let sides = match &states[from].cut {
                 Cut::Links(links) => {
-                    for (sender, receiver) in &links {
+                    for (sender, receiver) in links {
                         self.arrow((sender, receiver), (from, Some(from)), "cut", None);
                     }
                     Vec::new()
@@ -306,7 +310,7 @@ fn label(action: &Action) -> String {
         Action::Drop { message, .. } => format!("{message} is lost"),
         Action::Corrupt { arrives, .. } => format!("arrives as {arrives}"),
         Action::Timeout { timer, .. } => format!("timeout: {timer}"),
-        Action::Choose { choice, .. } if StepKind::of(action) == StepKind::FailSave => format!("save error: {choice}"),
+        Action::FailSave { choice, .. } => format!("save error: {choice}"),
         Action::Choose { node, .. } => action.subject().split_off(node.len() + 2),
         Action::Restart { .. } => "restarts".to_owned(),
         Action::Resume { .. } => "resumes".to_owned(),
@@ -318,8 +322,8 @@ fn label(action: &Action) -> String {
         Action::CrashWithin { step, .. } => format!("crashes during {step} {}", action.progress()),
         Action::TearSave { .. } => "crashes; part of what it saved is lost".to_owned(),
         Action::Pause { .. } => "pauses".to_owned(),
-        Action::Partition { sides } if matches!(Cut::of(sides), Cut::Links(_)) => action.subject(),
-        Action::Partition { sides } => {
+        Action::Partition { cut: Cut::Links(_) } => action.subject(),
+        Action::Partition { cut: Cut::Sides(sides) } => {
             let sides: Vec<String> = sides.iter().map(|side| format!("{{{}}}", side.join(", "))).collect();
             format!("partition {}", sides.join(" | "))
         }

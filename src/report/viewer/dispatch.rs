@@ -20,6 +20,7 @@ pub(super) fn variants(action: &Action) -> Vec<String> {
         Action::CrashWithin { step, .. } => return variants(step),
         Action::Timeout { timer: value, .. }
         | Action::Choose { choice: value, .. }
+        | Action::FailSave { choice: value, .. }
         | Action::Corrupt { arrives: value, .. } => Some(value),
         _ => action.message().map(|(.., message)| message),
     };

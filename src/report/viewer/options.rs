@@ -7,7 +7,7 @@ use std::collections::BTreeSet;
 
 use quorate_core::model::{Budget, ChoiceKey, Environment, NetworkKind};
 use quorate_core::system::{
-    Action, ActionKind, Cut, Explain, InFlight, Meaning, NodeSnapshot, Snapshot, Successors, Word,
+    Action, Cut, Explain, InFlight, Meaning, NodeSnapshot, Snapshot, StepKind, Successors, Word,
 };
 use quorate_core::trace::{Labels, Written};
 use serde::Serialize;
@@ -70,11 +70,11 @@ fn has_own_faults(system: &dyn Explain) -> bool {
 
 fn faults_that_are_off(environment: &Environment) -> impl Iterator<Item = Impossible> {
     let faults = [
-        (ActionKind::Drop, environment.loss.total, "Message loss is off"),
-        (ActionKind::Duplicate, environment.duplicates.total, "Duplicates are off"),
-        (ActionKind::Crash, environment.crashes.total, "Crashes are off"),
-        (ActionKind::Pause, environment.pauses.total, "Pauses are off"),
-        (ActionKind::Partition, environment.partitions.total, "Partitions are off"),
+        (StepKind::Drop, environment.loss.total, "Message loss is off"),
+        (StepKind::Duplicate, environment.duplicates.total, "Duplicates are off"),
+        (StepKind::Crash, environment.crashes.total, "Crashes are off"),
+        (StepKind::Pause, environment.pauses.total, "Pauses are off"),
+        (StepKind::Partition, environment.partitions.total, "Partitions are off"),
     ];
     let off = faults.into_iter().filter(|(_, budget, _)| !budget.allows_any());
     off.map(|(kind, _, why)| Impossible { kind: kind.word(), text: "anywhere".to_owned(), why: why.to_owned() })
@@ -103,7 +103,7 @@ pub(crate) fn labelled_options(
     }
 
     let taken: BTreeSet<(&str, String)> =
-        possible.iter().map(|one| (one.action.kind().word(), one.text.clone())).collect();
+        possible.iter().map(|one| (one.action.kind().basic().word(), one.text.clone())).collect();
     let snapshot = system.snapshot(state).written();
     let rules = Rules { snapshot: &snapshot, environment, labels, ruled_out: successors.all_ruled_out().is_some() };
     let mut impossible: Vec<Impossible> = Vec::new();
@@ -121,7 +121,7 @@ pub(crate) fn labelled_options(
 }
 
 /// The kind and text of an action, and the reason to show if it is disabled.
-type Candidate = (ActionKind, String, String);
+type Candidate = (StepKind, String, String);
 
 struct Rules<'a> {
     snapshot: &'a Snapshot,
@@ -149,16 +149,16 @@ impl Rules<'_> {
             format!("{} -> {}: {}", message.from, message.to, self.labels.message_to(&message.to, &message.message));
         let blocked = self.blocked(ix, message);
         let why = blocked.clone().unwrap_or_else(|| self.otherwise("Delivery would have no effect"));
-        candidates.push((ActionKind::Deliver, text.clone(), why));
+        candidates.push((StepKind::Deliver, text.clone(), why));
         let faults = [
-            (ActionKind::Drop, &self.environment.loss, "loss"),
-            (ActionKind::Duplicate, &self.environment.duplicates, "duplicates"),
+            (StepKind::Drop, &self.environment.loss, "loss"),
+            (StepKind::Duplicate, &self.environment.duplicates, "duplicates"),
         ];
         for (kind, losses, name) in faults {
             // A fault that is off is listed once, not for each message.
             if losses.total.allows_any() {
                 let spent = self.spent(losses.total, name).or_else(|| wrong_role(&losses.of_roles, &message.to));
-                let held = if kind == ActionKind::Drop { self.held_up(ix, message) } else { blocked.clone() };
+                let held = if kind == StepKind::Drop { self.held_up(ix, message) } else { blocked.clone() };
                 let why = spent.or(held).unwrap_or_else(|| self.otherwise("It would have no effect"));
                 candidates.push((kind, text.clone(), why));
             }
@@ -175,13 +175,14 @@ impl Rules<'_> {
         if receiver.is_some_and(|node| node.paused) {
             return Some(format!("{to} is paused: the message waits"));
         }
-        let side = |name: &String| self.snapshot.sides.iter().position(|side| side.contains(name));
-        if let Cut::Links(links) = Cut::of(&self.snapshot.sides) {
-            if links.contains(&(message.from.clone(), to.clone())) {
+        match &self.snapshot.cut {
+            Cut::Links(links) if links.contains(&(message.from.clone(), to.clone())) => {
                 return Some(format!("The link from {} to {to} is cut", message.from));
             }
-        } else if side(&message.from) != side(to) {
-            return Some(format!("{} and {to} are on different sides of the partition", message.from));
+            Cut::Sides(sides) if sides.iter().any(|side| side.contains(&message.from) != side.contains(to)) => {
+                return Some(format!("{} and {to} are on different sides of the partition", message.from));
+            }
+            Cut::Links(_) | Cut::Sides(_) => {}
         }
         self.held_up(ix, message).or_else(|| self.too_early(ix))
     }
@@ -217,7 +218,7 @@ impl Rules<'_> {
             let idle = if self.is_spent("timeouts") { spent } else { "The timeout would have no effect" };
             let why = why.unwrap_or_else(|| self.otherwise(idle));
             candidates.push((
-                ActionKind::Timeout,
+                StepKind::Timeout,
                 text(Action::Timeout { node: name.clone(), timer: timer.clone() }),
                 why,
             ));
@@ -225,26 +226,26 @@ impl Rules<'_> {
         for (key, options) in &node.choices {
             for (place, option) in options.iter().enumerate() {
                 if ChoiceKey::of(key) == ChoiceKey::Save && place > 0 {
-                    let text = text(Action::failed_save(name.clone(), option.clone()));
-                    candidates.push((ActionKind::LoseSave, text, still().unwrap_or_else(|| self.cannot_fail(name))));
+                    let text = text(Action::FailSave { node: name.clone(), choice: option.clone() });
+                    candidates.push((StepKind::LoseSave, text, still().unwrap_or_else(|| self.cannot_fail(name))));
                     continue;
                 }
                 let why = still().unwrap_or_else(|| self.otherwise("It would have no effect"));
-                candidates.push((ActionKind::Choose, choose(key, option.clone()), why));
+                candidates.push((StepKind::Choose, choose(key, option.clone()), why));
             }
         }
         let crashes = &self.environment.crashes;
         if node.state.is_none() {
             let why =
                 if crashes.restart { self.otherwise("It would have no effect") } else { "Restarts are off".to_owned() };
-            candidates.push((ActionKind::Restart, name.clone(), why));
+            candidates.push((StepKind::Restart, name.clone(), why));
         } else if crashes.total.allows_any() {
             let why = self
                 .spent(crashes.total, "crashes")
                 .or_else(|| self.is_spent("down at once").then(|| "No more nodes may be down at once".to_owned()))
                 .or_else(|| wrong_role(&crashes.of_roles, name));
             candidates.push((
-                ActionKind::Crash,
+                StepKind::Crash,
                 name.clone(),
                 why.unwrap_or_else(|| self.otherwise("It would have no effect")),
             ));
@@ -252,11 +253,11 @@ impl Rules<'_> {
         let pauses = &self.environment.pauses;
         if node.paused {
             let why = if pauses.resume { "The pause continues" } else { "Pauses are permanent" };
-            candidates.push((ActionKind::Resume, name.clone(), why.to_owned()));
+            candidates.push((StepKind::Resume, name.clone(), why.to_owned()));
         } else if pauses.total.allows_any() && node.state.is_some() {
             let why = self.spent(pauses.total, "pauses").or_else(|| wrong_role(&pauses.of_roles, name));
             candidates.push((
-                ActionKind::Pause,
+                StepKind::Pause,
                 name.clone(),
                 why.unwrap_or_else(|| self.otherwise("It would have no effect")),
             ));
@@ -276,22 +277,22 @@ impl Rules<'_> {
     fn of_world(&self, candidates: &mut Vec<Candidate>) {
         let environment = self.environment;
         let partitions = &environment.partitions;
-        if !self.snapshot.sides.is_empty() {
+        if !self.snapshot.cut.is_empty() {
             let why = if partitions.heal { "It would have no effect" } else { "Partitions are permanent" };
-            candidates.push((ActionKind::Heal, String::new(), why.to_owned()));
+            candidates.push((StepKind::Heal, String::new(), why.to_owned()));
         } else if let Some(why) = self.spent(partitions.total, "partitions").filter(|_| partitions.total.allows_any()) {
-            candidates.push((ActionKind::Partition, "anywhere".to_owned(), why));
+            candidates.push((StepKind::Partition, "anywhere".to_owned(), why));
         } else if self.is_spent("partition ticks") {
             let why = "A tick must pass between two bounded partitions";
-            candidates.push((ActionKind::Partition, "anywhere".to_owned(), why.to_owned()));
+            candidates.push((StepKind::Partition, "anywhere".to_owned(), why.to_owned()));
         }
         if environment.timing().is_some() {
-            let why = if self.is_spent("partition ticks") && !self.snapshot.sides.is_empty() {
+            let why = if self.is_spent("partition ticks") && !self.snapshot.cut.is_empty() {
                 "The partition must heal first"
             } else {
                 "A timer, a message or the end of a pause is due first"
             };
-            candidates.push((ActionKind::Tick, String::new(), self.otherwise(why)));
+            candidates.push((StepKind::Tick, String::new(), self.otherwise(why)));
         }
     }
 

@@ -7,7 +7,7 @@ use std::collections::BTreeMap;
 use quorate_core::cluster::Instance;
 use quorate_core::engine::Path;
 use quorate_core::system::words::for_display;
-use quorate_core::system::{Action, Explain, InFlight, PropertyKind, Snapshot};
+use quorate_core::system::{Action, Cut, Explain, InFlight, PropertyKind, Snapshot};
 use quorate_core::trace::{
     Change, Contrast, Ending, Labels, NoReturn, Outcome, Part, Step, Trace, Written, causes_of, shown_snapshot, steps,
 };
@@ -120,8 +120,9 @@ pub struct StateView {
     /// The remaining ticks of each message, in a timed model.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub ticks: Vec<u8>,
-    /// The sides of a split network.
-    pub sides: Vec<Vec<String>>,
+    /// What the partition cuts.
+    #[serde(rename = "sides")]
+    pub cut: Cut,
     /// The history.
     pub history: usize,
     /// The remaining budget of each fault.
@@ -290,7 +291,7 @@ impl Pool {
             nodes: nodes.iter().map(|node| self.put(node)).collect(),
             network: snapshot.network.iter().map(|message| self.message(message, labels)).collect(),
             ticks: snapshot.ticks,
-            sides: snapshot.sides,
+            cut: snapshot.cut,
             history: self.put(&snapshot.history),
             budgets: snapshot.budgets,
         }

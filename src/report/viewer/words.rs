@@ -18,7 +18,7 @@ pub(super) fn kind(action: &Action, labels: &Labels) -> &'static str {
         _ if labels.is_without_nodes() => "action",
         Some(meaning) if meaning.is_fault() => "fault",
         Some(meaning) => meaning.word(),
-        None => action.kind().word(),
+        None => action.kind().basic().word(),
     }
 }
 
@@ -45,11 +45,15 @@ pub(super) fn sentence(step: &Step, labels: &Labels) -> String {
         Action::Corrupt { from, to, message, arrives } => {
             format!("{message} from {from} reaches {to} as {arrives}")
         }
-        Action::Timeout { node, timer: label } | Action::Choose { node, choice: label, .. } if is_declared => {
+        Action::Timeout { node, timer: label }
+        | Action::Choose { node, choice: label, .. }
+        | Action::FailSave { node, choice: label }
+            if is_declared =>
+        {
             format!("{node}: {label}")
         }
         Action::Timeout { node, timer } => format!("a timer of {node} fires: {timer}"),
-        Action::Choose { node, choice, .. } if StepKind::of(&step.action) == StepKind::FailSave => {
+        Action::FailSave { node, choice } => {
             format!("a save of {node} returns an error: {choice}")
         }
         Action::Choose { node, key, choice } if key.is_empty() => format!("{node} chooses: {choice}"),

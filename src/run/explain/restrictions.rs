@@ -3,7 +3,7 @@
 use quorate_core::auto::Searches;
 use quorate_core::cluster::Entry;
 use quorate_core::engine::{Method, Silent, Statistics, StopReason};
-use quorate_core::system::{ActionKind, Explain, Snapshot, Successors};
+use quorate_core::system::{Explain, Snapshot, StepKind, Successors};
 use quorate_core::traversal::{Order, Traversal};
 
 use crate::run::result::{CheckOutcome, CheckResult};
@@ -101,7 +101,7 @@ impl Seen {
                 seen.look(&system.snapshot(state));
                 system.successors(state, &mut successors);
                 for (index, step) in successors.iter().enumerate() {
-                    seen.tears |= step.kind == ActionKind::TearSave;
+                    seen.tears |= step.kind == StepKind::TearSave;
                     graph.add(index, step.after(state));
                 }
                 None::<()>

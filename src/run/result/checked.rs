@@ -6,7 +6,7 @@ use quorate_core::engine::{Attempt, Decisions, Ended, Method, Statistics, StopRe
 use quorate_core::exit::Exit;
 use quorate_core::settle::Verdicts;
 use quorate_core::system::caveats::{Caveat, Kind, Subject};
-use quorate_core::system::{ActionKind, Breakdown, Census, Fairness, Lines, Observation, PropertyCard, StepKind};
+use quorate_core::system::{Breakdown, Census, Fairness, Lines, Observation, PropertyCard, StepKind};
 use quorate_core::trace::Trace;
 
 use super::failure::{Failure, failures_of};
@@ -185,9 +185,9 @@ impl CheckResult {
         card.kind.assumes_fairness().then(|| self.check.fairness.over(card.fairness))
     }
 
-    /// The kinds of action of the [unused steps](Self::unused_steps).
-    pub(crate) fn unused_faults(&self) -> Vec<ActionKind> {
-        let kinds: BTreeSet<ActionKind> = self.unused_steps().into_iter().map(StepKind::action_kind).collect();
+    /// The basic kinds of the [unused steps](Self::unused_steps).
+    pub(crate) fn unused_faults(&self) -> Vec<StepKind> {
+        let kinds: BTreeSet<StepKind> = self.unused_steps().into_iter().map(StepKind::basic).collect();
         kinds.into_iter().collect()
     }
 
@@ -197,7 +197,7 @@ impl CheckResult {
         taken.map(|taken| taken.missing_faults(&self.check.instance.environment)).unwrap_or_default()
     }
 
-    /// Like the [unused steps](Self::unused_steps), for the faults that share their kind of action with other steps.
+    /// Like the [unused steps](Self::unused_steps), for the faults that share their basic kind with other steps.
     pub(crate) fn unused_subkinds(&self) -> Vec<StepKind> {
         let taken = self.outcome().and_then(CheckOutcome::taken_steps).filter(TakenSteps::is_complete);
         taken.map(|taken| taken.missing_subkinds(&self.check)).unwrap_or_default()

@@ -5,7 +5,7 @@
 
 use quorate_core::engine::{Ended, SearchRun, Statistics, Subtotals};
 use quorate_core::model::{Clocks, Environment, FAULTS};
-use quorate_core::system::{ActionKind, StepKind};
+use quorate_core::system::StepKind;
 use serde::{Deserialize, Serialize};
 
 use crate::spec::CheckRequest;
@@ -13,8 +13,8 @@ use crate::spec::CheckRequest;
 /// The steps that a full search has taken.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub(crate) struct TakenSteps {
-    /// The number of steps, indexed by [`ActionKind`].
-    counts: [u64; ActionKind::ALL.len()],
+    /// The number of steps, indexed like [`StepKind::BASIC`].
+    counts: [u64; StepKind::BASIC.len()],
     /// `None` in the shares of releases that did not store them.
     #[serde(default)]
     subtotals: Option<Subtotals>,
@@ -34,7 +34,7 @@ impl TakenSteps {
 
     /// The steps of a search that could not run.
     pub(in crate::run) fn none_seen() -> Self {
-        Self { counts: [0; ActionKind::ALL.len()], subtotals: Some(Subtotals::default()), is_complete: false }
+        Self { counts: [0; StepKind::BASIC.len()], subtotals: Some(Subtotals::default()), is_complete: false }
     }
 
     /// Whether a check allows any fault. If not, there is nothing to find out about its steps.
@@ -49,10 +49,10 @@ impl TakenSteps {
 
     /// The faults that are allowed, and are not among these steps.
     pub(in crate::run) fn missing_faults(&self, environment: &Environment) -> Vec<StepKind> {
-        allowed_faults(environment).filter(|kind| self.counts[kind.action_kind() as usize] == 0).collect()
+        allowed_faults(environment).filter(|kind| self.counts[kind.basic_ix()] == 0).collect()
     }
 
-    /// The further missing faults, whose steps share their kind of action with others. An early timeout is a timeout too.
+    /// The further missing faults, whose steps share their basic kind with others. An early timeout is a timeout too.
     pub(in crate::run) fn missing_subkinds(&self, check: &CheckRequest) -> Vec<StepKind> {
         let Some(subtotals) = self.subtotals else { return Vec::new() };
         let counts = subtotals.by_kind(&Statistics { actions: self.counts, ..Statistics::default() });

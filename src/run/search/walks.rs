@@ -9,7 +9,7 @@ use quorate_core::simulate::tally::{self, Tally};
 use quorate_core::simulate::{Hit, Progress, Quantity, Simulation, Stopped, WalkPlan, WalkSettings, WalkStrategy};
 use quorate_core::sort::Arrange;
 use quorate_core::system::caveats::{Caveat, Certainty, Kind, Subject};
-use quorate_core::system::{ActionKind, Explain, Feature, PropertyCard, PropertySet, ShowsIn};
+use quorate_core::system::{Explain, Feature, PropertyCard, PropertySet, ShowsIn, StepKind};
 use quorate_core::trace::{Bounds, Code, Trace, analysed_after_search, canonical, minimise};
 use serde::{Deserialize, Serialize};
 
@@ -253,7 +253,7 @@ fn raised_bounds(system: &dyn Explain) -> Vec<Caveat> {
 
 /// The quantity of this name: `steps`, a kind of action, an observable or a property.
 fn quantity(system: &dyn Explain, name: &str) -> Result<Quantity, String> {
-    let kinds = ActionKind::ALL;
+    let kinds = StepKind::BASIC;
     let kind = kinds.into_iter().find(|kind| kind.word() == name);
     let observable = system.observables().iter().position(|card| card.name == name);
     let property = system.properties().iter().position(|card| card.name == name);
@@ -266,7 +266,7 @@ fn quantity(system: &dyn Explain, name: &str) -> Result<Quantity, String> {
             let observables = system.observables().iter().map(|card| card.name.as_str());
             let properties = system.properties().iter().map(|card| card.name.as_str());
             let names: Vec<&str> =
-                observables.chain(properties).chain(kinds.map(ActionKind::word)).chain(["steps"]).collect();
+                observables.chain(properties).chain(kinds.map(StepKind::word)).chain(["steps"]).collect();
             let near = nearest(name, names.iter().copied());
             let hint = near
                 .map_or_else(|| format!("; known: {}", names.join(", ")), |near| format!("; did you mean `{near}`?"));

@@ -188,7 +188,7 @@ fn a_link_to_a_protocol_that_has_changed_says_where() {
     // A run of four members, replayed with three: the third hop has another receiver.
     let four = instance(4, 4);
     let system = CATALOGUE[0].build(&four).unwrap();
-    let kinds = std::iter::repeat_n(quorate_core::system::ActionKind::Deliver, 4);
+    let kinds = std::iter::repeat_n(quorate_core::system::StepKind::Deliver, 4);
     let code = Code::of(&*system, &super::relay::path(&*system, kinds), &instance(3, 4), "early").text();
     let view = server.json(&format!("/api/run?code={code}"));
     assert_eq!((&view["astray"]["step"], view["steps"].as_array().unwrap().len()), (&json!(3), 2));

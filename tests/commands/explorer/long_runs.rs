@@ -1,8 +1,8 @@
 //! Long runs in Chromium: layout, folding and printing.
 
 use quorate::model::{Budget, Partitions};
-use quorate_core::system::ActionKind;
-use quorate_core::system::ActionKind::{Choose, Deliver, Duplicate, Timeout};
+use quorate_core::system::StepKind;
+use quorate_core::system::StepKind::{Choose, Deliver, Duplicate, Timeout};
 use quorate_core::trace::Code;
 use serde_json::json;
 
@@ -10,7 +10,7 @@ use super::driver::Browser;
 use super::relay::{self, CATALOGUE};
 use super::server::Server;
 
-fn code(members: usize, kinds: impl IntoIterator<Item = ActionKind>) -> String {
+fn code(members: usize, kinds: impl IntoIterator<Item = StepKind>) -> String {
     let mut instance = relay::instance(members, 5000);
     instance.environment.partitions = Partitions::default();
     instance.environment.duplicates.total = Budget::Unlimited;

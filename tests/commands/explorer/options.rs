@@ -1,12 +1,12 @@
 //! Enabled actions, and the reasons for disabled ones.
 
 use quorate::__private::testing::{Options, options};
-use quorate_core::system::ActionKind;
-use quorate_core::system::ActionKind::{Crash, Deliver, Partition, Pause};
+use quorate_core::system::StepKind;
+use quorate_core::system::StepKind::{Crash, Deliver, Partition, Pause};
 
 use super::relay::{CATALOGUE, instance, path};
 
-fn after(kinds: &[ActionKind]) -> Options {
+fn after(kinds: &[StepKind]) -> Options {
     let instance = instance(3, 4);
     let system = CATALOGUE[0].build(&instance).unwrap();
     let path = path(&*system, kinds.iter().copied());
@@ -38,7 +38,7 @@ fn disabled_actions_have_a_reason() {
     let split = after(&[Partition]);
     let sides = reasons(&split, "deliver");
     assert!(sides.is_empty() || sides == ["member0 and member1 are on different sides of the partition"]);
-    assert_eq!(reasons(&after(&[Partition, ActionKind::Heal]), "partition"), ["Partition limit (1) reached"]);
+    assert_eq!(reasons(&after(&[Partition, StepKind::Heal]), "partition"), ["Partition limit (1) reached"]);
 }
 
 #[test]
@@ -47,7 +47,7 @@ fn a_one_way_cut_blocks_its_own_direction() {
     instance.environment.partitions.links = Some(1);
     instance.environment.partitions.one_way = true;
     let system = CATALOGUE[0].build(&instance).unwrap();
-    let blocked = |kinds: &[ActionKind]| {
+    let blocked = |kinds: &[StepKind]| {
         let path = path(&*system, kinds.iter().copied());
         reasons(&options(&*system, path.states.last().unwrap(), &instance.environment), "deliver")
     };

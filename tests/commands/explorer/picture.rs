@@ -2,12 +2,12 @@
 
 use quorate::__private::testing::{Diagram, RunView, svg};
 use quorate_core::engine::Ending;
-use quorate_core::system::ActionKind;
+use quorate_core::system::StepKind;
 
 use super::relay::{CATALOGUE, EVERYTHING, HOSTILE, instance, path};
 
 /// The data of a run with these kinds of step.
-fn run_of(kinds: &[ActionKind], loop_to: Option<usize>) -> RunView {
+fn run_of(kinds: &[StepKind], loop_to: Option<usize>) -> RunView {
     let instance = instance(3, 4);
     let system = CATALOGUE[0].build(&instance).unwrap();
     let mut path = path(&*system, kinds.iter().copied());
@@ -57,7 +57,7 @@ fn the_picture_has_every_mark() {
 
 #[test]
 fn a_lasso_leads_back() {
-    let diagram = run_of(&[ActionKind::Timeout; 1], Some(0)).diagram;
+    let diagram = run_of(&[StepKind::Timeout; 1], Some(0)).diagram;
     assert_eq!(diagram.loop_to, Some(0));
     assert!(svg(&diagram, "a loop").contains("forever"));
 }
@@ -71,7 +71,7 @@ fn hostile_texts_stay_texts_in_the_picture() {
 
 #[test]
 fn findings_have_their_rows() {
-    let telling = run_of(&[ActionKind::Deliver; 4], None);
+    let telling = run_of(&[StepKind::Deliver; 4], None);
     let early = telling.properties.iter().find(|one| one.name == "early").unwrap();
     assert_eq!(early.found.iter().map(|one| (one.from, one.to)).collect::<Vec<_>>(), [(3, 4)]);
     let moves = telling.properties.iter().find(|one| one.name == "moves").unwrap();

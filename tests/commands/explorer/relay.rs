@@ -12,7 +12,7 @@ use quorate::system::Evidence;
 use quorate::{Actor, Id, Out};
 use quorate_core::cluster::Instance;
 use quorate_core::engine::{Ending, Path};
-use quorate_core::system::{ActionKind, Explain, Successors};
+use quorate_core::system::{Explain, StepKind, Successors};
 use quorate_core::trace::Code;
 use serde::Serialize;
 
@@ -173,7 +173,7 @@ pub(crate) fn instance(members: usize, wrap: usize) -> Instance {
 }
 
 /// The path that takes, one after the other, the first possible step of each of these kinds.
-pub(crate) fn path(system: &dyn Explain, kinds: impl IntoIterator<Item = ActionKind>) -> Path {
+pub(crate) fn path(system: &dyn Explain, kinds: impl IntoIterator<Item = StepKind>) -> Path {
     let start = system.initial().remove(0);
     let mut path = Path { states: vec![start], steps: Vec::new(), ending: Ending::Found };
     let mut successors = Successors::default();
@@ -191,8 +191,8 @@ pub(crate) fn path(system: &dyn Explain, kinds: impl IntoIterator<Item = ActionK
 }
 
 /// The kinds of a run in which everything happens once.
-pub(crate) const EVERYTHING: [ActionKind; 14] = {
-    use ActionKind::{
+pub(crate) const EVERYTHING: [StepKind; 14] = {
+    use StepKind::{
         Choose, Corrupt, Crash, Deliver, Drop, Duplicate, Heal, Partition, Pause, Restart, Resume, Timeout,
     };
     [
@@ -207,7 +207,7 @@ pub(crate) fn long_code(members: usize, hops: usize) -> String {
     let mut instance = instance(members, 5000);
     instance.environment.partitions = Partitions::default();
     let system = CATALOGUE[0].build(&instance).unwrap();
-    let path = path(&*system, std::iter::repeat_n(ActionKind::Deliver, hops));
+    let path = path(&*system, std::iter::repeat_n(StepKind::Deliver, hops));
     Code::of(&*system, &path, &instance, "").text()
 }
 
@@ -222,6 +222,6 @@ pub(crate) fn everything_code() -> String {
 pub(crate) fn early_code() -> String {
     let instance = instance(3, 4);
     let system = CATALOGUE[0].build(&instance).unwrap();
-    let path = path(&*system, [ActionKind::Deliver; 3]);
+    let path = path(&*system, [StepKind::Deliver; 3]);
     Code::of(&*system, &path, &instance, "early").text()
 }

@@ -9,8 +9,8 @@ use quorate_core::cluster::Instance;
 use quorate_core::engine::{Decisions, Ending, Finding, Path, Silent, Verdict};
 use quorate_core::model::Environment;
 use quorate_core::system::{
-    Action, ActionKind, Evidence, Explain, FairClass, FairInstance, FairInstances, Fairness, Level, PropertyCard,
-    PropertyKind, PropertySet, Snapshot, Successors, TransitionSystem, Value, Word,
+    Action, Evidence, Explain, FairClass, FairInstance, FairInstances, Fairness, Level, PropertyCard, PropertyKind,
+    PropertySet, Snapshot, StepKind, Successors, TransitionSystem, Value, Word,
 };
 use quorate_core::trace::{Need, Replay, Trace, minimise, needs_of, replay};
 use quorate_test_support::effort::{case_count, floor};
@@ -26,7 +26,7 @@ type Set = u32;
 struct Edge {
     from: usize,
     to: Option<usize>,
-    kind: ActionKind,
+    kind: StepKind,
     number: u32,
 }
 
@@ -294,10 +294,10 @@ impl Explain for System {
         let (edge, to) = self.steps(state[0] as usize).nth(index).unwrap();
         let (node, value) = (format!("n{}", edge.number), Value::Int(to as i128));
         match edge.kind {
-            ActionKind::Deliver => Action::Deliver { from: node.clone(), to: node, message: value },
-            ActionKind::Timeout => Action::Timeout { node, timer: value },
-            ActionKind::Choose => Action::Choose { node, key: "next".to_owned(), choice: value },
-            ActionKind::Restart => Action::Restart { node },
+            StepKind::Deliver => Action::Deliver { from: node.clone(), to: node, message: value },
+            StepKind::Timeout => Action::Timeout { node, timer: value },
+            StepKind::Choose => Action::Choose { node, key: "next".to_owned(), choice: value },
+            StepKind::Restart => Action::Restart { node },
             _ => Action::Crash { node },
         }
     }
@@ -327,11 +327,11 @@ fn any_system() -> impl Strategy<Value = System> {
     });
     (1..=6_usize).prop_flat_map(move |count| {
         let kind = prop_oneof![
-            4 => Just(ActionKind::Deliver),
-            3 => Just(ActionKind::Timeout),
-            1 => Just(ActionKind::Choose),
-            1 => Just(ActionKind::Restart),
-            2 => Just(ActionKind::Crash),
+            4 => Just(StepKind::Deliver),
+            3 => Just(StepKind::Timeout),
+            1 => Just(StepKind::Choose),
+            1 => Just(StepKind::Restart),
+            2 => Just(StepKind::Crash),
         ];
         let to = prop::option::weighted(0.95, 0..count);
         let edge = (0..count, to, kind, 0..3_u32).prop_map(|(from, to, kind, number)| Edge { from, to, kind, number });

@@ -4,7 +4,7 @@ use std::sync::atomic::{AtomicU64, Ordering};
 
 use quorate_core::engine::{Decisions, Limits, Settings, Silent, Verdict};
 use quorate_core::system::{
-    Action, ActionKind, Evidence, Explain, PropertyCard, PropertyKind, PropertySet, Snapshot, Successors,
+    Action, Evidence, Explain, PropertyCard, PropertyKind, PropertySet, Snapshot, StepKind, Successors,
     TransitionSystem, Value, Word,
 };
 use quorate_test_support::effort::{case_count, first_seed};
@@ -61,12 +61,12 @@ impl TransitionSystem for Piles {
             _ if pile == self.enough => out.edit(0, DONE),
             _ => out.edit(1, pile + 1),
         }
-        out.finish_if_edited(ActionKind::Timeout, true);
+        out.finish_if_edited(StepKind::Timeout, true);
 
         if pile == 0 {
             for child in [2 * place, 2 * place + 1] {
                 out.edit(0, child);
-                out.finish_if_edited(ActionKind::Crash, true);
+                out.finish_if_edited(StepKind::Crash, true);
             }
         }
     }

@@ -5,7 +5,7 @@ use proptest::collection::vec;
 use proptest::prelude::*;
 use quorate_core::engine::Silent;
 use quorate_core::system::{
-    Action, ActionKind, Evidence, Explain, PropertyCard, PropertyKind, PropertySet, Snapshot, Successors,
+    Action, Evidence, Explain, PropertyCard, PropertyKind, PropertySet, Snapshot, StepKind, Successors,
     TransitionSystem, Value, Word,
 };
 use quorate_test_support::search::explore;
@@ -69,8 +69,8 @@ impl Rule {
         next
     }
 
-    fn kind(&self) -> ActionKind {
-        if self.is_fault { ActionKind::Drop } else { ActionKind::Deliver }
+    fn kind(&self) -> StepKind {
+        if self.is_fault { StepKind::Drop } else { StepKind::Deliver }
     }
 }
 

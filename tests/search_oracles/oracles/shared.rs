@@ -5,8 +5,8 @@ use std::hash::Hash;
 
 use quorate_core::engine::{Decisions, Settings, Silent, Verdict};
 use quorate_core::system::{
-    Action, ActionKind, Evidence, Explain, FairInstance, FairInstances, FairnessOverride, Interner, Level,
-    PropertyCard, PropertyKind, PropertySet, Snapshot, Successors, TransitionSystem, Value, Word,
+    Action, Evidence, Explain, FairInstance, FairInstances, FairnessOverride, Interner, Level, PropertyCard,
+    PropertyKind, PropertySet, Snapshot, StepKind, Successors, TransitionSystem, Value, Word,
 };
 use quorate_test_support::search::explore;
 
@@ -14,7 +14,7 @@ use quorate_test_support::search::explore;
 #[derive(Clone, Debug)]
 pub struct Act<S> {
     /// Its kind, which determines its fairness class.
-    pub kind: ActionKind,
+    pub kind: StepKind,
     /// Its fairness instance within the class.
     pub number: u32,
     /// The next state.
@@ -23,7 +23,7 @@ pub struct Act<S> {
 
 /// A step of a process, whose next step is one instance for fairness.
 pub fn step<S>(process: usize, next: S) -> Act<S> {
-    Act { kind: ActionKind::Timeout, number: process as u32, next }
+    Act { kind: StepKind::Timeout, number: process as u32, next }
 }
 
 type Test<S> = fn(&S) -> bool;
@@ -143,9 +143,9 @@ impl<S: Clone + Debug + Eq + Hash + Send + Sync> Explain for Shared<S> {
         let act = self.allowed(self.at(state)).swap_remove(index);
         let (node, value) = (format!("p{}", act.number), Value::Text(format!("{:?}", act.next)));
         match act.kind {
-            ActionKind::Deliver => Action::Deliver { from: node.clone(), to: node, message: value },
-            ActionKind::Choose => Action::Choose { node, key: "next".to_owned(), choice: value },
-            ActionKind::Drop => Action::Drop { from: node.clone(), to: node, message: value },
+            StepKind::Deliver => Action::Deliver { from: node.clone(), to: node, message: value },
+            StepKind::Choose => Action::Choose { node, key: "next".to_owned(), choice: value },
+            StepKind::Drop => Action::Drop { from: node.clone(), to: node, message: value },
             _ => Action::Timeout { node, timer: value },
         }
     }

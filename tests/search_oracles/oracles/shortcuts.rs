@@ -8,7 +8,7 @@ use proptest::test_runner::{TestCaseResult, TestRunner};
 use quorate_core::cluster::Cluster;
 use quorate_core::engine::Silent;
 use quorate_core::model::{Environment, NoOpDelivery};
-use quorate_core::system::{ActionKind, Explain, Successors, Word};
+use quorate_core::system::{Explain, StepKind, Successors, Word};
 use quorate_test_support::search::explore;
 
 use super::actors::lively::{FIRST, Lively, SEEN_TWICE};
@@ -54,12 +54,12 @@ mod nightly {
         let excluding = Cell::new(0);
         each_system(|system, states| {
             let ([mut actions, mut ruled_out], mut successors) =
-                ([[0; ActionKind::ALL.len()]; 2], Successors::default());
+                ([[0; StepKind::BASIC.len()]; 2], Successors::default());
             for state in states {
                 system.successors(state, &mut successors);
-                successors.iter().for_each(|successor| actions[successor.kind as usize] += 1);
-                for kind in ActionKind::ALL {
-                    ruled_out[kind as usize] += u64::from(successors.ruled_out(kind));
+                successors.iter().for_each(|successor| actions[successor.kind.basic_ix()] += 1);
+                for kind in StepKind::BASIC {
+                    ruled_out[kind.basic_ix()] += u64::from(successors.ruled_out(kind));
                 }
             }
             let found = explore(system, &everything(1), &Silent).statistics().clone();

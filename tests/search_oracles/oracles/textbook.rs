@@ -2,7 +2,7 @@
 //! are those that TLC finds for the specification of the same abstraction in tlaplus/Examples.
 
 use quorate_core::engine::{Ended, Ending, Verdict};
-use quorate_core::system::{ActionKind, Level, PropertyKind};
+use quorate_core::system::{Level, PropertyKind, StepKind};
 
 use super::shared::{Act, Shared, step};
 
@@ -186,13 +186,13 @@ fn ring(state: &Ring) -> Vec<Act<Ring>> {
         let mut rest = state.clone();
         rest.0[node].remove(0);
         if state.2 > 0 {
-            acts.push(Act { kind: ActionKind::Drop, number: 0, next: (rest.0.clone(), rest.1, rest.2 - 1) });
+            acts.push(Act { kind: StepKind::Drop, number: 0, next: (rest.0.clone(), rest.1, rest.2 - 1) });
         }
         if number > own {
             rest.0[(node + 1) % 4].push(number);
         }
         rest.1[node] |= number == own;
-        acts.push(Act { kind: ActionKind::Deliver, number: node as u32 * 8 + u32::from(number), next: rest });
+        acts.push(Act { kind: StepKind::Deliver, number: node as u32 * 8 + u32::from(number), next: rest });
     }
     acts
 }
@@ -227,28 +227,28 @@ fn alternating_bit(state: &Link) -> Vec<Act<Link>> {
     };
     if acked == sender {
         for value in 0..2 {
-            act(ActionKind::Choose, 0, &|next| {
+            act(StepKind::Choose, 0, &|next| {
                 next.2[0] = 1 - sender;
                 next.3 = value;
                 next.0.push((1 - sender, value));
             });
         }
     } else {
-        act(ActionKind::Timeout, 0, &|next| next.0.push((*sender, *sent)));
+        act(StepKind::Timeout, 0, &|next| next.0.push((*sender, *sent)));
     }
-    act(ActionKind::Timeout, 1, &|next| next.1.push(*receiver));
+    act(StepKind::Timeout, 1, &|next| next.1.push(*receiver));
     if !messages.is_empty() {
-        act(ActionKind::Deliver, 0, &|next| (next.2[2], next.4) = next.0.remove(0));
+        act(StepKind::Deliver, 0, &|next| (next.2[2], next.4) = next.0.remove(0));
     }
     if !acks.is_empty() {
-        act(ActionKind::Deliver, 1, &|next| next.2[1] = next.1.remove(0));
+        act(StepKind::Deliver, 1, &|next| next.2[1] = next.1.remove(0));
     }
     let without = |at: usize, len: usize| (0..len).filter(move |other| *other != at);
     for at in 0..messages.len() {
-        act(ActionKind::Drop, 0, &|next| next.0 = without(at, messages.len()).map(|ix| messages[ix]).collect());
+        act(StepKind::Drop, 0, &|next| next.0 = without(at, messages.len()).map(|ix| messages[ix]).collect());
     }
     for at in 0..acks.len() {
-        act(ActionKind::Drop, 1, &|next| next.1 = without(at, acks.len()).map(|ix| acks[ix]).collect());
+        act(StepKind::Drop, 1, &|next| next.1 = without(at, acks.len()).map(|ix| acks[ix]).collect());
     }
     acts
 }
@@ -313,7 +313,7 @@ fn ewd840(&(active, black, at, token_black): &Detection) -> Vec<Act<Detection>> 
         acts.push(step(0, (active, set(&black, at, false), at - 1, token_black || black[at])));
     }
     for node in (0..3).filter(|node| active[*node]) {
-        let environment = |next| Act { kind: ActionKind::Choose, number: node as u32, next };
+        let environment = |next| Act { kind: StepKind::Choose, number: node as u32, next };
         acts.push(environment((set(&active, node, false), black, at, token_black)));
         for other in (0..3).filter(|other| *other != node) {
             let black = set(&black, node, black[node] || other > node);

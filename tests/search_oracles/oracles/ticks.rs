@@ -10,7 +10,7 @@ use quorate_core::engine::{Decisions, Silent, Verdict};
 use quorate_core::model::{
     Budget, Clocks, Crashes, Delay, Environment, Partitions, Pauses, Property, Protocol, Roster, Time, Timing,
 };
-use quorate_core::system::{ActionKind, Evidence, Explain, PropertyKind, Successors, TransitionSystem, Word};
+use quorate_core::system::{Evidence, Explain, PropertyKind, StepKind, Successors, TransitionSystem, Word};
 use quorate_test_support::search::explore;
 
 use super::agreement::everything;
@@ -96,7 +96,7 @@ fn search(nodes: Vec<Node>, environment: &Environment) -> Decisions {
 }
 
 /// Takes the first step of each kind in turn, and returns the kinds enabled afterwards.
-fn after(nodes: Vec<Node>, environment: &Environment, kinds: &[ActionKind]) -> Vec<ActionKind> {
+fn after(nodes: Vec<Node>, environment: &Environment, kinds: &[StepKind]) -> Vec<StepKind> {
     let cluster = Cluster::new(Nodes(nodes), environment).unwrap();
     let (mut state, mut successors): (Box<[Word]>, _) = (cluster.initial().remove(0), Successors::default());
     for kind in kinds {
@@ -121,14 +121,14 @@ fn a_clock_may_be_ahead_before_the_first_timer_is_set() {
 
 #[test]
 fn delay_restarts_for_blocked_messages() {
-    use ActionKind::{Crash, Heal, Partition, Restart, Tick};
+    use StepKind::{Crash, Heal, Partition, Restart, Tick};
     let nodes = || vec![quiet(9), Node { sends: true, ..quiet(9) }];
     let partitions = Partitions { total: Budget::AtMost(1), ..Partitions::default() };
     let split = Environment { partitions, ..timed(1, Clocks::Perfect) };
     let crashes = Crashes { total: Budget::AtMost(1), ..Crashes::default() };
     let crashing = Environment { crashes, ..timed(1, Clocks::Perfect) };
     for (environment, begins, ends) in [(split, Partition, Heal), (crashing, Crash, Restart)] {
-        let may_tick = |kinds: &[ActionKind]| after(nodes(), &environment, kinds).contains(&Tick);
+        let may_tick = |kinds: &[StepKind]| after(nodes(), &environment, kinds).contains(&Tick);
         assert!(may_tick(&[]) && !may_tick(&[Tick]), "the message takes a tick at most");
         assert!(may_tick(&[begins, Tick, Tick]), "it waits");
         assert!(may_tick(&[begins, Tick, Tick, ends]) && !may_tick(&[begins, Tick, Tick, ends, Tick]));
@@ -137,7 +137,7 @@ fn delay_restarts_for_blocked_messages() {
 
 #[test]
 fn two_pauses_are_not_a_longer_one() {
-    use ActionKind::{Pause, Resume, Tick, Timeout};
+    use StepKind::{Pause, Resume, Tick, Timeout};
     let pauses = Pauses { total: Budget::AtMost(2), longest: Some(1), ..Pauses::default() };
     let environment = Environment { pauses, ..timed(1, Clocks::Perfect) };
     assert_eq!(after(vec![quiet(1)], &environment, &[Tick]), [Timeout, Pause]);

@@ -6,7 +6,7 @@ use std::fmt::Debug;
 use std::hash::Hash;
 
 use quorate_core::system::{
-    Action, ActionKind, Evidence, Explain, Interner, PropertyCard, PropertyKind, PropertySet, Snapshot, Successors,
+    Action, Evidence, Explain, Interner, PropertyCard, PropertyKind, PropertySet, Snapshot, StepKind, Successors,
     TransitionSystem, Value, Word,
 };
 use stateright::{Expectation, Model};
@@ -51,7 +51,7 @@ where
         out.clear();
         for next in next_states(&self.model, self.states.get(state[0])) {
             out.edit(0, self.states.intern(next));
-            out.finish_if_edited(ActionKind::Choose, true);
+            out.finish_if_edited(StepKind::Choose, true);
         }
     }
 

@@ -8,7 +8,7 @@ use std::fmt;
 use quorate_core::engine::{Decisions, Ended, Limits, Path, Paths, Settings, Silent, StopReason, Verdict, decide};
 use quorate_core::model::{NoOpDelivery, Reductions};
 use quorate_core::proof::{Reduction, decidable};
-use quorate_core::system::{ActionKind, Explain, FairnessOverride, PropertySet, Successors, Word};
+use quorate_core::system::{Explain, FairnessOverride, PropertySet, StepKind, Successors, Word};
 use quorate_test_support::effort::{case_count, first_seed};
 
 use super::THINNING;
@@ -63,7 +63,7 @@ impl Tally {
 
 impl Graph {
     /// The graph without the steps of these kinds. `None` if it is large.
-    pub fn without(system: &dyn Explain, kinds: &[ActionKind]) -> Option<Self> {
+    pub fn without(system: &dyn Explain, kinds: &[StepKind]) -> Option<Self> {
         let mut level = system.initial();
         let mut graph = Self { states: level.iter().cloned().collect(), steps: Vec::new() };
         let mut successors = Successors::default();

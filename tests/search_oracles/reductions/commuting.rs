@@ -5,7 +5,7 @@
 
 use quorate_core::engine::Method;
 use quorate_core::proof::commuting::{Guard, Tuning, inspect};
-use quorate_core::system::{ActionKind, Feature};
+use quorate_core::system::{Feature, StepKind};
 
 use super::case::{Case, Graph, Mistake, Tally};
 use super::generators::{Dice, Family, renews_timers};
@@ -93,7 +93,7 @@ impl Inspected for Commuting {
             .views
             .features()
             .contains(&Feature::Pauses)
-            .then(|| Graph::without(&*case.system, &[ActionKind::Pause]));
+            .then(|| Graph::without(&*case.system, &[StepKind::Pause]));
         let steps = &unpaused.as_ref().unwrap_or(&case.graph).as_ref().unwrap().steps;
         let [asked, left] = match renews_timers(case.seed) {
             true => ["asked with renewals", "left with renewals"],

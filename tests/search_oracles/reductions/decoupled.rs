@@ -8,7 +8,7 @@ use std::collections::BTreeMap;
 use quorate_core::engine::{Method, StopReason};
 use quorate_core::proof::decoupled::{Guard, Inspection, inspect};
 use quorate_core::proof::{Ledger, Obstacle, Proof, WorkLimit, decidable};
-use quorate_core::system::{ActionKind, FairnessOverride, Feature, ForgettingRule, Word};
+use quorate_core::system::{FairnessOverride, Feature, ForgettingRule, StepKind, Word};
 use quorate_test_support::effort::is_thorough;
 
 use super::case::{Case, Graph, Mistake, Tally};
@@ -60,7 +60,7 @@ impl Inspected for Decoupled {
     fn compare(case: &Case, without: Option<Guard>, tally: &mut Tally) -> Result<(), Mistake> {
         // The search leaves partitions out, so only the verdicts are compared with them.
         let has_partitions = case.system.internals().views.features().contains(&Feature::Partitions);
-        let whole = has_partitions.then(|| Graph::without(&*case.system, &[ActionKind::Partition]));
+        let whole = has_partitions.then(|| Graph::without(&*case.system, &[StepKind::Partition]));
         let graph = whole.as_ref().unwrap_or(&case.graph).as_ref().unwrap();
         let states: Vec<&[Word]> = graph.states.iter().map(|state| &state[..]).collect();
 

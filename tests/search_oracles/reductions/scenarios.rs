@@ -162,7 +162,7 @@ fn event_of(action: &Action) -> Option<(&str, &'static str)> {
     match action {
         Action::Deliver { to, .. } | Action::Duplicate { to, .. } | Action::Corrupt { to, .. } => Some((to, "receive")),
         Action::Timeout { node, .. } => Some((node, "timeout")),
-        Action::Choose { node, .. } => Some((node, "choose")),
+        Action::Choose { node, .. } | Action::FailSave { node, .. } => Some((node, "choose")),
         Action::Restart { node } => Some((node, "restart")),
         Action::Crash { node }
         | Action::LoseSave { node }

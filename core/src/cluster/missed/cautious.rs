@@ -8,9 +8,8 @@ use crate::cluster::any::AnyCluster;
 use crate::cluster::rules::message_of;
 use crate::cluster::steps::read_moves;
 use crate::system::{
-    self, ActionKind, Explain, FairInstance, FairInstances, Fairness, Label, PropertySet, ReportInternals,
-    SearchInternals, SecondSearch, StepKind, Successors, TimerClaims, TimerFairness, TransitionSystem, Word, forward,
-    forward_group,
+    self, Explain, FairInstance, FairInstances, Fairness, Label, PropertySet, ReportInternals, SearchInternals,
+    SecondSearch, StepKind, Successors, TimerClaims, TimerFairness, TransitionSystem, Word, forward, forward_group,
 };
 
 /// With more messages in flight that may be gone, a condition that reads them is assumed to find something.
@@ -147,15 +146,15 @@ impl TransitionSystem for Cautious<'_> {
         out.ruled_out.retain(|&FairInstance { kind, node, number }| {
             let node = node as usize;
             match kind {
-                ActionKind::Deliver => {
+                StepKind::Deliver => {
                     !self.certainty.is_maybe_gone(node, self.any.steps.words().state_number(node, state[node]), number)
                 }
-                ActionKind::Choose => !self.certainty.may_evade(node, state[node]),
+                StepKind::Choose => !self.certainty.may_evade(node, state[node]),
                 _ => true,
             }
         });
         self.steps(state, &mut Successors::default(), |index, reason| {
-            out.taken_by[index] = FairInstance { kind: ActionKind::Deliver, node: u32::MAX, number: reason };
+            out.taken_by[index] = FairInstance { kind: StepKind::Deliver, node: u32::MAX, number: reason };
         });
     }
 }

@@ -16,8 +16,8 @@ use self::rows::{Rows, conflict_of};
 use super::rules::message_of;
 use super::steps::Steps;
 use crate::system::{
-    ActionKind, Budgets, Centre, Conflict, Dependence, Diagram, Echo, Exchange, FairInstance, Forgetting,
-    ForgettingRule, FreeTimeouts, Part, StarRow, StarSystem, Word,
+    Budgets, Centre, Conflict, Dependence, Diagram, Echo, Exchange, FairInstance, Forgetting, ForgettingRule,
+    FreeTimeouts, Part, StarRow, StarSystem, StepKind, Word,
 };
 
 /// A dynamic protocol keeps its results, and the full search needs most of them too. So little of that work is lost.
@@ -141,7 +141,7 @@ impl StarSystem for Star<'_> {
             let events = self.steps.selected_moves(node, state[node], &|_, _| true).into_iter().filter_map(|it| it.1);
             let renewed = events.flat_map(|event| graphs.renewed(node, own, event));
             timers.extend(renewed.map(|set| FairInstance {
-                kind: ActionKind::Timeout,
+                kind: StepKind::Timeout,
                 node: node as u32,
                 number: set.timer,
             }));

@@ -93,12 +93,12 @@ impl Steps {
         if self.is_assumed_away(is_visible_in_nodes, state, out)
             || is_excluded_loss(self, || self.loses_message(step, state), state, out)
         {
-            out.assume_away(step.kind().action_kind());
+            out.assume_away(step.kind());
             return false;
         }
 
         // A property that reads the whole state sees every step.
-        out.finish(step.kind(), is_visible_in_nodes | self.judge.conditions().read_world(out.asked()))
+        out.finish_if_edited(step.kind(), is_visible_in_nodes | self.judge.conditions().read_world(out.asked()))
     }
 
     /// Charges a global step to its budget, and adds its edits. Returns whether a condition that reads nodes may see

@@ -142,7 +142,7 @@ fn thread_of(source: usize, kind: StepKind) -> u32 {
     (source * 2 + usize::from(kind.is_fault())) as u32
 }
 
-/// The first number of a local transition. The kind of action has the lowest byte.
+/// The first number of a local transition. The basic kind has the lowest byte.
 fn node_and_action(node: usize, kind: StepKind) -> u32 {
-    (node as u32) << u8::BITS | kind.action_kind() as u32
+    (node as u32) << u8::BITS | kind.basic_ix() as u32
 }

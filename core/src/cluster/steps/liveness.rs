@@ -23,7 +23,7 @@ use crate::model::NetworkKind;
 use crate::system::{FairInstance, FairInstances, StepKind, Successors, TimerClaims, Word};
 
 pub(super) fn instance(kind: StepKind, node: usize, number: u32) -> FairInstance {
-    FairInstance { kind: kind.action_kind(), node: node as u32, number }
+    FairInstance { kind: kind.basic(), node: node as u32, number }
 }
 
 fn timer_instance(node: usize, timer: u32) -> FairInstance {

@@ -257,7 +257,7 @@ impl Steps {
         }
 
         // Fairness requires neither of these kinds of step, but a goal may lie behind a voluntary one.
-        let is_a_step = out.finish(step.kind, visible);
+        let is_a_step = out.finish_if_edited(step.kind, visible);
         if is_a_step && is_incidental(step) {
             out.mark_optional(out.len() - 1);
         } else if is_a_step && step.delivery == Delivery::Voluntary {
@@ -329,7 +329,7 @@ impl Steps {
 /// voluntary one may lead to a goal, and an incidental one does neither.
 #[cold]
 fn discard(step: &Move<'_>, is_cut: bool, out: &mut Successors) {
-    let kind = step.kind.action_kind();
+    let kind = step.kind;
     if !is_cut {
         out.assume_away(kind);
     } else if is_incidental(step) {

@@ -5,7 +5,7 @@
 
 use serde::{Deserialize, Serialize};
 
-use crate::system::{ActionKind, Batch, Change, PropertySet, StepKind, Successors, Word};
+use crate::system::{Batch, Change, PropertySet, StepKind, Successors, Word};
 
 /// The properties that have no finding yet.
 #[derive(Clone, Copy, Debug, Serialize, Deserialize)]
@@ -28,8 +28,8 @@ pub(in crate::engine) struct Counts {
     pub(in crate::engine) states: u64,
     /// Indexed by [`StepKind`]: the transitions out of these states, also those to known states.
     pub(in crate::engine) steps: [u64; StepKind::COUNT],
-    /// Indexed by [`ActionKind`]: the steps that break an assumption or pass a bound.
-    pub(in crate::engine) ruled_out: [u64; ActionKind::ALL.len()],
+    /// Indexed like [`StepKind::BASIC`]: the steps that break an assumption or pass a bound.
+    pub(in crate::engine) ruled_out: [u64; StepKind::BASIC.len()],
 }
 
 impl Counts {

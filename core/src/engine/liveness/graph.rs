@@ -19,7 +19,7 @@ use super::super::packing::Packing;
 use super::index::{StateIndex, hash};
 use super::watch::Watch;
 use crate::engine::StopReason;
-use crate::system::{ActionKind, Explain, Fairness, Obligations, Successor, Successors, TimerFairness, Word};
+use crate::system::{Explain, Fairness, Obligations, StepKind, Successor, Successors, TimerFairness, Word};
 
 /// The index of a state.
 pub(super) type StateIx = u32;
@@ -106,7 +106,7 @@ impl<'a> Graph<'a> {
             return self.system.successors(words, out);
         }
         out.clear();
-        ActionKind::ALL.into_iter().for_each(|kind| out.rule_out(kind));
+        StepKind::BASIC.into_iter().for_each(|kind| out.rule_out(kind));
     }
 
     /// The graph of all states in `levels`, for which `packing` has room; each level is freed as soon as it is copied.

@@ -106,7 +106,7 @@ impl Search<'_> {
     fn count(&mut self, Tally { counts, .. }: &Tally) {
         self.statistics.generated += counts.steps.iter().sum::<u64>();
         for (kind, count) in StepKind::ALL.into_iter().zip(counts.steps) {
-            self.statistics.actions[kind.action_kind() as usize] += count;
+            self.statistics.actions[kind.basic_ix()] += count;
             self.subtotals.add(kind, count);
         }
         self.statistics.ruled_out.iter_mut().zip(counts.ruled_out).for_each(|(sum, count)| *sum += count);

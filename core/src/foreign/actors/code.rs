@@ -20,7 +20,7 @@ use crate::foreign::opaque::finds;
 use crate::model::NetworkKind;
 use crate::store::Interner;
 use crate::store::table::Table;
-use crate::system::{ActionKind, PropertySet, Word};
+use crate::system::{PropertySet, StepKind, Word};
 
 pub(super) struct TypedCode<'a, A: SharedActor, C, H: SharedHistory> {
     model: &'a ActorModel<A, C, H>,
@@ -63,8 +63,8 @@ impl<'a, A: SharedActor, C, H: SharedHistory> TypedCode<'a, A, C, H> {
 
     fn action(&self, Event { kind, number }: Event) -> Cow<'_, ActionOf<A>> {
         match kind {
-            ActionKind::Drop => Cow::Owned(ActorModelAction::Drop(self.parts.envelopes.get(number).clone())),
-            ActionKind::Deliver => {
+            StepKind::Drop => Cow::Owned(ActorModelAction::Drop(self.parts.envelopes.get(number).clone())),
+            StepKind::Deliver => {
                 let Envelope { src, dst, msg } = self.parts.envelopes.get(number).clone();
                 Cow::Owned(ActorModelAction::Deliver { src, dst, msg })
             }
@@ -195,7 +195,7 @@ impl<A: SharedActor, C: Sync, H: SharedHistory> Code for TypedCode<'_, A, C, H> 
         if let Cow::Owned(runtime) = runtime {
             runtime_number = runtimes.intern(runtime);
         }
-        let received = (event.kind == ActionKind::Deliver).then_some(event.number);
+        let received = (event.kind == StepKind::Deliver).then_some(event.number);
         Some((locals[actor].intern((state_number, runtime_number)), Traffic { received, sent, renewed }))
     }
 

@@ -11,7 +11,7 @@ use stateright::actor::{ActorModelAction, Envelope, Id};
 use super::presenter::kind_of;
 use crate::foreign::presenter::{OneNode, Presenter, Renewals, text_of, value_of};
 use crate::store::long_hash_of;
-use crate::system::{Action, ActionKind, Level, Payload, Snapshot, Value};
+use crate::system::{Action, Level, Payload, Snapshot, StepKind, Value};
 
 /// The same enum with other arguments.
 type Sample = ActorModelAction<(), (), ()>;
@@ -19,7 +19,7 @@ type Sample = ActorModelAction<(), (), ()>;
 /// Shows such a model as one node, whose actions have the kinds of stateright's.
 pub(in crate::foreign) struct ErasedActors {
     /// The kind of each variant.
-    kinds: [(u64, ActionKind); 6],
+    kinds: [(u64, StepKind); 6],
 }
 
 /// Identifies a variant of an enum, whatever the arguments of its type.
@@ -62,14 +62,14 @@ impl ErasedActors {
         (theirs == ours).then(|| Self { kinds: samples.map(|sample| (variant_of(&sample), kind_of(&sample))) })
     }
 
-    fn kind_of<A>(&self, action: &A) -> ActionKind {
+    fn kind_of<A>(&self, action: &A) -> StepKind {
         let variant = variant_of(action);
         self.kinds.iter().find(|(known, _)| *known == variant).expect("the samples have every variant").1
     }
 }
 
 impl<M: Model<State: Debug, Action: Debug + PartialEq>> Presenter<M> for ErasedActors {
-    fn kind(&self, action: &M::Action) -> ActionKind {
+    fn kind(&self, action: &M::Action) -> StepKind {
         self.kind_of(action)
     }
 
@@ -82,7 +82,7 @@ impl<M: Model<State: Debug, Action: Debug + PartialEq>> Presenter<M> for ErasedA
     }
 
     fn claim(&self, action: &M::Action, fairness: Level) -> String {
-        let is_shared = self.kind_of(action) == ActionKind::Choose && fairness < Level::Strong;
+        let is_shared = self.kind_of(action) == StepKind::Choose && fairness < Level::Strong;
         match is_shared.then(|| own_fields(action)).flatten() {
             Some(choice) => text_of(&choice),
             None => text_of(action),
@@ -95,10 +95,10 @@ impl<M: Model<State: Debug, Action: Debug + PartialEq>> Presenter<M> for ErasedA
 
     fn renewed(&self, model: &M, state: &M::State, action: &M::Action) -> Vec<M::Action> {
         let mut timeouts = Vec::new();
-        if matches!(self.kind_of(action), ActionKind::Deliver | ActionKind::Timeout | ActionKind::Choose) {
+        if matches!(self.kind_of(action), StepKind::Deliver | StepKind::Timeout | StepKind::Choose) {
             model.actions(state, &mut timeouts);
         }
-        timeouts.retain(|other| self.kind_of(other) == ActionKind::Timeout && other != action);
+        timeouts.retain(|other| self.kind_of(other) == StepKind::Timeout && other != action);
         if let Some(actor) = timeouts.first().and_then(|_| actor_of(action)) {
             timeouts.retain(|timeout| actor_of(timeout).is_none_or(|owner| owner == actor));
         }

@@ -11,18 +11,18 @@ use stateright::actor::{
 use crate::foreign::presenter::{Presenter, Renewals, text_of, value_of};
 use crate::model::{Budget, Environment, NetworkKind};
 use crate::sort::Arrange;
-use crate::system::{Action, ActionKind, InFlight, Level, NodeSnapshot, Snapshot, Value};
+use crate::system::{Action, InFlight, Level, NodeSnapshot, Snapshot, StepKind, Value};
 
 pub(super) type ActionOf<A> = ActorModelAction<<A as Actor>::Msg, <A as Actor>::Timer, <A as Actor>::Random>;
 
-pub(super) fn kind_of<Msg, Timer, Random>(action: &ActorModelAction<Msg, Timer, Random>) -> ActionKind {
+pub(super) fn kind_of<Msg, Timer, Random>(action: &ActorModelAction<Msg, Timer, Random>) -> StepKind {
     match action {
-        ActorModelAction::Deliver { .. } => ActionKind::Deliver,
-        ActorModelAction::Drop(_) => ActionKind::Drop,
-        ActorModelAction::Timeout(..) => ActionKind::Timeout,
-        ActorModelAction::Crash(_) => ActionKind::Crash,
-        ActorModelAction::Recover(_) => ActionKind::Restart,
-        ActorModelAction::SelectRandom { .. } => ActionKind::Choose,
+        ActorModelAction::Deliver { .. } => StepKind::Deliver,
+        ActorModelAction::Drop(_) => StepKind::Drop,
+        ActorModelAction::Timeout(..) => StepKind::Timeout,
+        ActorModelAction::Crash(_) => StepKind::Crash,
+        ActorModelAction::Recover(_) => StepKind::Restart,
+        ActorModelAction::SelectRandom { .. } => StepKind::Choose,
     }
 }
 
@@ -112,7 +112,7 @@ impl Actors {
 }
 
 impl<A: Actor<Msg: Ord, Timer: Ord>, C, H: Clone + Debug + Hash> Presenter<ActorModel<A, C, H>> for Actors {
-    fn kind(&self, action: &ActionOf<A>) -> ActionKind {
+    fn kind(&self, action: &ActionOf<A>) -> StepKind {
         kind_of(action)
     }
 

@@ -11,7 +11,7 @@ use crate::model::NetworkKind;
 use crate::store::memo::PairMemo;
 use crate::store::table::Table;
 use crate::store::{Chunks, Interner, PairInterner};
-use crate::system::{ActionKind, FairInstance, FairInstances, Level, PropertySet, Successors, TimerClaims, Word};
+use crate::system::{FairInstance, FairInstances, Level, PropertySet, StepKind, Successors, TimerClaims, Word};
 
 /// In the place of the number of a reaction.
 const IGNORED: u32 = u32::MAX;
@@ -142,9 +142,9 @@ impl<'a> Rules<'a> {
             for letter in inboxes.lanes(receiver, state[at]).map(|lane| lane[0]) {
                 if self.is_lossy {
                     next[at] = inboxes.without(state[at], letter);
-                    finish(Event { kind: ActionKind::Drop, number: letter.envelope }, None, next);
+                    finish(Event { kind: StepKind::Drop, number: letter.envelope }, None, next);
                 }
-                let event = Event { kind: ActionKind::Deliver, number: letter.envelope };
+                let event = Event { kind: StepKind::Deliver, number: letter.envelope };
                 let local = state.get(local_at(receiver));
                 let Some(reaction) = local.and_then(|local| self.delivery(receiver, *local, event)) else { continue };
                 match inboxes.kind() {
@@ -159,7 +159,7 @@ impl<'a> Rules<'a> {
         let may_crash = crashed.take(self.max_crashes).count() < self.max_crashes;
         for actor in actors {
             self.each_own_step(actor, state[local_at(actor)], |(event, reaction)| {
-                if may_crash || event.kind != ActionKind::Crash {
+                if may_crash || event.kind != StepKind::Crash {
                     self.apply(actor, reaction, next);
                     finish(event, Some(reaction.1), next);
                 }
@@ -197,7 +197,7 @@ impl Space for Rules<'_> {
 
     fn fair_instances(&self, state: &[Word], out: &mut FairInstances) {
         let instance = |event: Event| {
-            let is_shared = event.kind == ActionKind::Choose && self.fairness < Level::Strong;
+            let is_shared = event.kind == StepKind::Choose && self.fairness < Level::Strong;
             let number = if is_shared { self.code.choice_of(event) } else { event.number };
             FairInstance { kind: event.kind, node: 0, number }
         };
@@ -216,7 +216,7 @@ impl Space for Rules<'_> {
         let mut index = 0;
         self.each_step(state, &mut |_, traffic, target| {
             let renewed = traffic.iter().flat_map(|number| &self.traffic.get(*number).renewed);
-            let timers = renewed.map(|&number| FairInstance { kind: ActionKind::Timeout, node: 0, number });
+            let timers = renewed.map(|&number| FairInstance { kind: StepKind::Timeout, node: 0, number });
             match target {
                 Target::Same => claims.postponed.extend(timers),
                 Target::Outside => {}

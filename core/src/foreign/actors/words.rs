@@ -4,7 +4,7 @@
 //! inbox holds the messages to ids without an actor.
 
 use super::inboxes::{Inboxes, Letter};
-use crate::system::{ActionKind, PropertySet, Word};
+use crate::system::{PropertySet, StepKind, Word};
 
 pub(super) const HISTORY: usize = 0;
 /// On a duplicating network: 1 more than the number of the envelope that was delivered last. Otherwise 0.
@@ -21,7 +21,7 @@ pub(super) const fn local_at(actor: usize) -> usize {
 /// An action of the model.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) struct Event {
-    pub(super) kind: ActionKind,
+    pub(super) kind: StepKind,
     /// For a delivery or a loss the number of the envelope, and otherwise that of the action.
     pub(super) number: u32,
 }

@@ -22,9 +22,9 @@ use crate::running::Handler;
 use crate::store::table::Table;
 use crate::store::{Interner, Pages};
 use crate::system::{
-    ActionClasses, ActionKind, FairInstance, FairInstances, Label, Level, PartialConfirmation, PropertyCard,
-    PropertyKind, PropertySet, Representatives, Restoration, SearchInternals, ShowsIn, StepKind, Successors,
-    TransitionSystem, Vacuity, Word, WorkMeter,
+    ActionClasses, FairInstance, FairInstances, Label, Level, PartialConfirmation, PropertyCard, PropertyKind,
+    PropertySet, Representatives, Restoration, SearchInternals, ShowsIn, StepKind, Successors, TransitionSystem,
+    Vacuity, Word, WorkMeter,
 };
 
 /// A replay or a walk finds its last states among so many.
@@ -239,7 +239,7 @@ impl<M: DesignModel> DesignSystem<M> {
 fn add_step(out: &mut Successors, to: Option<Word>) {
     match to {
         Some(to) => out.push(0, to, StepKind::Choose, true),
-        None => out.rule_out(ActionKind::Choose),
+        None => out.rule_out(StepKind::Choose),
     }
 }
 
@@ -305,7 +305,7 @@ impl<M: DesignModel> TransitionSystem for DesignSystem<M> {
         out.ruled_out.clear();
         for step in self.classified_steps(state[0], Keep::Cached).iter() {
             let list = if step.to.is_some() { &mut out.taken_by } else { &mut out.ruled_out };
-            list.push(FairInstance { kind: ActionKind::Choose, node: 0, number: step.about });
+            list.push(FairInstance { kind: StepKind::Choose, node: 0, number: step.about });
         }
     }
 

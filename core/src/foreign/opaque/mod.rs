@@ -19,9 +19,9 @@ use super::states::{Handle, INITIAL, Keep, States, saved};
 use super::timers::timer_claims;
 use crate::store::table::Table;
 use crate::system::{
-    Action, ActionKind, Evidence, Explain, FairInstance, FairInstances, Fairness, FormerTraces, Level, PropertyCard,
-    PropertyKind, PropertySet, ReportInternals, Restoration, SearchInternals, ShowsIn, Snapshot, Successors,
-    TimerClaims, TimerFairness, TransitionSystem, Value, Word,
+    Action, Evidence, Explain, FairInstance, FairInstances, Fairness, FormerTraces, Level, PropertyCard, PropertyKind,
+    PropertySet, ReportInternals, Restoration, SearchInternals, ShowsIn, Snapshot, StepKind, Successors, TimerClaims,
+    TimerFairness, TransitionSystem, Value, Word,
 };
 
 /// A step: the index of the action among those of the state, and the state after it.
@@ -34,7 +34,7 @@ struct Steps {
     /// The actions that lead out of the boundary, by index.
     beyond: Vec<u32>,
     /// By index of the action.
-    kinds: Vec<ActionKind>,
+    kinds: Vec<StepKind>,
 }
 
 /// Maps an action to its fairness instance.

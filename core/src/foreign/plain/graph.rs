@@ -12,7 +12,7 @@ use crate::foreign::presenter::{Presenter, Renewals};
 use crate::foreign::timers::timer_claims;
 use crate::parallel;
 use crate::store::Interner;
-use crate::system::{ActionKind, FairInstance, Level, PropertySet, TimerClaims, Word};
+use crate::system::{FairInstance, Level, PropertySet, StepKind, TimerClaims, Word};
 
 /// The states that a thread takes at once. Their successors should stay in its cache.
 const SHARE_STATES: Word = 16;
@@ -25,7 +25,7 @@ pub(super) struct Edge {
     /// `None` if it leaves the boundary.
     pub(super) to: Option<Word>,
     pub(super) action_ix: u32,
-    pub(super) kind: ActionKind,
+    pub(super) kind: StepKind,
     /// The number of its action, if the fairness distinguishes actions.
     pub(super) instance: u32,
 }
@@ -228,14 +228,14 @@ impl<'a, M: Checkable> Graph<'a, M> {
         let to_child = |child| Edge {
             to: Some(child),
             action_ix: self.states.origin(child).action_ix,
-            kind: ActionKind::Choose,
+            kind: StepKind::Choose,
             instance: 0,
         };
         stored.iter().copied().chain(children.map(to_child))
     }
 
     pub(super) fn may_renew(&self, number: Word) -> bool {
-        self.counts_renewals && self.edges(number).any(|edge| edge.kind == ActionKind::Timeout)
+        self.counts_renewals && self.edges(number).any(|edge| edge.kind == StepKind::Timeout)
     }
 
     /// Few models come here with timers, so this runs their code again, and stores nothing.
@@ -254,7 +254,7 @@ impl<'a, M: Checkable> Graph<'a, M> {
 
     pub(super) fn presume_renewals(&mut self) -> bool {
         self.counts_renewals = true;
-        self.presenter.renewals() == Renewals::Presumed && self.edges.iter().any(|it| it.kind == ActionKind::Timeout)
+        self.presenter.renewals() == Renewals::Presumed && self.edges.iter().any(|it| it.kind == StepKind::Timeout)
     }
 
     pub(super) fn state(&mut self, number: Word) -> &M::State {

@@ -22,10 +22,10 @@
 
 use super::guards::Guard;
 use super::tables::{RoundStop, StarPlace, StarTables};
-use crate::system::{ActionKind, FairInstance, Fairness, Level};
+use crate::system::{FairInstance, Fairness, Level, StepKind};
 
 /// The instance of a tick. It belongs to no node.
-pub(super) const TICK: FairInstance = FairInstance { kind: ActionKind::Tick, node: u32::MAX, number: 0 };
+pub(super) const TICK: FairInstance = FairInstance { kind: StepKind::Tick, node: u32::MAX, number: 0 };
 
 /// What the runs under consideration must do.
 #[derive(Clone, Copy, PartialEq)]
@@ -81,13 +81,13 @@ impl Duty {
 /// Whether all these instances are timers. Only a timer can stay enabled and never be taken in a fair run, because it
 /// [may be set again](may_renew).
 pub(super) fn are_all_timers(instances: &[FairInstance]) -> bool {
-    instances.iter().all(|instance| instance.kind == ActionKind::Timeout)
+    instances.iter().all(|instance| instance.kind == StepKind::Timeout)
 }
 
 /// Whether an event at this place may set a running timer again, as a heartbeat does with an election timer. If that
 /// happens again and again, a fair run need not fire the timer.
 pub(super) fn may_renew(tables: &mut StarTables<'_, '_>, place: StarPlace, timer: FairInstance) -> bool {
-    debug_assert_eq!(timer.kind, ActionKind::Timeout);
+    debug_assert_eq!(timer.kind, StepKind::Timeout);
 
     !tables.lacks(Guard::Renewals) && tables.star().has_renewals() && tables.renewed(place).contains(&timer)
 }

@@ -33,7 +33,7 @@ use super::tables::{RoundStop, StarTables};
 use crate::engine::Path;
 use crate::proof::replay::Replay;
 use crate::system::{
-    ActionKind, Budgets, Centre, Exchange, Explain, FairInstance, FairInstances, Part, PropertySet, Successors, Word,
+    Budgets, Centre, Exchange, Explain, FairInstance, FairInstances, Part, PropertySet, StepKind, Successors, Word,
 };
 use crate::trace::settled;
 
@@ -287,7 +287,7 @@ fn step_towards(tables: &mut StarTables<'_, '_>, here: &[Word], waypoint: &Waypo
         if waypoint.is_at(next_centre, &next_parts) {
             let costs_more = !waypoint.cost.affords(left.beyond(next_left));
             fitting.push((costs_more, index));
-        } else if successor.kind == ActionKind::Deliver && next_centre == centre && next_parts == parts {
+        } else if successor.kind == StepKind::Deliver && next_centre == centre && next_parts == parts {
             forgotten.get_or_insert(index);
         }
     }

@@ -9,9 +9,9 @@ use super::corridor::Corridor;
 use super::tables::Tables;
 use crate::engine::{Ending, Limits, Path, Paths, Progress, Settings, Statistics, StopReason, StopWhen, decide};
 use crate::system::{
-    self, ActionKind, EventSystem, Explain, FairInstances, Label, PropertyKind, PropertySet, ReportInternals,
-    SearchInternals, SecondSearch, Successors, TimerClaims, TimerFairness, TransitionSystem, Word, forward,
-    forward_group, is_stuck_with_any_copies,
+    self, EventSystem, Explain, FairInstances, Label, PropertyKind, PropertySet, ReportInternals, SearchInternals,
+    SecondSearch, StepKind, Successors, TimerClaims, TimerFairness, TransitionSystem, Word, forward, forward_group,
+    is_stuck_with_any_copies,
 };
 use crate::traversal::{Order, Traversal};
 
@@ -183,7 +183,7 @@ impl TransitionSystem for FewCopies<'_> {
 
         // A step of each kind may be enabled, so any fairness forbids a stop here.
         out.clear();
-        for kind in ActionKind::ALL {
+        for kind in StepKind::BASIC {
             out.rule_out(kind);
         }
     }

@@ -21,7 +21,7 @@ use super::tables::{BareIx, Edge, LabelIx, MessageIx, Tables};
 use crate::engine::StopReason;
 use crate::proof::bits::Bits;
 use crate::store::Numbered;
-use crate::system::{ActionKind, PropertySet, ShowsIn};
+use crate::system::{PropertySet, ShowsIn, StepKind};
 
 pub(super) type VertexIx = u32;
 type QueuesIx = u32;
@@ -195,7 +195,7 @@ impl Graph {
         let mut steps = if expanded.is_none() { tables.row(bare, None)? } else { SmallVec::new() };
         for message in offered.without(&expanded.unwrap_or_default()).iter() {
             let row = tables.row(bare, Some(message))?;
-            if !row.iter().any(|step| tables.label(step.label).kind == ActionKind::Deliver) {
+            if !row.iter().any(|step| tables.label(step.label).kind == StepKind::Deliver) {
                 vertex.blocked.push(tables.lane(message));
             }
             steps.extend(row);

@@ -44,7 +44,7 @@ use super::tables::{BareFacts, Edge, Label, MessageIx, Tables};
 use crate::components::Components;
 use crate::engine::StopReason;
 use crate::proof::bits::Bits;
-use crate::system::{ActionKind, Fairness, Level, PropertyKind};
+use crate::system::{Fairness, Level, PropertyKind, StepKind};
 
 /// Returns the parts of the graph in which a run may violate a deadlock or liveness property, each ascending. If there
 /// is none, the property holds.
@@ -233,7 +233,7 @@ impl LoopSearch<'_, '_, '_> {
             let label = tables.label(ix);
             traffic.taken.insert(label.instance);
             traffic.sent.extend(label.sends.iter().copied());
-            traffic.served.extend(label.message.filter(|_| label.kind != ActionKind::Drop || accepts_drops));
+            traffic.served.extend(label.message.filter(|_| label.kind != StepKind::Drop || accepts_drops));
             if label.has_wipe {
                 traffic.served.unite(&tables.wiped(ix));
             }
@@ -258,7 +258,7 @@ impl LoopSearch<'_, '_, '_> {
         let declared = self.fairness.of_kind(label.kind);
         if label.is_voluntary || label.is_uncertain {
             Level::Nothing
-        } else if label.kind == ActionKind::Deliver && self.tables.has(Guard::RenamedCalls) {
+        } else if label.kind == StepKind::Deliver && self.tables.has(Guard::RenamedCalls) {
             declared.min(Level::Weak)
         } else {
             declared

@@ -16,7 +16,7 @@ use crate::proof::bits::Bits;
 use crate::proof::{Ledger, Obstacle};
 use crate::store::Numbered;
 use crate::system::{
-    ActionKind, BareStep, BareSystem, Explain, FairInstance, PropertyKind, PropertySet, Receipt, ShowsIn, Word,
+    BareStep, BareSystem, Explain, FairInstance, PropertyKind, PropertySet, Receipt, ShowsIn, StepKind, Word,
 };
 
 pub(super) type BareIx = u32;
@@ -32,7 +32,7 @@ const BARE_STATE_BYTES: usize = 128;
 
 /// What a step does to the network and to fairness.
 pub(super) struct Label {
-    pub(super) kind: ActionKind,
+    pub(super) kind: StepKind,
     /// The number of its instance of fairness.
     pub(super) instance: u32,
     pub(super) is_voluntary: bool,

@@ -13,17 +13,13 @@
 //! An *interrupted* step is a [`CrashWithin`](Action::CrashWithin). It contains two other actions: the step that the
 //! node began, and the crash that ended it.
 
-use serde::{Deserialize, Serialize};
-
-use super::action_kind::ActionKind;
-use super::encoding::FAILED_SAVE_KEY;
-use crate::system::{InFlight, Value, present};
+use super::{Cut, StepKind};
+use crate::system::{InFlight, Value};
 
 /// One step of a system, with its values. Nodes have their roster names.
 ///
 /// In JSON it is an object tagged by `kind`.
-#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
-#[serde(tag = "kind", rename_all = "kebab-case")]
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub enum Action {
     /// `message` reaches `to`.
     Deliver {
@@ -48,6 +44,13 @@ pub enum Action {
         /// The name of the choice.
         key: String,
         /// The chosen option.
+        choice: Value,
+    },
+    /// A save of `node` fails or ends in doubt, and the node stays up.
+    FailSave {
+        /// The node that saves.
+        node: String,
+        /// What the node's handler gets as the end of the save.
         choice: Value,
     },
     /// `node` starts again from its storage.
@@ -116,8 +119,7 @@ pub enum Action {
         node: String,
         /// The step.
         step: Box<Action>,
-        /// The value saved in this step before the crash, if any. Omitted from JSON if `None`.
-        #[serde(default, skip_serializing_if = "Option::is_none", deserialize_with = "present")]
+        /// The value saved in this step before the crash, if any.
         saved: Option<Value>,
         /// The messages sent in this step before the crash.
         sent: Vec<InFlight>,
@@ -136,11 +138,10 @@ pub enum Action {
         /// The node that pauses.
         node: String,
     },
-    /// The network splits: nothing passes from one side to another.
+    /// The network splits into sides, or some of its links are cut.
     Partition {
-        /// The nodes of each side. For a one-way or partial partition, `[sender, "->", receiver]` for each
-        /// direction that is cut.
-        sides: Vec<Vec<String>>,
+        /// Where no message passes.
+        cut: Cut,
     },
     /// The clock of `node` gains a tick, or will miss the next one.
     Drift {
@@ -152,34 +153,30 @@ pub enum Action {
 }
 
 impl Action {
-    /// The action of a save that fails or ends in doubt.
-    #[doc(hidden)]
-    pub fn failed_save(node: String, choice: Value) -> Self {
-        Self::Choose { node, key: FAILED_SAVE_KEY.to_owned(), choice }
-    }
-
-    /// The kind of this action. A failed save is a fault although it has the form of a choice, and an interrupted step
-    /// has the kind of its crash.
-    pub fn kind(&self) -> ActionKind {
+    /// The kind of this action. An interrupted step has the kind of its crash.
+    ///
+    /// An action shows a power failure as a torn save, and an early timeout as any other. Only the system that has the
+    /// step [distinguishes](crate::system::Successors::kind) them.
+    pub fn kind(&self) -> StepKind {
         match self {
-            Self::Deliver { .. } => ActionKind::Deliver,
-            Self::Timeout { .. } => ActionKind::Timeout,
-            Self::Choose { key, .. } if key == FAILED_SAVE_KEY => ActionKind::LoseSave,
-            Self::Choose { .. } => ActionKind::Choose,
-            Self::Restart { .. } => ActionKind::Restart,
-            Self::Resume { .. } => ActionKind::Resume,
-            Self::Heal => ActionKind::Heal,
-            Self::Tick => ActionKind::Tick,
-            Self::Drop { .. } => ActionKind::Drop,
-            Self::Duplicate { .. } => ActionKind::Duplicate,
-            Self::Corrupt { .. } => ActionKind::Corrupt,
-            Self::Crash { .. } => ActionKind::Crash,
-            Self::LoseSave { .. } | Self::LoseSaves { .. } => ActionKind::LoseSave,
+            Self::Deliver { .. } => StepKind::Deliver,
+            Self::Timeout { .. } => StepKind::Timeout,
+            Self::Choose { .. } => StepKind::Choose,
+            Self::FailSave { .. } => StepKind::FailSave,
+            Self::Restart { .. } => StepKind::Restart,
+            Self::Resume { .. } => StepKind::Resume,
+            Self::Heal => StepKind::Heal,
+            Self::Tick => StepKind::Tick,
+            Self::Drop { .. } => StepKind::Drop,
+            Self::Duplicate { .. } => StepKind::Duplicate,
+            Self::Corrupt { .. } => StepKind::Corrupt,
+            Self::Crash { .. } => StepKind::Crash,
+            Self::LoseSave { .. } | Self::LoseSaves { .. } => StepKind::LoseSave,
             Self::CrashWithin { crash, .. } => crash.kind(),
-            Self::TearSave { .. } => ActionKind::TearSave,
-            Self::Pause { .. } => ActionKind::Pause,
-            Self::Partition { .. } => ActionKind::Partition,
-            Self::Drift { .. } => ActionKind::Drift,
+            Self::TearSave { .. } => StepKind::TearSave,
+            Self::Pause { .. } => StepKind::Pause,
+            Self::Partition { .. } => StepKind::Partition,
+            Self::Drift { .. } => StepKind::Drift,
         }
     }
 
@@ -191,6 +188,7 @@ impl Action {
             Self::Drop { .. } | Self::Partition { .. } | Self::Heal | Self::Tick => None,
             Self::Timeout { node, .. }
             | Self::Choose { node, .. }
+            | Self::FailSave { node, .. }
             | Self::Restart { node }
             | Self::Resume { node }
             | Self::Crash { node }
@@ -225,7 +223,7 @@ impl Action {
             | Self::Duplicate { message, .. }
             | Self::Corrupt { message, .. } => Some(message),
             Self::Timeout { timer, .. } => Some(timer),
-            Self::Choose { choice, .. } => Some(choice),
+            Self::Choose { choice, .. } | Self::FailSave { choice, .. } => Some(choice),
             Self::CrashWithin { step, .. } => step.value_mut(),
             _ => None,
         }
@@ -253,8 +251,8 @@ impl Action {
         }
 
         match self.kind() {
-            ActionKind::Duplicate => true,
-            ActionKind::Deliver | ActionKind::Corrupt => keeps_delivered,
+            StepKind::Duplicate => true,
+            StepKind::Deliver | StepKind::Corrupt => keeps_delivered,
             _ => false,
         }
     }

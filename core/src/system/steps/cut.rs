@@ -10,13 +10,35 @@
 
 use std::fmt;
 
+use serde::{Deserialize, Serialize};
+
+use super::stored::Sides;
+
 /// What a partition cuts. Nodes have their roster names.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
+#[serde(from = "Sides", into = "Sides")]
 pub enum Cut {
     /// The nodes of each side. There are none if the network is whole.
     Sides(Vec<Vec<String>>),
     /// The sender and the receiver of each direction that a one-way or partial partition cuts.
     Links(Vec<(String, String)>),
+}
+
+impl Default for Cut {
+    /// The whole network.
+    fn default() -> Self {
+        Self::Sides(Vec::new())
+    }
+}
+
+impl Cut {
+    /// Whether nothing is cut.
+    pub fn is_empty(&self) -> bool {
+        match self {
+            Self::Sides(sides) => sides.is_empty(),
+            Self::Links(links) => links.is_empty(),
+        }
+    }
 }
 
 impl fmt::Display for Cut {

@@ -1,26 +1,26 @@
-//! Which kinds of step do clusters and searches distinguish?
+//! Which kinds of step are there?
 //!
-//! All that traces do, and three more. [`ActionKind`] is released and cannot get a variant, so traces show these three
-//! as another kind:
+//! For example, a message that reaches its receiver is a [`Deliver`](StepKind::Deliver), and one that is lost is a
+//! [`Drop`](StepKind::Drop). Only the second is a *fault*: the environment injects it, and it never has to happen.
+//! Recovery from a fault, such as a restart, is no fault, so fairness can require it.
 //!
-//! | step | [`StepKind`] | [`ActionKind`] |
+//! Fairness, the weights of walks, stored statistics and the keywords of traces group the kinds into 16 *basic* ones.
+//! Three kinds are not basic:
+//!
+//! | step | kind | basic kind |
 //! |---|---|---|
 //! | a save returns an error | `FailSave` | `LoseSave` |
 //! | a crash loses writes that are not synced | `PowerFailure` | `TearSave` |
 //! | a timer fires although its answer can still come | `EarlyTimeout` | `Timeout` |
-//!
-//! So converting an `ActionKind` to a `StepKind` and back changes nothing, but `PowerFailure` comes back as `TearSave`.
 
-use super::action::Action;
-use super::action_kind::ActionKind;
-use super::encoding::FAILED_SAVE_KEY;
+use serde::Serialize;
 
-/// The kind of a step. It distinguishes more faults than [`ActionKind`], which traces and other systems use.
+/// The kind of a step.
 ///
 /// The kinds of a node's steps come first, so that a cluster can store such a kind in four bits.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize)]
+#[serde(rename_all = "kebab-case")]
 #[repr(u8)]
-#[non_exhaustive]
 pub enum StepKind {
     /// A message reaches its receiver.
     Deliver,
@@ -89,17 +89,28 @@ impl StepKind {
         Self::Drift,
     ];
 
-    /// The kind of a recorded step. An action shows a power failure as a torn save, and an early timeout as any other:
-    /// only the system that has the step [distinguishes](super::super::Successors::kind) them.
-    pub fn of(action: &Action) -> Self {
-        match action {
-            Action::Choose { key, .. } if key == FAILED_SAVE_KEY => Self::FailSave,
-            _ => action.kind().into(),
-        }
-    }
+    /// The basic kinds, in the order in which reports list them and files store their counts.
+    pub const BASIC: [Self; 16] = [
+        Self::Deliver,
+        Self::Timeout,
+        Self::Choose,
+        Self::Restart,
+        Self::Resume,
+        Self::Heal,
+        Self::Tick,
+        Self::Drop,
+        Self::Duplicate,
+        Self::Corrupt,
+        Self::Crash,
+        Self::LoseSave,
+        Self::TearSave,
+        Self::Pause,
+        Self::Partition,
+        Self::Drift,
+    ];
 
     /// Whether the environment injects the step, so that it never has to happen. An early timeout is a fault here,
-    /// although the kind of its action is not.
+    /// although its basic kind is not.
     pub const fn is_fault(self) -> bool {
         use StepKind::*;
         !matches!(self, Deliver | Timeout | Choose | Restart | Resume | Heal | Tick)
@@ -110,61 +121,62 @@ impl StepKind {
         matches!(self, Self::Crash | Self::LoseSave | Self::TearSave | Self::PowerFailure)
     }
 
-    /// The keyword used in statistics. A kind that actions have too shares their keyword.
+    /// The keyword used in reports and traces.
     pub const fn word(self) -> &'static str {
         match self {
+            Self::Deliver => "deliver",
+            Self::Timeout => "timeout",
+            Self::Choose => "choose",
+            Self::Restart => "restart",
+            Self::Resume => "resume",
+            Self::Drop => "drop",
+            Self::Duplicate => "duplicate",
+            Self::Corrupt => "corrupt",
+            Self::Crash => "crash",
+            Self::LoseSave => "lose-save",
+            Self::TearSave => "tear-save",
+            Self::Pause => "pause",
             Self::FailSave => "fail-save",
             Self::PowerFailure => "power-failure",
             Self::EarlyTimeout => "early-timeout",
-            _ => self.action_kind().word(),
+            Self::Partition => "partition",
+            Self::Heal => "heal",
+            Self::Tick => "tick",
+            Self::Drift => "drift",
         }
     }
 
-    /// The kind of the [`Action`] that shows such a step. Three kinds have none of their own, and get the nearest one.
+    /// The [basic](Self::BASIC) kind that includes this one.
     #[inline]
-    pub const fn action_kind(self) -> ActionKind {
+    pub const fn basic(self) -> Self {
         match self {
-            Self::Deliver => ActionKind::Deliver,
-            Self::Timeout | Self::EarlyTimeout => ActionKind::Timeout,
-            Self::Choose => ActionKind::Choose,
-            Self::Restart => ActionKind::Restart,
-            Self::Resume => ActionKind::Resume,
-            Self::Drop => ActionKind::Drop,
-            Self::Duplicate => ActionKind::Duplicate,
-            Self::Corrupt => ActionKind::Corrupt,
-            Self::Crash => ActionKind::Crash,
-            Self::LoseSave | Self::FailSave => ActionKind::LoseSave,
-            Self::TearSave | Self::PowerFailure => ActionKind::TearSave,
-            Self::Pause => ActionKind::Pause,
-            Self::Partition => ActionKind::Partition,
-            Self::Heal => ActionKind::Heal,
-            Self::Tick => ActionKind::Tick,
-            Self::Drift => ActionKind::Drift,
+            Self::FailSave => Self::LoseSave,
+            Self::PowerFailure => Self::TearSave,
+            Self::EarlyTimeout => Self::Timeout,
+            basic => basic,
         }
     }
-}
 
-/// The kind of the same name. [`StepKind::action_kind`] converts it back.
-impl From<ActionKind> for StepKind {
+    /// The index of its basic kind in [`BASIC`](Self::BASIC).
     #[inline]
-    fn from(kind: ActionKind) -> Self {
-        match kind {
-            ActionKind::Deliver => Self::Deliver,
-            ActionKind::Timeout => Self::Timeout,
-            ActionKind::Choose => Self::Choose,
-            ActionKind::Restart => Self::Restart,
-            ActionKind::Resume => Self::Resume,
-            ActionKind::Heal => Self::Heal,
-            ActionKind::Tick => Self::Tick,
-            ActionKind::Drop => Self::Drop,
-            ActionKind::Duplicate => Self::Duplicate,
-            ActionKind::Corrupt => Self::Corrupt,
-            ActionKind::Crash => Self::Crash,
-            ActionKind::LoseSave => Self::LoseSave,
-            ActionKind::TearSave => Self::TearSave,
-            ActionKind::Pause => Self::Pause,
-            ActionKind::Partition => Self::Partition,
-            ActionKind::Drift => Self::Drift,
+    pub const fn basic_ix(self) -> usize {
+        match self {
+            Self::Deliver => 0,
+            Self::Timeout | Self::EarlyTimeout => 1,
+            Self::Choose => 2,
+            Self::Restart => 3,
+            Self::Resume => 4,
+            Self::Heal => 5,
+            Self::Tick => 6,
+            Self::Drop => 7,
+            Self::Duplicate => 8,
+            Self::Corrupt => 9,
+            Self::Crash => 10,
+            Self::LoseSave | Self::FailSave => 11,
+            Self::TearSave | Self::PowerFailure => 12,
+            Self::Pause => 13,
+            Self::Partition => 14,
+            Self::Drift => 15,
         }
     }
 }
@@ -174,8 +186,11 @@ mod tests {
     use super::*;
 
     #[test]
-    fn kinds_are_listed_by_number_and_convert_back() {
-        assert!(StepKind::ALL.iter().enumerate().all(|(ix, kind)| *kind as usize == ix));
-        assert!(ActionKind::ALL.into_iter().all(|kind| StepKind::from(kind).action_kind() == kind));
+    fn kinds_are_listed_by_their_indices() {
+        for (ix, kind) in StepKind::ALL.into_iter().enumerate() {
+            assert_eq!(kind as usize, ix);
+            assert_eq!(StepKind::BASIC[kind.basic_ix()], kind.basic());
+        }
+        assert!(StepKind::BASIC.into_iter().enumerate().all(|(ix, kind)| kind.basic_ix() == ix));
     }
 }

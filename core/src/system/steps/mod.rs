@@ -6,19 +6,18 @@
 //!
 //! | file | contains |
 //! |---|---|
-//! | `kind`, `cut` | the kinds of step, and what a partition cuts: the types that the code works with |
-//! | `action`, `action_kind` | a step and its kind, as trace files and other systems have them |
-//! | `encoding` | how an action holds what it has no variant or field for |
+//! | `kind` | the kinds of step |
+//! | `action` | a step with its values |
+//! | `cut` | what a partition cuts |
+//! | `stored` | an action and a cut as trace files have them |
 //! | `text` | an action in one line |
 
 mod action;
-mod action_kind;
 mod cut;
-mod encoding;
 mod kind;
+mod stored;
 mod text;
 
 pub use action::Action;
-pub use action_kind::ActionKind;
 pub use cut::Cut;
 pub use kind::StepKind;

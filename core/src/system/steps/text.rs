@@ -1,6 +1,6 @@
 //! How does an [`Action`] read in one line?
 //!
-//! The text is the keyword of its kind, and then its *subject*: the nodes and values.
+//! The text is the keyword of its basic kind, and then its *subject*: the nodes and values.
 //!
 //! ```text
 //! deliver client0 -> server0: Put(3)
@@ -16,7 +16,7 @@
 use std::fmt;
 
 use super::action::Action;
-use super::cut::Cut;
+use super::stored::FAILED_SAVE_KEY;
 use crate::system::{InFlight, Value};
 
 /// Formats a message or an option. Timers and storage always have their usual form.
@@ -47,9 +47,9 @@ impl Action {
         self.text_with(|value| format!("{value:#}"))
     }
 
-    /// The keyword of the action's kind, and its subject if it has one.
+    /// The keyword of the action's basic kind, and its subject if it has one.
     fn text_with(&self, show: ShowValue) -> String {
-        let keyword = self.kind().word();
+        let keyword = self.kind().basic().word();
         let subject = self.subject_with(show);
         if subject.is_empty() { keyword.to_owned() } else { format!("{keyword} {subject}") }
     }
@@ -67,13 +67,14 @@ impl Action {
             // The label of a choice replaces its key too.
             Self::Choose { node, key, choice } if key.is_empty() => format!("{node}: {}", show(choice)),
             Self::Choose { node, key, choice } => format!("{node}: {key} = {}", show(choice)),
+            Self::FailSave { node, choice } => format!("{node}: {FAILED_SAVE_KEY} = {}", show(choice)),
             Self::TearSave { node, storage } => format!("{node}: {storage}"),
             Self::LoseSaves { node, saves } => format!("{node}: {saves} saves"),
             Self::CrashWithin { node, step, .. } => {
                 format!("{node} during {} {}", step.text_with(show), self.progress_with(show))
             }
             Self::Drift { node, ticks } => format!("{node}: {ticks:+}"),
-            Self::Partition { sides } => Cut::of(sides).to_string(),
+            Self::Partition { cut } => cut.to_string(),
             Self::Restart { node }
             | Self::Resume { node }
             | Self::Crash { node }

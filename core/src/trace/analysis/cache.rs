@@ -14,8 +14,7 @@ use rustc_hash::FxBuildHasher;
 use crate::cluster::AnyCluster;
 use crate::engine::{Ending, Path};
 use crate::system::{
-    Action, ActionKind, Explain, Payload, PropertySet, ShowsIn, StepKind, Successors, Value, Word, is_deadlock,
-    is_wrong_start,
+    Action, Explain, Payload, PropertySet, ShowsIn, StepKind, Successors, Value, Word, is_deadlock, is_wrong_start,
 };
 use crate::trace::Bounds;
 
@@ -221,7 +220,7 @@ pub(in crate::trace) fn are_alike(one: &Action, other: &Action) -> bool {
 }
 
 /// An action without its values.
-fn shape(action: &Action) -> (ActionKind, Vec<&str>, Option<ValueName<'_>>) {
+fn shape(action: &Action) -> (StepKind, Vec<&str>, Option<ValueName<'_>>) {
     if let Action::CrashWithin { step, .. } = action {
         let (_, nodes, word) = shape(step);
         return (action.kind(), nodes, word);
@@ -233,7 +232,8 @@ fn shape(action: &Action) -> (ActionKind, Vec<&str>, Option<ValueName<'_>>) {
         | Action::Timeout { timer: value, .. }
         | Action::Corrupt { arrives: value, .. }
         | Action::TearSave { storage: value, .. }
-        | Action::Choose { choice: value, .. } => Some(value),
+        | Action::Choose { choice: value, .. }
+        | Action::FailSave { choice: value, .. } => Some(value),
         Action::Restart { .. }
         | Action::Resume { .. }
         | Action::Heal

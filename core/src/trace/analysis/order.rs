@@ -14,7 +14,7 @@ use super::cache::{State, TransitionCache, shows, shows_at_the_end, shows_in_ste
 use crate::cluster::Instance;
 use crate::engine::Path;
 use crate::model::{InFlightAtCrash, NetworkKind};
-use crate::system::{Action, ActionKind, Explain};
+use crate::system::{Action, Explain, StepKind};
 use crate::trace::causes::causes;
 use crate::trace::{Part, Trace};
 
@@ -78,7 +78,7 @@ fn dependences(trace: &Trace, history_in_order: bool) -> Vec<Vec<usize>> {
 
 /// The node at which a step happens. A drop has none, except on a FIFO network, where it unblocks later messages.
 fn place(action: &Action, is_fifo: bool) -> Option<&str> {
-    let stood_before_others = is_fifo && action.kind() == ActionKind::Drop;
+    let stood_before_others = is_fifo && action.kind() == StepKind::Drop;
     action.place().or_else(|| action.message().filter(|_| stood_before_others).map(|(_, to, _)| to))
 }
 
@@ -96,6 +96,7 @@ fn is_crash_or_restart(action: &Action) -> bool {
         | Action::Corrupt { .. }
         | Action::Timeout { .. }
         | Action::Choose { .. }
+        | Action::FailSave { .. }
         | Action::Pause { .. }
         | Action::Resume { .. }
         | Action::Partition { .. }

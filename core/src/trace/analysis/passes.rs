@@ -19,7 +19,7 @@ use rustc_hash::FxBuildHasher;
 
 use super::cache::{State, TransitionCache, code_work};
 use crate::sort::Arrange;
-use crate::system::{Action, ActionKind};
+use crate::system::{Action, StepKind};
 use crate::traversal::{Order, Traversal};
 
 /// The work of minimising one run, in steps of the full search. It takes a second or two.
@@ -71,8 +71,8 @@ pub(super) fn shrink(run: &mut dyn Shrinking<'_>) {
 
 /// Takes the first three passes once. They are the cheap ones.
 pub(super) fn remove_groups(run: &mut dyn Shrinking<'_>) {
-    for kind in ActionKind::ALL.into_iter().filter(|kind| kind.is_fault()) {
-        remove_all(run, &|action| action.kind() == kind);
+    for kind in StepKind::BASIC.into_iter().filter(|kind| kind.is_fault()) {
+        remove_all(run, &|action| action.kind().basic() == kind);
     }
     for node in nodes_of(run) {
         remove_all(run, &|action| action.nodes().contains(&node.as_str()));

@@ -4,7 +4,7 @@ use std::collections::VecDeque;
 
 use rustc_hash::FxHashMap;
 
-use crate::system::{Action, ActionKind, InFlight, Snapshot, Value};
+use crate::system::{Action, InFlight, Snapshot, StepKind, Value};
 use crate::trace::Step;
 
 /// A message in flight. Steps count from 1, and 0 is the start.
@@ -54,7 +54,7 @@ pub(super) fn arrivals(start: &Snapshot, steps: &[Step], keeps: bool) -> Vec<Opt
             if step.action.leaves_in_flight(keeps) {
                 equal.push_back(Flight { sent, arrived: arrived.or(Some(before + 1)), twin });
             }
-            if step.action.kind() == ActionKind::Drop {
+            if step.action.kind() == StepKind::Drop {
                 return None;
             }
             let newest = newest.entry((from, to)).or_insert(sent);

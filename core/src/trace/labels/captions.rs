@@ -134,11 +134,12 @@ impl Captions {
             }
             Action::Timeout { node, timer } => self.name(Labelled::Timer, node, timer),
             Action::Choose { node, key, choice } => {
-                if caption.label.is_some() && StepKind::of(action) != StepKind::FailSave {
+                if caption.label.is_some() {
                     key.clear();
                 }
                 self.name(Labelled::Choice, node, choice);
             }
+            Action::FailSave { node, choice } => self.name(Labelled::Choice, node, choice),
             Action::CrashWithin { step, sent, .. } => {
                 **step = self.action(step);
                 sent.iter_mut().for_each(|one| self.name(Labelled::Message, &one.to, &mut one.message));
@@ -146,7 +147,9 @@ impl Captions {
             _ => {}
         }
         if let Some(actor) = caption.actor
-            && let Action::Timeout { node, timer: label } | Action::Choose { node, choice: label, .. } = &mut labelled
+            && let Action::Timeout { node, timer: label }
+            | Action::Choose { node, choice: label, .. }
+            | Action::FailSave { node, choice: label } = &mut labelled
         {
             match caption.target {
                 Some(to) => return Action::Deliver { from: actor, to, message: label.clone() },

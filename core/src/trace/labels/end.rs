@@ -122,7 +122,7 @@ fn after_deadlock(system: &dyn Explain, state: &[Word]) -> &'static str {
 fn ignored(system: &dyn Explain, states: &[Box<[Word]>]) -> Vec<InFlight> {
     let Some(labeller) = system.report_internals().notes.labeller() else { return Vec::new() };
     let snapshot = system.snapshot(&states[0]);
-    if !snapshot.sides.is_empty() || snapshot.nodes.iter().any(|node| node.paused) {
+    if !snapshot.cut.is_empty() || snapshot.nodes.iter().any(|node| node.paused) {
         return Vec::new();
     }
 

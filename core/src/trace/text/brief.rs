@@ -3,7 +3,7 @@
 use super::changes;
 use super::lines::{Lines, visible};
 use super::story::{commands, event_of, happening, standstill, when};
-use crate::system::{Action, ActionKind, Level, PropertyKind};
+use crate::system::{Action, Level, PropertyKind, StepKind};
 use crate::trace::{Ending, Join, Labels, Step, Trace};
 
 /// The width of [`brief`].
@@ -56,7 +56,7 @@ pub fn outline_labelled(trace: &Trace, labels: &Labels, width: usize) -> String 
             lines.line(&format!("       steps {} to {} repeat forever", from + 1, trace.steps.len()));
         }
         Some(Ending::Stop { fairness, possible })
-            if fairness.timers > Level::Nothing && possible.iter().any(|it| it.kind() == ActionKind::Timeout) =>
+            if fairness.timers > Level::Nothing && possible.iter().any(|it| it.kind() == StepKind::Timeout) =>
         {
             lines.line("       from here the timers are set again forever, and nothing else changes");
         }

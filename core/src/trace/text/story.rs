@@ -337,7 +337,7 @@ pub(in crate::trace) fn happening(action: &Action) -> String {
             format!("{node}, before the end of this step: {step} {}", action.progress())
         }
         Action::TearSave { node, storage } => format!("{node}, and its storage is left as {storage}"),
-        Action::Choose { node, choice, .. } if StepKind::of(action) == StepKind::FailSave => {
+        Action::FailSave { node, choice } => {
             format!("a save of {node} returns an error: {choice}")
         }
         Action::Heal => "the partition heals".to_owned(),
@@ -380,6 +380,7 @@ fn is_self_explanatory(action: &Action) -> bool {
         Action::Deliver { .. }
         | Action::Timeout { .. }
         | Action::Choose { .. }
+        | Action::FailSave { .. }
         | Action::Restart { .. }
         | Action::Duplicate { .. }
         | Action::Corrupt { .. }

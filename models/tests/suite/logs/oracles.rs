@@ -45,7 +45,9 @@ fn random_log(system: &dyn Explain, random: &mut Random) -> Vec<Json> {
                 json!({"node": to, "event": "receive", "from": from, "message": message})
             }
             Action::Timeout { node, timer } => json!({"node": node, "timer": timer}),
-            Action::Choose { node, choice, .. } => json!({"node": node, "choice": choice}),
+            Action::Choose { node, choice, .. } | Action::FailSave { node, choice } => {
+                json!({"node": node, "choice": choice})
+            }
             _ => continue,
         };
         let node = system.snapshot(&state).nodes.into_iter().find(|node| line["node"] == node.name).unwrap();

@@ -11,7 +11,7 @@ use quorate::__private::testing;
 use quorate::__private::testing::{CheckRequest, Expected, ReportOptions, Size};
 use quorate::cluster::Entry;
 use quorate_core::simulate::{WalkSettings, WalkStrategy, Weights};
-use quorate_core::system::{ActionKind, PropertyKind};
+use quorate_core::system::{PropertyKind, StepKind};
 use quorate_models::CATALOGUE;
 use quorate_test_support::{blesses, root, sample};
 
@@ -35,20 +35,20 @@ fn budget() -> [(WalkStrategy, u64); 4] {
 }
 
 /// The default weights, but for these.
-fn weights(changed: &[(ActionKind, f64)]) -> Weights {
+fn weights(changed: &[(StepKind, f64)]) -> Weights {
     let mut weights = Weights::default();
-    changed.iter().for_each(|(kind, weight)| weights.0[*kind as usize] = *weight);
+    changed.iter().for_each(|(kind, weight)| weights.0[kind.basic_ix()] = *weight);
     weights
 }
 
 /// Faults are as likely as deliveries, and crashed nodes restart soon.
 fn faulty() -> Weights {
-    weights(&[(ActionKind::Crash, 5.0), (ActionKind::Restart, 20.0), (ActionKind::Duplicate, 10.0)])
+    weights(&[(StepKind::Crash, 5.0), (StepKind::Restart, 20.0), (StepKind::Duplicate, 10.0)])
 }
 
 /// Nodes are quicker than messages: multicasts and restarts finish before many messages arrive.
 fn quick() -> Weights {
-    use ActionKind::{Choose, Crash, Deliver, Restart};
+    use StepKind::{Choose, Crash, Deliver, Restart};
     weights(&[(Crash, 1.5), (Restart, 10.0), (Choose, 10.0), (Deliver, 5.0)])
 }
 

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use quorate_core::running::places_of_panic;
-use quorate_core::system::{Action, ActionKind, Breakdown, Explain, Grounds, StepKind, Value};
+use quorate_core::system::{Action, Breakdown, Explain, Grounds, StepKind, Value};
 use quorate_core::trace::{Labels, Trace};
 
 /// What sets a counterexample apart from an earlier one.
@@ -71,7 +71,7 @@ impl Signature {
         for (kind, action) in steps {
             if kind.is_fault() {
                 signature.faults.insert(words_of(system, any, kind, action));
-            } else if matches!(action.kind(), ActionKind::Deliver | ActionKind::Timeout | ActionKind::Choose) {
+            } else if matches!(action.kind(), StepKind::Deliver | StepKind::Timeout | StepKind::Choose) {
                 signature.steps.insert(words_of(system, any, kind, action));
             }
         }
@@ -110,7 +110,12 @@ fn words_of(system: &dyn Explain, any: &Trace, kind: StepKind, action: &Action) 
     };
     let word = kind.word();
     match (action, action.message(), action.place()) {
-        (Action::Timeout { node, timer: value } | Action::Choose { node, choice: value, .. }, ..) => {
+        (
+            Action::Timeout { node, timer: value }
+            | Action::Choose { node, choice: value, .. }
+            | Action::FailSave { node, choice: value },
+            ..,
+        ) => {
             format!("{word}{} of {}", name(node, value), role(node))
         }
         (Action::CrashWithin { node, .. }, ..) => format!("{word} of {}", role(node)),

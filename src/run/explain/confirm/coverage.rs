@@ -10,7 +10,7 @@
 use quorate_core::engine::{Decisions, Ended, Method, Statistics};
 use quorate_core::simulate::{WalkSettings, WalkStrategy};
 use quorate_core::system::caveats::{Caveat, Certainty, Kind, Subject};
-use quorate_core::system::{ActionKind, Explain};
+use quorate_core::system::{Explain, StepKind};
 
 use crate::run::search::Search;
 use crate::run::trial::{Purpose, RunLimits, Trial};
@@ -40,7 +40,7 @@ pub(in crate::run) fn unused_code(
 /// The caveat that the assumptions rule out all deliveries, or else all steps of nodes. The handlers of steps that were
 /// ruled out count as run, so no other caveat shows this.
 fn all_ruled_out(statistics: &Statistics) -> Option<Caveat> {
-    use ActionKind::{Choose, Deliver, Timeout};
+    use StepKind::{Choose, Deliver, Timeout};
 
     if are_all_ruled_out(&[Deliver], statistics) {
         Some(Caveat::about(Kind::NotTested, Subject::AllDeliveries))
@@ -52,9 +52,9 @@ fn all_ruled_out(statistics: &Statistics) -> Option<Caveat> {
 }
 
 /// Whether the search has met steps of these kinds, and has ruled out every one.
-fn are_all_ruled_out(kinds: &[ActionKind], statistics: &Statistics) -> bool {
-    let is_any_ruled_out = kinds.iter().any(|kind| statistics.ruled_out[*kind as usize] > 0);
-    let is_none_taken = kinds.iter().all(|kind| statistics.actions[*kind as usize] == 0);
+fn are_all_ruled_out(kinds: &[StepKind], statistics: &Statistics) -> bool {
+    let is_any_ruled_out = kinds.iter().any(|kind| statistics.ruled_out[kind.basic_ix()] > 0);
+    let is_none_taken = kinds.iter().all(|kind| statistics.actions[kind.basic_ix()] == 0);
     is_any_ruled_out && is_none_taken
 }
 

@@ -50,7 +50,7 @@ pub(crate) fn check_needing_fault(
 ) -> Option<FaultCheck> {
     let own = &checked.check;
     let trace = main_counterexample(checked, entry)?;
-    let has_fault = trace.steps.iter().any(|step| StepKind::of(&step.action).is_fault());
+    let has_fault = trace.steps.iter().any(|step| step.action.kind().is_fault());
     if has_fault || allowed_faults(own).next().is_none() || own.programs.is_some() || own.scenario.is_some() {
         return None;
     }

@@ -2,7 +2,7 @@
 
 use quorate::{Envelope, Id};
 use quorate_core::model::{Budget, Clocks, Protocol};
-use quorate_core::system::{Action, InFlight, NodeSnapshot, Snapshot, Value};
+use quorate_core::system::{Action, Cut, InFlight, NodeSnapshot, Snapshot, Value};
 use serde::Serialize;
 use stateright::Model;
 
@@ -64,7 +64,7 @@ impl<P: Protocol> Reference<P> {
             nodes: world.nodes.iter().enumerate().map(clocked).collect(),
             network: network.into_iter().map(|(message, _)| message).collect(),
             ticks,
-            sides: [self.sides(&world.sides), self.links(&world.cut)].concat(),
+            cut: if world.cut.is_empty() { Cut::Sides(self.sides(&world.sides)) } else { self.links(&world.cut) },
             history: self.value(&world.history),
             budgets: bounds.into_iter().filter_map(left).collect(),
         }
@@ -122,11 +122,9 @@ impl<P: Protocol> Reference<P> {
             }
             Move::Pause(id) => Action::Pause { node: self.name(*id) },
             Move::Resume(id) => Action::Resume { node: self.name(*id) },
-            Move::Partition(sides) => Action::Partition { sides: self.sides(sides) },
-            Move::Cut(cut) => Action::Partition { sides: self.links(cut) },
-            Move::FailSave(id, end) => {
-                Action::Choose { node: self.name(*id), key: "try_save() error".to_owned(), choice: self.value(end) }
-            }
+            Move::Partition(sides) => Action::Partition { cut: Cut::Sides(self.sides(sides)) },
+            Move::Cut(cut) => Action::Partition { cut: self.links(cut) },
+            Move::FailSave(id, end) => Action::FailSave { node: self.name(*id), choice: self.value(end) },
             Move::Heal => Action::Heal,
             Move::Tick => Action::Tick,
             Move::Gain(id) => Action::Drift { node: self.name(*id), ticks: 1 },
@@ -148,8 +146,8 @@ impl<P: Protocol> Reference<P> {
         }
     }
 
-    fn links(&self, cut: &[(usize, usize)]) -> Vec<Vec<String>> {
-        cut.iter().map(|&(from, to)| vec![self.name(from.into()), "->".to_owned(), self.name(to.into())]).collect()
+    fn links(&self, cut: &[(usize, usize)]) -> Cut {
+        Cut::Links(cut.iter().map(|&(from, to)| (self.name(from.into()), self.name(to.into()))).collect())
     }
 
     /// The members of each side.

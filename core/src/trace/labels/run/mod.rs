@@ -17,8 +17,8 @@ use crate::cluster::{Entry, Instance, find_entry};
 use crate::engine::Path;
 use crate::refusal::{Breakdown, Refusal};
 use crate::system::{
-    Action, ActionKind, BlockedStep, Declarations, Explain, Grounds, InFlight, Labelled, Lane, Meaning, NodeSnapshot,
-    ShownTask, Snapshot, StepKind, Value,
+    Action, BlockedStep, Declarations, Explain, Grounds, InFlight, Labelled, Lane, Meaning, NodeSnapshot, ShownTask,
+    Snapshot, StepKind, Value,
 };
 use crate::trace::analysis::contrast::{Likeness, contrast_of, follow, path_of};
 use crate::trace::analysis::sequel::Sequel;
@@ -244,7 +244,7 @@ impl Labels {
     /// In such a run: the messages that no step delivers, because their receivers ignore them. The newest comes first.
     pub(in crate::trace) fn ignored(&self) -> Vec<&InFlight> {
         let steps = self.steps.iter().chain(&self.sequel);
-        let delivered = steps.clone().filter(|step| step.action.kind() != ActionKind::Drop);
+        let delivered = steps.clone().filter(|step| step.action.kind() != StepKind::Drop);
         let delivered = Vec::from_iter(delivered.filter_map(|step| step.action.message()));
 
         let sent = self.start.network.iter().chain(steps.flat_map(|step| &step.sent));
@@ -485,10 +485,10 @@ impl Labels {
         self.notes.iter().map(|note| note.record.as_deref())
     }
 
-    /// The kind of the step with this index and action. Without the protocol it is [what the action shows](StepKind::of).
+    /// The kind of the step with this index and action. Without the protocol it is [what the action shows](Action::kind).
     #[doc(hidden)]
     pub fn kind(&self, step_ix: usize, action: &Action) -> StepKind {
-        self.kinds.get(step_ix).copied().unwrap_or_else(|| StepKind::of(action))
+        self.kinds.get(step_ix).copied().unwrap_or_else(|| action.kind())
     }
 
     /// What the model declares the timer or the option of this action to be.

@@ -13,9 +13,7 @@ use rustc_hash::FxHashSet;
 use super::sessions::kept_session;
 use super::{Labels, Note, Replayed, StepTraits};
 use crate::system::words::for_display;
-use crate::system::{
-    Action, ActionKind, Difference, Labeller, Lane, Meaning, ShowsIn, Snapshot, Successors, difference,
-};
+use crate::system::{Action, Difference, Labeller, Lane, Meaning, ShowsIn, Snapshot, StepKind, Successors, difference};
 use crate::trace::labels::abbreviation::Use;
 use crate::trace::labels::arrivals::arrivals;
 use crate::trace::labels::clock::moments;
@@ -70,7 +68,7 @@ impl Replayed<'_> {
             own_note: labeller.note(&action, before, after),
             is_noticed: old_reading.zip(new_reading).map(|(old, new)| old != new),
             is_record_read: property.and_then(|property| labeller.is_record_read(property, &action, before, after)),
-            is_ignored: action.kind() == ActionKind::Deliver && labeller.is_ignored(&action, before),
+            is_ignored: action.kind() == StepKind::Deliver && labeller.is_ignored(&action, before),
             forgers: labeller.forgers(&action, before),
         }
     }
@@ -246,7 +244,7 @@ impl Labels {
             _ if facts.is_ignored && !changes_history(step) => Some("ignored".to_owned()),
             _ => self.time_left(&steps[..=ix]),
         };
-        let stays = (step.action.kind() == ActionKind::Duplicate).then(|| "a copy stays in flight".to_owned());
+        let stays = (step.action.kind() == StepKind::Duplicate).then(|| "a copy stays in flight".to_owned());
         let parts = [arrival, record.clone(), effect, stays].into_iter().flatten().filter(|part| !part.is_empty());
         Note { text: Vec::from_iter(parts).join("; "), is_own, is_minor, record }
     }
