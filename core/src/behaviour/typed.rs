@@ -18,7 +18,6 @@ use super::{
     InputRules, Kind, Mark, NodeView, NumberedValues, Outline, Presentation, Reaction, Reads, Reason, Recording,
     StepView, View, WorldView,
 };
-use crate::model::encoding::with_topology;
 use crate::model::{
     Assumption, Cause, ChoiceKey, Condition, History, Node, Observable, Property, Protocol, Reading, Renaming, Roster,
     Step, StepCondition, StoragePart, Symmetry, World,
@@ -321,6 +320,7 @@ impl<P: Protocol> Run<P> for Typed<P> {
             nodes: Vec::with_capacity(view.nodes.len()),
             history: self.history(view.history),
             in_flight: Vec::with_capacity(view.in_flight.len()),
+            topology: view.topology.clone(),
         };
         for (node, of_node) in view.nodes.iter().enumerate() {
             world.nodes.push(self.node(node, *of_node));
@@ -696,9 +696,7 @@ impl<P: Protocol> Evaluation for Typed<P> {
         match (self.condition(condition), view) {
             (Condition::History(find), View::History(history)) => find(&self.0, self.history(history)),
             (Condition::Nodes(nodes), View::Readings(readings)) => nodes.judge(&self.0, readings),
-            (Condition::World(find), View::World(world)) => {
-                with_topology(world.topology.clone(), || find(&self.0, &self.world(world)))
-            }
+            (Condition::World(find), View::World(world)) => find(&self.0, &self.world(world)),
             _ => unreachable!("{OTHER_VIEW}"),
         }
     }

@@ -1,11 +1,6 @@
-//! How a protocol passes what stateright's `Out` and the closure of a [`Condition`](super::Condition) have no place for.
+//! How a protocol passes the commands that stateright's `Out` has no place for.
 //!
-//! Only the two ends use this file: [`Disk`](super::Disk) and `by_topology` on the protocol's side, and the behaviour
-//! on the other.
-
-use std::cell::RefCell;
-
-use super::environment::Topology;
+//! [`Disk`](super::Disk) writes them as the keys of choices, and the behaviour decodes them at once.
 
 pub(crate) const SAVE_KEY: &str = "try_save()";
 pub(crate) const SYNC_PREFIX: &str = "sync() ";
@@ -48,28 +43,4 @@ impl<'a> ChoiceKey<'a> {
             Self::EndsSession(client) => format!("{SESSION_PREFIX}{client}"),
         }
     }
-}
-
-thread_local! {
-    /// The second argument of the condition that this thread evaluates. Programs construct `World` and match on
-    /// `Condition`, so neither can hold it.
-    static TOPOLOGY: RefCell<Topology> = RefCell::default();
-}
-
-/// Calls `evaluate`, whose conditions get this topology.
-pub fn with_topology<T>(topology: Topology, evaluate: impl FnOnce() -> T) -> T {
-    /// Restores the outer topology, even if a condition panics.
-    struct Outer(Topology);
-    impl Drop for Outer {
-        fn drop(&mut self) {
-            TOPOLOGY.set(std::mem::take(&mut self.0));
-        }
-    }
-    let _outer = Outer(TOPOLOGY.replace(topology));
-    evaluate()
-}
-
-/// What [`with_topology`] has passed.
-pub(super) fn passed_topology() -> Topology {
-    TOPOLOGY.with_borrow(Topology::clone)
 }

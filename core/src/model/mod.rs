@@ -23,7 +23,7 @@
 //! | `environment` | network, time and fault budgets; the table of all faults |
 //! | `disk` | saves that can fail; parts of the storage that are synced separately |
 //! | `countdown` | deadlines that a node reads or saves |
-//! | `encoding` | how disk commands and topologies pass through types that have no place for them |
+//! | `encoding` | how disk commands pass through stateright's `Out`, which has no place for them |
 //! | `symmetry` | members that are interchangeable |
 //! | `values` | for states and messages: a small set of members, and how values are renamed |
 //! | `reduction` | reductions of the search |
@@ -57,8 +57,6 @@ pub use deviation::{Deviation, DeviationCard, Deviations, NoDeviation};
 pub use disk::{Disk, SaveCompletion, SaveOutcome, StoragePart, WriteAhead};
 #[doc(hidden)]
 pub use encoding::ChoiceKey;
-#[doc(hidden)]
-pub use encoding::with_topology;
 pub use environment::{
     Budget, Choosing, Clocks, Crashes, Delay, Edition, Environment, InFlightAcrossSides, InFlightAtCrash,
     Interpretation, LookAhead, Losses, NetworkKind, NoOpDelivery, Partitions, Pauses, Time, Timing, Topology,

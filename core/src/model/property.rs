@@ -11,7 +11,6 @@ use std::marker::PhantomData;
 
 use stateright::actor::Id;
 
-use super::encoding::passed_topology;
 use super::{Condition, Node, Property, Protocol, StepCondition, Topology, World};
 use crate::system::{Evidence, Fairness, PropertyCard, PropertyKind};
 
@@ -162,7 +161,7 @@ impl<P: Protocol> PropertyBuilder<P> {
         self,
         condition: impl Fn(&P, &World<'_, P>, &Topology) -> Option<Evidence> + Send + Sync + 'static,
     ) -> Property<P> {
-        self.by_world(move |protocol, world| condition(protocol, world, &passed_topology()))
+        self.by_world(move |protocol, world| condition(protocol, world, &world.topology))
     }
 
     fn by(self, condition: Condition<P>) -> Property<P> {

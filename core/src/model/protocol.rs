@@ -8,7 +8,7 @@ use stateright::actor::{Actor, Envelope, Id};
 use super::Hints;
 use super::{
     Cause, Countdown, Defaults, Deviation, Deviations, Environment, Facts, History, LogInvariant, NetworkKind, Node,
-    Params, ProtocolActor, Reductions, Renaming, Roster, Step, StoragePart, Time,
+    Params, ProtocolActor, Reductions, Renaming, Roster, Step, StoragePart, Time, Topology,
 };
 use crate::system::{Action, Caveat, Evidence, Linearization, ObservableCard, PropertyCard};
 
@@ -415,6 +415,8 @@ pub struct World<'a, P: Protocol> {
     pub history: &'a P::History,
     /// The messages in flight. A message that is in flight twice is listed twice.
     pub in_flight: Vec<&'a Envelope<<P::Actor as Actor>::Msg>>,
+    /// The links that a partition cuts.
+    pub topology: Topology,
 }
 
 /// A property of a protocol: a name, a kind, a sentence, and a condition over what it reads.

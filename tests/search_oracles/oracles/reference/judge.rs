@@ -37,8 +37,9 @@ impl<P: Protocol> Reference<P> {
                     nodes,
                     history: &world.history,
                     in_flight: in_flight.iter().map(|(envelope, _)| envelope).collect(),
+                    topology,
                 };
-                quorate_core::model::with_topology(topology, || condition(&self.protocol, &world))
+                condition(&self.protocol, &world)
             }
             Condition::Step(_) => panic!("the condition is not about states"),
         };
