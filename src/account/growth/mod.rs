@@ -165,7 +165,7 @@ impl GrowthAccount {
 /// The options for the limits that have left instances undecided, each once. `--work` stands for the growth's own.
 fn reached_limits(growth: &Growth<'_>) -> Vec<&'static str> {
     let mut options = Vec::new();
-    for candidate in growth.candidates.iter().filter(|it| it.is_asked() && !it.open().is_empty()) {
+    for candidate in growth.candidates.iter().filter(|it| it.is_requested() && !it.open().is_empty()) {
         let option = match candidate.record.limit {
             Some(StopReason::Memory) => "--memory",
             Some(StopReason::States) if growth.origins[0].check.limits.states.is_some() => "--max-states",
@@ -278,7 +278,7 @@ fn premises(growth: &Growth<'_>, extent: &Extent<'_>, property: &str) -> Vec<Cav
 fn obstacles(growth: &Growth<'_>) -> Vec<Caveat> {
     let mut reasons = Vec::new();
     let mut notes = Vec::new();
-    for candidate in growth.candidates.iter().filter(|candidate| candidate.is_asked()) {
+    for candidate in growth.candidates.iter().filter(|candidate| candidate.is_requested()) {
         if let Some((_, reason)) = candidate.record.obstacle.as_ref().and_then(CheckConclusion::error)
             && !reasons.contains(&reason)
         {

@@ -19,9 +19,9 @@ use quorate_core::model::NetworkKind;
 use quorate_core::system::caveats::{Caveat, Kind};
 use quorate_core::trace::Trace;
 
+use super::configuration::Configuration;
 use super::neighbours::Change;
 use super::origin::{Origin, Track};
-use super::point::Point;
 use super::probe::ProbeResult;
 use crate::run::result::{CheckConclusion, CheckOutcome, CheckResult};
 use crate::run::trial::WORK_UNIT;
@@ -32,7 +32,7 @@ pub(super) const ALLOWANCE_MIN: u64 = 4 * WORK_UNIT;
 /// An allowance is this many times the estimate.
 const ALLOWANCE_FACTOR: u64 = 4;
 /// The least allowance of walks, and of the first search on a network that may make the model endless.
-const GLANCE_WORK: u64 = WORK_UNIT / 5;
+const SHORT_SEARCH_WORK: u64 = WORK_UNIT / 5;
 /// Walks get the work of the searches before them divided by this.
 const WALKS_DIVISOR: u64 = 8;
 /// The limits that more work does not overcome.
@@ -64,9 +64,10 @@ pub(crate) struct Candidate {
     /// without an instance has no verdict.
     pub(crate) instance: Option<Resolved>,
     /// It is a guess until there is an instance.
-    pub(super) point: Point,
-    /// The number of the rest of its environment, such as the time. A verdict passes only between equal ones.
-    pub(super) rest: Option<usize>,
+    pub(super) config: Configuration,
+    /// Identifies the part of its environment that no step changes, such as the model of time. A verdict passes only
+    /// between candidates with the same one. `None` without a valid instance.
+    pub(super) fixed_part_ix: Option<usize>,
     /// The steps from the origin.
     pub(crate) changes: Vec<Change>,
     /// The sum of their distances.
@@ -88,13 +89,13 @@ pub(crate) struct SearchRecord {
     pub(crate) work: u64,
     /// The last search that has run out of work, and that work.
     pub(super) unfinished: Option<(Method, u64)>,
-    /// The limit of the user's that has ended its last search.
+    /// The user's limit that has ended its last search.
     pub(crate) limit: Option<StopReason>,
     pub(crate) traces: Vec<Trace>,
-    /// What its proofs rest on.
+    /// What limits its proofs.
     pub(crate) caveats: Vec<Caveat>,
     /// Whether the fault of its last step never happens.
-    pub(crate) is_idle: bool,
+    pub(crate) is_fault_unused: bool,
     /// Why it cannot be checked.
     pub(crate) obstacle: Option<CheckConclusion>,
 }
@@ -123,7 +124,7 @@ impl Candidate {
 
     /// Its budgets in words.
     pub(crate) fn faults(&self) -> Vec<String> {
-        self.point.faults()
+        self.config.faults()
     }
 
     /// Whether the protocol has no such instance.
@@ -132,11 +133,11 @@ impl Candidate {
     }
 
     /// Whether it is an instance of the protocol that the guide has asked for.
-    pub(crate) fn is_asked(&self) -> bool {
+    pub(crate) fn is_requested(&self) -> bool {
         self.track != Track::Relaxed && !self.is_invalid()
     }
 
-    /// Whether its proof of a property had nothing to judge.
+    /// Whether its proof of a property is vacuous: the property had nothing to check.
     pub(super) fn is_vacuous(&self, property: &str) -> bool {
         self.record.caveats.iter().any(|it| it.kind == Kind::NotTested && it.subject.property() == Some(property))
     }
@@ -149,12 +150,12 @@ impl Candidate {
             && matches!(self.knowledge(property), Knowledge::Holds { method: Method::Reduced, .. })
     }
 
-    /// Whether it has a proof of a property that covers all runs of `point`.
-    pub(super) fn proves(&self, property: &str, point: &Point) -> bool {
+    /// Whether it has a proof of a property that covers all runs of `config`.
+    pub(super) fn proves(&self, property: &str, config: &Configuration) -> bool {
         if self.has_relaxed_proof(property) {
-            self.point.has_relaxed_runs_of(point)
+            self.config.has_relaxed_runs_of(config)
         } else {
-            self.holds(property) && self.point.has_runs_of(point)
+            self.holds(property) && self.config.has_runs_of(config)
         }
     }
 
@@ -165,9 +166,10 @@ impl Candidate {
     /// The work that its next search should get.
     pub(super) fn allowance(&self) -> u64 {
         if self.walks_first {
-            return GLANCE_WORK.max(self.record.work / WALKS_DIVISOR);
+            return SHORT_SEARCH_WORK.max(self.record.work / WALKS_DIVISOR);
         }
-        let least = if self.track == Track::Relaxed && self.changes.is_empty() { GLANCE_WORK } else { ALLOWANCE_MIN };
+        let least =
+            if self.track == Track::Relaxed && self.changes.is_empty() { SHORT_SEARCH_WORK } else { ALLOWANCE_MIN };
         least.max(self.estimate.saturating_mul(ALLOWANCE_FACTOR))
     }
 
@@ -215,7 +217,7 @@ impl Candidate {
         self.estimate = *work;
         self.record.limit = USER_LIMITS.into_iter().find(|limit| outcome.is_cut_by(*limit));
         self.record.caveats.extend_from_slice(&outcome.caveats);
-        self.record.is_idle = self.has_unused_fault(checked);
+        self.record.is_fault_unused = self.has_unused_fault(checked);
 
         if self.violates(HANDLERS_BEHAVE) {
             // Every search would stop there again.
@@ -237,7 +239,7 @@ impl Candidate {
     }
 
     /// The first search of its neighbours: the reduction that has proved all that holds here, or else `auto`.
-    pub(super) fn winner(&self) -> Method {
+    pub(super) fn method_for_neighbours(&self) -> Method {
         let mut methods = self.claims.values().filter_map(|known| match known {
             Knowledge::Holds { method, .. } => Some(*method),
             _ => None,

@@ -8,9 +8,9 @@ use std::collections::BTreeSet;
 use std::ops::Range;
 
 use super::candidate::{Candidate, Knowledge};
-use super::chart::Growth;
 use super::neighbours::Change;
 use super::origin::Track;
+use super::scheduler::Growth;
 
 /// How far one property holds.
 pub(crate) struct Extent<'g> {
@@ -25,18 +25,18 @@ pub(crate) struct Extent<'g> {
 }
 
 impl<'g> Extent<'g> {
-    /// The extent around some origins, which differ only in their points.
+    /// The extent around some origins, which differ only in their configurations.
     pub(crate) fn of(growth: &'g Growth<'_>, origin_ixs: Range<usize>, property: &str) -> Self {
         let mut all = Vec::from_iter(growth.candidates.iter().filter(|it| origin_ixs.contains(&it.origin_ix)));
         let invalid = BTreeSet::from_iter(
-            all.iter().filter(|it| it.is_invalid() && it.track != Track::Relaxed).map(|it| &it.point),
+            all.iter().filter(|it| it.is_invalid() && it.track != Track::Relaxed).map(|it| &it.config),
         );
         // A report says nothing about an instance that the model may not have.
-        all.retain(|it| it.instance.is_some() && !invalid.contains(&it.point));
+        all.retain(|it| it.instance.is_some() && !invalid.contains(&it.config));
 
         let holding = all.iter().copied().filter(|it| is_tested(growth, it, property));
         let alone = holding.clone().filter(|it| growth.differences(it, origin_ixs.start).len() <= 1);
-        let open = all.iter().copied().filter(|it| it.is_asked() && it.knowledge(property) == Knowledge::Open);
+        let open = all.iter().copied().filter(|it| it.is_requested() && it.knowledge(property) == Knowledge::Open);
         let open = Vec::from_iter(open.filter(|it| !is_covered(it, &all, property)));
         let open = open.iter().copied();
 
@@ -44,7 +44,7 @@ impl<'g> Extent<'g> {
             largest: extremes(holding, &|one, other| exceeds(one, other, property)),
             farthest: extremes(alone, &|one, other| exceeds(one, other, property)),
             violated: extremes(all.iter().copied().filter(|it| it.violates(property)), &is_at_most),
-            undecided: extremes(open.clone().filter(|it| !is_detail_of_any(it, open.clone())), &is_at_most),
+            undecided: extremes(open.clone().filter(|it| !is_subsumed_crash(it, open.clone())), &is_at_most),
         };
 
         // A report has room for a few, and leads with the first: the most steps that hold, and the mildest that do not.
@@ -64,52 +64,53 @@ impl<'g> Extent<'g> {
         let proving = Vec::from_iter(growth.candidates.iter().filter(|it| it.instance.is_some()));
         let holding = alone.filter(|it| {
             properties.iter().any(|name| is_tested(growth, it, name))
-                && properties.iter().all(|name| proving.iter().any(|other| other.proves(name, &it.point)))
+                && properties.iter().all(|name| proving.iter().any(|other| other.proves(name, &it.config)))
         });
-        extremes(holding, &|one, other| one.point.is_at_least(&other.point))
+        extremes(holding, &|one, other| one.config.is_at_least(&other.config))
     }
 }
 
-/// Whether a property holds in a candidate, and the proof had something to judge.
+/// Whether a property holds in a candidate, and the proof is not vacuous.
 pub(super) fn is_tested(growth: &Growth<'_>, candidate: &Candidate, property: &str) -> bool {
     let Knowledge::Holds { source, .. } = candidate.knowledge(property) else { return false };
-    !candidate.record.is_idle && !growth.candidates[source].is_vacuous(property)
+    !candidate.record.is_fault_unused && !growth.candidates[source].is_vacuous(property)
 }
 
 /// Whether a candidate only adds duplicates to a duplicating network on which one of the `others` has a proof.
 fn is_covered(candidate: &Candidate, others: &[&Candidate], property: &str) -> bool {
-    let plain = candidate.point.without_idle_duplicates();
-    plain != candidate.point && others.iter().any(|other| other.proves(property, &plain))
+    let simpler = candidate.config.without_redundant_duplicates();
+    simpler != candidate.config && others.iter().any(|other| other.proves(property, &simpler))
 }
 
 /// Whether a candidate has the crash of one role, was never searched, and one of the `others` has that of any role instead.
-fn is_detail_of_any<'g>(candidate: &Candidate, mut others: impl Iterator<Item = &'g Candidate>) -> bool {
+fn is_subsumed_crash<'g>(candidate: &Candidate, mut others: impl Iterator<Item = &'g Candidate>) -> bool {
     candidate.record.work == 0
         && matches!(candidate.changes.last(), Some(Change::Fault { role: Some(_), .. }))
         && others.any(|it| {
             it.changes.len() == candidate.changes.len()
-                && it.point != candidate.point
-                && it.point.has_runs_of(&candidate.point)
+                && it.config != candidate.config
+                && it.config.has_runs_of(&candidate.config)
         })
 }
 
+/// Whether a proof in `one` says at least as much as a proof in `other`.
 fn exceeds(one: &Candidate, other: &Candidate, property: &str) -> bool {
-    one.proves(property, &other.point) || one.point.is_at_least(&other.point) && !other.proves(property, &one.point)
+    one.proves(property, &other.config) || one.config.is_at_least(&other.config) && !other.proves(property, &one.config)
 }
 
 fn is_at_most(one: &Candidate, other: &Candidate) -> bool {
-    other.point.is_at_least(&one.point)
+    other.config.is_at_least(&one.config)
 }
 
-/// The candidates for which no other one stands. Of two that stand for each other, the first stays.
+/// The candidates that no other one dominates. Of two that dominate each other, the first stays.
 fn extremes<'g>(
     all: impl Iterator<Item = &'g Candidate>,
-    stands_for: &dyn Fn(&Candidate, &Candidate) -> bool,
+    dominates: &dyn Fn(&Candidate, &Candidate) -> bool,
 ) -> Vec<&'g Candidate> {
     let mut kept: Vec<&Candidate> = Vec::new();
     for candidate in all {
-        if !kept.iter().any(|other| stands_for(other, candidate)) {
-            kept.retain(|other| !stands_for(candidate, other));
+        if !kept.iter().any(|other| dominates(other, candidate)) {
+            kept.retain(|other| !dominates(candidate, other));
             kept.push(candidate);
         }
     }

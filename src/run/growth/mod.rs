@@ -29,30 +29,30 @@
 //! | file | question |
 //! |---|---|
 //! | `neighbours` | Which instances are one step away? |
-//! | `point` | Which instance is larger, and which has all runs of another? |
+//! | `configuration` | Which parameters, faults and network does an instance have? Which instance is larger? |
 //! | `origin` | Where does a growth start, and how does an instance differ from that? |
 //! | `candidate` | What is known of one instance, and how is it searched next? |
-//! | `chart` | What follows from the results so far, and which instance is next? Which share searches it? |
-//! | `probe`, `lanes` | How does one search keep to its work? How do several run at once? |
+//! | `scheduler` | What follows from the results so far, and which instance is next? Which share searches it? |
+//! | `probe`, `workers` | How does one search stay within its allowance of work? How do several run at once? |
 //! | `extent` | What are the largest instances that hold, and the smallest that do not? |
 //! | `smaller` | Where does a growth start again, if its origin is too large? |
 //! | `outward`, `partial` | The guides of `check --grow`, and of a long check |
 
 mod candidate;
-mod chart;
+mod configuration;
 mod extent;
-mod lanes;
 pub(crate) mod neighbours;
 mod origin;
 mod outward;
 pub(super) mod partial;
-mod point;
 mod probe;
+mod scheduler;
 mod smaller;
+mod workers;
 
 pub(crate) use self::candidate::{Candidate, Knowledge};
-pub(crate) use self::chart::{Growth, Guide, Reaction, Split, Step};
 pub(crate) use self::extent::Extent;
-pub(crate) use self::lanes::grow;
 pub(crate) use self::origin::{Origin, Start, Track};
 pub(crate) use self::outward::{STEPS_DEFAULT, grow_outward};
+pub(crate) use self::scheduler::{Growth, Guide, Reaction, Split, Step};
+pub(crate) use self::workers::grow;

@@ -8,7 +8,7 @@ use quorate_core::cluster::{Entry, HANDLERS_BEHAVE};
 use quorate_core::engine::Method;
 use quorate_core::model::{Parameter, Reductions};
 
-use super::point::{Difference, Point};
+use super::configuration::{Configuration, Difference};
 use crate::run::result::CheckOutcome;
 use crate::spec::{CheckRequest, InstanceRequest, Resolved};
 
@@ -71,6 +71,8 @@ impl<'a> Origin<'a> {
 }
 
 /// The properties of an origin grow on separate tracks, so that the expensive ones do not hold up the others.
+///
+/// Its `Debug` text is part of a key in the ledgers of shares, so the variants must keep their names.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Track {
     /// Safety on a duplicating network, by the reduced search alone. Where that succeeds, one proof covers every network,
@@ -94,33 +96,33 @@ pub(super) struct Reference<'a> {
     entry: &'a dyn Entry,
     pub(super) request: InstanceRequest,
     pub(super) parameters: Vec<Parameter>,
-    pub(super) point: Point,
+    pub(super) config: Configuration,
 }
 
 impl<'a> Reference<'a> {
     pub(super) fn of(origin: &Origin<'a>) -> Self {
         let Origin { check, entry, .. } = origin;
         let parameters = entry.parameters();
-        let point = Point::of(&check.instance, &parameters);
-        Self { entry: *entry, request: check.instance.request(*entry), parameters, point }
+        let config = Configuration::of(&check.instance, &parameters);
+        Self { entry: *entry, request: check.instance.request(*entry), parameters, config }
     }
 
-    /// What must be added to this request to get an instance with this point. Without the instance, the point is a guess,
-    /// and so is the result.
-    pub(super) fn differences(&self, point: &Point, instance: Option<&Resolved>) -> Vec<Difference> {
+    /// What must be added to this request to get an instance with this configuration. Without the instance, the
+    /// configuration is a guess, and so is the result.
+    pub(super) fn differences(&self, config: &Configuration, instance: Option<&Resolved>) -> Vec<Difference> {
         let usual = match instance {
-            Some(instance) if point.values != self.point.values => self.point_with_parameters_of(instance),
-            _ => self.point.clone(),
+            Some(instance) if config.values != self.config.values => self.config_with_parameters_of(instance),
+            _ => self.config.clone(),
         };
-        point.differences(&usual.with_values_of(&self.point), &self.parameters, instance.map(|it| &it.environment))
+        config.differences(&usual.with_values_of(&self.config), &self.parameters, instance.map(|it| &it.environment))
     }
 
-    /// The point that this request has with the parameters of an instance.
-    fn point_with_parameters_of(&self, instance: &Resolved) -> Point {
+    /// The configuration that this request has with the parameters of an instance.
+    fn config_with_parameters_of(&self, instance: &Resolved) -> Configuration {
         let mut request = self.request.clone();
         request.params.clone_from(&instance.params);
         let usual = Resolved::by_answer(&instance.protocol, request, &instance.defaults(self.entry));
 
-        if usual.refusal().is_some() { self.point.clone() } else { Point::of(&usual, &self.parameters) }
+        if usual.refusal().is_some() { self.config.clone() } else { Configuration::of(&usual, &self.parameters) }
     }
 }

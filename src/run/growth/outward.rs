@@ -4,10 +4,10 @@
 //! servers and a crash. `progress` starts again with three servers and no crash, and grows at most to the given instance.
 
 use super::candidate::Candidate;
-use super::chart::{Growth, Guide, Split, Step};
-use super::lanes::grow;
 use super::origin::Origin;
+use super::scheduler::{Growth, Guide, Split, Step};
 use super::smaller::{Observer, WITHOUT_FAULTS, grow_up_to};
+use super::workers::grow;
 use crate::run::trial::{Division, RunLimits};
 
 /// How many steps an instance grows, unless the user says otherwise.

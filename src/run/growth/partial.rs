@@ -14,11 +14,11 @@ use quorate_core::cluster::{Entry, HANDLERS_BEHAVE};
 use quorate_core::system::caveats::Kind;
 
 use super::candidate::Candidate;
-use super::chart::{Growth, Guide, Step};
 use super::extent::is_tested;
-use super::lanes::grow;
 use super::origin::{Origin, Reference, Start};
+use super::scheduler::{Growth, Guide, Step};
 use super::smaller::{WITH_FAULTS_FIRST, grow_up_to};
+use super::workers::grow;
 use crate::program;
 use crate::project::ModelOptions;
 use crate::run::trial::{Purpose, RunLimits};
@@ -38,20 +38,20 @@ struct PartialResult {
     properties: Vec<String>,
     /// How it differs from the instance of the check.
     difference: String,
-    shown: Shown,
+    outcome: Outcome,
 }
 
-enum Shown {
+enum Outcome {
     /// The options and the protocol of the command that shows the violations.
     Violated(ModelOptions, &'static str),
     Holds {
         is_bounded: bool,
-        doubts: Vec<Doubt>,
+        uncaught: Vec<UncaughtDeviation>,
     },
 }
 
 /// A deviation that should break a property, and is not known to do so in a smaller instance.
-struct Doubt {
+struct UncaughtDeviation {
     deviation: String,
     property: String,
     /// Whether the property holds with it. Otherwise it is undecided.
@@ -96,14 +96,14 @@ impl PartialResult {
         names.first()?;
         let difference = &self.difference;
 
-        Some(match &self.shown {
-            Shown::Violated(options, protocol) => {
+        Some(match &self.outcome {
+            Outcome::Violated(options, protocol) => {
                 let command = options.command(protocol, &names);
                 format!("{} violated with {difference}: `{command}`", subject(&names, ["is", "are"]))
             }
-            Shown::Holds { is_bounded, doubts } => {
+            Outcome::Holds { is_bounded, uncaught } => {
                 let scope = if *is_bounded { " up to a bound" } else { "" };
-                format!("{}{scope} with {difference}{}", subject(&names, ["holds", "hold"]), clauses(doubts, &names))
+                format!("{}{scope} with {difference}{}", subject(&names, ["holds", "hold"]), clauses(uncaught, &names))
             }
         })
     }
@@ -117,8 +117,8 @@ fn violations(growth: &Growth<'_>, target: &Origin<'_>, left: &mut Vec<String>) 
         let Some(instance) = candidate.instance.as_ref().filter(|_| !properties.is_empty()) else { continue };
 
         let options = ModelOptions::of(&target.check_of(instance), target.entry);
-        let shown = Shown::Violated(options, program::target(target.entry));
-        results.push(PartialResult { properties, difference: difference(candidate, target), shown });
+        let outcome = Outcome::Violated(options, program::target(target.entry));
+        results.push(PartialResult { properties, difference: difference(candidate, target), outcome });
     }
     results
 }
@@ -136,31 +136,32 @@ fn proofs(
         let properties = Vec::from_iter(left.extract_if(.., |name| is_tested(growth, largest, name)));
         let is_bounded = largest.record.caveats.iter().any(|caveat| caveat.kind == Kind::BoundReached);
 
-        let (doubts, spent) = doubts(target, largest, &properties, work, run);
+        let (uncaught, spent) = uncaught_deviations(target, largest, &properties, work, run);
         work = work.saturating_sub(spent);
 
-        let shown = Shown::Holds { is_bounded, doubts };
-        results.push(PartialResult { properties, difference: difference(largest, target), shown });
+        let outcome = Outcome::Holds { is_bounded, uncaught };
+        results.push(PartialResult { properties, difference: difference(largest, target), outcome });
     }
     results
 }
 
 /// Whether a candidate is an instance of the protocol, and not that of the check itself.
 fn is_smaller(candidate: &Candidate, target: &Origin<'_>) -> bool {
-    candidate.is_asked() && !difference(candidate, target).is_empty()
+    candidate.is_requested() && !difference(candidate, target).is_empty()
 }
 
 /// The instance with the most steps in which a property holds. Of several, it is the one that has taken the most work.
 fn largest_holding<'g>(growth: &'g Growth<'_>, target: &Origin<'_>, property: &str) -> Option<&'g Candidate> {
     let holding = growth.candidates.iter().filter(|it| is_tested(growth, it, property) && is_smaller(it, target));
     let all = Vec::from_iter(holding);
-    let largest =
-        all.iter().filter(|it| all.iter().all(|other| other.point == it.point || !other.point.is_at_least(&it.point)));
+    let largest = all
+        .iter()
+        .filter(|it| all.iter().all(|other| other.config == it.config || !other.config.is_at_least(&it.config)));
     largest.max_by_key(|it| (it.changes.len(), it.record.work)).copied()
 }
 
 fn difference(candidate: &Candidate, target: &Origin<'_>) -> String {
-    let differences = Reference::of(target).differences(&candidate.point, candidate.instance.as_ref());
+    let differences = Reference::of(target).differences(&candidate.config, candidate.instance.as_ref());
     listed(&Vec::from_iter(differences.into_iter().map(|difference| difference.words)))
 }
 
@@ -175,24 +176,24 @@ fn subject(names: &[String], [singular, plural]: [&str; 2]) -> String {
 
 /// Searches a candidate with each deviation that should break one of these properties. Returns those that are not caught,
 /// and the work.
-fn doubts(
+fn uncaught_deviations(
     target: &Origin<'_>,
     candidate: &Candidate,
     properties: &[String],
     work: u64,
     run: RunLimits<'_>,
-) -> (Vec<Doubt>, u64) {
+) -> (Vec<UncaughtDeviation>, u64) {
     let Some(instance) = &candidate.instance else { return (Vec::new(), 0) };
     let entry = target.entry;
 
-    let mut doubts = Vec::new();
-    let mut deviants = Growth::default();
+    let mut uncaught = Vec::new();
+    let mut growth = Growth::default();
     for card in entry.deviations() {
         let Some(property) = properties.iter().find(|name| Some(name.as_str()) == card.breaks) else { continue };
         let deviation = card.name.to_owned();
         // Describing a deviation may start a process.
         if run.is_cut() {
-            doubts.push(Doubt { deviation, property: property.clone(), is_missed: false });
+            uncaught.push(UncaughtDeviation { deviation, property: property.clone(), is_missed: false });
             continue;
         }
 
@@ -203,26 +204,30 @@ fn doubts(
         });
         if deviant.refusal().is_none() {
             let check = CheckRequest { name: deviation, ..target.check_of(&deviant) };
-            deviants.add(Origin { check, entry, properties: vec![property.clone()], start: Start::Search }, &Stay);
+            growth.add(Origin { check, entry, properties: vec![property.clone()], start: Start::Search }, &NoSteps);
         }
     }
-    grow(&mut deviants, work, run, &mut Stay);
+    grow(&mut growth, work, run, &mut NoSteps);
 
-    for deviant in deviants.candidates.iter().filter(|it| it.is_asked()) {
-        let Origin { check, properties, .. } = &deviants.origins[deviant.origin_ix];
+    for deviant in growth.candidates.iter().filter(|it| it.is_requested()) {
+        let Origin { check, properties, .. } = &growth.origins[deviant.origin_ix];
         let property = properties[0].clone();
         if !deviant.violates(&property) {
-            doubts.push(Doubt { deviation: check.name.clone(), is_missed: deviant.holds(&property), property });
+            uncaught.push(UncaughtDeviation {
+                deviation: check.name.clone(),
+                is_missed: deviant.holds(&property),
+                property,
+            });
         }
     }
-    (doubts, deviants.work)
+    (uncaught, growth.work)
 }
 
 /// The clauses about the deviations that should break these properties, and were not caught. Empty if all were.
-fn clauses(doubts: &[Doubt], properties: &[String]) -> String {
+fn clauses(uncaught: &[UncaughtDeviation], properties: &[String]) -> String {
     let mut clauses = String::new();
     for (is_missed, state) in [(true, "not caught"), (false, "undecided")] {
-        let own = doubts.iter().filter(|it| it.is_missed == is_missed && properties.contains(&it.property));
+        let own = uncaught.iter().filter(|it| it.is_missed == is_missed && properties.contains(&it.property));
         let names = Vec::from_iter(own.map(|it| it.deviation.clone()));
 
         if !names.is_empty() {
@@ -234,9 +239,9 @@ fn clauses(doubts: &[Doubt], properties: &[String]) -> String {
 }
 
 /// Takes no step.
-struct Stay;
+struct NoSteps;
 
-impl Guide for Stay {
+impl Guide for NoSteps {
     fn distance(&self, _: &Step<'_>) -> Option<i32> {
         None
     }

@@ -1,8 +1,11 @@
 //! How is one instance of a growth searched?
 //!
-//! A *probe* is a [trial](crate::run::trial) of some properties of one request, with an *allowance* of work. If the model
-//! has not been asked about the parameters of that request, the probe does that first. So a model in a file is loaded on the
-//! thread that searches it, and only if it is searched.
+//! Say that the scheduler chooses "3 clients" for the property `exclusion`, with 4 units of work. The *probe* asks the model
+//! for its faults and roles with 3 clients, unless those are known. Then it searches until it has a verdict, or has used the
+//! 4 units, which are its *allowance*.
+//!
+//! A probe is a [trial](crate::run::trial), and runs on a worker thread. So a model in a file is loaded on the thread that
+//! searches it, and only if it is searched.
 
 use quorate_core::cluster::HANDLERS_BEHAVE;
 use quorate_core::engine::{Method, Paths, StopWhen};

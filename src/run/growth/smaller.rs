@@ -4,8 +4,8 @@
 //! servers, and takes only the steps that lead towards the given instance. If a property holds nowhere on that way, it starts
 //! once more with the fewest servers that the protocol accepts.
 //!
-//! Those choices depend on the proofs, the work and the time so far. A merge has others than its shares, so it does not choose:
-//! it starts wherever a share has started.
+//! Those choices depend on the proofs, the work and the time so far. Those differ between a merge and its shares, so a merge
+//! does not choose: it starts wherever a share has started.
 
 use indexmap::IndexMap;
 use quorate_core::cluster::HANDLERS_BEHAVE;
@@ -13,13 +13,13 @@ use quorate_core::model::{Domain, FAULTS, ParamValue};
 use serde::{Deserialize, Serialize};
 
 use super::candidate::Candidate;
-use super::chart::{Growth, Guide, Step};
+use super::configuration::Configuration;
 use super::extent::is_tested;
-use super::lanes::grow;
 use super::neighbours::{Change, value};
 use super::origin::{Origin, Start};
-use super::point::Point;
 use super::probe::ask_model;
+use super::scheduler::{Growth, Guide, Step};
+use super::workers::grow;
 use crate::run::trial::{Key, RunLimits, digest_of, load_work};
 use crate::spec::{CheckRequest, Resolved};
 
@@ -73,7 +73,7 @@ pub(super) fn grow_up_to<'a>(
     observer: Observer<'_>,
 ) {
     let Origin { check, entry, .. } = target;
-    let mut guide = UpTo { target: Point::of(&check.instance, &entry.parameters()), observer };
+    let mut guide = UpTo { target: Configuration::of(&check.instance, &entry.parameters()), observer };
     if growth.division.merged_count().is_some() {
         for origin in origins_of_shares(growth, target, starts, run) {
             growth.add(origin, &guide);
@@ -137,17 +137,19 @@ fn origins_of_shares<'a>(
 
         let origin = smaller_origin(target, &small, properties);
         match origins.iter_mut().find(|other| other.check.instance == origin.check.instance) {
-            Some(same) => {
-                let is_in_either = |name: &&String| same.properties.contains(name) || origin.properties.contains(name);
-                same.properties = target.properties.iter().filter(is_in_either).cloned().collect();
-            }
+            Some(same) => same.properties = union_in_order(&target.properties, &same.properties, &origin.properties),
             None => origins.push(origin),
         }
     }
     origins
 }
 
-/// The properties of `target` that hold in no candidate. With `must_be_tested`, a proof that had nothing to judge is none.
+/// The names that are in `one` or in `other`, in the order of `all`.
+fn union_in_order(all: &[String], one: &[String], other: &[String]) -> Vec<String> {
+    all.iter().filter(|name| one.contains(name) || other.contains(name)).cloned().collect()
+}
+
+/// The properties of `target` that hold in no candidate. With `must_be_tested`, a vacuous proof does not count.
 fn unproved(growth: &Growth<'_>, target: &Origin<'_>, must_be_tested: bool) -> Vec<String> {
     let mut properties = target.properties.clone();
     properties.retain(|name| {
@@ -201,7 +203,7 @@ fn without_faults(instance: &Resolved, target: &Origin<'_>) -> Resolved {
 
 /// Takes the steps that lead towards a larger instance, and stops before it.
 struct UpTo<'o> {
-    target: Point,
+    target: Configuration,
     observer: Observer<'o>,
 }
 

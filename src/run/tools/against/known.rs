@@ -106,7 +106,10 @@ pub(super) fn known_failures(surveyor: Surveyor<'_>) -> Option<KnownFailures> {
 fn strongest(growth: &Growth<'_>, origin_ix: usize, known: &CheckRequest) -> CheckRequest {
     let harder = Vec::from_iter(growth.candidates.iter().filter(|candidate| {
         let has_only_faults = candidate.changes.iter().all(|change| matches!(change, Change::Fault { .. }));
-        candidate.origin_ix == origin_ix && candidate.is_asked() && has_only_faults && !candidate.record.is_idle
+        candidate.origin_ix == origin_ix
+            && candidate.is_requested()
+            && has_only_faults
+            && !candidate.record.is_fault_unused
     }));
     // Safety and progress have a candidate each.
     let is_proved =

@@ -71,7 +71,6 @@ fn with_faults_of_disks(
     for (survived, properties) in by_survived {
         let roles = Vec::from_iter(survived.iter().filter_map(|crash| crash.role));
         let crashing = with_crash_of(probe, check, &roles);
-        let is_of_disk = |change: &Change| matches!(change, Change::Fault { fault, .. } if fault.needs_crash());
 
         for mut neighbour in neighbours(probe, &grown(probe, &crashing, &properties, is_of_disk), spec, walks) {
             if survived.len() < crashes.len() {
@@ -81,6 +80,11 @@ fn with_faults_of_disks(
         }
     }
     all
+}
+
+/// Whether a step allows a fault of a disk, which shows only after a crash.
+fn is_of_disk(change: &Change) -> bool {
+    matches!(change, Change::Fault { fault, .. } if fault.needs_crash())
 }
 
 /// The neighbours that limit the fault of `wider` to the disks that the spec does not document.

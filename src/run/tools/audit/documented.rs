@@ -36,10 +36,10 @@ impl Documentation {
 
         let mut documentation = Self { check: None, other_roles: struck_roles(fault, neighbour, entry) };
         for check in similar {
-            let is_struck = |role: &&str| strikes(fault, &check.instance.environment, role);
-            if documentation.other_roles.iter().any(is_struck) {
+            let environment = &check.instance.environment;
+            if documentation.other_roles.iter().any(|role| strikes(fault, environment, role)) {
                 documentation.check.get_or_insert_with(|| check.name.clone());
-                documentation.other_roles.retain(|role| !is_struck(role));
+                documentation.other_roles.retain(|role| !strikes(fault, environment, role));
             }
         }
         documentation

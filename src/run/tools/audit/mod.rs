@@ -120,20 +120,11 @@ impl Audit {
         each: &mut dyn FnMut(&str, &AuditResult) -> io::Result<()>,
     ) -> Result<Exit, Error> {
         let checks = checks(workspace, &self.targets, self.walks_beyond.map(|_| &self.origin))?;
-        let sizes = if self.sizes.is_empty() { &[Size::Small][..] } else { &self.sizes };
-        let is_selected = |check: &&CheckRequest| {
-            let is_named = self.names.is_empty() || self.names.iter().any(|pattern| check.is_named(pattern));
-            check.instance.deviations.is_empty()
-                && check.programs.is_none()
-                && check.scenario.is_none()
-                && sizes.contains(&check.size)
-                && is_named
-        };
-        if !checks.iter().any(|check| is_selected(&check)) {
+        if !checks.iter().any(|check| self.is_selected(check)) {
             return Err(Error::NothingSelected("no check of a protocol without deviations is selected\n  name a spec or a model in Python; with --beyond, any protocol will do".to_owned()));
         }
         let division = runner.division();
-        let own = self.own_checks(checks.iter().filter(is_selected).collect(), division);
+        let own = self.own_checks(checks.iter().filter(|check| self.is_selected(check)).collect(), division);
 
         let _ceiling = Ceiling::new(self.memory_bytes);
         // Each thread of the pool runs a search.
@@ -173,13 +164,29 @@ impl Audit {
         Ok(exit)
     }
 
+    /// Whether a check has a selected size and name, and searches all runs of a protocol without deviations.
+    fn is_selected(&self, check: &CheckRequest) -> bool {
+        let sizes = if self.sizes.is_empty() { &[Size::Small][..] } else { &self.sizes };
+        let is_named = self.names.is_empty() || self.names.iter().any(|pattern| check.is_named(pattern));
+
+        check.instance.deviations.is_empty()
+            && check.programs.is_none()
+            && check.scenario.is_none()
+            && sizes.contains(&check.size)
+            && is_named
+    }
+
+    /// The number of states that a search of a check probably visits.
+    fn cost(&self, check: &CheckRequest) -> u64 {
+        check.lock.map_or(self.max_states, |lock| lock.states.min(self.max_states))
+    }
+
     /// The selected checks that this process audits. Beyond the bounds, shares have all checks and divide the neighbours.
     fn own_checks<'c>(&self, selected: Vec<&'c CheckRequest>, division: Division<'_>) -> Vec<&'c CheckRequest> {
         if self.walks_beyond.is_some() {
             return selected;
         }
-        let cost = |check: &&CheckRequest| check.lock.map_or(self.max_states, |lock| lock.states.min(self.max_states));
-        let costs = Vec::from_iter(selected.iter().map(cost));
+        let costs = Vec::from_iter(selected.iter().map(|check| self.cost(check)));
         division.own_by_cost(&costs).into_iter().map(|position| selected[position]).collect()
     }
 }
@@ -198,9 +205,8 @@ pub(crate) fn checks(
     for target in targets {
         match workspace.entry(target) {
             Some(entry) => {
-                let of_entry = |check: &CheckRequest| check.instance.protocol == entry.card().name;
-                let of_specs: Vec<CheckRequest> =
-                    find::checks(workspace.around_model(entry))?.into_iter().filter(of_entry).collect();
+                let mut of_specs = find::checks(workspace.around_model(entry))?;
+                of_specs.retain(|check| check.instance.protocol == entry.card().name);
                 if let Some(origin) = origin.filter(|origin| origin.is_any_given() || of_specs.is_empty()) {
                     checks.push(origin.check(workspace, entry.card().name)?);
                 }

@@ -75,8 +75,9 @@ impl<'s> Probe<'s> {
     /// Those of `properties` that random walks violate, each with the length of its shortest run.
     pub(super) fn walk(&self, check: &CheckRequest, properties: &[String], walks_max: u64) -> Vec<(String, u32)> {
         self.division.keep_code(CodeOf::Checked, self.entry, &check.instance);
-        let walk = || self.take_walks(check, properties, walks_max);
-        self.division.remembered(&Key::AuditWalks(&digest_of(check), properties), walk)
+        self.division.remembered(&Key::AuditWalks(&digest_of(check), properties), || {
+            self.take_walks(check, properties, walks_max)
+        })
     }
 
     fn take_walks(&self, check: &CheckRequest, properties: &[String], walks_max: u64) -> Vec<(String, u32)> {

@@ -24,9 +24,9 @@ pub(super) fn audit(probe: Probe<'_>, selected: &[&CheckRequest], spec: &[&Check
 
     for property in audit.unbroken() {
         // The instance that reveals a deviation may have no check without it.
-        let violating = || spec.iter().filter(|check| check.expects_violation(&property));
-        let mut deviant = violating().filter(|check| !check.instance.deviations.is_empty());
-        let mut plain = violating().filter(|check| check.instance.deviations.is_empty());
+        let violating = spec.iter().filter(|check| check.expects_violation(&property));
+        let mut deviant = violating.clone().filter(|check| !check.instance.deviations.is_empty());
+        let mut plain = violating.filter(|check| check.instance.deviations.is_empty());
         if let Some(audited) = deviant.find_map(|check| without_its_deviations(probe, check, &property)) {
             audit.checks.push(audited);
         } else if let Some(check) = plain.find(|check| decide(probe, check, &property, Verdict::Violated).is_some()) {
@@ -59,8 +59,10 @@ fn with_each_deviation(probe: Probe<'_>, check: &CheckRequest) -> Audited {
             Verdict::Violated | Verdict::Reachable | Verdict::Unreachable => {}
         }
     }
-    let is_aimed = |card: &&DeviationCard| audited.unbroken.iter().any(|name| card.breaks == Some(name));
-    let (aimed, others): (Vec<&DeviationCard>, Vec<_>) = probe.entry.deviations().iter().partition(is_aimed);
+
+    // The deviations that declare to break one of these properties come first.
+    let (aimed, others): (Vec<&DeviationCard>, Vec<_>) =
+        probe.entry.deviations().iter().partition(|card| audited.unbroken.iter().any(|name| card.breaks == Some(name)));
     for card in aimed.into_iter().chain(others) {
         if audited.unbroken.is_empty() || probe.run.is_cut() {
             break;

@@ -1,11 +1,17 @@
-//! Which properties notice when one safeguard is removed from the source of a model.
+//! Which properties notice when one safeguard is removed from the source of a model? This is mutation testing.
+//!
+//! Say that a server ignores a write with `if token < self.token: return`, and that the spec has two checks: one with a
+//! crash, and one with a loss. Those are the *settings*. The audit first searches the unchanged model in each, which
+//! gives the *baselines*. Then it searches the *variant* without that `if`. `no-stale-write` holds in the baseline with
+//! a crash, and is violated in the variant, so that property *catches* the removal. Each deviation of the model is a
+//! variant too.
 //!
 //! | file | contains |
 //! |---|---|
-//! | `searches` | one search of one variant in one setting |
+//! | `searches` | one search of one variant in one setting: an *attempt* |
 //! | `rounds` | which searches get the work |
 //! | `sharing` | what a share keeps for the merge |
-//! | `result` | what they add up to |
+//! | `result` | what the attempts add up to |
 
 mod result;
 mod rounds;
@@ -22,8 +28,8 @@ use quorate_core::parallel;
 use self::result::Setting;
 pub(crate) use self::result::{Fallible, Mask, Safeguards, SettingRow, Tested, Variant};
 use self::rounds::{Round, Rounds};
+use self::searches::{Attempt, Searcher, is_caught};
 pub(crate) use self::searches::{Catch, STATES_DEFAULT};
-use self::searches::{Searcher, Tried, is_caught};
 use self::sharing::{keep_code, keep_errors, keep_results, kept_setting, kept_variant};
 use crate::project::{Error, ModelOptions, Workspace, find};
 use crate::run::result::CheckConclusion;
@@ -60,8 +66,6 @@ impl SafeguardAudit<'_> {
     /// # Errors
     /// If a spec or an option is invalid, or the model cannot be checked in any setting.
     pub(crate) fn run(&self, workspace: Workspace<'_>, runner: Runner<'_>) -> Result<Option<Safeguards>, Error> {
-        let name = self.entry.card().name;
-        let invalid = |reason: &str| Error::Usage(format!("{name} cannot be audited: {}", visible(reason)));
         let checks = self.checks(workspace)?;
 
         let _ceiling = Ceiling::new(self.memory_bytes);
@@ -74,8 +78,8 @@ impl SafeguardAudit<'_> {
         let searched = if is_merge {
             checks.iter().enumerate().map(|(ix, check)| kept_setting(division, check, ix, self.entry)).collect()
         } else {
-            let slice = work_left(searcher) / 3 / checks.len() as u64;
-            parallel::map(checks.iter().enumerate(), |(ix, check)| setting(check, ix, slice, searcher))
+            let allowance = work_left(searcher) / 3 / checks.len() as u64;
+            parallel::map(checks.iter().enumerate(), |(ix, check)| search_baseline(check, ix, allowance, searcher))
         };
         let (mut rows, mut settings) = rows_and_settings(&checks, searched);
         keep_errors(division, &checks, &rows);
@@ -85,14 +89,14 @@ impl SafeguardAudit<'_> {
         }
         if settings.is_empty() {
             return match rows.iter().find_map(|row| row.error.as_deref()) {
-                Some(reason) => Err(invalid(reason)),
+                Some(reason) => Err(self.cannot_be_audited(reason)),
                 None => Ok(Some(Safeguards::without_verdicts(rows, &self.entry.properties()))),
             };
         }
 
-        let safeguards = self.safeguards(&settings).map_err(|reason| invalid(&reason))?;
+        let safeguards = self.safeguards(&settings).map_err(|reason| self.cannot_be_audited(&reason))?;
         let deviations = self.entry.deviations().iter().map(|card| Variant::Deviation(card.name));
-        let pending: Vec<Tried> = settings.iter().map(|setting| Tried::pending(&setting.plain)).collect();
+        let pending: Vec<Attempt> = settings.iter().map(|setting| Attempt::pending(&setting.baseline)).collect();
         let variants = deviations.chain(safeguards.into_iter().map(Variant::Without));
         if is_merge {
             let variants = variants.map(|variant| kept_variant(division, variant, &checks, &settings));
@@ -110,45 +114,52 @@ impl SafeguardAudit<'_> {
             && let Some(round) = rounds.next(&settings, &variants, left)
         {
             match round {
-                Round::Model(ix, slice) => {
+                Round::Baseline { setting_ix: ix, allowance } => {
                     let row_ix = settings[ix].row_ix;
-                    if try_again(&mut settings[ix], &checks[row_ix], slice, searcher) {
+                    if extend_baseline(&mut settings[ix], &checks[row_ix], allowance, searcher) {
                         rows[row_ix] = SettingRow::of(&settings[ix]);
                         // These were compared with the earlier result.
-                        for (_, trials) in variants.iter_mut().filter(|(_, trials)| trials[ix].catches.is_empty()) {
-                            trials[ix] = Tried::pending(&settings[ix].plain);
+                        for (_, attempts) in variants.iter_mut().filter(|(_, attempts)| attempts[ix].catches.is_empty())
+                        {
+                            attempts[ix] = Attempt::pending(&settings[ix].baseline);
                         }
                         rounds.restart(ix);
                     }
                 }
-                Round::Variants(due, slice) => self.try_variants(&mut variants, &due, &settings, slice, searcher),
+                Round::Variants { due, allowance } => {
+                    self.try_variants(&mut variants, &due, &settings, allowance, searcher)
+                }
             }
         }
         keep_results(division, &checks, &settings, &variants);
         Ok((!runner.interrupt().is_set()).then(|| Safeguards::of(rows, &settings, &variants)))
     }
 
+    fn cannot_be_audited(&self, reason: &str) -> Error {
+        Error::Usage(format!("{} cannot be audited: {}", self.entry.card().name, visible(reason)))
+    }
+
     /// Searches each variant in the settings that are `due` for it, as long as work is left.
     fn try_variants(
         &self,
-        variants: &mut [(Variant, Vec<Tried>)],
+        variants: &mut [(Variant, Vec<Attempt>)],
         due: &[Vec<usize>],
         settings: &[Setting],
-        slice: u64,
+        allowance: u64,
         searcher: Searcher<'_>,
     ) {
         let mut waiting = Vec::from_iter(variants.iter_mut().zip(due).filter(|(_, due)| !due.is_empty()));
         // The work may end within the round, so what has a result already comes last.
-        waiting.sort_by_key(|((_, trials), _)| is_caught(trials));
+        waiting.sort_by_key(|((_, attempts), _)| is_caught(attempts));
 
         while !waiting.is_empty() && work_left(searcher) > 0 {
-            // A batch takes about what is left, even if each of its variants needs its whole slice.
-            let affordable = (work_left(searcher) / slice).clamp(1, BATCH_SIZE as u64) as usize;
+            // A batch takes about what is left, even if each of its variants needs its whole allowance.
+            let affordable = (work_left(searcher) / allowance).clamp(1, BATCH_SIZE as u64) as usize;
             let batch = Vec::from_iter(waiting.drain(..affordable.min(waiting.len())));
 
-            parallel::map(batch.into_iter(), |((variant, trials), due)| {
+            parallel::map(batch.into_iter(), |((variant, attempts), due)| {
                 if !searcher.run.is_cut() {
-                    self.try_variant(variant, settings, (trials, due), slice, searcher);
+                    self.try_variant(variant, settings, (attempts, due), allowance, searcher);
                 }
             });
         }
@@ -160,17 +171,16 @@ impl SafeguardAudit<'_> {
         if !self.model.deviations().is_empty() {
             return Err(Error::Usage("`audit` runs each deviation in turn; remove --deviation".to_owned()));
         }
+
         let mut checks =
             if self.model.is_any_given() { Vec::new() } else { find::checks(workspace.around_model(self.entry))? };
         checks.retain(|check| check.instance.protocol == name);
         if checks.is_empty() {
-            let with = |fault| self.model.clone().set(fault, Some("1".to_owned())).check(workspace, name).ok();
-            checks.push(self.model.check(workspace, name)?);
-            checks.extend(FAULTS.into_iter().filter(|_| !self.model.is_any_given()).filter_map(with));
+            checks = self.checks_without_spec(workspace)?;
         }
-        let sizes = if self.sizes.is_empty() { &[Size::Small] } else { self.sizes };
-        let is_named = |check: &CheckRequest| self.names.is_empty() || self.names.iter().any(|it| check.is_named(it));
-        checks.retain(|check| sizes.contains(&check.size) && is_named(check));
+        checks.retain(|check| self.is_selected(check));
+
+        // Of two checks that differ only in their deviations, the one without any gives the setting its name.
         checks.sort_by_key(|check| !check.instance.deviations.is_empty());
         let mut distinct: Vec<CheckRequest> = Vec::new();
         for mut check in checks {
@@ -180,13 +190,33 @@ impl SafeguardAudit<'_> {
                 distinct.push(check);
             }
         }
+
         if distinct.is_empty() {
             return Err(Error::NothingSelected(format!("no check of {name} is selected")));
         }
         Ok(distinct)
     }
 
-    /// Parameters may decide which roles a model has.
+    /// The given setting. If none is given: the model's defaults, and those with each of the usual faults.
+    fn checks_without_spec(&self, workspace: Workspace<'_>) -> Result<Vec<CheckRequest>, Error> {
+        let name = self.entry.card().name;
+        let mut checks = vec![self.model.check(workspace, name)?];
+
+        if !self.model.is_any_given() {
+            for fault in FAULTS {
+                checks.extend(self.model.clone().set(fault, Some("1".to_owned())).check(workspace, name).ok());
+            }
+        }
+        Ok(checks)
+    }
+
+    /// Whether a check has one of the selected sizes and names.
+    fn is_selected(&self, check: &CheckRequest) -> bool {
+        let sizes = if self.sizes.is_empty() { &[Size::Small] } else { self.sizes };
+        sizes.contains(&check.size) && (self.names.is_empty() || self.names.iter().any(|name| check.is_named(name)))
+    }
+
+    /// The safeguards of all settings. They can differ, because parameters may decide which roles a model has.
     fn safeguards(&self, settings: &[Setting]) -> Result<Vec<Safeguard>, String> {
         let mut all: Vec<Safeguard> = Vec::new();
         for (ix, Setting { check, .. }) in settings.iter().enumerate() {
@@ -200,13 +230,13 @@ impl SafeguardAudit<'_> {
         Ok(all)
     }
 
-    /// Repeats the trials with the indices in `due`.
+    /// Repeats the attempts with the indices in `due`.
     fn try_variant(
         &self,
         variant: &Variant,
         settings: &[Setting],
-        (trials, due): (&mut [Tried], &[usize]),
-        slice: u64,
+        (attempts, due): (&mut [Attempt], &[usize]),
+        allowance: u64,
         searcher: Searcher<'_>,
     ) {
         searcher.pool.spend(load_work(self.entry));
@@ -217,32 +247,35 @@ impl SafeguardAudit<'_> {
                 .ok_or_else(|| "its file has changed".to_owned())
                 .and_then(|texts| self.source.entry_with(&texts).map(Some)),
         };
+
         for &ix in due {
-            let Setting { check, plain, .. } = &settings[ix];
+            let Setting { check, baseline, .. } = &settings[ix];
             // In a large setting, the first violation costs much less than the verdicts of all properties.
-            let is_large = check.method != Some(Method::Full) || !plain.is_decided();
-            let is_clean = (0..plain.properties.len()).all(|ix| plain.verdict(ix) != Verdict::Violated);
-            let is_first = trials[ix].catches.is_empty() && trials[ix].doubtful.is_empty();
+            let is_large = check.method != Some(Method::Full) || !baseline.is_decided();
+            let is_clean = (0..baseline.properties.len()).all(|ix| baseline.verdict(ix) != Verdict::Violated);
+            let is_first = attempts[ix].catches.is_empty() && attempts[ix].doubtful.is_empty();
             let stop_when = if is_large && is_clean && is_first { StopWhen::Violated } else { StopWhen::Never };
+
             let mut check = check.clone();
             if let Variant::Deviation(name) = variant {
                 let deviations = vec![(*name).to_owned()];
                 check.instance = check.instance.edit(self.entry, |request| request.deviations = deviations);
             }
-            let trial = match &edited {
+            let attempt = match &edited {
                 Ok(edited) => {
                     let entry = edited.as_deref().unwrap_or(self.entry);
-                    Tried::of(plain, &Searcher { entry, ..searcher }.variant(&check, slice, stop_when), entry)
+                    Attempt::of(baseline, &Searcher { entry, ..searcher }.variant(&check, allowance, stop_when), entry)
                 }
-                Err(error) => Tried::failed(plain, error.clone()),
+                Err(error) => Attempt::failed(baseline, error.clone()),
             };
+
             // The end of the time may cut a repetition shorter than the search before it.
-            if trial.covers(&trials[ix]) {
-                trials[ix] = trial;
+            if attempt.covers(&attempts[ix]) {
+                attempts[ix] = attempt;
             } else {
-                trials[ix].lacks_work = trial.lacks_work;
+                attempts[ix].lacks_work = attempt.lacks_work;
             }
-            trials[ix].work = slice;
+            attempts[ix].work = allowance;
         }
     }
 }
@@ -279,31 +312,36 @@ fn work_left(searcher: Searcher<'_>) -> u64 {
 }
 
 /// Searches the model as it is. The error says why it has no verdicts, unless the time has run out.
-fn setting(check: &CheckRequest, row_ix: usize, work: u64, searcher: Searcher<'_>) -> Result<Setting, Option<String>> {
+fn search_baseline(
+    check: &CheckRequest,
+    row_ix: usize,
+    work: u64,
+    searcher: Searcher<'_>,
+) -> Result<Setting, Option<String>> {
     let tried = searcher.model(check, work);
-    let CheckConclusion::Searched(plain) = tried.checked.conclusion else {
+    let CheckConclusion::Searched(baseline) = tried.checked.conclusion else {
         return Err(tried.checked.conclusion.error().map(|(_, sentence)| sentence));
     };
 
-    let failure = plain.violated().find(|ix| plain.properties[*ix].name == HANDLERS_BEHAVE);
-    let evidence = failure.and_then(|ix| plain.traces[ix].as_ref()).map(|trace| trace.evidence.clone());
-    if let Some(error) = evidence.or(plain.decisions.first().unsound.clone()) {
+    let failure = baseline.violated().find(|ix| baseline.properties[*ix].name == HANDLERS_BEHAVE);
+    let evidence = failure.and_then(|ix| baseline.traces[ix].as_ref()).map(|trace| trace.evidence.clone());
+    if let Some(error) = evidence.or(baseline.decisions.first().unsound.clone()) {
         return Err(Some(error));
     }
 
-    let check = CheckRequest { method: Some(plain.decisions.first().method), ..check.clone() };
-    Ok(Setting { check, plain: *plain, row_ix, work, spent: tried.work, lacks_work: tried.lacks_work })
+    let check = CheckRequest { method: Some(baseline.decisions.first().method), ..check.clone() };
+    Ok(Setting { check, baseline: *baseline, row_ix, work, spent: tried.work, lacks_work: tried.lacks_work })
 }
 
 /// Searches the model again with more work. Returns whether that has shown more.
-fn try_again(known: &mut Setting, given: &CheckRequest, work: u64, searcher: Searcher<'_>) -> bool {
-    let Ok(mut again) = setting(given, known.row_ix, work, searcher) else {
+fn extend_baseline(known: &mut Setting, given: &CheckRequest, work: u64, searcher: Searcher<'_>) -> bool {
+    let Ok(mut again) = search_baseline(given, known.row_ix, work, searcher) else {
         known.lacks_work = false;
         return false;
     };
     again.spent += known.spent;
 
-    let shows_more = again.advance() > known.advance();
+    let shows_more = again.progress() > known.progress();
     if shows_more {
         *known = again;
     } else {

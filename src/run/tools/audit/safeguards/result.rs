@@ -1,4 +1,8 @@
-//! What the trials of all variants add up to.
+//! What the attempts of all variants add up to.
+//!
+//! Say that `exclusion` catches the removal of line 12, and that no verdict changes without line 30. Line 12 is then
+//! [`Tested::Caught`], and line 30 is [`Tested::Untested`]. `exclusion` is [`Fallible::Broken`], so it is not vacuous.
+//! A property that no variant violates is [`Fallible::Unbroken`], and fails the audit.
 
 use quorate_core::cluster::HANDLERS_BEHAVE;
 use quorate_core::engine::Verdict;
@@ -6,16 +10,16 @@ use quorate_core::exit::Exit;
 use quorate_core::system::PropertyCard;
 use serde::Serialize;
 
-use super::searches::{Catch, Tried};
+use super::searches::{Attempt, Catch};
 use crate::run::result::CheckOutcome;
 use crate::run::tools::audit::vacuity::{Audited, Breaks, Vacuity};
 use crate::run::tools::source::Safeguard;
 use crate::spec::{CheckRequest, Expected};
 
-/// A check, and its result for the model as it is.
+/// A check, and its result for the unchanged model.
 pub(super) struct Setting {
     pub(super) check: CheckRequest,
-    pub(super) plain: CheckOutcome,
+    pub(super) baseline: CheckOutcome,
     /// The index of its row, which is also that of the check as it was given.
     pub(super) row_ix: usize,
     /// The work that its last search was given, and the work of all its searches.
@@ -27,19 +31,18 @@ pub(super) struct Setting {
 
 impl Setting {
     /// How far its search has come.
-    pub(super) fn advance(&self) -> (bool, u32) {
-        (self.plain.is_decided(), self.plain.decisions.statistics().depth)
+    pub(super) fn progress(&self) -> (bool, u32) {
+        (self.baseline.is_decided(), self.baseline.decisions.statistics().depth)
     }
 
     /// The properties that the model itself violates, although the check expects them to hold.
     fn masks(&self) -> impl Iterator<Item = Mask> {
-        let is_masked = |ix: &usize| {
-            self.plain.verdict(*ix) == Verdict::Violated
-                && self.check.expected(&self.plain.properties[*ix]) == Expected::Holds
-        };
-        let mask =
-            |ix: usize| Mask { property: self.plain.properties[ix].name.clone(), check: self.check.name.clone() };
-        (0..self.plain.properties.len()).filter(is_masked).map(mask)
+        let cards = self.baseline.properties.iter().enumerate();
+        cards
+            .filter(|(ix, card)| {
+                self.baseline.verdict(*ix) == Verdict::Violated && self.check.expected(card) == Expected::Holds
+            })
+            .map(|(_, card)| Mask { property: card.name.clone(), check: self.check.name.clone() })
     }
 }
 
@@ -50,6 +53,7 @@ pub(crate) struct Mask {
     pub(crate) check: String,
 }
 
+/// A changed model. Its `Debug` text is a key in the ledgers of shares.
 #[derive(Clone, Debug)]
 pub(crate) enum Variant {
     Without(Safeguard),
@@ -116,18 +120,34 @@ pub(crate) enum Fallible {
     Violated,
 }
 
-impl SettingRow {
-    pub(super) fn of(Setting { check, plain, .. }: &Setting) -> Self {
-        let with = |is_it: fn(Verdict) -> bool| {
-            let cards = plain.properties.iter().enumerate();
-            cards.filter(|(ix, _)| is_it(plain.verdict(*ix))).map(|(_, card)| card.name.clone()).collect()
-        };
-        let undecided = with(|verdict| matches!(verdict, Verdict::Undecided(_)));
-        Self { name: check.name.clone(), violated: with(|it| it == Verdict::Violated), undecided, error: None }
+impl Fallible {
+    fn exit(&self) -> Exit {
+        match self {
+            Self::Broken { .. } | Self::Conditional(_) | Self::Violated => Exit::Expected,
+            Self::Unbroken => Exit::Differs,
+            Self::Undecided => Exit::Undecided,
+        }
     }
 }
 
-fn first_of_each<'a>(catches: impl Iterator<Item = &'a Catch>) -> Vec<Catch> {
+impl SettingRow {
+    pub(super) fn of(Setting { check, baseline, .. }: &Setting) -> Self {
+        Self {
+            name: check.name.clone(),
+            violated: properties_with(baseline, |verdict| verdict == Verdict::Violated),
+            undecided: properties_with(baseline, |verdict| matches!(verdict, Verdict::Undecided(_))),
+            error: None,
+        }
+    }
+}
+
+/// The names of the properties whose verdict is accepted.
+fn properties_with(outcome: &CheckOutcome, accepts: fn(Verdict) -> bool) -> Vec<String> {
+    let cards = outcome.properties.iter().enumerate();
+    cards.filter(|(ix, _)| accepts(outcome.verdict(*ix))).map(|(_, card)| card.name.clone()).collect()
+}
+
+fn first_per_property<'a>(catches: impl Iterator<Item = &'a Catch>) -> Vec<Catch> {
     let mut first: Vec<Catch> = Vec::new();
     for catch in catches {
         if first.iter().all(|other| other.property != catch.property) {
@@ -137,42 +157,55 @@ fn first_of_each<'a>(catches: impl Iterator<Item = &'a Catch>) -> Vec<Catch> {
     first
 }
 
-/// `trials` is indexed by setting.
-fn tested(settings: &[Setting], trials: &[Tried]) -> Tested {
-    let by = first_of_each(trials.iter().flat_map(|trial| &trial.catches));
-    let open = settings.iter().zip(trials).filter(|(_, trial)| !trial.open.is_empty());
+/// What the attempts of one variant have shown. They are indexed by setting.
+fn tested(settings: &[Setting], attempts: &[Attempt]) -> Tested {
+    let by = first_per_property(attempts.iter().flat_map(|attempt| &attempt.catches));
+    let open = settings.iter().zip(attempts).filter(|(_, attempt)| !attempt.open.is_empty());
     let checks: Vec<String> = open.map(|(setting, _)| setting.check.name.clone()).collect();
     let masked: Vec<Mask> = settings.iter().flat_map(Setting::masks).collect();
-    match trials.iter().find_map(|trial| trial.error.clone()) {
+
+    match attempts.iter().find_map(|attempt| attempt.error.clone()) {
         _ if !by.is_empty() => Tested::Caught { by },
         Some(reason) => Tested::CannotBeChecked { reason },
         None if checks.is_empty() && masked.is_empty() => {
-            Tested::Untested { changes_steps: !trials.iter().all(|trial| trial.is_same) }
+            Tested::Untested { changes_steps: !attempts.iter().all(|attempt| attempt.is_same) }
         }
         None => Tested::Undecided {
             checks,
-            violates: first_of_each(trials.iter().flat_map(|trial| &trial.doubtful)),
+            violates: first_per_property(attempts.iter().flat_map(|attempt| &attempt.doubtful)),
             masked,
         },
     }
 }
 
 /// The shortest run in which a variant violates a property without an error.
-pub(super) fn breaking<'t>(trials: &'t [Tried], property: &str) -> Option<&'t Catch> {
-    let catches = trials.iter().flat_map(|trial| &trial.catches);
+pub(super) fn shortest_violation<'t>(attempts: &'t [Attempt], property: &str) -> Option<&'t Catch> {
+    let catches = attempts.iter().flat_map(|attempt| &attempt.catches);
     catches.filter(|catch| catch.property == property && !catch.is_error).min_by_key(|catch| catch.steps)
 }
 
-fn fallible(settings: &[Setting], variants: &[(Variant, Vec<Tried>)], property_ix: usize) -> Fallible {
-    let name = &settings[0].plain.properties[property_ix].name;
-    let breaks = || variants.iter().filter_map(|(variant, trials)| Some((variant, breaking(trials, name)?)));
-    let with = |verdict| settings.iter().find(|setting| setting.plain.verdict(property_ix) == verdict);
-    if let Some((by, catch)) = with(Verdict::Holds).and(breaks().min_by_key(|(_, catch)| catch.steps)) {
-        return Fallible::Broken { count: breaks().count(), by: by.clone(), catch: catch.clone() };
+/// The first setting in whose baseline a property has this verdict.
+fn first_setting_with(settings: &[Setting], property_ix: usize, verdict: Verdict) -> Option<&Setting> {
+    settings.iter().find(|setting| setting.baseline.verdict(property_ix) == verdict)
+}
+
+/// Whether any variant or setting shows that a property can fail.
+fn fallible(settings: &[Setting], variants: &[(Variant, Vec<Attempt>)], property_ix: usize) -> Fallible {
+    let name = &settings[0].baseline.properties[property_ix].name;
+    let holding = first_setting_with(settings, property_ix, Verdict::Holds);
+    let violating = first_setting_with(settings, property_ix, Verdict::Violated);
+
+    let violations =
+        variants.iter().filter_map(|(variant, attempts)| Some((variant, shortest_violation(attempts, name)?)));
+    if holding.is_some()
+        && let Some((by, catch)) = violations.clone().min_by_key(|(_, catch)| catch.steps)
+    {
+        return Fallible::Broken { count: violations.count(), by: by.clone(), catch: catch.clone() };
     }
-    let is_open = settings.iter().any(|setting| matches!(setting.plain.verdict(property_ix), Verdict::Undecided(_)))
-        || variants.iter().flat_map(|(_, trials)| trials).any(|trial| trial.open.contains(name));
-    match (with(Verdict::Holds), with(Verdict::Violated)) {
+
+    let is_open = settings.iter().any(|setting| matches!(setting.baseline.verdict(property_ix), Verdict::Undecided(_)))
+        || variants.iter().flat_map(|(_, attempts)| attempts).any(|attempt| attempt.open.contains(name));
+    match (holding, violating) {
         (Some(_), Some(violating)) => Fallible::Conditional(violating.check.name.clone()),
         _ if is_open => Fallible::Undecided,
         (Some(_), None) => Fallible::Unbroken,
@@ -180,22 +213,21 @@ fn fallible(settings: &[Setting], variants: &[(Variant, Vec<Tried>)], property_i
     }
 }
 
-/// `ix` is the index of the setting.
-fn audited(ix: usize, Setting { check, plain, .. }: &Setting, variants: &[(Variant, Vec<Tried>)]) -> Audited {
-    let deviations = || {
-        variants.iter().filter_map(|(variant, trials)| match variant {
-            Variant::Deviation(name) => Some((*name, &trials[ix])),
-            Variant::Without(_) => None,
-        })
-    };
-    let was_cut = deviations().any(|(_, trial)| !trial.open.is_empty());
+/// What the deviations alone have shown in the setting with the index `ix`.
+fn audited(ix: usize, Setting { check, baseline, .. }: &Setting, variants: &[(Variant, Vec<Attempt>)]) -> Audited {
+    let deviations = variants.iter().filter_map(|(variant, attempts)| match variant {
+        Variant::Deviation(name) => Some((*name, &attempts[ix])),
+        Variant::Without(_) => None,
+    });
+    let was_cut = deviations.clone().any(|(_, attempt)| !attempt.open.is_empty());
     let mut audited = Audited { name: check.name.clone(), was_cut, ..Audited::default() };
-    for (property_ix, property) in claimed(plain) {
-        let breaks = deviations().find_map(|(deviation, trial)| {
-            let steps = breaking(std::slice::from_ref(trial), &property)?.steps?;
+
+    for (property_ix, property) in claimed_properties(baseline) {
+        let breaks = deviations.clone().find_map(|(deviation, attempt)| {
+            let steps = shortest_violation(std::slice::from_ref(attempt), &property)?.steps?;
             Some(Breaks { property: property.clone(), deviation: deviation.to_owned(), steps })
         });
-        match (plain.verdict(property_ix), breaks) {
+        match (baseline.verdict(property_ix), breaks) {
             (_, Some(breaks)) => audited.broken.push(breaks),
             (Verdict::Holds, None) => audited.unbroken.push(property),
             (Verdict::Undecided(_), None) => audited.undecided.push(property),
@@ -206,8 +238,8 @@ fn audited(ix: usize, Setting { check, plain, .. }: &Setting, variants: &[(Varia
 }
 
 /// The model's own properties that can hold, with their indices.
-pub(super) fn claimed(plain: &CheckOutcome) -> impl Iterator<Item = (usize, String)> {
-    let cards = plain.properties.iter().enumerate();
+pub(super) fn claimed_properties(baseline: &CheckOutcome) -> impl Iterator<Item = (usize, String)> {
+    let cards = baseline.properties.iter().enumerate();
     cards
         .filter(|(_, card)| !card.kind.is_witness() && card.name != HANDLERS_BEHAVE)
         .map(|(ix, card)| (ix, card.name.clone()))
@@ -215,13 +247,14 @@ pub(super) fn claimed(plain: &CheckOutcome) -> impl Iterator<Item = (usize, Stri
 
 impl Safeguards {
     /// There is at least one setting.
-    pub(super) fn of(rows: Vec<SettingRow>, settings: &[Setting], variants: &[(Variant, Vec<Tried>)]) -> Self {
-        let safeguards = variants.iter().filter_map(|(variant, trials)| match variant {
-            Variant::Without(safeguard) => Some((safeguard.clone(), tested(settings, trials))),
+    pub(super) fn of(rows: Vec<SettingRow>, settings: &[Setting], variants: &[(Variant, Vec<Attempt>)]) -> Self {
+        let safeguards = variants.iter().filter_map(|(variant, attempts)| match variant {
+            Variant::Without(safeguard) => Some((safeguard.clone(), tested(settings, attempts))),
             Variant::Deviation(_) => None,
         });
-        let properties: Vec<_> =
-            claimed(&settings[0].plain).map(|(ix, name)| (name, fallible(settings, variants, ix))).collect();
+        let properties: Vec<_> = claimed_properties(&settings[0].baseline)
+            .map(|(ix, name)| (name, fallible(settings, variants, ix)))
+            .collect();
         let conditional = properties.iter().filter_map(|(property, fallible)| match fallible {
             Fallible::Conditional(check) => Some((property.clone(), check.clone())),
             _ => None,
@@ -254,12 +287,10 @@ impl Safeguards {
 
     /// As in the audit by deviations, only the properties count: a model may have more safeguards than it claims.
     pub(crate) fn exit(&self) -> Exit {
-        let exit = |(_, fallible): &(String, Fallible)| match fallible {
-            Fallible::Broken { .. } | Fallible::Conditional(_) | Fallible::Violated => Exit::Expected,
-            Fallible::Unbroken => Exit::Differs,
-            Fallible::Undecided => Exit::Undecided,
-        };
         let holds_nothing = self.properties.iter().all(|(_, fallible)| matches!(fallible, Fallible::Violated));
-        self.properties.iter().map(exit).fold(if holds_nothing { Exit::Differs } else { Exit::Expected }, Exit::and)
+        self.properties
+            .iter()
+            .map(|(_, fallible)| fallible.exit())
+            .fold(if holds_nothing { Exit::Differs } else { Exit::Expected }, Exit::and)
     }
 }

@@ -1,4 +1,8 @@
 //! One search of a model, or of a variant of it, in one setting.
+//!
+//! Say that `exclusion` holds in the baseline, and that `all-finish` is undecided there. A search of a variant finds both
+//! violated. Its [`Attempt`] has `exclusion` as a [`Catch`]. `all-finish` is only *doubtful*, because the unchanged model may
+//! violate it too.
 
 use std::cmp::Reverse;
 
@@ -123,9 +127,10 @@ pub(crate) struct Catch {
     pub(crate) clear_steps: Option<u32>,
 }
 
-/// What a search of a variant has shown, compared with the model as it is.
+/// What a search of a variant has shown, compared with the baseline. The names of its fields are keys in the ledgers of
+/// shares.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
-pub(super) struct Tried {
+pub(super) struct Attempt {
     pub(super) catches: Vec<Catch>,
     /// Violations of properties that are undecided in the model itself.
     pub(super) doubtful: Vec<Catch>,
@@ -141,73 +146,87 @@ pub(super) struct Tried {
     pub(super) is_same: bool,
 }
 
-/// `trials` are those of one variant.
-pub(super) fn is_caught(trials: &[Tried]) -> bool {
-    trials.iter().any(|trial| !trial.catches.is_empty())
+/// `attempts` are those of one variant.
+pub(super) fn is_caught(attempts: &[Attempt]) -> bool {
+    attempts.iter().any(|attempt| !attempt.catches.is_empty())
 }
 
 /// Whether a property may catch a variant, because it is not known to fail in the model itself.
-fn can_catch(plain: &CheckOutcome, property_ix: usize) -> bool {
-    !matches!(plain.verdict(property_ix), Verdict::Violated | Verdict::Unreachable)
+fn can_catch(baseline: &CheckOutcome, property_ix: usize) -> bool {
+    !matches!(baseline.verdict(property_ix), Verdict::Violated | Verdict::Unreachable)
 }
 
-impl Tried {
-    /// A trial that has not run.
-    pub(super) fn pending(plain: &CheckOutcome) -> Self {
-        let open =
-            (0..plain.properties.len()).filter(|ix| can_catch(plain, *ix)).map(|ix| plain.properties[ix].name.clone());
+/// Whether the built-in property is violated.
+fn has_failed_handler(outcome: &CheckOutcome) -> bool {
+    let property_ix = outcome.properties.iter().position(|card| card.name == HANDLERS_BEHAVE);
+    property_ix.is_some_and(|ix| outcome.verdict(ix) == Verdict::Violated)
+}
+
+impl Attempt {
+    /// An attempt that has not run.
+    pub(super) fn pending(baseline: &CheckOutcome) -> Self {
+        let open = (0..baseline.properties.len())
+            .filter(|ix| can_catch(baseline, *ix))
+            .map(|ix| baseline.properties[ix].name.clone());
         Self { open: open.collect(), lacks_work: true, ..Self::default() }
     }
 
-    /// Whether it shows at least as much as another trial of the same variant.
+    /// Whether it shows at least as much as another attempt of the same variant.
     pub(super) fn covers(&self, other: &Self) -> bool {
-        let shown = |trial: &Self| (trial.catches.len(), trial.doubtful.len(), Reverse(trial.open.len()));
-        shown(self) >= shown(other)
+        self.progress() >= other.progress()
     }
 
-    pub(super) fn failed(plain: &CheckOutcome, error: String) -> Self {
-        Self { error: Some(error), lacks_work: false, ..Self::pending(plain) }
+    /// Orders attempts by how much they show: more catches first, then more doubtful violations, then fewer open properties.
+    fn progress(&self) -> (usize, usize, Reverse<usize>) {
+        (self.catches.len(), self.doubtful.len(), Reverse(self.open.len()))
     }
 
-    pub(super) fn of(plain: &CheckOutcome, tried: &TrialResult, entry: &dyn Entry) -> Self {
+    pub(super) fn failed(baseline: &CheckOutcome, error: String) -> Self {
+        Self { error: Some(error), lacks_work: false, ..Self::pending(baseline) }
+    }
+
+    /// Compares the search of a variant with the baseline.
+    pub(super) fn of(baseline: &CheckOutcome, tried: &TrialResult, entry: &dyn Entry) -> Self {
         let checked = &tried.checked;
         let outcome = match (checked.outcome(), checked.conclusion.error()) {
-            (Some(outcome), _) if outcome.properties.len() == plain.properties.len() => outcome,
-            (Some(_), _) => return Self::failed(plain, "it has other properties".to_owned()),
-            (None, Some((_, sentence))) => return Self::failed(plain, sentence),
-            (None, None) => return Self::pending(plain),
+            (Some(outcome), _) if outcome.properties.len() == baseline.properties.len() => outcome,
+            (Some(_), _) => return Self::failed(baseline, "it has other properties".to_owned()),
+            (None, Some((_, sentence))) => return Self::failed(baseline, sentence),
+            (None, None) => return Self::pending(baseline),
         };
         if let Some(sentence) = &outcome.decisions.first().unsound {
-            return Self::failed(plain, sentence.clone());
+            return Self::failed(baseline, sentence.clone());
         }
+
         // A search that has stopped at a violation can show more if it continues.
         let lacks_work = tried.lacks_work || outcome.decisions.first().ended == Ended::Stopped;
-        let mut trial = Self { is_same: plain.is_same_run(outcome), ..Self::default() };
-        let is_violated = |ix: usize| outcome.verdict(ix) == Verdict::Violated;
-        let fails = outcome.properties.iter().position(|card| card.name == HANDLERS_BEHAVE).is_some_and(is_violated);
+        let mut attempt = Self { is_same: baseline.is_same_run(outcome), ..Self::default() };
+        let fails = has_failed_handler(outcome);
+
         for (ix, card) in outcome.properties.iter().enumerate() {
             let labels = outcome.traces[ix].as_ref().map(|trace| Labels::of(trace, &[entry]));
             let is_error = labels.as_ref().is_some_and(|labels| labels.breakdown().is_some());
             // A node whose handler has failed does nothing more.
             let is_consequence = fails && card.name != HANDLERS_BEHAVE && labels.is_none_or(|it| it.has_failed_node());
+
             let property = card.name.clone();
             let check = checked.check.name.clone();
             let catch = Catch { property, check, steps: outcome.steps(ix), is_error, clear_steps: None };
-            match Breakage::of(plain, outcome, ix) {
+            match Breakage::of(baseline, outcome, ix) {
                 Breakage::Broken { clear_steps } if !is_consequence => {
-                    trial.catches.push(Catch { clear_steps, ..catch });
+                    attempt.catches.push(Catch { clear_steps, ..catch });
                 }
                 Breakage::Doubtful if !is_consequence => {
-                    trial.open.push(card.name.clone());
-                    trial.doubtful.push(catch);
+                    attempt.open.push(card.name.clone());
+                    attempt.doubtful.push(catch);
                 }
-                Breakage::Open(_) if can_catch(plain, ix) => {
-                    trial.lacks_work |= lacks_work;
-                    trial.open.push(card.name.clone());
+                Breakage::Open(_) if can_catch(baseline, ix) => {
+                    attempt.lacks_work |= lacks_work;
+                    attempt.open.push(card.name.clone());
                 }
                 _ => {}
             }
         }
-        trial
+        attempt
     }
 }

@@ -7,7 +7,7 @@
 use quorate_core::cluster::{Entry, Instance};
 
 use super::result::{Setting, SettingRow, Variant};
-use super::searches::Tried;
+use super::searches::Attempt;
 use crate::run::result::record::Record;
 use crate::run::result::{CheckConclusion, CheckResult};
 use crate::run::trial::{CodeOf, Division, Key, digest_of};
@@ -44,19 +44,21 @@ pub(super) fn keep_code<'v>(
     }
 }
 
+/// Keeps the baseline of each setting, and the attempts of the variants of this share.
 pub(super) fn keep_results(
     division: Division<'_>,
     checks: &[CheckRequest],
     settings: &[Setting],
-    variants: &[(Variant, Vec<Tried>)],
+    variants: &[(Variant, Vec<Attempt>)],
 ) {
-    for (ix, Setting { check, plain, row_ix, .. }) in settings.iter().enumerate() {
+    for (ix, Setting { check, baseline, row_ix, .. }) in settings.iter().enumerate() {
         let digest = digest_of(&checks[*row_ix]);
-        let record = || Record::of(&CheckResult::searched(check.clone(), plain.clone()));
-        division.keep(&Key::Setting(&digest), || KeptSetting::Ok(record()));
+        division.keep(&Key::Setting(&digest), || {
+            KeptSetting::Ok(Record::of(&CheckResult::searched(check.clone(), baseline.clone())))
+        });
 
-        for (variant, trials) in variants {
-            division.keep(&Key::Variant(&digest, &format!("{variant:?}")), || &trials[ix]);
+        for (variant, attempts) in variants {
+            division.keep(&Key::Variant(&digest, &format!("{variant:?}")), || &attempts[ix]);
         }
     }
 }
@@ -72,25 +74,25 @@ pub(super) fn kept_setting(
     for kept in division.kept::<KeptSetting>(&Key::Setting(&digest_of(check))) {
         let CheckResult { check, conclusion } =
             kept.and_then(|record| record.restore_as(check, entry)).map_err(Some)?;
-        if let CheckConclusion::Searched(plain) = conclusion {
-            settings.push(Setting { check, plain: *plain, row_ix, work: 0, spent: 0, lacks_work: false });
+        if let CheckConclusion::Searched(baseline) = conclusion {
+            settings.push(Setting { check, baseline: *baseline, row_ix, work: 0, spent: 0, lacks_work: false });
         }
     }
-    settings.into_iter().max_by_key(Setting::advance).ok_or(None)
+    settings.into_iter().max_by_key(Setting::progress).ok_or(None)
 }
 
-/// A variant with its trial in each setting. One that no share has searched is undecided.
+/// A variant with its attempt in each setting. One that no share has searched is undecided.
 pub(super) fn kept_variant(
     division: Division<'_>,
     variant: Variant,
     checks: &[CheckRequest],
     settings: &[Setting],
-) -> (Variant, Vec<Tried>) {
+) -> (Variant, Vec<Attempt>) {
     let name = format!("{variant:?}");
-    let mut trials = Vec::new();
+    let mut attempts = Vec::new();
     for setting in settings {
         let kept = division.kept(&Key::Variant(&digest_of(&checks[setting.row_ix]), &name)).pop();
-        trials.push(kept.unwrap_or_else(|| Tried::pending(&setting.plain)));
+        attempts.push(kept.unwrap_or_else(|| Attempt::pending(&setting.baseline)));
     }
-    (variant, trials)
+    (variant, attempts)
 }

@@ -12,8 +12,8 @@ use parking_lot::Mutex;
 use quorate_core::engine::{Progress, Statistics};
 
 use super::candidate::ALLOWANCE_MIN;
-use super::chart::{Growth, Guide, Reaction};
 use super::probe::{Probe, ProbeResult};
+use super::scheduler::{Growth, Guide, Reaction};
 use crate::run::trial::RunLimits;
 
 /// The most probes that are chosen and not yet taken. It must not depend on the machine.
@@ -23,27 +23,27 @@ const ALLOWANCE_DIVISOR: u64 = 3;
 const TICK: Duration = Duration::from_millis(100);
 
 /// A probe, and where its result goes.
-type Order<'a> = (Probe<'a>, Sender<ProbeResult>);
+type Job<'a> = (Probe<'a>, Sender<ProbeResult>);
 
 /// Searches the queued candidates and their neighbours, until none is left, the work is spent, the run is cut or the guide
-/// stops. A probe passes its part of the work only up to its next report.
+/// stops. A probe may exceed its allowance, but only until its next report of progress.
 pub(crate) fn grow(growth: &mut Growth<'_>, work: u64, run: RunLimits<'_>, guide: &mut dyn Guide) {
     if growth.division.merged_count().is_some() {
         merge(growth, run, guide);
         return growth.conclude();
     }
 
-    let (orders, inbox) = channel();
+    let (jobs, inbox) = channel();
     let inbox = Mutex::new(inbox);
-    let ending = Ending { run: run.progress, is_over: AtomicBool::new(false) };
+    let cancellation = Cancellation { run: run.progress, is_over: AtomicBool::new(false) };
 
     std::thread::scope(|scope| {
         for _ in 0..run.threads.clamp(1, PENDING_MAX) {
-            scope.spawn(|| serve(&inbox, RunLimits { progress: &ending, ..run }));
+            scope.spawn(|| run_jobs(&inbox, RunLimits { progress: &cancellation, ..run }));
         }
-        direct(growth, work, run, guide, &orders);
-        ending.is_over.store(true, Ordering::Relaxed);
-        drop(orders);
+        dispatch(growth, work, run, guide, &jobs);
+        cancellation.is_over.store(true, Ordering::Relaxed);
+        drop(jobs);
     });
     growth.conclude();
 }
@@ -78,19 +78,13 @@ fn merge(growth: &mut Growth<'_>, run: RunLimits<'_>, guide: &mut dyn Guide) {
 
 /// Chooses probes, and takes their results in the same order. Once the run is cut, it still takes those that were chosen,
 /// because some may have ended with a proof.
-fn direct<'a>(
-    growth: &mut Growth<'a>,
-    work: u64,
-    run: RunLimits<'_>,
-    guide: &mut dyn Guide,
-    orders: &Sender<Order<'a>>,
-) {
+fn dispatch<'a>(growth: &mut Growth<'a>, work: u64, run: RunLimits<'_>, guide: &mut dyn Guide, jobs: &Sender<Job<'a>>) {
     let work_max = growth.work.saturating_add(work);
     let allowance_max = work / ALLOWANCE_DIVISOR;
     let free_min = ALLOWANCE_MIN.min(allowance_max).max(1) * growth.division.divisor();
     let mut running = Vec::new();
     let mut results = VecDeque::new();
-    // The allowances of the running probes, each times its weight.
+    // The allowances of the running probes, each times its multiplier.
     let mut reserved = 0;
 
     loop {
@@ -100,13 +94,13 @@ fn direct<'a>(
             && (free >= free_min || free > 0 && running.is_empty())
             && let Some((ix, probe)) = growth.next_probe(&running, allowance_max, guide)
         {
-            let weight = growth.weight(ix);
-            let allowance = probe.allowance.min(free / weight);
+            let multiplier = growth.work_multiplier(ix);
+            let allowance = probe.allowance.min(free / multiplier);
             let (sender, receiver) = channel();
-            orders.send((Probe { allowance, ..probe }, sender)).expect("the inbox outlives the growth");
-            reserved += allowance * weight;
+            jobs.send((Probe { allowance, ..probe }, sender)).expect("the inbox outlives the growth");
+            reserved += allowance * multiplier;
             running.push(ix);
-            results.push_back((receiver, allowance * weight));
+            results.push_back((receiver, allowance * multiplier));
         }
 
         let Some((due, reservation)) = results.pop_front() else { return };
@@ -134,7 +128,7 @@ fn wait_for(due: &Receiver<ProbeResult>, on_tick: &mut dyn FnMut()) -> Option<Pr
 }
 
 /// Runs probes until no more can come.
-fn serve(inbox: &Mutex<Receiver<Order<'_>>>, run: RunLimits<'_>) {
+fn run_jobs(inbox: &Mutex<Receiver<Job<'_>>>, run: RunLimits<'_>) {
     loop {
         let Ok((probe, sender)) = inbox.lock().recv() else { return };
         // The growth may have ended meanwhile.
@@ -142,13 +136,13 @@ fn serve(inbox: &Mutex<Receiver<Order<'_>>>, run: RunLimits<'_>) {
     }
 }
 
-/// Interrupts the probes when the run is interrupted or the growth is over. The counts of single probes interest no reader.
-struct Ending<'a> {
+/// Interrupts the probes when the run is interrupted or the growth is over. It does not report the counts of single probes.
+struct Cancellation<'a> {
     run: &'a dyn Progress,
     is_over: AtomicBool,
 }
 
-impl Progress for Ending<'_> {
+impl Progress for Cancellation<'_> {
     fn tick(&self, _: &Statistics, _: u64) {}
 
     fn interrupted(&self) -> bool {

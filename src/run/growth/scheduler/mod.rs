@@ -1,13 +1,19 @@
-//! The chart of a growth: its candidates, and all that is known about them.
+//! The scheduler of a growth: which instance is searched next, and what follows from its result?
 //!
-//! A growth repeats three steps. `choosing` takes a candidate from the queue, `concluding` enters the result of its search,
-//! and `adding` queues its neighbours. `resolving` gives a candidate its instance, once the model has described it.
+//! It is a best-first search over instances. Say that a lock with two clients is the origin:
+//!
+//! 1. `queue` takes the origin, which is the only candidate. A search proves `exclusion` there.
+//! 2. `expansion` queues its neighbours, among them "a crash" and "3 clients".
+//! 3. `queue` takes "a crash", which is nearer. A search finds a violation.
+//! 4. `queue` takes "3 clients". `instances` gets its faults from the model's answer for 3 clients. The property holds.
+//! 5. `expansion` queues "3 clients and a crash". `inference` skips it, because a smaller instance is violated.
+//!
 //! `sharing` divides the candidates among several machines.
 
-mod adding;
-mod choosing;
-mod concluding;
-mod resolving;
+mod expansion;
+mod inference;
+mod instances;
+mod queue;
 mod sharing;
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
@@ -17,14 +23,14 @@ use quorate_core::trace::Trace;
 
 pub(crate) use self::sharing::Split;
 use crate::run::growth::candidate::{Candidate, Knowledge};
+use crate::run::growth::configuration::{Configuration, RequestKey};
 use crate::run::growth::neighbours::Change;
 use crate::run::growth::origin::{Origin, Reference, Track};
-use crate::run::growth::point::{Point, RequestKey};
 use crate::run::result::CheckResult;
 use crate::run::trial::Division;
 use crate::spec::Described;
 
-/// Steers a growth for one of its users.
+/// The policy of a growth: which steps it takes, and what it does after a violation.
 pub(crate) trait Guide {
     /// The [distance](Change::distance) of a step, or `None` if the growth must not take it.
     fn distance(&self, step: &Step<'_>) -> Option<i32>;
@@ -45,7 +51,7 @@ pub(crate) struct Step<'a> {
     pub(crate) earlier: &'a [Change],
     pub(crate) change: &'a Change,
     /// Where it leads. After a change of a parameter, that is a guess.
-    pub(in crate::run::growth) to: &'a Point,
+    pub(in crate::run::growth) to: &'a Configuration,
 }
 
 /// What follows a violation.
@@ -62,42 +68,49 @@ pub(crate) enum Reaction {
 pub(crate) struct Growth<'a> {
     pub(crate) origins: Vec<Origin<'a>>,
     /// Indexed by origin.
-    frames: Vec<Frame<'a>>,
+    origin_states: Vec<OriginState<'a>>,
     pub(crate) candidates: Vec<Candidate>,
     /// The work of all probes so far.
     pub(crate) work: u64,
     /// The index of each candidate, by its origin, track and request.
     indices: BTreeMap<(usize, Track, RequestKey), usize>,
-    /// What the models have said so far.
-    described: BTreeMap<Kin, Described>,
-    /// The distinct environments of the instances, without their points.
-    rests: Vec<Environment>,
-    /// The candidates that were searched, by their parameters and the rest of their environment.
-    searched: BTreeMap<(Kin, Option<usize>), BTreeSet<usize>>,
+    /// The roles and default faults that the models have described so far.
+    described: BTreeMap<ModelKey, Described>,
+    /// The distinct [fixed parts](instances::fixed_part) of the environments.
+    fixed_parts: Vec<Environment>,
+    /// The candidates that were searched, by their parameters and an index of `fixed_parts`.
+    searched: BTreeMap<(ModelKey, Option<usize>), BTreeSet<usize>>,
     /// What the last probes have loaded, latest first.
-    loaded: VecDeque<(Kin, Option<NetworkKind>)>,
+    loaded: VecDeque<(ModelKey, Option<NetworkKind>)>,
     /// The candidates whose instances the guide has skipped.
-    barred: BTreeSet<usize>,
-    /// By fault: how often its first one has made a search run out of work, or has never happened.
-    setbacks: BTreeMap<&'static str, i32>,
-    /// Ranks and indices. A rank may have risen since it was entered.
+    skipped: BTreeSet<usize>,
+    /// By fault: how often allowing it was useless, because the search ran out of work or the fault never happened.
+    penalties: BTreeMap<&'static str, i32>,
+    /// The rank and the index of each waiting candidate. A rank may have risen since the candidate was queued.
     queue: BTreeSet<(i32, usize)>,
     pub(crate) division: Division<'a>,
     split: Split,
-    /// The results of shares that a merge has taken: each candidate, with a position among the results for it.
-    taken: BTreeSet<(usize, usize)>,
+    /// The results of shares that a merge has used: the index of a candidate, and a position among the results for it.
+    used_results: BTreeSet<(usize, usize)>,
 }
 
-/// A family of origins, and the values of all parameters.
-type Kin = (usize, Vec<ParamValue>);
+/// A model with values for all its parameters. Candidates with the same key have the same roles and default faults.
+#[derive(Clone, PartialEq, Eq, PartialOrd, Ord)]
+struct ModelKey {
+    /// That of [`OriginState`].
+    group_ix: usize,
+    /// Indexed by parameter.
+    values: Vec<ParamValue>,
+}
 
 /// What the candidates of one origin share.
-struct Frame<'a> {
+struct OriginState<'a> {
     reference: Reference<'a>,
-    /// That of its check, which names it in a ledger.
+    /// The digest of its check, which names the origin in a ledger.
     digest: String,
-    /// The index of the first origin that differs from this one only in its point.
-    family: usize,
+    /// The index of the first origin that differs from this one only in its configuration. Verdicts pass only within
+    /// such a group.
+    group_ix: usize,
     /// The candidates that have a violation, and are at least as large as the origin.
     violated: BTreeSet<usize>,
     /// The candidates that have run out of work.
@@ -111,12 +124,12 @@ impl Growth<'_> {
     }
 
     /// The same [differences](Self::differences), also as names and values.
-    pub(crate) fn settings(&self, candidate: &Candidate, origin_ix: usize) -> Vec<super::point::Difference> {
-        self.frames[origin_ix].reference.differences(&candidate.point, candidate.instance.as_ref())
+    pub(crate) fn settings(&self, candidate: &Candidate, origin_ix: usize) -> Vec<super::configuration::Difference> {
+        self.origin_states[origin_ix].reference.differences(&candidate.config, candidate.instance.as_ref())
     }
 
-    fn kin(&self, candidate: &Candidate) -> Kin {
-        (self.frames[candidate.origin_ix].family, candidate.point.values.clone())
+    fn model_key(&self, candidate: &Candidate) -> ModelKey {
+        ModelKey { group_ix: self.origin_states[candidate.origin_ix].group_ix, values: candidate.config.values.clone() }
     }
 
     /// The candidates of each distinct instance that the guide has asked for, in the order of their discovery.
@@ -124,7 +137,7 @@ impl Growth<'_> {
         let mut positions = BTreeMap::new();
         let mut groups: Vec<Vec<&Candidate>> = Vec::new();
         for candidate in self.candidates.iter().filter(|candidate| candidate.track != Track::Relaxed) {
-            let key = (self.frames[candidate.origin_ix].family, &candidate.point, candidate.rest);
+            let key = (self.origin_states[candidate.origin_ix].group_ix, &candidate.config, candidate.fixed_part_ix);
             let position = *positions.entry(key).or_insert(groups.len());
             groups.resize_with(positions.len(), Vec::new);
             groups[position].push(candidate);

@@ -1,4 +1,10 @@
 //! Which candidates does an origin or a result add?
+//!
+//! Take a lock with the invariant `exclusion` and the liveness property `all-finish`. Its origin adds three *roots*:
+//! `exclusion` on the given network, `exclusion` on a duplicating network, and `all-finish`. When `exclusion` holds in
+//! a root, that root is *expanded*: "3 clients", "a crash" and its other neighbours are queued for `exclusion`.
+//!
+//! A property is passed on only from a candidate in which it holds, and only by the steps that the [`Guide`] accepts.
 
 use std::collections::BTreeSet;
 
@@ -7,21 +13,21 @@ use quorate_core::engine::Method;
 use quorate_core::model::NetworkKind;
 use quorate_core::system::{ShowsIn, StepKind};
 
-use super::choosing::CHEAP_WORK;
-use super::resolving::without_point;
-use super::{Frame, Growth, Guide, Step};
+use super::instances::fixed_part;
+use super::queue::CHEAP_WORK;
+use super::{Growth, Guide, ModelKey, OriginState, Step};
 use crate::caveats::Kind;
 use crate::run::growth::candidate::{Candidate, Knowledge, SearchRecord};
+use crate::run::growth::configuration::{Configuration, RequestKey};
 use crate::run::growth::neighbours::{Change, by_environment, by_parameters};
 use crate::run::growth::origin::{Origin, Reference, Start, Track};
-use crate::run::growth::point::{Point, RequestKey};
 use crate::run::result::CheckOutcome;
 use crate::run::trial::{WORK_UNIT, digest_of};
 use crate::spec::{CheckRequest, InstanceRequest, Resolved};
 
 /// The distance at which deadlocks and liveness start, so that safety is ahead of them.
 const PROGRESS_DISTANCE: i32 = 2;
-/// The work of one step to a neighbour, and of keeping that in the chart. With many parameters it exceeds that of a search.
+/// The work of one step to a neighbour, and of storing that neighbour. With many parameters it exceeds that of a search.
 const NEIGHBOUR_WORK: u64 = WORK_UNIT / 5_000;
 
 impl<'a> Growth<'a> {
@@ -31,12 +37,19 @@ impl<'a> Growth<'a> {
         origin.check.instance = origin.check.instance.edit(origin.entry, |_| ());
 
         let origin_ix = self.origins.len();
-        let family = self.origins.iter().position(|it| is_same_family(&it.check, &origin.check)).unwrap_or(origin_ix);
+        let group_ix = self.origins.iter().position(|it| are_comparable(&it.check, &origin.check)).unwrap_or(origin_ix);
         let reference = Reference::of(&origin);
         let request = reference.request.clone();
-        self.described.insert((family, reference.point.values.clone()), origin.check.instance.defaults(origin.entry));
+        let model_key = ModelKey { group_ix, values: reference.config.values.clone() };
+        self.described.insert(model_key, origin.check.instance.defaults(origin.entry));
         let digest = digest_of(&origin.check);
-        self.frames.push(Frame { reference, digest, family, violated: BTreeSet::new(), unfinished: BTreeSet::new() });
+        self.origin_states.push(OriginState {
+            reference,
+            digest,
+            group_ix,
+            violated: BTreeSet::new(),
+            unfinished: BTreeSet::new(),
+        });
 
         let mut of_progress = origin.entry.properties();
         of_progress.retain(|card| matches!(card.kind.shows_in(), ShowsIn::Deadlock | ShowsIn::Graph));
@@ -70,9 +83,9 @@ impl<'a> Growth<'a> {
             Track::Safety => (0, Method::Auto),
             Track::Progress => (PROGRESS_DISTANCE, Method::Auto),
         };
-        let point = self.frames[origin_ix].reference.point.clone();
-        let root = Candidate { distance, ..self.candidate(origin_ix, track, request, point, method) };
-        let ix = self.enter(root, properties);
+        let config = self.origin_states[origin_ix].reference.config.clone();
+        let root = Candidate { distance, ..self.candidate(origin_ix, track, request, config, method) };
+        let ix = self.enqueue(root, properties);
         self.resolve(ix);
 
         match self.origins[origin_ix].start {
@@ -82,7 +95,7 @@ impl<'a> Growth<'a> {
                 self.candidates[ix].take_verdicts(ix, outcome);
                 self.candidates[ix].skip_open();
                 self.candidates[ix].estimate = work_of(outcome);
-                self.note_searched(ix);
+                self.mark_searched(ix);
                 self.expand(ix, properties, guide);
             }
             Start::Skip => {
@@ -98,7 +111,7 @@ impl<'a> Growth<'a> {
         origin_ix: usize,
         track: Track,
         request: InstanceRequest,
-        point: Point,
+        config: Configuration,
         method: Method,
     ) -> Candidate {
         Candidate {
@@ -106,8 +119,8 @@ impl<'a> Growth<'a> {
             track,
             request,
             instance: None,
-            point,
-            rest: None,
+            config,
+            fixed_part_ix: None,
             changes: Vec::new(),
             distance: 0,
             claims: Default::default(),
@@ -119,8 +132,8 @@ impl<'a> Growth<'a> {
     }
 
     /// Queues these properties of a candidate, and returns its index. It may have been reached by other steps before.
-    fn enter(&mut self, candidate: Candidate, properties: &[String]) -> usize {
-        let key = (candidate.origin_ix, candidate.track, RequestKey::of(&candidate.request, &candidate.point));
+    fn enqueue(&mut self, candidate: Candidate, properties: &[String]) -> usize {
+        let key = (candidate.origin_ix, candidate.track, RequestKey::of(&candidate.request, &candidate.config));
         let ix = *self.indices.entry(key).or_insert(self.candidates.len());
         match self.candidates.get_mut(ix) {
             Some(known) => known.estimate = known.estimate.max(candidate.estimate),
@@ -139,16 +152,17 @@ impl<'a> Growth<'a> {
         let candidate = &self.candidates[ix];
         let of_shares = self.kept_expansions(ix);
         let mut holding = properties.to_vec();
-        holding.retain(|name| self.leads_further(candidate, name) || candidate.holds(name) && of_shares.contains(name));
+        holding.retain(|name| self.should_expand(candidate, name) || candidate.holds(name) && of_shares.contains(name));
 
-        if !holding.is_empty() && !candidate.record.is_idle {
+        if !holding.is_empty() && !candidate.record.is_fault_unused {
             self.keep_expansion(ix, &holding);
             self.add_neighbours(ix, &holding, guide);
         }
     }
 
-    /// Whether a property holds in a candidate, and the instance with its proof does not grow in its place.
-    fn leads_further(&self, candidate: &Candidate, property: &str) -> bool {
+    /// Whether a property holds in a candidate, and its neighbours are worth a search. They are not if the proof comes from
+    /// a more general instance, such as the crash of any role, because that instance is expanded instead.
+    fn should_expand(&self, candidate: &Candidate, property: &str) -> bool {
         let Knowledge::Holds { source, .. } = candidate.knowledge(property) else { return false };
         let source = &self.candidates[source];
 
@@ -166,7 +180,7 @@ impl<'a> Growth<'a> {
         for change in self.steps_from(&self.candidates[parent_ix]) {
             if let Some(child) = self.child(&self.candidates[parent_ix], change, guide) {
                 self.work += NEIGHBOUR_WORK;
-                let ix = self.enter(child, properties);
+                let ix = self.enqueue(child, properties);
                 self.resolve(ix);
             }
         }
@@ -174,7 +188,8 @@ impl<'a> Growth<'a> {
 
     /// The steps that can show something new.
     fn steps_from(&self, parent: &Candidate) -> Vec<Change> {
-        let mut changes = by_parameters(&self.frames[parent.origin_ix].reference.parameters, &parent.point.values);
+        let mut changes =
+            by_parameters(&self.origin_states[parent.origin_ix].reference.parameters, &parent.config.values);
         if let Some(instance) = &parent.instance
             && let Ok(defaults) = instance.defaults(self.origins[parent.origin_ix].entry)
         {
@@ -189,20 +204,23 @@ impl<'a> Growth<'a> {
     fn child(&self, parent: &Candidate, change: Change, guide: &dyn Guide) -> Option<Candidate> {
         let Candidate { origin_ix, track, .. } = *parent;
         let origin = &self.origins[origin_ix];
-        let parameters = &self.frames[origin_ix].reference.parameters;
+        let parameters = &self.origin_states[origin_ix].reference.parameters;
         let instance: &Resolved = parent.instance.as_ref()?;
 
-        // Any other step keeps the defaults of the model, so its point is known without asking.
-        let point = if matches!(change, Change::Parameter { .. }) {
-            parent.point.guess_after(&change, parameters)
+        // Any other step keeps the defaults of the model, so its configuration is known without asking.
+        let config = if matches!(change, Change::Parameter { .. }) {
+            parent.config.guess_after(&change, parameters)
         } else {
-            Point::of(&instance.edit(origin.entry, |request| change.apply(request, &instance.environment)), parameters)
+            Configuration::of(
+                &instance.edit(origin.entry, |request| change.apply(request, &instance.environment)),
+                parameters,
+            )
         };
-        let distance = guide.distance(&Step { origin_ix, earlier: &parent.changes, change: &change, to: &point })?;
+        let distance = guide.distance(&Step { origin_ix, earlier: &parent.changes, change: &change, to: &config })?;
 
         let mut request = parent.request.clone();
         change.apply(&mut request, &instance.environment);
-        let method = if track == Track::Relaxed { Method::Reduced } else { parent.winner() };
+        let method = if track == Track::Relaxed { Method::Reduced } else { parent.method_for_neighbours() };
         Some(Candidate {
             changes: [&parent.changes[..], &[change]].concat(),
             distance: parent.distance + distance,
@@ -211,7 +229,7 @@ impl<'a> Growth<'a> {
                 && parent.changes.is_empty()
                 && parent.estimate > CHEAP_WORK
                 && origin.fixed_method().is_none(),
-            ..self.candidate(origin_ix, track, request, point, method)
+            ..self.candidate(origin_ix, track, request, config, method)
         })
     }
 }
@@ -233,12 +251,12 @@ fn is_useful(parent: &Candidate, change: &Change) -> bool {
     }
 }
 
-/// Whether two checks ask the same question of instances that differ only in their points.
-fn is_same_family(one: &CheckRequest, other: &CheckRequest) -> bool {
+/// Whether two checks ask the same question of instances that differ only in their configurations.
+fn are_comparable(one: &CheckRequest, other: &CheckRequest) -> bool {
     one.fairness == other.fairness
         && one.levels.allows(Kind::BoundReached) == other.levels.allows(Kind::BoundReached)
         && (&one.instance.protocol, &one.instance.deviations) == (&other.instance.protocol, &other.instance.deviations)
-        && without_point(&one.instance.environment) == without_point(&other.instance.environment)
+        && fixed_part(&one.instance.environment) == fixed_part(&other.instance.environment)
 }
 
 /// Estimates the work of a check from the counts that do not depend on its threads.

@@ -1,8 +1,11 @@
 //! Which instance is larger, and which has all runs of another?
 //!
-//! Those are two orders. Four servers with two crashes are *larger* than three servers with one, but a proof for four
-//! servers says nothing about three. Three servers with two crashes *have all runs* of three servers with one, because a
-//! budget need not be spent. Only that order carries a verdict from one instance to another.
+//! Three servers, one crash and a FIFO network are a *configuration*: the parameters, the fault budgets and the network of
+//! an instance. A growth changes nothing else.
+//!
+//! Four servers with two crashes are *larger* than that, but a proof for four servers says nothing about three. Three
+//! servers with two crashes *have all runs* of three servers with one, because a budget need not be spent. Only this second
+//! order carries a verdict from one instance to another.
 
 use quorate_core::cluster::Instance;
 use quorate_core::model::{Environment, FAULTS, NetworkKind, ParamValue, Parameter};
@@ -13,7 +16,7 @@ use crate::project::option_of_unusual;
 use crate::spec::{Budgets, InstanceRequest};
 
 const UNLIMITED: u32 = u32::MAX;
-/// From the kindest to the hardest.
+/// From the most reliable to the least, each with its article and its name.
 const NETWORKS: [(NetworkKind, &str, &str); 3] = [
     (NetworkKind::Fifo, "a", "FIFO"),
     (NetworkKind::Unordered, "an", "unordered"),
@@ -21,6 +24,8 @@ const NETWORKS: [(NetworkKind, &str, &str); 3] = [
 ];
 
 /// All that steps can change in a request. Two candidates of one origin with the same key have the same request.
+///
+/// Its `Debug` text is a key in the ledgers of shares, so it and its fields must keep their names.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) struct RequestKey {
     values: Vec<ParamValue>,
@@ -29,13 +34,13 @@ pub(super) struct RequestKey {
 }
 
 impl RequestKey {
-    /// `point` has the values of the request.
-    pub(super) fn of(request: &InstanceRequest, point: &Point) -> Self {
+    /// `config` has the values of the request.
+    pub(super) fn of(request: &InstanceRequest, config: &Configuration) -> Self {
         let mut budgets = request.budgets.clone();
         if let Some(roles) = &mut budgets.crashing {
             roles.sort();
         }
-        Self { values: point.values.clone(), budgets, network: request.network.map(position_of) }
+        Self { values: config.values.clone(), budgets, network: request.network.map(position_of) }
     }
 }
 
@@ -53,9 +58,9 @@ pub(crate) struct Difference {
     pub(crate) cell: Option<(String, String)>,
 }
 
-/// All that steps can change in an instance.
+/// The parameters, fault budgets and network of an instance.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub(crate) struct Point {
+pub(crate) struct Configuration {
     /// Indexed by parameter.
     pub(super) values: Vec<ParamValue>,
     /// Indexed like [`FAULTS`].
@@ -66,7 +71,7 @@ pub(crate) struct Point {
     network: usize,
 }
 
-impl Point {
+impl Configuration {
     pub(super) fn of(instance: &Instance, parameters: &[Parameter]) -> Self {
         let environment = &instance.environment;
         let mut roles = environment.crashes.of_roles.clone();
@@ -84,31 +89,32 @@ impl Point {
         }
     }
 
-    /// A guess of the point after a step that changes a parameter. It is right unless the faults depend on that parameter.
+    /// A guess of the configuration after a step that changes a parameter. It is right unless the faults depend on that
+    /// parameter.
     pub(super) fn guess_after(&self, change: &Change, parameters: &[Parameter]) -> Self {
-        let mut point = self.clone();
+        let mut config = self.clone();
         if let Change::Parameter { parameter, to, .. } = change
             && let Some(ix) = parameters.iter().position(|it| it.name == parameter.name)
         {
-            point.values[ix] = to.clone();
+            config.values[ix] = to.clone();
         }
-        point
+        config
     }
 
-    /// This point with the values of another.
+    /// This configuration with the values of another.
     pub(super) fn with_values_of(&self, other: &Self) -> Self {
         Self { values: other.values.clone(), ..self.clone() }
     }
 
-    /// This point without a budget of duplicates that its network makes pointless.
-    pub(super) fn without_idle_duplicates(&self) -> Self {
-        let mut point = self.clone();
-        for (fault, budget) in FAULTS.iter().zip(&mut point.budgets) {
+    /// This configuration without its budget of duplicates, if its network duplicates messages anyway.
+    pub(super) fn without_redundant_duplicates(&self) -> Self {
+        let mut config = self.clone();
+        for (fault, budget) in FAULTS.iter().zip(&mut config.budgets) {
             if fault.step == Some(StepKind::Duplicate) && NETWORKS[self.network].0 == NetworkKind::Duplicating {
                 *budget = 0;
             }
         }
-        point
+        config
     }
 
     /// Whether it has the options of `other`, and no smaller count, budget or network.
@@ -116,6 +122,7 @@ impl Point {
         self.network >= other.network && self.has_faults_of(other) && self.has_counts_of(other)
     }
 
+    /// Whether every run of `other` is also a run of this configuration.
     pub(super) fn has_runs_of(&self, other: &Self) -> bool {
         self.network == other.network && self.has_faults_of(other) && self.values == other.values
     }
@@ -153,8 +160,8 @@ impl Point {
 
     /// What it has in the place of the settings of `base`, such as `clients = 3` and `2 crashes of server`.
     ///
-    /// `environment` is that of this point. A heading says nothing about a fault without a budget. So if `base` lacks a
-    /// fault, and that has options, they are named: `a crash (crashes = { total = 1, restart = false })`.
+    /// `environment` is that of this configuration. A heading says nothing about a fault without a budget. So if `base`
+    /// lacks a fault, and that has options, they are named: `a crash (crashes = { total = 1, restart = false })`.
     pub(super) fn differences(
         &self,
         base: &Self,
