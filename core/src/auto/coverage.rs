@@ -26,7 +26,7 @@ impl Coverage {
     pub(super) fn of_proof(system: &dyn Explain, cleared: PropertySet, proof: &Proof, needs_fingerprint: bool) -> Self {
         let mut caveats = Vec::new();
         for ix in cleared.iter() {
-            if let Some(reason) = system.vacuity(ix) {
+            if let Some(reason) = system.internals().conditions.vacuity(ix) {
                 let property = system.properties()[ix].name.clone();
                 caveats.push(Caveat::about(Kind::NotTested, Subject::Vacuous { property, reason }));
             }

@@ -222,7 +222,7 @@ impl SubsystemSupervisor<'_, '_> {
     fn verify_subsystem(&mut self) -> Result<(), StopReason> {
         let task = self.run.task;
 
-        match self.subsystem.system().confirm(&|| task.has_time_and_memory()) {
+        match self.subsystem.system().internals().confirmation.confirm(&|| task.has_time_and_memory()) {
             Ok(true) => Ok(()),
             Ok(false) => {
                 task.check_time()?;

@@ -301,7 +301,8 @@ impl Task<'_> {
         let witnesses = self.all_properties().filter(|ix| self.properties()[ix].kind.is_witness());
         unreduced.findings(&replayed.states[replayed.steps.len()], witnesses);
 
-        let is_real = self.takes_findings() && unreduced.confirm_path(&replayed.states, &replayed.steps).is_ok();
+        let is_real = self.takes_findings()
+            && unreduced.internals().paths.confirm_path(&replayed.states, &replayed.steps).is_ok();
         is_real.then_some(replayed)
     }
 
@@ -362,7 +363,7 @@ impl Task<'_> {
         let (short, work) = minimised.ok()?;
         self.progress.worked(work);
 
-        let is_real = unreduced.confirm_path(&short.states, &short.steps).is_ok();
+        let is_real = unreduced.internals().paths.confirm_path(&short.states, &short.steps).is_ok();
         is_real.then_some(short)
     }
 }

@@ -192,7 +192,7 @@ impl<'a> Walking<'a> {
             let subsystem = self.mixed.take_subsystem(self.task, open, Method::Walks);
             self.walk_mixed(&subsystem, open);
 
-            let bytes = subsystem.system().table_bytes();
+            let bytes = subsystem.system().internals().usage.table_bytes();
             self.note_bytes(bytes);
             self.mixed.subsystem = self.has_room(0, bytes).then_some((subsystem, open));
         }
@@ -243,7 +243,7 @@ impl<'a> Walking<'a> {
 
             let batch = take_bursts(&lanes, first_walk..first_walk + walk_count, open);
             let steps: u64 = batch.iter().map(|lane| lane.steps).sum();
-            let bytes = system.table_bytes() + batch.iter().map(|lane| lane.bytes).sum::<usize>();
+            let bytes = system.internals().usage.table_bytes() + batch.iter().map(|lane| lane.bytes).sum::<usize>();
             self.confirm_bursts(subsystem, &batch);
 
             let has_slow_conditions = nodes.node_count() >= MANY_NODES && system.internals().work.condition_work() > 0;

@@ -12,15 +12,14 @@ use super::declarations::former_action;
 use super::star::Star;
 use super::steps::{BareSteps, HeldCalls, Shortcut};
 use super::unlinked::Unlinked;
-use super::verify::{Verifier, confirm_reductions};
+use super::verify::Verifier;
 use crate::behaviour::NodeView;
 use crate::model::Countdown;
 use crate::refusal::{Breakdown, Refusal};
 use crate::system::{
     Action, BareSystem, Batch, BatchExpansion, Caveat, CodeFailures, ConditionVerifier, Conflict, Feature,
-    FormerTraces, Labeller, ModelNotes, NodeSystem, Oversight, PartialConfirmation, Preserved, ReductionViews,
-    SearchLog, Shortcuts, Snapshot, StarSystem, StepCache, SymmetryVerifier, TimerClaims, TimerFairness,
-    TransitionSystem, Verifiers, Word, WorkMeter,
+    FormerTraces, Labeller, Merging, ModelNotes, NodeSystem, Oversight, Preserved, ReductionViews, SearchLog,
+    Shortcuts, Snapshot, StarSystem, SymmetryVerifier, TimerClaims, TimerFairness, Verifiers, Word, WorkMeter,
 };
 
 /// The work of a step, in plain steps, if timers wait for answers. Each such timer looks ahead, in every state.
@@ -58,14 +57,6 @@ impl WorkMeter for AnyCluster {
 impl BatchExpansion for AnyCluster {
     fn expand_batch(&self, batch: &mut Batch) -> bool {
         self.steps.expand_batch(batch)
-    }
-}
-
-impl StepCache for AnyCluster {
-    fn stop_growing(&self) {
-        for node in 0..self.steps.rules().node_count() {
-            self.steps.words().cache(node).set_full();
-        }
     }
 }
 
@@ -113,18 +104,6 @@ impl Verifiers for AnyCluster {
         // Other clusters of this instance may have verified some orbits already.
         let passed_orbits = self.passed_orbits.get().map(|shared| &**shared);
         Some(Box::new(Verifier::new(self.steps.words(), preserved).sharing(passed_orbits)))
-    }
-}
-
-impl PartialConfirmation for AnyCluster {
-    fn confirm_so_far(&self, should_continue: &(dyn Fn() -> bool + Sync)) -> bool {
-        self.twins.compare_new(self.steps.graphs(), should_continue).is_ok()
-    }
-
-    /// `confirm_path` runs a path on live nodes, so it does not rely on twins. It does rely on symmetry and stale messages.
-    /// Without real nodes it replays nothing, and those two are all that `confirm` can have failed on.
-    fn has_sound_paths(&self, should_continue: &(dyn Fn() -> bool + Sync)) -> bool {
-        self.steps.graphs().has_real_nodes() && confirm_reductions(self.steps.judge(), should_continue) == Ok(true)
     }
 }
 

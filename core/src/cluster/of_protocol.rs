@@ -6,7 +6,10 @@ use std::marker::PhantomData;
 use super::any::AnyCluster;
 use crate::behaviour::Erase;
 use crate::model::{Environment, Protocol, Reductions};
-use crate::system::{self, Explain, PropertySet, SecondSearch, TransitionSystem, Word, forward, forward_group};
+use crate::system::{
+    Action, Evidence, Explain, PropertyCard, PropertySet, ReportInternals, SearchInternals, SecondSearch, Snapshot,
+    Successors, TransitionSystem, Word,
+};
 
 /// The transition system of a protocol in an environment. [The module documentation](super) defines the rules.
 ///
@@ -44,23 +47,54 @@ impl<P: Protocol> Cluster<P> {
     }
 }
 
-#[deny(clippy::missing_trait_methods)]
 impl<P: Protocol> TransitionSystem for Cluster<P> {
-    forward_group!(any: tables);
-    forward_group!(any: steps);
-    forward! { |this| this.any;
-        fn initial(&self) -> Vec<Box<[Word]>>;
-        fn findings(&self, state: &[Word], open: PropertySet) -> PropertySet;
-        fn asks(&self, state: &[Word], open: PropertySet) -> PropertySet;
-        fn confirm_path(&self, states: &[Box<[Word]>], steps: &[usize]) -> Result<(), String>;
+    fn word_count(&self) -> usize {
+        self.any.word_count()
+    }
+
+    fn initial(&self) -> Vec<Box<[Word]>> {
+        self.any.initial()
+    }
+
+    fn successors(&self, state: &[Word], out: &mut Successors) {
+        self.any.successors(state, out)
+    }
+
+    fn properties(&self) -> &[PropertyCard] {
+        self.any.properties()
+    }
+
+    fn findings(&self, state: &[Word], open: PropertySet) -> PropertySet {
+        self.any.findings(state, open)
+    }
+
+    fn step_findings(&self, before: &[Word], after: &[Word], open: PropertySet) -> PropertySet {
+        self.any.step_findings(before, after, open)
+    }
+
+    fn internals(&self) -> SearchInternals<'_> {
+        self.any.internals()
     }
 }
 
-#[deny(clippy::missing_trait_methods)]
 impl<P: Protocol> Explain for Cluster<P> {
-    forward_group!(any: explanations);
-    forward! { |this| this.any;
-        fn second_search(&self) -> Option<Box<dyn SecondSearch + '_>>;
-        fn report_internals(&self) -> system::ReportInternals<'_>;
+    fn action(&self, state: &[Word], index: usize) -> Action {
+        self.any.action(state, index)
+    }
+
+    fn snapshot(&self, state: &[Word]) -> Snapshot {
+        self.any.snapshot(state)
+    }
+
+    fn evidence(&self, state: &[Word], property: usize) -> Option<Evidence> {
+        self.any.evidence(state, property)
+    }
+
+    fn second_search(&self) -> Option<Box<dyn SecondSearch + '_>> {
+        self.any.second_search()
+    }
+
+    fn report_internals(&self) -> ReportInternals<'_> {
+        self.any.report_internals()
     }
 }

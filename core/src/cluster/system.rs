@@ -31,32 +31,13 @@ use super::verify::{audit, confirm_reductions};
 use crate::model::Edition;
 use crate::running::caught;
 use crate::system::{
-    Action, Census, Evidence, Explain, FairInstances, Label, Linearization, ObservableCard, Observation, Oversight,
-    PropertyCard, PropertySet, ReportInternals, SearchInternals, SecondSearch, Snapshot, Successors, TransitionSystem,
-    Vacuity, Word, forward,
+    Action, Census, ClientHistory, Confirmation, Evidence, Explain, FairInstances, IdleSteps, Label, Linearization,
+    Merging, ObservableCard, Observables, Observation, Oversight, PathConfirmation, PropertyCard, PropertyConditions,
+    PropertySet, ReportInternals, ResourceUsage, SavedTables, SearchInternals, SecondSearch, Snapshot, StepCache,
+    StepEvidence, StepFairness, StepLabels, Successors, TransitionSystem, Urgency, Vacuity, Word,
 };
 
 impl TransitionSystem for AnyCluster {
-    forward! { |cluster| cluster.steps;
-        fn successors(&self, state: &[Word], out: &mut Successors);
-        fn labelled(&self, state: &[Word], out: &mut Successors, labels: &mut Vec<Label>);
-        fn fair_instances(&self, state: &[Word], out: &mut FairInstances);
-        fn table_bytes(&self) -> usize;
-    }
-    forward! { |cluster| cluster.steps.judge();
-        fn findings(&self, state: &[Word], open: PropertySet) -> PropertySet;
-        fn step_findings(&self, before: &[Word], after: &[Word], open: PropertySet) -> PropertySet;
-        fn asks(&self, state: &[Word], open: PropertySet) -> PropertySet;
-        fn is_exempt(&self, state: &[Word], property_ix: usize) -> bool;
-        fn preserves(&self, property_ix: usize) -> bool;
-    }
-    forward! { |cluster| cluster.steps.words();
-        fn is_idle(&self, before: &[Word], after: &[Word]) -> bool;
-    }
-    forward! { |cluster| cluster.steps.graphs();
-        fn calls(&self) -> u64;
-    }
-
     fn word_count(&self) -> usize {
         self.steps.rules().layout().word_count()
     }
@@ -65,19 +46,77 @@ impl TransitionSystem for AnyCluster {
         vec![self.steps.words().initial()]
     }
 
+    fn successors(&self, state: &[Word], out: &mut Successors) {
+        self.steps.successors(state, out)
+    }
+
     fn properties(&self) -> &[PropertyCard] {
         self.steps.judge().conditions().cards()
+    }
+
+    fn findings(&self, state: &[Word], open: PropertySet) -> PropertySet {
+        self.steps.judge().findings(state, open)
+    }
+
+    fn step_findings(&self, before: &[Word], after: &[Word], open: PropertySet) -> PropertySet {
+        self.steps.judge().step_findings(before, after, open)
+    }
+
+    fn internals(&self) -> SearchInternals<'_> {
+        SearchInternals {
+            conditions: self,
+            idling: self,
+            urgency: self,
+            fairness: Some(self),
+            labels: Some(self),
+            merging: self,
+            paths: self,
+            tables: self,
+            usage: self,
+            work: self,
+            batches: self,
+            cache: self,
+            timers: self,
+            views: self,
+            verifiers: self,
+            confirmation: self,
+            log: self,
+            classes: None,
+            representatives: None,
+        }
+    }
+}
+
+impl PropertyConditions for AnyCluster {
+    fn asks(&self, state: &[Word], open: PropertySet) -> PropertySet {
+        self.steps.judge().asks(state, open)
+    }
+
+    fn is_exempt(&self, state: &[Word], property_ix: usize) -> bool {
+        self.steps.judge().is_exempt(state, property_ix)
     }
 
     fn panics(&self, state: &[Word], property_ix: usize) -> bool {
         self.steps.judge().panic_of_property(state, property_ix).is_some()
     }
 
+    fn vacuity(&self, property_ix: usize) -> Option<Vacuity> {
+        vacuity(self.steps.judge(), property_ix)
+    }
+}
+
+impl IdleSteps for AnyCluster {
+    fn is_idle(&self, before: &[Word], after: &[Word]) -> bool {
+        self.steps.words().is_idle(before, after)
+    }
+
     /// An idle step changes no node. `surely_changes` finds a step that is no fault and does change one.
     fn may_idle(&self, state: &[Word]) -> bool {
         !self.steps.surely_changes(state)
     }
+}
 
+impl Urgency for AnyCluster {
     fn can_stall(&self) -> bool {
         self.steps.rules().has_urgent_steps()
     }
@@ -86,7 +125,21 @@ impl TransitionSystem for AnyCluster {
     fn is_urgent(&self, state: &[Word]) -> bool {
         self.steps.tick(state, |_, _| {}).is_none()
     }
+}
 
+impl StepFairness for AnyCluster {
+    fn fair_instances(&self, state: &[Word], out: &mut FairInstances) {
+        self.steps.fair_instances(state, out)
+    }
+}
+
+impl StepLabels for AnyCluster {
+    fn labelled(&self, state: &[Word], out: &mut Successors, labels: &mut Vec<Label>) {
+        self.steps.labelled(state, out, labels)
+    }
+}
+
+impl Merging for AnyCluster {
     fn is_quotient(&self) -> bool {
         self.steps.rules().group().is_some()
     }
@@ -99,11 +152,17 @@ impl TransitionSystem for AnyCluster {
         }
     }
 
-    fn end_level(&self, distinct: u64) {
-        self.steps.words().update_caching(distinct);
-        self.levels.add(self.steps.words(), distinct);
+    fn preserves(&self, property_ix: usize) -> bool {
+        self.steps.judge().preserves(property_ix)
     }
 
+    /// Only a search that resumes an old checkpoint chooses by number, because the saved states were chosen so.
+    fn represents_by_content(&self) -> bool {
+        !self.steps.judge().orbits().is_some_and(|orbits| orbits.orders_by_number())
+    }
+}
+
+impl Confirmation for AnyCluster {
     /// Compares the twins, and then verifies the declared symmetry and the stale messages.
     fn confirm(&self, should_continue: &(dyn Fn() -> bool + Sync)) -> Result<bool, String> {
         // Only a cluster with real nodes has an observation.
@@ -119,50 +178,29 @@ impl TransitionSystem for AnyCluster {
         confirm_reductions(self.steps.judge(), should_continue)
     }
 
-    /// Runs the path on live nodes, since each of its steps may come from another twin.
-    fn confirm_path(&self, states: &[Box<[Word]>], steps: &[usize]) -> Result<(), String> {
-        self.twins.confirm_path(&self.steps, states, steps)
+    fn confirm_so_far(&self, should_continue: &(dyn Fn() -> bool + Sync)) -> bool {
+        self.twins.compare_new(self.steps.graphs(), should_continue).is_ok()
+    }
+
+    /// `confirm_path` runs a path on live nodes, so it does not rely on twins. It does rely on symmetry and stale messages.
+    /// Without real nodes it replays nothing, and those two are all that `confirm` can have failed on.
+    fn has_sound_paths(&self, should_continue: &(dyn Fn() -> bool + Sync)) -> bool {
+        self.steps.graphs().has_real_nodes() && confirm_reductions(self.steps.judge(), should_continue) == Ok(true)
     }
 
     fn observation(&self) -> Option<Observation> {
         self.steps.graphs().has_real_nodes().then(|| self.observation.get().copied().unwrap_or(Observation::Tested))
     }
+}
 
-    /// Sums three records: the entries of the journal that `confirm` reads, whether the symmetry was refuted, and the
-    /// shortcuts that the rules have taken. Each only grows, so the sum changes whenever one of them does.
-    fn learned(&self) -> u64 {
-        let journal_entries = self.steps.graphs().journal().added();
-        let has_asymmetry = self.steps.graphs().asymmetry().is_some();
-        let shortcut_bits = self.steps.shortcuts().bits();
-
-        journal_entries + u64::from(has_asymmetry) + u64::from(shortcut_bits)
+impl PathConfirmation for AnyCluster {
+    /// Runs the path on live nodes, since each of its steps may come from another twin.
+    fn confirm_path(&self, states: &[Box<[Word]>], steps: &[usize]) -> Result<(), String> {
+        self.twins.confirm_path(&self.steps, states, steps)
     }
+}
 
-    /// Only a search that resumes an old checkpoint chooses by number, because the saved states were chosen so.
-    fn represents_by_content(&self) -> bool {
-        !self.steps.judge().orbits().is_some_and(|orbits| orbits.orders_by_number())
-    }
-
-    fn fingerprint(&self) -> Option<u64> {
-        Some(self.steps.graphs().sum_of_values())
-    }
-
-    fn vacuity(&self, property_ix: usize) -> Option<Vacuity> {
-        vacuity(self.steps.judge(), property_ix)
-    }
-
-    fn census(&self, complete: Option<u64>) -> Option<Census> {
-        census(self.steps.words(), &self.levels, complete)
-    }
-
-    fn oversights(&self, is_complete: bool) -> Vec<Oversight> {
-        oversights(self.steps.words(), &self.levels, is_complete)
-    }
-
-    fn audit(&self) -> Vec<String> {
-        audit(self.steps.graphs())
-    }
-
+impl SavedTables for AnyCluster {
     fn save_tables(&self) -> Option<Vec<u32>> {
         // A checkpoint would lose the sign that the symmetry is wrong, and the resumed search could pass `confirm`.
         if self.steps.graphs().asymmetry().is_some() {
@@ -190,18 +228,41 @@ impl TransitionSystem for AnyCluster {
         !Edition::OF_RELEASES.into_iter().any(|edition| fits_edition(self, edition, saved))
     }
 
-    fn internals(&self) -> SearchInternals<'_> {
-        SearchInternals {
-            work: self,
-            batches: self,
-            cache: self,
-            timers: self,
-            views: self,
-            verifiers: self,
-            confirmation: self,
-            log: self,
-            // A cluster restores its tables exactly, or fails.
-            ..SearchInternals::NONE
+    /// A cluster restores its tables exactly, or fails.
+    fn is_restored_exactly(&self) -> bool {
+        true
+    }
+
+    /// Sums three records: the entries of the journal that `confirm` reads, whether the symmetry was refuted, and the
+    /// shortcuts that the rules have taken. Each only grows, so the sum changes whenever one of them does.
+    fn learned(&self) -> u64 {
+        let journal_entries = self.steps.graphs().journal().added();
+        let has_asymmetry = self.steps.graphs().asymmetry().is_some();
+        let shortcut_bits = self.steps.shortcuts().bits();
+
+        journal_entries + u64::from(has_asymmetry) + u64::from(shortcut_bits)
+    }
+}
+
+impl ResourceUsage for AnyCluster {
+    fn table_bytes(&self) -> usize {
+        self.steps.table_bytes()
+    }
+
+    fn calls(&self) -> u64 {
+        self.steps.graphs().calls()
+    }
+}
+
+impl StepCache for AnyCluster {
+    fn end_level(&self, distinct: u64) {
+        self.steps.words().update_caching(distinct);
+        self.levels.add(self.steps.words(), distinct);
+    }
+
+    fn stop_growing(&self) {
+        for node in 0..self.steps.rules().node_count() {
+            self.steps.words().cache(node).set_full();
         }
     }
 }
@@ -230,21 +291,40 @@ impl Explain for AnyCluster {
         Some(found.with_names(|id| self.steps.graphs().name_of(id)))
     }
 
-    fn step_evidence(&self, before: &[Word], after: &[Word], property: usize) -> Option<Evidence> {
-        let found = self.steps.judge().evidence_of_step(before, after, property)?;
-        Some(found.with_names(|id| self.steps.graphs().name_of(id)))
-    }
-
     /// A message that its receiver ignores stays in flight, which hides the runs in which it has arrived and is gone.
     /// `Missed` checks those runs. There is none if the cluster hides no such run.
     fn second_search(&self) -> Option<Box<dyn SecondSearch + '_>> {
         Some(Box::new(Missed::of(self)?))
     }
 
+    fn report_internals(&self) -> ReportInternals<'_> {
+        ReportInternals {
+            steps: self,
+            history: self,
+            measures: self,
+            failures: self,
+            notes: self,
+            former: self,
+            declarations: Some(&self.steps),
+            cluster: Some(self),
+        }
+    }
+}
+
+impl StepEvidence for AnyCluster {
+    fn step_evidence(&self, before: &[Word], after: &[Word], property: usize) -> Option<Evidence> {
+        let found = self.steps.judge().evidence_of_step(before, after, property)?;
+        Some(found.with_names(|id| self.steps.graphs().name_of(id)))
+    }
+}
+
+impl ClientHistory for AnyCluster {
     fn linearization(&self, state: &[Word]) -> Option<Linearization> {
         self.steps.graphs().behaviour().linearization(self.steps.words().history_of(state))
     }
+}
 
+impl Observables for AnyCluster {
     fn observables(&self) -> &[ObservableCard] {
         &self.measures.cards
     }
@@ -255,15 +335,5 @@ impl Explain for AnyCluster {
 
     fn measured_at_end(&self, state: &[Word], observable: usize) -> f64 {
         self.steps.graphs().behaviour().measure_end(observable, &self.steps.words().world(state))
-    }
-
-    fn report_internals(&self) -> ReportInternals<'_> {
-        ReportInternals {
-            failures: self,
-            notes: self,
-            former: self,
-            declarations: Some(&self.steps),
-            cluster: Some(self),
-        }
     }
 }

@@ -29,7 +29,7 @@ pub(super) enum Doubt {
 }
 
 /// Evaluates the liveness conditions in every state. A system with symmetry compares the results across images, and
-/// must do so before it [confirms](TransitionSystem::confirm) the reduction.
+/// must do so before it [confirms](Confirmation::confirm) the reduction.
 pub(super) fn evaluate_everywhere(
     system: &(impl TransitionSystem + ?Sized),
     levels: &[Arc<Level>],
@@ -68,7 +68,7 @@ pub(super) fn confirm(
         } else {
             limits
                 .memory_bytes
-                .is_some_and(|limit| is_summed && system.table_bytes() as u64 > limit)
+                .is_some_and(|limit| is_summed && system.internals().usage.table_bytes() as u64 > limit)
                 .then_some(StopReason::Memory)
         }
     };
@@ -79,7 +79,7 @@ pub(super) fn confirm(
         }
         ended.get().is_none()
     };
-    let doubt = match system.confirm(&should_continue) {
+    let doubt = match system.internals().confirmation.confirm(&should_continue) {
         Ok(true) => return Ok(()),
         Ok(false) => Doubt::Cut(*ended.get().expect("nothing else says no")),
         Err(sentence) => Doubt::Refused(sentence),
@@ -93,7 +93,9 @@ pub(super) fn keep_confirmed(system: &(impl TransitionSystem + ?Sized), findings
     for (finding, card) in findings.iter_mut().zip(system.properties()) {
         let is_in_path = matches!(card.kind.shows_in(), ShowsIn::State | ShowsIn::Step);
         let path = finding.as_ref().and_then(|finding| finding.path.as_ref());
-        if !(is_in_path && path.is_some_and(|path| system.confirm_path(&path.states, &path.steps).is_ok())) {
+        if !(is_in_path
+            && path.is_some_and(|path| system.internals().paths.confirm_path(&path.states, &path.steps).is_ok()))
+        {
             *finding = None;
         }
     }

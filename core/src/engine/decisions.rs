@@ -17,13 +17,13 @@ pub struct SearchRun {
     /// How it ended.
     pub ended: Ended,
     /// The properties that it gives the verdict for. It lacks those that its system does not
-    /// [preserve](crate::system::TransitionSystem::preserves), and those that it leaves to another search.
+    /// [preserve](crate::system::Merging::preserves), and those that it leaves to another search.
     pub answers: PropertySet,
     /// Why liveness checking or the verification of a reduction did not finish after a complete search.
     pub graph_cut: Option<StopReason>,
     /// The liveness properties whose proofs had ended before that cut.
     pub proved_before_cut: PropertySet,
-    /// Why it proves nothing: a reduction or an observation [was unsound](crate::system::TransitionSystem::confirm), or
+    /// Why it proves nothing: a reduction or an observation [was unsound](crate::system::Confirmation::confirm), or
     /// there is no initial state. Its findings are then only those that live nodes confirm.
     pub unsound: Option<String>,
     /// Whether it has charged a timeout to the budget that [may be free](crate::system::Shortcuts).

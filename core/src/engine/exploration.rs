@@ -21,7 +21,7 @@ pub struct Settings {
     /// Overrides the fairness that the properties declare.
     pub fairness: FairnessOverride,
     /// Whether the system must cache every call, even those that never recur. An
-    /// [audit](crate::system::TransitionSystem::audit) needs this.
+    /// [audit](crate::system::Survey::audit) needs this.
     pub remember_all: bool,
 }
 

@@ -62,7 +62,7 @@ fn leading_on(system: &dyn Explain, level: &Level, ways: &[Vec<States>], depth: 
             for successor in successors.iter() {
                 next.copy_from_slice(words);
                 successor.apply(&mut next);
-                system.represent(&mut next);
+                system.internals().merging.represent(&mut next);
                 leads.iter_mut().zip(&ahead).for_each(|(leads, (_, states))| *leads |= states.contains(&*next));
             }
             let led = ahead.iter().zip(&leads).filter(|(_, leads)| **leads);
@@ -77,14 +77,14 @@ fn leading_on(system: &dyn Explain, level: &Level, ways: &[Vec<States>], depth: 
 /// each node keeps its name throughout.
 ///
 /// The path ends early at a state that lacks a step of its representative. Only a symmetry that is tested and not verified
-/// can have such a flaw, and [confirming](crate::system::TransitionSystem::confirm_path) the path reports it.
+/// can have such a flaw, and [confirming](crate::system::PathConfirmation::confirm_path) the path reports it.
 pub(super) fn walk(system: &dyn Explain, way: &[States]) -> Path {
     let is_on = |states: &States, state: &[Word]| {
-        if !system.is_quotient() {
+        if !system.internals().merging.is_quotient() {
             return states.contains(state);
         }
         let mut representative: Box<[Word]> = state.into();
-        system.represent(&mut representative);
+        system.internals().merging.represent(&mut representative);
         states.contains(&representative)
     };
     let start = system.initial().into_iter().find(|state| is_on(&way[0], state));

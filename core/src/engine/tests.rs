@@ -8,8 +8,8 @@ use quorate_test_support::effort::is_thorough;
 use super::*;
 use crate::settle::{Question, answer};
 use crate::system::{
-    Action, Evidence, Explain, PropertyCard, PropertyKind, PropertySet, Snapshot, StepKind, Successors,
-    TransitionSystem, Value, Word,
+    Action, StepKind, Evidence, Explain, PropertyCard, PropertyKind, PropertySet, ReportInternals, SavedTables,
+    SearchInternals, SecondSearch, Snapshot, Successors, TransitionSystem, Value, Word,
 };
 
 /// Numbers `0..size`; from each a step to the next and, where it is even, one to its double. A state is not the number
@@ -94,6 +94,22 @@ impl TransitionSystem for Numbers {
         &self.cards
     }
 
+    fn findings(&self, state: &[Word], open: PropertySet) -> PropertySet {
+        let finds = [state[0] == self.never, state[0] == 900, true, state[0] == 1_000_000];
+        PropertySet::of(finds.len(), |ix| finds[ix] && open.contains(ix))
+    }
+
+    /// Finds the steps from the forbidden number back to 0.
+    fn step_findings(&self, before: &[Word], after: &[Word], open: PropertySet) -> PropertySet {
+        if (before[0], after[0]) == (self.never, 0) { open } else { PropertySet::EMPTY }
+    }
+
+    fn internals(&self) -> SearchInternals<'_> {
+        SearchInternals { tables: self, ..SearchInternals::NONE }
+    }
+}
+
+impl SavedTables for Numbers {
     fn save_tables(&self) -> Option<Vec<u32>> {
         Some(vec![self.size])
     }
@@ -102,14 +118,16 @@ impl TransitionSystem for Numbers {
         if *saved == [self.size] { Ok(()) } else { Err("of another size".to_owned()) }
     }
 
-    /// Finds the steps from the forbidden number back to 0.
-    fn step_findings(&self, before: &[Word], after: &[Word], open: PropertySet) -> PropertySet {
-        if (before[0], after[0]) == (self.never, 0) { open } else { PropertySet::EMPTY }
+    fn can_restore_tables(&self, _: &[u32]) -> bool {
+        true
     }
 
-    fn findings(&self, state: &[Word], open: PropertySet) -> PropertySet {
-        let finds = [state[0] == self.never, state[0] == 900, true, state[0] == 1_000_000];
-        PropertySet::of(finds.len(), |ix| finds[ix] && open.contains(ix))
+    fn is_restored_exactly(&self) -> bool {
+        true
+    }
+
+    fn learned(&self) -> u64 {
+        0
     }
 }
 
@@ -124,6 +142,14 @@ impl Explain for Numbers {
 
     fn evidence(&self, _: &[Word], _: usize) -> Option<Evidence> {
         None
+    }
+
+    fn second_search(&self) -> Option<Box<dyn SecondSearch + '_>> {
+        None
+    }
+
+    fn report_internals(&self) -> ReportInternals<'_> {
+        ReportInternals::NONE
     }
 }
 

@@ -101,7 +101,7 @@ pub fn compare(
     let verdict = match ending {
         Continue(()) if !search.has_lines => return Err(LogError::Empty),
         // A real node is explored by what is seen of it, which is sound only if nodes that look alike behave alike.
-        Continue(()) => match implementation.cluster.confirm(&|| bounds.should_continue()) {
+        Continue(()) => match implementation.cluster.internals().confirmation.confirm(&|| bounds.should_continue()) {
             Ok(true) => Verdict::Accepted,
             Ok(false) => Verdict::Undecided("the time ran out, or the search was interrupted".to_owned()),
             Err(reason) => Verdict::Undecided(reason),

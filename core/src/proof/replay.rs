@@ -87,7 +87,8 @@ impl<'s> Replay<'s> {
 
     /// Returns the run up to the first state in which the code of a property panics, or `None` if it never does.
     pub(super) fn until_panic(self, property_ix: usize) -> Option<Path> {
-        let step_count = self.path.states.iter().position(|state| self.system.panics(state, property_ix))?;
+        let step_count =
+            self.path.states.iter().position(|state| self.system.internals().conditions.panics(state, property_ix))?;
 
         Some(self.truncated(step_count))
     }

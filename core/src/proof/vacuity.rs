@@ -39,7 +39,7 @@ pub(super) fn tested_only_in_proof(
         events,
         start: system.initial().remove(0),
         seen: FxHashSet::default(),
-        untested: proved.filter(|ix| system.vacuity(ix).is_none()),
+        untested: proved.filter(|ix| system.internals().conditions.vacuity(ix).is_none()),
     };
 
     let mut fruitless_count = 0;
@@ -93,7 +93,7 @@ impl TestWalks<'_> {
         if self.system.properties()[property_ix].kind == PropertyKind::NoDeadlock {
             is_missed || self.readings(state, property_ix) != self.readings(&self.start, property_ix)
         } else {
-            is_missed && !self.system.is_exempt(state, property_ix)
+            is_missed && !self.system.internals().conditions.is_exempt(state, property_ix)
         }
     }
 

@@ -134,11 +134,15 @@ impl<'a> Inquiry<'a> {
             self.searched_environment = further.environment.clone();
             self.searched_state_count = further.decisions.statistics().distinct;
 
-            let oversights = [further.system.internals().log.unused(), further.system.oversights(true)].concat();
+            let oversights =
+                [further.system.internals().log.unused(), further.system.report_internals().survey.oversights(true)]
+                    .concat();
             self.further_oversights = Some(oversights.into_iter().map(Caveat::from).collect());
         } else if !changed.is_empty() {
             // An unfinished search cannot tell that code is unused.
-            self.further_oversights = Some(further.system.oversights(false).into_iter().map(Caveat::from).collect());
+            self.further_oversights = Some(
+                further.system.report_internals().survey.oversights(false).into_iter().map(Caveat::from).collect(),
+            );
         }
     }
 

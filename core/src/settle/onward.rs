@@ -14,7 +14,8 @@
 use super::start::Start;
 use crate::engine::{Decisions, Ending, Path};
 use crate::system::{
-    self, Explain, PropertyKind, PropertySet, ReportInternals, SecondSearch, TransitionSystem, Word, forward_group,
+    Action, Evidence, Explain, PathConfirmation, PropertyCard, PropertyConditions, PropertyKind, PropertySet,
+    ReportInternals, SearchInternals, SecondSearch, Snapshot, Successors, TransitionSystem, Vacuity, Word,
 };
 
 /// A system that begins after a [`Start`]. Its liveness properties remember what has happened before.
@@ -43,7 +44,7 @@ impl<'a> Onward<'a> {
         for state in &before.states {
             unreached = system.findings(state, unreached);
 
-            let triggered = system.asks(state, leads_to);
+            let triggered = system.internals().conditions.asks(state, leads_to);
             waiting = system.findings(state, waiting.union(triggered));
         }
         Some(Self { system, before, reached: eventually.without(unreached), waiting })
@@ -80,13 +81,21 @@ fn of_kind(system: &dyn Explain, kind: PropertyKind) -> PropertySet {
     PropertySet::of(cards.len(), |ix| cards[ix].kind == kind)
 }
 
-#[deny(clippy::missing_trait_methods)]
 impl TransitionSystem for Onward<'_> {
-    forward_group!(system: tables);
-    forward_group!(system: steps);
+    fn word_count(&self) -> usize {
+        self.system.word_count()
+    }
 
     fn initial(&self) -> Vec<Box<[Word]>> {
         vec![self.first_state().into()]
+    }
+
+    fn successors(&self, state: &[Word], out: &mut Successors) {
+        self.system.successors(state, out)
+    }
+
+    fn properties(&self) -> &[PropertyCard] {
+        self.system.properties()
     }
 
     /// An `eventually` property that has reached its goal during the start has no finding any more.
@@ -94,28 +103,61 @@ impl TransitionSystem for Onward<'_> {
         self.system.findings(state, open.without(self.reached))
     }
 
+    fn step_findings(&self, before: &[Word], after: &[Word], open: PropertySet) -> PropertySet {
+        self.system.step_findings(before, after, open)
+    }
+
+    fn internals(&self) -> SearchInternals<'_> {
+        SearchInternals { conditions: self, paths: self, ..self.system.internals() }
+    }
+}
+
+impl PropertyConditions for Onward<'_> {
     /// A property that still waits after the start asks in the first state, as if its trigger held there.
     ///
     /// A run that returns to the first state asks again. That adds no violation, since it could have skipped the
     /// detour.
     fn asks(&self, state: &[Word], open: PropertySet) -> PropertySet {
-        let triggered = self.system.asks(state, open);
+        let triggered = self.system.internals().conditions.asks(state, open);
         let still_waiting = open.intersection(self.waiting).filter(|_| state == self.first_state());
         triggered.union(still_waiting)
     }
 
-    /// Live nodes begin in the initial state, so they must take the start too.
-    fn confirm_path(&self, states: &[Box<[Word]>], steps: &[usize]) -> Result<(), String> {
-        let whole = self.joined(states, steps);
-        self.system.confirm_path(&whole.states, &whole.steps)
+    fn is_exempt(&self, state: &[Word], property_ix: usize) -> bool {
+        self.system.internals().conditions.is_exempt(state, property_ix)
+    }
+
+    fn panics(&self, state: &[Word], property_ix: usize) -> bool {
+        self.system.internals().conditions.panics(state, property_ix)
+    }
+
+    fn vacuity(&self, property_ix: usize) -> Option<Vacuity> {
+        self.system.internals().conditions.vacuity(property_ix)
     }
 }
 
-#[deny(clippy::missing_trait_methods)]
-impl Explain for Onward<'_> {
-    forward_group!(system: explanations);
+impl PathConfirmation for Onward<'_> {
+    /// Live nodes begin in the initial state, so they must take the start too.
+    fn confirm_path(&self, states: &[Box<[Word]>], steps: &[usize]) -> Result<(), String> {
+        let whole = self.joined(states, steps);
+        self.system.internals().paths.confirm_path(&whole.states, &whole.steps)
+    }
+}
 
-    // The systems that the wrapped one leads to begin in the initial state. `missed` makes up for the second search.
+impl Explain for Onward<'_> {
+    fn action(&self, state: &[Word], index: usize) -> Action {
+        self.system.action(state, index)
+    }
+
+    fn snapshot(&self, state: &[Word]) -> Snapshot {
+        self.system.snapshot(state)
+    }
+
+    fn evidence(&self, state: &[Word], property: usize) -> Option<Evidence> {
+        self.system.evidence(state, property)
+    }
+
+    /// The systems that the wrapped one leads to begin in the initial state. `missed` makes up for the second search.
     fn second_search(&self) -> Option<Box<dyn SecondSearch + '_>> {
         None
     }

@@ -181,7 +181,7 @@ impl FurtherSubject {
     fn is_vacuous(&self, property_ix: usize) -> bool {
         let decisions = self.answer.decided.decisions();
         if decisions.deciding(property_ix).method == Method::Full || decisions.has_seen_all() {
-            return self.system.vacuity(property_ix).is_some();
+            return self.system.internals().conditions.vacuity(property_ix).is_some();
         }
 
         let name = &self.system.properties()[property_ix].name;

@@ -46,7 +46,7 @@ pub(super) fn prove(inquiry: &mut Inquiry<'_>, wanted: PropertySet) -> PropertyS
     inquiry.decisions.cuts_mut().exempt(proof.cleared);
 
     // The graph of a proof has every step, also those that only runs beyond the bound take.
-    let oversights = [system.internals().log.unused(), system.oversights(false)].concat();
+    let oversights = [system.internals().log.unused(), system.report_internals().survey.oversights(false)].concat();
     inquiry.further_oversights = Some(oversights.into_iter().map(Caveat::from).collect());
     proof.cleared
 }

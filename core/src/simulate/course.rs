@@ -161,7 +161,7 @@ impl Walker<'_> {
                 self.course.end = End::Abandoned;
                 return;
             }
-            system.labelled(&self.state, &mut successors, &mut labels);
+            labelled(system, &self.state, &mut successors, &mut labels);
             if let Some(endless) = &mut endless {
                 let (evaluated, found) =
                     endless.visit(&self.state, &successors, &self.course.steps, groups.endless.without(self.found));
@@ -223,7 +223,7 @@ impl Walker<'_> {
     fn measure(&mut self, index: usize) {
         for (sum, quantity) in self.counted.iter_mut().zip(&self.context.settings.quantities) {
             if let Quantity::Observable(observable_ix) = quantity {
-                *sum += self.context.system.measured(&self.state, index, *observable_ix);
+                *sum += self.context.system.report_internals().measures.measured(&self.state, index, *observable_ix);
             }
         }
     }
@@ -264,9 +264,9 @@ impl Walker<'_> {
                 let found = f64::from(u8::from(self.found.contains(property_ix)));
                 self.course.evaluated.contains(property_ix).then_some(found)
             }
-            Quantity::Observable(observable_ix) => {
-                Some(counted + self.context.system.measured_at_end(&self.state, observable_ix))
-            }
+            Quantity::Observable(observable_ix) => Some(
+                counted + self.context.system.report_internals().measures.measured_at_end(&self.state, observable_ix),
+            ),
         };
         self.course.values = self.context.settings.quantities.iter().zip(&self.counted).map(value).collect();
         self.course

@@ -69,10 +69,11 @@ impl<'a> Endless<'a> {
             self.follow(ix, missing.contains(ix));
             let fairness = self.fairness.over(cards[ix].fairness);
             let ending = match cards[ix].kind {
-                _ if missing.contains(ix) && system.panics(state, ix) => Some(Ending::Found),
+                _ if missing.contains(ix) && system.internals().conditions.panics(state, ix) => Some(Ending::Found),
                 PropertyKind::AlwaysPossible => {
                     let is_stuck = successors.ways_on().next().is_none() && !successors.may_escape();
-                    (missing.contains(ix) && is_stuck && !system.is_exempt(state, ix)).then_some(Ending::Trap)
+                    (missing.contains(ix) && is_stuck && !system.internals().conditions.is_exempt(state, ix))
+                        .then_some(Ending::Trap)
                 }
                 _ if self.missed_at[ix].is_none() => None,
                 _ if missing.contains(ix) && may_stop(system, self.timers, state, successors, fairness) => {
@@ -82,7 +83,7 @@ impl<'a> Endless<'a> {
             };
             found.extend(ending.map(|ending| (ix, ending)));
         }
-        if earlier.len() == 1 && system.may_idle(state) {
+        if earlier.len() == 1 && system.internals().idling.may_idle(state) {
             let idle = deadlocked(system, state, open.without(live), IDLE_STATES_MAX, &mut Successors::default());
             found.extend(idle.iter().map(|ix| (ix, Ending::Found)));
         }
@@ -94,7 +95,9 @@ impl<'a> Endless<'a> {
     fn follow(&mut self, property_ix: usize, is_missing: bool) {
         let at = self.states.len() - 1;
         let before = self.missed_at[property_ix];
-        let is_asked = || !self.system.asks(&self.states[at], PropertySet::EMPTY.with(property_ix)).is_empty();
+        let is_asked = || {
+            !self.system.internals().conditions.asks(&self.states[at], PropertySet::EMPTY.with(property_ix)).is_empty()
+        };
         self.missed_at[property_ix] = match self.system.properties()[property_ix].kind {
             PropertyKind::EventuallyAlways => is_missing.then_some(at).or(before),
             _ if !is_missing => None,
@@ -123,10 +126,12 @@ impl<'a> Endless<'a> {
         let states = &self.states[from..steps.len()];
         self.steps_read += states.len();
         // Time may stand still on such a loop, which only a complete search can decide.
-        if system.can_stall() && states.iter().all(|state| system.is_urgent(state)) {
+        if system.internals().urgency.can_stall()
+            && states.iter().all(|state| system.internals().urgency.is_urgent(state))
+        {
             return false;
         }
-        let is_idle = states.iter().all(|state| system.is_idle(&states[0], state));
+        let is_idle = states.iter().all(|state| system.internals().idling.is_idle(&states[0], state));
         let fairness = if is_idle { fairness.while_idle() } else { fairness };
         let mut counts = HashMap::<Obligation, (usize, bool), FxBuildHasher>::default();
         for (at, step) in steps.iter().enumerate().skip(from) {

@@ -247,7 +247,7 @@ impl<'a> Run<'a> {
         let of_path = |path: &Path| path.states.iter().map(|state| size_of_val(&**state)).sum::<usize>();
         let paths: usize = self.result.meetings.iter().map(|hit| of_path(&hit.path)).sum();
         let values = self.result.walks as usize * size_of::<f64>() * (1 + self.values.len());
-        self.system.table_bytes() + self.seen.bytes() + paths + values
+        self.system.internals().usage.table_bytes() + self.seen.bytes() + paths + values
     }
 
     /// Adds the results of a walk, and returns whether it found a violation.
@@ -284,9 +284,10 @@ impl<'a> Run<'a> {
     fn estimates(&self) -> Vec<Option<Estimate>> {
         let estimate = |(quantity, values): (&Quantity, &Vec<f64>)| match *quantity {
             Quantity::Property(_) => Estimate::of(values, true),
-            Quantity::Observable(ix) => {
-                Estimate::of(values, self.system.observables()[ix].kind == ObservableKind::Flag)
-            }
+            Quantity::Observable(ix) => Estimate::of(
+                values,
+                self.system.report_internals().measures.observables()[ix].kind == ObservableKind::Flag,
+            ),
             Quantity::Steps | Quantity::Actions(_) => Estimate::of_count(values),
         };
         self.settings.quantities.iter().zip(&self.values).map(estimate).collect()

@@ -7,8 +7,8 @@ use std::time::Duration;
 use super::*;
 use crate::engine::Silent;
 use crate::system::{
-    Action, Evidence, Explain, PropertyCard, PropertyKind, PropertySet, Snapshot, StepKind, Successors,
-    TransitionSystem, Value, Word,
+    Action, StepKind, Evidence, Explain, PropertyCard, PropertyKind, PropertySet, ReportInternals, SearchInternals,
+    SecondSearch, Snapshot, Successors, TransitionSystem, Value, Word,
 };
 
 /// Two counters that go up to `top`, each by itself; the first may crash back to zero as often as it likes.
@@ -61,6 +61,14 @@ impl TransitionSystem for Counters {
         let found = [state[0] == self.top && state[1] == self.top, state[0] == self.top, self.top % 2 == 1];
         PropertySet::of(3, |ix| open.contains(ix) && found[ix])
     }
+
+    fn step_findings(&self, _: &[Word], _: &[Word], _: PropertySet) -> PropertySet {
+        PropertySet::EMPTY
+    }
+
+    fn internals(&self) -> SearchInternals<'_> {
+        SearchInternals::NONE
+    }
 }
 
 impl Explain for Counters {
@@ -75,6 +83,14 @@ impl Explain for Counters {
     fn evidence(&self, state: &[Word], property: usize) -> Option<Evidence> {
         let found = !self.findings(state, PropertySet::EMPTY.with(property)).is_empty();
         found.then(|| Evidence::new("found"))
+    }
+
+    fn second_search(&self) -> Option<Box<dyn SecondSearch + '_>> {
+        None
+    }
+
+    fn report_internals(&self) -> ReportInternals<'_> {
+        ReportInternals::NONE
     }
 }
 

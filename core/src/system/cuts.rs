@@ -116,7 +116,8 @@ impl CutSearch<'_> {
     /// Whether the trigger of a `leads-to` property has held, here or earlier in the run, and the goal has not held
     /// since.
     fn is_request_waiting(&self, Arrival { state, was_waiting }: &Arrival) -> bool {
-        self.misses_goal(state) && (*was_waiting || !self.system.asks(state, self.property).is_empty())
+        self.misses_goal(state)
+            && (*was_waiting || !self.system.internals().conditions.asks(state, self.property).is_empty())
     }
 
     /// Whether steps within the bounds lead from `start` to an [exit](Self::is_exit), so that it is no deadlock or trap
@@ -150,10 +151,12 @@ impl CutSearch<'_> {
 
     /// Whether reaching `state` shows that `start` is no deadlock or trap. It does if `state` is known to be none, or
     /// meets the goal. A deadlock is also refuted by any progress, that is by a change which is not
-    /// [idle](TransitionSystem::is_idle).
+    /// [idle](IdleSteps::is_idle).
     fn is_exit(&self, start: &[Word], state: &[Word]) -> bool {
         self.states_with_exit.contains(state)
-            || (self.kind == PropertyKind::NoDeadlock && state != start && !self.system.is_idle(start, state))
+            || (self.kind == PropertyKind::NoDeadlock
+                && state != start
+                && !self.system.internals().idling.is_idle(start, state))
             || !self.misses_goal(state)
     }
 }

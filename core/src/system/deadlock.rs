@@ -1,7 +1,7 @@
 //! Is a state a deadlock?
 //!
 //! A step is *onward* if it is neither a fault nor optional, so that a run can rely on it. A step is
-//! [*idle*](TransitionSystem::is_idle) if it only moves messages, timers, choices, clocks or tasks. A state is a
+//! [*idle*](IdleSteps::is_idle) if it only moves messages, timers, choices, clocks or tasks. A state is a
 //! *deadlock* if all onward steps that can follow it, however many, are idle. The deadlock violates a `no-deadlock` property that has
 //! a finding ("work remains") in each of the states that these steps lead to.
 //!
@@ -47,7 +47,7 @@ const GROWTH_BYTES_MAX: usize = 256 << 20;
 /// The tables are measured once in so many states.
 const STATES_PER_MEASUREMENT: usize = 1024;
 
-/// Whether `state` is a deadlock that violates the property: without a fault, only [idle](TransitionSystem::is_idle)
+/// Whether `state` is a deadlock that violates the property: without a fault, only [idle](IdleSteps::is_idle)
 /// steps can follow, and the property finds something in every state that they lead to.
 ///
 /// It returns `false` if they lead to more than 100,000 states or 256 MiB, or add more than 256 copies of a message.
@@ -134,7 +134,7 @@ pub(crate) fn try_deadlocked(
         for successor in successors.iter().filter(|successor| successor.is_onward()) {
             next.copy_from_slice(&here);
             successor.apply(&mut next);
-            if !system.is_idle(&here, &next) {
+            if !system.internals().idling.is_idle(&here, &next) {
                 return Ok(PropertySet::EMPTY);
             }
             if seen.insert(next[..].into()) {
@@ -186,7 +186,7 @@ pub(crate) fn is_stuck_with_any_copies(system: &dyn TransitionSystem, state: &[W
                 let mut has_way_out = false;
                 let visited = view.steps(&here, messages[message_ix], &mut |step, after| {
                     if !step.instance.kind.is_fault() && (is_trap || !step.is_voluntary) {
-                        has_way_out |= !is_trap && !system.is_idle(&here, after);
+                        has_way_out |= !is_trap && !system.internals().idling.is_idle(&here, after);
                         states.insert(after.into());
                         messages.extend(step.sends.iter().copied().map(Some));
                     }
@@ -215,7 +215,7 @@ impl TableGrowth {
     fn count_state(&mut self, system: &dyn TransitionSystem) {
         self.state_count += 1;
         if self.state_count.is_multiple_of(STATES_PER_MEASUREMENT) {
-            let bytes = system.table_bytes();
+            let bytes = system.internals().usage.table_bytes();
             let first_bytes = *self.first_bytes.get_or_insert(bytes);
             self.is_over_limit = bytes > first_bytes + GROWTH_BYTES_MAX;
         }

@@ -18,13 +18,9 @@ use std::sync::Arc;
 
 #[cfg(doc)]
 use super::ShowsIn;
-use super::{
-    Action, Evidence, Fairness, Linearization, ObservableCard, PropertySet, ReportInternals, Snapshot,
-    TransitionSystem, Word,
-};
+use super::{Action, Evidence, Fairness, PropertySet, ReportInternals, Snapshot, TransitionSystem, Word};
 
 /// A [`TransitionSystem`] that can decode its states and steps into plain data.
-#[allow(unused_variables, reason = "the defaults ignore their arguments")]
 pub trait Explain: TransitionSystem {
     /// The transition with the given index in the order of [`TransitionSystem::successors`].
     ///
@@ -38,43 +34,13 @@ pub trait Explain: TransitionSystem {
     /// Describes the property's finding in `state`, if it has one.
     fn evidence(&self, state: &[Word], property: usize) -> Option<Evidence>;
 
-    /// Describes the finding of a [step property](ShowsIn::Step) in the step from `before` to `after`.
-    fn step_evidence(&self, before: &[Word], after: &[Word], property: usize) -> Option<Evidence> {
-        None
-    }
-
     /// How to decide deadlocks and [liveness properties](ShowsIn::Graph) if this system omits runs that could violate
     /// them. Violations found in this system are still real, but their absence proves nothing. Called after a complete
     /// search.
-    fn second_search(&self) -> Option<Box<dyn SecondSearch + '_>> {
-        None
-    }
+    fn second_search(&self) -> Option<Box<dyn SecondSearch + '_>>;
 
-    /// A linearization of the client calls up to `state`. `None` if the model has no client calls.
-    fn linearization(&self, state: &[Word]) -> Option<Linearization> {
-        None
-    }
-
-    /// The quantities that can be measured on a run. [`measured`](Self::measured) takes an index into this list.
-    fn observables(&self) -> &[ObservableCard] {
-        &[]
-    }
-
-    /// The observable's increment for transition `index` of `state`. 0 if it is measured at the end of a run.
-    fn measured(&self, state: &[Word], index: usize, observable: usize) -> f64 {
-        0.0
-    }
-
-    /// The observable's value in the last state of a run. 0 if it sums over steps.
-    fn measured_at_end(&self, state: &[Word], observable: usize) -> f64 {
-        0.0
-    }
-
-    /// What the systems of this crate add to reports, beyond the methods above.
-    #[doc(hidden)]
-    fn report_internals(&self) -> ReportInternals<'_> {
-        ReportInternals::NONE
-    }
+    /// The further jobs that this system does for reports.
+    fn report_internals(&self) -> ReportInternals<'_>;
 }
 
 /// Whether a step property is violated before any step: `state` is the initial one, and the property claims something

@@ -21,7 +21,7 @@
 //! | level | assumption |
 //! |---|---|
 //! | [`Nothing`](Level::Nothing) | none: the run may stop while `i` is enabled |
-//! | [`Progress`](Level::Progress) | the run does not stop while `i` is enabled, but may take other steps forever, unless these are [idle](super::TransitionSystem::is_idle) |
+//! | [`Progress`](Level::Progress) | the run does not stop while `i` is enabled, but may take other steps forever, unless these are [idle](super::IdleSteps::is_idle) |
 //! | [`Weak`](Level::Weak) | also, if `i` is eventually always enabled, it is taken infinitely often |
 //! | [`Strong`](Level::Strong) | also, if `i` is enabled infinitely often, it is taken infinitely often |
 //!

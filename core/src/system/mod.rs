@@ -28,7 +28,6 @@ mod declared;
 mod evidence;
 mod explain;
 mod fairness;
-mod forward;
 mod internals;
 mod label;
 mod labeller;
@@ -70,12 +69,12 @@ pub use explain::{Explain, SecondSearch, SecondSystems, is_wrong_start};
 #[doc(hidden)]
 pub use fairness::TimerClaims;
 pub use fairness::{FairClass, FairInstance, FairInstances, Fairness, FairnessOverride, Level};
-pub(crate) use forward::{forward, forward_group};
 #[doc(hidden)]
 pub use internals::{
-    ActionClasses, BatchExpansion, CodeFailures, FormerTraces, ModelNotes, PartialConfirmation, ReductionViews,
-    ReportInternals, Representatives, Restoration, SearchInternals, SearchLog, StepCache, TimerFairness, Verifiers,
-    WorkMeter,
+    ActionClasses, BatchExpansion, ClientHistory, CodeFailures, Confirmation, FormerTraces, IdleSteps, Merging,
+    ModelNotes, Observables, PathConfirmation, PropertyConditions, ReductionViews, ReportInternals, Representatives,
+    ResourceUsage, SavedTables, SearchInternals, SearchLog, StepCache, StepEvidence, StepFairness, StepLabels, Survey,
+    TimerFairness, Urgency, Verifiers, WorkMeter,
 };
 pub use label::Label;
 pub use labeller::{Labelled, Labeller};
@@ -88,7 +87,7 @@ pub use property::{PropertyCard, PropertyKind, PropertySet, ShowsIn};
 pub use snapshot::{InFlight, NodeSnapshot, Snapshot};
 pub use steps::{Action, Cut, StepKind};
 pub use successors::{Successor, Successors};
-pub use transitions::TransitionSystem;
+pub use transitions::{TransitionSystem, fair_instances, labelled};
 pub use vacuity::Vacuity;
 pub(crate) use value::present;
 #[doc(hidden)]

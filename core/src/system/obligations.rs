@@ -61,7 +61,7 @@ impl Obligations {
         successors: &Successors,
         fairness: Fairness,
     ) {
-        system.fair_instances(state, &mut self.instances);
+        fair_instances(system, state, &mut self.instances);
         self.timers = timers.timer_claims(state);
 
         let classes = system.internals().classes;
@@ -156,7 +156,7 @@ pub(crate) fn may_stop(
 ) -> bool {
     if let classes @ Some(_) = system.internals().classes {
         let mut instances = FairInstances::default();
-        system.fair_instances(state, &mut instances);
+        fair_instances(system, state, &mut instances);
         let mut enabled = instances.taken_by.iter().chain(&instances.ruled_out);
         return enabled.all(|instance| level_of(*instance, fairness, classes) == Level::Nothing);
     }

@@ -27,7 +27,7 @@ pub fn breakdown(system: &dyn Explain, path: &Path, property_ix: usize) -> Optio
         let state = &path.states[at];
         // A system that has not been searched learns of failures when it evaluates the properties.
         let evaluated = PropertySet::of(cards.len(), |ix| ix == property_ix || at == last);
-        let _ = (system.findings(state, evaluated), system.asks(state, evaluated));
+        let _ = (system.findings(state, evaluated), system.internals().conditions.asks(state, evaluated));
         system.report_internals().failures.breakdown(before, state, property_ix)
     })
 }
@@ -87,7 +87,9 @@ pub(super) fn evidence(system: &dyn Explain, path: &Path, property_ix: usize) ->
     let here = match path.ending {
         engine::Ending::Found => {
             let before = last.checked_sub(1).map(|before| &path.states[before]);
-            let of_step = before.and_then(|before| system.step_evidence(before, &path.states[last], property_ix));
+            let of_step = before.and_then(|before| {
+                system.report_internals().steps.step_evidence(before, &path.states[last], property_ix)
+            });
             return of_step.or_else(|| found(last)).ok_or_else(nothing);
         }
         engine::Ending::Loop { from, .. } => from,
@@ -98,7 +100,7 @@ pub(super) fn evidence(system: &dyn Explain, path: &Path, property_ix: usize) ->
         PropertyKind::Eventually => 0,
         PropertyKind::LeadsTo => {
             let open = PropertySet::EMPTY.with(property_ix);
-            let asked = |at: &usize| !system.asks(&path.states[*at], open).is_empty();
+            let asked = |at: &usize| !system.internals().conditions.asks(&path.states[*at], open).is_empty();
             (0..=here).rev().find(asked).ok_or("the property's trigger never holds")?
         }
         PropertyKind::Always
@@ -148,7 +150,7 @@ pub(super) fn search_trap(
     may_continue: impl FnMut(usize) -> bool,
 ) -> Ended<Result<(), &'static str>> {
     let start = Box::<[Word]>::from(start);
-    if system.is_exempt(&start, property_ix) {
+    if system.internals().conditions.is_exempt(&start, property_ix) {
         return Ended::Found(Err("the property does not apply to the last state"));
     }
     let mut successors = Successors::default();
@@ -228,7 +230,7 @@ fn stop(system: &dyn Explain, path: &Path, fairness: Fairness) -> Result<Ending,
 
 /// Explains why the loop that starts at state `from` is fair to each instance enabled on it.
 fn kept(system: &dyn Explain, path: &Path, from: usize, fairness: Fairness) -> Result<Vec<Kept>, String> {
-    let is_idle = path.states[from..].iter().all(|state| system.is_idle(&path.states[from], state));
+    let is_idle = path.states[from..].iter().all(|state| system.internals().idling.is_idle(&path.states[from], state));
     let fairness = if is_idle { fairness.while_idle() } else { fairness };
     let of_state = |at: usize| {
         let mut successors = Successors::default();

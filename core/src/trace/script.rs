@@ -9,8 +9,8 @@ use crate::cluster::Instance;
 use crate::engine::{Ending, Path};
 use crate::model::{Budget, Crashes, Environment, ParamValue};
 use crate::system::{
-    Action, Evidence, Explain, InFlight, NodeSnapshot, PropertyCard, PropertyKind, PropertySet, Snapshot, Successors,
-    TransitionSystem, Value, Word,
+    Action, Evidence, Explain, InFlight, NodeSnapshot, PropertyCard, PropertyKind, PropertySet, ReportInternals,
+    SearchInternals, SecondSearch, Snapshot, Successors, TransitionSystem, Value, Word,
 };
 
 /// A system with one property. Its state is one word, the index of one of `states`.
@@ -104,6 +104,14 @@ impl TransitionSystem for Script {
     fn findings(&self, state: &[Word], open: PropertySet) -> PropertySet {
         PropertySet::of(1, |ix| open.contains(ix) && self.evidence(state, ix).is_some())
     }
+
+    fn step_findings(&self, _: &[Word], _: &[Word], _: PropertySet) -> PropertySet {
+        PropertySet::EMPTY
+    }
+
+    fn internals(&self) -> SearchInternals<'_> {
+        SearchInternals::NONE
+    }
 }
 
 impl Explain for Script {
@@ -117,6 +125,14 @@ impl Explain for Script {
 
     fn evidence(&self, state: &[Word], _: usize) -> Option<Evidence> {
         self.finds.get(&(state[0] as usize)).map(|sentence| Evidence::new(*sentence))
+    }
+
+    fn second_search(&self) -> Option<Box<dyn SecondSearch + '_>> {
+        None
+    }
+
+    fn report_internals(&self) -> ReportInternals<'_> {
+        ReportInternals::NONE
     }
 }
 

@@ -42,7 +42,11 @@ fn every_bug_is_violated_and_its_fix_holds_exhaustively_in_the_same_environment(
         assert!(!broken.is_empty(), "{file}: the bug violates nothing");
         for &ix in &broken {
             let card = &cards[ix];
-            let expected = if system.preserves(ix) { fix.expected(card) } else { fix.expected_of_unpreserved(card) };
+            let expected = if system.internals().merging.preserves(ix) {
+                fix.expected(card)
+            } else {
+                fix.expected_of_unpreserved(card)
+            };
             assert_eq!(expected, Expected::Holds, "{file}: {} with the fix", card.name);
         }
         for (check, verdict) in [(bug, Verdict::Violated), (fix, Verdict::Holds)] {

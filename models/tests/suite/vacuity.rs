@@ -29,7 +29,7 @@ fn every_property_of_linearizability_counts_its_answers() {
             let Ok(system) = entry.build(&instance) else { continue };
             for (ix, card) in system.properties().iter().enumerate().filter(|(_, card)| is_about_linearizability(card))
             {
-                let reason = system.vacuity(ix);
+                let reason = system.internals().conditions.vacuity(ix);
                 let is_counted = matches!(reason, Some(Vacuity::NoCallReturns | Vacuity::Inapplicable));
                 assert!(is_counted, "{} of {instance:?}: {reason:?}", card.name);
                 count += 1;

@@ -68,10 +68,13 @@ fn found(system: &dyn Explain, path: &Path, property_ix: usize, card: &PropertyC
     for (row, state) in path.states.iter().enumerate() {
         // A triggered `leads_to` stays pending until its goal is reached.
         let missing = !system.findings(state, open).is_empty();
-        pending = (pending || card.kind != PropertyKind::LeadsTo || !system.asks(state, open).is_empty()) && missing;
+        pending = (pending
+            || card.kind != PropertyKind::LeadsTo
+            || !system.internals().conditions.asks(state, open).is_empty())
+            && missing;
         let evidence = match card.kind.shows_in() {
             ShowsIn::Step => match row.checked_sub(1) {
-                Some(before) => system.step_evidence(&path.states[before], state, property_ix),
+                Some(before) => system.report_internals().steps.step_evidence(&path.states[before], state, property_ix),
                 None => system.evidence(state, property_ix).filter(|_| is_wrong_start(system, state, property_ix)),
             },
             ShowsIn::State => system.evidence(state, property_ix).filter(|_| missing),
@@ -103,7 +106,7 @@ pub(super) fn flags(properties: &[PropertyTold]) -> Vec<Flag> {
 pub(super) fn orders(system: &dyn Explain, path: &Path) -> Vec<OrderTold> {
     let mut orders: Vec<OrderTold> = Vec::new();
     for (row, state) in path.states.iter().enumerate() {
-        let Some(found) = system.linearization(state) else { continue };
+        let Some(found) = system.report_internals().history.linearization(state) else { continue };
         match orders.last_mut() {
             Some(last) if last.order == found.order && last.whole == found.is_whole => last.to = row,
             _ => orders.push(OrderTold { from: row, to: row, order: found.order, whole: found.is_whole }),

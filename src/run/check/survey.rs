@@ -84,7 +84,8 @@ pub(super) fn survey(search: &Search<'_>, passes: Passes, built: &Built, answer:
     // A counterexample is real whatever the model assumes about its code.
     let code_notes = take(&mut of_answer, |caveat| caveat.kind == Kind::Code);
     if outcome.violated().next().is_none() {
-        outcome.fingerprint = if decisions.has_seen_all() { system.fingerprint() } else { None };
+        outcome.fingerprint =
+            if decisions.has_seen_all() { system.report_internals().survey.fingerprint() } else { None };
         caveats.extend(code_notes);
     }
     if passes.has(Pass::MadeUpStates) {
@@ -100,8 +101,8 @@ pub(super) fn survey(search: &Search<'_>, passes: Passes, built: &Built, answer:
         Some(declarations) => attempt(|| declarations.caveats(is_complete)),
         None => Ok(Vec::new()),
     };
-    outcome.caveats.extend(system.observation().map(Caveat::from));
-    let audit_problems = if options.audit { system.audit() } else { Vec::new() };
+    outcome.caveats.extend(system.internals().confirmation.observation().map(Caveat::from));
+    let audit_problems = if options.audit { system.report_internals().survey.audit() } else { Vec::new() };
     (outcome, Deferred { declared, audit_problems, environments })
 }
 

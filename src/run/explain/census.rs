@@ -16,7 +16,8 @@ use crate::spec::CheckRequest;
 /// The notes on oversights, after a search of `system`.
 pub(in crate::run) fn oversights(check: &CheckRequest, system: &dyn Explain, found: &Decisions) -> Vec<Caveat> {
     // A deviation may well leave a message without effect.
-    let oversights = system.oversights(found.has_seen_all() && check.instance.deviations.is_empty());
+    let oversights =
+        system.report_internals().survey.oversights(found.has_seen_all() && check.instance.deviations.is_empty());
     oversights.into_iter().map(Caveat::from).collect()
 }
 
@@ -28,7 +29,7 @@ pub(in crate::run) fn needs_census(check: &CheckRequest, outcome: &CheckOutcome)
 /// The census after a search of `system`. `None` if the model has none.
 pub(in crate::run) fn census(search: &Search<'_>, system: &dyn Explain, found: &Decisions) -> Option<Census> {
     let distinct = found.statistics().distinct;
-    let mut census = match system.census(found.has_seen_all().then_some(distinct)) {
+    let mut census = match system.report_internals().survey.census(found.has_seen_all().then_some(distinct)) {
         Some(census) => census,
         None => of_small_search(search, found)?,
     };
@@ -53,7 +54,7 @@ fn of_small_search(search: &Search<'_>, found: &Decisions) -> Option<Census> {
     }
 
     let (system, visited) = Trial::new(purpose, search.check, search.entry, run).visit().ok()?;
-    system.census((visited.ended == Ended::Complete).then_some(visited.statistics.distinct))
+    system.report_internals().survey.census((visited.ended == Ended::Complete).then_some(visited.statistics.distinct))
 }
 
 /// Keeps only those growing fields that random walks can raise further. The walks need a new system, whose numbers do not

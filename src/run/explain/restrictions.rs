@@ -20,8 +20,10 @@ pub(crate) fn restrictions_of(check: &CheckRequest, entry: &dyn Entry) -> Vec<St
         && let Ok(system) = entry.build_reduced(&check.instance, check.reductions)
     {
         let cards = system.properties().iter().enumerate();
-        let open: Vec<&str> =
-            cards.filter(|(ix, _)| !system.preserves(*ix)).map(|(_, card)| card.name.as_str()).collect();
+        let open: Vec<&str> = cards
+            .filter(|(ix, _)| !system.internals().merging.preserves(*ix))
+            .map(|(_, card)| card.name.as_str())
+            .collect();
         if !open.is_empty() {
             let reductions = check.reductions.words().join(" and ");
             found.push(format!("{reductions} leaves these properties undecided: {}", open.join(", ")));

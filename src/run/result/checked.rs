@@ -77,7 +77,7 @@ pub struct CheckOutcome {
     pub traces: Vec<Option<Trace>>,
     /// The differences from the expectations.
     pub failures: Vec<Failure>,
-    /// The [fingerprint](crate::system::TransitionSystem::fingerprint) of the protocol's behaviour, if the search was
+    /// The [fingerprint](crate::system::Survey::fingerprint) of the protocol's behaviour, if the search was
     /// complete and found no violation.
     pub(crate) fingerprint: Option<u64>,
     /// What the check has not tested, or has assumed.

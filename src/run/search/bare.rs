@@ -66,12 +66,12 @@ fn outcome_of(
     let vacuous_in_proofs = take(&mut caveats, |caveat| matches!(caveat.subject, Subject::Vacuous { .. }));
     caveats.retain(|caveat| !matches!(caveat.subject, Subject::Oversight(_)) && caveat.kind != Kind::Suspicious);
     caveats.extend(vacuity::of_holding_properties(check, entry, system, &verdicts, &vacuous_in_proofs, is_unbreakable));
-    caveats.extend(system.observation().map(Caveat::from));
+    caveats.extend(system.internals().confirmation.observation().map(Caveat::from));
 
     let mut outcome =
         CheckOutcome { caveats, ..CheckOutcome::new(system.properties().to_vec(), built.expected.clone(), verdicts) };
     if outcome.decisions.has_seen_all() && outcome.violated().next().is_none() {
-        outcome.fingerprint = system.fingerprint();
+        outcome.fingerprint = system.report_internals().survey.fingerprint();
     }
     add_unexplored_behaviour(search, &[], &mut outcome);
     (outcome, environments)

@@ -33,7 +33,7 @@ pub(in crate::run) fn of_holding_properties(
 
         let vacuity = match decisions.deciding(ix).method {
             _ if decisions.is_tested_further(ix) => None,
-            Method::Full => system.vacuity(ix),
+            Method::Full => system.internals().conditions.vacuity(ix),
             _ => reported_vacuity(&card.name, vacuous_in_proofs),
         };
         if let Some(reason) = vacuity

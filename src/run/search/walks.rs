@@ -168,7 +168,9 @@ pub(crate) fn conclude_walks(
     let mut caveats = if simulation.walks_cut > 0 { raised_bounds(system) } else { Vec::new() };
     caveats.extend(missing_runs(system, &check.instance));
     let found = report_violations(system, &simulation, &check.instance, reporting);
-    if let Some(sentence) = found.iter().find_map(|(_, path)| system.confirm_path(&path.states, &path.steps).err()) {
+    if let Some(sentence) =
+        found.iter().find_map(|(_, path)| system.internals().paths.confirm_path(&path.states, &path.steps).err())
+    {
         return WalkResult::failed(check, NotWalked::Rejected(sentence));
     }
     let refused =
@@ -255,7 +257,7 @@ fn raised_bounds(system: &dyn Explain) -> Vec<Caveat> {
 fn quantity(system: &dyn Explain, name: &str) -> Result<Quantity, String> {
     let kinds = StepKind::BASIC;
     let kind = kinds.into_iter().find(|kind| kind.word() == name);
-    let observable = system.observables().iter().position(|card| card.name == name);
+    let observable = system.report_internals().measures.observables().iter().position(|card| card.name == name);
     let property = system.properties().iter().position(|card| card.name == name);
     match (name, observable, property, kind) {
         ("steps", ..) => Ok(Quantity::Steps),
@@ -263,7 +265,7 @@ fn quantity(system: &dyn Explain, name: &str) -> Result<Quantity, String> {
         (_, _, Some(property_ix), _) => Ok(Quantity::Property(property_ix)),
         (_, _, _, Some(kind)) => Ok(Quantity::Actions(kind)),
         _ => {
-            let observables = system.observables().iter().map(|card| card.name.as_str());
+            let observables = system.report_internals().measures.observables().iter().map(|card| card.name.as_str());
             let properties = system.properties().iter().map(|card| card.name.as_str());
             let names: Vec<&str> =
                 observables.chain(properties).chain(kinds.map(StepKind::word)).chain(["steps"]).collect();

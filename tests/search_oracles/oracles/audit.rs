@@ -136,7 +136,7 @@ fn audited<const WRONG: u8>() -> (Verdict, Vec<String>) {
         CLOCK.fetch_add(1, Ordering::Relaxed);
     }
     let built_in = cluster.properties().iter().position(|card| card.name == HANDLERS_BEHAVE).unwrap();
-    (found.verdict(built_in, PropertyKind::Always), cluster.audit())
+    (found.verdict(built_in, PropertyKind::Always), cluster.report_internals().survey.audit())
 }
 
 #[test]

@@ -244,7 +244,7 @@ fn states_with_equal_hashes_are_not_trusted_to_be_restored() {
     for has_poor_hashes in [false, true] {
         let [old, new] = [(); 2].map(|()| StaterightModel::new(Grid { has_poor_hashes, ..Grid::default() }));
         explore(&old, &Settings { limits: Limits { depth: Some(3), ..Limits::default() }, ..everything(1) }, &Silent);
-        new.restore_tables(&old.save_tables().unwrap()).unwrap();
-        assert_eq!(new.internals().restoration.is_restored_exactly(), !has_poor_hashes);
+        new.internals().tables.restore_tables(&old.internals().tables.save_tables().unwrap()).unwrap();
+        assert_eq!(new.internals().tables.is_restored_exactly(), !has_poor_hashes);
     }
 }

@@ -273,7 +273,7 @@ fn property_that_reads_stale_messages_is_undecided() {
         let cluster = Cluster::reduced(Meeting { wrong: GREETS }, &calm(), reductions).unwrap();
         let found = explore(&cluster, &everything(2), &Silent);
         assert_eq!((found.first().unsound.as_ref(), cluster.properties()[4].name.as_str()), (None, "greeted"));
-        (cluster.preserves(4), found.verdict(4, PropertyKind::Sometimes))
+        (cluster.internals().merging.preserves(4), found.verdict(4, PropertyKind::Sometimes))
     };
     assert_eq!(verdict(Reductions::NONE), (true, Verdict::Reachable));
     assert_eq!(verdict(Reductions::SYMMETRY), (true, Verdict::Reachable));

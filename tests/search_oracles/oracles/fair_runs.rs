@@ -9,8 +9,9 @@ use quorate_core::cluster::Instance;
 use quorate_core::engine::{Decisions, Ending, Finding, Path, Silent, Verdict};
 use quorate_core::model::Environment;
 use quorate_core::system::{
-    Action, Evidence, Explain, FairClass, FairInstance, FairInstances, Fairness, Level, PropertyCard, PropertyKind,
-    PropertySet, Snapshot, StepKind, Successors, TransitionSystem, Value, Word,
+    Action, StepKind, Evidence, Explain, FairClass, FairInstance, FairInstances, Fairness, Level, PropertyCard,
+    PropertyConditions, PropertyKind, PropertySet, ReportInternals, SearchInternals, SecondSearch, Snapshot,
+    StepEvidence, StepFairness, Successors, TransitionSystem, Vacuity, Value, Word,
 };
 use quorate_core::trace::{Need, Replay, Trace, minimise, needs_of, replay};
 use quorate_test_support::effort::{case_count, floor};
@@ -278,10 +279,30 @@ impl TransitionSystem for System {
         })
     }
 
+    fn internals(&self) -> SearchInternals<'_> {
+        SearchInternals { conditions: self, fairness: Some(self), ..SearchInternals::NONE }
+    }
+}
+
+impl PropertyConditions for System {
     fn asks(&self, state: &[Word], open: PropertySet) -> PropertySet {
         PropertySet::of(self.cards.len(), |ix| open.contains(ix) && has(self.asked, state[0] as usize))
     }
 
+    fn is_exempt(&self, _: &[Word], _: usize) -> bool {
+        false
+    }
+
+    fn panics(&self, _: &[Word], _: usize) -> bool {
+        false
+    }
+
+    fn vacuity(&self, _: usize) -> Option<Vacuity> {
+        None
+    }
+}
+
+impl StepFairness for System {
     fn fair_instances(&self, state: &[Word], out: &mut FairInstances) {
         let state = state[0] as usize;
         out.taken_by = self.steps(state).map(|(edge, _)| Self::instance(edge)).collect();
@@ -311,6 +332,16 @@ impl Explain for System {
         has(self.missing[property], state[0] as usize).then(|| Evidence::new("something is missing"))
     }
 
+    fn second_search(&self) -> Option<Box<dyn SecondSearch + '_>> {
+        None
+    }
+
+    fn report_internals(&self) -> ReportInternals<'_> {
+        ReportInternals { steps: self, ..ReportInternals::NONE }
+    }
+}
+
+impl StepEvidence for System {
     fn step_evidence(&self, before: &[Word], after: &[Word], property: usize) -> Option<Evidence> {
         let found = self.step_findings(before, after, PropertySet::EMPTY.with(property));
         (!found.is_empty()).then(|| Evidence::new("the step is forbidden"))

@@ -187,9 +187,9 @@ fn reductions_find_the_same_with_fewer_states() {
 fn a_search_with_such_crashes_can_be_continued() {
     for environment in [environment(WithinSteps::Messages, 1), environment(WithinSteps::Saves, 2)] {
         let (cluster, found) = search(false, &environment, Reductions::NONE);
-        let saved = cluster.save_tables().unwrap();
+        let saved = cluster.internals().tables.save_tables().unwrap();
         let later = Cluster::new(Election { saves_first: false }, &environment).unwrap();
-        later.restore_tables(&saved).unwrap();
+        later.internals().tables.restore_tables(&saved).unwrap();
         assert_eq!(explore(&later, &everything(2), &Silent).findings(), found.findings());
     }
 }

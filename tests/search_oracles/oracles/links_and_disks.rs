@@ -346,7 +346,7 @@ proptest! {
         let mut settings = everything(1);
         settings.limits.depth = Some(2);
         let widths = explore(&first, &settings, &Silent).statistics().widths.clone();
-        later.restore_tables(&first.save_tables().unwrap()).map_err(TestCaseError::fail)?;
+        later.internals().tables.restore_tables(&first.internals().tables.save_tables().unwrap()).map_err(TestCaseError::fail)?;
         prop_assert_eq!(explore(&later, &settings, &Silent).statistics().widths.clone(), widths);
     }
 }

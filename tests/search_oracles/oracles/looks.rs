@@ -4,8 +4,8 @@ use std::sync::atomic::{AtomicU64, Ordering};
 
 use quorate_core::engine::{Decisions, Limits, Settings, Silent, Verdict};
 use quorate_core::system::{
-    Action, Evidence, Explain, PropertyCard, PropertyKind, PropertySet, Snapshot, StepKind, Successors,
-    TransitionSystem, Value, Word,
+    Action, StepKind, Evidence, Explain, IdleSteps, PropertyCard, PropertyKind, PropertySet, ReportInternals,
+    SearchInternals, SecondSearch, Snapshot, Successors, TransitionSystem, Value, Word,
 };
 use quorate_test_support::effort::{case_count, first_seed};
 use quorate_test_support::search::explore;
@@ -79,6 +79,16 @@ impl TransitionSystem for Piles {
         if state[0] == DONE { PropertySet::EMPTY } else { open }
     }
 
+    fn step_findings(&self, _: &[Word], _: &[Word], _: PropertySet) -> PropertySet {
+        PropertySet::EMPTY
+    }
+
+    fn internals(&self) -> SearchInternals<'_> {
+        SearchInternals { idling: self, ..SearchInternals::NONE }
+    }
+}
+
+impl IdleSteps for Piles {
     fn is_idle(&self, before: &[Word], after: &[Word]) -> bool {
         before[0] == after[0]
     }
@@ -99,6 +109,14 @@ impl Explain for Piles {
 
     fn evidence(&self, _: &[Word], _: usize) -> Option<Evidence> {
         None
+    }
+
+    fn second_search(&self) -> Option<Box<dyn SecondSearch + '_>> {
+        None
+    }
+
+    fn report_internals(&self) -> ReportInternals<'_> {
+        ReportInternals::NONE
     }
 }
 

@@ -5,8 +5,8 @@ use proptest::collection::vec;
 use proptest::prelude::*;
 use quorate_core::engine::Silent;
 use quorate_core::system::{
-    Action, Evidence, Explain, PropertyCard, PropertyKind, PropertySet, Snapshot, StepKind, Successors,
-    TransitionSystem, Value, Word,
+    Action, StepKind, Evidence, Explain, PropertyCard, PropertyKind, PropertySet, ReportInternals, SearchInternals,
+    SecondSearch, Snapshot, Successors, TransitionSystem, Value, Word,
 };
 use quorate_test_support::search::explore;
 use stateright::Model;
@@ -143,6 +143,14 @@ impl TransitionSystem for Rules {
     fn findings(&self, words: &[Word], open: PropertySet) -> PropertySet {
         PropertySet::of(self.cards.len(), |ix| open.contains(ix) && self.finds(ix, words))
     }
+
+    fn step_findings(&self, _: &[Word], _: &[Word], _: PropertySet) -> PropertySet {
+        PropertySet::EMPTY
+    }
+
+    fn internals(&self) -> SearchInternals<'_> {
+        SearchInternals::NONE
+    }
 }
 
 impl Explain for Rules {
@@ -157,6 +165,14 @@ impl Explain for Rules {
 
     fn evidence(&self, words: &[Word], property: usize) -> Option<Evidence> {
         self.finds(property, words).then(|| Evidence::new(format!("{words:?}")))
+    }
+
+    fn second_search(&self) -> Option<Box<dyn SecondSearch + '_>> {
+        None
+    }
+
+    fn report_internals(&self) -> ReportInternals<'_> {
+        ReportInternals::NONE
     }
 }
 

@@ -5,8 +5,9 @@ use std::hash::Hash;
 
 use quorate_core::engine::{Decisions, Settings, Silent, Verdict};
 use quorate_core::system::{
-    Action, Evidence, Explain, FairInstance, FairInstances, FairnessOverride, Interner, Level, PropertyCard,
-    PropertyKind, PropertySet, Snapshot, StepKind, Successors, TransitionSystem, Value, Word,
+    Action, StepKind, Evidence, Explain, FairInstance, FairInstances, FairnessOverride, Interner, Level,
+    PropertyCard, PropertyConditions, PropertyKind, PropertySet, ReportInternals, SearchInternals, SecondSearch,
+    Snapshot, StepFairness, Successors, TransitionSystem, Vacuity, Value, Word,
 };
 use quorate_test_support::search::explore;
 
@@ -125,10 +126,34 @@ impl<S: Clone + Debug + Eq + Hash + Send + Sync> TransitionSystem for Shared<S> 
         PropertySet::of(self.clauses.len(), |ix| open.contains(ix) && (self.clauses[ix].finds)(self.at(state)))
     }
 
+    fn step_findings(&self, _: &[Word], _: &[Word], _: PropertySet) -> PropertySet {
+        PropertySet::EMPTY
+    }
+
+    fn internals(&self) -> SearchInternals<'_> {
+        SearchInternals { conditions: self, fairness: Some(self), ..SearchInternals::NONE }
+    }
+}
+
+impl<S: Clone + Debug + Eq + Hash + Send + Sync> PropertyConditions for Shared<S> {
     fn asks(&self, state: &[Word], open: PropertySet) -> PropertySet {
         PropertySet::of(self.clauses.len(), |ix| open.contains(ix) && (self.clauses[ix].asks)(self.at(state)))
     }
 
+    fn is_exempt(&self, _: &[Word], _: usize) -> bool {
+        false
+    }
+
+    fn panics(&self, _: &[Word], _: usize) -> bool {
+        false
+    }
+
+    fn vacuity(&self, _: usize) -> Option<Vacuity> {
+        None
+    }
+}
+
+impl<S: Clone + Debug + Eq + Hash + Send + Sync> StepFairness for Shared<S> {
     fn fair_instances(&self, state: &[Word], out: &mut FairInstances) {
         let instance = |act: Act<S>| FairInstance { kind: act.kind, node: 0, number: act.number };
         let (allowed, ruled_out): (Vec<_>, Vec<_>) =
@@ -157,5 +182,13 @@ impl<S: Clone + Debug + Eq + Hash + Send + Sync> Explain for Shared<S> {
 
     fn evidence(&self, state: &[Word], property: usize) -> Option<Evidence> {
         (self.clauses[property].finds)(self.at(state)).then(|| Evidence::new(format!("{:?}", self.at(state))))
+    }
+
+    fn second_search(&self) -> Option<Box<dyn SecondSearch + '_>> {
+        None
+    }
+
+    fn report_internals(&self) -> ReportInternals<'_> {
+        ReportInternals::NONE
     }
 }

@@ -269,7 +269,11 @@ fn timeouts_match_the_reference() {
         agree(|| protocol.clone(), &environment, Bounds::states(300)).map_err(TestCaseError::fail)?;
         let [first, later] = [(); 2].map(|()| Cluster::new(protocol.clone(), &environment).unwrap());
         let count = early_timeouts(&first);
-        later.restore_tables(&first.save_tables().unwrap()).map_err(TestCaseError::fail)?;
+        later
+            .internals()
+            .tables
+            .restore_tables(&first.internals().tables.save_tables().unwrap())
+            .map_err(TestCaseError::fail)?;
         prop_assert_eq!(early_timeouts(&later), count);
         with_early.update(|cases| cases + u32::from(count > 0));
         Ok(())

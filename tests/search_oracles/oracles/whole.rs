@@ -6,8 +6,8 @@ use std::fmt::Debug;
 use std::hash::Hash;
 
 use quorate_core::system::{
-    Action, Evidence, Explain, Interner, PropertyCard, PropertyKind, PropertySet, Snapshot, StepKind, Successors,
-    TransitionSystem, Value, Word,
+    Action, StepKind, Evidence, Explain, Interner, PropertyCard, PropertyKind, PropertySet, ReportInternals,
+    SearchInternals, SecondSearch, Snapshot, Successors, TransitionSystem, Value, Word,
 };
 use stateright::{Expectation, Model};
 
@@ -67,6 +67,14 @@ where
             open.contains(ix) && holds == (self.cards[ix].kind == PropertyKind::Sometimes)
         })
     }
+
+    fn step_findings(&self, _: &[Word], _: &[Word], _: PropertySet) -> PropertySet {
+        PropertySet::EMPTY
+    }
+
+    fn internals(&self) -> SearchInternals<'_> {
+        SearchInternals::NONE
+    }
 }
 
 impl<M> Explain for Whole<M>
@@ -86,5 +94,13 @@ where
     fn evidence(&self, state: &[Word], property: usize) -> Option<Evidence> {
         let found = self.findings(state, PropertySet::EMPTY.with(property)).contains(property);
         found.then(|| Evidence::new(format!("{:?}", self.states.get(state[0]))))
+    }
+
+    fn second_search(&self) -> Option<Box<dyn SecondSearch + '_>> {
+        None
+    }
+
+    fn report_internals(&self) -> ReportInternals<'_> {
+        ReportInternals::NONE
     }
 }

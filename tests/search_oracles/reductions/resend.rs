@@ -117,7 +117,7 @@ fn assert_stays_stuck(system: &dyn Explain, path: &Path, property_ix: usize, see
 
     for _ in 0..100 {
         assert!(system.evidence(&state, property_ix).is_some(), "seed {seed}: the goal follows");
-        assert!(!is_deadlock || system.is_idle(first, &state), "seed {seed}: progress follows");
+        assert!(!is_deadlock || system.internals().idling.is_idle(first, &state), "seed {seed}: progress follows");
 
         system.successors(&state, &mut successors);
         let ways = Vec::from_iter(successors.iter().filter(|it| !(it.kind.is_fault() || is_deadlock && it.optional)));

@@ -8,8 +8,9 @@ use crate::cluster::any::AnyCluster;
 use crate::cluster::rules::message_of;
 use crate::cluster::steps::read_moves;
 use crate::system::{
-    self, Explain, FairInstance, FairInstances, Fairness, Label, PropertySet, ReportInternals, SearchInternals,
-    SecondSearch, StepKind, Successors, TimerClaims, TimerFairness, TransitionSystem, Word, forward, forward_group,
+    Action, Evidence, Explain, FairInstance, FairInstances, Fairness, IdleSteps, Label, PropertyCard,
+    PropertyConditions, PropertySet, ReportInternals, SearchInternals, SecondSearch, Snapshot, StepFairness, StepKind,
+    StepLabels, Successors, TimerClaims, TimerFairness, TransitionSystem, Vacuity, Word,
 };
 
 /// With more messages in flight that may be gone, a condition that reads them is assumed to find something.
@@ -92,36 +93,21 @@ impl<'a> Cautious<'a> {
     }
 }
 
-#[deny(clippy::missing_trait_methods)]
 impl TransitionSystem for Cautious<'_> {
-    forward_group!(any: tables);
-    forward! { |this| this.any;
-        fn initial(&self) -> Vec<Box<[Word]>>;
-        fn confirm_path(&self, states: &[Box<[Word]>], steps: &[usize]) -> Result<(), String>;
+    fn word_count(&self) -> usize {
+        self.any.word_count()
     }
 
-    // No search expands this view. It has the states of a finished one, which has also decided whether time can stall.
-
-    fn internals(&self) -> SearchInternals<'_> {
-        let SearchInternals { batches, views, .. } = SearchInternals::NONE;
-        SearchInternals { batches, views, timers: self, ..self.any.internals() }
+    fn initial(&self) -> Vec<Box<[Word]>> {
+        self.any.initial()
     }
 
-    fn may_idle(&self, _: &[Word]) -> bool {
-        false
+    fn successors(&self, state: &[Word], out: &mut Successors) {
+        self.steps(state, out, |_, _| {});
     }
 
-    fn can_stall(&self) -> bool {
-        false
-    }
-
-    fn is_urgent(&self, _: &[Word]) -> bool {
-        false
-    }
-
-    fn labelled(&self, state: &[Word], out: &mut Successors, labels: &mut Vec<Label>) {
-        self.any.labelled(state, out, labels);
-        self.successors(state, out);
+    fn properties(&self) -> &[PropertyCard] {
+        self.any.properties()
     }
 
     fn findings(&self, state: &[Word], open: PropertySet) -> PropertySet {
@@ -130,16 +116,58 @@ impl TransitionSystem for Cautious<'_> {
         found.union(others.filter(|ix| self.finds_without_some(state, ix)))
     }
 
+    fn step_findings(&self, before: &[Word], after: &[Word], open: PropertySet) -> PropertySet {
+        self.any.step_findings(before, after, open)
+    }
+
+    /// No search expands this view. It has the states of a finished one, which has also decided whether time can stall.
+    fn internals(&self) -> SearchInternals<'_> {
+        let SearchInternals { batches, views, urgency, .. } = SearchInternals::NONE;
+        SearchInternals {
+            conditions: self,
+            idling: self,
+            fairness: Some(self),
+            labels: Some(self),
+            batches,
+            views,
+            urgency,
+            timers: self,
+            ..self.any.internals()
+        }
+    }
+}
+
+impl PropertyConditions for Cautious<'_> {
     fn asks(&self, state: &[Word], open: PropertySet) -> PropertySet {
         let found = self.any.asks(state, open);
         let others = open.intersection(self.certainty.reading_network()).without(found);
         found.union(others.filter(|ix| self.finds_without_some(state, self.any.steps.judge().conditions().trigger(ix))))
     }
 
-    fn successors(&self, state: &[Word], out: &mut Successors) {
-        self.steps(state, out, |_, _| {});
+    fn is_exempt(&self, state: &[Word], property_ix: usize) -> bool {
+        self.any.is_exempt(state, property_ix)
     }
 
+    fn panics(&self, state: &[Word], property_ix: usize) -> bool {
+        self.any.panics(state, property_ix)
+    }
+
+    fn vacuity(&self, property_ix: usize) -> Option<Vacuity> {
+        self.any.vacuity(property_ix)
+    }
+}
+
+impl IdleSteps for Cautious<'_> {
+    fn is_idle(&self, before: &[Word], after: &[Word]) -> bool {
+        self.any.is_idle(before, after)
+    }
+
+    fn may_idle(&self, _: &[Word]) -> bool {
+        false
+    }
+}
+
+impl StepFairness for Cautious<'_> {
     /// A message that is resent has an instance for each reason. It must arrive only if one reason stays true.
     fn fair_instances(&self, state: &[Word], out: &mut FairInstances) {
         self.any.fair_instances(state, out);
@@ -159,6 +187,13 @@ impl TransitionSystem for Cautious<'_> {
     }
 }
 
+impl StepLabels for Cautious<'_> {
+    fn labelled(&self, state: &[Word], out: &mut Successors, labels: &mut Vec<Label>) {
+        self.any.labelled(state, out, labels);
+        self.successors(state, out);
+    }
+}
+
 impl TimerFairness for Cautious<'_> {
     /// A deadline whose answer is gone fires freely, which may lead to states that this search lacks.
     fn timer_claims(&self, state: &[Word]) -> TimerClaims {
@@ -166,11 +201,20 @@ impl TimerFairness for Cautious<'_> {
     }
 }
 
-#[deny(clippy::missing_trait_methods)]
 impl Explain for Cautious<'_> {
-    forward_group!(any: explanations);
+    fn action(&self, state: &[Word], index: usize) -> Action {
+        self.any.action(state, index)
+    }
 
-    // The systems that the cluster leads to would not have the runs of this view.
+    fn snapshot(&self, state: &[Word]) -> Snapshot {
+        self.any.snapshot(state)
+    }
+
+    fn evidence(&self, state: &[Word], property: usize) -> Option<Evidence> {
+        self.any.evidence(state, property)
+    }
+
+    /// The systems that the cluster leads to would not have the runs of this view.
     fn second_search(&self) -> Option<Box<dyn SecondSearch + '_>> {
         None
     }

@@ -1,7 +1,7 @@
 //! Checkpoints let a stopped or killed search resume.
 //!
 //! A checkpoint holds the search at its last complete level: all levels, the findings, the counts and the [interning
-//! tables](crate::system::TransitionSystem::save_tables). Each level is an immutable file, so a checkpoint writes only the
+//! tables](crate::system::SavedTables::save_tables). Each level is an immutable file, so a checkpoint writes only the
 //! new ones. The manifest is written last and atomically. Whenever the process dies, the folder holds a complete
 //! checkpoint: this one or the previous one.
 //!
@@ -217,12 +217,12 @@ impl Keeper {
         let numbers: Vec<u32> = tables.as_chunks::<4>().0.iter().map(|number| u32::from_le_bytes(*number)).collect();
         drop(tables);
         let is_of_another_build = identity::is_of_another_build(&manifest.identity, &self.identity);
-        if is_of_another_build && !system.can_restore_tables(&numbers) {
+        if is_of_another_build && !system.internals().tables.can_restore_tables(&numbers) {
             return Ok(None);
         }
         let refused = |reason| CheckpointError::Tables { path: path.to_owned(), reason };
         // Changed code may get values that it never produces itself.
-        let restored = running::caught(|| system.restore_tables(&numbers))
+        let restored = running::caught(|| system.internals().tables.restore_tables(&numbers))
             .unwrap_or_else(|panic| Err(format!("the code panics on the values of this checkpoint: {panic}")));
         restored.map_err(|reason| CheckpointError::changed(path, &reason))?;
         let packings: Vec<Arc<Packing>> = manifest.packings.into_iter().map(Arc::new).collect();
@@ -278,8 +278,11 @@ impl Keeper {
         if packing_ix != last {
             self.packings.push(Arc::clone(&kernel.packing));
         }
-        let numbers =
-            system.save_tables().ok_or_else(|| io::Error::other("this model does not support checkpoints"))?;
+        let numbers = system
+            .internals()
+            .tables
+            .save_tables()
+            .ok_or_else(|| io::Error::other("this model does not support checkpoints"))?;
         let bytes: Vec<u8> = numbers.iter().flat_map(|number| number.to_le_bytes()).collect();
         drop(numbers);
         let tables = self.folder.write(&format!("tables-{}", self.number), [&bytes[..]])?;

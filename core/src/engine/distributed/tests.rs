@@ -10,7 +10,8 @@ use super::super::tests::{Numbers, explore, explore_with, sample, settings, with
 use super::super::{Decisions, Ended, Paths, Resources, Settings, Silent, StopReason, Workers};
 use super::{Allowance, Channel, Link, LinkEnd, LinkEndCause, serve};
 use crate::system::{
-    Action, Evidence, Explain, PropertyCard, PropertySet, Snapshot, Successors, TransitionSystem, Word,
+    Action, Confirmation, Evidence, Explain, Observation, PropertyCard, PropertySet, ReportInternals, SavedTables,
+    SearchInternals, SecondSearch, Snapshot, Successors, TransitionSystem, Word,
 };
 
 const PROCESSES: usize = 3;
@@ -154,14 +155,34 @@ impl TransitionSystem for Flawed {
         PropertySet::EMPTY
     }
 
-    fn learned(&self) -> u64 {
-        self.is_noticed.load(Ordering::Relaxed).into()
+    fn step_findings(&self, _: &[Word], _: &[Word], _: PropertySet) -> PropertySet {
+        PropertySet::EMPTY
     }
 
+    fn internals(&self) -> SearchInternals<'_> {
+        SearchInternals { confirmation: self, tables: self, ..SearchInternals::NONE }
+    }
+}
+
+impl Confirmation for Flawed {
     fn confirm(&self, _: &(dyn Fn() -> bool + Sync)) -> Result<bool, String> {
         if self.learned() == 0 { Ok(true) } else { Err("flawed".to_owned()) }
     }
 
+    fn confirm_so_far(&self, _: &(dyn Fn() -> bool + Sync)) -> bool {
+        true
+    }
+
+    fn has_sound_paths(&self, _: &(dyn Fn() -> bool + Sync)) -> bool {
+        false
+    }
+
+    fn observation(&self) -> Option<Observation> {
+        None
+    }
+}
+
+impl SavedTables for Flawed {
     fn save_tables(&self) -> Option<Vec<u32>> {
         assert_eq!(self.learned(), 0, "the flaw must come after the workers have joined");
         Some(Vec::new())
@@ -169,6 +190,18 @@ impl TransitionSystem for Flawed {
 
     fn restore_tables(&self, _: &[u32]) -> Result<(), String> {
         Ok(())
+    }
+
+    fn can_restore_tables(&self, _: &[u32]) -> bool {
+        true
+    }
+
+    fn is_restored_exactly(&self) -> bool {
+        true
+    }
+
+    fn learned(&self) -> u64 {
+        self.is_noticed.load(Ordering::Relaxed).into()
     }
 }
 
@@ -183,6 +216,14 @@ impl Explain for Flawed {
 
     fn evidence(&self, _: &[Word], _: usize) -> Option<Evidence> {
         None
+    }
+
+    fn second_search(&self) -> Option<Box<dyn SecondSearch + '_>> {
+        None
+    }
+
+    fn report_internals(&self) -> ReportInternals<'_> {
+        ReportInternals::NONE
     }
 }
 

@@ -68,7 +68,7 @@ fn search(link: &dyn Link, allowance: Allowance<'_>, build: Build<'_>, shelf: &S
 
     let memory = Meter::start(allowance.memory_bytes);
     let system = build(&job).map_err(Halt::of_peer)?;
-    system.restore_tables(&message::decode_words(&tables)).map_err(Halt::of_peer)?;
+    system.internals().tables.restore_tables(&message::decode_words(&tables)).map_err(Halt::of_peer)?;
     drop(tables);
 
     let disk = allowance.disk.map(ScratchFile::new).transpose()?;
@@ -204,9 +204,9 @@ impl Worker<'_> {
             let mut notable = Vec::new();
             let mut local = Vec::new();
             chunk.for_each(true, &mut |shared| {
-                let learned = system.learned();
+                let learned = system.internals().tables.learned();
                 let found = system.findings(dictionary.localise(shared, &mut local), open);
-                if !found.is_empty() || system.learned() != learned {
+                if !found.is_empty() || system.internals().tables.learned() != learned {
                     notable.extend_from_slice(shared);
                 }
             });

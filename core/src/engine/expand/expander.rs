@@ -50,7 +50,7 @@ impl<'a> Expander<'a> {
         Self {
             system,
             open,
-            is_quotient: system.is_quotient(),
+            is_quotient: system.internals().merging.is_quotient(),
             representatives: system.internals().representatives,
             dictionary,
             successors: Successors::asking(open.all),
@@ -140,11 +140,11 @@ impl Expander<'_> {
     fn expand_with_translation(&mut self, batch: &mut Batch, dictionary: &Dictionary) {
         let states = local_states(batch, dictionary);
         for (state_ix, state) in batch.state_ixs().zip(states.chunks_exact(batch.words.len())) {
-            let learned_before = self.system.learned();
+            let learned_before = self.system.internals().tables.learned();
             self.expand(state);
             batch.add(state_ix, &self.successors);
 
-            let is_notable = self.discard_findings() || self.system.learned() != learned_before;
+            let is_notable = self.discard_findings() || self.system.internals().tables.learned() != learned_before;
             self.notable.set(state_ix, is_notable);
         }
 
@@ -240,7 +240,7 @@ impl Expander<'_> {
         for successor in self.successors.iter() {
             self.after.copy_from_slice(state);
             successor.apply(&mut self.after);
-            self.system.represent(&mut self.after);
+            self.system.internals().merging.represent(&mut self.after);
 
             // Renaming can change any word, so the edits are computed again.
             for (position, word) in self.after.iter().enumerate() {

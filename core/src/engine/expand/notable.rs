@@ -7,7 +7,7 @@
 //! A state is notable for any of three reasons:
 //!
 //! - It has a finding. Only the leader records findings.
-//! - The system has [learned](crate::system::TransitionSystem::learned) something while it was expanded. The leader's
+//! - The system has [learned](crate::system::SavedTables::learned) something while it was expanded. The leader's
 //!   system needs the whole record.
 //! - It is the first state of this thread's round that leads to some untranslated word. One definition is enough, so
 //!   later states with that word are not reported.

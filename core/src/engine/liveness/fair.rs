@@ -161,7 +161,8 @@ fn fairness_within(graph: &Graph<'_>, members: &[StateIx], fairness: Fairness) -
 
     // Idleness is an equivalence of states, so comparing each with the first is enough.
     let first = graph.words(members[0]);
-    let is_idle = members[1..].iter().all(|state| graph.system.is_idle(&first, &graph.words(*state)));
+    let is_idle =
+        members[1..].iter().all(|state| graph.system.internals().idling.is_idle(&first, &graph.words(*state)));
     if is_idle { fairness.while_idle() } else { fairness }
 }
 

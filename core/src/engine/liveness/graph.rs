@@ -193,7 +193,7 @@ impl<'a> Graph<'a> {
 
     /// The number of a state of the graph. `words` become those of its representative.
     fn number_of(&self, words: &mut [Word]) -> StateIx {
-        self.system.represent(words);
+        self.system.internals().merging.represent(words);
         let mut key = vec![0; self.packing.limb_count];
         self.packing.pack(words, &mut key);
         self.find(&key, hash(&key))
@@ -214,7 +214,7 @@ impl<'a> Graph<'a> {
         targets.clear();
         keys.clear();
         hashes.clear();
-        let is_quotient = self.system.is_quotient();
+        let is_quotient = self.system.internals().merging.is_quotient();
         for successor in successors.iter() {
             let start = keys.len();
             self.push_key((state, words), successor, is_quotient.then_some(&mut *after), keys);
@@ -237,7 +237,12 @@ impl<'a> Graph<'a> {
 
         successors.ways_on().any(|(_, successor)| {
             keys.clear();
-            self.push_key((state, words), successor, self.system.is_quotient().then_some(&mut *after), keys);
+            self.push_key(
+                (state, words),
+                successor,
+                self.system.internals().merging.is_quotient().then_some(&mut *after),
+                keys,
+            );
             is_goal(self.find(keys, hash(keys)))
         })
     }
@@ -256,7 +261,7 @@ impl<'a> Graph<'a> {
             // The representative can differ in any word, so it is packed whole.
             words.clone_into(after);
             successor.apply(after);
-            self.system.represent(after);
+            self.system.internals().merging.represent(after);
             keys.resize(start + self.packing.limb_count, 0);
             self.packing.pack(after, &mut keys[start..]);
         } else {

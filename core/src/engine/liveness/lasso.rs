@@ -98,7 +98,7 @@ impl<'a> Basin<'a> {
     /// It is if nothing has that level, or if the states differ in more than messages, timers and clocks.
     fn progresses(&self, base: StateIx, state: StateIx) -> bool {
         self.fairness.while_idle() == self.fairness
-            || !self.graph.system.is_idle(&self.graph.words(base), &self.graph.words(state))
+            || !self.graph.system.internals().idling.is_idle(&self.graph.words(base), &self.graph.words(state))
     }
 
     pub(super) fn contains(&self, state: StateIx) -> bool {

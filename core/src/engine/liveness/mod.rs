@@ -83,7 +83,7 @@ use crate::system::{Action, Fairness, PropertyKind, Successors, Word};
 /// Detects a Zeno trap: from some state on, only instantaneous steps and faults are enabled. The graph then lacks all
 /// later behaviour, so no property can be decided.
 pub(super) fn standstill(graph: &Graph<'_>, watch: &Watch<'_>) -> Result<Option<String>, StopReason> {
-    if !graph.system.can_stall() {
+    if !graph.system.internals().urgency.can_stall() {
         return Ok(None);
     }
 

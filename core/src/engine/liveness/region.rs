@@ -42,7 +42,7 @@ pub(super) struct Marks(Vec<u8>);
 impl Marks {
     /// Marks the states in which something must happen before time passes.
     pub(super) fn of_urgent(graph: &Graph<'_>, watch: &Watch<'_>) -> Result<Self, StopReason> {
-        Self::of(graph, watch, |words| if graph.system.is_urgent(words) { MISSING } else { 0 })
+        Self::of(graph, watch, |words| if graph.system.internals().urgency.is_urgent(words) { MISSING } else { 0 })
     }
 
     /// Evaluates a property in every state.
@@ -99,12 +99,12 @@ fn flags(system: &dyn Explain, property_ix: usize, words: &[Word]) -> u8 {
     }
 
     let is_asked = match system.properties()[property_ix].kind {
-        PropertyKind::LeadsTo => !system.asks(words, property).is_empty(),
-        PropertyKind::AlwaysPossible => !system.is_exempt(words, property_ix),
+        PropertyKind::LeadsTo => !system.internals().conditions.asks(words, property).is_empty(),
+        PropertyKind::AlwaysPossible => !system.internals().conditions.is_exempt(words, property_ix),
         _ => false,
     };
     let asked = if is_asked { ASKED } else { 0 };
-    let panics = if system.panics(words, property_ix) { PANICS } else { 0 };
+    let panics = if system.internals().conditions.panics(words, property_ix) { PANICS } else { 0 };
     MISSING | asked | panics
 }
 

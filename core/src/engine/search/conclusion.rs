@@ -96,12 +96,16 @@ impl<'a> Search<'a> {
 
     /// Confirms the search, and builds the result that this allows.
     fn finish(self, mut ended: Ended) -> Decisions {
-        let preserved = PropertySet::of(self.found.len(), |ix| self.system.preserves(ix));
-        self.progress.phase(if self.system.observation().is_some() { Phase::Twins } else { Phase::Confirming });
+        let preserved = PropertySet::of(self.found.len(), |ix| self.system.internals().merging.preserves(ix));
+        self.progress.phase(if self.system.internals().confirmation.observation().is_some() {
+            Phase::Twins
+        } else {
+            Phase::Confirming
+        });
 
         // The confirmation covers only what was evaluated before it. Fetching the levels fails if a worker is lost.
         if ended == Ended::Complete
-            && self.system.is_quotient()
+            && self.system.internals().merging.is_quotient()
             && let Err(halt) = fetching(|| self.evaluate_goals())
         {
             ended = Ended::Cut(self.report(halt));
@@ -203,7 +207,7 @@ impl<'a> Search<'a> {
 
     /// The record of this search. It reads the system's counters last, because the conclusion calls the model too.
     fn into_run(self, ended: Ended, answers: PropertySet) -> SearchRun {
-        let effort = Effort { calls: self.system.calls(), ..self.effort };
+        let effort = Effort { calls: self.system.internals().usage.calls(), ..self.effort };
         let has_presumed_answer = self.system.internals().log.shortcuts().has_presumed_answer;
         SearchRun {
             subtotals: self.subtotals,
@@ -272,14 +276,14 @@ impl<'a> Search<'a> {
             let path = finding.as_ref()?.path.as_ref()?;
             let other = second.filter(|_| decided_there.contains(property_ix)).and_then(|it| it.system.as_deref());
             let system: &dyn Explain = other.unwrap_or(self.system);
-            system.confirm_path(&path.states, &path.steps).err()
+            system.internals().paths.confirm_path(&path.states, &path.steps).err()
         })
     }
 
     /// The wanted liveness properties that this system can decide.
     pub(super) fn liveness_properties(&self) -> PropertySet {
         let in_graph = self.that_show_in(ShowsIn::Graph);
-        PropertySet::of(self.found.len(), |ix| in_graph.contains(ix) && self.system.preserves(ix))
+        PropertySet::of(self.found.len(), |ix| in_graph.contains(ix) && self.system.internals().merging.preserves(ix))
     }
 
     /// The fairness that a property assumes in this search.
@@ -294,7 +298,7 @@ impl<'a> Search<'a> {
         let system = self.system;
         let deadlocks = self.that_show_in(ShowsIn::Deadlock).intersection(unfound(findings));
         analysis.skipped = deadlocks.union(self.liveness_properties()).intersection(self.elsewhere.cleared);
-        let deadlocks = deadlocks.filter(|ix| system.preserves(ix)).without(analysis.skipped);
+        let deadlocks = deadlocks.filter(|ix| system.internals().merging.preserves(ix)).without(analysis.skipped);
         let live = self.liveness_properties().without(analysis.skipped);
         analysis.pending = self.pending_before_graph(deadlocks.union(live), findings);
 
@@ -308,7 +312,7 @@ impl<'a> Search<'a> {
         }
         analysis.pending = self.pending_before_graph(suspected.union(live), findings);
 
-        if !live.is_empty() || system.can_stall() {
+        if !live.is_empty() || system.internals().urgency.can_stall() {
             self.progress.phase(Phase::Liveness);
             let started = Instant::now();
             let levels = std::mem::take(&mut self.space.levels);
@@ -338,7 +342,7 @@ impl<'a> Search<'a> {
     /// The properties that are pending until the graph is built. If time may stand still, the search may lack all later
     /// states, so not even an invariant is proved.
     fn pending_before_graph(&self, undecided: PropertySet, findings: &[Option<Finding>]) -> PropertySet {
-        if self.system.can_stall() { unfound(findings) } else { undecided }
+        if self.system.internals().urgency.can_stall() { unfound(findings) } else { undecided }
     }
 
     /// Finds the violations of the `live` properties in the complete graph. Returns the suspected ones among the
@@ -390,7 +394,7 @@ impl<'a> Search<'a> {
     /// At a limit. The size is checked first, so a graph that does not fit is never started.
     pub(super) fn build_graph(&mut self, levels: Vec<Arc<Level>>) -> Result<(Graph<'a>, u64), StopReason> {
         let graph_bytes = Graph::bytes_for(&levels, &self.space.packing);
-        let bytes = (graph_bytes + self.system.table_bytes()) as u64;
+        let bytes = (graph_bytes + self.system.internals().usage.table_bytes()) as u64;
 
         // The graph takes the place of the levels that nothing else holds. `graph_bytes` includes all levels.
         let freed: usize = levels.iter().filter(|level| Arc::strong_count(level) == 1).map(|level| level.bytes()).sum();

@@ -60,7 +60,9 @@ impl Search<'_> {
                 Some(second) => {
                     deadlocks(second.cautious(), level, open, idle_max, &watch, &|state| !second.surely_goes_on(state))?
                 }
-                None => deadlocks(self.system, level, open, idle_max, &watch, &|state| self.system.may_idle(state))?,
+                None => deadlocks(self.system, level, open, idle_max, &watch, &|state| {
+                    self.system.internals().idling.may_idle(state)
+                })?,
             };
             wasted_so_far += wasted_count;
 

@@ -57,7 +57,7 @@ impl Search<'_> {
 
     /// The deadlock and liveness properties that have no finding here, and that no other search has proved.
     fn unfound(&self) -> PropertySet {
-        let deadlocks = self.that_show_in(ShowsIn::Deadlock).filter(|ix| self.system.preserves(ix));
+        let deadlocks = self.that_show_in(ShowsIn::Deadlock).filter(|ix| self.system.internals().merging.preserves(ix));
         deadlocks.union(self.liveness_properties()).intersection(self.without_finding()).without(self.elsewhere.cleared)
     }
 
@@ -65,7 +65,7 @@ impl Search<'_> {
     /// they are known to count.
     fn look(&mut self, level_count: usize, open: PropertySet) -> Result<(), StopReason> {
         // A first search confirms its symmetry only at its end, and under a wrong one the graph has no meaning.
-        if open.is_empty() || (self.system.is_quotient() && self.is_first_search()) {
+        if open.is_empty() || (self.system.internals().merging.is_quotient() && self.is_first_search()) {
             return Ok(());
         }
 

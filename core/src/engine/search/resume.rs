@@ -78,7 +78,7 @@ impl Search<'_> {
         if is_of_another_build {
             return Some("another build wrote the checkpoint");
         }
-        let is_exact = self.system.internals().restoration.is_restored_exactly();
+        let is_exact = self.system.internals().tables.is_restored_exactly();
         (!is_exact).then_some("the model gives different states the same hash")
     }
 
@@ -110,7 +110,9 @@ impl Search<'_> {
 
     /// Evaluates the properties of states on all levels, because a condition may read its bounds at run time.
     fn evaluate_again(&mut self) {
-        for property_ix in self.that_show_in(ShowsIn::State).iter().filter(|ix| self.system.preserves(*ix)) {
+        for property_ix in
+            self.that_show_in(ShowsIn::State).iter().filter(|ix| self.system.internals().merging.preserves(*ix))
+        {
             self.found[property_ix] = None;
             self.open = self.open.with(property_ix);
         }

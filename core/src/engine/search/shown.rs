@@ -99,7 +99,7 @@ impl Translation<'_> {
         let known = actions(self.searched, state);
         let (here, successors) = self.here();
         let mut instances = FairInstances::default();
-        self.shown.fair_instances(&here, &mut instances);
+        fair_instances(self.shown, &here, &mut instances);
         let renewals = self.needed_renewals(state, &here);
 
         for (index, (successor, instance)) in successors.iter().zip(&instances.taken_by).enumerate() {

@@ -4,7 +4,8 @@ use super::monitor::Monitor;
 use crate::engine::Progress;
 use crate::system::{
     Action, Batch, BatchExpansion, Evidence, Explain, FairInstances, PropertyCard, PropertyKind, PropertySet,
-    SearchInternals, Snapshot, Successors, TimerClaims, TimerFairness, TransitionSystem, Value, Word,
+    ReportInternals, SearchInternals, SecondSearch, Snapshot, StepFairness, Successors, TimerClaims, TimerFairness,
+    TransitionSystem, Value, Word,
 };
 
 /// The states of a model, for a breadth-first search. Methods without a comment are those of [`TransitionSystem`]
@@ -109,14 +110,20 @@ impl TransitionSystem for Searched<'_> {
         }
     }
 
+    fn step_findings(&self, _: &[Word], _: &[Word], _: PropertySet) -> PropertySet {
+        PropertySet::EMPTY
+    }
+
+    fn internals(&self) -> SearchInternals<'_> {
+        SearchInternals { fairness: Some(self), batches: self, timers: self, ..SearchInternals::NONE }
+    }
+}
+
+impl StepFairness for Searched<'_> {
     fn fair_instances(&self, state: &[Word], out: &mut FairInstances) {
         out.taken_by.clear();
         out.ruled_out.clear();
         self.space.fair_instances(state, out);
-    }
-
-    fn internals(&self) -> SearchInternals<'_> {
-        SearchInternals { batches: self, timers: self, ..SearchInternals::NONE }
     }
 }
 
@@ -160,5 +167,13 @@ impl Explain for Searched<'_> {
 
     fn evidence(&self, _: &[Word], _: usize) -> Option<Evidence> {
         None
+    }
+
+    fn second_search(&self) -> Option<Box<dyn SecondSearch + '_>> {
+        None
+    }
+
+    fn report_internals(&self) -> ReportInternals<'_> {
+        ReportInternals::NONE
     }
 }

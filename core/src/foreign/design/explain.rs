@@ -11,7 +11,7 @@ use crate::refusal::{Breakdown, Refusal};
 use crate::system::caveats::{Caveat, Kind};
 use crate::system::{
     Action, Caption, CodeFailures, Evidence, Explain, Handler, Labelled, Labeller, Level, ModelNotes, NodeSnapshot,
-    ReportInternals, Snapshot, TransitionSystem, Value, Word,
+    ReportInternals, SecondSearch, Snapshot, StepEvidence, TransitionSystem, Value, Word,
 };
 
 /// A note names at most so many classes of each level.
@@ -77,12 +77,18 @@ impl<M: DesignModel> Explain for DesignSystem<M> {
         Some(self.finding(state, property)?.evidence)
     }
 
-    fn step_evidence(&self, before: &[Word], after: &[Word], property: usize) -> Option<Evidence> {
-        Some(self.step_finding(before, after, property)?.evidence)
+    fn second_search(&self) -> Option<Box<dyn SecondSearch + '_>> {
+        None
     }
 
     fn report_internals(&self) -> ReportInternals<'_> {
-        ReportInternals { failures: self, notes: self, ..ReportInternals::NONE }
+        ReportInternals { steps: self, failures: self, notes: self, ..ReportInternals::NONE }
+    }
+}
+
+impl<M: DesignModel> StepEvidence for DesignSystem<M> {
+    fn step_evidence(&self, before: &[Word], after: &[Word], property: usize) -> Option<Evidence> {
+        Some(self.step_finding(before, after, property)?.evidence)
     }
 }
 

@@ -22,9 +22,10 @@ use crate::running::Handler;
 use crate::store::table::Table;
 use crate::store::{Interner, Pages};
 use crate::system::{
-    ActionClasses, FairInstance, FairInstances, Label, Level, PartialConfirmation, PropertyCard, PropertyKind,
-    PropertySet, Representatives, Restoration, SearchInternals, ShowsIn, StepKind, Successors, TransitionSystem,
-    Vacuity, Word, WorkMeter,
+    ActionClasses, Confirmation, FairInstance, FairInstances, Label, Level, Merging, Observation,
+    PathConfirmation, PropertyCard, PropertyConditions, PropertyKind, PropertySet, Representatives, ResourceUsage,
+    SavedTables, SearchInternals, ShowsIn, StepFairness, StepKind, StepLabels, Successors, TransitionSystem, Vacuity,
+    Word, WorkMeter,
 };
 
 /// A replay or a walk finds its last states among so many.
@@ -284,87 +285,37 @@ impl<M: DesignModel> TransitionSystem for DesignSystem<M> {
         self.properties.violated_by(self.model(), [&before, &after], open)
     }
 
-    fn table_bytes(&self) -> usize {
-        let of_graph = |graph: &StoredGraph| {
-            let steps = graph.step_count.load(Ordering::Relaxed) * size_of::<Step<u32>>();
-            graph.steps.bytes() + graph.valuations.bytes() + steps
-        };
-        self.states.bytes() + self.is_safe.bytes() + self.graph.as_ref().map_or(0, of_graph)
-    }
+    fn internals(&self) -> SearchInternals<'_> {
+        let has_classes = matches!(self.machine().fairness, DeclaredFairness::ByClass(_));
+        SearchInternals {
+            conditions: self,
+            fairness: Some(self),
+            labels: Some(self),
+            merging: self,
+            paths: self,
+            tables: self,
+            usage: self,
+            work: self,
+            confirmation: self,
 
+            classes: has_classes.then_some(self),
+            representatives: self.is_quotient().then_some(self),
+            ..SearchInternals::NONE
+        }
+    }
+}
+
+impl<M: DesignModel> PropertyConditions for DesignSystem<M> {
     fn asks(&self, state: &[Word], open: PropertySet) -> PropertySet {
         self.valuation(state, open).asks.intersection(open)
     }
 
-    fn panics(&self, state: &[Word], property_ix: usize) -> bool {
-        self.valuation(state, PropertySet::EMPTY.with(property_ix)).panics.contains(property_ix)
-    }
-
-    fn fair_instances(&self, state: &[Word], out: &mut FairInstances) {
-        out.taken_by.clear();
-        out.ruled_out.clear();
-        for step in self.classified_steps(state[0], Keep::Cached).iter() {
-            let list = if step.to.is_some() { &mut out.taken_by } else { &mut out.ruled_out };
-            list.push(FairInstance { kind: StepKind::Choose, node: 0, number: step.about });
-        }
-    }
-
-    /// A walk continues from only one successor, so it keeps none.
-    fn labelled(&self, state: &[Word], out: &mut Successors, labels: &mut Vec<Label>) {
-        self.expand(state[0], Keep::Cached, out);
-        self.walked_step_count.fetch_add(out.len() as u64, Ordering::Relaxed);
-
-        labels.clear();
-        labels.extend((0..out.len() as u32).map(|ix| Label { thread: 0, local: [0, state[0], ix], weight: 1.0 }));
-    }
-
-    fn is_quotient(&self) -> bool {
-        self.symmetry.is_some()
-    }
-
-    fn represent(&self, state: &mut [Word]) {
-        if self.is_quotient() {
-            let representative = self.tested_representative(&self.states.get(state[0]));
-            let origin = Derived::Representative.encode();
-            state[0] = self.states.number_all(state[0], vec![(origin, representative)], Keep::Cached)[0].number;
-        }
-    }
-
-    /// A loop of representatives need not be a loop of the model, and fairness is about single members.
-    fn preserves(&self, property_ix: usize) -> bool {
-        !self.is_quotient() || self.properties()[property_ix].kind.shows_in() != ShowsIn::Graph
-    }
-
-    fn confirm(&self, should_continue: &(dyn Fn() -> bool + Sync)) -> Result<bool, String> {
-        require_consistent_fairness(self.known_classes())?;
-
-        let Some(test) = &self.symmetry else { return Ok(true) };
-        test.run(self.machine(), &self.properties, self.states.len(), should_continue)
-    }
-
-    fn confirm_path(&self, states: &[Box<[Word]>], _: &[usize]) -> Result<(), String> {
-        let Some(test) = &self.symmetry else { return Ok(()) };
-        states.iter().try_for_each(|state| test.compare(self.machine(), &self.properties, &self.states.get(state[0])))
-    }
-
-    /// A checkpoint would forget a flaw of the symmetry.
-    fn save_tables(&self) -> Option<Vec<u32>> {
-        let has_flaw = self.symmetry.as_ref().is_some_and(SymmetryTest::has_flaw);
-        (!has_flaw).then(|| saved::save(&self.states))
-    }
-
-    fn restore_tables(&self, saved: &[u32]) -> Result<(), String> {
-        self.is_restored_exactly.store(saved::restore(&self.states, saved)?, Ordering::Relaxed);
-        Ok(())
-    }
-
-    /// Each process would number the states in its own way, and the leader would have to expand all of them too.
-    fn represents_by_content(&self) -> bool {
+    fn is_exempt(&self, _: &[Word], _: usize) -> bool {
         false
     }
 
-    fn calls(&self) -> u64 {
-        self.expansion_count.load(Ordering::Relaxed)
+    fn panics(&self, state: &[Word], property_ix: usize) -> bool {
+        self.valuation(state, PropertySet::EMPTY.with(property_ix)).panics.contains(property_ix)
     }
 
     fn vacuity(&self, property_ix: usize) -> Option<Vacuity> {
@@ -383,17 +334,120 @@ impl<M: DesignModel> TransitionSystem for DesignSystem<M> {
             _ => None,
         }
     }
+}
 
-    fn internals(&self) -> SearchInternals<'_> {
-        let has_classes = matches!(self.machine().fairness, DeclaredFairness::ByClass(_));
-        SearchInternals {
-            work: self,
-            confirmation: self,
-            restoration: self,
-            classes: has_classes.then_some(self),
-            representatives: self.is_quotient().then_some(self),
-            ..SearchInternals::NONE
+impl<M: DesignModel> StepFairness for DesignSystem<M> {
+    fn fair_instances(&self, state: &[Word], out: &mut FairInstances) {
+        out.taken_by.clear();
+        out.ruled_out.clear();
+        for step in self.classified_steps(state[0], Keep::Cached).iter() {
+            let list = if step.to.is_some() { &mut out.taken_by } else { &mut out.ruled_out };
+            list.push(FairInstance { kind: ActionKind::Choose, node: 0, number: step.about });
         }
+    }
+}
+
+impl<M: DesignModel> StepLabels for DesignSystem<M> {
+    /// A walk continues from only one successor, so it keeps none.
+    fn labelled(&self, state: &[Word], out: &mut Successors, labels: &mut Vec<Label>) {
+        self.expand(state[0], Keep::Cached, out);
+        self.walked_step_count.fetch_add(out.len() as u64, Ordering::Relaxed);
+
+        labels.clear();
+        labels.extend((0..out.len() as u32).map(|ix| Label { thread: 0, local: [0, state[0], ix], weight: 1.0 }));
+    }
+}
+
+impl<M: DesignModel> Merging for DesignSystem<M> {
+    fn is_quotient(&self) -> bool {
+        self.symmetry.is_some()
+    }
+
+    fn represent(&self, state: &mut [Word]) {
+        if self.is_quotient() {
+            let representative = self.tested_representative(&self.states.get(state[0]));
+            let origin = Derived::Representative.encode();
+            state[0] = self.states.number_all(state[0], vec![(origin, representative)], Keep::Cached)[0].number;
+        }
+    }
+
+    /// A loop of representatives need not be a loop of the model, and fairness is about single members.
+    fn preserves(&self, property_ix: usize) -> bool {
+        !self.is_quotient() || self.properties()[property_ix].kind.shows_in() != ShowsIn::Graph
+    }
+
+    /// Each process would number the states in its own way, and the leader would have to expand all of them too.
+    fn represents_by_content(&self) -> bool {
+        false
+    }
+}
+
+impl<M: DesignModel> Confirmation for DesignSystem<M> {
+    fn confirm(&self, should_continue: &(dyn Fn() -> bool + Sync)) -> Result<bool, String> {
+        require_consistent_fairness(self.known_classes())?;
+
+        let Some(test) = &self.symmetry else { return Ok(true) };
+        test.run(self.machine(), &self.properties, self.states.len(), should_continue)
+    }
+
+    fn confirm_so_far(&self, should_continue: &(dyn Fn() -> bool + Sync)) -> bool {
+        self.symmetry.as_ref().is_none_or(|test| test.run(self.machine(), &self.properties, 0, should_continue).is_ok())
+    }
+
+    /// A path has the model's own steps, whatever the symmetry is.
+    fn has_sound_paths(&self, _: &(dyn Fn() -> bool + Sync)) -> bool {
+        true
+    }
+
+    fn observation(&self) -> Option<Observation> {
+        None
+    }
+}
+
+impl<M: DesignModel> PathConfirmation for DesignSystem<M> {
+    fn confirm_path(&self, states: &[Box<[Word]>], _: &[usize]) -> Result<(), String> {
+        let Some(test) = &self.symmetry else { return Ok(()) };
+        states.iter().try_for_each(|state| test.compare(self.machine(), &self.properties, &self.states.get(state[0])))
+    }
+}
+
+impl<M: DesignModel> SavedTables for DesignSystem<M> {
+    /// A checkpoint would forget a flaw of the symmetry.
+    fn save_tables(&self) -> Option<Vec<u32>> {
+        let has_flaw = self.symmetry.as_ref().is_some_and(SymmetryTest::has_flaw);
+        (!has_flaw).then(|| saved::save(&self.states))
+    }
+
+    fn restore_tables(&self, saved: &[u32]) -> Result<(), String> {
+        self.is_restored_exactly.store(saved::restore(&self.states, saved)?, Ordering::Relaxed);
+        Ok(())
+    }
+
+    fn can_restore_tables(&self, _: &[u32]) -> bool {
+        true
+    }
+
+    fn is_restored_exactly(&self) -> bool {
+        self.is_restored_exactly.load(Ordering::Relaxed)
+    }
+
+    /// Any call of the model's code may have numbered a state.
+    fn learned(&self) -> u64 {
+        self.calls()
+    }
+}
+
+impl<M: DesignModel> ResourceUsage for DesignSystem<M> {
+    fn table_bytes(&self) -> usize {
+        let of_graph = |graph: &StoredGraph| {
+            let steps = graph.step_count.load(Ordering::Relaxed) * size_of::<Step<u32>>();
+            graph.steps.bytes() + graph.valuations.bytes() + steps
+        };
+        self.states.bytes() + self.is_safe.bytes() + self.graph.as_ref().map_or(0, of_graph)
+    }
+
+    fn calls(&self) -> u64 {
+        self.expansion_count.load(Ordering::Relaxed)
     }
 }
 
@@ -455,22 +509,5 @@ impl<M: DesignModel> WorkMeter for DesignSystem<M> {
 
     fn step_work(&self) -> u64 {
         if std::mem::needs_drop::<M::State>() { HEAP_STEP_WORK } else { STEP_WORK }
-    }
-}
-
-impl<M: DesignModel> PartialConfirmation for DesignSystem<M> {
-    fn confirm_so_far(&self, should_continue: &(dyn Fn() -> bool + Sync)) -> bool {
-        self.symmetry.as_ref().is_none_or(|test| test.run(self.machine(), &self.properties, 0, should_continue).is_ok())
-    }
-
-    /// A path has the model's own steps, whatever the symmetry is.
-    fn has_sound_paths(&self, _: &(dyn Fn() -> bool + Sync)) -> bool {
-        true
-    }
-}
-
-impl<M: DesignModel> Restoration for DesignSystem<M> {
-    fn is_restored_exactly(&self) -> bool {
-        self.is_restored_exactly.load(Ordering::Relaxed)
     }
 }

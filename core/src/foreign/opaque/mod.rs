@@ -19,9 +19,10 @@ use super::states::{Handle, INITIAL, Keep, States, saved};
 use super::timers::timer_claims;
 use crate::store::table::Table;
 use crate::system::{
-    Action, Evidence, Explain, FairInstance, FairInstances, Fairness, FormerTraces, Level, PropertyCard, PropertyKind,
-    PropertySet, ReportInternals, Restoration, SearchInternals, ShowsIn, Snapshot, StepKind, Successors, TimerClaims,
-    TimerFairness, TransitionSystem, Value, Word,
+    Action, StepKind, Evidence, Explain, FairInstance, FairInstances, Fairness, FormerTraces, Level, PropertyCard,
+    PropertyConditions, PropertyKind, PropertySet, ReportInternals, ResourceUsage, SavedTables, SearchInternals,
+    SecondSearch, ShowsIn, Snapshot, StepEvidence, StepFairness, Successors, TimerClaims, TimerFairness,
+    TransitionSystem, Vacuity, Value, Word,
 };
 
 /// A step: the index of the action among those of the state, and the state after it.
@@ -247,10 +248,43 @@ where
         self.find(open, |claim| claim.finds_in_step(self.model(), self.state(before), self.state(after)))
     }
 
+    fn internals(&self) -> SearchInternals<'_> {
+        SearchInternals {
+            conditions: self,
+            fairness: Some(self),
+            tables: self,
+            usage: self,
+            timers: self,
+            ..SearchInternals::NONE
+        }
+    }
+}
+
+impl<M> PropertyConditions for StaterightModel<M>
+where
+    M: Model<State: Clone + Debug + PartialEq + Hash + Send + Sync, Action: Debug> + Send + Sync,
+{
     fn asks(&self, state: &[Word], open: PropertySet) -> PropertySet {
         self.find(open, |claim| claim.asks(self.model(), self.state(state)))
     }
 
+    fn is_exempt(&self, _: &[Word], _: usize) -> bool {
+        false
+    }
+
+    fn panics(&self, _: &[Word], _: usize) -> bool {
+        false
+    }
+
+    fn vacuity(&self, _: usize) -> Option<Vacuity> {
+        None
+    }
+}
+
+impl<M> StepFairness for StaterightModel<M>
+where
+    M: Model<State: Clone + Debug + PartialEq + Hash + Send + Sync, Action: Debug> + Send + Sync,
+{
     fn fair_instances(&self, state: &[Word], out: &mut FairInstances) {
         let steps = self.steps(state[0], self.state(state));
         let actions = self.states.derivation.actions(self.state(state));
@@ -258,11 +292,12 @@ where
         out.taken_by = steps.within.iter().map(|(action_ix, _)| instance(*action_ix)).collect();
         out.ruled_out = steps.beyond.iter().map(|action_ix| instance(*action_ix)).collect();
     }
+}
 
-    fn calls(&self) -> u64 {
-        self.calls.load(Ordering::Relaxed)
-    }
-
+impl<M> SavedTables for StaterightModel<M>
+where
+    M: Model<State: Clone + Debug + PartialEq + Hash + Send + Sync, Action: Debug> + Send + Sync,
+{
     fn save_tables(&self) -> Option<Vec<u32>> {
         Some(saved::save(&self.states))
     }
@@ -272,12 +307,30 @@ where
         Ok(())
     }
 
+    fn can_restore_tables(&self, _: &[u32]) -> bool {
+        true
+    }
+
+    fn is_restored_exactly(&self) -> bool {
+        self.is_restored_exactly.load(Ordering::Relaxed)
+    }
+
+    /// Any call of the model's code may have numbered a state.
+    fn learned(&self) -> u64 {
+        self.calls()
+    }
+}
+
+impl<M> ResourceUsage for StaterightModel<M>
+where
+    M: Model<State: Clone + Debug + PartialEq + Hash + Send + Sync, Action: Debug> + Send + Sync,
+{
     fn table_bytes(&self) -> usize {
         self.states.bytes() + self.lent.bytes()
     }
 
-    fn internals(&self) -> SearchInternals<'_> {
-        SearchInternals { timers: self, restoration: self, ..SearchInternals::NONE }
+    fn calls(&self) -> u64 {
+        self.calls.load(Ordering::Relaxed)
     }
 }
 
@@ -293,15 +346,6 @@ where
         self.fair_instances(state, &mut instances);
         let instance_of = |action: &M::Action| self.instance_of(action);
         timer_claims(self.model(), &*self.presenter, self.state(state), &instances.taken_by, &instance_of)
-    }
-}
-
-impl<M> Restoration for StaterightModel<M>
-where
-    M: Model<State: Clone + Debug + PartialEq + Hash + Send + Sync, Action: Debug> + Send + Sync,
-{
-    fn is_restored_exactly(&self) -> bool {
-        self.is_restored_exactly.load(Ordering::Relaxed)
     }
 }
 
@@ -327,14 +371,23 @@ where
         }
     }
 
+    fn second_search(&self) -> Option<Box<dyn SecondSearch + '_>> {
+        None
+    }
+
+    fn report_internals(&self) -> ReportInternals<'_> {
+        ReportInternals { steps: self, former: self, ..ReportInternals::NONE }
+    }
+}
+
+impl<M> StepEvidence for StaterightModel<M>
+where
+    M: Model<State: Clone + Debug + PartialEq + Hash + Send + Sync, Action: Debug> + Send + Sync,
+{
     fn step_evidence(&self, before: &[Word], after: &[Word], property: usize) -> Option<Evidence> {
         let [before, after] = [before, after].map(|state| self.state(state));
         let finds = self.claims[property].finds_in_step(self.model(), before, after);
         finds.then(|| Evidence::new(format!("{before:?} -> {after:?}")))
-    }
-
-    fn report_internals(&self) -> ReportInternals<'_> {
-        ReportInternals { former: self, ..ReportInternals::NONE }
     }
 }
 

@@ -208,7 +208,7 @@ proptest! {
             let code = Code::parse(&replay.code().unwrap()).unwrap();
             let system = replay.build(&code.instance).unwrap();
             let states = code.follow(&*system).unwrap().states;
-            let first = states.iter().position(|state| !system.linearization(state).unwrap().is_whole);
+            let first = states.iter().position(|state| !system.report_internals().history.linearization(state).unwrap().is_whole);
             prop_assert_eq!(first, Some(states.len() - 1));
         }
     }

@@ -325,7 +325,7 @@ impl<'a> GuidedSearch<'a> {
     }
 
     fn update_statistics(&mut self, frontier_bytes: usize) {
-        let bytes = frontier_bytes + self.guide.cluster().table_bytes();
+        let bytes = frontier_bytes + self.guide.cluster().internals().usage.table_bytes();
         self.statistics.peak_bytes = self.statistics.peak_bytes.max(bytes as u64);
         self.statistics.generated = self.guide.edge_count();
         self.statistics.elapsed_us = self.started.elapsed().as_micros() as u64;
@@ -377,6 +377,6 @@ impl<'a> GuidedSearch<'a> {
 /// The findings of a run whose paths are also runs of live nodes.
 fn confirmed_findings(system: &dyn Explain, run: &Run, open: PropertySet, settings: &Settings) -> Vec<(usize, Path)> {
     let mut findings = run.findings(system, open, settings.fairness);
-    findings.retain(|(_, path)| system.confirm_path(&path.states, &path.steps).is_ok());
+    findings.retain(|(_, path)| system.internals().paths.confirm_path(&path.states, &path.steps).is_ok());
     findings
 }

@@ -273,7 +273,8 @@ impl Limits<'_> {
             return stop("the limit on states was reached");
         }
         if self.states % STATES_BETWEEN_CHECKS == 1 {
-            let bytes = self.bytes + models.iter().map(|model| model.cluster.table_bytes()).sum::<usize>();
+            let bytes =
+                self.bytes + models.iter().map(|model| model.cluster.internals().usage.table_bytes()).sum::<usize>();
             if self.bounds.memory_bytes.is_some_and(|most| bytes as u64 > most) {
                 return stop("the limit on memory was reached");
             }

@@ -203,11 +203,11 @@ impl<'a> Conditions<'a> {
 
         let finds = !self.system.findings(state, property).is_empty();
         let asks = match self.kind(property_ix) {
-            PropertyKind::LeadsTo => finds && !self.system.asks(state, property).is_empty(),
-            PropertyKind::AlwaysPossible => finds && !self.system.is_exempt(state, property_ix),
+            PropertyKind::LeadsTo => finds && !self.system.internals().conditions.asks(state, property).is_empty(),
+            PropertyKind::AlwaysPossible => finds && !self.system.internals().conditions.is_exempt(state, property_ix),
             _ => false,
         };
-        Evaluation { finds, asks, panics: self.system.panics(state, property_ix) }
+        Evaluation { finds, asks, panics: self.system.internals().conditions.panics(state, property_ix) }
     }
 
     /// Calls a step property on two states of the real system, and hands that step to the verifier of symmetry.

@@ -73,7 +73,7 @@ pub(super) fn decide_deadlocks_and_liveness(
     let mut unproved = round.unconfirmed();
 
     // If instantaneous steps can keep time from passing, the full search may give no verdict at all.
-    if system.can_stall() && !stalled_tails(round, Fairness::default())?.is_empty() {
+    if system.internals().urgency.can_stall() && !stalled_tails(round, Fairness::default())?.is_empty() {
         return Ok(round.space.tables.open());
     }
 

@@ -318,7 +318,7 @@ pub(super) fn with_ending(system: &dyn Explain, mut path: Path, property_ix: usi
         }
         loop_count += usize::from(is_loop);
 
-        system.fair_instances(&here, &mut instances);
+        fair_instances(system, &here, &mut instances);
         let (index, next) = choose_step(system, property_ix, &here, &successors, &instances, &last_taken_at)?;
         if loop_count >= LOOPS_MAX {
             return None;

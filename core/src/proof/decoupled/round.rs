@@ -332,7 +332,7 @@ fn steps_of_branch<'b>(
 fn confirmed(system: &dyn Explain, run: &Path, property_ix: usize, shows_in: ShowsIn) -> Option<Path> {
     match shows_in {
         // A goal that panics is violated where it does. The run may end in an image where it does not.
-        ShowsIn::Graph => system.panics(run.states.last()?, property_ix).then(|| run.clone()),
+        ShowsIn::Graph => system.internals().conditions.panics(run.states.last()?, property_ix).then(|| run.clone()),
         ShowsIn::State | ShowsIn::Step | ShowsIn::Deadlock => settled(system, run, property_ix),
     }
 }

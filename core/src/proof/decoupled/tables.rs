@@ -116,7 +116,7 @@ impl<'r, 'a> StarTables<'r, 'a> {
         disabled_guard: Option<Guard>,
         misdrawn: PropertySet,
     ) -> Self {
-        let counted_calls = ledger.system().calls();
+        let counted_calls = ledger.system().internals().usage.calls();
 
         Self {
             ledger,
@@ -220,7 +220,7 @@ impl<'r, 'a> StarTables<'r, 'a> {
     fn pay_for_row(&mut self, row: &StarRow) -> Result<(), RoundStop> {
         self.held_bytes += ROW_BYTES + MOVE_BYTES * row.moves.len();
 
-        let calls = self.system().calls();
+        let calls = self.system().internals().usage.calls();
         let new_calls = calls - self.counted_calls;
         self.counted_calls = calls;
 
@@ -298,7 +298,7 @@ impl<'r, 'a> StarTables<'r, 'a> {
                 return Err(RoundStop::Asymmetry(pair));
             }
             // The ledger has reported the calls of this verification.
-            self.counted_calls = self.ledger.system().calls();
+            self.counted_calls = self.ledger.system().internals().usage.calls();
         }
 
         // A centre has all that the assumptions read, so a state without parts is enough to evaluate them.

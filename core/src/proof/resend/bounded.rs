@@ -9,9 +9,9 @@ use super::corridor::Corridor;
 use super::tables::Tables;
 use crate::engine::{Ending, Limits, Path, Paths, Progress, Settings, Statistics, StopReason, StopWhen, decide};
 use crate::system::{
-    self, EventSystem, Explain, FairInstances, Label, PropertyKind, PropertySet, ReportInternals, SearchInternals,
-    SecondSearch, StepKind, Successors, TimerClaims, TimerFairness, TransitionSystem, Word, forward, forward_group,
-    is_stuck_with_any_copies,
+    Action, StepKind, EventSystem, Evidence, Explain, FairInstances, IdleSteps, Label, PropertyCard, PropertyKind,
+    PropertySet, ReportInternals, SearchInternals, SecondSearch, Snapshot, StepFairness, StepLabels, Successors,
+    TimerClaims, TimerFairness, TransitionSystem, Word, is_stuck_with_any_copies,
 };
 use crate::traversal::{Order, Traversal};
 
@@ -115,7 +115,8 @@ fn path_to_trap(
     let ended = traversal.search(
         |count| count as u64 <= states_max,
         |state, traversal| {
-            let is_candidate = bounded.may_idle(state) && !bounded.is_exempt(state, property_ix);
+            let is_candidate = bounded.internals().idling.may_idle(state)
+                && !bounded.internals().conditions.is_exempt(state, property_ix);
             if is_candidate && is_stuck_with_any_copies(bounded, state, property_ix) {
                 return Some(Ok(traversal.current()));
             }
@@ -161,19 +162,13 @@ impl TimerFairness for FewCopies<'_> {
     }
 }
 
-#[deny(clippy::missing_trait_methods)]
 impl TransitionSystem for FewCopies<'_> {
-    forward_group!(system: tables);
-    forward! { |this| this.system;
-        fn initial(&self) -> Vec<Box<[Word]>>;
-        fn asks(&self, state: &[Word], open: PropertySet) -> PropertySet;
-        fn confirm_path(&self, states: &[Box<[Word]>], steps: &[usize]) -> Result<(), String>;
-        fn can_stall(&self) -> bool;
-        fn is_urgent(&self, state: &[Word]) -> bool;
+    fn word_count(&self) -> usize {
+        self.system.word_count()
     }
 
-    fn findings(&self, state: &[Word], open: PropertySet) -> PropertySet {
-        self.system.findings(state, open.intersection(self.sought))
+    fn initial(&self) -> Vec<Box<[Word]>> {
+        self.system.initial()
     }
 
     fn successors(&self, state: &[Word], out: &mut Successors) {
@@ -188,35 +183,73 @@ impl TransitionSystem for FewCopies<'_> {
         }
     }
 
+    fn properties(&self) -> &[PropertyCard] {
+        self.system.properties()
+    }
+
+    fn findings(&self, state: &[Word], open: PropertySet) -> PropertySet {
+        self.system.findings(state, open.intersection(self.sought))
+    }
+
+    fn step_findings(&self, before: &[Word], after: &[Word], open: PropertySet) -> PropertySet {
+        self.system.step_findings(before, after, open)
+    }
+
+    fn internals(&self) -> SearchInternals<'_> {
+        SearchInternals {
+            idling: self,
+            fairness: Some(self),
+            labels: Some(self),
+            timers: self,
+            batches: SearchInternals::NONE.batches,
+            ..self.system.internals()
+        }
+    }
+}
+
+impl IdleSteps for FewCopies<'_> {
+    fn is_idle(&self, before: &[Word], after: &[Word]) -> bool {
+        self.system.internals().idling.is_idle(before, after)
+    }
+
+    fn may_idle(&self, state: &[Word]) -> bool {
+        !self.is_cut(state) && self.system.internals().idling.may_idle(state)
+    }
+}
+
+impl StepFairness for FewCopies<'_> {
+    fn fair_instances(&self, state: &[Word], out: &mut FairInstances) {
+        if self.is_cut(state) {
+            *out = FairInstances::default();
+        } else {
+            fair_instances(self.system, state, out);
+        }
+    }
+}
+
+impl StepLabels for FewCopies<'_> {
     fn labelled(&self, state: &[Word], out: &mut Successors, labels: &mut Vec<Label>) {
         if self.is_cut(state) {
             labels.clear();
             self.successors(state, out);
         } else {
-            self.system.labelled(state, out, labels);
+            labelled(self.system, state, out, labels);
         }
-    }
-
-    fn fair_instances(&self, state: &[Word], out: &mut FairInstances) {
-        if self.is_cut(state) {
-            *out = FairInstances::default();
-        } else {
-            self.system.fair_instances(state, out);
-        }
-    }
-
-    fn may_idle(&self, state: &[Word]) -> bool {
-        !self.is_cut(state) && self.system.may_idle(state)
-    }
-
-    fn internals(&self) -> SearchInternals<'_> {
-        SearchInternals { timers: self, batches: SearchInternals::NONE.batches, ..self.system.internals() }
     }
 }
 
-#[deny(clippy::missing_trait_methods)]
 impl Explain for FewCopies<'_> {
-    forward_group!(system: explanations);
+    fn action(&self, state: &[Word], index: usize) -> Action {
+        self.system.action(state, index)
+    }
+
+    fn snapshot(&self, state: &[Word]) -> Snapshot {
+        self.system.snapshot(state)
+    }
+
+    fn evidence(&self, state: &[Word], property: usize) -> Option<Evidence> {
+        self.system.evidence(state, property)
+    }
 
     fn second_search(&self) -> Option<Box<dyn SecondSearch + '_>> {
         None

@@ -181,7 +181,8 @@ impl LoopSearch<'_, '_, '_> {
 
     fn is_idle(&self, from: VertexIx, to: VertexIx) -> bool {
         let [before, after] = [from, to].map(|vertex| self.graph.bare(vertex));
-        before == after || self.tables.system.is_idle(self.tables.state(before), self.tables.state(after))
+        before == after
+            || self.tables.system.internals().idling.is_idle(self.tables.state(before), self.tables.state(after))
     }
 
     fn usable_edges(&self, from: VertexIx, excluded: &Bits) -> impl Iterator<Item = &Edge> {

@@ -249,9 +249,10 @@ impl<'l, 'a> Tables<'l, 'a> {
 
         // The trigger of `leads-to` matters only without the goal. The system knows of a panic after the evaluation.
         let traps = self.open_where(|kind| kind == PropertyKind::AlwaysPossible);
-        let exempt = missed.union(traps).filter(|ix| system.is_exempt(state, ix));
+        let exempt = missed.union(traps).filter(|ix| system.internals().conditions.is_exempt(state, ix));
         let liveness = self.open_where(|kind| kind.shows_in() == ShowsIn::Graph);
-        let panicking = liveness.filter(|ix| self.has(Guard::GoalPanics) && system.panics(state, ix));
+        let panicking =
+            liveness.filter(|ix| self.has(Guard::GoalPanics) && system.internals().conditions.panics(state, ix));
 
         BareFacts { found: found.union(panicking), missed, asked: missed.without(exempt), ..BareFacts::default() }
     }

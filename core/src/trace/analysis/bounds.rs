@@ -40,7 +40,7 @@ impl<'a> Bounds<'a> {
 
     /// Whether there is time left, and memory for `bytes` on top of the system's tables.
     pub(in crate::trace) fn allow<S: TransitionSystem + ?Sized>(&self, system: &S, bytes: usize) -> bool {
-        let fits = |most: u64| (system.table_bytes() + bytes) as u64 <= most;
+        let fits = |most: u64| (system.internals().usage.table_bytes() + bytes) as u64 <= most;
         self.should_continue() && self.memory_bytes.is_none_or(fits)
     }
 }

@@ -99,7 +99,7 @@ fn still_possible(system: &dyn Explain, trace: &Trace, bounds: &Bounds<'_>) -> O
     // A deadlock may have idle steps too. Such a step explains nothing if `system` has no work left for it to do.
     let is_done = trace.kind == PropertyKind::NoDeadlock
         && property_ix.is_some_and(|ix| system.findings(&here, PropertySet::EMPTY.with(ix)).is_empty());
-    let is_idle = |step: &Successor<'_>| system.is_idle(&here, &step.after(&here));
+    let is_idle = |step: &Successor<'_>| system.internals().idling.is_idle(&here, &step.after(&here));
     let continues = |step: &Successor<'_>| step.is_onward() && !(is_done && is_idle(step));
 
     let mut successors = Successors::default();

@@ -204,7 +204,7 @@ impl<'a> Follower<'a> {
 
         match self.original.ending {
             Ending::Found if self.kind().shows_in() == ShowsIn::Graph => {
-                self.misses_goal(here) && self.cache.system.panics(here, self.property_ix)
+                self.misses_goal(here) && self.cache.system.internals().conditions.panics(here, self.property_ix)
             }
             Ending::Found if last == 0 => self.cache.shows(here),
             Ending::Found => self.cache.shows_after(&path.states[last - 1], here),
@@ -276,7 +276,9 @@ impl<'a> Follower<'a> {
             PropertyKind::EventuallyAlways => states.iter().any(|state| self.misses_goal(state)),
             _ => states.iter().all(|state| self.misses_goal(state)),
         };
-        misses_goal && !(system.can_stall() && states.iter().all(|state| system.is_urgent(state)))
+        misses_goal
+            && !(system.internals().urgency.can_stall()
+                && states.iter().all(|state| system.internals().urgency.is_urgent(state)))
     }
 
     /// Whether a counterexample has the reason of the original one, and is not due to a further failure of the model's
@@ -288,7 +290,7 @@ impl<'a> Follower<'a> {
         breakdown(system, path, self.property_ix) == self.breakdown
             && (!self.has_failure(path) || self.has_failure(self.original))
             && (!self.is_blocked(path) || self.is_blocked(self.original))
-            && system.confirm_path(&path.states, &path.steps).is_ok()
+            && system.internals().paths.confirm_path(&path.states, &path.steps).is_ok()
     }
 
     /// Whether a handler has failed at the end of a path, or the property's own code anywhere on it.
@@ -297,7 +299,7 @@ impl<'a> Follower<'a> {
         let built_in = PropertySet::EMPTY.with(built_in_ix(system.properties()));
 
         !system.findings(&path.states[path.steps.len()], built_in).is_empty()
-            || path.states.iter().any(|state| system.panics(state, self.property_ix))
+            || path.states.iter().any(|state| system.internals().conditions.panics(state, self.property_ix))
     }
 
     /// Whether a path is stuck where an assumption that is no guard blocks a step.

@@ -57,7 +57,7 @@ fn told(system: &dyn Explain, found: &Decisions) -> Vec<Option<(Verdict, Option<
         // The lengths of lassos are not comparable.
         let length =
             length.filter(|_| card.kind.shows_in() != ShowsIn::Graph || card.kind == PropertyKind::AlwaysPossible);
-        system.preserves(ix).then_some((found.verdict(ix, card.kind), length))
+        system.internals().merging.preserves(ix).then_some((found.verdict(ix, card.kind), length))
     };
     cards.map(told).collect()
 }

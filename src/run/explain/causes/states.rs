@@ -101,7 +101,7 @@ fn breadth_first(
                 && let Some(novelties) = signature.novelties(&known)
                 && search.needs_its_faults(&path)
                 && !matches!(breakdown(&*system, &path, property_ix), Some(Breakdown::Refusal(_)))
-                && system.confirm_path(&path.states, &path.steps).is_ok()
+                && system.internals().paths.confirm_path(&path.states, &path.steps).is_ok()
             {
                 others.push((Trace::of(&*system, &path, &first.instance, property_ix), novelties));
                 known.push(signature);
@@ -128,7 +128,7 @@ impl Search<'_> {
         let open = PropertySet::EMPTY.with(self.property_ix);
         match system.properties()[ix].kind.shows_in() {
             ShowsIn::Step if system.step_findings(before, after, open).is_empty() => None,
-            ShowsIn::Step => system.step_evidence(before, after, ix),
+            ShowsIn::Step => system.report_internals().steps.step_evidence(before, after, ix),
             ShowsIn::Deadlock
                 if system.report_internals().failures.has_failed_node(after) || !is_deadlock(system, after, ix) =>
             {

@@ -145,7 +145,10 @@ impl Prover<'_, '_> {
     /// The report would call it vacuous. But a state that the round has skipped may have something, so the claim needs
     /// a round that watches the property.
     fn seems_vacuous(&self, property_ix: usize) -> bool {
-        matches!(self.ledger.system().vacuity(property_ix), Some(Vacuity::NothingPending | Vacuity::NeverTriggered))
+        matches!(
+            self.ledger.system().internals().conditions.vacuity(property_ix),
+            Some(Vacuity::NothingPending | Vacuity::NeverTriggered)
+        )
     }
 
     /// Replays a suspect path and its cycle in the real system, and offers the run to the ledger if it violates the

@@ -70,13 +70,13 @@ impl Evaluation {
 
         let misses = !system.findings(state, own).is_empty();
         let asks = match kind {
-            PropertyKind::LeadsTo => !system.asks(state, own).is_empty(),
-            PropertyKind::AlwaysPossible => !system.is_exempt(state, property_ix),
+            PropertyKind::LeadsTo => !system.internals().conditions.asks(state, own).is_empty(),
+            PropertyKind::AlwaysPossible => !system.internals().conditions.is_exempt(state, property_ix),
             _ => misses,
         };
 
         // The condition of a deadlock counts only in a deadlock, and so does its panic.
-        let panics = kind != PropertyKind::NoDeadlock && system.panics(state, property_ix);
+        let panics = kind != PropertyKind::NoDeadlock && system.internals().conditions.panics(state, property_ix);
         let shows = if panics { own } else { PropertySet::EMPTY };
 
         Self { shows, misses, asks, lapses: false }

@@ -102,7 +102,7 @@ fn panics_in_state(goals: &mut Goals<'_, '_>, property_ix: usize, state: &[Word]
     // The system knows of a panic only after the evaluation. The trigger of `leads-to` matters only without the goal.
     let is_missed = !goals.missed(state, property).is_empty();
     if is_missed || system.properties()[property_ix].kind != PropertyKind::LeadsTo {
-        system.asks(state, property);
+        system.internals().conditions.asks(state, property);
     }
-    system.panics(state, property_ix)
+    system.internals().conditions.panics(state, property_ix)
 }

@@ -41,7 +41,13 @@ fn word(name: &str) -> ParamValue {
 
 /// The index of an observable.
 fn observable(system: &dyn Explain, name: &str) -> usize {
-    system.observables().iter().position(|card| card.name == name).expect("the protocol has such an observable")
+    system
+        .report_internals()
+        .measures
+        .observables()
+        .iter()
+        .position(|card| card.name == name)
+        .expect("the protocol has such an observable")
 }
 
 /// The number of walks, their seed and their step limit.
@@ -92,7 +98,7 @@ type Chances = Vec<(usize, f64)>;
 fn exact(system: &dyn Explain, name: &str) -> f64 {
     let observable = observable(system, name);
     let (states, chances) = chain(system);
-    let at_end = |state: &[Word]| system.measured_at_end(state, observable);
+    let at_end = |state: &[Word]| system.report_internals().measures.measured_at_end(state, observable);
     let mut means: Vec<f64> =
         states.iter().zip(&chances).map(|(state, next)| if next.is_empty() { at_end(state) } else { 0.0 }).collect();
     for _ in 0..100_000 {
@@ -116,7 +122,7 @@ fn chain(system: &dyn Explain) -> (Vec<Box<[Word]>>, Vec<Chances>) {
     let mut numbers: BTreeMap<Box<[Word]>, usize> = BTreeMap::from([(states[0].clone(), 0)]);
     let (mut chances, mut successors, mut labels) = (Vec::new(), Successors::default(), Vec::new());
     while let Some(state) = states.get(chances.len()).cloned() {
-        system.labelled(&state, &mut successors, &mut labels);
+        labelled(system, &state, &mut successors, &mut labels);
         let kinds: Vec<_> = successors.iter().map(|successor| successor.kind).collect();
         assert!(kinds.windows(2).all(|pair| pair[0] == pair[1]), "steps of one kind only");
         let total: f64 = labels.iter().map(|label| label.weight).sum();
