@@ -51,9 +51,6 @@ jobs:
         part: ${{ fromJSON(needs.parts.outputs.all) }}
     steps:
       - uses: actions/checkout@v7
-        with:
-          # `interface` and `semver` need the commits of all releases.
-          fetch-depth: 0
       - uses: Swatinem/rust-cache@v2
       - run: .ci/long "$PART"
         env:
