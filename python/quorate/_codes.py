@@ -65,7 +65,7 @@ _ADDED_SINCE_0_8 = {
 """The functions that 0.8 lacks too."""
 _RESERVED = {
     "<quorate.stores._node>": 2 if sys.version_info >= (3, 12) else 4,
-    "<quorate.stores._released>": 19 if sys.version_info >= (3, 12) else 27,
+    "<quorate.stores._pairs>": 25 if sys.version_info >= (3, 12) else 34,
 }
 """How many more functions a module has in 0.4. From Python 3.12 on, a comprehension is none."""
 _numbers = count()

@@ -138,15 +138,14 @@ class Caveats(StoreCase):
 
 
 class Redis(StoreCase):
-    def test_calls_of_the_release_keep_their_meaning(self):
-        body = """
-            assert await store.set("k", 1, True) and await store.set("k", 2, True, 5) is False
-            assert await store.hset(key="h", field="f", value=1) and await store.hget("h", field="f") == 1
-            assert await store.get(key="k") == 1 and await store.mget("k", "x") == [1, None]
-            assert await store.expire(key="k", ex=9) and await store.hget("h", key="f") == 1
-            """
-        self.script("stores.Redis.one()", body)
-        self.quorate("check model.py", 0)
+    def test_arguments_that_redis_py_lacks_are_refused(self) -> None:
+        for call, problem in [
+            ('get(key="k")', "lacks the option `key`"),
+            ('hset(key="h", field="f", value=1)', "lacks the option `field`"),
+            ('set("k", 1, True)', "a time to live is a number"),
+        ]:
+            self.script("stores.Redis.one()", f"await store.{call}")
+            self.quorate("check model.py", 2, problem)
 
     def test_a_comparison_that_may_differ_with_redis_py_is_named(self):
         differing = ["got is False", "got != False", "0 == got", "got in (False,)", "got is FAILED", "False in [got]"]

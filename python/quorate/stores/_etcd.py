@@ -11,7 +11,7 @@ from .._mentions import mentions
 from .._nodes import action, durable, label, local
 from .._values import decode, encode, known
 from ._node import Store, as_is, caveat, command, form, incomplete, observed_by, only_remote
-from ._released import check_uses_as_pairs
+from ._pairs import check_uses_as_pairs
 from ._session import Stream, open_stream
 
 TYPE_CHECKING = False

@@ -12,7 +12,6 @@ from .._values import known
 from ._comparisons import BYTES, FLAG, NOT_SET, expects_none, warn_of
 from ._key_budget import key_budget, release_keys
 from ._node import Queued, Store, as_is, as_list, caveat, command, flag, form, forms, number, observed_by, only_remote
-from ._released import formerly, with_nx_third
 from ._session import Session, ignored, open_stream
 
 TYPE_CHECKING = False
@@ -98,6 +97,8 @@ def _keys(keys: Any) -> list[Any]:
 
 
 def _whole(time: Any, units_per_second: int) -> Any:
+    if type(time) is bool:
+        refuse(f"a time to live is a number, and not {time}; pass a flag by its name, as in `nx=True`")
     return int(time.total_seconds() * units_per_second) if type(time).__module__ == "datetime" else time
 
 
@@ -235,7 +236,6 @@ class Redis(Store):
         return command(self, as_is, words, blocks=words[0].upper() in ("BLMOVE", "BLPOP", "BRPOP"))
 
     @local
-    @formerly(key="name")
     def get(self, name: Any) -> Reply[Any]:
         """The value, or None."""
         return command(self, as_is, ("GET", name))
@@ -259,7 +259,6 @@ class Redis(Store):
         return command(self, as_is, ("GETSET", name, value))
 
     @local
-    @formerly(key="name")
     def getdel(self, name: Any) -> Reply[Any]:
         """Deletes the key. Returns its old value, or None."""
         return command(self, as_is, ("GETDEL", name))
@@ -296,8 +295,6 @@ class Redis(Store):
         ) -> Reply[Any]: ...
 
     @local
-    @formerly(key="name")
-    @with_nx_third
     def set(
         self,
         name: Any,
@@ -343,19 +340,16 @@ class Redis(Store):
         return command(self, _is_set, ("PSETEX", name, _whole(time_ms, 1000), value))
 
     @local
-    @formerly(key="name")
     def setnx(self, name: Any, value: Any) -> Reply[bool]:
         """Sets the key if it is missing. Whether it was set."""
         return command(self, flag, ("SETNX", name, value))
 
     @local
-    @formerly(key="name")
     def incr(self, name: Any, amount: int = 1) -> Reply[int]:
         """The new number. A missing key counts as 0. Raises `ResponseError` if the value is no number."""
         return command(self, number, ("INCR", name) if amount == 1 else ("INCRBY", name, amount))
 
     @local
-    @formerly(key="name")
     def decr(self, name: Any, amount: int = 1) -> Reply[int]:
         """Like `incr`, and subtracts."""
         return command(self, number, ("DECR", name) if amount == 1 else ("DECRBY", name, amount))
@@ -384,7 +378,6 @@ class Redis(Store):
         return command(self, number, ("EXISTS", *names))
 
     @local
-    @formerly(key="name", ex="time")
     def expire(
         self, name: Any, time: Time, nx: bool = False, xx: bool = False, gt: bool = False, lt: bool = False
     ) -> Reply[bool]:
@@ -396,7 +389,6 @@ class Redis(Store):
         return command(self, flag, ("EXPIRE", name, _whole(time, 1), *_conditions(nx, xx, gt, lt)))
 
     @local
-    @formerly(key="name", px="time")
     def pexpire(
         self, name: Any, time: Time, nx: bool = False, xx: bool = False, gt: bool = False, lt: bool = False
     ) -> Reply[bool]:
@@ -414,25 +406,21 @@ class Redis(Store):
         return command(self, number, ("TTL", name))
 
     @local
-    @formerly(key="name")
     def persist(self, name: Any) -> Reply[bool]:
         """Removes the time to live. Whether the key had one."""
         return command(self, flag, ("PERSIST", name))
 
     @local
-    @formerly(key="name", field="key")
     def hget(self, name: Any, key: Any) -> Reply[Any]:
         """The value of a field of a hash, or None."""
         return command(self, as_is, ("HGET", name, key))
 
     @local
-    @formerly(key="name")
     def hgetall(self, name: Any) -> Reply[dict[Any, Any]]:
         """All fields of a hash. A missing key has none."""
         return command(self, _pairs, ("HGETALL", name))
 
     @local
-    @formerly(key="name", field="key")
     def hset(
         self,
         name: Any,
@@ -451,56 +439,47 @@ class Redis(Store):
         return command(self, number, ("HLEN", name))
 
     @local
-    @formerly(key="name", field="key")
     def hsetnx(self, name: Any, key: Any, value: Any) -> Reply[bool]:
         """Sets the field if it is missing. Whether it was set."""
         warn_of(FLAG)
         return command(self, flag, ("HSETNX", name, key, value))
 
     @local
-    @formerly(key="name", field="key")
     def hincrby(self, name: Any, key: Any, amount: int = 1) -> Reply[int]:
         """Like `incr`, for a field."""
         return command(self, number, ("HINCRBY", name, key, amount))
 
     @local
-    @formerly(key="name", field="key")
     def hexists(self, name: Any, key: Any) -> Reply[bool]:
         """Whether the hash has the field."""
         return command(self, flag, ("HEXISTS", name, key))
 
     @local
-    @formerly(key="name")
     def hdel(self, name: Any, *keys: Any) -> Reply[int]:
         """The number of fields that were deleted."""
         return command(self, number, ("HDEL", name, *keys))
 
     @local
-    @formerly(key="name")
     def lpush(self, name: Any, *values: Any) -> Reply[int]:
         """Puts each value at the start of a list. Returns the new length."""
         return command(self, number, ("LPUSH", name, *values))
 
     @local
-    @formerly(key="name")
     def rpush(self, name: Any, *values: Any) -> Reply[int]:
         """Appends the values to a list. Returns the new length."""
         return command(self, number, ("RPUSH", name, *values))
 
     @local
-    @formerly(key="name")
     def lpop(self, name: Any) -> Reply[Any]:
         """Removes the first item and returns it, or None."""
         return command(self, as_is, ("LPOP", name))
 
     @local
-    @formerly(key="name")
     def rpop(self, name: Any) -> Reply[Any]:
         """Removes the last item and returns it, or None."""
         return command(self, as_is, ("RPOP", name))
 
     @local
-    @formerly(source="first_list", destination="second_list")
     def lmove(self, first_list: Any, second_list: Any, src: str = "LEFT", dest: str = "RIGHT") -> Reply[Any]:
         """Moves an item from one end of a list to one end of another. Returns the item, or None."""
         return command(self, as_is, ("LMOVE", first_list, second_list, src, dest))
@@ -523,44 +502,37 @@ class Redis(Store):
         return command(self, as_is, ("BLMOVE", first_list, second_list, src, dest, _seconds(timeout)), blocks=True)
 
     @local
-    @formerly(key="name")
     def lrem(self, name: Any, count: int, value: Any) -> Reply[int]:
         """Removes `count` equal items: from the end if it is negative, and all if it is 0. Returns their number."""
         return command(self, number, ("LREM", name, count, value))
 
     @local
-    @formerly(key="name")
     def llen(self, name: Any) -> Reply[int]:
         """The length of a list."""
         return command(self, number, ("LLEN", name))
 
     @local
-    @formerly(key="name")
     def lrange(self, name: Any, start: int, end: int) -> Reply[list[Any]]:
         """The items between two indices, including both. -1 is the last item."""
         return command(self, as_list, ("LRANGE", name, start, end))
 
     @local
-    @formerly(key="name")
     def sadd(self, name: Any, *values: Any) -> Reply[int]:
         """Adds members to a set. Returns how many are new."""
         return command(self, number, ("SADD", name, *values))
 
     @local
-    @formerly(key="name")
     def srem(self, name: Any, *values: Any) -> Reply[int]:
         """The number of members that were removed."""
         return command(self, number, ("SREM", name, *values))
 
     @local
-    @formerly(key="name", member="value")
     def sismember(self, name: Any, value: Any) -> Reply[bool]:
         """Whether the set has the value."""
         warn_of(FLAG)
         return command(self, flag, ("SISMEMBER", name, value))
 
     @local
-    @formerly(key="name")
     def scard(self, name: Any) -> Reply[int]:
         """The number of members."""
         return command(self, number, ("SCARD", name))

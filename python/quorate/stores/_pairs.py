@@ -1,52 +1,17 @@
-"""Where the stores of version 0.3 differ from redis-py and python-etcd3.
+"""Finds where a model uses a result of `Etcd` as the pair that python-etcd3 returns.
 
-A call in the meaning of that version works, and one in that of the real client works, is refused, or gets a warning.
+`value, metadata = await etcd.get("k")` is refused, and `(await etcd.get("k"))[0]` gets a warning.
 """
 
 from __future__ import annotations
 
 import ast
-from functools import cache, wraps
+from functools import cache
 
 from .._context import context, refuse
 from .._mentions import mentions
-from .._nodes import Ref, call_checked
+from .._nodes import Ref
 from ._node import caveat
-
-TYPE_CHECKING = False
-if TYPE_CHECKING:
-    from collections.abc import Callable
-    from typing import Any, TypeVar
-
-    Method = TypeVar("Method", bound=Callable[..., Any])
-
-
-def formerly(**new_names: str) -> Callable[[Method], Method]:
-    """Accepts the former names of parameters. A name that both signatures have is a former one only beside another."""
-
-    def decorate(method: Any) -> Any:
-        @wraps(method)
-        def renaming(self: Any, /, *args: Any, **named: Any) -> Any:
-            if any(name in new_names and name not in new_names.values() for name in named):
-                renamed = {new_names.get(name, name): value for name, value in named.items()}
-                named = renamed if len(renamed) == len(named) else named
-            return call_checked(self, method, *args, **named)
-
-        return renaming
-
-    return decorate
-
-
-def with_nx_third(method: Method) -> Method:
-    """The third argument of `set` was `nx`, and is `ex` in redis-py. Their types differ."""
-
-    @wraps(method)
-    def reordering(self: Any, /, *args: Any, **named: Any) -> Any:
-        if len(args) in (3, 4) and type(args[2]) is bool and "nx" not in named:
-            return call_checked(self, method, *args[:2], **dict(zip(("nx", "px"), args[2:], strict=False)) | named)
-        return call_checked(self, method, *args, **named)
-
-    return reordering  # type: ignore[return-value]
 
 
 def check_uses_as_pairs() -> None:
