@@ -35,8 +35,6 @@ pub mod gallery;
 pub mod gossip;
 #[cfg(feature = "locks")]
 pub mod locks;
-#[cfg(feature = "gallery")]
-mod moved;
 #[cfg(feature = "replication")]
 pub mod replication;
 #[cfg(feature = "services")]

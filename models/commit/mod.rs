@@ -19,12 +19,3 @@ pub mod two_phase;
 pub use quorum::QuorumCommit;
 pub use three_phase::ThreePhase;
 pub use two_phase::TwoPhase;
-
-#[cfg(feature = "gallery")]
-crate::moved::to_gallery! {
-    three_phase_article::ThreePhaseArticle => three_phase_timeout_abort::ThreePhaseTimeoutAbort;
-    two_phase_block::TwoPhaseBlock => two_phase_stale_votes::TwoPhaseStaleVotes;
-    two_phase_class::TwoPhaseClass => two_phase_missing_votes::TwoPhaseMissingVotes;
-    two_phase_sequence::TwoPhaseSequence => two_phase_late_cancel::TwoPhaseLateCancel;
-    two_phase_zookeeper::TwoPhaseZookeeper => two_phase_vote_as_outcome::TwoPhaseVoteAsOutcome;
-}

@@ -36,20 +36,3 @@ pub use raft::Raft;
 pub use raft_timers::RaftTimers;
 pub use viewstamped::Viewstamped;
 pub use zab::Zab;
-
-#[cfg(feature = "gallery")]
-crate::moved::to_gallery! {
-    paxos_accept_unconditional::PaxosAcceptUnconditional => paxos_accept_unconditional::PaxosAcceptUnconditional;
-    paxos_block::PaxosBlock => paxos_promise_without_vote::PaxosPromiseWithoutVote;
-    paxos_class::PaxosClass => paxos_number_vs_value::PaxosNumberVsValue;
-    paxos_decide_on_promise::PaxosDecideOnPromise => paxos_decide_on_promise::PaxosDecideOnPromise;
-    paxos_leader_vote::PaxosLeaderVote => paxos_vote_for_all::PaxosVoteForAll;
-    paxos_random_id::PaxosRandomId => paxos_random_id::PaxosRandomId;
-    paxos_zookeeper::PaxosZookeeper => paxos_no_quorum::PaxosNoQuorum;
-    raft_block::RaftBlock => raft_vote_without_term::RaftVoteWithoutTerm;
-    raft_class::RaftClass => raft_vote_increments_term::RaftVoteIncrementsTerm;
-    raft_fragments::RaftFragments => raft_vote_not_recorded::RaftVoteNotRecorded;
-    raft_no_terms::RaftNoTerms => raft_no_terms::RaftNoTerms;
-    raft_silence::RaftSilence => raft_leader_on_silence::RaftLeaderOnSilence;
-    zab_no_sync::ZabNoSync => zab_no_sync::ZabNoSync;
-}

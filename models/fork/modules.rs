@@ -149,8 +149,7 @@ fn imports(module: Module) -> Vec<Module> {
     found
 }
 
-/// The new crate has no feature `gallery`, and no former names of its protocols.
+/// The new crate has no feature `gallery`.
 fn without_gallery(text: &str) -> String {
-    let is_kept = |line: &&str| *line != r#"#[cfg(feature = "gallery")]"# && !line.starts_with("crate::moved::");
-    text.lines().filter(is_kept).map(|line| format!("{line}\n")).collect()
+    text.lines().filter(|line| *line != r#"#[cfg(feature = "gallery")]"#).map(|line| format!("{line}\n")).collect()
 }

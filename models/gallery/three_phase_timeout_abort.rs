@@ -370,10 +370,6 @@ pub enum State {
     Participant(ParticipantState),
 }
 
-/// The former name of [`Member`].
-#[deprecated(note = "use `Member`")]
-pub type ArticleActor = Member;
-
 impl Member {
     fn others(&self) -> BTreeSet<Id> {
         match self {

@@ -29,8 +29,3 @@ pub use lww_register::LwwRegister;
 pub use or_set::OrSet;
 pub use rumour_mongering::RumourMongering;
 pub use swim::Swim;
-
-#[cfg(feature = "gallery")]
-crate::moved::to_gallery! {
-    gossip_star::GossipStar => gossip_star::GossipStar;
-}

@@ -59,11 +59,3 @@ pub(crate) use row_lock::RowLock;
 pub(crate) use table_commit::TableCommit;
 pub(crate) use version_column::VersionColumn;
 pub use zookeeper::{ZookeeperLock, ZookeeperQueue};
-
-#[cfg(feature = "gallery")]
-crate::moved::to_gallery! {
-    optimistic_article::OptimisticArticle => optimistic_no_validation::OptimisticNoValidation;
-    redis_setnx::RedisSetnx => redis_setnx_no_owner::RedisSetnxNoOwner;
-}
-#[cfg(feature = "gallery")]
-crate::moved::to_gallery!(ZookeeperArticle => ZookeeperBlindDelete);

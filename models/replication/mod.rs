@@ -27,8 +27,3 @@ pub(crate) use in_sync_replicas::InSyncReplicas;
 pub use primary_backup::PrimaryBackup;
 pub use shared_nothing::SharedNothing;
 pub(crate) use tunable_register::TunableRegister;
-
-#[cfg(feature = "gallery")]
-crate::moved::to_gallery! {
-    failover_article::FailoverArticle => failover_on_suspicion::FailoverOnSuspicion;
-}

@@ -21,10 +21,6 @@ pub(crate) use html::{all_options, test_export};
 pub use markdown::LIMIT_CHARS as MARKDOWN_LIMIT_CHARS;
 pub(super) use mermaid::mermaid;
 
-/// The former name of [`ReplayedTrace`].
-#[deprecated(note = "use `ReplayedTrace`")]
-pub type Retold<'a> = ReplayedTrace<'a>;
-
 /// All export formats.
 pub static TRACE_FORMATS: &[TraceFormat] = &[
     texts::TEXT,

@@ -234,10 +234,6 @@ macro_rules! rename {
         }
         $crate::rename! { $($rest)* }
     };
-    // The deprecated spelling.
-    (nobody in $($rest:tt)*) => {
-        $crate::rename! { no ids in $($rest)* }
-    };
     (no ids in $name:ident $($rest:tt)*) => {
         impl $crate::model::Rename for $name {
             #[inline]
