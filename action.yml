@@ -42,15 +42,6 @@ inputs:
   output:
     description: The folder for the reports (JUnit, SARIF, JSON, HTML) and the artifacts. Its traces/index.html lists the findings.
     default: quorate-out
-  time-in-all:
-    description: The former name of `total-time`.
-    default: ""
-  partition:
-    description: The former name of `share`.
-    default: ""
-  timings:
-    description: The former name of `balance-by`.
-    default: ""
 outputs:
   exit-code:
     description: The exit code of the run.
@@ -66,9 +57,9 @@ runs:
         INPUT_OUTPUT: ${{ inputs.output }}
         INPUT_SIZE: ${{ inputs.size }}
         INPUT_PROFILE: ${{ inputs.profile }}
-        INPUT_TIME_IN_ALL: ${{ inputs.total-time || inputs.time-in-all }}
-        INPUT_PARTITION: ${{ inputs.share || inputs.partition }}
-        INPUT_TIMINGS: ${{ inputs.balance-by || inputs.timings }}
+        INPUT_TOTAL_TIME: ${{ inputs.total-time }}
+        INPUT_SHARE: ${{ inputs.share }}
+        INPUT_BALANCE_BY: ${{ inputs.balance-by }}
         INPUT_DENY: ${{ inputs.deny }}
         INPUT_ALLOW: ${{ inputs.allow }}
         INPUT_MERGE: ${{ inputs.merge }}
@@ -81,7 +72,7 @@ runs:
         # In a container the checkout belongs to another user.
         export QUORATE_SAFE_ROOTS="${QUORATE_SAFE_ROOTS:-$PWD:${GITHUB_WORKSPACE:-}}"
         # An input that is not given leaves the choice to the job's variables and to quorate.toml.
-        for name in SIZE PROFILE TIME_IN_ALL; do
+        for name in SIZE PROFILE TOTAL_TIME; do
           input="INPUT_$name"
           [ -z "${!input}" ] || export "QUORATE_$name=${!input}"
         done
@@ -110,10 +101,9 @@ runs:
           fi
           [ -z "$INPUT_BASE_COMMAND" ] || args+=("--against=$INPUT_BASE_COMMAND")
           [ -z "$INPUT_AGAINST" ] || args+=("--against=$INPUT_AGAINST")
-          # The program may be from an earlier release, which knows only these names.
-          if [ -n "$INPUT_PARTITION" ]; then
-            args+=(--partition "$INPUT_PARTITION")
-            [ ! -f "$INPUT_TIMINGS" ] || args+=(--timings "$INPUT_TIMINGS")
+          if [ -n "$INPUT_SHARE" ]; then
+            args+=(--share "$INPUT_SHARE")
+            [ ! -f "$INPUT_BALANCE_BY" ] || args+=(--balance-by "$INPUT_BALANCE_BY")
           fi
         fi
         [ -z "${INPUT_DENY:-}" ] || args+=("--deny=$INPUT_DENY")

@@ -75,7 +75,6 @@ quorate::protocol! {
     }
 
     impl {
-        const ALIASES: &'static [&'static str] = &["failover-article"];
 
         const GUARDS: &'static [&'static str] = &["accurate-detection"];
 

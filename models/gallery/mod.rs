@@ -4,31 +4,31 @@
 //! tutorials often are. Each module states the mistake, gives the shortest run that shows it, and points to the correct
 //! protocol. The specs in `specs/gallery` expect the violations.
 //!
-//! | module | mistake | alias |
-//! |---|---|---|
-//! | [`failover_on_suspicion`] | failover: a node takes over on suspicion alone | `failover-article` |
-//! | [`gossip_star`] | gossip: only one central node sends | |
-//! | [`optimistic_no_validation`] | optimistic lock: the version is never validated | `optimistic-article` |
-//! | [`paxos_accept_unconditional`] | Paxos: acceptors accept every proposal | |
-//! | [`paxos_decide_on_promise`] | Paxos: a proposer decides on promises | |
-//! | [`paxos_no_quorum`] | Paxos on ZooKeeper: no value needs a quorum | `paxos-zookeeper` |
-//! | [`paxos_number_vs_value`] | Paxos: acceptors compare a number with a value | `paxos-class` |
-//! | [`paxos_promise_without_vote`] | Paxos: promises do not report votes | `paxos-block` |
-//! | [`paxos_random_id`] | Paxos: random proposal ids, never compared | |
-//! | [`paxos_vote_for_all`] | Paxos: a node votes for every candidate | `paxos-leader-vote` |
-//! | [`raft_leader_on_silence`] | Raft: a candidate leads if it gets no reply | `raft-silence` |
-//! | [`raft_no_terms`] | Raft: elections have no terms | |
-//! | [`raft_vote_increments_term`] | Raft: a vote increments the voter's term | `raft-class` |
-//! | [`raft_vote_not_recorded`] | Raft: voters do not record their vote | `raft-fragments` |
-//! | [`raft_vote_without_term`] | Raft: votes have no term | `raft-block` |
-//! | [`redis_setnx_no_owner`] | Redis lock: the key has no owner and no expiry | `redis-setnx` |
-//! | [`three_phase_timeout_abort`] | three-phase commit: a late DoCommit causes an abort | `three-phase-article` |
-//! | [`two_phase_late_cancel`] | two-phase commit: a commit is cancelled halfway | `two-phase-sequence` |
-//! | [`two_phase_missing_votes`] | two-phase commit: missing votes are ignored | `two-phase-class` |
-//! | [`two_phase_stale_votes`] | two-phase commit: old votes count again | `two-phase-block` |
-//! | [`two_phase_vote_as_outcome`] | two-phase commit: a vote is read as the outcome | `two-phase-zookeeper` |
-//! | [`zab_no_sync`] | Zab: a new leader does not synchronise | |
-//! | [`zookeeper_blind_delete`] | ZooKeeper lock: delete does not check the owner | `zookeeper-article` |
+//! | module | mistake |
+//! |---|---|
+//! | [`failover_on_suspicion`] | failover: a node takes over on suspicion alone |
+//! | [`gossip_star`] | gossip: only one central node sends |
+//! | [`optimistic_no_validation`] | optimistic lock: the version is never validated |
+//! | [`paxos_accept_unconditional`] | Paxos: acceptors accept every proposal |
+//! | [`paxos_decide_on_promise`] | Paxos: a proposer decides on promises |
+//! | [`paxos_no_quorum`] | Paxos on ZooKeeper: no value needs a quorum |
+//! | [`paxos_number_vs_value`] | Paxos: acceptors compare a number with a value |
+//! | [`paxos_promise_without_vote`] | Paxos: promises do not report votes |
+//! | [`paxos_random_id`] | Paxos: random proposal ids, never compared |
+//! | [`paxos_vote_for_all`] | Paxos: a node votes for every candidate |
+//! | [`raft_leader_on_silence`] | Raft: a candidate leads if it gets no reply |
+//! | [`raft_no_terms`] | Raft: elections have no terms |
+//! | [`raft_vote_increments_term`] | Raft: a vote increments the voter's term |
+//! | [`raft_vote_not_recorded`] | Raft: voters do not record their vote |
+//! | [`raft_vote_without_term`] | Raft: votes have no term |
+//! | [`redis_setnx_no_owner`] | Redis lock: the key has no owner and no expiry |
+//! | [`three_phase_timeout_abort`] | three-phase commit: a late DoCommit causes an abort |
+//! | [`two_phase_late_cancel`] | two-phase commit: a commit is cancelled halfway |
+//! | [`two_phase_missing_votes`] | two-phase commit: missing votes are ignored |
+//! | [`two_phase_stale_votes`] | two-phase commit: old votes count again |
+//! | [`two_phase_vote_as_outcome`] | two-phase commit: a vote is read as the outcome |
+//! | [`zab_no_sync`] | Zab: a new leader does not synchronise |
+//! | [`zookeeper_blind_delete`] | ZooKeeper lock: delete does not check the owner |
 
 mod decisions;
 mod elections;

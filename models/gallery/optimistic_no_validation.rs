@@ -87,7 +87,6 @@ quorate::protocol! {
     }
 
     impl {
-        const ALIASES: &'static [&'static str] = &["optimistic-article"];
 
         fn hints(_: &Self::Params, _: &Environment) -> Hints {
             let reason = "the version is written without any validation, so updates are lost; a compare-and-set cures \

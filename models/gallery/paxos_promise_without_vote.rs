@@ -118,7 +118,6 @@ quorate::protocol! {
     }
 
     impl {
-        const ALIASES: &'static [&'static str] = &["paxos-block"];
 
         fn observe(&self, step: &Step<'_, Member>, facts: &mut Facts<<Decisions<Value> as History>::Fact>) {
             match step.after {

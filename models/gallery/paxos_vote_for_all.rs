@@ -96,7 +96,6 @@ quorate::protocol! {
     }
 
     impl {
-        const ALIASES: &'static [&'static str] = &["paxos-leader-vote"];
 
         fn observe(&self, step: &Step<'_, PaxosNode>, facts: &mut Facts<<Decisions<Value> as History>::Fact>) {
             if let (Some(before), Some(NodeState { value: Some(value), .. })) = (step.before, step.after)

@@ -83,7 +83,6 @@ quorate::protocol! {
     }
 
     impl {
-        const ALIASES: &'static [&'static str] = &["raft-silence"];
 
         fn observe(&self, step: &Step<'_, Server>, facts: &mut Facts<<Elections as History>::Fact>) {
             if let (Some(before), Some(after)) = (step.before, step.after)

@@ -120,7 +120,6 @@ quorate::protocol! {
     }
 
     impl {
-        const ALIASES: &'static [&'static str] = &["three-phase-article"];
 
         fn hints(_: &Self::Params, _: &Environment) -> Hints {
             Hints::default().violated_by_default(

@@ -101,7 +101,6 @@ quorate::protocol! {
     }
 
     impl {
-        const ALIASES: &'static [&'static str] = &["two-phase-sequence"];
 
         fn hints(_: &Self::Params, _: &Environment) -> Hints {
             Hints::default().violated_by_default(

@@ -105,7 +105,6 @@ quorate::protocol! {
     }
 
     impl {
-        const ALIASES: &'static [&'static str] = &["two-phase-block"];
 
         fn observe(&self, step: &Step<'_, BlockActor>, facts: &mut Facts<(Id, LocalTransaction)>) {
             if let (Cause::Deliver { msg: Msg::Commit, .. }, Some(State::Participant(local))) =

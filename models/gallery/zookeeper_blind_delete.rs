@@ -241,7 +241,6 @@ impl Protocol for ZookeeperBlindDelete {
                    or at any moment; each client wants the lock once",
         left_out: "What is done under the lock. The length of sleeps: timers fire at any moment",
     };
-    const ALIASES: &'static [&'static str] = &["zookeeper-article"];
 
     type Params = Sizes;
     type Deviation = NoDeviation;

@@ -2,6 +2,7 @@
 
 use quorate_core::cluster::Instance;
 use quorate_core::engine::Path;
+use quorate_core::stored::upgrade_protocol_name;
 use quorate_core::system::Explain;
 use quorate_core::trace::{
     Astray, CODE_PREFIX, Code, Labels, Trace, instance_of_code, instance_of_trace, retake, settled,
@@ -60,7 +61,7 @@ pub(crate) fn is_run(target: &str) -> bool {
 
 /// The runs in a code, an address, or a file with a trace, a report, an offline page or a code.
 pub(crate) fn load(session: &Session<'_>, source: &str) -> Result<Vec<Saved>, Error> {
-    Ok(read(session, source)?.into_iter().map(|saved| saved.in_its_edition(session)).collect())
+    Ok(read(session, source)?.into_iter().map(|saved| saved.upgraded(session)).collect())
 }
 
 fn read(session: &Session<'_>, source: &str) -> Result<Vec<Saved>, Error> {
@@ -151,21 +152,26 @@ pub(crate) fn read_one(session: &Session<'_>, source: &str) -> Result<Found, Err
 }
 
 impl Saved {
-    /// An invalid code or an unknown protocol is reported where the run is used.
-    fn in_its_edition(mut self, session: &Session<'_>) -> Self {
-        let entry = |instance: &Instance| session.workspace().entry(&instance.protocol);
+    /// The run with today's name of its protocol, and in the edition that it fits. An invalid code or an unknown protocol is
+    /// reported where the run is used.
+    fn upgraded(mut self, session: &Session<'_>) -> Self {
+        let workspace = session.workspace();
         match &mut self {
             Self::Trace(found) => {
-                if let Some(entry) = entry(&found.trace.instance) {
+                upgrade_protocol_name(workspace.catalogue, &mut found.trace.instance);
+                if let Some(entry) = workspace.entry(&found.trace.instance.protocol) {
                     found.trace.instance = instance_of_trace(&found.trace, entry);
                 }
             }
             Self::Code { text, .. } => {
-                if let Ok(mut code) = Code::parse(text)
-                    && let Some(instance) = entry(&code.instance).map(|entry| instance_of_code(&code, entry))
-                    && instance != code.instance
-                {
-                    code.instance = instance;
+                let Ok(mut code) = Code::parse(text) else { return self };
+                let stored = code.instance.clone();
+
+                upgrade_protocol_name(workspace.catalogue, &mut code.instance);
+                if let Some(entry) = workspace.entry(&code.instance.protocol) {
+                    code.instance = instance_of_code(&code, entry);
+                }
+                if code.instance != stored {
                     *text = code.text();
                 }
             }

@@ -8,6 +8,7 @@ use quorate_core::engine::{Ending, Path};
 use quorate_core::memory::{Meter, Resident};
 use quorate_core::model::Environment;
 use quorate_core::settle::Start;
+use quorate_core::stored::upgrade_protocol_name;
 use quorate_core::system::{Explain, PropertyKind, ShowsIn, Successors, Word};
 use quorate_core::trace::{
     Astray, Bounds, Code, Labels, NO_RETURN_STATES_MAX, NoReturn, Trace, analysed_within, contrast_within,
@@ -274,6 +275,7 @@ impl<'c> Runs<'c> {
         if code.step_count() > STEPS_MAX {
             return Err(HttpError::bad(format!("the run has more than {STEPS_MAX} steps")));
         }
+        upgrade_protocol_name(self.catalogue, &mut code.instance);
         code.instance = instance_of_code(&code, self.entry(&code.instance.protocol)?);
         let system = self.system(&code.instance)?;
         let meter = Meter::since(Resident::now(), Some(self.memory_bytes));

@@ -18,6 +18,7 @@ use quorate_core::cluster::{Entry, Instance, accepted_names, find_entry};
 use quorate_core::model::Protocol;
 use quorate_core::nearest::named;
 use quorate_core::sort::Arrange;
+use quorate_core::stored::renamed_entry;
 
 pub use self::defaults::{AssumedAway, Spared};
 pub use self::launch::Linked;
@@ -341,14 +342,23 @@ pub(crate) fn usually_called(name: &str) -> Option<&'static str> {
     topics().find(|topic| named(name, topic.names.iter().copied()).is_some()).map(|topic| topic.protocol)
 }
 
-/// The protocol that a user means: by its file, its name, a former name, or else a usual name.
+/// The protocol that a user means: by its file, its name, an alias, or else a usual name.
 pub(crate) fn protocol_named<'c>(catalogue: &[&'c dyn Entry], name: &str) -> Option<&'c dyn Entry> {
     if is_target_file(name) {
         return catalogue.iter().copied().find(|entry| entry.file().is_none());
     }
-    // Only the program with the library knows the prefix.
-    let name = name.strip_prefix(LIBRARY_PREFIX).filter(|_| linked().is_some()).unwrap_or(name);
+    let name = without_library_prefix(name);
     find_entry(catalogue, named(name, accepted_names(catalogue)).or_else(|| usually_called(name))?)
+}
+
+/// Like [`protocol_named`], for a spec, which may also have a former name of a protocol of the library.
+pub(crate) fn protocol_in_spec<'c>(catalogue: &[&'c dyn Entry], name: &str) -> Option<&'c dyn Entry> {
+    protocol_named(catalogue, name).or_else(|| renamed_entry(catalogue, without_library_prefix(name)))
+}
+
+/// Only the program with the library knows the prefix.
+fn without_library_prefix(name: &str) -> &str {
+    name.strip_prefix(LIBRARY_PREFIX).filter(|_| linked().is_some()).unwrap_or(name)
 }
 
 /// The specs inside the program, by file name.

@@ -335,15 +335,15 @@ fn files_named(workspace: Workspace<'_>, target: &str) -> Result<Vec<PathBuf>, E
         Ok(vec![PathBuf::from(target)])
     } else if let Ok(name) = Path::new(target).strip_prefix(INCIDENTS) {
         incidents_named(workspace, name.to_string_lossy().trim_end_matches(".toml"))
-    } else if let Some(file) = renamed_spec(workspace, Path::new(target)) {
+    } else if let Some(file) = shipped_spec_of_protocol(workspace, Path::new(target)) {
         Ok(vec![file])
     } else {
         Err(left_out::by_name(target).unwrap_or_else(|| Error::Usage(neither(workspace, target))))
     }
 }
 
-/// The built-in spec that `specs/NAME.toml` means after its protocol was renamed or moved.
-fn renamed_spec(workspace: Workspace<'_>, target: &Path) -> Option<PathBuf> {
+/// The built-in spec that `specs/NAME.toml` means if it is in another folder, such as `specs/gallery`.
+fn shipped_spec_of_protocol(workspace: Workspace<'_>, target: &Path) -> Option<PathBuf> {
     let name = target.strip_prefix("specs").ok()?.to_str()?.strip_suffix(".toml")?;
     let protocol = workspace.entry(name)?.card().name;
     shipped().into_iter().find(|file| stem(file) == protocol)

@@ -7,6 +7,7 @@ use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
 use quorate_core::cluster::Entry;
+use quorate_core::stored::renamed_entry;
 use toml_edit::{DocumentMut, Item, TableLike};
 
 use super::workspace::Workspace;
@@ -107,7 +108,7 @@ pub(super) fn is_for_other_program(workspace: Workspace<'_>, spec: &Path) -> boo
     // A spec names a file in Rust by its path. In the program of `raft.rs`, one that says `raft` is about other code.
     let protocols = protocols_in(workspace, spec);
     let lacks_file = program::target_file().is_some() && !protocols.iter().any(|name| program::is_target_file(name));
-    let is_of_other = |name: &String| match workspace.entry(name) {
+    let is_of_other = |name: &String| match workspace.entry(name).or_else(|| renamed_entry(workspace.catalogue, name)) {
         Some(entry) if program::is_loaded_of_library(entry.card().name) => false,
         Some(entry) => !name.starts_with(LIBRARY_PREFIX) && program::name_in_specs(entry) != entry.card().name,
         None => true,

@@ -49,7 +49,7 @@ impl<'a> Workspace<'a> {
         protocol_named(self.catalogue, name).filter(|_| is_target_file(name) || !is_hidden())
     }
 
-    /// The protocol with this name, former name or usual name. Case does not matter, nor `_` in place of `-`.
+    /// The protocol with this name, alias or usual name. Case does not matter, nor `_` in place of `-`.
     ///
     /// # Errors
     /// If there is none, with the nearest known name.

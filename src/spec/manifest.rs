@@ -3,7 +3,8 @@
 use std::ops::Range;
 
 use indexmap::IndexMap;
-use quorate_core::cluster::{Entry, Instance, accepted_names, find_entry};
+use quorate_core::cluster::{Entry, Instance, find_entry};
+use quorate_core::stored::names_in_files;
 use quorate_core::engine::{Limits, Method};
 use quorate_core::model::{ParamValue, Reductions};
 
@@ -16,7 +17,7 @@ use super::{
     CheckRequest, Expected, Lock, Mistakes, ParsedSpec, Resolved, Size, Source, expect, fairness, incident, instance,
     levels, properties, scenario,
 };
-use crate::program::{checked_elsewhere, protocol_named};
+use crate::program::{checked_elsewhere, protocol_in_spec};
 
 const MANIFEST_KEYS: &[&str] = &["protocol", "incident", "skip_properties", "not_tested", "deny", "allow", "check"];
 const CHECK_KEYS: &[&str] = &[
@@ -184,7 +185,7 @@ fn runs_programs(check: &Node) -> bool {
 
 fn protocol<'c>(reader: &mut Reader, node: &Node, catalogue: &[&'c dyn Entry]) -> Option<&'c dyn Entry> {
     let name = reader.text(node)?;
-    let found = protocol_named(catalogue, name);
+    let found = protocol_in_spec(catalogue, name);
     if found.is_none() {
         let known = Vec::from_iter(catalogue.iter().map(|entry| (entry.card().name, entry.card().title)));
         reader.unknown_among(&node.span, "protocol", name, &known);
@@ -227,7 +228,7 @@ impl<'c> SpecContext<'_, 'c> {
         let aliases: Vec<&str> = aliases.iter().filter_map(|node| unique(reader, node, seen)).collect();
         if section.get("sweep").is_some() {
             let names = |reader: &mut Reader, node: &Node| self.names(reader, node);
-            let protocols = accepted_names(self.catalogue);
+            let protocols = names_in_files(self.catalogue);
             let cells = sweep::cells(reader, node, name.unwrap_or_default(), &protocols, &names);
             let check = |(node, cell): (Node, Cell)| self.check(reader, &node, name, Some(cell), place.clone());
             return cells.into_iter().filter_map(check).map(|check| check.with_aliases(&aliases)).collect();

@@ -25,11 +25,11 @@ use super::manifest::UNDECIDED;
 use super::reader::{Form, Node, Reader};
 use super::{Mistakes, Size, Source, levels};
 use crate::caveats::Levels;
+use crate::stored::current_profile_key;
 
 const PROJECT_KEYS: &[&str] = &["specs", "profile"];
 
-/// The keys of a profile. Each is also an environment variable: `QUORATE_` and the key in upper case. The last
-/// two are the former names of `max_time` and `total_time`.
+/// The keys of a profile. Each is also an environment variable: `QUORATE_` and the key in upper case.
 pub const PROFILE_KEYS: &[&str] = &[
     "size",
     "tag",
@@ -42,15 +42,10 @@ pub const PROFILE_KEYS: &[&str] = &[
     "undecided",
     "output",
     "artifacts",
-    "time",
-    "time_in_all",
 ];
 
 /// Further keys of a profile, which [`Profile`] has no room for.
 pub(crate) const LEVEL_KEYS: &[&str] = &["deny", "allow"];
-
-/// Keys, each with its former name. Errors suggest only the first.
-const RENAMED: [(&str, &str); 2] = [("max_time", "time"), ("total_time", "time_in_all")];
 
 /// A `quorate.toml`.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -144,7 +139,7 @@ pub(crate) fn parse_project(source: Source) -> Result<ProjectFile, Mistakes> {
     reader.finish(project)
 }
 
-/// Reads the keys of one profile, such as `time = "60s"`.
+/// Reads the keys of one profile, such as `max_time = "60s"`.
 ///
 /// # Errors
 /// Returns all errors in the source.
@@ -164,7 +159,7 @@ fn project(reader: &mut Reader, root: &Node) -> Option<ProjectFile> {
     let mut profiles = IndexMap::new();
     if let Some(section) = section.get("profile").and_then(|node| reader.open_section(node)) {
         for entry in section.entries {
-            if let Some(profile) = profile(reader, &entry.node) {
+            if let Some(profile) = profile(reader, &with_current_keys(&entry.node)) {
                 profiles.insert(entry.key.clone(), profile);
             }
         }
@@ -172,27 +167,29 @@ fn project(reader: &mut Reader, root: &Node) -> Option<ProjectFile> {
     Some(ProjectFile { specs, profiles })
 }
 
-fn profile(reader: &mut Reader, node: &Node) -> Option<Settings> {
-    let section = reader.open_section(node)?;
-    let keys = [PROFILE_KEYS, LEVEL_KEYS].concat();
-    for entry in section.entries.iter().filter(|entry| !keys.contains(&entry.key.as_str())) {
-        let current = keys.iter().copied().filter(|key| RENAMED.iter().all(|(_, former)| former != key));
-        reader.unknown(&entry.key_span, "key", &entry.key, current);
-    }
-    let [time, time_in_all] = RENAMED.map(|(key, former)| {
-        if let Some((_, twice)) = section.entry(key).zip(section.entry(former)) {
-            reader.wrong(&twice.key_span, format!("`{former}` is the former name of `{key}`"), "only one of them");
+/// A profile of a stored file, with today's keys. A former key beside today's stays, and is then refused as unknown.
+fn with_current_keys(profile: &Node) -> Node {
+    let mut upgraded = profile.clone();
+    if let Form::Section(entries) = &mut upgraded.form {
+        for entry in entries {
+            if let Some(key) = current_profile_key(&entry.key).filter(|key| profile.entry(key).is_none()) {
+                key.clone_into(&mut entry.key);
+            }
         }
-        section.get(key).or(section.get(former)).and_then(|node| reader.duration(node))
-    });
+    }
+    upgraded
+}
+
+fn profile(reader: &mut Reader, node: &Node) -> Option<Settings> {
+    let section = reader.section(node, &[PROFILE_KEYS, LEVEL_KEYS].concat())?;
     let profile = Profile {
         sizes: section.get("size").map(|node| sizes(reader, node)),
         tags: section.get("tag").map(|node| texts(reader, node)),
         skip_tags: section.get("skip_tag").map(|node| texts(reader, node)),
         threads: section.get("threads").and_then(|node| threads(reader, node)),
         max_states: section.get("max_states").and_then(|node| reader.count(node, i64::MAX as u64)),
-        time,
-        time_in_all,
+        time: section.get("max_time").and_then(|node| reader.duration(node)),
+        time_in_all: section.get("total_time").and_then(|node| reader.duration(node)),
         memory_bytes: section.get("memory").and_then(|node| reader.size(node)),
         undecided_allowed: section
             .get("undecided")
@@ -237,7 +234,7 @@ mod tests {
     #[test]
     fn a_project_has_specs_and_profiles() {
         let text =
-            "specs = \"checks\"\n[profile.ci]\nsize = [\"small\", \"stress\"]\ntime_in_all = \"5m\"\nthreads = 2\n";
+            "specs = \"checks\"\n[profile.ci]\nsize = [\"small\", \"stress\"]\ntotal_time = \"5m\"\nthreads = 2\n";
         let project = read_project(Source::file("quorate.toml", text)).unwrap();
         assert_eq!(project.specs, Some(vec!["checks".to_owned()]));
         let ci = &project.profiles["ci"];
@@ -255,11 +252,20 @@ mod tests {
 
     #[test]
     fn former_keys_mean_the_same_and_exclude_the_new_ones() {
-        let read = |text: &str| read_profile(Source::file("quorate.toml", text));
-        let former = read("time = '1s'\ntime_in_all = '2s'").unwrap();
-        assert_eq!(former, read("max_time = '1s'\ntotal_time = '2s'").unwrap());
+        let former = profile_of("time = '1s'
+time_in_all = '2s'").unwrap();
+        assert_eq!(former, profile_of("max_time = '1s'
+total_time = '2s'").unwrap());
         assert_eq!(former.time, Some(Duration::from_secs(1)));
-        let twice = read("time = '1s'\nmax_time = '2s'").unwrap_err();
-        assert!(twice.to_string().contains("`time` is the former name of `max_time`"), "{twice}");
+
+        let twice = profile_of("time = '1s'
+max_time = '2s'").unwrap_err();
+        assert!(twice.to_string().contains("unknown key `time`"), "{twice}");
+    }
+
+    fn profile_of(keys: &str) -> Result<Profile, Mistakes> {
+        let project = parse_project(Source::file("quorate.toml", format!("[profile.ci]
+{keys}")))?;
+        Ok(project.profiles["ci"].profile.clone())
     }
 }

@@ -13,9 +13,3 @@ pub fn find_entry<'c>(catalogue: &[&'c dyn Entry], name: &str) -> Option<&'c dyn
 pub fn accepted_names(catalogue: &[&dyn Entry]) -> Vec<&'static str> {
     catalogue.iter().flat_map(|entry| entry.aliases().iter().copied().chain([entry.card().name])).collect()
 }
-
-/// The first name that a protocol had. It identifies checkpoints, because a rename does not change it.
-#[doc(hidden)]
-pub fn original_name(entry: &dyn Entry) -> &'static str {
-    entry.aliases().first().copied().unwrap_or(entry.card().name)
-}

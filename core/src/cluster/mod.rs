@@ -303,7 +303,7 @@ pub(crate) use entry::{ClusterBuilder, places as deviation_places, values as par
 pub(crate) use import::Import;
 pub use judge::{HANDLERS_BEHAVE, handlers_behave};
 pub use lookup::find_entry;
-pub use lookup::{accepted_names, original_name};
+pub use lookup::accepted_names;
 pub use of_protocol::Cluster;
 pub(crate) use stepping::{StepName, Surroundings, Transition, Trigger};
 pub(crate) use verify::PassedOrbits;

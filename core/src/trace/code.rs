@@ -22,7 +22,8 @@ use super::Trace;
 use super::analysis::contrast::path_of;
 use super::read::what;
 use super::written::Written;
-use crate::cluster::{Entry, Instance, find_entry};
+use crate::cluster::{Entry, Instance};
+use crate::stored::stored_entry;
 use crate::engine::{Ending, Path};
 use crate::model::Environment;
 use crate::system::{Action, Explain, Successors, Word};
@@ -93,7 +94,7 @@ impl Code {
     /// If the protocol is not in the catalogue, or the instance cannot be built.
     pub fn of_trace(trace: &Trace, catalogue: &[&dyn Entry]) -> Result<String, String> {
         let protocol = &trace.instance.protocol;
-        let entry = find_entry(catalogue, protocol);
+        let entry = stored_entry(catalogue, protocol);
         let entry = entry.ok_or_else(|| format!("the catalogue has no protocol `{protocol}`"))?;
         let system = entry.build(&trace.instance)?;
         let start = system.initial().into_iter().next().ok_or("the model has no initial state")?;

@@ -3,7 +3,8 @@
 use super::edition::instance_of_code;
 use super::replay::judge;
 use super::{Code, Replay, Trace};
-use crate::cluster::{Entry, find_entry};
+use crate::cluster::Entry;
+use crate::stored::stored_entry;
 use crate::system::ShowsIn;
 
 /// Replays a code against the protocols of a catalogue, and returns the property's evidence at the end.
@@ -17,7 +18,7 @@ use crate::system::ShowsIn;
 pub fn confirm(catalogue: &[&dyn Entry], code: &str) -> Result<String, String> {
     let code = Code::parse(code).map_err(|error| error.to_string())?;
     let protocol = &code.instance.protocol;
-    let entry = find_entry(catalogue, protocol);
+    let entry = stored_entry(catalogue, protocol);
     let entry = entry.ok_or_else(|| format!("the catalogue has no protocol `{protocol}`"))?;
     let system = entry.build(&instance_of_code(&code, entry))?;
     let property_ix = system.properties().iter().position(|card| card.name == code.property);

@@ -281,7 +281,6 @@ impl Protocol for PaxosNoQuorum {
                    proposer's own value counts), R3 (there are learners), R4 (ids are numbers), R5 (data is passed)",
         left_out: "crashes and lost messages, for which there is no rule; ZooKeeper sees a crash as an expired session",
     };
-    const ALIASES: &'static [&'static str] = &["paxos-zookeeper"];
 
     type Params = Sizes;
     type Deviation = NoDeviation;

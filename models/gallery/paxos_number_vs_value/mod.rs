@@ -131,7 +131,6 @@ quorate::protocol! {
     }
 
     impl {
-        const ALIASES: &'static [&'static str] = &["paxos-class"];
 
         fn observe(&self, step: &Step<'_, Member>, facts: &mut Facts<<Decisions<Object> as History>::Fact>) {
             let is_decided = matches!(step.after, Some(State::Proposer(me)) if me.frame == Frame::Decided);

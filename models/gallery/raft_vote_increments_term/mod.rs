@@ -127,7 +127,6 @@ quorate::protocol! {
     }
 
     impl {
-        const ALIASES: &'static [&'static str] = &["raft-class"];
 
         fn observe(&self, step: &Step<'_, Server>, facts: &mut Facts<Fact>) {
             properties::observe(step, facts);

@@ -183,7 +183,6 @@ quorate::protocol! {
     }
 
     impl {
-        const ALIASES: &'static [&'static str] = &["raft-fragments"];
 
         fn observe(&self, step: &Step<'_, Server>, facts: &mut Facts<<Elections as History>::Fact>) {
             if let Some(term) = step.after.and_then(State::elected)

@@ -124,7 +124,6 @@ quorate::protocol! {
     }
 
     impl {
-        const ALIASES: &'static [&'static str] = &["redis-setnx"];
 
         const RETRY_BOUND: Option<&'static str> = Some("enough-resends");
 

@@ -183,7 +183,6 @@ impl Protocol for TwoPhaseMissingVotes {
                    bound) and R2 (a call may go unanswered, and is None).",
         left_out: "Crashes, for which there is no rule.",
     };
-    const ALIASES: &'static [&'static str] = &["two-phase-class"];
 
     type Params = Sizes;
     type Deviation = NoDeviation;

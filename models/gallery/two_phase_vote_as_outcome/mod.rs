@@ -144,7 +144,6 @@ quorate::protocol! {
     }
 
     impl {
-        const ALIASES: &'static [&'static str] = &["two-phase-zookeeper"];
 
         fn hints(_: &Self::Params, _: &Environment) -> Hints {
             Hints::default().violated_by_default("one node of a participant is request, vote and outcome at once", None)

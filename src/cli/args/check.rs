@@ -217,10 +217,10 @@ pub(crate) struct SearchArgs {
     #[arg(long, value_name = "N")]
     pub(crate) max_depth: Option<u32>,
     /// Time limit for each check: `60s`, `5m`, `1h30m`
-    #[arg(long = "max-time", alias = "time", value_name = "DURATION", value_parser = expected(spec::duration))]
+    #[arg(long = "max-time", value_name = "DURATION", value_parser = expected(spec::duration))]
     pub(crate) time: Option<Duration>,
     /// Time limit for the whole run; the remaining checks are undecided
-    #[arg(long = "total-time", alias = "time-in-all", value_name = "DURATION", value_parser = expected(spec::duration))]
+    #[arg(long = "total-time", value_name = "DURATION", value_parser = expected(spec::duration))]
     pub(crate) time_in_all: Option<Duration>,
     /// Undecided properties end the run with exit code 3 (refused), or are ignored (allowed) [default: refused]
     #[arg(long, value_name = "WORD")]
@@ -230,7 +230,7 @@ pub(crate) struct SearchArgs {
     pub(crate) memory: Option<u64>,
     /// After the search, run the protocol's code again, and report handlers that are not deterministic and types whose
     /// `Eq`, `Hash` and `Debug` disagree
-    #[arg(long = "rerun-handlers", alias = "audit")]
+    #[arg(long = "rerun-handlers")]
     pub(crate) audit: bool,
     /// Write checkpoints to this folder: regularly, and when a limit, Ctrl-C or SIGTERM ends the search
     #[arg(long, value_name = "FOLDER")]
@@ -299,10 +299,10 @@ pub(crate) struct VariantsArgs {
     #[arg(long, value_name = "N")]
     pub(crate) max_depth: Option<u32>,
     /// Time limit for each run: `60s`, `5m`
-    #[arg(long = "max-time", alias = "time", value_name = "DURATION", value_parser = expected(spec::duration))]
+    #[arg(long = "max-time", value_name = "DURATION", value_parser = expected(spec::duration))]
     pub(crate) time: Option<Duration>,
     /// Time limit for all runs together; the remaining deviations are undecided
-    #[arg(long = "total-time", alias = "time-in-all", value_name = "DURATION", value_parser = expected(spec::duration))]
+    #[arg(long = "total-time", value_name = "DURATION", value_parser = expected(spec::duration))]
     pub(crate) time_in_all: Option<Duration>,
     /// Memory limit for all runs together: `512M`, `2G` [default: three quarters of the free memory]
     #[arg(long, value_name = "SIZE", value_parser = expected(spec::size))]
@@ -331,7 +331,7 @@ pub(crate) struct AuditArgs {
     #[arg(long, value_name = "N")]
     pub(crate) max_states: Option<u64>,
     /// Time limit for each run: `10s`, `5m`; for a model in Python, for all runs together
-    #[arg(long = "max-time", alias = "time", value_name = "DURATION", value_parser = expected(spec::duration))]
+    #[arg(long = "max-time", value_name = "DURATION", value_parser = expected(spec::duration))]
     pub(crate) time: Option<Duration>,
     /// Memory limit for all runs together: `512M`, `2G` [default: three quarters of the free memory]
     #[arg(long, value_name = "SIZE", value_parser = expected(spec::size))]

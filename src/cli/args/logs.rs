@@ -73,7 +73,7 @@ pub(crate) struct LimitArgs {
     #[arg(long, value_name = "N")]
     max_states: Option<usize>,
     /// Time limit: `60s`, `5m`
-    #[arg(long = "max-time", alias = "time", value_name = "DURATION", value_parser = expected(spec::duration))]
+    #[arg(long = "max-time", value_name = "DURATION", value_parser = expected(spec::duration))]
     pub(crate) time: Option<Duration>,
     /// Memory limit: `512M`, `2G` [default: three quarters of the free memory]
     #[arg(long, value_name = "SIZE", value_parser = expected(spec::size))]

@@ -23,7 +23,7 @@ pub(crate) struct ShareArgs {
     ///
     /// `auto` is the task or the array job of Slurm, the pod of an indexed job of Kubernetes, or the parallel job of GitLab.
     /// See docs/clusters.md.
-    #[arg(id = "partition", long = "share", alias = "partition", value_name = "K/N", value_parser = share)]
+    #[arg(id = "partition", long = "share", value_name = "K/N", value_parser = share)]
     pub(crate) share: Option<ShareArg>,
     /// Write the share into this folder, and exit with 0 once it is there [default: shares]
     ///
@@ -56,7 +56,7 @@ pub(crate) struct CheckShareArgs {
     #[command(flatten)]
     pub(crate) own: ShareArgs,
     /// Balance the shares by the times in this JSON report [default: by locked state counts]
-    #[arg(long = "balance-by", alias = "timings", value_name = "FILE", requires = "partition")]
+    #[arg(long = "balance-by", value_name = "FILE", requires = "partition")]
     pub(crate) timings: Option<PathBuf>,
 }
 

@@ -96,10 +96,10 @@ pub(crate) struct WalkArgs {
     #[arg(long, value_name = "N")]
     pub(crate) max_states: Option<u64>,
     /// Time for each check: `60s`, `5m`; reaching it is not a failure
-    #[arg(long = "max-time", alias = "time", value_name = "DURATION", value_parser = expected(spec::duration))]
+    #[arg(long = "max-time", value_name = "DURATION", value_parser = expected(spec::duration))]
     pub(crate) time: Option<Duration>,
     /// Time limit for the whole run; checks that have not started are undecided
-    #[arg(long = "total-time", alias = "time-in-all", value_name = "DURATION", value_parser = expected(spec::duration))]
+    #[arg(long = "total-time", value_name = "DURATION", value_parser = expected(spec::duration))]
     pub(crate) time_in_all: Option<Duration>,
     /// Memory limit for each check: `512M`, `2G`; walks that cannot continue within it are undecided [default: three
     /// quarters of the free memory]
@@ -128,7 +128,7 @@ pub(crate) struct WalkArgs {
     #[arg(long)]
     pub(crate) all: bool,
     /// Do not minimise counterexamples
-    #[arg(long = "no-minimise", alias = "as-met")]
+    #[arg(long = "no-minimise")]
     pub(crate) no_minimise: bool,
     /// Number of threads; the report does not depend on it [default: one for each core]
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u16).range(1..))]

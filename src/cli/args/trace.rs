@@ -34,7 +34,7 @@ pub(crate) enum TraceCommand {
         #[arg(value_name = "FILE|CODE")]
         trace: String,
         /// Write the trace to this file [default: standard output]
-        #[arg(short, long = "save", alias = "out", value_name = "FILE")]
+        #[arg(short, long = "save", value_name = "FILE")]
         out: Option<PathBuf>,
     },
     /// Convert a trace to another format
@@ -46,7 +46,7 @@ pub(crate) enum TraceCommand {
         #[arg(long, value_name = "FORMAT", value_parser = trace_format)]
         to: &'static TraceFormat,
         /// Write the result to this file [default: standard output]
-        #[arg(short, long = "save", alias = "out", value_name = "FILE")]
+        #[arg(short, long = "save", value_name = "FILE")]
         out: Option<PathBuf>,
     },
     /// Print a test that fails when the trace no longer applies: in Rust for a model in Rust, or else in Python

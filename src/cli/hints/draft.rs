@@ -44,8 +44,7 @@ pub(super) struct Draft {
     pub(super) is_mended: bool,
 }
 
-/// The option of a command that has this long name or letter. Former names do not count: `--partition 1` is a guess for
-/// `--partitions`, although `--share` was once called so.
+/// The option of a command that has this long name or letter.
 pub(super) fn option<'c>(command: &'c Command, flag: &str) -> Option<&'c Arg> {
     command
         .get_arguments()

@@ -22,8 +22,8 @@ use crate::report::{Whole, joined};
 use crate::text::style::{STRONG, paint};
 
 /// The options that each program gets with other values than the user's.
-const REPLACED: [&str; 7] =
-    ["--output", "--artifacts", "--trace-dir", "--checkpoint", "--resume", "--total-time", "--time-in-all"];
+const REPLACED: [&str; 6] =
+    ["--output", "--artifacts", "--trace-dir", "--checkpoint", "--resume", "--total-time"];
 const TEXT: &str = "text";
 /// The file in the scratch folder in which a program says what `--property` has selected.
 const PROPERTY_NAMES: &str = "properties";

@@ -30,7 +30,7 @@ pub(super) struct Spellings<'a> {
 
 impl<'a> Spellings<'a> {
     pub(super) fn new(written: &'a str, catalogue: &'a [&'a dyn Entry]) -> Self {
-        let of_library = program::protocol_named(catalogue, written).map(|entry| entry.card().name);
+        let of_library = program::protocol_in_spec(catalogue, written).map(|entry| entry.card().name);
         Self { written, of_library, catalogue }
     }
 
@@ -67,6 +67,6 @@ impl<'a> Spellings<'a> {
             return Some(Likeness::Same);
         }
         let of_library = self.of_library?;
-        (program::protocol_named(self.catalogue, own)?.card().name == of_library).then_some(Likeness::Synonym)
+        (program::protocol_in_spec(self.catalogue, own)?.card().name == of_library).then_some(Likeness::Synonym)
     }
 }

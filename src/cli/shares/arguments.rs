@@ -16,12 +16,12 @@ use crate::project::models;
 /// The folder of the shares, unless the user names one.
 const FOLDER: &str = "shares";
 /// The options that say which share a command is, and where that goes.
-pub(super) const OF_SHARE: [&str; 4] = ["--share", "--partition", "--share-dir", "--output"];
+pub(super) const OF_SHARE: [&str; 3] = ["--share", "--share-dir", "--output"];
 /// The options that say which warnings count. A merge may have its own.
 const OF_LEVELS: [&str; 2] = ["--deny", "--allow"];
 /// The options that say how one machine searches, and what else it writes. They may differ between shares, and the merge
 /// must not repeat them.
-pub(super) const OF_MACHINE: [&str; 14] = [
+pub(super) const OF_MACHINE: [&str; 13] = [
     "--threads",
     "--memory",
     "--disk",
@@ -31,7 +31,6 @@ pub(super) const OF_MACHINE: [&str; 14] = [
     "--every",
     "--resume",
     "--balance-by",
-    "--timings",
     "--stats",
     "--artifacts",
     "--trace-dir",

@@ -5,7 +5,7 @@ use std::io::Write;
 use std::path::PathBuf;
 use std::time::Duration;
 
-use quorate_core::cluster::original_name;
+use quorate_core::stored::checkpoint_name;
 use quorate_core::engine::{CheckpointError, Checkpoints};
 use serde_json::Value as Json;
 
@@ -32,7 +32,7 @@ pub(crate) fn assign(
     }
     let mut taken = BTreeSet::new();
     for Job { check, entry, checkpoints, .. } in jobs {
-        let stem = format!("{}.{}", slug(original_name(*entry)), slug(check.original_name()));
+        let stem = format!("{}.{}", slug(checkpoint_name(*entry)), slug(check.original_name()));
         let name = free_name(&stem, "checkpoint", &mut taken);
         let resume = from.as_ref().map(|from| from.join(&name)).filter(|folder| Checkpoints::is_kept(folder));
         let mut folders = [Some(&to), from.as_ref()].into_iter().flatten().map(|folder| folder.join(&name));

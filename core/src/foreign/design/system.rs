@@ -342,7 +342,7 @@ impl<M: DesignModel> StepFairness for DesignSystem<M> {
         out.ruled_out.clear();
         for step in self.classified_steps(state[0], Keep::Cached).iter() {
             let list = if step.to.is_some() { &mut out.taken_by } else { &mut out.ruled_out };
-            list.push(FairInstance { kind: ActionKind::Choose, node: 0, number: step.about });
+            list.push(FairInstance { kind: StepKind::Choose, node: 0, number: step.about });
         }
     }
 }

@@ -44,7 +44,7 @@ impl DeclaredKind {
     }
 }
 
-/// A caveat about the whole check, in the JSON of the model protocol. Shares store such a caveat in the same layout.
+/// A caveat about the whole check, in the JSON of the model protocol.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct DeclaredCaveat {
     kind: DeclaredKind,
@@ -53,18 +53,6 @@ pub struct DeclaredCaveat {
     run: Vec<String>,
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     is_unconfirmed: bool,
-}
-
-impl DeclaredCaveat {
-    /// The parts of a caveat that this layout has. `None` if a model cannot declare its kind.
-    pub(super) fn of(caveat: &Caveat) -> Option<Self> {
-        Some(Self {
-            kind: DeclaredKind::of(caveat.kind)?,
-            text: caveat.text.clone(),
-            run: caveat.support.run.clone(),
-            is_unconfirmed: caveat.is_unconfirmed(),
-        })
-    }
 }
 
 impl From<DeclaredCaveat> for Caveat {

@@ -13,13 +13,12 @@
 //! | `kind` | the table of kinds, each with its name, level, merge rule and wording |
 //! | `record`, `subject` | a caveat and its sentence; what it is about |
 //! | `merge` | the one function that combines the caveats of two searches |
-//! | `declared`, `stored` | a caveat as a model in another process sends it; as shares store it |
+//! | `declared` | a caveat as a model in another process sends it |
 
 mod declared;
 mod kind;
 mod merge;
 mod record;
-mod stored;
 mod subject;
 
 pub use declared::{DeclaredCaveat, DeclaredKind};

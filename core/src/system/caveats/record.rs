@@ -20,7 +20,9 @@ use crate::system::census::Oversight;
 use crate::system::observation::Observation;
 
 /// One thing that the verdicts of a check rest on, or that the check has not tested.
-#[derive(Clone, Debug, PartialEq, Eq)]
+///
+/// Shares store it field by field, so a change to a field needs an upgrade of stored shares.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Caveat {
     pub kind: Kind,
     pub subject: Subject,

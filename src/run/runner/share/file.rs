@@ -16,6 +16,7 @@ use crate::run::result::record::Record;
 use crate::run::search::walks::ReportOptions;
 use crate::run::trial::{InstanceCode, LedgerEntries};
 use crate::spec::CheckRequest;
+use crate::stored::upgrade_share;
 
 /// The version of the format of reports. A share of any release can be merged if it has this one.
 const FORMAT_VERSION: u32 = 1;
@@ -68,7 +69,7 @@ pub(crate) struct Header {
     pub(crate) check_count: usize,
     /// A hash of these checks, and of the options that affect their results.
     pub(crate) digest: String,
-    /// `None` in the shares of earlier releases, and in those of the released functions.
+    /// `None` in the shares of earlier releases.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) provenance: Option<Provenance>,
 }
@@ -177,8 +178,8 @@ impl Share {
         let data = share["data"].as_str().filter(|data| share["crc32"] == crc32fast::hash(data.as_bytes()));
         let data = data.ok_or("the share is damaged: its checksum differs")?;
         let different = |error| format!("the share cannot be read ({error}); merge it with quorate {}", report.quorate);
-        let data: Json = serde_json::from_str(data).map_err(different)?;
-        let data = crate::stored::shares::upgraded(data);
+        let mut data: Json = serde_json::from_str(data).map_err(different)?;
+        upgrade_share(&mut data);
         let share: Self = serde_json::from_value(data).map_err(different)?;
         Ok((share, report.quorate))
     }

@@ -1,22 +1,22 @@
-//! How is a caveat written into a share, and read from one?
+//! The caveats in shares of 0.9 and older, where most kinds have a layout of their own.
 //!
-//! Releases have given many caveats a layout of their own, and their files must keep opening. The caveat "safe rules out
-//! two leaders" is stored as `{"RulesOut": {"property": "safe", "example": "two leaders"}}`.
-//!
-//! Any other caveat is stored field by field, as `{"Other": {"kind": ..., "subject": ..., ...}}`. So a new kind needs
-//! nothing in this file.
+//! There the caveat "safe rules out two leaders" is `{"RulesOut": {"property": "safe", "example": "two leaders"}}`. Today
+//! every caveat is stored field by field.
 
-use serde::{Deserialize, Deserializer, Serialize, Serializer};
+use quorate_core::system::caveats::{Certainty, DeclaredCaveat, Kind, Subject, Support};
+use quorate_core::system::{Caveat, Lines, Oversight, Vacuity};
+use serde::Deserialize;
+use serde_json::{Value as Json, json};
 
-use super::declared::DeclaredCaveat;
-use super::kind::Kind;
-use super::record::{Caveat, Certainty, Support};
-use super::subject::Subject;
-use crate::system::census::{Lines, Oversight};
-use crate::system::vacuity::Vacuity;
+/// Gives a stored caveat today's layout, unless it has that already.
+pub(super) fn upgrade(caveat: &mut Json) {
+    if let Ok(stored) = StoredCaveat::deserialize(&*caveat) {
+        *caveat = json!(stored.into_caveat());
+    }
+}
 
-/// The layouts of a caveat in files. No name or field may change.
-#[derive(Clone, Serialize, Deserialize)]
+/// The layouts that releases have written. No name or field may change.
+#[derive(Deserialize)]
 enum StoredCaveat {
     NotTested {
         property: String,
@@ -100,57 +100,6 @@ enum StoredCaveat {
 }
 
 impl StoredCaveat {
-    /// The layout in which a caveat is written. A released layout is chosen only if reading it gives the same caveat, so
-    /// nothing is ever lost.
-    fn of(mut caveat: Caveat) -> Self {
-        if let Some(reason) = caveat.excuse.take() {
-            return Self::Known { warning: Box::new(Self::of(caveat)), reason };
-        }
-
-        match Self::released_layout(&caveat) {
-            Some(released) if released.clone().into_caveat() == caveat => released,
-            _ => Self::Other { kind: caveat.kind, subject: caveat.subject, text: caveat.text, support: caveat.support },
-        }
-    }
-
-    /// The layout that releases have for the kind and the subject of a caveat, if they have one.
-    fn released_layout(caveat: &Caveat) -> Option<Self> {
-        let text = caveat.text.clone();
-        let command = caveat.support.command.clone();
-
-        Some(match (caveat.kind, caveat.subject.clone()) {
-            (Kind::NoProperty, Subject::Check) => Self::NoProperty,
-            (Kind::NamedFacts, Subject::Check) => Self::NamedFacts,
-            (Kind::Code, Subject::Check) => Self::OfCode { sentence: text },
-            (Kind::Idealised, Subject::Check) => Self::Idealised { premise: text, command: command? },
-            (Kind::Progress, Subject::Check) => Self::Progress { premise: text, command: command? },
-            (_, Subject::Check) => Self::Declared(DeclaredCaveat::of(caveat)?),
-
-            (Kind::Retransmission, Subject::Property(property)) => Self::Retransmission { property, assumption: text },
-            (Kind::RulesOut, Subject::Property(property)) => Self::RulesOut { property, example: text },
-            (Kind::NeverActed, Subject::Deviations(deviations)) => Self::NeverActed { deviations },
-            (Kind::MayNotAct, Subject::Deviations(deviations)) => Self::MayNotAct { deviations },
-
-            (_, Subject::Assumption(assumption)) => Self::UnusedAssumption { assumption },
-            (_, Subject::Vacuous { property, reason }) => Self::NotTested { property, reason },
-            (_, Subject::Off { property, options, is_named, is_ruled_out }) => {
-                Self::Off { property, options, is_named, is_ruled_out }
-            }
-            (_, Subject::Assertion { property, lines, is_whole, constant }) => {
-                Self::CannotFail { property, lines, is_whole, constant }
-            }
-            (_, Subject::Unbroken { deviation, property }) => Self::NotBroken { deviation, property, command },
-            (_, Subject::StuckRun { assumptions, properties }) => Self::CutRuns { assumptions, properties },
-            (_, Subject::AllDeliveries) => Self::NoDelivery,
-            (_, Subject::AllSteps) => Self::NoStep,
-            (_, Subject::NotTestedKey(name)) => Self::Tested { name },
-            (_, Subject::Defaults { remedy }) => Self::Intended { reason: text, command: remedy },
-            (_, Subject::Oversight(Oversight::NeverRan(lines))) if caveat.is_unconfirmed() => Self::NotSeenToRun(lines),
-            (_, Subject::Oversight(oversight)) => Self::Oversight(oversight),
-            _ => return None,
-        })
-    }
-
     fn into_caveat(self) -> Caveat {
         match self {
             Self::NoProperty => Caveat::about(Kind::NoProperty, Subject::Check),
@@ -202,18 +151,6 @@ impl StoredCaveat {
             Self::Known { warning, reason } => Caveat { excuse: Some(reason), ..warning.into_caveat() },
             Self::Other { kind, subject, text, support } => Caveat { kind, subject, text, support, excuse: None },
         }
-    }
-}
-
-impl Serialize for Caveat {
-    fn serialize<S: Serializer>(&self, to: S) -> Result<S::Ok, S::Error> {
-        StoredCaveat::of(self.clone()).serialize(to)
-    }
-}
-
-impl<'de> Deserialize<'de> for Caveat {
-    fn deserialize<D: Deserializer<'de>>(from: D) -> Result<Self, D::Error> {
-        StoredCaveat::deserialize(from).map(StoredCaveat::into_caveat)
     }
 }
 
@@ -280,13 +217,15 @@ mod tests {
         ),
     ];
 
-    #[test]
-    fn released_layouts_keep_their_sentences_and_are_written_unchanged() {
-        for (json, sentence) in RELEASED {
-            let caveat: Caveat = serde_json::from_str(json).unwrap();
+    fn read(mut json: Json) -> Caveat {
+        upgrade(&mut json);
+        serde_json::from_value(json).unwrap()
+    }
 
-            assert_eq!(caveat.to_string(), *sentence);
-            assert_eq!(serde_json::to_string(&caveat).unwrap(), *json);
+    #[test]
+    fn released_layouts_keep_their_sentences() {
+        for (json, sentence) in RELEASED {
+            assert_eq!(read(json.parse().unwrap()).to_string(), *sentence);
         }
     }
 
@@ -295,9 +234,11 @@ mod tests {
         for kind in Kind::ALL {
             for subject in [Subject::Check, Subject::Property("p".to_owned()), Subject::Assumption("a".to_owned())] {
                 let caveat = Caveat::about(*kind, subject).with_text("t").with_command("c");
-                let json = serde_json::to_string(&caveat).unwrap();
+                let Caveat { kind, subject, text, support, .. } = &caveat;
+                let released = json!({ "Other": { "kind": kind, "subject": subject, "text": text, "support": support } });
 
-                assert_eq!(serde_json::from_str::<Caveat>(&json).unwrap(), caveat);
+                assert_eq!(read(released), caveat);
+                assert_eq!(read(json!(caveat)), caveat);
             }
         }
     }
