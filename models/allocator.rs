@@ -8,6 +8,8 @@
 use std::os::unix::process::CommandExt;
 use std::process::Command;
 
+use rustix::process::{Resource, getrlimit};
+
 #[global_allocator]
 static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
 
@@ -26,9 +28,7 @@ pub(crate) fn configure() {
 
 /// Whether `ulimit -v` is set.
 fn has_limit_on_addresses() -> bool {
-    let limits = std::fs::read_to_string("/proc/self/limits").unwrap_or_default();
-    let soft_limit = limits.lines().find_map(|line| line.strip_prefix("Max address space")?.split_whitespace().next());
-    soft_limit.is_some_and(|limit| limit != "unlimited")
+    getrlimit(Resource::As).current.is_some()
 }
 
 /// Replaces the process by one with the same arguments, and with the [`SMALL_RESERVATIONS`] that the user has not set.

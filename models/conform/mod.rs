@@ -23,6 +23,7 @@ mod bucket;
 mod clock;
 mod command;
 mod etcd;
+mod http;
 mod node;
 mod postgres;
 mod process;

@@ -45,10 +45,7 @@ pub(crate) fn run(
     args: &ArgMatches,
     streams: &mut Streams<'_>,
 ) -> Result<Exit, Error> {
-    let read = &|path: &Path| match session.workspace().read(path) {
-        Ok(file) => Ok(file.text),
-        Err(error) => Err(io::Error::other(error.to_string())),
-    };
+    let read = &|path: &Path| session.workspace().read(path).map_err(|error| io::Error::other(error.to_string()));
     let folder = &session.folder;
     let interrupted = &session.interrupted;
     let mut invocation = Invocation { args, out: streams.out, err: streams.err, folder, interrupted, read };

@@ -73,7 +73,7 @@ impl ClientFiles {
     /// The files of the commands in a spec, nearest first.
     pub(super) fn of(spec: &Path, activity: Activity) -> Self {
         let folder = spec.parent().unwrap_or(spec);
-        let text = std::fs::read_to_string(spec).unwrap_or_default();
+        let text = crate::project::text::read(spec).unwrap_or_default();
         let mut ahead = VecDeque::from([folder.to_owned()]);
         for word in text.lines().flat_map(words) {
             let path = folder.join(word);

@@ -110,8 +110,8 @@ pub(crate) fn origins(session: &Session<'_>, source: &str) -> Vec<crate::program
     let workspace = session.workspace();
     // A pipe can be read only once.
     let is_file = workspace.path(source).is_file() && !source.starts_with("/dev/stdin");
-    let file = is_file.then(|| workspace.read(source.as_ref()).ok()).flatten();
-    file.map(|file| json::origins_of_traces(&file.text)).unwrap_or_default()
+    let text = is_file.then(|| workspace.read(source.as_ref()).ok()).flatten();
+    text.map(|text| json::origins_of_traces(&text)).unwrap_or_default()
 }
 
 fn parse(text: &str, place: String) -> Result<Saved, Error> {

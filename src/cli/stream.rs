@@ -7,9 +7,10 @@ use std::rc::Rc;
 use std::sync::mpsc::{self, Receiver, RecvTimeoutError};
 use std::time::Duration;
 
+use encoding_rs_io::DecodeReaderBytesBuilder;
+
 use super::bounded::Reading;
 use super::{Error, Session, unpacking};
-use crate::project::text::Utf16;
 
 /// Formats that are recognised but not read, by their first bytes, with a command that unpacks them.
 const OTHER_FORMATS: [(&[u8], &str); 3] =
@@ -73,21 +74,23 @@ impl Stream {
     }
 }
 
-/// The bytes without compression, and in UTF-8 if they were UTF-16.
+/// The bytes without compression, and in UTF-8 if their byte-order mark says that they are UTF-16.
 fn text(bytes: impl Read + 'static) -> io::Result<Box<dyn BufRead>> {
     let (head, bytes) = peek(Box::new(bytes))?;
     if let Some((_, command)) = OTHER_FORMATS.iter().find(|(start, _)| head.starts_with(start)) {
         return Err(io::Error::other(format!("only gzip and zstd are unpacked; pipe `{command}` into `-`")));
     }
-    let (head, bytes) = peek(match head[..] {
+
+    let unpacked = match head[..] {
         [0x1F, 0x8B, ..] => unpacking::gzip(bytes)?,
         [0x28, 0xB5, 0x2F, 0xFD, ..] => unpacking::zstd(bytes)?,
         _ => bytes,
-    })?;
-    Ok(match Utf16::of(&head) {
-        Some(encoding) => Box::new(BufReader::new(encoding.decoder(bytes))),
-        None => bytes,
-    })
+    };
+    // The reader of logs validates UTF-8 itself.
+    let mut decoded = BufReader::new(DecodeReaderBytesBuilder::new().utf8_passthru(true).build(unpacked));
+    // An archive that cannot be unpacked at all is an error of the file, and not of its first line.
+    decoded.fill_buf()?;
+    Ok(Box::new(decoded))
 }
 
 /// The first bytes, and all of them.

@@ -6,6 +6,7 @@ use std::io::{self, Write};
 use std::path::{Path, PathBuf};
 
 use tempfile::NamedTempFile;
+use walkdir::{DirEntry, WalkDir};
 
 use crate::program::printing::diversion;
 
@@ -147,22 +148,14 @@ fn overwrite(path: &Path, bytes: &[u8]) -> io::Result<File> {
 
 /// The files with an extension in a folder and below it, by name, without those of git and of cargo's builds.
 pub(crate) fn sources_below(root: &Path, extension: &str) -> Vec<PathBuf> {
-    let mut files = Vec::new();
-    let mut open = vec![root.to_owned()];
-    while let Some(folder) = open.pop() {
-        for member in folder.read_dir().into_iter().flatten().flatten() {
-            let path = member.path();
-            if member.file_type().is_ok_and(|kind| kind.is_dir()) {
-                // Cargo marks its output folder as a cache.
-                let is_output = path.join("CACHEDIR.TAG").exists() || member.file_name() == ".git";
-                open.extend((!is_output).then_some(path));
-            } else if path.extension().is_some_and(|it| it == extension) {
-                files.push(path);
-            }
-        }
-    }
-    files.sort();
-    files
+    let members = WalkDir::new(root).min_depth(1).sort_by_file_name().into_iter().filter_entry(|it| !is_generated(it));
+    let files = members.flatten().filter(|member| !member.file_type().is_dir()).map(DirEntry::into_path);
+    files.filter(|file| file.extension().is_some_and(|it| it == extension)).collect()
+}
+
+/// Whether it is the folder of git, or the output of cargo, which is marked as a cache.
+fn is_generated(member: &DirEntry) -> bool {
+    member.file_name() == ".git" || member.path().join("CACHEDIR.TAG").exists()
 }
 
 /// The way from `folder` to `path`, which is absolute and has no links.

@@ -210,7 +210,7 @@ fn text(workspace: Workspace<'_>, path: &Path) -> Result<String, Error> {
         let named = program::specs().iter().find(|(other, _)| Path::new(other) == name);
         named.map(|(_, text)| (*text).to_owned())
     });
-    shipped.map_or_else(|| Ok(workspace.read(path)?.text), Ok)
+    shipped.map_or_else(|| workspace.read(path), Ok)
 }
 
 /// The spec locations of a project. Those named in `quorate.toml` must exist.

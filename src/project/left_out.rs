@@ -3,7 +3,7 @@
 use std::path::Path;
 
 use super::error::Error;
-use super::text::Text;
+use super::text;
 use crate::program::{LeftOut, left_out, usually_called};
 
 /// The error for the name of such a protocol, or of one of its incidents.
@@ -15,9 +15,8 @@ pub(super) fn by_name(name: &str) -> Option<Error> {
 
 /// The error for a file that is the built-in spec of such a protocol, as in a clone of the repository.
 pub(super) fn by_file(file: &Path) -> Option<Error> {
-    let has_text =
-        |text: &str| std::fs::read(file).and_then(Text::decode).is_ok_and(|read| read.text.lines().eq(text.lines()));
-    left_out().iter().find(|it| file.ends_with(it.file) && has_text(it.text)).map(error)
+    let mut named = left_out().iter().filter(|it| file.ends_with(it.file));
+    named.find(|it| text::read(file).is_ok_and(|text| text.lines().eq(it.text.lines()))).map(error)
 }
 
 fn error(spec: &LeftOut) -> Error {

@@ -82,7 +82,7 @@ pub(crate) fn protocols_in(workspace: Workspace<'_>, spec: &Path) -> Vec<String>
 /// The text of a spec. It is empty for a pipe, which can be read only once.
 fn text_of_spec(workspace: Workspace<'_>, spec: &Path) -> String {
     let is_readable = is_spec(spec) && workspace.path(spec).is_file();
-    is_readable.then(|| workspace.read(spec).ok()).flatten().map(|file| file.text).unwrap_or_default()
+    is_readable.then(|| workspace.read(spec).ok()).flatten().unwrap_or_default()
 }
 
 fn checks_of(spec: &DocumentMut) -> impl Iterator<Item = &Item> {
@@ -129,7 +129,7 @@ pub(super) fn are_loaded(workspace: Workspace<'_>, spec: &Path) -> bool {
 pub(crate) fn protocol_key(workspace: Workspace<'_>, spec: Option<&Path>, entry: &dyn Entry) -> Option<String> {
     // A pipe can be read only once.
     let text = spec.filter(|spec| workspace.path(spec).is_file()).and_then(|spec| workspace.read(spec).ok());
-    let document = text.and_then(|file| file.text.parse::<DocumentMut>().ok()).unwrap_or_default();
+    let document = text.and_then(|text| text.parse::<DocumentMut>().ok()).unwrap_or_default();
     let default = document.get("protocol").and_then(|name| workspace.entry(name.as_str()?));
     if default.is_some_and(|default| default.card().name == entry.card().name) {
         return None;

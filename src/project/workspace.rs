@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 use quorate_core::cluster::{Entry, accepted_names};
 
 use super::error::Error;
-use super::text::Text;
+use super::text;
 use super::trust::Trust;
 use super::{files, left_out};
 use crate::program::{is_target_file, model_file, protocol_named};
@@ -70,9 +70,8 @@ impl<'a> Workspace<'a> {
     }
 
     /// Reads a text file, which is named as the user named it.
-    pub(crate) fn read(self, file: &Path) -> Result<Text, Error> {
-        let text = std::fs::read(self.path(file)).and_then(Text::decode);
-        text.map_err(|error| Error::File { verb: "read", path: file.to_owned(), error })
+    pub(crate) fn read(self, file: &Path) -> Result<String, Error> {
+        text::read(&self.path(file)).map_err(|error| Error::File { verb: "read", path: file.to_owned(), error })
     }
 
     /// Replaces a file in one step. Missing folders are created.

@@ -1,27 +1,10 @@
 //! Name patterns: a substring, or a full match with wildcards.
 
+use wildmatch::WildMatch;
+
 /// Whether `name` contains `pattern`. A pattern with wildcards must match the whole name.
 pub fn is_like(name: &str, pattern: &str) -> bool {
-    if !pattern.contains(['*', '?']) {
-        return name.contains(pattern);
-    }
-    let name: Vec<char> = name.chars().collect();
-    let pattern: Vec<char> = pattern.chars().collect();
-    // `like[n]`: whether the first `n` characters of the name match the pattern so far.
-    let mut like = vec![false; name.len() + 1];
-    like[0] = true;
-    for wanted in pattern {
-        let before = like.clone();
-        like[0] = before[0] && wanted == '*';
-        for at in 0..name.len() {
-            like[at + 1] = match wanted {
-                '*' => before[at + 1] || like[at],
-                '?' => before[at],
-                letter => before[at] && name[at] == letter,
-            };
-        }
-    }
-    like[name.len()]
+    if pattern.contains(['*', '?']) { WildMatch::new(pattern).matches(name) } else { name.contains(pattern) }
 }
 
 /// The end of an error message about an unknown name: the nearest known one, if there is any.

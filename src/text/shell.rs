@@ -1,4 +1,7 @@
 //! Quoting for shells.
+//!
+//! These commands are printed for people to read. `shlex` would quote every `terms=1`, and it would pass control
+//! characters on to the terminal.
 
 use super::visible::visible;
 
@@ -9,18 +12,21 @@ pub fn command_line<'a>(words: impl Iterator<Item = &'a str>) -> String {
 
 /// Quotes a word for a shell.
 pub(crate) fn shell_word(word: &str) -> String {
-    let plain = |c: char| c.is_ascii_alphanumeric() || "-_./:=,+@".contains(c);
-    if !word.is_empty() && word.chars().all(plain) {
+    if !word.is_empty() && word.chars().all(|letter| letter.is_ascii_alphanumeric() || "-_./:=,+@".contains(letter)) {
         word.to_owned()
     } else if visible(word) != word {
         // `$'…'` allows escapes for invisible characters.
-        let code = |letter: char| letter.to_string().bytes().map(|byte| format!("\\x{byte:02x}")).collect();
-        let plain = |letter: char| {
-            !letter.is_control() && !"\\'[".contains(letter) && visible(&letter.to_string()).len() == letter.len_utf8()
-        };
-        let seen = |letter: char| if plain(letter) { letter.to_string() } else { code(letter) };
-        format!("$'{}'", word.chars().map(seen).collect::<String>())
+        format!("$'{}'", String::from_iter(word.chars().map(escaped)))
     } else {
         format!("'{}'", word.replace('\'', r"'\''"))
     }
+}
+
+/// A character as it stands in `$'…'`.
+fn escaped(letter: char) -> String {
+    let text = letter.to_string();
+    if !letter.is_control() && !"\\'[".contains(letter) && visible(&text).len() == text.len() {
+        return text;
+    }
+    text.bytes().map(|byte| format!("\\x{byte:02x}")).collect()
 }

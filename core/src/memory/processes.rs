@@ -150,9 +150,14 @@ pub(super) fn lacks_addresses() -> bool {
     mapped + SPARE_ADDRESS_BYTES > limit_bytes && used > writable / 4
 }
 
+#[cfg(target_os = "linux")]
 fn address_limit_bytes() -> Option<u64> {
-    let limits = fs::read_to_string("/proc/self/limits").ok()?;
-    limits.lines().find_map(|line| line.strip_prefix("Max address space")?.split_whitespace().next()?.parse().ok())
+    rustix::process::getrlimit(rustix::process::Resource::As).current
+}
+
+#[cfg(not(target_os = "linux"))]
+fn address_limit_bytes() -> Option<u64> {
+    None
 }
 
 fn allocated_bytes(process: impl Display) -> Option<u64> {

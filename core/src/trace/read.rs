@@ -70,8 +70,6 @@ impl Trace {
     /// See [`TraceError`].
     #[inline] // Optimising the derived parser is slow, so that is left to callers that want it.
     pub fn parse(text: &str, file: &str) -> Result<Self, TraceError> {
-        // JSON does not allow a byte-order mark.
-        let text = text.strip_prefix('\u{feff}').unwrap_or(text);
         let json: Json = serde_json::from_str(text).map_err(|error| syntax_error(&error, file))?;
         check_heading(&json, file)?;
         let parsed = serde_json::from_str(text).map(Self::without_former_tasks);

@@ -98,7 +98,7 @@ struct Objects<M> {
 impl<M> Objects<M> {
     /// Stores each text, and returns the tags. A master that has just started delays this by about 15 seconds.
     fn store_texts(server: &Server) -> io::Result<Vec<(ETag<String>, String)>> {
-        let store = |text: &Text| match call(server.gateway(), &format!("PUT {BUCKET}/text"), None, &text.content())? {
+        let store = |text: &Text| match call(server.gateway(), "PUT", &format!("{BUCKET}/text"), None, &text.content())? {
             it if it.status == 200 => Ok((ETag::Digest(text.content()), it.header("ETag").replace('"', ""))),
             it => Err(io::Error::other(format!("SeaweedFS rejected the first write: {} {}", it.status, it.body))),
         };
@@ -111,7 +111,7 @@ impl<M> Objects<M> {
 
     fn send(&self, ask: &Ask<String>) -> io::Result<Response> {
         let send = |method: &str, key: &str, header: Option<(&str, &str)>, body: &str| {
-            call(self.server.gateway(), &format!("{method} {BUCKET}/{key}"), header, body)
+            call(self.server.gateway(), method, &format!("{BUCKET}/{key}"), header, body)
         };
         match ask {
             Ask::Get(key) => send("GET", key, None, ""),
@@ -212,12 +212,12 @@ impl<M: Model<Request = Ask<String>, Reply = Reply<String>> + Default + Send> St
 
     fn start((): (), clock: &Clock<'_>) -> io::Result<Self> {
         let server = Server::start(clock)?;
-        call(server.gateway(), &format!("PUT {BUCKET}"), None, "")?;
+        call(server.gateway(), "PUT", BUCKET, None, "")?;
         Ok(Self { tags: Self::store_texts(&server)?, server, model: PhantomData })
     }
 
     fn version(&mut self) -> io::Result<String> {
-        let response = call(self.server.gateway(), "GET /", None, "")?;
+        let response = call(self.server.gateway(), "GET", "/", None, "")?;
         Ok(format!("(SeaweedFS {})", response.header("Server").rsplit(' ').next().unwrap_or_default()))
     }
 

@@ -43,14 +43,14 @@ pub(super) struct Server([Part; 4]);
 impl Server {
     pub(super) fn start(clock: &Clock<'_>) -> io::Result<Self> {
         let master = "master -ip=127.0.0.1 -mdir=. -peers=none -telemetry=false -volumeSizeLimitMB=64";
-        let master = Part::new(master, "GET /cluster/healthz")?;
+        let master = Part::new(master, "/cluster/healthz")?;
         let joins = format!("-ip=127.0.0.1 -master={}", master.address());
         // With an idle timeout, a connection sometimes stalls after a reply until that time is over.
-        let volume = Part::new(&format!("volume {joins} -dir=. -max=4 -minFreeSpace=0 -idleTimeout=0"), "GET /status")?;
-        let filer = Part::new(&format!("filer {joins} -localSocket=socket"), "GET /healthz")?;
+        let volume = Part::new(&format!("volume {joins} -dir=. -max=4 -minFreeSpace=0 -idleTimeout=0"), "/status")?;
+        let filer = Part::new(&format!("filer {joins} -localSocket=socket"), "/healthz")?;
         let gateway =
             format!("s3 -filer={} -localSocket=socket -port.iceberg=0 -iam=false -idleTimeout=0", filer.address());
-        let mut server = Self([master, volume, filer, Part::new(&gateway, "GET /")?]);
+        let mut server = Self([master, volume, filer, Part::new(&gateway, "/")?]);
         server.restart(clock)?;
         Ok(server)
     }
@@ -61,7 +61,7 @@ impl Server {
         for Part { process, probe, .. } in &mut self.0 {
             process.start()?;
             clock.wait_for("SeaweedFS to start", || {
-                Ok(process.is_running()? && call(&process.port, probe, None, "").is_ok_and(|it| it.status == 200))
+                Ok(process.is_running()? && call(&process.port, "GET", probe, None, "").is_ok_and(|it| it.status == 200))
             })?;
         }
         Ok(())

@@ -43,12 +43,12 @@ impl Cluster {
         };
         let members = peers.iter().map(member).collect::<io::Result<_>>()?;
         let quorum = Quorum::start(members, peers, is_leader, clock)?;
-        let leader = Connection::open(quorum.leader())?;
+        let leader = Connection::new(quorum.leader());
         Ok(Self { quorum, leader, ttl: clock.ttl, canary: None })
     }
 
-    pub(super) fn connect(&self) -> io::Result<Connection> {
-        Connection::open(self.quorum.leader())
+    pub(super) fn connect(&self) -> Connection {
+        Connection::new(self.quorum.leader())
     }
 
     pub(super) fn version(&mut self) -> io::Result<String> {
@@ -61,7 +61,7 @@ impl Cluster {
             Event::Election => self.quorum.replace_leader(clock)?,
             Event::Restart => self.quorum.restart(clock)?,
         }
-        (self.leader, self.canary) = (self.connect()?, None);
+        (self.leader, self.canary) = (self.connect(), None);
         // A linearizable read waits until the leader has applied its log and taken over the leases.
         self.leader.call("kv/range", &json!({"key": bytes("/")}))?;
         // A new leader adds the election timeout to each lease. The next canary must expire after those leases.
@@ -83,6 +83,6 @@ impl Cluster {
 }
 
 fn is_leader(port: &Port) -> io::Result<bool> {
-    let status = Connection::open(port)?.call("maintenance/status", &json!({}))?;
+    let status = Connection::new(port).call("maintenance/status", &json!({}))?;
     Ok(status["leader"] == status["header"]["member_id"])
 }

@@ -247,7 +247,7 @@ impl Run {
         let (range, mut request) = self.range(prefix);
         let listed = self.connection.call("kv/range", &request)?;
         request["start_revision"] = (integer(&listed["header"]["revision"]) + 1).into();
-        let mut stream = cluster.connect()?.stream("watch", &json!({"create_request": request}))?;
+        let mut stream = cluster.connect().stream("watch", &json!({"create_request": request}))?;
         stream.receive()?;
         self.watch = Some((prefix, if lists { list(&listed["kvs"]).to_vec() } else { Vec::new() }, stream));
         self.model.disconnect(session(1));
@@ -261,7 +261,7 @@ impl Run {
         // The order in which leases have expired is unknown, and the last marker is in the server's history.
         let (ours, theirs) = known.rev().find(|(_, theirs)| *theirs > self.settled).copied().unwrap_or_default();
         request["start_revision"] = theirs.into();
-        let mut stream = cluster.connect()?.stream("watch", &json!({"create_request": request}))?;
+        let mut stream = cluster.connect().stream("watch", &json!({"create_request": request}))?;
         stream.receive()?;
         self.watch = Some((PREFIXES[1], Vec::new(), stream));
         self.model.disconnect(session(1));
@@ -348,7 +348,7 @@ impl Store for General {
         let model = Served::new(Etcd::with_history());
         Ok(Run {
             prefix,
-            connection: self.0.connect()?,
+            connection: self.0.connect(),
             model,
             leases: Vec::new(),
             revisions: BTreeSet::new(),
@@ -367,7 +367,7 @@ impl Store for General {
                 run.model.tick();
             } else {
                 run.model.restart();
-                run.connection = self.0.connect()?;
+                run.connection = self.0.connect();
             }
         }
         Ok(())

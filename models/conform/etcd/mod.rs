@@ -52,7 +52,7 @@ impl Store for Etcd {
     }
 
     fn open(&mut self, prefix: String) -> io::Result<Run> {
-        Ok(Run::new(prefix, self.0.connect()?))
+        Ok(Run::new(prefix, self.0.connect()))
     }
 
     fn apply(&mut self, event: Event, runs: &mut [Run], clock: &mut Clock<'_>) -> io::Result<()> {

@@ -61,7 +61,7 @@ impl Run {
             Event::Election => self.model.advance(ELECTION_TICKS, tick_clock),
             Event::Restart => self.model.restart(),
         }
-        self.connection = cluster.connect()?;
+        self.connection = cluster.connect();
         // Resume the watch on the new connection, as etcd's client library does.
         if let Some(watch) = &mut self.watch {
             (watch.stream, _) = open_watch(&self.names, watch.start, cluster)?;
@@ -184,7 +184,7 @@ impl Run {
 /// revision.
 fn open_watch(names: &Names, start: i64, cluster: &Cluster) -> io::Result<(Stream, i64)> {
     let create = json!({"key": names.path("/"), "range_end": names.path("0"), "start_revision": start});
-    let mut stream = cluster.connect()?.stream("watch", &json!({"create_request": create}))?;
+    let mut stream = cluster.connect().stream("watch", &json!({"create_request": create}))?;
     // The first reply confirms the watch.
     let now = integer(&stream.receive()?["header"]["revision"]);
     Ok((stream, now))

@@ -57,7 +57,7 @@ fn manifests_traces_and_settings_may_have_marks_and_be_utf_16() {
 }
 
 #[test]
-fn a_lock_leaves_encoding_and_line_ends_alone() {
+fn a_lock_is_written_in_utf_8_and_leaves_line_ends_alone() {
     let project = Project::new("");
     let text = "protocol = \"counters\"\r\n\r\n[[check]]\r\nname = \"grün\" # kept\r\n";
     let locked = format!("{text}lock = {{ states = 16, depth = 6 }}\r\n");
@@ -65,7 +65,7 @@ fn a_lock_leaves_encoding_and_line_ends_alone() {
         project.write("specs/counters.toml", encode(text));
         let ran = project.run(&["check", "--update-lock"]);
         assert_eq!(ran.exit, Exit::Expected, "{}", ran.err);
-        assert_eq!(std::fs::read(project.path("specs/counters.toml")).unwrap(), encode(&locked));
+        assert_eq!(project.read("specs/counters.toml"), locked);
     }
 }
 

@@ -8,6 +8,7 @@ use quorate_core::system::{Action, Lane, Meaning};
 use quorate_core::trace::{Ending, Labels, Trace};
 
 use crate::text::visible::with_visible_marks;
+use crate::text::wrap::wrapped_lines;
 
 /// The width of a line, in characters.
 const LINE_CHARS_MAX: usize = 72;
@@ -101,7 +102,7 @@ impl Ids<'_> {
 
 /// Wraps a text at spaces.
 fn wrapped(text: &str) -> String {
-    let lines = quorate_core::wrap::wrap(text.split_whitespace(), [LINE_CHARS_MAX; 2]);
+    let lines = wrapped_lines(LINE_CHARS_MAX, text);
     lines.iter().map(|line| escaped(line)).collect::<Vec<_>>().join("<br/>")
 }
 

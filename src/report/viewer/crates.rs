@@ -7,6 +7,7 @@ use std::sync::Arc;
 
 use parking_lot::Mutex;
 use quorate_core::sort::Arrange;
+use walkdir::{DirEntry, WalkDir};
 
 use crate::program::Launch;
 
@@ -103,21 +104,25 @@ impl Crate {
         let starts = [by_cargo, std::env::current_dir().ok(), std::env::current_exe().ok()];
         let mut packages = starts.iter().flatten().flat_map(|start| start.ancestors());
         let (package, root) = packages.find_map(|package| Some((package, root_in(package, name)?)))?;
+
+        let members = WalkDir::new(&root).into_iter().filter_entry(|it| it.depth() == 0 || !is_outside_of_crate(it));
+        let paths = members.flatten().map(DirEntry::into_path);
+        let sources = paths.filter(|path| path.extension().is_some_and(|it| it == "rs") && path.is_file());
+
         let mut files = Vec::new();
-        let mut open = vec![root.clone()];
-        while let Some(path) = open.pop().filter(|_| files.len() < FILES_MAX) {
-            let is_other = path.ends_with("target") || path.is_symlink() || path.join("Cargo.toml").exists();
-            if path.is_dir() && (path == root || !is_other) {
-                open.extend(path.read_dir().into_iter().flatten().flatten().map(|member| member.path()));
-            } else if path.extension().is_some_and(|extension| extension == "rs") && path.is_file() {
-                let Ok(text) = std::fs::read_to_string(&path) else { continue };
-                let shown = path.strip_prefix(package).ok()?.display().to_string();
-                files.push(SourceFile::new(shown, path.strip_prefix(&root).ok()?, Cow::Owned(text)));
-            }
+        for path in sources.take(FILES_MAX) {
+            let Ok(text) = std::fs::read_to_string(&path) else { continue };
+            let shown = path.strip_prefix(package).ok()?.display().to_string();
+            files.push(SourceFile::new(shown, path.strip_prefix(&root).ok()?, Cow::Owned(text)));
         }
         files.arrange_by(|one, other| one.path.cmp(&other.path));
         Some(Self { files, package: Some(package.to_owned()) })
     }
+}
+
+/// Whether it is the output of cargo, or another package.
+fn is_outside_of_crate(member: &DirEntry) -> bool {
+    member.file_name() == "target" || member.path().join("Cargo.toml").exists()
 }
 
 /// The folder of a crate in a package, or its only file.

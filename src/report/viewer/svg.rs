@@ -3,13 +3,13 @@
 //! From the top, it has the title with the evidence, the lanes with a row for each step, and a legend.
 
 use quorate_core::trace::Labels;
-use quorate_core::wrap::wrap;
 
 use super::annotations::{Annotations, Counterexample, MessageStyle, ShownLog};
 use super::diagram::{Arrow, Diagram, Event, Flag, Span};
 use super::run_view::RunView;
 use super::words::cut;
 use crate::text::xml::escaped;
+use crate::text::wrap::wrapped_lines;
 
 /// Pixels from row to row, at least.
 const ROW: usize = 36;
@@ -113,8 +113,7 @@ fn draw(diagram: &Diagram, annotations: &Annotations, heading: &[TextLine]) -> S
 }
 
 fn wrapped(class: &'static str, text: &str, chars_max: usize) -> Vec<TextLine> {
-    let lines = wrap(text.split_whitespace(), [chars_max; 2]).into_iter().filter(|line| !line.is_empty());
-    lines.map(|line| (class, line)).collect()
+    wrapped_lines(chars_max, text).into_iter().map(|line| (class, line)).collect()
 }
 
 /// By row: the lines beside it. The endnotes have one more row.

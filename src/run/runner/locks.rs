@@ -50,8 +50,8 @@ fn write_file(
     log: &mut dyn Write,
 ) -> Result<(), Error> {
     let path = Path::new(file);
-    let read = workspace.read(path)?;
-    let now = spec::parse(Source::file(file.to_owned(), read.text.clone()), workspace.catalogue)?;
+    let text = workspace.read(path)?;
+    let now = spec::parse(Source::file(file.to_owned(), text.clone()), workspace.catalogue)?;
     let unchanged = unchanged_names(as_written.iter().filter(|check| file_of(check) == Some(file)), &now.checks);
 
     let mut locks = Vec::new();
@@ -71,9 +71,9 @@ fn write_file(
     }
 
     let locked =
-        spec::lock(&read.text, &locks).map_err(|error| Error::Usage(format!("cannot read {file}: {error}")))?;
-    if locked != read.text {
-        let written = files::write(&workspace.path(path), read.encode(&locked));
+        spec::lock(&text, &locks).map_err(|error| Error::Usage(format!("cannot read {file}: {error}")))?;
+    if locked != text {
+        let written = files::write(&workspace.path(path), &locked);
         written.map_err(|error| Error::File { verb: "write", path: path.to_owned(), error })?;
         let _ = writeln!(log, "{file}: locks written");
     }

@@ -128,7 +128,7 @@ fn pair_value(text: &str) -> (Cow<'_, str>, &str) {
 
 impl<'t> Prefix<'t> {
     pub(in crate::logs) fn of(text: &'t str) -> Self {
-        let mut prefix = Self { message: text.trim_start_matches('\u{feff}'), ..Self::default() };
+        let mut prefix = Self { message: text, ..Self::default() };
         while !prefix.message.starts_with('{') && (prefix.strip_source() || prefix.strip_time()) {
             prefix.message = prefix.message.trim_start();
         }

@@ -136,6 +136,7 @@ impl<'r> Records<'r> {
     fn piece(&self, text: &str) -> Piece {
         let at = self.window.position();
         let is_among_values = self.lists > 0 || self.map_end.is_some_and(|end| at.offset - end <= at.column as u64);
+        // After `cat a.log b.log`, the byte-order mark of a file can begin any line.
         let is_blank = |letter: char| letter.is_ascii_whitespace() || letter == '\u{feff}';
         let blanks = text.chars().take(LOOKAHEAD_BYTES).take_while(|letter| is_blank(*letter));
         let blank_length: usize = blanks.map(char::len_utf8).sum();

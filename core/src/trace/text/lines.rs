@@ -1,6 +1,6 @@
 //! Text in lines that fit a terminal.
 
-use crate::wrap::{is_hidden, wrap};
+use crate::wrap::{at_spaces, is_hidden};
 
 /// The width of a story.
 const WIDTH: usize = 108;
@@ -30,10 +30,15 @@ impl Lines {
     /// Lines break only at spaces and are never truncated. Control characters are escaped, so that an untrusted trace
     /// cannot control the terminal.
     pub(super) fn paragraph(&mut self, indent: usize, label: &str, text: &str) {
-        let mut margin = format!("{:indent$}", visible(label));
-        let rooms = [margin.chars().count(), indent + 2].map(|taken| self.width.saturating_sub(taken));
-        for line in wrap(visible(text).split(' '), rooms) {
-            self.push(&(std::mem::replace(&mut margin, " ".repeat(indent + 2)) + &line));
+        let label = format!("{:indent$}", visible(label));
+        if text.is_empty() {
+            return self.push(&label);
+        }
+
+        let margin = " ".repeat(indent + 2);
+        let options = at_spaces(self.width).initial_indent(&label).subsequent_indent(&margin);
+        for line in textwrap::wrap(&visible(text), options) {
+            self.push(&line);
         }
     }
 

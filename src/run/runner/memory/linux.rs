@@ -1,6 +1,12 @@
-//! Detects the available memory.
+//! The memory that Linux lets this process use.
+//!
+//! `sysinfo` reads only the root control group. It would miss the limit of a Slurm job or of a systemd service.
 
 use std::path::{Path, PathBuf};
+
+use rustix::process::{Resource, getrlimit};
+
+use super::ASSUMED_FREE_BYTES;
 
 /// The files of one version of control groups.
 struct Hierarchy {
@@ -21,29 +27,17 @@ const V1: Hierarchy = Hierarchy {
 const V2: Hierarchy =
     Hierarchy { root: "/sys/fs/cgroup", limits: &["memory.max", "memory.high"], usage: "memory.current", prefix: "" };
 
-/// Stands for the free memory if the system does not report it.
-const ASSUMED_FREE_BYTES: u64 = 4 << 30;
-
 /// The addresses that allocators and stacks take even in a small search.
 const BASE_ADDRESS_BYTES: u64 = 64 << 20;
 /// Less would make the default too small to be watched.
 const ALLOCATABLE_BYTES_MIN: u64 = 22 << 20;
 
-/// The default memory limit for all searches: three quarters of the free memory. The rest keeps the machine usable and
-/// covers underestimated tables.
-pub(super) fn memory_share() -> u64 {
-    share_of(&|file| std::fs::read_to_string(file).unwrap_or_default())
+pub(super) fn available_bytes() -> u64 {
+    available_by(&|file| std::fs::read_to_string(file).unwrap_or_default())
 }
 
-fn share_of(read: &dyn Fn(PathBuf) -> String) -> u64 {
-    let free = free_bytes(read);
-    #[cfg(not(target_os = "linux"))]
-    let free = free.or_else(|| {
-        let mut system = sysinfo::System::new();
-        system.refresh_memory();
-        Some(system.available_memory()).filter(|bytes| *bytes > 0)
-    });
-    free.unwrap_or(ASSUMED_FREE_BYTES).min(allocatable_bytes(read).unwrap_or(u64::MAX)) / 4 * 3
+fn available_by(read: &dyn Fn(PathBuf) -> String) -> u64 {
+    free_bytes(read).unwrap_or(ASSUMED_FREE_BYTES).min(allocatable_bytes(read).unwrap_or(u64::MAX))
 }
 
 /// The memory that `ulimit -v` and `ulimit -d` leave, if one is set. Beyond them an allocation aborts the process.
@@ -54,9 +48,8 @@ fn allocatable_bytes(read: &dyn Fn(PathBuf) -> String) -> Option<u64> {
     let status = read("/proc/self/status".into());
     let other_bytes = number(&status, "VmSize:")?.saturating_sub(number(&status, "VmData:")?) * 1024;
 
-    let limits = read("/proc/self/limits".into());
-    let of_addresses = number(&limits, "Max address space").map(|limit| limit.saturating_sub(other_bytes));
-    let left = of_addresses.into_iter().chain(number(&limits, "Max data size")).min()?;
+    let of_addresses = getrlimit(Resource::As).current.map(|limit| limit.saturating_sub(other_bytes));
+    let left = of_addresses.into_iter().chain(getrlimit(Resource::Data).current).min()?;
     Some((left.saturating_sub(BASE_ADDRESS_BYTES) / 2).max(ALLOCATABLE_BYTES_MIN))
 }
 
@@ -102,9 +95,8 @@ mod tests {
     }
 
     #[test]
-    #[cfg(target_os = "linux")]
     fn there_is_a_limit_without_proc() {
-        assert_eq!(share_of(&|_| String::new()), 3 << 30);
+        assert_eq!(available_by(&|_| String::new()), 4 << 30);
     }
 
     #[test]
