@@ -71,7 +71,7 @@ pub(super) fn targets(command: Option<&Command>) -> Targets<'_> {
     let only = |scope| Targets { words: Vec::new(), scope };
     let Some(command) = command else { return of([]) };
     match command {
-        Command::Check(args) => of(&args.targets),
+        Command::Check(args) if !args.followup.as_base => of(&args.targets),
         Command::Simulate(args) if !args.share.job_from_stdin => of(&args.targets),
         Command::Audit(args) => of(&args.targets),
         Command::Explore(args) if args.target.is_none() => only(Scope::Project { needs_all: false }),

@@ -54,17 +54,7 @@ fn is_executable(_: &Path) -> bool {
 /// The models in a spec: as it spells them, and their paths, which start at its folder. A spec that cannot be read has
 /// none, and checking it reports why.
 pub(crate) fn in_spec(workspace: Workspace<'_>, spec: &Path) -> Vec<(String, PathBuf)> {
-    let text = text_of_spec(workspace, spec);
-    // Most specs name none, and parsing them twice would slow every command.
-    let may_name = |line: &str| {
-        let has_key = |key: &str| line.trim_start().starts_with(key) || line.contains(key) && line.contains("name");
-        line.to_ascii_lowercase().contains(".py")
-            || line.contains("protocol") && line.to_ascii_lowercase().contains(".rs")
-            || line.contains("./")
-            || line.contains("protocol") && line.contains('/')
-            || Programs::is_check(has_key)
-    };
-    let document = text.lines().any(may_name).then(|| text.parse::<DocumentMut>().ok()).flatten().unwrap_or_default();
+    let document = parsed(workspace, spec);
 
     let has_programs = checks_of(&document).any(|check| Programs::is_check(|key| check.get(key).is_some()));
     let programs = has_programs.then(|| (Programs::protocol(spec), spec.to_owned()));
@@ -75,14 +65,16 @@ pub(crate) fn in_spec(workspace: Workspace<'_>, spec: &Path) -> Vec<(String, Pat
 
 /// The distinct values of the key `protocol` in a spec. A spec that cannot be read has none.
 pub(crate) fn protocols_in(workspace: Workspace<'_>, spec: &Path) -> Vec<String> {
-    let document: DocumentMut = text_of_spec(workspace, spec).parse().unwrap_or_default();
+    let document = parsed(workspace, spec);
     BTreeSet::from_iter(protocols_of(&document)).into_iter().map(str::to_owned).collect()
 }
 
-/// The text of a spec. It is empty for a pipe, which can be read only once.
-fn text_of_spec(workspace: Workspace<'_>, spec: &Path) -> String {
-    let is_readable = is_spec(spec) && workspace.path(spec).is_file();
-    is_readable.then(|| workspace.read(spec).ok()).flatten().unwrap_or_default()
+/// The TOML of a spec. It is empty if it cannot be read, and for a pipe, which can be read only once.
+fn parsed(workspace: Workspace<'_>, spec: &Path) -> DocumentMut {
+    if !is_spec(spec) || !workspace.path(spec).is_file() {
+        return DocumentMut::new();
+    }
+    workspace.read(spec).ok().and_then(|text| text.parse().ok()).unwrap_or_default()
 }
 
 fn checks_of(spec: &DocumentMut) -> impl Iterator<Item = &Item> {

@@ -53,9 +53,9 @@ pub(crate) struct FollowupArgs {
     /// Report up to this many counterexamples of each violated property, each with another cause [default: 1]
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u8).range(1..=20))]
     pub(crate) counterexamples: Option<u8>,
-    /// The steps of work for each check, when `--against` runs this program as its base.
-    #[arg(long, value_name = "STEPS", hide = true)]
-    pub(crate) as_base: Option<u64>,
+    /// Answer the requests on standard input of a program whose `--against` names this one.
+    #[arg(long, hide = true)]
+    pub(crate) as_base: bool,
 }
 
 impl FollowupArgs {

@@ -1,9 +1,10 @@
 //! Finds the base of each protocol for `check --against`.
 //!
-//! A base that does not exist is an error. One that lacks a model, or whose model does not load, is not: the change
+//! A base that does not exist is an error, and so is a program that does not answer. One that lacks a model, or whose model does not load, is not: the change
 //! may add that model or repair it. Its checks are then not compared.
 
 mod git;
+mod serve;
 #[cfg(feature = "cli")]
 mod source;
 
@@ -11,11 +12,11 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::ffi::OsString;
 use std::path::{Path, PathBuf};
 use std::rc::Rc;
-use std::time::Duration;
 
 use quorate_core::cluster::Entry;
 
 pub(super) use self::git::Checkout;
+pub(super) use self::serve::serve;
 #[cfg(feature = "cli")]
 pub(super) use self::source::source;
 #[cfg(not(feature = "cli"))]
@@ -253,12 +254,15 @@ fn of_library(
     let args: Vec<&str> = words.into_iter().chain(is_python.then_some("--python")).collect();
     // A repository around the temporary folder must not get the workflow of the copy.
     std::fs::create_dir_all(library.folder().join(".git")).map_err(|error| error.to_string())?;
-    library.run(&args, Duration::ZERO, interrupt)?;
+    // If the library lacks the protocol, there are no files. For a fork in Rust, each check then says so.
+    library.command().args(&args).status().map_err(|error| format!("cannot start {}: {error}", file.display()))?;
     let original = library.folder().join("original");
     let base = if is_python {
         let model = sources(&original, "py").into_keys().next();
-        let advice = || format!("{}; name the protocol with `library:NAME`", library.error());
-        of_model(session, entry, &original.join(model.ok_or_else(advice)?), None)
+        let model = model.ok_or_else(|| {
+            format!("the library cannot fork `{}` in Python; name the protocol with `library:NAME`", visible(&name))
+        })?;
+        of_model(session, entry, &original.join(model), None)
     } else {
         // That file only starts the program. It names its crate, so it would differ from the user's in every fork.
         let _ = std::fs::remove_file(original.join("src/main.rs"));

@@ -64,7 +64,7 @@ pub(super) fn check(session: &Session<'_>, args: &CheckArgs, streams: &mut Strea
     let paths =
         if args.report.trace_dir.is_some() || selected.shows_witnesses() { Paths::All } else { Paths::Violations };
     let mut runner = session.attach(Runner::for_plan(&selected)).paths(paths).audit(args.search.audit);
-    runner = runner.continuing(args.continues(&selected)).as_base(args.followup.as_base);
+    runner = runner.continuing(args.continues(&selected));
     let explainer =
         session.runner().threads(profile.threads).total_time(division.time(profile.time_in_all)).dividing(division);
     if !args.report.stats.is_empty() {
@@ -76,8 +76,8 @@ pub(super) fn check(session: &Session<'_>, args: &CheckArgs, streams: &mut Strea
         restrictions_of(check, selected.entry(check)).iter().for_each(|sentence| streams.note(sentence));
     }
     let mut jobs = Job::of_plan(&selected);
-    // The results of a share or of a base are not those that the user edits by.
-    let has_history = !is_ad_hoc && args.share.own.share.is_none() && args.followup.as_base.is_none();
+    // The results of a share are not those that the user edits by.
+    let has_history = !is_ad_hoc && args.share.own.share.is_none();
     if has_history {
         let history = history::read(&session.folder);
         jobs.iter_mut().for_each(|job| job.recall(&history));
@@ -139,7 +139,7 @@ pub(super) fn check(session: &Session<'_>, args: &CheckArgs, streams: &mut Strea
     if bases.is_some() || args.followup.counterexamples.is_some() {
         early.log(streams);
     }
-    if !division.is_share() && args.followup.as_base.is_none() {
+    if !division.is_share() {
         add_bound_edits(&mut checked, &jobs, session.workspace(), explainer.for_trials());
     }
 

@@ -29,7 +29,7 @@ use crate::cli::models::Named;
 use crate::cli::output::unstarted::fail;
 use crate::cli::stamps::Stamps;
 use crate::cli::watch::{require_files, watch};
-use crate::cli::{Error, Session, Streams};
+use crate::cli::{Error, Session, Streams, base};
 
 /// Runs a command. `command` is the whole command line, for reports, and `words` are its arguments.
 pub(super) fn run(
@@ -40,6 +40,7 @@ pub(super) fn run(
     streams: &mut Streams<'_>,
 ) -> Result<Exit, Error> {
     match &cli.command {
+        Some(Command::Check(args)) if args.followup.as_base => base::serve(session, &Named::by(session, &cli), streams),
         Some(Command::Check(args)) => {
             let once = |session: &Session<'_>, named: &Named, stamps: Option<&Stamps>, streams: &mut Streams<'_>| {
                 // The hints need the names of the models, which are only known while these are loaded.

@@ -21,7 +21,7 @@ use crate::project::{CheckPlan, ModelOptions};
 use crate::run::check::{Check, Pass, Passes};
 use crate::run::result::{CheckConclusion, CheckResult};
 use crate::run::search::{Hardware, RunOptions, Search};
-use crate::run::trial::{Division, Purpose, RunLimits, Trial};
+use crate::run::trial::{Division, RunLimits};
 use crate::spec::{CheckRequest, Profile};
 
 /// How checks are run. By default they use all cores and three quarters of the free memory, and trace violations.
@@ -32,8 +32,6 @@ pub struct Runner<'a> {
     /// The search of a check that names none.
     method: Method,
     passes: Passes,
-    /// Set if another process runs this one as its base: the work of each check.
-    work_as_base: Option<u64>,
     /// Shared by concurrent checks that have no limit of their own.
     memory_bytes: Option<u64>,
     deadline: Option<Instant>,
@@ -53,7 +51,6 @@ impl Default for Runner<'_> {
             options,
             method: Method::Full,
             passes: Passes::default(),
-            work_as_base: None,
             memory_bytes: Some(memory_share()),
             deadline: None,
             hardware: Hardware::default(),
@@ -125,12 +122,6 @@ impl<'a> Runner<'a> {
 
     fn with_pass(self, pass: Pass, is_included: bool) -> Self {
         Self { passes: self.passes.with(pass, is_included), ..self }
-    }
-
-    /// Makes each check a trial with this much work, if it is given. Another process then runs this one as its base.
-    #[cfg(feature = "commands")]
-    pub(crate) fn as_base(self, work: Option<u64>) -> Self {
-        Self { work_as_base: work, ..self }
     }
 
     /// Whether a check that stops at a violation continues for a small, fixed amount of work.
@@ -232,11 +223,6 @@ impl<'a> Runner<'a> {
         }
 
         let check = CheckRequest { limits: self.limits(job.check.limits), ..job.check.clone() };
-        if let Some(work) = self.work_as_base {
-            let trial = Trial::new(Purpose::Base, &check, job.entry, RunLimits { progress, ..self.for_trials() });
-            return trial.like_the_check().with_work(work).decide_on_threads().checked;
-        }
-
         let search = Search {
             default_method: self.method,
             checkpoints: job.checkpoints.clone(),
@@ -271,7 +257,7 @@ impl<'a> Runner<'a> {
             let watcher = board.watch(turn.job_ix, turn.patience);
             let run = || runner.check_with(&job, &watcher, &|checked| watcher.keep_violation(checked));
 
-            let mut checked = if self.passes.has(Pass::PartialResults) && self.work_as_base.is_none() {
+            let mut checked = if self.passes.has(Pass::PartialResults) {
                 with_partial_results(&job, &watcher, runner.for_trials(), run)
             } else {
                 run()

@@ -2,11 +2,13 @@
 
 use std::fmt;
 
+use serde::{Deserialize, Serialize};
+
 /// What a node does: `sends`, `Vote`, ` to server1`.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Phrase {
     /// One or a few words.
-    pub verb: &'static str,
+    pub verb: String,
     /// The model's own names and values.
     pub object: String,
     /// Empty, or it starts with a space.
@@ -14,8 +16,8 @@ pub struct Phrase {
 }
 
 impl Phrase {
-    pub(super) fn new(verb: &'static str, object: impl Into<String>, tail: &str) -> Self {
-        Self { verb, object: object.into(), tail: tail.to_owned() }
+    pub(super) fn new(verb: &str, object: impl Into<String>, tail: &str) -> Self {
+        Self { verb: verb.to_owned(), object: object.into(), tail: tail.to_owned() }
     }
 
     /// Both in a row.

@@ -24,9 +24,6 @@ const BASE_FACTOR: u64 = 10;
 /// One version that is tried gets the work for locating divided by this.
 const UNDONE_DIVISOR: u64 = 8;
 
-/// How the reason begins if a check is not compared because the base lacks a parameter, a value or a role.
-pub(super) const BASE_CANNOT_RUN: &str = "the base cannot run it";
-
 /// The earlier version of one protocol.
 pub(crate) struct Base {
     pub(crate) version: Version,
@@ -72,6 +69,8 @@ pub(super) enum Compared<'a> {
         has_counts: bool,
     },
     Changed(Box<Case<'a>>),
+    /// The base cannot run the check, for this reason. It may lack a parameter, a value or a role.
+    OnlyInNew(String),
 }
 
 /// A changed check, before it is grouped.
@@ -259,7 +258,10 @@ impl<'a> Subject<'a> {
             runner.division().keep_code(CodeOf::Base, model, &instance);
         }
 
-        let old = old.map_err(|reason| format!("{BASE_CANNOT_RUN}: {reason}"))?;
+        let old = match old {
+            Ok(old) => old,
+            Err(reason) => return Ok(Compared::OnlyInNew(reason)),
+        };
         let undecided = || format!("{} is undecided", if new.is_open() { "the new version" } else { "the base" });
         match Changed::of(self.ix, outcome, &old, new) {
             Some(changed) => {

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use indexmap::IndexMap;
 use quorate_core::sort::Arrange;
 
-use super::case::{BASE_CANNOT_RUN, Base, Case, Compared, Subject, guarded};
+use super::case::{Base, Case, Compared, Subject, guarded};
 use super::group::{Change, grouped};
 use super::known::{KnownFailures, known_failures};
 use super::lost::losses;
@@ -27,6 +27,8 @@ pub(crate) struct Comparison {
     without_counts: Vec<usize>,
     /// The checks that were not compared, each with the reason.
     pub(crate) skipped: Vec<(usize, String)>,
+    /// Those of them that only the new version can run.
+    only_in_new: Vec<usize>,
     /// One for each edited source whose checks have found no new bug.
     pub(crate) surveys: Vec<Survey>,
     /// What an edited fork does where its original is known to fail.
@@ -64,6 +66,10 @@ pub(crate) fn compare(
                 comparison.same.push(ix);
                 comparison.without_counts.extend((!has_counts).then_some(ix));
             }
+            Ok(Compared::OnlyInNew(reason)) => {
+                comparison.skipped.push((ix, format!("the base cannot run it: {reason}")));
+                comparison.only_in_new.push(ix);
+            }
             Err(reason) => comparison.skipped.push((ix, reason)),
         }
     }
@@ -93,11 +99,6 @@ pub(crate) fn compare(
 }
 
 impl Comparison {
-    /// Whether only the new version can run a check.
-    fn needs_new_feature(&self, check_ix: usize) -> bool {
-        self.skipped.iter().any(|(ix, reason)| *ix == check_ix && reason.starts_with(BASE_CANNOT_RUN))
-    }
-
     /// For each edited source that has no check `with_bug`: its compared checks, and whether a check notices the edit.
     fn uncaught_edits(
         &self,
@@ -114,7 +115,7 @@ impl Comparison {
             |ix: &usize| bases[&jobs[*ix].check.instance.protocol].as_ref().is_ok_and(|it| it.edits.exist());
         let uncaught = sources.into_values().filter(|check_ixs| !check_ixs.iter().any(|ix| with_bug.contains(ix)));
         let edit = |mut check_ixs: Vec<usize>| {
-            let is_noticed = check_ixs.iter().any(|ix| changed(*ix).is_some() || self.needs_new_feature(*ix));
+            let is_noticed = check_ixs.iter().any(|ix| changed(*ix).is_some() || self.only_in_new.contains(ix));
             check_ixs.retain(is_compared);
             let is_surveyed = !check_ixs.is_empty() && (is_noticed || check_ixs.iter().any(is_edited));
             is_surveyed.then_some((check_ixs, is_noticed))

@@ -3,7 +3,7 @@
 //! A field that only one version has is not compared: it matters once it changes a message, a timer or another field.
 //! The same goes for the fields of the history.
 
-use quorate_core::system::{Action, InFlight, PropertyKind, Snapshot, Value};
+use quorate_core::system::{Action, InFlight, PropertyKind, Snapshot};
 use quorate_core::trace::{Change, Labels, Part, Phrase, Step, Trace};
 use serde_json::Value as Json;
 
@@ -53,13 +53,10 @@ pub(super) fn divergence(
     other: &mut dyn Walker,
 ) -> Result<Divergence, String> {
     let ignored = unshared_fields(labels.start(), other.start());
-
-    // A ballot may be `1.0` in the explorer, and two fields in a trace. That is no difference between versions.
-    if let Some(divergence) = at_start(labels.start(), other.start(), &ignored, labels)
-        && (other.is_exact() || at_start(&own.displayed_start(), other.start(), &ignored, labels).is_some())
-    {
+    if let Some(divergence) = at_start(labels.start(), other.start(), &ignored, labels) {
         return Ok(divergence);
     }
+
     let mut states = vec![START];
     for (ix, step) in labels.steps().iter().enumerate() {
         let mut same = Vec::new();
@@ -79,10 +76,7 @@ pub(super) fn divergence(
             if extra.is_none() && missing.is_none() {
                 return Ok(Divergence::Effects { step: ix + 1, here: record(&here), there: record(&there) });
             }
-            let [_, worded] = match other.labels(state, index) {
-                Some(labels) => labels.differing_phrases(&here, &there),
-                None => labels.differing_phrases(&here, &with_sent_labels(there, other, state, index)),
-            };
+            let worded = other.phrase(state, index, &[here, there])?;
             return Ok(Divergence::Effects {
                 step: ix + 1,
                 here: extra,
@@ -102,7 +96,7 @@ pub(super) fn divergence(
     for state in states {
         for (index, action) in other.actions(state)?.iter().enumerate() {
             if !action.kind().is_fault() && matching(own, &own_states, action)?.is_empty() {
-                return Ok(Divergence::Continues(other.labels(state, index).as_ref().unwrap_or(labels).text(action)));
+                return Ok(Divergence::Continues(other.texts(state, index, std::slice::from_ref(action))?.concat()));
             }
         }
     }
@@ -115,7 +109,7 @@ fn record(step: &Step) -> Option<Phrase> {
     let (verb, tail) = if after.is_some() { ("records", " in the history") } else { ("removes", " from the history") };
     let value = after.as_ref().or(before.as_ref())?;
     let object = if path.is_empty() { value.to_string() } else { format!("{path} = {value}") };
-    Some(Phrase { verb, object, tail: tail.to_owned() })
+    Some(Phrase { verb: verb.to_owned(), object, tail: tail.to_owned() })
 }
 
 /// The names of the fields that a node or the history has in only one of two states.
@@ -203,14 +197,4 @@ fn surplus<T: Clone>(these: &[T], those: &[T], key: impl Fn(&T) -> String) -> Ve
         rest.iter().position(|other| *other == key).map(|ix| rest.swap_remove(ix)).is_none()
     };
     these.iter().filter(is_extra).cloned().collect()
-}
-
-/// The step of a transition, with the version's labels in the place of the messages that it sends.
-fn with_sent_labels(mut step: Step, version: &mut dyn Walker, state: usize, index: usize) -> Step {
-    for sent in &mut step.sent {
-        if let Some(label) = version.sent_label(state, index, &sent.to) {
-            sent.message = Value::Name(label);
-        }
-    }
-    step
 }

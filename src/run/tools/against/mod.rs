@@ -11,6 +11,7 @@
 //! | `known` | the instances that the original of a fork is known to fail |
 //! | `lost` | the progress that only the original of a fork makes while a node stays down |
 //! | `version`, `program` | running a check on a model of this process, or in another program |
+//! | `messages`, `serve` | what the two programs exchange; this program as the base of another |
 //! | `changed` | the verdicts and counts that differ |
 //! | `walker` | single steps of a version |
 //! | `divergence` | where the base leaves a new counterexample |
@@ -26,9 +27,12 @@ mod group;
 mod known;
 mod locate;
 mod lost;
+mod messages;
 mod program;
 mod regression;
 mod runs;
+#[cfg(feature = "commands")]
+mod serve;
 mod survey;
 mod version;
 mod walker;
@@ -44,5 +48,7 @@ pub(crate) use self::locate::{Edits, Place, Places, SourceLine};
 pub(crate) use self::program::Program;
 pub(crate) use self::regression::{Baseline, Excuse, Regression};
 pub(crate) use self::runs::{Runs, Side};
+#[cfg(feature = "commands")]
+pub(crate) use self::serve::{refuse, serve};
 pub(crate) use self::survey::{Loss, Survey, SurveyLimit, Uncounted};
 pub(crate) use self::version::{Answer, Version};

@@ -140,7 +140,7 @@ impl Suspect<'_> {
         let counted = match self.ask_base(&check, &new) {
             Ok(old) => self.compare(&check, old),
             Err(_) if self.runner.for_trials().is_cut() => Err(Excuse::BaseUndecided),
-            Err(reason) => self.of_new_instance(&check, &reason),
+            Err(reason) => self.of_new_instance(&check, reason),
         };
         counted.map_or_else(Judgement::Excused, |(regression, places)| Judgement::Counts(Box::new(regression), places))
     }
@@ -242,7 +242,7 @@ impl Suspect<'_> {
     /// Judges the violations in an instance that the base cannot run, for this `reason`.
     ///
     /// The nearest instance that it can run is the check of the neighbour, so that stands in for the base's verdict.
-    fn of_new_instance(&self, check: &CheckRequest, reason: &str) -> Result<(Regression, Places), Excuse> {
+    fn of_new_instance(&self, check: &CheckRequest, reason: String) -> Result<(Regression, Places), Excuse> {
         let has_deviation = !self.origin.check.instance.deviations.is_empty();
         if has_deviation || self.origin.outcome().and_then(broken_safety).is_some() {
             return Err(Excuse::CheckUnsafe);
@@ -253,7 +253,7 @@ impl Suspect<'_> {
 
         let traces = self.outcome.violated().filter_map(|ix| Some((ix, self.outcome.traces[ix].as_ref()?)));
         let worst = traces.min_by_key(|(_, trace)| Rank::of(self.checked, trace)).ok_or(Excuse::BaseUndecided)?;
-        let (shown, places) = blame_feature(worst, self.entry, &self.base.edits, without_advice(reason).to_owned());
+        let (shown, places) = blame_feature(worst, self.entry, &self.base.edits, reason);
         Ok((self.regression(self.changed(flips), Baseline::LacksInstance, shown, self.spec(check, None)), places))
     }
 
@@ -350,14 +350,6 @@ impl Suspect<'_> {
     fn text_of(&self, check: &CheckRequest) -> String {
         check_text(check, self.entry, self.workspace, &self.origin.check)
     }
-}
-
-/// The reason why the base refuses a check, without what a program adds for the author of that check: its place in a
-/// temporary spec, and the names that may have been meant.
-fn without_advice(reason: &str) -> &str {
-    let placed = reason.strip_prefix("base.toml:").and_then(|rest| rest.split_once(": "));
-    let unplaced = placed.map_or(reason, |(_, rest)| rest);
-    unplaced.split_once("; ").map_or(unplaced, |(first, _)| first)
 }
 
 /// A check without its expectations, as it is written in the spec that has the check `beside`.

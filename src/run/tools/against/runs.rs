@@ -7,7 +7,6 @@ use std::collections::BTreeMap;
 
 use indexmap::IndexMap;
 use quorate_core::system::Action;
-use quorate_core::trace::Labels;
 
 use super::walker::{START, Walker, matching, targets};
 use crate::run::explain::causes::essence;
@@ -29,7 +28,7 @@ pub(crate) enum Runs<Step = String> {
     Only(Side, Vec<Step>),
     /// Both allow the same runs.
     Same,
-    /// Both allow the same runs of up to this many steps, as far as their states show.
+    /// Both allow the same runs of up to this many steps.
     SameUpTo(usize),
     /// A version could not be followed, for this reason.
     Unknown(String),
@@ -81,11 +80,10 @@ pub(super) fn only_in_one(
         }
         next += 1;
     }
-    let depth = pairs.last().map_or(0, |(_, (_, depth))| *depth);
-    Ok(if walkers.iter().all(|walker| walker.is_exact()) { Runs::Same } else { Runs::SameUpTo(depth + 1) })
+    Ok(Runs::Same)
 }
 
-/// As much of a run as a version allows, in its words if it has any.
+/// A run in the words of a version. `None` if that does not allow its first step.
 pub(super) fn worded(walker: &mut dyn Walker, run: &[Action]) -> Result<Option<Vec<String>>, String> {
     let mut states = vec![START];
     let mut taken = Vec::new();
@@ -96,6 +94,8 @@ pub(super) fn worded(walker: &mut dyn Walker, run: &[Action]) -> Result<Option<V
         taken.push(walker.actions(state)?.swap_remove(index));
         (states, last) = (targets(walker, &transitions)?, Some((state, index)));
     }
-    let labels: Option<Labels> = last.and_then(|(state, index)| walker.labels(state, index));
-    Ok(labels.map(|labels| taken.iter().chain(&run[taken.len()..]).map(|action| labels.text(action)).collect()))
+
+    let Some((state, index)) = last else { return Ok(None) };
+    taken.extend_from_slice(&run[taken.len()..]);
+    walker.texts(state, index, &taken).map(Some)
 }

@@ -272,7 +272,7 @@ struct EditGuide<'a> {
     check_ixs: Vec<usize>,
     /// Indexed by origin: the distance at which its neighbours start.
     remoteness: Vec<i32>,
-    /// By protocol. A base that is a program has to start for them, and may not describe them.
+    /// By protocol. A base that is a program has to start for them, which may fail.
     base_parameters: BTreeMap<&'a str, Option<Vec<ParameterRow>>>,
     violations: Violations,
 }

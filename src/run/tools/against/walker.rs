@@ -3,9 +3,8 @@
 use indexmap::IndexSet;
 use quorate_core::cluster::{Entry, Instance};
 use quorate_core::engine::{Ending, Path};
-use quorate_core::system::words::for_display;
 use quorate_core::system::{Action, Explain, Snapshot, Successors, Word};
-use quorate_core::trace::{Labels, Step, Written, shown_snapshot, start_difference, steps};
+use quorate_core::trace::{Labels, Phrase, Step, Written, shown_snapshot, start_difference, steps};
 
 use crate::run::explain::causes::essence;
 use crate::run::search::code_work;
@@ -14,7 +13,7 @@ use crate::run::search::code_work;
 pub(super) const START: usize = 0;
 
 /// Why a design cannot be walked: the runs from one state say nothing about those from the others.
-pub(super) const SEVERAL_STARTS: &str = "it has several initial states";
+const SEVERAL_STARTS: &str = "it has several initial states";
 
 /// The work of listing or taking one transition in this process. Most of it goes into writing the action.
 const TRANSITION_WORK: u64 = 100;
@@ -32,19 +31,14 @@ pub(super) trait Walker {
     /// A transition with its effects.
     fn step(&mut self, state: usize, index: usize) -> Result<Step, String>;
 
-    /// The version's words for the values up to a transition, if they are available.
-    fn labels(&mut self, state: usize, index: usize) -> Option<Labels>;
+    /// In the version's words at a transition: the most important effect that only the second of two steps has.
+    fn phrase(&mut self, state: usize, index: usize, effects: &[Step; 2]) -> Result<Option<Phrase>, String>;
 
-    /// For a version without [`labels`](Self::labels): its words for the only message that a transition sends to a node.
-    fn sent_label(&mut self, _state: usize, _index: usize, _receiver: &str) -> Option<String> {
-        None
-    }
+    /// Some actions in the version's words at a transition.
+    fn texts(&mut self, state: usize, index: usize, actions: &[Action]) -> Result<Vec<String>, String>;
 
     /// The work of all its answers so far, in steps of the full search.
     fn work(&self) -> u64;
-
-    /// Whether equal numbers mean equal states. Another process shows only what its nodes serialise.
-    fn is_exact(&self) -> bool;
 }
 
 /// The transitions out of these states whose action has the essence of `action`.
@@ -104,11 +98,6 @@ impl Local {
         })
     }
 
-    /// The initial state in the form that the explorer shows. Another process offers no other form of its own.
-    pub(super) fn displayed_start(&self) -> Snapshot {
-        for_display(|| shown_snapshot(&*self.system, &self.states[START])).written()
-    }
-
     fn expand(&mut self, state: usize) {
         if self.expanded.replace(state) != Some(state) {
             self.system.successors(&self.states[state], &mut self.successors);
@@ -118,6 +107,11 @@ impl Local {
     fn path(&mut self, state: usize, index: usize) -> Result<Path, String> {
         let states = [state, self.take(state, index)?].map(|state| self.states[state].clone());
         Ok(Path { states: states.into(), steps: vec![index], ending: Ending::Found })
+    }
+
+    fn labels(&mut self, state: usize, index: usize) -> Result<Labels, String> {
+        let path = self.path(state, index)?;
+        Ok(Labels::of_path(&*self.system, &path, &self.instance))
     }
 }
 
@@ -149,16 +143,17 @@ impl Walker for Local {
         Ok(steps(&*self.system, &path, &snapshots, &self.instance).swap_remove(0))
     }
 
-    fn labels(&mut self, state: usize, index: usize) -> Option<Labels> {
-        let path = self.path(state, index).ok()?;
-        Some(Labels::of_path(&*self.system, &path, &self.instance))
+    fn phrase(&mut self, state: usize, index: usize, [here, there]: &[Step; 2]) -> Result<Option<Phrase>, String> {
+        let [_, phrase] = self.labels(state, index)?.differing_phrases(here, there);
+        Ok(phrase)
+    }
+
+    fn texts(&mut self, state: usize, index: usize, actions: &[Action]) -> Result<Vec<String>, String> {
+        let labels = self.labels(state, index)?;
+        Ok(actions.iter().map(|action| labels.text(action)).collect())
     }
 
     fn work(&self) -> u64 {
         self.transition_count * TRANSITION_WORK + code_work(&*self.system)
-    }
-
-    fn is_exact(&self) -> bool {
-        true
     }
 }
