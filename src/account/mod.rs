@@ -68,4 +68,4 @@ pub(crate) use unstarted::unstarted;
 pub(crate) use walks::WalkAccount;
 #[cfg(feature = "commands")]
 pub(crate) use whole::is_repeated_by;
-pub(crate) use whole::{Account, CheckAccount};
+pub(crate) use whole::{Account, CheckAccount, Overall};

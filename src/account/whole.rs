@@ -41,6 +41,22 @@ pub(crate) struct Account<'a> {
     pub(crate) origins: BTreeMap<&'a str, CodeOrigin>,
 }
 
+/// How a command has ended. Its checks may have run in several programs, which have an [`Account`] each.
+#[derive(Clone, Copy)]
+pub(crate) struct Overall<'a> {
+    /// The command line that was run.
+    pub(crate) command: &'a str,
+    pub(crate) exit: Exit,
+    pub(crate) elapsed_us: u64,
+    pub(crate) warning_count: usize,
+}
+
+impl Overall<'_> {
+    pub(crate) fn tone(self) -> Tone {
+        Tone::of(self.exit, self.warning_count)
+    }
+}
+
 /// What is known about one check.
 pub(crate) struct CheckAccount<'a> {
     pub(crate) result: &'a CheckResult,
@@ -178,6 +194,17 @@ impl<'a> Account<'a> {
         let of_caveats = self.caveats.iter().map(|shared| shared.caveat.level);
         let of_changes = self.changes.iter().map(|change| change.level);
         count_warnings(of_caveats.chain(of_changes))
+    }
+
+    /// A copy of [`origins`](Self::origins), in their order.
+    pub(crate) fn owned_origins(&self) -> Vec<(String, CodeOrigin)> {
+        self.origins.iter().map(|(protocol, origin)| ((*protocol).to_owned(), origin.clone())).collect()
+    }
+
+    /// The end of a command that has only this run.
+    pub(crate) fn overall(&self) -> Overall<'a> {
+        let RunResult { command, exit, elapsed_us, .. } = self.run;
+        Overall { command, exit, elapsed_us, warning_count: self.warning_count() }
     }
 
     /// The distinct caveats without the details.

@@ -57,8 +57,6 @@ pub(crate) use catalogue::starter::starter_from;
 pub use catalogue::{pages, protocols};
 pub use comparison::comparison;
 pub(crate) use formats::format::{ReportFormat, find_format};
-#[cfg(feature = "cli")]
-pub(crate) use formats::joined::{Whole, joined};
 pub use formats::json;
 pub use formats::markdown::page;
 pub(crate) use grid::sweeps_within;
@@ -80,8 +78,8 @@ pub(crate) use terminal::table::{status_word, total_line};
 pub(crate) use {
     catalogue::outline,
     comparison::labelled_comparison,
-    formats::format::REPORT_FORMATS,
-    formats::html::{index_page, trace_page},
+    formats::format::{INDEX_FORMAT, REPORT_FORMATS},
+    formats::html::trace_page,
     formats::markdown::{Artifact, labelled_page, report_with_artifacts},
     invitation::invitation,
     terminal::edits::spec_edits,

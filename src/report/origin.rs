@@ -1,5 +1,7 @@
 //! How reports say where the checked code comes from: `code: the crate mine in ./`.
 
+use std::collections::BTreeMap;
+
 use quorate_core::cluster::{Entry, find_entry};
 use serde_json::Value as Json;
 
@@ -10,6 +12,13 @@ use crate::text::visible::visible;
 /// The origin of the protocol with this name.
 pub(crate) fn of(catalogue: &[&dyn Entry], protocol: &str) -> Option<CodeOrigin> {
     program::origin(find_entry(catalogue, protocol)?)
+}
+
+/// The origin of each protocol in several programs. If two have a protocol of one name, no single origin is true of it.
+pub(super) fn by_protocol(all: &[(String, CodeOrigin)]) -> BTreeMap<&str, &CodeOrigin> {
+    let mut origins = BTreeMap::from_iter(all.iter().map(|(protocol, origin)| (protocol.as_str(), origin)));
+    origins.retain(|protocol, origin| all.iter().all(|(name, other)| name != protocol || other == *origin));
+    origins
 }
 
 /// The distinct origins in words. `None` if there are none.

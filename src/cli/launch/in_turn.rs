@@ -1,8 +1,9 @@
 //! Runs the programs of one command in turn, and writes one report of each format for all of them.
 //!
-//! With `--output junit=j.xml`, each program gets `--output junit=SCRATCH/junit`. When all have ended, `j.xml` gets the
-//! [joined] document.
+//! With `--output junit=j.xml`, each program gets `--output junit=SCRATCH/junit`, and writes its test
+//! cases there as data. When all have ended, `j.xml` is [rendered](ReportFormat::joined) from these parts.
 
+use std::collections::BTreeMap;
 use std::ffi::OsStr;
 use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
@@ -11,14 +12,15 @@ use quorate_core::exit::Exit;
 
 use super::child::Handover;
 use super::words::Words;
+use crate::account::Overall;
 use crate::cli::args::{CheckArgs, Command};
 use crate::cli::models::Named;
 use crate::cli::output::artifacts::INDEX;
-use crate::cli::output::unstarted::fail;
+use crate::cli::output::unstarted::fail_in_parts;
 use crate::cli::output::{Destination, Outputs};
 use crate::cli::{Error, Session, Streams};
 use crate::project::PropertyNames;
-use crate::report::{Whole, joined};
+use crate::report::{INDEX_FORMAT, ReportFormat};
 use crate::text::style::{STRONG, paint};
 
 /// The options that each program gets with other values than the user's.
@@ -104,10 +106,10 @@ struct JointReport<'a> {
     total_time: Option<Duration>,
     started: Instant,
     scratch: tempfile::TempDir,
-    /// Each distinct format, with the document of each program.
-    documents: Vec<(&'static str, Vec<String>)>,
-    /// The first page of each program's artifacts.
-    indices: Vec<String>,
+    /// By the name of each format of the outputs: the part of each program.
+    parts: BTreeMap<&'static str, Vec<String>>,
+    /// Those of the first page of the artifacts.
+    index_parts: Vec<String>,
 }
 
 impl<'a> JointReport<'a> {
@@ -117,9 +119,14 @@ impl<'a> JointReport<'a> {
         inputs.extend(named.files().cloned());
         let outputs = Outputs::open(session, profile.outputs.as_deref().unwrap_or_default(), &[], &inputs)?;
 
-        let mut formats = Vec::from_iter(outputs.formats.iter().map(|(format, _)| format.name));
-        formats.sort_unstable();
-        formats.dedup();
+        let parts = outputs.formats.iter().map(|(format, _)| (format.name, Vec::new())).collect();
+
+        // That of an earlier run must not stay if no program writes its part.
+        let artifacts = profile.artifacts.map(PathBuf::from);
+        if let Some(folder) = &artifacts {
+            let _ = std::fs::remove_file(session.folder.join(folder).join(INDEX));
+        }
+
         let folders = [
             ("--trace-dir", &args.report.trace_dir),
             ("--checkpoint", &args.search.checkpoint),
@@ -128,28 +135,26 @@ impl<'a> JointReport<'a> {
         Ok(Self {
             session,
             outputs,
-            artifacts: profile.artifacts.map(PathBuf::from),
+            artifacts,
             folders: folders.into_iter().filter_map(|(option, folder)| Some((option, folder.clone()?))).collect(),
             property_names: None,
             total_time: profile.time_in_all,
             started: Instant::now(),
             scratch: super::child::scratch()?,
-            documents: formats.into_iter().map(|format| (format, Vec::new())).collect(),
-            indices: Vec::new(),
+            parts,
+            index_parts: Vec::new(),
         })
     }
 
-    /// Runs one program, and keeps its documents.
+    /// Runs one program, and keeps its parts.
     fn run(&mut self, handover: &Handover, streams: &mut Streams<'_>) -> Exit {
-        let artifacts = self.artifacts.as_ref().map(|folder| folder_of(handover, folder));
-        let index = artifacts.as_ref().map(|folder| self.session.folder.join(folder).join(INDEX));
-        let _ = index.as_ref().map(std::fs::remove_file);
-        let handover = handover.among_others(self.words_for(handover), self.file_of(PROPERTY_NAMES));
+        let parts = self.scratch.path().to_owned();
+let handover = handover.among_others(self.words_for(handover), self.file_of(PROPERTY_NAMES), parts);
 
         // The reports must not look complete if a program has written none.
         let exit = match handover.run(self.session) {
             Ok(exit @ (Exit::NothingSelected | Exit::Interrupted)) => exit,
-            Ok(exit) if self.documents.iter().all(|(format, _)| self.file_of(format).exists()) => exit,
+            Ok(exit) if self.parts.keys().all(|format| self.file_of(format).exists()) => exit,
             Ok(exit) => exit.and(self.fail(&handover, &handover.without_reports(exit), streams)),
             Err(error) => self.fail(&handover, &error, streams),
         };
@@ -160,11 +165,10 @@ impl<'a> JointReport<'a> {
         if let Some(text) = take(&self.file_of(TEXT)) {
             self.outputs.text(streams, &text);
         }
-        for ix in 0..self.documents.len() {
-            let document = take(&self.file_of(self.documents[ix].0));
-            self.documents[ix].1.extend(document);
+        for (format, parts) in &mut self.parts {
+            parts.extend(take(&self.scratch.path().join(format)));
         }
-        self.indices.extend(index.and_then(|index| std::fs::read_to_string(index).ok()));
+        self.index_parts.extend(take(&self.file_of(INDEX_FORMAT.name)));
         exit
     }
 
@@ -172,7 +176,7 @@ impl<'a> JointReport<'a> {
         self.scratch.path().join(format)
     }
 
-    /// The command of one program. It writes its documents into the scratch folder, and gets the time that is left.
+    /// The command of one program. It writes its parts into the scratch folder, and gets the time that is left.
     fn words_for(&self, handover: &Handover) -> Words {
         let into_file = |format: &str| format!("{format}={}", self.file_of(format).display());
         let text = match &self.outputs.texts[..] {
@@ -182,7 +186,7 @@ impl<'a> JointReport<'a> {
         };
 
         let mut words = handover.words.without_options(&REPLACED);
-        for output in [text].into_iter().chain(self.documents.iter().map(|(format, _)| into_file(format))) {
+        for output in [text].into_iter().chain(self.parts.keys().map(|format| into_file(format))) {
             words = words.with("--output", output.as_ref());
         }
         let artifacts = self.artifacts.iter().map(|folder| ("--artifacts", folder));
@@ -196,38 +200,40 @@ impl<'a> JointReport<'a> {
         words
     }
 
-    /// Prints an error, and writes the documents that the program should have written.
+    /// Prints an error, and writes the parts that the program should have written.
     fn fail(&self, handover: &Handover, error: &Error, streams: &mut Streams<'_>) -> Exit {
         let Some(cli) = handover.words.parsed() else { return streams.error(error) };
         match &cli.command {
-            Some(Command::Check(args)) => fail(self.session, args, &Named::by(self.session, &cli), error, streams),
+            Some(Command::Check(args)) => {
+let named = Named::by(self.session, &cli);
+fail_in_parts(self.session, args, &named, error, Some(self.scratch.path()), streams)
+}
             _ => streams.error(error),
         }
     }
 
     fn finish(mut self, command: &str, exit: Exit, streams: &mut Streams<'_>) -> Exit {
-        let whole = Whole { command, exit, elapsed_us: self.started.elapsed().as_micros() as u64 };
-        let join = |format: &str, parts: &[String]| {
-            let advice = "build all crates of the project with one release of quorate";
-            joined(format, parts, &whole)
-                .ok_or_else(|| Error::Usage(format!("cannot join the {format} reports; {advice}")))
-        };
+        let overall = Overall { command, exit, elapsed_us: self.started.elapsed().as_micros() as u64, warning_count: 0 };
 
         let Outputs { formats, errors, .. } = &mut self.outputs;
-        for (name, parts) in self.documents.iter().filter(|(_, parts)| !parts.is_empty()) {
-            for (_, destination) in formats.iter_mut().filter(|(format, _)| format.name == *name) {
-                let mut write = |streams: &mut Streams<'_>| {
-                    errors.record(join(name, parts).and_then(|text| destination.write(streams, &text)));
-                };
-                if *name == "github" { streams.with_commands(write) } else { write(streams) }
-            }
+        for (format, destination) in formats.iter_mut().filter(|(format, _)| !self.parts[format.name].is_empty()) {
+            let report = joined(format, &self.parts[format.name], overall);
+            let write = |streams: &mut Streams<'_>| errors.record(report.and_then(|it| destination.write(streams, &it)));
+            if format.name == "github" { streams.with_commands(write) } else { write(streams) }
         }
-        if let Some(folder) = self.artifacts.filter(|_| !self.indices.is_empty()) {
-            let index = join("html", &self.indices);
+        if let Some(folder) = self.artifacts.filter(|_| !self.index_parts.is_empty()) {
+            let index = joined(INDEX_FORMAT, &self.index_parts, overall);
             errors.record(index.and_then(|page| self.session.workspace().write(&folder.join(INDEX), page)));
         }
         errors.report(exit, streams)
     }
+}
+
+fn joined(format: &ReportFormat, parts: &[String], overall: Overall<'_>) -> Result<String, Error> {
+    format.joined(parts, overall).map_err(|_| {
+        let advice = "build all crates of the project with one release of quorate";
+        Error::Usage(format!("cannot join the {} reports; {advice}", format.name))
+    })
 }
 
 /// Where one program keeps its files, within a folder that the user has named.

@@ -9,7 +9,7 @@ use crate::account::{Account, RunResult, failing_traces};
 use crate::cli::{Error, Session, Streams};
 use crate::project::files::{self, free_name, slug};
 use crate::report::style::{FAINT, paint};
-use crate::report::{Artifact, index_page, labelled_page, trace_page};
+use crate::report::{Artifact, INDEX_FORMAT, labelled_page, trace_page};
 use crate::run::{CheckResult, WalkResult};
 use crate::spec::CheckRequest;
 
@@ -33,9 +33,12 @@ pub(crate) fn write_traces<'t>(
 }
 
 /// Writes the index, each violation as JSON and Markdown, and an offline page for each finding. Adds the latter to `pages`.
+///
+/// With a folder for [`parts`](super::Outputs::parts), it writes its part of the index there instead.
 pub(crate) fn write_artifacts<'r>(
     session: &Session<'_>,
     folder: &Path,
+    parts: Option<&Path>,
     account: &Account<'r>,
     pages: &mut Vec<Artifact<'r>>,
 ) -> Result<(), Error> {
@@ -44,7 +47,10 @@ pub(crate) fn write_artifacts<'r>(
     for (check, trace) in traces(run).filter(|(_, trace)| trace.verdict == Outcome::Violated) {
         folder.write_violation(check, trace)?;
     }
-    session.workspace().write(&folder.path.join(INDEX), index_page(account))?;
+    match parts {
+        Some(parts) => session.workspace().write(&parts.join(INDEX_FORMAT.name), INDEX_FORMAT.part(account))?,
+        None => session.workspace().write(&folder.path.join(INDEX), INDEX_FORMAT.end(account))?,
+    }
 
     for (checked, trace) in findings(account) {
         if let Some(html) = trace_page(run, checked, trace, &account.changes) {

@@ -91,7 +91,8 @@ impl Report<'_> {
         }
         let mut pages = Vec::new();
         if let Some(folder) = self.artifacts {
-            outputs.errors.record(artifacts::write_artifacts(session, folder, &account, &mut pages));
+            let parts = outputs.parts.as_deref();
+outputs.errors.record(artifacts::write_artifacts(session, folder, parts, &account, &mut pages));
         }
         if self.reports_to_github() {
             outputs.errors.record(github::summarise(session, &account, &pages));
@@ -120,7 +121,8 @@ impl Report<'_> {
         let account = self.account(&checked, &followup, exit);
         outputs.end(streams, &account, |format| !names_files_from_root(format));
         if let Some(folder) = self.artifacts {
-            outputs.errors.record(artifacts::write_artifacts(self.session, folder, &account, &mut Vec::new()));
+            let parts = outputs.parts.as_deref();
+outputs.errors.record(artifacts::write_artifacts(self.session, folder, parts, &account, &mut Vec::new()));
         }
         if self.reports_to_github() {
             outputs.errors.record(github::summarise(self.session, &account, &[]));

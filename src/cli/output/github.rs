@@ -25,7 +25,7 @@ pub(crate) fn annotate(account: &Account<'_>, outputs: &mut Outputs, streams: &m
     // The runner reads both streams; standard output may be a document.
     let is_free = outputs.texts.iter().any(|text| matches!(text, Destination::Out));
     let mut to = if is_free { Destination::Out } else { Destination::Err };
-    streams.with_commands(|streams| outputs.errors.record(to.write(streams, &(github.end)(account))));
+    streams.with_commands(|streams| outputs.errors.record(to.write(streams, &github.end(account))));
 }
 
 /// Appends to the summary of the step.

@@ -19,6 +19,7 @@ use quorate_core::exit::Exit;
 
 use crate::account::Account;
 use crate::cli::{Session, Streams};
+use crate::program;
 use crate::project::{Error, files};
 use crate::report::{self, REPORT_FORMATS, ReportFormat};
 use crate::run::CheckResult;
@@ -121,6 +122,9 @@ pub(crate) struct Outputs {
     pub(crate) errors: WriteErrors,
     /// Set if the run is a share, whose JSON report must be ready for merging.
     pub(crate) assignment: Option<Assignment>,
+    /// Set if the run is one of several programs of a command. Each format then gets the run's [part](ReportFormat::part)
+    /// of the report, and that of the index goes into this folder.
+    pub(crate) parts: Option<PathBuf>,
 }
 
 impl Outputs {
@@ -157,7 +161,8 @@ impl Outputs {
         if texts.is_empty() {
             texts.push(opened.default_destination());
         }
-        Ok(Self { texts, formats, statistics_text, statistics_json, errors: WriteErrors::default(), assignment: None })
+        let parts = program::folder_for_parts().map(Path::to_owned);
+Ok(Self { texts, formats, statistics_text, statistics_json, errors: WriteErrors::default(), assignment: None, parts })
     }
 
     /// Writes text for people.
@@ -168,8 +173,8 @@ impl Outputs {
     /// Writes a finished check to the streaming formats.
     pub(crate) fn row(&mut self, streams: &mut Streams<'_>, checked: &CheckResult) {
         for (format, to) in &mut self.formats {
-            if let Some(row) = format.row {
-                to.try_write(streams, &row(checked), &mut self.errors);
+            if let Some(row) = format.row.filter(|_| self.parts.is_none()) {
+                to.try_write(streams, &format!("{}\n", row(checked)), &mut self.errors);
             }
         }
     }
@@ -184,11 +189,12 @@ impl Outputs {
         for (format, to) in self.formats.iter_mut().filter(|(format, _)| is_selected(format)) {
             // Some formats are expensive to render.
             if !matches!(to, Destination::Nowhere) {
-                let text = match (&self.assignment, (format.end)(account)) {
-                    (Some(assignment), text) if format.name == "json" => {
-                        assignment.with_results(&text, account.run.checks, account.run.elapsed_us)
+                let text = match &self.assignment {
+                    _ if self.parts.is_some() => format.part(account),
+                    Some(assignment) if format.name == "json" => {
+                        assignment.with_results(&format.end(account), account.run.checks, account.run.elapsed_us)
                     }
-                    (_, text) => text,
+                    _ => format.end(account),
                 };
                 if format.name == "github" {
                     streams.with_commands(|streams| to.try_write(streams, &text, &mut self.errors));

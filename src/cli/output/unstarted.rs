@@ -11,6 +11,7 @@ use crate::account::unstarted;
 use crate::cli::args::CheckArgs;
 use crate::cli::models::Named;
 use crate::cli::{Error, Session, Streams};
+use crate::program;
 
 /// Prints an error of `check`. If it is a mistake in a file, each report has it too, in the place of an earlier run's.
 pub(in crate::cli) fn fail(
@@ -18,6 +19,18 @@ pub(in crate::cli) fn fail(
     args: &CheckArgs,
     named: &Named,
     error: &Error,
+    streams: &mut Streams<'_>,
+) -> Exit {
+    fail_in_parts(session, args, named, error, program::folder_for_parts(), streams)
+}
+
+/// Like [`fail`], for any program of a command. See [`Outputs::parts`].
+pub(in crate::cli) fn fail_in_parts(
+    session: &Session<'_>,
+    args: &CheckArgs,
+    named: &Named,
+    error: &Error,
+    parts: Option<&Path>,
     streams: &mut Streams<'_>,
 ) -> Exit {
     let exit = streams.error(error);
@@ -33,6 +46,7 @@ pub(in crate::cli) fn fail(
     inputs.extend(checked.iter().filter_map(|checked| Some(PathBuf::from(&checked.check.place.as_ref()?.0))));
     match Outputs::open(session, profile.outputs.as_deref().unwrap_or_default(), &[], &inputs) {
         Ok(mut outputs) => {
+            outputs.parts = parts.map(Path::to_owned);
             // The terminal has the error already.
             outputs.texts.iter_mut().for_each(Destination::silence_stream);
             checked.iter().for_each(|checked| print_failure(session, checked, &mut outputs, streams));

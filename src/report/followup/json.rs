@@ -5,6 +5,17 @@ use serde_json::{Value as Json, json};
 use crate::account::{Account, ChangeAccount, RunResult, Topic, excuse_text};
 use crate::run::against::{Change, Changed, KnownFailure, Regression, Runs, Shown, Side, Survey, Uncounted};
 use crate::run::causes::Novelty;
+use crate::text::document::shift_indices;
+
+/// The paths in `against` that lead to the index of a check.
+const CHECK_INDICES: [&[&str]; 6] = [
+    &["changes", "checks", "check"],
+    &["edits", "checks"],
+    &["edits", "uncounted", "check"],
+    &["edits", "regression", "check"],
+    &["unchanged"],
+    &["not_compared", "check"],
+];
 
 /// `None` without a base.
 pub(in crate::report) fn against(account: &Account<'_>) -> Option<Json> {
@@ -28,6 +39,24 @@ pub(in crate::report) fn against(account: &Account<'_>) -> Option<Json> {
         "unchanged": comparison.same,
         "not_compared": skipped.collect::<Json>(),
     }))
+}
+
+/// Appends the lists of a `later` program's `against`, whose checks come after `earlier_count` others.
+pub(in crate::report) fn append_against(all: &mut Option<Json>, later: Option<Json>, earlier_count: usize) {
+    let Some(mut later) = later else { return };
+    for path in CHECK_INDICES {
+        shift_indices(&mut later, path, earlier_count);
+    }
+
+    let Some(Json::Object(members)) = all else {
+        *all = Some(later);
+        return;
+    };
+    for (name, member) in members {
+        if let (Json::Array(list), Some(Json::Array(more))) = (member, later.get_mut(name)) {
+            list.append(more);
+        }
+    }
 }
 
 fn change(message: &ChangeAccount<'_>, change: &Change) -> Json {

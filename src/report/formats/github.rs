@@ -6,13 +6,13 @@
 use quorate_core::exit::Exit;
 use quorate_core::sort::Arrange;
 use quorate_core::trace::brief_labelled;
+use serde::{Deserialize, Serialize};
 
-use crate::account::{Account, ChangeAccount, CheckAccount, Finding, Topic};
+use crate::account::{Account, ChangeAccount, CheckAccount, Finding, Overall, Topic};
 use crate::caveats::Level;
 use crate::report::numbers::counted;
 use crate::report::{origin, plain};
 use crate::run::{CheckConclusion, CheckResult};
-use crate::spec::CheckRequest;
 use crate::text::visible::{cut, visible, with_visible_marks};
 use crate::text::wrap::WIDTH;
 
@@ -22,7 +22,33 @@ const ANNOTATIONS_MAX: usize = 10;
 const MESSAGE_BYTES_MAX: usize = 4096;
 const TRUNCATED: &str = "… (the log has the rest)";
 
-pub(in crate::report) fn annotations(account: &Account<'_>) -> String {
+#[derive(Serialize, Deserialize)]
+pub(super) struct Annotation {
+    /// `error`, `warning` or `notice`.
+    level: String,
+    /// A file and a line.
+    place: Option<(String, usize)>,
+    title: String,
+    lines: Vec<String>,
+}
+
+impl Annotation {
+    /// One that may be about several checks.
+    fn of_run(level: &str, place: Option<(String, usize)>, lines: Vec<String>) -> Self {
+        Self { level: level.to_owned(), place, title: "quorate".to_owned(), lines }
+    }
+}
+
+pub(super) fn render(contents: Vec<Vec<Annotation>>, _: Overall<'_>) -> String {
+    let mut text = String::new();
+    for Annotation { level, place, title, lines } in contents.into_iter().flatten() {
+        let place = place.map(|(file, line)| format!("file={},line={line},", property(&file))).unwrap_or_default();
+        text += &format!("::{level} {place}title={}::{}\n", property(&title), message(&truncated(&lines)));
+    }
+    text
+}
+
+pub(super) fn content(account: &Account<'_>) -> Vec<Annotation> {
     let mut changes: Vec<&ChangeAccount<'_>> = account.changes.iter().collect();
     changes.arrange_by_key(|change| change.level < Level::Warning);
     changes.truncate(ANNOTATIONS_MAX / 2);
@@ -44,14 +70,14 @@ pub(in crate::report) fn annotations(account: &Account<'_>) -> String {
     let (worse, _) = account.changes_around_failures();
     let is_worse = |change: &&ChangeAccount<'_>| worse.iter().any(|it| std::ptr::eq(it, *change));
     let (worse, milder): (Vec<_>, Vec<_>) = changes.into_iter().partition(is_worse);
-    let mut text: String = worse.iter().map(|change| of_change(account, change)).collect();
-    text.extend(shown.iter().map(|check| annotation(account, check)));
-    text.extend(milder.iter().map(|change| of_change(account, change)));
+    let mut all: Vec<Annotation> = worse.iter().map(|change| of_change(account, change)).collect();
+    all.extend(shown.iter().map(|check| annotation(account, check)));
+    all.extend(milder.iter().map(|change| of_change(account, change)));
     if let Some(worst) = omitted.iter().min_by_key(|check| level(check.result) != "error") {
         let count = format!("{} did not pass:", counted(omitted.len() as u64, "more check"));
         let lines: Vec<String> =
             std::iter::once(count).chain(omitted.iter().map(|check| title(check.result))).collect();
-        text += &format!("::{} title=quorate::{}\n", level(worst.result), message(&truncated(&lines)));
+        all.push(Annotation::of_run(level(worst.result), None, lines));
     }
     let warnings = account.notable();
     let room = room.saturating_sub(shown.len() + usize::from(!omitted.is_empty()));
@@ -59,17 +85,12 @@ pub(in crate::report) fn annotations(account: &Account<'_>) -> String {
         // The last annotation has all that are left.
         let group = &warnings[ix..if ix + 1 == room { warnings.len() } else { ix + 1 }];
         let lines: Vec<String> = group.iter().flat_map(|one| one.caveat.lines_after(&one.sentence())).collect();
-        let level = command(one.caveat.level);
-        text += &format!("::{level} {}title=quorate::{}\n", place(one.checks[0]), message(&truncated(&lines)));
+        all.push(Annotation::of_run(command(one.caveat.level), one.checks[0].place.clone(), lines));
     }
-    text
+    all
 }
 
-fn place(check: &CheckRequest) -> String {
-    check.place.as_ref().map(|(file, line)| format!("file={},line={line},", property(file))).unwrap_or_default()
-}
-
-fn annotation(account: &Account<'_>, check: &CheckAccount<'_>) -> String {
+fn annotation(account: &Account<'_>, check: &CheckAccount<'_>) -> Annotation {
     let checked = check.result;
     let mut lines: Vec<String> = check.reasons.iter().map(|reason| cut(&reason.text, 500).into_owned()).collect();
     let code = origin::sentence(account.origins.get(checked.check.instance.protocol.as_str()));
@@ -79,17 +100,13 @@ fn annotation(account: &Account<'_>, check: &CheckAccount<'_>) -> String {
         lines.push(String::new());
         lines.extend(brief_labelled(trace, labels, WIDTH).lines().map(str::to_owned));
     }
-    let place = place(&checked.check);
-    let title = property(&title(checked));
-    format!("::{} {place}title={title}::{}\n", level(checked), message(&truncated(&lines)))
+    Annotation { level: level(checked).to_owned(), place: checked.check.place.clone(), title: title(checked), lines }
 }
 
-fn of_change(account: &Account<'_>, change: &ChangeAccount<'_>) -> String {
-    let level = command(change.level);
-    let line = change.annotated().map(|(file, line)| format!("file={},line={line},", property(file)));
-    let place = line.unwrap_or_else(|| place(&account.run.checks[change.check_ixs[0]].check));
-    let title = property(&change.title);
-    format!("::{level} {place}title={title}::{}\n", message(&truncated(&change.lines())))
+fn of_change(account: &Account<'_>, change: &ChangeAccount<'_>) -> Annotation {
+    let line = change.annotated().map(|(file, line)| (file.to_owned(), line));
+    let place = line.or_else(|| account.run.checks[change.check_ixs[0]].check.place.clone());
+    Annotation { level: command(change.level).to_owned(), place, title: change.title.clone(), lines: change.lines() }
 }
 
 fn command(level: Level) -> &'static str {

@@ -7,13 +7,16 @@ use std::time::Instant;
 use quorate_core::exit::Exit;
 use quorate_core::sort::Arrange;
 use quorate_core::trace::{Bounds, Code, NO_RETURN_STATES_MAX, Outcome, Trace, analysed_within, retake};
+use serde::{Deserialize, Serialize};
+use serde_json::{Value as Json, json};
 
-use crate::account::{Account, ChangeAccount, CheckAccount, RunResult, Tone, diff, failing_traces, open_command};
+use crate::account::{Account, ChangeAccount, CheckAccount, Overall, RunResult, Tone, diff, failing_traces, open_command};
 use crate::report::numbers::counted;
 use crate::report::traces::{ReplayedTrace, page_run};
 use crate::report::viewer::{Page, PageChange, PageCheck, PageLinks, PageRun, PageSummary};
 use crate::report::{origin, plain, status_word, total_line, verdicts};
 use crate::run::CheckResult;
+use crate::text::document::shift_indices;
 
 /// Traces of failures on one page. Further rows show the command that opens their trace.
 const FAILURES_MAX: usize = 200;
@@ -22,27 +25,66 @@ const EXPECTED_MAX: usize = 40;
 /// A longer run also gets only its command. Each step adds kilobytes to a page, and a signal must wait for all pages.
 const STEPS_MAX: usize = 2_000;
 
-pub(in crate::report) fn report(account: &Account<'_>) -> String {
-    page(account, EXPECTED_MAX)
+/// The lists of a [`Page`] and of its summary.
+#[derive(Default, Serialize, Deserialize)]
+pub(super) struct Content {
+    runs: Vec<Json>,
+    checks: Vec<Json>,
+    changes: Vec<Json>,
+    caveats: Vec<Json>,
+    totals: Vec<String>,
 }
 
-/// The report as the index of a folder of artifacts. It has no runs of checks that pass, because each costs a search.
+pub(super) fn content(account: &Account<'_>) -> Content {
+    content_within(account, EXPECTED_MAX)
+}
+
+/// For the index of a folder of artifacts. It has no runs of checks that pass, because each costs a search.
 #[cfg(feature = "commands")]
-pub(crate) fn index_page(account: &Account<'_>) -> String {
-    page(account, 0)
+pub(super) fn index_content(account: &Account<'_>) -> Content {
+    content_within(account, 0)
 }
 
-fn page(account: &Account<'_>, expected_max: usize) -> String {
+fn content_within(account: &Account<'_>, expected_max: usize) -> Content {
     let mut runs = Runs { run: &account.run, traces: Vec::new(), pages: Vec::new() };
     let leading = account.changes_around_failures().0.len();
-    let changes = account.changes.iter().enumerate().map(|(ix, one)| change(one, ix < leading, &mut runs)).collect();
-    let checks = account.failures_first().into_iter().map(|check| row(check, expected_max, &mut runs)).collect();
-    let summary = Some(summary(account, changes));
-    Page { title: "quorate check".to_owned(), runs: runs.pages, checks, summary }.html()
+    let changes = account.changes.iter().enumerate();
+    let changes = changes.map(|(ix, one)| json!(change(one, ix < leading, &mut runs))).collect();
+    let checks = account.failures_first().into_iter().map(|it| json!(row(it, expected_max, &mut runs))).collect();
+
+    let caveats = account.notable().into_iter().map(|shared| {
+        let mut caveat = shared.caveat.clone();
+        caveat.sentence = shared.sentence();
+        json!(caveat)
+    });
+    let mut totals = plain(&total_line(account)).trim().to_owned();
+    totals.extend(origin::sentence(account.origins.values()).map(|code| format!("; code: {code}")));
+
+    let runs = runs.pages.iter().map(|run| json!(run)).collect();
+    Content { runs, checks, changes, caveats: caveats.collect(), totals: vec![totals] }
+}
+
+pub(super) fn render(contents: Vec<Content>, overall: Overall<'_>) -> String {
+    let mut all = Content::default();
+    for mut content in contents {
+        for linked in content.checks.iter_mut().chain(&mut content.changes) {
+            shift_indices(linked, &["runs"], all.runs.len());
+        }
+        all.runs.extend(content.runs);
+        all.checks.extend(content.checks);
+        all.changes.extend(content.changes);
+        all.caveats.extend(content.caveats);
+        all.totals.extend(content.totals);
+    }
+
+    let Content { runs, checks, changes, caveats, totals } = all;
+    let tone = overall.tone();
+    let summary = PageSummary { tone, result: result(overall.exit, tone), totals: totals.join(". "), changes, caveats };
+    Page { title: "quorate check".to_owned(), runs, checks, summary: Some(summary) }.html()
 }
 
 /// The heading of the page.
-pub(super) fn result(exit: Exit, tone: Tone) -> &'static str {
+fn result(exit: Exit, tone: Tone) -> &'static str {
     match (exit, tone) {
         (_, Tone::Good) => "Passed",
         (_, Tone::Bad) => "Failed",
@@ -50,18 +92,6 @@ pub(super) fn result(exit: Exit, tone: Tone) -> &'static str {
         (Exit::Interrupted, _) => "Interrupted",
         _ => "Undecided",
     }
-}
-
-fn summary(account: &Account<'_>, changes: Vec<PageChange>) -> PageSummary {
-    let tone = Tone::of(account.run.exit, account.warning_count());
-    let caveats = account.notable().into_iter().map(|shared| {
-        let mut caveat = shared.caveat.clone();
-        caveat.sentence = shared.sentence();
-        caveat
-    });
-    let mut totals = plain(&total_line(account)).trim().to_owned();
-    totals.extend(origin::sentence(account.origins.values()).map(|code| format!("; code: {code}")));
-    PageSummary { tone, result: result(account.run.exit, tone), totals, changes, caveats: caveats.collect() }
 }
 
 /// The runs of a report, each once.

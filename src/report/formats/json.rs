@@ -37,14 +37,14 @@ use quorate_core::engine::{Ended, Method, Statistics, Verdict};
 use quorate_core::exit::Exit;
 use quorate_core::system::{Fairness, PropertyKind, StepKind};
 use quorate_core::trace::Trace;
-use serde::Serialize;
+use serde::{Deserialize, Serialize};
 use serde_json::{Value as Json, json};
 
-use crate::account::{Account, Finding, Headline, ReportedCaveat, UnsupportedRow, caveats, clear, undecided};
+use crate::account::{Account, Finding, Headline, Overall, ReportedCaveat, UnsupportedRow, caveats, clear, undecided};
 use crate::caveats::Kind;
 use crate::program::CodeOrigin;
 use crate::report::assurance::Assurance;
-use crate::report::followup::json::{against, counterexamples};
+use crate::report::followup::json::{against, append_against, counterexamples};
 use crate::report::simulation;
 use crate::run::{CheckConclusion, CheckOutcome, CheckResult, Failure};
 use crate::spec::{Cell, Lock, Size};
@@ -63,7 +63,8 @@ struct Report<'a> {
     command: &'a str,
     exit: Ending,
     elapsed_us: u64,
-    checks: Vec<Row<'a>>,
+    /// Each is a [`Row`].
+    checks: Vec<Json>,
     #[serde(skip_serializing_if = "Option::is_none")]
     skipped_larger: Option<usize>,
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -196,8 +197,14 @@ impl Ending {
     }
 }
 
-/// The report of a run.
-pub(in crate::report) fn report(account: &Account<'_>) -> String {
+#[derive(Default, Serialize, Deserialize)]
+pub(super) struct Content {
+    checks: Vec<Json>,
+    larger_count: usize,
+    against: Option<Json>,
+}
+
+pub(super) fn content(account: &Account<'_>) -> Content {
     let run = &account.run;
     let checks = account.checks.iter().enumerate().map(|(ix, check)| Row {
         origin: account.origins.get(check.result.check.instance.protocol.as_str()),
@@ -207,16 +214,27 @@ pub(in crate::report) fn report(account: &Account<'_>) -> String {
         counterexamples: counterexamples(run, ix),
         ..row(check.result)
     });
+    Content { checks: checks.map(|row| json!(row)).collect(), larger_count: run.larger_count, against: against(account) }
+}
+
+pub(super) fn render(contents: Vec<Content>, overall: Overall<'_>) -> String {
+    let mut all = Content::default();
+    for content in contents {
+        append_against(&mut all.against, content.against, all.checks.len());
+        all.checks.extend(content.checks);
+        all.larger_count += content.larger_count;
+    }
+
     text(&Report {
         format: FORMAT,
         version: VERSION,
         quorate: env!("CARGO_PKG_VERSION"),
-        command: run.command,
-        exit: Ending::of(run.exit),
-        elapsed_us: run.elapsed_us,
-        checks: checks.collect(),
-        skipped_larger: Some(run.larger_count).filter(|count| *count > 0),
-        against: against(account),
+        command: overall.command,
+        exit: Ending::of(overall.exit),
+        elapsed_us: overall.elapsed_us,
+        checks: all.checks,
+        skipped_larger: Some(all.larger_count).filter(|count| *count > 0),
+        against: all.against,
     })
 }
 

@@ -9,14 +9,16 @@
 
 use std::collections::BTreeMap;
 
-use serde::Serialize;
-use serde_json::json;
+use serde::{Deserialize, Serialize};
+use serde_json::{Value as Json, json};
 
 use super::json::{Ending, Row, row as whole};
-use crate::account::Account;
+use crate::account::{Account, Overall};
 use crate::program::CodeOrigin;
-use crate::report::followup::json::against;
+use crate::report::followup::json::{against, append_against};
+use crate::report::origin;
 use crate::run::CheckResult;
+use crate::text::document::shift_indices;
 
 const FORMAT: &str = "quorate-lines";
 const VERSION: u32 = 1;
@@ -38,39 +40,57 @@ enum Line<'a> {
         checks: usize,
         /// By protocol.
         #[serde(skip_serializing_if = "BTreeMap::is_empty")]
-        origins: &'a BTreeMap<&'a str, CodeOrigin>,
+        origins: BTreeMap<&'a str, &'a CodeOrigin>,
         /// Some denials are known only after the line of their check.
         #[serde(skip_serializing_if = "Vec::is_empty")]
-        denied: Vec<serde_json::Value>,
+        denied: Vec<Json>,
         #[serde(skip_serializing_if = "Option::is_none")]
-        against: Option<serde_json::Value>,
+        against: Option<Json>,
     },
 }
 
-pub(in crate::report) fn row(checked: &CheckResult) -> String {
-    text(&Line::Check { format: FORMAT, version: VERSION, check: Box::new(whole(checked)) })
+pub(super) fn row(checked: &CheckResult) -> Json {
+    json!(Line::Check { format: FORMAT, version: VERSION, check: Box::new(whole(checked)) })
 }
 
-pub(in crate::report) fn end(account: &Account<'_>) -> String {
-    let run = &account.run;
-    let denied = run.checks.iter().enumerate().flat_map(|(ix, checked)| {
+/// What the last line says about a run.
+#[derive(Default, Serialize, Deserialize)]
+pub(super) struct Content {
+    check_count: usize,
+    origins: Vec<(String, CodeOrigin)>,
+    denied: Vec<Json>,
+    against: Option<Json>,
+}
+
+pub(super) fn content(account: &Account<'_>) -> Content {
+    let checks = account.run.checks;
+    let denied = checks.iter().enumerate().flat_map(|(ix, checked)| {
         checked.denials().iter().map(move |it| json!({ "check": ix, "word": it.kind, "sentence": it.sentence }))
     });
-    text(&Line::Run {
+    let origins = account.owned_origins();
+    Content { check_count: checks.len(), origins, denied: denied.collect(), against: against(account) }
+}
+
+pub(super) fn render(contents: Vec<Content>, overall: Overall<'_>) -> String {
+    let mut all = Content::default();
+    for mut content in contents {
+        content.denied.iter_mut().for_each(|denial| shift_indices(denial, &["check"], all.check_count));
+        all.denied.extend(content.denied);
+        append_against(&mut all.against, content.against, all.check_count);
+        all.origins.extend(content.origins);
+        all.check_count += content.check_count;
+    }
+
+    let line = Line::Run {
         format: FORMAT,
         version: VERSION,
         quorate: env!("CARGO_PKG_VERSION"),
-        exit: Ending::of(run.exit),
-        elapsed_us: run.elapsed_us,
-        checks: run.checks.len(),
-        origins: &account.origins,
-        denied: denied.collect(),
-        against: against(account),
-    })
-}
-
-fn text(line: &Line<'_>) -> String {
-    let mut text = serde_json::to_string(line).expect("lines are made of words, numbers and lists");
-    text.push('\n');
-    text
+        exit: Ending::of(overall.exit),
+        elapsed_us: overall.elapsed_us,
+        checks: all.check_count,
+        origins: origin::by_protocol(&all.origins),
+        denied: all.denied,
+        against: all.against,
+    };
+    format!("{}\n", json!(line))
 }

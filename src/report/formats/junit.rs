@@ -9,110 +9,139 @@
 
 use std::fmt::Write;
 
+use indexmap::IndexMap;
 use quorate_core::exit::Exit;
 use quorate_core::trace::story_labelled;
+use serde::{Deserialize, Serialize};
 
-use crate::account::{Account, ChangeAccount, CheckAccount, Finding};
+use crate::account::{Account, ChangeAccount, CheckAccount, Finding, Overall};
+use crate::program::CodeOrigin;
 use crate::report::plain;
-use crate::run::CheckResult;
 use crate::text::xml::{escaped, quoted};
 
-pub(in crate::report) fn report(account: &Account<'_>) -> String {
-    let mut protocols: Vec<&str> = Vec::new();
-    let run = &account.run;
-    let checks = account.failures_first();
-    for check in &checks {
+/// The checks of one protocol.
+#[derive(Serialize, Deserialize)]
+pub(super) struct Suite {
+    protocol: String,
+    origin: Option<CodeOrigin>,
+    cases: Vec<Case>,
+}
+
+#[derive(Serialize, Deserialize)]
+struct Case {
+    name: String,
+    elapsed_us: u64,
+    outcome: Outcome,
+    /// The word and the text of the first reason why it did not pass.
+    reason: Option<(String, String)>,
+    /// The explanation of that reason, or else its output.
+    lines: Vec<String>,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+enum Outcome {
+    Pass,
+    Failure,
+    Error,
+}
+
+pub(super) fn content(account: &Account<'_>) -> Vec<Suite> {
+    let mut suites = IndexMap::new();
+    for check in account.failures_first() {
         let protocol = check.result.check.instance.protocol.as_str();
-        if !protocols.contains(&protocol) {
-            protocols.push(protocol);
-        }
+        let suite = suites.entry(protocol).or_insert_with(|| Suite {
+            protocol: protocol.to_owned(),
+            origin: account.origins.get(protocol).cloned(),
+            cases: Vec::new(),
+        });
+        suite.cases.push(case(account, check));
     }
-    let (failures, errors) = counts(run.checks.iter());
-    let mut suites = String::new();
-    for protocol in protocols {
-        suite(account, protocol, &checks, &mut suites);
-    }
-    document([run.checks.len(), failures, errors], run.elapsed_us, &suites)
+    suites.into_values().collect()
 }
 
-/// The whole document around the elements of its suites.
-pub(super) fn document([tests, failures, errors]: [usize; 3], elapsed_us: u64, suites: &str) -> String {
-    let time = seconds(elapsed_us);
-    format!(
-        "<?xml version=\"1.0\" encoding=\"UTF-8\"?>\n\
-         <testsuites name=\"quorate\" tests=\"{tests}\" failures=\"{failures}\" errors=\"{errors}\" time=\"{time}\">\n\
-         {suites}</testsuites>\n"
-    )
-}
-
-fn suite<'a>(account: &Account<'a>, protocol: &str, checks: &[&CheckAccount<'a>], text: &mut String) {
-    let own = || checks.iter().copied().filter(|check| check.result.check.instance.protocol == protocol);
-    let (failures, errors) = counts(own().map(|check| check.result));
-    let elapsed_us = own().map(|check| elapsed_us(check.result)).sum();
-    let _ = writeln!(
-        text,
-        "  <testsuite name={} tests=\"{}\" failures=\"{failures}\" errors=\"{errors}\" skipped=\"0\" time=\"{}\">",
-        quoted(protocol),
-        own().count(),
-        seconds(elapsed_us)
-    );
-    if let Some(origin) = account.origins.get(protocol) {
-        let _ = writeln!(
-            text,
-            "    <properties><property name=\"code\" value={}/></properties>",
-            quoted(&origin.to_string())
-        );
+fn case<'a>(account: &Account<'a>, of_check: &CheckAccount<'a>) -> Case {
+    let checked = of_check.result;
+    let outcome = match checked.exit() {
+        Exit::Expected => Outcome::Pass,
+        exit if exit == Exit::Differs || !checked.denials().is_empty() => Outcome::Failure,
+        _ => Outcome::Error,
+    };
+    Case {
+        name: checked.check.name.clone(),
+        elapsed_us: checked.outcome().map_or(0, |outcome| outcome.decisions.statistics().elapsed_us),
+        outcome,
+        reason: of_check.reasons.first().map(|reason| (reason.word.to_owned(), reason.text.clone())),
+        lines: lines(account, of_check),
     }
-    own().for_each(|check| case(account, check, text));
-    *text += "  </testsuite>\n";
 }
 
-fn case<'a>(account: &Account<'a>, of_check: &CheckAccount<'a>, text: &mut String) {
+fn lines<'a>(account: &Account<'a>, of_check: &CheckAccount<'a>) -> Vec<String> {
     let CheckAccount { result: checked, reasons, .. } = of_check;
-    let check = &checked.check;
-    let class = quoted(&format!("quorate.{}", check.instance.protocol));
-    let time = seconds(elapsed_us(checked));
-    let _ = write!(text, "    <testcase classname={class} name={} time=\"{time}\"", quoted(&check.name));
+
     // A change is described once, in the check that shows it best.
     let is_first = |change: &&ChangeAccount<'_>| std::ptr::eq(account.checks[change.check_ixs[0]].result, *checked);
     let (own, others): (Vec<_>, Vec<_>) = account.changes_of(of_check).partition(is_first);
     let mut remarks: Vec<String> = own.iter().flat_map(|change| change.summary()).collect();
     remarks.extend(others.iter().map(|change| change.title.clone()));
     remarks.extend(of_check.notable().map(|caveat| format!("{}: {}", caveat.level.word(), caveat.text())));
-    let Some(first) = reasons.first() else {
-        return text.push_str(&match remarks.is_empty() {
-            true => "/>\n".to_owned(),
-            false => format!(">\n      <system-out>{}</system-out>\n    </testcase>\n", escaped(&remarks.join("\n"))),
-        });
-    };
+    if reasons.is_empty() {
+ return remarks;
+ }
+
     let mut lines: Vec<String> = of_check.findings().iter().flat_map(Finding::explanation).collect();
     lines.extend(reasons.iter().map(|reason| reason.text.clone()).chain(remarks));
-    lines.extend(check.place.as_ref().map(|(file, line)| format!("{file}:{line}")));
+    lines.extend(checked.check.place.as_ref().map(|(file, line)| format!("{file}:{line}")));
     let of_changes = own.iter().filter_map(|change| change.finding.as_ref());
     let findings = of_changes.chain(of_check.new_findings().filter(|_| !of_check.is_explained));
     lines.extend(findings.map(|Finding { trace, labels, .. }| format!("\n{}", story_labelled(trace, labels))));
-    let element = if is_failure(checked) { "failure" } else { "error" };
-    let word = quoted(first.word);
-    let message = quoted(&first.text);
-    let body = escaped(&plain(&lines.join("\n")));
-    let _ = writeln!(text, ">\n      <{element} type={word} message={message}>{body}</{element}>\n    </testcase>");
+    lines
 }
 
-fn is_failure(checked: &CheckResult) -> bool {
-    checked.exit() == Exit::Differs || !checked.denials().is_empty()
+pub(super) fn render(contents: Vec<Vec<Suite>>, overall: Overall<'_>) -> String {
+    let suites = Vec::from_iter(contents.into_iter().flatten());
+    let counts = counts(&Vec::from_iter(suites.iter().flat_map(|suite| &suite.cases)));
+
+    let mut text = "<?xml version=\"1.0\" encoding=\"UTF-8\"?>\n".to_owned();
+    let _ = writeln!(text, "<testsuites name=\"quorate\" {counts} time=\"{}\">", seconds(overall.elapsed_us));
+    suites.iter().for_each(|suite| write_suite(suite, &mut text));
+    text + "</testsuites>\n"
 }
 
-/// The numbers of failures and of errors.
-fn counts<'a>(checks: impl Iterator<Item = &'a CheckResult>) -> (usize, usize) {
-    checks.fold((0, 0), |(failures, errors), checked| match checked.exit() {
-        Exit::Expected => (failures, errors),
-        _ if is_failure(checked) => (failures + 1, errors),
-        _ => (failures, errors + 1),
-    })
+fn write_suite(Suite { protocol, origin, cases }: &Suite, text: &mut String) {
+    let counts = counts(&Vec::from_iter(cases));
+    let time = seconds(cases.iter().map(|case| case.elapsed_us).sum());
+    let _ = writeln!(text, "  <testsuite name={} {counts} skipped=\"0\" time=\"{time}\">", quoted(protocol));
+    if let Some(origin) = origin {
+        let code = quoted(&origin.to_string());
+        let _ = writeln!(text, "    <properties><property name=\"code\" value={code}/></properties>");
+    }
+
+    cases.iter().for_each(|case| write_case(protocol, case, text));
+    *text += "  </testsuite>\n";
 }
 
-fn elapsed_us(checked: &CheckResult) -> u64 {
-    checked.outcome().map_or(0, |outcome| outcome.decisions.statistics().elapsed_us)
+fn write_case(protocol: &str, case: &Case, text: &mut String) {
+    let class = quoted(&format!("quorate.{protocol}"));
+    let time = seconds(case.elapsed_us);
+    let _ = write!(text, "    <testcase classname={class} name={} time=\"{time}\"", quoted(&case.name));
+
+    let body = case.lines.join("\n");
+    let _ = match &case.reason {
+        None if case.lines.is_empty() => writeln!(text, "/>"),
+        None => writeln!(text, ">\n      <system-out>{}</system-out>\n    </testcase>", escaped(&body)),
+        Some((word, message)) => {
+            let element = if case.outcome == Outcome::Failure { "failure" } else { "error" };
+            let (word, message, body) = (quoted(word), quoted(message), escaped(&plain(&body)));
+            writeln!(text, ">\n      <{element} type={word} message={message}>{body}</{element}>\n    </testcase>")
+        }
+    };
+}
+
+/// The attributes that count some cases.
+fn counts(cases: &[&Case]) -> String {
+    let [failures, errors] =
+        [Outcome::Failure, Outcome::Error].map(|outcome| cases.iter().filter(|case| case.outcome == outcome).count());
+    format!("tests=\"{}\" failures=\"{failures}\" errors=\"{errors}\"", cases.len())
 }
 
 fn seconds(us: u64) -> String {

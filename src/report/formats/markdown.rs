@@ -5,8 +5,10 @@ use std::fmt::Write;
 use quorate_core::cluster::Entry;
 use quorate_core::exit::Exit;
 use quorate_core::trace::{Trace, story_labelled};
+use serde::{Deserialize, Serialize};
 
-use crate::account::{Account, Cause, ChangeAccount, CheckAccount, Finding, Shared, diff, with_warnings};
+use crate::account::{Account, Cause, ChangeAccount, CheckAccount, Finding, Overall, Shared, diff, with_warnings};
+use crate::program::CodeOrigin;
 use crate::report::grid::{Grid, grids, words};
 use crate::report::numbers::{count, elapsed};
 use crate::report::terminal::table::{row_status, total_line};
@@ -22,13 +24,29 @@ pub(crate) struct Artifact<'a> {
     pub(crate) file: String,
 }
 
-pub(in crate::report) fn report(account: &Account<'_>) -> String {
-    report_with_artifacts(account, &[], None)
+/// The items of each section, in the order of the document. Each item is Markdown.
+#[derive(Default, Serialize, Deserialize)]
+pub(super) struct Content {
+    totals: Vec<String>,
+    origins: Vec<CodeOrigin>,
+    /// The failed checks, and the changes against a base.
+    findings: Vec<String>,
+    caveats: Vec<String>,
+    /// Those of the table of all checks.
+    rows: Vec<String>,
+    sweeps: Vec<String>,
+}
+
+pub(super) fn content(account: &Account<'_>) -> Content {
+    content_with_artifacts(account, &[], None)
 }
 
 /// The report with the page of each failure. `url` is where the artifacts can be downloaded.
 pub(crate) fn report_with_artifacts(account: &Account<'_>, artifacts: &[Artifact<'_>], url: Option<&str>) -> String {
-    let run = &account.run;
+    render(vec![content_with_artifacts(account, artifacts, url)], account.overall())
+}
+
+fn content_with_artifacts(account: &Account<'_>, artifacts: &[Artifact<'_>], url: Option<&str>) -> Content {
     let page = |finding: &Finding<'_>| {
         artifacts.iter().find(|page| std::ptr::eq(page.trace, finding.trace)).map(|page| match url {
             Some(url) => format!("Offline page: [{}]({url})\n\n", escaped(&page.file)),
@@ -40,22 +58,47 @@ pub(crate) fn report_with_artifacts(account: &Account<'_>, artifacts: &[Artifact
         page(finding).into_iter().chain(command).collect()
     };
     let section = |one: &ChangeAccount<'_>| change(one, &one.finding.as_ref().and_then(page).unwrap_or_default());
-    let warnings = with_warnings(if run.exit == Exit::Expected { account.warning_count() } else { 0 });
-    let mut text = format!("# quorate: {}{warnings}\n", ending(run.exit));
-    text += &plain(&total_line(account));
-    text.extend(origin::sentence(account.origins.values()).map(|code| format!("\nCode: {}\n", escaped(&code))));
+
     let (worse, milder) = account.changes_around_failures();
-    text.extend(worse.iter().map(section));
-    let failed = account.failures_first().into_iter().filter(|check| check.result.exit() != Exit::Expected);
-    text.extend(failed.filter(|check| !check.is_explained && !check.repeats()).map(|check| failure(check, &links)));
-    text.extend(milder.iter().map(section));
-    if !account.notable().is_empty() {
-        text += "\n## Warnings and notes\n\n";
-        text.extend(account.notable().into_iter().map(caveat));
+    let mut failed = account.failures_first();
+    failed.retain(|check| check.result.exit() != Exit::Expected && !check.is_explained && !check.repeats());
+    let failures = failed.into_iter().map(|check| failure(check, &links));
+
+    Content {
+        totals: vec![plain(&total_line(account))],
+        origins: account.origins.values().cloned().collect(),
+        findings: worse.iter().map(section).chain(failures).chain(milder.iter().map(section)).collect(),
+        caveats: account.notable().into_iter().map(caveat).collect(),
+        rows: account.failures_first().into_iter().map(row).collect(),
+        sweeps: grids(account.run.checks).iter().map(sweep).collect(),
     }
+}
+
+pub(super) fn render(contents: Vec<Content>, overall: Overall<'_>) -> String {
+    let mut all = Content::default();
+    for content in contents {
+        all.totals.extend(content.totals);
+        all.origins.extend(content.origins);
+        all.findings.extend(content.findings);
+        all.caveats.extend(content.caveats);
+        all.rows.extend(content.rows);
+        all.sweeps.extend(content.sweeps);
+    }
+
+    let warnings = with_warnings(if overall.exit == Exit::Expected { overall.warning_count } else { 0 });
+    let mut text = format!("# quorate: {}{warnings}\n", ending(overall.exit));
+    text.extend(all.totals);
+    text.extend(origin::sentence(&all.origins).map(|code| format!("\nCode: {}\n", escaped(&code))));
+    text.extend(all.findings);
+    if !all.caveats.is_empty() {
+        text += "\n## Warnings and notes\n\n";
+        text.extend(all.caveats);
+    }
+
     text += "\n## All checks\n";
-    text += &matrix(account);
-    text.extend(grids(run.checks).iter().map(sweep));
+    text += "\n| protocol | check | verdict | states | depth | time | |\n|---|---|---|--:|--:|--:|---|\n";
+    text.extend(all.rows);
+    text.extend(all.sweeps);
     text
 }
 
@@ -75,7 +118,7 @@ pub(crate) fn labelled_page(trace: &Trace, check: &str, catalogue: &[&dyn Entry]
     )
 }
 
-pub(super) fn ending(exit: Exit) -> &'static str {
+fn ending(exit: Exit) -> &'static str {
     match exit {
         Exit::Expected => "every verdict is as expected",
         Exit::Differs => "a verdict or a count differs",
@@ -87,29 +130,18 @@ pub(super) fn ending(exit: Exit) -> &'static str {
     }
 }
 
-/// A row for each check.
-fn matrix(account: &Account<'_>) -> String {
-    let mut text =
-        "\n| protocol | check | verdict | states | depth | time | |\n|---|---|---|--:|--:|--:|---|\n".to_owned();
-    for CheckAccount { result: checked, tone, .. } in account.failures_first() {
-        let protocol = &checked.check.instance.protocol;
-        let name = &checked.check.name;
-        let numbers = checked.outcome().map(|outcome| {
-            let statistics = outcome.decisions.statistics();
-            let states = count(statistics.distinct);
-            let time = elapsed(statistics.elapsed_us);
-            format!("{} | {states} | {} | {time}", escaped(&verdicts::found(checked)), statistics.depth)
-        });
-        let numbers = numbers.unwrap_or_else(|| " | | | ".to_owned());
-        let _ = writeln!(
-            text,
-            "| {} | {} | {numbers} | {} |",
-            escaped(protocol),
-            escaped(name),
-            plain(&row_status(checked, *tone))
-        );
-    }
-    text
+fn row(CheckAccount { result: checked, tone, .. }: &CheckAccount<'_>) -> String {
+    let numbers = checked.outcome().map(|outcome| {
+        let statistics = outcome.decisions.statistics();
+        let states = count(statistics.distinct);
+        let time = elapsed(statistics.elapsed_us);
+        format!("{} | {states} | {} | {time}", escaped(&verdicts::found(checked)), statistics.depth)
+    });
+    let numbers = numbers.unwrap_or_else(|| " | | | ".to_owned());
+
+    let protocol = escaped(&checked.check.instance.protocol);
+    let status = plain(&row_status(checked, *tone));
+    format!("| {protocol} | {} | {numbers} | {status} |\n", escaped(&checked.check.name))
 }
 
 fn sweep(grid: &Grid<'_>) -> String {

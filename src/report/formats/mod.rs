@@ -3,8 +3,6 @@
 pub(super) mod format;
 pub(super) mod github;
 pub(super) mod html;
-#[cfg(feature = "cli")]
-pub(super) mod joined;
 pub mod json;
 pub(super) mod jsonl;
 pub(super) mod junit;

@@ -11,11 +11,14 @@ use indexmap::IndexMap;
 use quorate_core::exit::Exit;
 use quorate_core::sort::Arrange;
 use quorate_core::trace::{Trace, standstill};
+use serde::{Deserialize, Serialize};
 use serde_json::{Value as Json, json};
 
 use crate::account::{
-    Account, ChangeAccount, CheckAccount, Finding, OUT_OF_TIME, ReportedCaveat, failure_text, trace_of,
+    Account, ChangeAccount, CheckAccount, Finding, OUT_OF_TIME, Overall, ReportedCaveat, failure_text, trace_of,
 };
+use crate::program::CodeOrigin;
+use crate::report::origin;
 use crate::run::{CheckConclusion, CheckOutcome, Failure};
 use crate::spec::CheckRequest;
 use crate::text::visible::with_visible_marks;
@@ -65,34 +68,38 @@ impl<'a> Site<'a> {
     }
 }
 
-/// The rules, in order of first use.
-#[derive(Default)]
-struct Rules {
-    ids: Vec<String>,
-    rules: Vec<Json>,
-}
+/// The rules by their ids, in order of first use.
+#[derive(Default, Serialize, Deserialize)]
+struct Rules(IndexMap<String, Json>);
 
 impl Rules {
     /// Returns the index of a rule, and adds the rule if it is new.
     fn ix(&mut self, id: &str, about: &str) -> usize {
-        if let Some(ix) = self.ids.iter().position(|other| other == id) {
+        if let Some(ix) = self.0.get_index_of(id) {
             return ix;
         }
-        self.ids.push(id.to_owned());
+
         let description = description(if about.trim().is_empty() { id } else { about });
-        self.rules.push(json!({
+        let rule = json!({
             "id": id,
             "name": id.chars().take(NAME_CHARS_MAX).collect::<String>(),
             "shortDescription": description,
             "fullDescription": description,
             "help": message("Run `quorate check` to repeat the check, and `quorate explore` to open its trace."),
             "defaultConfiguration": { "level": "error" },
-        }));
-        self.ids.len() - 1
+        });
+        self.0.insert_full(id.to_owned(), rule).0
     }
 }
 
-pub(in crate::report) fn report(account: &Account<'_>) -> String {
+#[derive(Serialize, Deserialize)]
+pub(super) struct Content {
+    rules: Rules,
+    results: Vec<Json>,
+    origins: Vec<(String, CodeOrigin)>,
+}
+
+pub(super) fn content(account: &Account<'_>) -> Content {
     let run = &account.run;
     let mut rules = Rules::default();
     for outcome in run.checks.iter().filter_map(|checked| Some((checked, checked.outcome()?))) {
@@ -111,10 +118,32 @@ pub(in crate::report) fn report(account: &Account<'_>) -> String {
         all.extend(check.notable().map(|caveat| of_caveat(&site, caveat, &mut rules)));
     }
     all.extend(milder.iter().map(|change| of_change(account, change, &mut rules)));
+    Content { rules, results: all, origins: account.owned_origins() }
+}
+
+/// The document has one run, because GitHub refuses several of one tool.
+pub(super) fn render(contents: Vec<Content>, overall: Overall<'_>) -> String {
+    let mut rules = IndexMap::new();
+    let mut all = Vec::new();
+    let mut origins = Vec::new();
+    for content in contents {
+        for (id, rule) in content.rules.0 {
+            rules.entry(id).or_insert(rule);
+        }
+        all.extend(content.results);
+        origins.extend(content.origins);
+    }
+
+    // Each program has numbered its own rules.
+    for result in &mut all {
+        result["ruleIndex"] = json!(result["ruleId"].as_str().and_then(|id| rules.get_index_of(id)));
+    }
     if all.len() > RESULTS_MAX {
         all.arrange_by_key(|result| ["error", "warning", "note"].iter().position(|level| result["level"] == *level));
         all.truncate(RESULTS_MAX);
     }
+
+    let is_successful = !matches!(overall.exit, Exit::Usage | Exit::Internal | Exit::Interrupted);
     let mut document = json!({
         "$schema": SCHEMA,
         "version": "2.1.0",
@@ -123,22 +152,17 @@ pub(in crate::report) fn report(account: &Account<'_>) -> String {
                 "name": "quorate",
                 "version": env!("CARGO_PKG_VERSION"),
                 "semanticVersion": env!("CARGO_PKG_VERSION"),
-                "rules": rules.rules,
+                "rules": Vec::from_iter(rules.values()),
             } },
-            "invocations": invocations(run.exit),
+            "invocations": [{ "executionSuccessful": is_successful, "exitCode": overall.exit.code() }],
             "columnKind": "unicodeCodePoints",
             "results": all,
         }],
     });
-    if !account.origins.is_empty() {
-        document["runs"][0]["properties"] = json!({ "origins": account.origins });
+    if !origins.is_empty() {
+        document["runs"][0]["properties"] = json!({ "origins": origin::by_protocol(&origins) });
     }
     crate::text::document::text(&document)
-}
-
-pub(super) fn invocations(exit: Exit) -> Json {
-    let is_successful = !matches!(exit, Exit::Usage | Exit::Internal | Exit::Interrupted);
-    json!([{ "executionSuccessful": is_successful, "exitCode": exit.code() }])
 }
 
 fn results(site: &Site<'_>, of_check: &CheckAccount<'_>, rules: &mut Rules) -> Vec<Json> {
@@ -235,7 +259,7 @@ fn result(
 ) -> Json {
     let check = site.check;
     let text = format!("{}: {}: {sentence}", check.instance.protocol, check.name);
-    let id = &rules.ids[rule_ix];
+    let id = &rules.0.keys()[rule_ix];
     let mut result = json!({
         "ruleId": id,
         "ruleIndex": rule_ix,

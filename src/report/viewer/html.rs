@@ -8,6 +8,7 @@ use quorate_core::cluster::Entry;
 use quorate_core::system::Explain;
 use quorate_core::trace::{Ending, Join, Labels, Moment, Trace, standstill};
 use serde::Serialize;
+use serde_json::Value as Json;
 
 use super::annotations::{Annotations, Counterexample};
 use super::assets::{ASSETS, framed, import_map, sha256_base64};
@@ -138,11 +139,14 @@ impl Explanation {
 }
 
 /// An [`Offline`] page with explanations, and with links from checks to their runs.
+///
+/// In a report, the items of all lists are JSON, because they may come from several programs.
 #[derive(Serialize)]
-pub(crate) struct Page {
+pub(crate) struct Page<Run = PageRun> {
     pub(crate) title: String,
-    pub(crate) runs: Vec<PageRun>,
-    pub(crate) checks: Vec<PageCheck>,
+    pub(crate) runs: Vec<Run>,
+    /// Each is a [`PageCheck`].
+    pub(crate) checks: Vec<Json>,
     /// `None` for the page of a single run.
     pub(crate) summary: Option<PageSummary>,
 }
@@ -153,9 +157,10 @@ pub(crate) struct PageSummary {
     pub(crate) tone: Tone,
     pub(crate) result: &'static str,
     pub(crate) totals: String,
-    /// Against a base, the worst first.
-    pub(crate) changes: Vec<PageChange>,
-    pub(crate) caveats: Vec<ReportedCaveat>,
+    /// Against a base, the worst first. Each is a [`PageChange`].
+    pub(crate) changes: Vec<Json>,
+    /// Each is a [`ReportedCaveat`].
+    pub(crate) caveats: Vec<Json>,
 }
 
 #[derive(Serialize)]
@@ -214,7 +219,9 @@ impl Page {
     pub(crate) fn of(run: PageRun) -> Self {
         Self { title: run.run.title.clone(), runs: vec![run], checks: Vec::new(), summary: None }
     }
+}
 
+impl<Run: Serialize> Page<Run> {
     pub(crate) fn html(&self) -> String {
         render_page(&self.title, &serde_json::to_string(self).expect("a page is valid JSON"))
     }
@@ -226,7 +233,7 @@ pub fn html(offline: &Offline) -> String {
 }
 
 /// The page around its data.
-pub(crate) fn render_page(title: &str, json: &str) -> String {
+fn render_page(title: &str, json: &str) -> String {
     let data_url = |text: &str| format!("data:text/javascript;base64,{}", BASE64_STANDARD.encode(text));
     let map = import_map(|asset| data_url(asset.text));
     let main = "import \"quorate/app\";";

@@ -43,8 +43,6 @@ pub use diagram::{Arrow, Band, Diagram, Event, Flag, Span};
 pub use findings::{Found, OrderTold, PropertyTold};
 #[cfg(feature = "commands")]
 pub(crate) use html::PAGE_DATA_TAG;
-#[cfg(feature = "cli")]
-pub(crate) use html::render_page;
 pub use html::{CheckLine, Export, Offline, OfflineRun, html};
 pub(crate) use html::{Explanation, Page, PageChange, PageCheck, PageLinks, PageRun, PageSummary};
 #[cfg(feature = "explorer")]
