@@ -11,7 +11,7 @@
 #[path = "../tests/protocol_macro/twins.rs"]
 mod twins;
 
-use quorate::cli::Session;
+use quorate::__private::testing::Session;
 use quorate::cluster::{Entry, entry};
 use serde_json::Value as Json;
 

@@ -1,6 +1,6 @@
 //! What the defaults of the protocols leave out. The test `passes` runs a command for each row.
 
-use quorate::cli::{AssumedAway, Spared};
+use quorate::__private::binary::{AssumedAway, Spared};
 
 /// The roles that `--crashes` leaves alone unless it names them. `show` lists their crashes as left out.
 pub(crate) const SPARED: &[Spared] = &[

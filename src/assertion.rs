@@ -19,7 +19,7 @@ use crate::run::{CheckResult, Job, Runner};
 #[macro_export]
 macro_rules! assert_spec {
     ($file:expr, $catalogue:expr $(,)?) => {
-        $crate::assert_spec(::core::env!("CARGO_MANIFEST_DIR"), $file, $catalogue)
+        $crate::__private::macros::assert_spec(::core::env!("CARGO_MANIFEST_DIR"), $file, $catalogue)
     };
     ($file:expr, $catalogue:expr, $($arg:expr),+ $(,)?) => {
         ::core::compile_error!("options of `assert_spec!` need the feature `cli` of quorate")

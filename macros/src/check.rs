@@ -153,7 +153,7 @@ fn types(declaration: &mut Declaration, report: &mut Report<'_>) {
             Some(other) => declaration.data.push(parse_quote!(type Msg = #other;)),
             // Unlike an alias, a glob import does not collide with a `Msg` outside the macro.
             None => declaration.data.push(parse_quote!(
-                use ::quorate::short::generated::no_messages::*;
+                use ::quorate::__private::macros::no_messages::*;
             )),
         }
     }

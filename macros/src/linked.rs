@@ -7,14 +7,14 @@
 use proc_macro2::TokenStream;
 use quote::quote;
 
-/// An expression of the type `quorate::cli::Linked`. Its lists are empty in a tool with other arguments, such as an editor.
+/// An expression of the type `quorate::__private::binary::Linked`. Its lists are empty in a tool with other arguments, such as an editor.
 pub(crate) fn expand() -> TokenStream {
     let args = std::env::args_os().map(|arg| arg.into_string().unwrap_or_default());
     let args: Vec<String> = args.flat_map(expanded).collect();
 
     let libraries = assignments(&args, "--extern").map(|(name, file)| quote!((#name, #file)));
     let folders = assignments(&args, "-L").filter(|(kind, _)| *kind == "dependency").map(|(_, folder)| folder);
-    quote!(::quorate::cli::Linked { libraries: &[#(#libraries),*], folders: &[#(#folders),*] })
+    quote!(::quorate::__private::binary::Linked { libraries: &[#(#libraries),*], folders: &[#(#folders),*] })
 }
 
 /// The arguments that one stands for. Cargo writes a long command line into a file, one argument a line, and passes `@FILE`.

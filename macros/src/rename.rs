@@ -46,8 +46,8 @@ pub(crate) fn implementation(ident: &Ident, generics: &Generics, forms: impl Int
 pub(crate) fn permuted(value: &Ident) -> TokenStream {
     quote!({
         #[allow(unused_imports)]
-        use ::quorate::short::generated::{ByClone as _, ByPermute as _, ByRename as _};
-        (&&&::quorate::short::generated::Permuting(#value)).quorate_permuted(quorate_names)
+        use ::quorate::__private::macros::{ByClone as _, ByPermute as _, ByRename as _};
+        (&&&::quorate::__private::macros::Permuting(#value)).quorate_permuted(quorate_names)
     })
 }
 

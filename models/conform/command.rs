@@ -8,9 +8,9 @@ use std::time::Instant;
 
 use clap::builder::RangedU64ValueParser;
 use clap::{CommandFactory, FromArgMatches, Parser, ValueEnum};
-use quorate::cli::{Invocation, Subcommand};
+use quorate::__private::binary::visible;
+use quorate::__private::binary::{Invocation, Subcommand};
 use quorate::exit::Exit;
-use quorate::report::visible;
 
 use super::random::Random;
 use super::scenario::{Difference, Outcome, Scenario};
@@ -218,7 +218,8 @@ fn report_difference(
         let name = file.to_string_lossy();
         std::fs::write(invocation.folder.join(&file), trace::write(store, scenario, steps))
             .map_err(|error| io::Error::other(format!("cannot write {}: {error}", visible(&name))))?;
-        let command = quorate::report::command_line(["quorate", "conform", store, "--replay", &name].into_iter());
+        let command =
+            quorate::__private::binary::command_line(["quorate", "conform", store, "--replay", &name].into_iter());
         writeln!(out, "\nTo replay it: {command}")?;
     }
     Ok(())

@@ -14,7 +14,7 @@ use std::io;
 use std::path::PathBuf;
 
 use clap::{CommandFactory, FromArgMatches, Parser};
-use quorate::cli::{Invocation, Subcommand};
+use quorate::__private::binary::{Invocation, Subcommand};
 use quorate::exit::Exit;
 
 /// The subcommand `fork`.

@@ -4,7 +4,7 @@ use std::io;
 use std::path::Path;
 
 use include_dir::{Dir, include_dir};
-use quorate::project::write_models;
+use quorate::__private::binary::write_models;
 
 use super::specs::{self, ForkSpecs};
 

@@ -3,7 +3,7 @@
 use std::io;
 use std::path::{Path, PathBuf};
 
-use quorate::project::{NewCrate, Origin, Workspace};
+use quorate::__private::binary::{NewCrate, Origin, Workspace};
 use quorate_models::CATALOGUE;
 
 use super::modules::Copied;

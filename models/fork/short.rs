@@ -4,7 +4,7 @@ use std::io;
 use std::path::Path;
 
 use include_dir::{Dir, include_dir};
-use quorate::project::{NewCrate, Origin};
+use quorate::__private::binary::{NewCrate, Origin};
 use toml_edit::{ArrayOfTables, DocumentMut, Item, value};
 
 use super::python;

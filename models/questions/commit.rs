@@ -1,6 +1,6 @@
 //! Questions about commit.
 
-use quorate::cli::{Question, Topic};
+use quorate::__private::binary::{Question, Topic};
 
 pub(super) const TOPICS: &[Topic] = &[
     Topic {

@@ -11,7 +11,7 @@ mod optimistic;
 mod replication;
 mod services;
 
-use quorate::cli::Chapter;
+use quorate::__private::binary::Chapter;
 
 pub(crate) const CHAPTERS: &[Chapter] = &[
     Chapter { title: "Commit", topics: commit::TOPICS },

@@ -7,7 +7,8 @@
 use std::collections::BTreeMap;
 use std::hash::{Hash, Hasher};
 
-use quorate::model::{FOREVER_MS, Rename, Renaming};
+use quorate::__private::stores::FOREVER_MS;
+use quorate::model::{Rename, Renaming};
 
 /// The time that is left after a deadline. With 0 a key is at its deadline, and Redis still has it.
 const OVERDUE: i64 = -1;

@@ -6,8 +6,9 @@ use std::any::Any;
 use std::collections::BTreeMap;
 use std::fmt::{self, Debug, Formatter};
 
+use quorate::__private::stores::{Changes, serialize_store, serialize_text};
 use quorate::system::Value;
-use quorate::system::words::{Changes, is_for_display, serialize_store, serialize_text};
+use quorate::system::words::is_for_display;
 use serde::ser::SerializeMap;
 use serde::{Serialize, Serializer};
 

@@ -34,7 +34,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 use std::process::{Command, Output};
 
-use quorate::cli::Session;
+use quorate::__private::testing::Session;
 use quorate::cluster::{Entry, entry};
 use quorate::exit::Exit;
 use quorate_test_support::effort::is_nightly;

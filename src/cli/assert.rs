@@ -31,7 +31,7 @@ use super::Session;
 #[macro_export]
 macro_rules! assert_spec {
     ($file:expr, $catalogue:expr $(, $arg:expr)* $(,)?) => {
-        $crate::cli::assert_spec(::core::env!("CARGO_MANIFEST_DIR"), $file, $catalogue, &[$($arg),*])
+        $crate::__private::macros::assert_spec(::core::env!("CARGO_MANIFEST_DIR"), $file, $catalogue, &[$($arg),*])
     };
 }
 

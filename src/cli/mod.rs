@@ -1,33 +1,34 @@
 //! The command line.
 //!
-//! [`main`] is a complete program for a catalogue of protocols. [`Session::run`] does the same with injected streams
-//! and environment, so that tests need no process. The work is done by [`project`](crate::project) and
-//! [`run`](crate::run).
-//!
-//! | file | what |
-//! |---|---|
-//! | `args/` | the command line, as clap reads it |
-//! | `session` | the environment in which a command line runs |
-//! | `commands/`, `added` | a file for each subcommand, which calls the library and prints; those of the program |
-//! | `terminal/`, `progress/` | the streams and signals; the progress line |
-//! | `output/` | reports and their destinations; artifacts |
-//! | `saved`, `stream`, `unpacking` | traces, reports and codes as input; logs and histories as input |
-//! | `models`, `loading`, `watch` | the models in files that a command names; running them; checking them again when they change |
-//! | `launch/` | commands about a user's Rust, which run in the program that it becomes |
-//! | `base/` | the earlier version for `--against`: a revision, a model, an executable or the library |
-//! | `start`, `hints/` | what new users see; the commands that a wrong one may have meant |
-//! | `trust` | projects of other users |
-//! | `bounded` | the limits of the commands that read them |
-//! | `hardware`, `workers`, `walkers` | the disk and the workers of a search; random walks in child processes |
-//! | `shares/` | a command as one share of a scheduler's job, or as the merge of all |
-//! | `assert` | a spec as a test |
-//! | `absent` | errors in the place of what needs the feature `cli` |
+//! [`main`] is a complete program for a catalogue of protocols. [`run`] runs one command and writes to the streams that
+//! you pass, so that tests need no process. To read the results in a program, pass `--output json`.
+
+// The files of this folder:
+//
+// | file | what |
+// |---|---|
+// | `args/` | the command line, as clap reads it |
+// | `session` | the environment in which a command line runs |
+// | `commands/`, `added` | a file for each subcommand, which calls the library and prints; those of the program |
+// | `terminal/`, `progress/` | the streams and signals; the progress line |
+// | `output/` | reports and their destinations; artifacts |
+// | `saved`, `stream`, `unpacking` | traces, reports and codes as input; logs and histories as input |
+// | `models`, `loading`, `watch` | the models in files that a command names; running them; checking them again when they change |
+// | `launch/` | commands about a user's Rust, which run in the program that it becomes |
+// | `base/` | the earlier version for `--against`: a revision, a model, an executable or the library |
+// | `start`, `hints/` | what new users see; the commands that a wrong one may have meant |
+// | `trust` | projects of other users |
+// | `bounded` | the limits of the commands that read them |
+// | `hardware`, `workers`, `walkers` | the disk and the workers of a search; random walks in child processes |
+// | `shares/` | a command as one share of a scheduler's job, or as the merge of all |
+// | `assert` | a spec as a test |
+// | `absent` | errors in the place of what needs the feature `cli` |
 
 #[cfg(not(feature = "cli"))]
 mod absent;
 mod added;
 mod args;
-mod assert;
+pub(crate) mod assert;
 mod base;
 mod bounded;
 #[cfg_attr(not(feature = "cli"), allow(dead_code, reason = "only that feature loads programs"))]
@@ -44,7 +45,7 @@ mod models;
 mod output;
 mod progress;
 mod saved;
-mod session;
+pub(crate) mod session;
 mod shares;
 mod stamps;
 mod start;
@@ -73,8 +74,7 @@ use quorate_core::running::print_caught_panics_once;
 #[cfg(not(feature = "cli"))]
 use self::absent::{loading, unpacking, workers};
 use self::args::Cli;
-pub use self::assert::assert_spec;
-pub use self::session::Session;
+pub(crate) use self::session::Session;
 pub(in crate::cli) use self::terminal::Streams;
 use self::terminal::guarded::{Guarded, escape_panics};
 use self::terminal::plain::Plain;
@@ -83,12 +83,9 @@ use self::terminal::{overflow, signals, terminal_width};
 #[cfg(test)]
 pub(crate) use self::tests::CATALOGUE as CATALOGUE_OF_TESTS;
 pub use crate::program::Program;
-#[doc(hidden)]
-pub use crate::program::{AssumedAway, Chapter, Famous, LeftOut, Linked, Question, Spared, Story, Topic};
 pub(in crate::cli) use crate::project::Error;
 use crate::project::profile::PRINT;
 use crate::report;
-pub use crate::subcommand::{Invocation, Subcommand};
 
 /// The program: reads the command line of the process, and ends with the code of its [`Exit`].
 ///

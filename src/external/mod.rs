@@ -167,7 +167,6 @@ impl Model {
     }
 
     /// How many of these calls have evaluated a property or an assumption.
-    #[doc(hidden)]
     pub fn property_calls(&self) -> u64 {
         self.0.launcher().property_calls()
     }

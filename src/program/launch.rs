@@ -12,7 +12,6 @@ use serde::{Deserialize, Serialize};
 use super::origin::CodeOrigin;
 
 /// The libraries that a program was compiled against, from `linked_crates!`.
-#[doc(hidden)]
 #[derive(Clone, Copy, Debug)]
 pub struct Linked {
     /// Each direct dependency, with the path of its `.rlib`.

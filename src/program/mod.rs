@@ -71,7 +71,6 @@ pub(crate) struct Sources {
 }
 
 /// A built-in spec whose protocol is not in this build.
-#[doc(hidden)]
 #[derive(Clone, Copy, Debug)]
 pub struct LeftOut {
     pub protocol: &'static str,
@@ -167,6 +166,7 @@ impl Program {
     /// Adds a subcommand. It also appears in the help, the completions and the man pages.
     #[cfg(feature = "commands")]
     #[must_use]
+    #[doc(hidden)]
     pub fn subcommand(mut self, subcommand: Subcommand) -> Self {
         self.subcommands.push(subcommand);
         self

@@ -179,8 +179,7 @@ pub mod prelude {
 }
 
 /// What the generated code uses.
-#[doc(hidden)]
-pub mod generated {
+pub(crate) mod generated {
     pub use super::calls::{ByResults, Incomparable, Taken, Visit, taken};
     pub use super::context::{Input, Roles};
     pub use super::countdown::{Field, Timeless};

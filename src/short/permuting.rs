@@ -5,10 +5,8 @@
 
 use quorate_core::model::{Permute, Rename, Renaming};
 
-#[doc(hidden)]
 pub struct Permuting<'a, T>(pub &'a T);
 
-#[doc(hidden)]
 pub trait ByRename<T> {
     fn quorate_permuted(&self, names: &Renaming<'_>) -> T;
 }
@@ -19,7 +17,6 @@ impl<T: Rename> ByRename<T> for &&Permuting<'_, T> {
     }
 }
 
-#[doc(hidden)]
 pub trait ByPermute<T> {
     fn quorate_permuted(&self, names: &Renaming<'_>) -> T;
 }
@@ -30,7 +27,6 @@ impl<T: Permute> ByPermute<T> for &Permuting<'_, T> {
     }
 }
 
-#[doc(hidden)]
 pub trait ByClone<T> {
     fn quorate_permuted(&self, names: &Renaming<'_>) -> T;
 }

@@ -6,7 +6,6 @@
 use quorate_core::model::{CallFact, Datum, History, Operations, Permute, Rename, Renaming};
 use serde::Serialize;
 
-#[doc(hidden)]
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize)]
 pub struct WithCalls<H, O, A> {
     pub facts: H,
@@ -14,7 +13,6 @@ pub struct WithCalls<H, O, A> {
 }
 
 /// A fact for one part of [`WithCalls`].
-#[doc(hidden)]
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize)]
 pub enum FactOrCall<F, O, A> {
     Fact(F),
@@ -33,7 +31,6 @@ impl<H: History, O: Datum, A: Datum> History for WithCalls<H, O, A> {
 }
 
 /// The facts of a history that has calls.
-#[doc(hidden)]
 pub trait FromCall {
     type Operation;
     type Answer;

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use quorate::cli::Session;
+use quorate::__private::testing::Session;
 use quorate::cluster::entry;
 use quorate::exit::Exit;
 use quorate_test_support::effort::{case_count, first_seed};

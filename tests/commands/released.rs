@@ -8,7 +8,7 @@ use std::collections::BTreeMap;
 use std::fs;
 use std::path::Path;
 
-use quorate::cli::Session;
+use quorate::__private::testing::Session;
 use quorate::exit::Exit;
 use quorate_test_support::released;
 use serde_json::Value as Json;

@@ -36,7 +36,7 @@ mod long {
     pub mod kafka;
 }
 
-use quorate::cli::Session;
+use quorate::__private::testing::Session;
 use quorate::cluster::{Entry, entry};
 
 /// What a command prints.

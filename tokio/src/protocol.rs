@@ -1,5 +1,6 @@
 //! A program as a protocol.
 
+use quorate::__private::tokio::{Action, Caveat, PropertyKind};
 use quorate::Id;
 use quorate::cluster::Entry;
 use quorate::machine::RealNode;
@@ -7,7 +8,7 @@ use quorate::model::{
     self, Cause, Deviations, Environment, NetworkKind, ParamType, ParamValue, Parameter, Params, Protocol,
     ProtocolInfo, Roster, Step,
 };
-use quorate::system::{Action, Caveat, Evidence, PropertyKind, Value};
+use quorate::system::{Evidence, Value};
 
 use crate::actor::{Member, State, StateOf, Storage, StorageOf};
 use crate::message::{Msg, Saved, Timer};

@@ -70,7 +70,7 @@ fn count_down_storage(declaration: &Declaration) -> TokenStream {
 /// The type whose items depend on whether the field keeps times.
 fn probe(field: &Field) -> TokenStream {
     let ty = &field.ty;
-    quote!(::quorate::short::generated::Field::<#ty>)
+    quote!(::quorate::__private::macros::Field::<#ty>)
 }
 
 /// A method whose body has the fallback of [`probe`] in scope.
@@ -78,7 +78,7 @@ fn method(signature: &TokenStream, body: &TokenStream) -> TokenStream {
     quote! {
         #[allow(unused_imports, unused_variables, irrefutable_let_patterns)]
         #signature {
-            use ::quorate::short::generated::Timeless as _;
+            use ::quorate::__private::macros::Timeless as _;
             #body
         }
     }

@@ -120,7 +120,7 @@ fn items(declaration: &Declaration) -> Vec<(&'static str, TokenStream)> {
     }
     if declaration.actor().is_none() {
         let state_type = declaration.generated("State");
-        let tick = quote!(::quorate::short::generated::tick(self, id, state));
+        let tick = quote!(::quorate::__private::macros::tick(self, id, state));
         items.push(("tick_clock", quote!(fn tick_clock(&self, id: ::quorate::Id, state: &mut #state_type) { #tick })));
         items.extend(countdown::methods(declaration));
     }
@@ -213,7 +213,7 @@ fn new(declaration: &Declaration) -> TokenStream {
             params: Self::Params,
             deviations: ::quorate::model::Deviations<Self::Deviation>,
         ) -> ::core::result::Result<Self, ::std::string::String> {
-            let mut next_ids = ::quorate::short::generated::NextIds::default();
+            let mut next_ids = ::quorate::__private::macros::NextIds::default();
             #(#steps)*
             Ok(Self { params, deviations, #(#names,)* })
         }
@@ -261,7 +261,7 @@ fn history(declaration: &Declaration) -> Vec<(&'static str, TokenStream)> {
     };
     let first = match declaration.has_two_histories() {
         true => {
-            quote!(::quorate::short::generated::WithCalls { facts: { #first }, calls: ::core::default::Default::default() })
+            quote!(::quorate::__private::macros::WithCalls { facts: { #first }, calls: ::core::default::Default::default() })
         }
         false => first,
     };
@@ -270,7 +270,7 @@ fn history(declaration: &Declaration) -> Vec<(&'static str, TokenStream)> {
     if declaration.records() && declaration.actor().is_none() {
         let observe = quote! {
             fn observe(&self, step: &#model::Step<'_, Self::Actor>, facts: &mut #model::Facts<<#ty as #model::History>::Fact>) {
-                facts.extend(::quorate::short::generated::facts(self, step));
+                facts.extend(::quorate::__private::macros::facts(self, step));
             }
         };
         items.push(("observe", observe));

@@ -29,7 +29,7 @@ const CONTAINERS: [&str; 5] = ["Option", "Vec", "VecDeque", "BTreeSet", "BTreeMa
 
 /// The constant that checks each outside type once. `None` if there is no such type.
 pub(super) fn check(declaration: &Declaration) -> Option<TokenStream> {
-    let generated = quote!(::quorate::short::generated);
+    let generated = quote!(::quorate::__private::macros);
     let mut calls = Vec::new();
     let mut seen = Vec::new();
 
@@ -163,7 +163,7 @@ pub(super) fn checked(declaration: &Declaration, ty: &Type, same: &dyn ToTokens)
     if outside_parts(declaration, ty).is_empty() {
         return same.to_token_stream();
     }
-    let generated = quote!(::quorate::short::generated);
+    let generated = quote!(::quorate::__private::macros);
     let protocol = &declaration.ident;
     quote!(<#generated::Checked<{ <#protocol as #generated::OutsideTypes>::FIT }> as #generated::Same<#same>>::Type)
 }

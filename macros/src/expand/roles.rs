@@ -154,13 +154,13 @@ fn states(declaration: &Declaration) -> TokenStream {
 fn behaviour(declaration: &Declaration, timer: &TokenStream, choice: &TokenStream) -> TokenStream {
     let [state_type, saved_type] = ["State", "Saved"].map(|name| declaration.generated(name));
     let protocol = &declaration.ident;
-    let generated = quote!(::quorate::short::generated);
+    let generated = quote!(::quorate::__private::macros);
     let scope = scope(declaration);
     let all_ids = declaration.roles().map(ids);
     let initial = with_structs(declaration).map(|(role, name)| {
         let fields = role.fields().iter().map(|Field { ident, ty, initial, .. }| match initial {
             Some(value) => quote!(#ident: #value),
-            None => quote_spanned!(ty.span()=> #ident: <#ty as ::quorate::short::generated::Initial>::initial()),
+            None => quote_spanned!(ty.span()=> #ident: <#ty as ::quorate::__private::macros::Initial>::initial()),
         });
         let ids = ids(role);
         quote! {
@@ -243,7 +243,7 @@ pub(super) fn adapter(declaration: &Declaration) -> Option<TokenStream> {
     let actor: TokenStream = (quote!(#actor).into_iter())
         .map(|token| if token.to_string() == "Self" { quote!(#protocol) } else { quote!(#token) })
         .collect();
-    let adapted = quote!(::quorate::foreign::adapted);
+    let adapted = quote!(::quorate::__private::macros::adapted);
     let fits = quote!({
         #[allow(unused_imports)]
         use #adapted::Misfit as _;

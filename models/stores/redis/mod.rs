@@ -18,8 +18,9 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 use std::time::Duration;
 
+use quorate::__private::stores::is_node_paused;
 use quorate::Rename;
-use quorate::model::{CountDown, Countdown, WriteAhead, is_node_paused};
+use quorate::model::{CountDown, Countdown, WriteAhead};
 use serde::Serialize;
 use stateright::actor::{Actor, Id, Out, model_timeout};
 

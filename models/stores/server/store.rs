@@ -3,8 +3,8 @@
 use std::fmt::Display;
 use std::ops::RangeInclusive;
 
+use quorate::__private::stores::Roles;
 use quorate::short::Context;
-use quorate::short::generated::Roles;
 use serde::Serialize;
 
 use super::word::Word;

@@ -13,8 +13,8 @@ use std::rc::Rc;
 
 use pulldown_cmark::{CodeBlockKind, Event, Options, Parser, Tag, TagEnd};
 use quorate::__private::testing;
+use quorate::__private::testing::Session;
 use quorate::__private::testing::Source;
-use quorate::cli::Session;
 use quorate::cluster::{Entry, entry};
 use quorate_models::CATALOGUE;
 use quorate_test_support::{blesses, root};

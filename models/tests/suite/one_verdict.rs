@@ -46,7 +46,7 @@ mod nightly {
             );
 
             let asserted = std::panic::catch_unwind(|| {
-                quorate::cli::assert_spec(folder.path().to_str().unwrap(), "spec.toml", &[], &[]);
+                quorate::__private::macros::assert_spec(folder.path().to_str().unwrap(), "spec.toml", &[], &[]);
             });
             assert_eq!(asserted.is_ok(), expected == "holds", "{name}");
         }

@@ -1,6 +1,6 @@
 //! No property of linearizability holds without an answer to judge.
 
-use quorate::cli::Session;
+use quorate::__private::testing::Session;
 use quorate::exit::Exit;
 use quorate::model::{Domain, ParamValue};
 use quorate_core::cluster::Instance;

@@ -3,6 +3,8 @@
 use quorate_core::cluster::Entry;
 use quorate_core::engine::Progress;
 
+#[cfg(feature = "commands")]
+pub use crate::cli::session::Session;
 #[cfg(feature = "explorer")]
 pub use crate::explorer::{Explorer, Offered};
 pub use crate::project::{CheckPlan, Selection, Workspace};

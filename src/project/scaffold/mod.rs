@@ -35,7 +35,6 @@ const RESERVED: &str = "abstract alloc as async await become box break build con
 const AGENTS: &str = include_str!("templates/agents.md.in");
 
 /// The `quorate.toml` of a new project.
-#[doc(hidden)]
 pub fn project_settings() -> String {
     format!("[profile.default]\n{}", Kind::denied_in_new_projects())
 }
@@ -45,7 +44,6 @@ pub fn project_settings() -> String {
 ///
 /// # Errors
 /// If the folder is not empty, `origin` does not have quorate, or a file cannot be written.
-#[doc(hidden)]
 pub fn write_models(
     base: &Path,
     folder: &Path,

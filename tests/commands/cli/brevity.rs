@@ -1,6 +1,6 @@
 //! What text reports put first, and what they leave to `--verbose`.
 
-use quorate::cli::Session;
+use quorate::__private::testing::Session;
 use quorate::exit::Exit;
 
 use super::{Project, run};

@@ -1,6 +1,6 @@
 //! From a failed check to its counterexample, in every format.
 
-use quorate::cli::Session;
+use quorate::__private::testing::Session;
 use quorate::exit::Exit;
 use quorate_test_support::driver::Browser;
 use serde_json::Value as Json;

@@ -281,8 +281,10 @@ mod long_run {
     fn has_a_trace_and_a_command_instead_of_a_page() {
         let project = Project::new("format-long-run");
         let catalogue = [quorate::cluster::entry::<Count>()];
-        let session =
-            quorate::cli::Session { folder: project.folder.clone(), ..quorate::cli::Session::new(&catalogue) };
+        let session = quorate::__private::testing::Session {
+            folder: project.folder.clone(),
+            ..quorate::__private::testing::Session::new(&catalogue)
+        };
         session.run("check count --max-depth 2001 --artifacts out".split(' '), &mut Vec::new(), &mut Vec::new());
 
         let files = project.files("out");

@@ -71,10 +71,10 @@ fn schemas_are_published() {
 fn a_manifest_is_a_test() {
     let project = Project::with_spec("assert", "[[check]]\nname = \"a\"\nexpect = { all-enter = \"unreachable\" }\n");
     let folder = project.folder.to_str().unwrap().to_owned();
-    quorate::cli::assert_spec(&folder, "specs/turnstile.toml", super::CATALOGUE, &[]);
+    quorate::__private::macros::assert_spec(&folder, "specs/turnstile.toml", super::CATALOGUE, &[]);
     project
         .write("specs/red.toml", "protocol = \"turnstile\"\n[[check]]\nname = \"a\"\ndeviations = [\"let-all-in\"]\n");
-    let red = || quorate::cli::assert_spec(&folder, "specs/red.toml", super::CATALOGUE, &[]);
+    let red = || quorate::__private::macros::assert_spec(&folder, "specs/red.toml", super::CATALOGUE, &[]);
     let message = *std::panic::catch_unwind(red).unwrap_err().downcast::<String>().unwrap();
     assert!(message.starts_with("specs/red.toml is not as expected (exit code 1)"));
     assert!(message.contains("one-at-a-time is violated: [client0, client1] are inside"), "{message}");

@@ -31,7 +31,7 @@ mod warnings;
 use std::path::{Path, PathBuf};
 use std::sync::atomic::Ordering;
 
-use quorate::cli::Session;
+use quorate::__private::testing::Session;
 use quorate::cluster::Entry;
 use quorate::exit::Exit;
 use serde_json::Value as Json;

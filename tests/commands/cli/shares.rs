@@ -2,7 +2,7 @@
 
 use std::sync::atomic::Ordering;
 
-use quorate::cli::Session;
+use quorate::__private::testing::Session;
 use quorate::exit::Exit;
 use serde_json::Value as Json;
 

@@ -3,7 +3,7 @@
 use std::net::TcpListener;
 use std::process::Command;
 
-use quorate::cli::Session;
+use quorate::__private::testing::Session;
 use quorate::exit::Exit;
 use serde_json::Value as Json;
 
@@ -134,7 +134,7 @@ fn every_format_has_the_warnings_of_a_spec_that_passes() {
 fn a_spec_as_a_test_passes_and_prints_its_warnings() {
     const FOLDER: &str = "QUORATE_TEST_FOLDER";
     if let Ok(folder) = std::env::var(FOLDER) {
-        return quorate::cli::assert_spec(&folder, "a.toml", CATALOGUE, &[]);
+        return quorate::__private::macros::assert_spec(&folder, "a.toml", CATALOGUE, &[]);
     }
     let project = Project::diary("warnings-assert", IDLE);
     let mut child = Command::new(std::env::current_exe().unwrap());

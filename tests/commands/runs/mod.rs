@@ -3,7 +3,7 @@
 mod actors;
 mod short_form;
 
-use quorate::cli::Session;
+use quorate::__private::testing::Session;
 use quorate::cluster::Entry;
 
 /// Asserts that a command prints all these parts, whatever the white space.

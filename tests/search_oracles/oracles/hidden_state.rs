@@ -4,8 +4,8 @@
 
 use std::collections::BTreeSet;
 
+use quorate::__private::testing::Session;
 use quorate::Id;
-use quorate::cli::Session;
 use quorate_core::cluster::{Entry, entry};
 use quorate_core::exit::Exit;
 use quorate_core::machine::{IoOf, Machine, RealNode};

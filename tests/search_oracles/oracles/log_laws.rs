@@ -5,7 +5,7 @@
 
 use std::borrow::Cow;
 
-use quorate::cli::Session;
+use quorate::__private::testing::Session;
 use quorate::stateright::actor::model_timeout;
 use quorate::{Actor, Id, Out};
 use quorate_core::cluster::{Entry as CatalogueEntry, entry};

@@ -8,7 +8,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::sync::{Arc, Mutex};
 
-use quorate::cli::Session;
+use quorate::__private::testing::Session;
 use quorate::stateright::actor::{Command, model_timeout};
 use quorate::{Actor, Id, Out};
 use quorate_core::cluster::{Cluster, Entry, entry};

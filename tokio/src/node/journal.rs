@@ -5,7 +5,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Mutex, MutexGuard, PoisonError, RwLock};
 
-use quorate::system::caveats::{self, Caveat};
+use quorate::__private::tokio::caveats::{self, Caveat};
 use rustc_hash::FxHashSet;
 
 use super::neighbours::{DEEP_INPUTS_MAX, YIELDS_MAX};

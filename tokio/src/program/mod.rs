@@ -6,8 +6,8 @@ mod cx;
 
 use std::sync::{Arc, Mutex};
 
+use quorate::__private::tokio::PropertyKind;
 use quorate::model::{Datum, Deviation, Params};
-use quorate::system::PropertyKind;
 
 pub use self::cx::{Failed, Responder};
 use crate::message::Input;

@@ -25,7 +25,8 @@ mod wire;
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use quorate::model::{CountDown, FOREVER_MS, Refusal, Rename, Renaming, is_node_paused};
+use quorate::__private::stores::{FOREVER_MS, is_node_paused};
+use quorate::model::{CountDown, Refusal, Rename, Renaming};
 
 use self::blocking::{Blocked, Pop, Waiter};
 pub(crate) use self::keys::{Data, Keys};

@@ -11,7 +11,7 @@
 //! a [clock](CountDown). A real server also rounds the end up to its `tickTime`, which the model does not.
 //!
 //! Across a partition the client gets its notice a third of the timeout before that end, unless it keeps sending.
-//! In kazoo each request postpones the notice, so the [sessions](quorate::cluster#sessions) of a cluster do that too.
+//! In kazoo each request postpones the notice, so the sessions of a cluster do that too.
 //!
 //! Not modelled: reads from a server that lags behind, `multi`, access control, containers, and persistent watches.
 

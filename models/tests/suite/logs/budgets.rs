@@ -2,7 +2,7 @@
 
 use std::borrow::Cow;
 
-use quorate::cli::Session;
+use quorate::__private::testing::Session;
 use quorate::cluster::{Entry, entry};
 use quorate::exit::Exit;
 use quorate::model::{

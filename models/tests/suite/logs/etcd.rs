@@ -154,7 +154,7 @@ fn check_quorum_protects_a_leader_that_is_heard() {
 fn unguarded_type_has_the_same_states() {
     let catalogue = [quorate::cluster::entry::<quorate_models::consensus::EtcdRaft>()];
     let command = "check etcd-raft -p members=1 -p changes=2";
-    let (_, text) = super::run_in(quorate::cli::Session::new(&catalogue), command, &[]);
+    let (_, text) = super::run_in(quorate::__private::testing::Session::new(&catalogue), command, &[]);
     assert!(text.contains("916 distinct states"), "{text}");
 }
 

@@ -4,7 +4,7 @@ use std::io::Write;
 use std::process::{Command, Stdio};
 
 use flate2::write::GzEncoder;
-use quorate::cli::Session;
+use quorate::__private::testing::Session;
 use quorate::exit::Exit;
 use quorate_models::CATALOGUE;
 use serde_json::{Value as Json, json};

@@ -18,7 +18,7 @@ mod typos;
 
 use std::sync::atomic::{AtomicUsize, Ordering};
 
-use quorate::cli::Session;
+use quorate::__private::testing::Session;
 use quorate::exit::Exit;
 use quorate_models::CATALOGUE;
 use quorate_test_support::root;

@@ -1,6 +1,6 @@
 //! What estimates say of properties that walks cannot evaluate.
 
-use quorate::cli::Session;
+use quorate::__private::testing::Session;
 use quorate::exit::Exit;
 use quorate_models::CATALOGUE;
 use quorate_test_support::root;

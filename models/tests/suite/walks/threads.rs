@@ -1,6 +1,6 @@
 //! The report of a simulation is identical for any number of threads, except for durations.
 
-use quorate::cli::Session;
+use quorate::__private::testing::Session;
 use quorate::exit::Exit;
 use quorate_models::CATALOGUE;
 use quorate_test_support::root;
