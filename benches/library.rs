@@ -82,7 +82,7 @@ fn check(words: &str, limit: Duration) -> Run {
     let (started, output) = (Instant::now(), tempfile::NamedTempFile::new().expect("a temporary file"));
     let mut command = Command::new(env!("CARGO_BIN_EXE_quorate"));
     command.arg("check").args(words.split(' ')).args(["--threads", "1", "--output", "json"]);
-    command.arg(format!("--time={}ms", limit.as_millis())).stderr(Stdio::null());
+    command.arg(format!("--max-time={}ms", limit.as_millis())).stderr(Stdio::null());
     let mut child = command.stdout(output.reopen().expect("it exists")).spawn().expect("the binary runs");
     let mut kibibytes = 0;
     while child.try_wait().expect("it is our child").is_none() {
@@ -166,7 +166,7 @@ fn deviations(unit: Duration) {
         check.instance = check.instance.edit(*entry, |request| {
             request
                 .params
-                .retain(|name, _| !["start", "candidates", "write_terms", "read_term"].contains(&name.as_str()))
+                .retain(|name, _| !["start", "candidates", "write_terms", "read_term"].contains(&name.as_str()));
         });
         check.expect.values_mut().for_each(|expected| *expected = Expected::Anything);
         check.expect.insert(property.to_owned(), Expected::Violated { at_most_steps: None });

@@ -43,11 +43,6 @@ pub mod services;
 #[doc(inline)]
 pub use quorate_stores as stores;
 
-#[doc(hidden)]
-pub mod write_ahead {
-    pub use quorate::model::WriteAhead;
-}
-
 /// Every protocol of the enabled features, by name: one line each.
 #[cfg(not(test))]
 #[rustfmt::skip]

@@ -19,20 +19,19 @@ use std::fmt::Debug;
 use std::hash::Hash;
 use std::process::Command;
 
-use quorate_core::cluster::Cluster;
-use quorate_core::engine::{Ended, Limits, Paths, Settings, Silent, StopWhen};
-use quorate_core::model::{Budget, Environment, Losses, NetworkKind, NoOpDelivery, Protocol};
-use quorate_test_support::search::explore;
-use stateright::actor::{Actor, ActorModel};
-use stateright::{Checker, Model};
-
 use measure::{Took, measure};
 use peers::abd::Abd;
 use peers::hoard::Hoard;
 use peers::paxos::Paxos;
 use peers::raft::Raft;
 use peers::two_phase::{Kind, Member, TwoPhase};
+use quorate_core::cluster::AnyCluster;
+use quorate_core::engine::{Ended, Limits, Paths, Settings, Silent, StopWhen};
+use quorate_core::model::{Budget, Environment, Losses, NetworkKind, NoOpDelivery, Protocol};
+use quorate_test_support::search::explore;
 use rounds::{Request, means, median, send_out};
+use stateright::actor::{Actor, ActorModel};
+use stateright::{Checker, Model};
 
 /// The depth limit of the Raft search, which has no properties.
 const RAFT_DEPTH: u32 = 10;
@@ -190,7 +189,7 @@ fn ours<P: Protocol>(protocol: P, environment: &Environment, depth: Option<u32>)
 }
 
 fn ours_with<P: Protocol>(settings: &Settings, protocol: P, environment: &Environment) -> u64 {
-    let cluster = Cluster::new(protocol, environment).expect("the instance makes sense");
+    let cluster = AnyCluster::of(protocol, environment).expect("the instance makes sense");
     let found = explore(&cluster, settings, &Silent);
     assert!(settings.limits.depth.is_some() || found.first().ended == Ended::Complete, "the search saw everything");
     found.statistics().distinct

@@ -12,17 +12,16 @@ mod rounds;
 
 use std::collections::BTreeMap;
 
-use quorate::checker::*;
-use quorate_core::model::NetworkKind::{Fifo, Unordered};
-use stateright::{Checker, Model};
-
 use measure::{Took, measure};
 use peers::abd::Abd;
 use peers::hoard::Hoard;
 use peers::paxos::Paxos;
 use peers::raft::Raft;
 use peers::two_phase::{Kind, TwoPhase};
+use quorate::checker::*;
+use quorate_core::model::NetworkKind::{Fifo, Unordered};
 use rounds::{Request, means, median, send_out};
+use stateright::{Checker, Model};
 
 const OURS: &str = "ours";
 const TWO_THREADS: &str = "two-threads";

@@ -82,7 +82,6 @@ pub fn within<T>(deadline: Option<Instant>, work: impl FnOnce() -> T) -> Result<
 ///
 /// # Errors
 /// If the work was cancelled.
-#[doc(hidden)]
 pub fn with_grace<T>(
     after_signal: Duration,
     deadline: Option<Instant>,

@@ -8,8 +8,7 @@ use std::time::Instant;
 
 use clap::builder::RangedU64ValueParser;
 use clap::{CommandFactory, FromArgMatches, Parser, ValueEnum};
-use quorate::__private::binary::visible;
-use quorate::__private::binary::{Invocation, Subcommand};
+use quorate::__private::binary::{Invocation, Subcommand, visible};
 use quorate::exit::Exit;
 
 use super::random::Random;

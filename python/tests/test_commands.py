@@ -38,7 +38,7 @@ class Commands(Case):
                 self.quorate(f"{check} {limit}", code)
 
     def test_threads_workers_and_the_disk_change_no_count(self):
-        options = ("--threads 1", "--threads 3", "--workers 2", "--disk states", "--audit")
+        options = ("--threads 1", "--threads 3", "--workers 2", "--disk states", "--rerun-handlers")
         check = "check models/lock.py --property no-stale-write --search full"
         self.assertEqual(len({self.report(f"{check} {it}")["statistics"]["distinct"] for it in options}), 1)
 

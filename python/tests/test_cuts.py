@@ -72,7 +72,7 @@ class Cuts(Case):
     def test_a_share_keeps_what_a_cut_leaves_open(self) -> None:
         self.copy("tests/cuts/horizon_leak.py")
         self.write("spec.toml", 'protocol = "horizon_leak.py"\n[[check]]\nname = "leak"')
-        self.quorate("check spec.toml --partition 1/1 --output json=share.json", UNDECIDED)
+        self.quorate("check spec.toml --share 1/1 --output json=share.json", UNDECIDED)
         merged = self.report("report merge share.json --load horizon_leak.py", UNDECIDED)
         self.assertEqual(merged["properties"][0]["verdict"], "undecided")
 

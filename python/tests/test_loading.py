@@ -115,7 +115,7 @@ class Loading(Case):
         process = self.start("check model.py", stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
         self.wait_until((self.folder / "loading").exists)
         process.send_signal(signal.SIGINT)
-        self.quorate("check model.py --time 1s", 3, "the limit on time was reached while it loaded")
+        self.quorate("check model.py --max-time 1s", 3, "the limit on time was reached while it loaded")
         self.assertEqual(process.wait(120), 130)
 
     def test_auto_continues_with_other_searches_at_the_limit_on_memory(self):

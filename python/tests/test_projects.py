@@ -51,7 +51,7 @@ class Project(Case):
 
 class Needed(Project):
     def test_a_saved_run_loads_only_its_model(self):
-        self.quorate("check checks/b.toml --partition 1/1 --output json=share.json", 0)
+        self.quorate("check checks/b.toml --share 1/1 --output json=share.json", 0)
         self.quorate("check b.py --output json=r.json", 1)
         self.assertEqual(self.ran(), "b")
         code = self.quorate("trace convert r.json --to code", 0).strip()

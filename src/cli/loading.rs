@@ -102,7 +102,7 @@ pub(super) fn with_models(
 }
 
 fn programs_in(session: &Session<'_>, spec: &Path) -> Result<Vec<Programs>, Error> {
-    let source = Source::file(spec.display().to_string(), session.workspace().read(spec)?.text);
+    let source = Source::file(spec.display().to_string(), session.workspace().read(spec)?);
     let programs = Programs::all_in(source)?;
     if programs.is_empty() {
         return Err(Error::Usage(format!(

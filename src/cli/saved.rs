@@ -71,7 +71,7 @@ fn read(session: &Session<'_>, source: &str) -> Result<Vec<Saved>, Error> {
     if source.contains("://") {
         return Err(Error::Usage(format!("{source}: the address has no run; expected `#{CODE_PREFIX}…` at its end")));
     }
-    let text = session.workspace().read(source.as_ref())?.text;
+    let text = session.workspace().read(source.as_ref())?;
     let runs = if let Some(code) = code_in(&text) {
         Code::parse(&code).map_err(|error| Error::Usage(format!("{source}: {error}")))?;
         vec![Saved::Code { text: code, place: source.to_owned() }]
@@ -92,7 +92,7 @@ fn read(session: &Session<'_>, source: &str) -> Result<Vec<Saved>, Error> {
 /// The cause that `check --against` has saved beside the code in the file `source`.
 pub(crate) fn cause_beside(session: &Session<'_>, source: &str) -> Option<Cause> {
     let file = format!("{}.{}", source.strip_suffix(".q1")?, Cause::EXTENSION);
-    serde_json::from_str(&session.workspace().read(file.as_ref()).ok()?.text).ok()
+    serde_json::from_str(&session.workspace().read(file.as_ref()).ok()?).ok()
 }
 
 /// The protocols of the runs in `source`. None if it is invalid, which [`load`] reports.
@@ -311,7 +311,7 @@ pub(crate) fn timings(workspace: Workspace<'_>, file: &std::path::Path) -> Resul
     let invalid = |problem: String| {
         Error::Usage(format!("--balance-by {}: {problem}; expected a report of `check --output json`", file.display()))
     };
-    let text = workspace.read(file)?.text;
+    let text = workspace.read(file)?;
     let report: Report = serde_json::from_str(&text).map_err(|error| invalid(error.to_string()))?;
     if report.format != json::FORMAT {
         return Err(invalid(format!("its format is {:?}", report.format)));

@@ -43,7 +43,7 @@ impl Workers {
         streams: &mut Streams<'_>,
     ) -> Result<Option<Self>, Error> {
         let in_file = |(line, problem)| Error::Usage(format!("{}:{line}: {problem}", file.display()));
-        let addresses = hosts::parse(&session.workspace().read(file)?.text).map_err(in_file)?;
+        let addresses = hosts::parse(&session.workspace().read(file)?).map_err(in_file)?;
         let secret = Secret::new(session.variable(Secret::VARIABLE)).map_err(Error::Usage)?;
         Self::connect(session, &secret, addresses, Vec::new(), deadline, streams)
     }

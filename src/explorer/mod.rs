@@ -59,7 +59,7 @@ use crate::run::Runner;
 const CONNECTIONS_MAX: usize = 128;
 
 /// An unguessable token: 128 bits from the random seeds of the standard library's hashers.
-pub fn token() -> String {
+pub(crate) fn token() -> String {
     let word = || RandomState::new().build_hasher().finish();
     format!("{:016x}{:016x}", word(), word())
 }

@@ -8,6 +8,7 @@ use quorate_core::cluster::Instance;
 use quorate_core::model::{Environment, FAULTS};
 
 /// A role that crashes only if the command line names it.
+#[doc(hidden)]
 #[derive(Clone, Copy, Debug)]
 pub struct Spared {
     pub protocol: &'static str,
@@ -19,6 +20,7 @@ pub struct Spared {
 }
 
 /// What fails without an assumption that a protocol declares in its [hints](crate::model::Hints).
+#[doc(hidden)]
 #[derive(Clone, Copy, Debug)]
 pub struct AssumedAway {
     pub protocol: &'static str,

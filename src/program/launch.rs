@@ -41,6 +41,9 @@ pub(crate) struct Launch {
     /// If the command has several programs: where this one says what `--property` has selected.
     #[serde(default)]
     pub(crate) property_names: Option<PathBuf>,
+    /// If the command has several programs: the folder in which this one leaves its parts of the reports.
+    #[serde(default)]
+    pub(crate) parts: Option<PathBuf>,
     /// For each spec that needs several programs, as the command line names it: the protocols that this one must skip.
     #[serde(default)]
     pub(crate) elsewhere: BTreeMap<String, Vec<String>>,
@@ -135,6 +138,11 @@ pub(crate) fn is_loaded_of_library(name: &str) -> bool {
 /// See [`Launch::property_names`].
 pub(crate) fn file_for_property_names() -> Option<&'static Path> {
     Launch::received()?.property_names.as_deref()
+}
+
+/// See [`Launch::parts`].
+pub(crate) fn folder_for_parts() -> Option<&'static Path> {
+    Launch::received()?.parts.as_deref()
 }
 
 /// The protocols of a spec whose checks another program runs.

@@ -23,8 +23,8 @@ use quorate_core::stored::renamed_entry;
 pub use self::defaults::{AssumedAway, Spared};
 pub use self::launch::Linked;
 pub(crate) use self::launch::{
-    Launch, checked_elsewhere, chosen_of_library, file_for_property_names, is_loaded_of_library, is_target_file,
-    loaded_path, target_file,
+    Launch, checked_elsewhere, chosen_of_library, file_for_property_names, folder_for_parts, is_loaded_of_library,
+    is_target_file, loaded_path, target_file,
 };
 #[cfg(feature = "cli")]
 pub(crate) use self::launch::{Naming, Supervisor};
@@ -73,9 +73,11 @@ pub(crate) struct Sources {
 /// A built-in spec whose protocol is not in this build.
 #[derive(Clone, Copy, Debug)]
 pub struct LeftOut {
+    /// The name of that protocol.
     pub protocol: &'static str,
     /// Its path from the folder of the specs.
     pub file: &'static str,
+    /// Its content.
     pub text: &'static str,
     /// How to get a build that has it.
     pub remedy: &'static str,

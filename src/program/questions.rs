@@ -5,6 +5,7 @@ use quorate_core::engine::Verdict;
 use crate::text::shell::shell_word;
 
 /// The protocols of one subject, such as consensus.
+#[doc(hidden)]
 #[derive(Clone, Copy, Debug)]
 pub struct Chapter {
     pub title: &'static str,
@@ -12,6 +13,7 @@ pub struct Chapter {
 }
 
 /// One protocol, and what readers ask about it.
+#[doc(hidden)]
 #[derive(Clone, Copy, Debug)]
 pub struct Topic {
     pub protocol: &'static str,
@@ -23,6 +25,7 @@ pub struct Topic {
 }
 
 /// A question, and the verdict of a built-in check that answers it.
+#[doc(hidden)]
 #[derive(Clone, Copy, Debug)]
 pub struct Question {
     pub text: &'static str,
@@ -37,6 +40,7 @@ pub struct Question {
 }
 
 /// A well-known bug, with which the explorer's start page opens.
+#[doc(hidden)]
 #[derive(Clone, Copy, Debug)]
 pub struct Famous {
     pub title: &'static str,
@@ -47,6 +51,7 @@ pub struct Famous {
 }
 
 /// The text with which a question appears among those bugs.
+#[doc(hidden)]
 #[derive(Clone, Copy, Debug)]
 pub struct Story {
     pub title: &'static str,

@@ -121,7 +121,7 @@ pub(crate) fn root(workspace: Workspace<'_>) -> Result<Option<Root>, Error> {
     if !workspace.path(&file).is_file() {
         return Ok(Some(Root { folder, project: ProjectFile::default() }));
     }
-    let source = Source::file(file.display().to_string(), workspace.read(&file)?.text);
+    let source = Source::file(file.display().to_string(), workspace.read(&file)?);
     let project = spec::parse_project(source)?;
     Ok(Some(Root { folder, project }))
 }
@@ -295,7 +295,7 @@ fn specs_below(workspace: Workspace<'_>, top: &Path) -> Result<Vec<Located>, Err
 
 /// Whether a file has a list of checks. `None` if it is not valid TOML.
 fn has_checks(workspace: Workspace<'_>, file: &Path) -> Option<bool> {
-    let document: toml_edit::DocumentMut = workspace.read(file).ok()?.text.parse().ok()?;
+    let document: toml_edit::DocumentMut = workspace.read(file).ok()?.parse().ok()?;
     Some(document.get("check").is_some_and(|checks| checks.get(0).is_some()))
 }
 

@@ -21,14 +21,12 @@ pub(crate) mod text;
 pub(crate) mod trust;
 mod workspace;
 
-pub use error::Error;
-pub use options::ModelOptions;
-pub(crate) use options::option_of_unusual;
+pub(crate) use error::Error;
+pub(crate) use options::{ModelOptions, option_of_unusual};
 #[cfg(feature = "cli")]
 pub(crate) use properties::PropertyNames;
-pub use properties::SelectedProperties;
-pub(crate) use properties::unknown_target;
-pub use scaffold::{NewCrate, Origin, project_settings, write_models};
+pub(crate) use properties::{SelectedProperties, unknown_target};
+pub use scaffold::{NewCrate, Origin, write_models};
 pub(crate) use select::Purpose;
 pub use select::{CheckPlan, Selection};
 pub(crate) use spared::CrashRoles;

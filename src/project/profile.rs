@@ -8,7 +8,7 @@ use toml_edit::{Array, Value};
 use super::error::Error;
 use super::find::Root;
 use super::trust::SAFE_ROOTS;
-use crate::spec::{self, LEVEL_KEYS, PROFILE_KEYS, Profile, ProjectFile, Settings, Source, nearest, suggestion};
+use crate::spec::{self, PROFILE_KEYS, Profile, ProjectFile, Settings, Source, nearest, suggestion};
 
 /// The prefix of environment variables. The rest of the name is a profile key.
 const PREFIX: &str = "QUORATE_";
@@ -39,7 +39,7 @@ pub(crate) fn variable<'v>(variables: &'v Variables, name: &str) -> Option<&'v s
 /// Whether a variable names a profile or sets one of its keys. The others describe the machine, such as its Python.
 #[cfg(feature = "commands")]
 pub(crate) fn is_setting(name: &str) -> bool {
-    let is_key = |key: &str| PROFILE_KEYS.iter().chain(LEVEL_KEYS.iter()).any(|known| known.eq_ignore_ascii_case(key));
+    let is_key = |key: &str| PROFILE_KEYS.iter().any(|known| known.eq_ignore_ascii_case(key));
     name == PROFILE || name.strip_prefix(PREFIX).is_some_and(is_key)
 }
 
@@ -87,7 +87,7 @@ fn at_root(profile: &Profile, root: Option<&Root>) -> Profile {
 pub(super) fn environment(variables: &Variables) -> Result<Settings, Error> {
     let mut profile = Settings::default();
     let mut wrong = Vec::new();
-    for key in PROFILE_KEYS.iter().chain(LEVEL_KEYS) {
+    for key in PROFILE_KEYS {
         let name = format!("{PREFIX}{}", key.to_uppercase());
         let Some(value) = variable(variables, &name) else { continue };
         let value = match *key {
@@ -109,8 +109,7 @@ pub(super) fn environment(variables: &Variables) -> Result<Settings, Error> {
 
 /// Notes unknown `QUORATE_` variables, which are probably typos.
 pub(super) fn note_unknown(variables: &Variables, note: &mut dyn FnMut(&str)) {
-    let known: Vec<String> =
-        PROFILE_KEYS.iter().chain(LEVEL_KEYS).map(|key| format!("{PREFIX}{}", key.to_uppercase())).collect();
+    let known: Vec<String> = PROFILE_KEYS.iter().map(|key| format!("{PREFIX}{}", key.to_uppercase())).collect();
     let known = || {
         known.iter().map(String::as_str).chain([
             PROFILE,

@@ -152,14 +152,14 @@ fn unknown(name: &str, known: &[String]) -> String {
 }
 
 /// An entry with some of its properties.
-pub struct SelectedProperties<'e> {
+pub(crate) struct SelectedProperties<'e> {
     entry: &'e dyn Entry,
     names: Vec<String>,
 }
 
 impl<'e> SelectedProperties<'e> {
     /// Restricts `entry` to the named properties.
-    pub fn new(entry: &'e dyn Entry, names: Vec<String>) -> Self {
+    pub(crate) fn new(entry: &'e dyn Entry, names: Vec<String>) -> Self {
         Self { entry, names }
     }
 
@@ -228,8 +228,9 @@ impl Entry for SelectedProperties<'_> {
         self.entry.log_invariants()
     }
 
-    fn build_cluster(&self, instance: &Instance) -> Result<AnyCluster, String> {
-        self.entry.build_cluster(instance)
+    fn build_cluster(&self, properties: Option<&[String]>, instance: &Instance) -> Result<AnyCluster, String> {
+        let shared = self.names.iter().filter(|name| properties.is_none_or(|wanted| wanted.contains(name)));
+        self.entry.build_cluster(Some(&Vec::from_iter(shared.cloned())), instance)
     }
 
     fn build(&self, instance: &Instance) -> Result<Box<dyn Explain>, String> {

@@ -309,7 +309,7 @@ impl Selection {
             }
         }
         if let Some(file) = &self.scenario {
-            guide(&mut checks, &Scenario::new(&file.display().to_string(), 1, &workspace.read(file)?.text));
+            guide(&mut checks, &Scenario::new(&file.display().to_string(), 1, &workspace.read(file)?));
             inputs.push(file.clone());
         }
         let protocols = Protocols::select(workspace, &properties, &mut checks)?;

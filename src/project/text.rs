@@ -32,7 +32,8 @@ fn decode(bytes: &[u8]) -> io::Result<String> {
     let column = text.rsplit('\n').next().unwrap_or_default().chars().count() + 1;
     let byte = bytes[read_count - usize::from(invalid_count + later_count)];
     let encoding = decoder.encoding().name();
-    let message = format!("line {line}, column {column}: the byte 0x{byte:02X} is not {encoding}; save the file as UTF-8");
+    let message =
+        format!("line {line}, column {column}: the byte 0x{byte:02X} is not {encoding}; save the file as UTF-8");
     Err(io::Error::new(io::ErrorKind::InvalidData, message))
 }
 

@@ -5,9 +5,8 @@ use std::path::{Path, PathBuf};
 use quorate_core::cluster::{Entry, accepted_names};
 
 use super::error::Error;
-use super::text;
 use super::trust::Trust;
-use super::{files, left_out};
+use super::{files, left_out, text};
 use crate::program::{is_target_file, model_file, protocol_named};
 use crate::spec::{named, suggestion};
 use crate::text::file_kind::is_python;

@@ -7,11 +7,6 @@ use quorate_core::trace::{Labels, Trace, setting};
 use super::style::{BAD, FAINT, GOOD, paint};
 
 /// The steps of both, aligned by what they have in common: `-` only in the first, `+` only in the second.
-pub fn comparison(before: &Trace, after: &Trace) -> String {
-    labelled_comparison(before, after, &[])
-}
-
-/// Like [`comparison`], with the labels of a model whose messages belong to a library.
 pub(crate) fn labelled_comparison(before: &Trace, after: &Trace, catalogue: &[&dyn Entry]) -> String {
     let mut text = String::new();
     let headings = [before, after].map(|trace| {

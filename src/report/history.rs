@@ -11,7 +11,7 @@ use super::numbers::{count, counted};
 use super::visible;
 
 /// Whether the history in `file` is linearizable.
-pub fn checked(outcome: &Outcome, history: &History, file: &str) -> String {
+pub(crate) fn checked(outcome: &Outcome, history: &History, file: &str) -> String {
     let mut out = format!("{}: {}", painted(&outcome.verdict, word(&outcome.verdict)), visible(file));
     if let Some(unexplained) = &outcome.unexplained {
         write_unexplained(&mut out, unexplained);
@@ -38,7 +38,7 @@ pub fn checked(outcome: &Outcome, history: &History, file: &str) -> String {
 }
 
 /// The report of `history check`, as JSON.
-pub fn checked_json(outcome: &Outcome, history: &History) -> Json {
+pub(crate) fn checked_json(outcome: &Outcome, history: &History) -> Json {
     json!({
         "verdict": word(&outcome.verdict),
         "reason": reason(&outcome.verdict),

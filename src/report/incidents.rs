@@ -43,7 +43,7 @@ pub(crate) fn list(summaries: &[Summary]) -> String {
     if summaries.is_empty() {
         return "no incidents: no spec in `specs/incidents` has an `[incident]` table\n".to_owned();
     }
-    let entry = |one: &Summary| one.heading() + &wrapped("  ", 2, 2, &visible(&one.incident.bug));
+    let entry = |one: &Summary| one.heading() + &wrapped("  ", 2, &visible(&one.incident.bug));
     let hint = paint(FAINT, "`quorate check incidents/NAME` reproduces the bug and checks the fix");
     format!("{}\n{hint}\n", summaries.iter().map(entry).collect::<String>())
 }
@@ -91,12 +91,12 @@ fn parameters(check: &CheckRequest) -> String {
     if parameters.is_empty() {
         return String::new();
     }
-    wrapped(&paint(FAINT, "given:"), 6, 7, &visible(&parameters.join(" ")))
+    wrapped(&paint(FAINT, "given:"), 7, &visible(&parameters.join(" ")))
 }
 
 fn paragraph(label: &str, text: &str) -> String {
     let width = label.len() + 1;
-    wrapped(&paint(STRONG, format!("{label}:")), width, width + 1, &visible(text))
+    wrapped(&paint(STRONG, format!("{label}:")), width + 1, &visible(text))
 }
 
 fn expected_violations(checked: &CheckResult) -> impl Iterator<Item = &str> {

@@ -13,7 +13,7 @@ use crate::text::wrap::wrapped_within;
 pub(crate) fn invitation(summary: &Summary, trace: &Trace, catalogue: &[&dyn Entry], width: usize) -> String {
     let name = visible(&summary.name);
     let heading = format!("{}  {}", paint(STRONG, format!("A real bug: {name}")), visible(&summary.incident.url));
-    let bug = wrapped_within(width, "", 0, 0, &visible(&summary.incident.bug));
+    let bug = wrapped_within(width, "", 0, &visible(&summary.incident.bug));
     let steps = outline_labelled(trace, &Labels::of(trace, catalogue), width);
     let run = format!("{steps}       {}\n", paint(BAD, format!("{} is violated", trace.property)));
     let commands = [

@@ -15,14 +15,13 @@ const COLUMNS_MAX: usize = 500;
 /// The start of a skipped line is enough to recognise it.
 const SKIPPED_COLUMNS_MAX: usize = 100;
 
-/// The result of checking a log against `protocol`. `text` is the content of `file`.
-pub fn checked(outcome: &Outcome, log: &Log, protocol: &str, file: &str, text: &str) -> String {
-    let quote = |place: &Place| text.lines().nth(place.line().saturating_sub(1)).map(str::to_owned);
-    report(outcome, log, protocol, file, &quote)
-}
-
 /// The report of `trace check` for a log that was [read](Log::read) from files. `quote` gives the text at a place.
-pub fn checked_files(outcome: &Outcome, log: &Log, protocol: &str, quote: &dyn Fn(&Place) -> Option<String>) -> String {
+pub(crate) fn checked_files(
+    outcome: &Outcome,
+    log: &Log,
+    protocol: &str,
+    quote: &dyn Fn(&Place) -> Option<String>,
+) -> String {
     report(outcome, log, protocol, &log.file_names().collect::<Vec<_>>().join(", "), quote)
 }
 
@@ -80,7 +79,7 @@ fn report(
 }
 
 /// The report of `trace check`, as JSON.
-pub fn checked_json(outcome: &Outcome, log: &Log) -> Json {
+pub(crate) fn checked_json(outcome: &Outcome, log: &Log) -> Json {
     let place = |place: &Place| json!({ "file": place.file().map(|(_, name)| name), "line": place.line() });
     let breach = |one: &Breach| json!({ "property": one.property, "evidence": one.evidence, "places": one.places.each_ref().map(place) });
     json!({
@@ -100,7 +99,7 @@ pub fn checked_json(outcome: &Outcome, log: &Log) -> Json {
 }
 
 /// The result of running two protocols side by side. `sides` names the implementation and the model.
-pub fn compared(comparison: &Comparison, sides: [&str; 2]) -> String {
+pub(crate) fn compared(comparison: &Comparison, sides: [&str; 2]) -> String {
     let [implementation, model] = sides;
     let finding = match &comparison.verdict {
         Verdict::Accepted => format!("{model} follows every run of {implementation}"),
@@ -130,7 +129,7 @@ pub fn compared(comparison: &Comparison, sides: [&str; 2]) -> String {
 }
 
 /// The report of `trace compare`, as JSON.
-pub fn compared_json(comparison: &Comparison) -> Json {
+pub(crate) fn compared_json(comparison: &Comparison) -> Json {
     json!({
         "verdict": word(&comparison.verdict),
         "reason": reason(&comparison.verdict),

@@ -20,7 +20,7 @@
 //! | `catalogue/` | descriptions of protocols: on a terminal, as Markdown and as a site; a spec to start from |
 
 mod assurance;
-pub mod audit;
+pub(crate) mod audit;
 mod catalogue;
 mod comparison;
 mod families;
@@ -30,35 +30,32 @@ mod grid;
 #[cfg(feature = "commands")]
 pub(crate) mod growth;
 #[cfg(feature = "histories")]
-pub mod history;
+pub(crate) mod history;
 #[cfg(feature = "commands")]
 pub(crate) mod incidents;
 #[cfg(feature = "commands")]
 mod invitation;
-pub mod logs;
+pub(crate) mod logs;
 mod mistakes;
 pub(crate) mod origin;
-pub mod schema;
+pub(crate) mod schema;
 mod searches;
-pub mod simulation;
-pub mod statistics;
+pub(crate) mod simulation;
+pub(crate) mod statistics;
 mod terminal;
-pub mod traces;
-pub mod variants;
+pub(crate) mod traces;
+pub(crate) mod variants;
 mod verdicts;
-pub mod viewer;
+pub(crate) mod viewer;
 
 #[cfg(feature = "cli")]
 pub(crate) use catalogue::site;
 #[cfg(feature = "commands")]
 pub(crate) use catalogue::starter::STARTER_STATES_MAX;
-pub use catalogue::starter::starter;
-pub(crate) use catalogue::starter::starter_from;
-pub use catalogue::{pages, protocols};
-pub use comparison::comparison;
+pub(crate) use catalogue::starter::{starter, starter_from};
+pub(crate) use catalogue::{pages, protocols};
 pub(crate) use formats::format::{ReportFormat, find_format};
-pub use formats::json;
-pub use formats::markdown::page;
+pub(crate) use formats::json;
 pub(crate) use grid::sweeps_within;
 pub use mistakes::mistakes;
 pub(crate) use terminal::caveats::shared_caveats;
@@ -72,8 +69,7 @@ pub(crate) use terminal::failures::failure_report;
 #[cfg(feature = "commands")]
 pub(crate) use terminal::failures::{FailureLog, failure_reports, next_line};
 pub(crate) use terminal::single::{Runs, single_report};
-pub use terminal::table::Table;
-pub(crate) use terminal::table::{status_word, total_line};
+pub(crate) use terminal::table::{Table, status_word, total_line};
 #[cfg(feature = "commands")]
 pub(crate) use {
     catalogue::outline,
@@ -90,9 +86,9 @@ pub(crate) use {
 };
 
 use crate::text;
-pub use crate::text::shell::command_line;
-pub use crate::text::visible::{cut, padded, visible, width};
-pub use crate::text::{numbers, style};
+pub(crate) use crate::text::shell::command_line;
+pub(crate) use crate::text::visible::{cut, padded, visible, width};
+pub(crate) use crate::text::{numbers, style};
 
 /// Strips colours.
 pub(crate) fn plain(text: &str) -> String {

@@ -29,9 +29,9 @@ use crate::run::{NotWalked, WalkFinding, WalkResult, Walked};
 use crate::text::wrap::hanging;
 
 /// The value of the member `format` of a report.
-pub const FORMAT: &str = "quorate-simulation";
+pub(crate) const FORMAT: &str = "quorate-simulation";
 /// The version of the format.
-pub const VERSION: u32 = 1;
+pub(crate) const VERSION: u32 = 1;
 
 /// The walks of one check, as text.
 pub(crate) fn walks_report(simulated: &WalkResult, settings: &WalkSettings, layout: Layout<'_>) -> String {

@@ -10,7 +10,7 @@ use super::text::visible::visible;
 use super::text::wrap::wrapped;
 use crate::program::CodeOrigin;
 use crate::run::CheckOutcome;
-pub use crate::run::variants::Caught;
+pub(crate) use crate::run::variants::Caught;
 use crate::run::variants::TriedDeviation;
 
 /// A verdict that differs.
@@ -72,7 +72,7 @@ fn one(variant: &TriedDeviation<'_>) -> String {
     };
     let about = variant.card.about.split_whitespace().collect::<Vec<_>>().join(" ");
     let mut text = format!("{}  {}\n", paint(NAME, variant.card.name), paint(style, word));
-    text += &wrapped("  ", 2, 2, &about);
+    text += &wrapped("  ", 2, &about);
     let ran = variant.deviant.outcome().map(states).unwrap_or_default();
     text += &format!("  {} {}{ran}\n", paint(FAINT, "checked:"), checked_in(variant));
     for Flip { property, from, to, steps } in flips(variant) {

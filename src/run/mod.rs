@@ -50,19 +50,18 @@ pub(crate) use result::{CheckConclusion, CheckOutcome, Denial, Rank, Unsupported
 pub use result::{CheckResult, Failure};
 #[cfg(feature = "commands")]
 pub(crate) use runner::History;
-pub use runner::{Board, Job, Runner, share};
-pub(crate) use runner::{Claims, EventListener, Hurry, Live, RunEvent, checkpoints, locks};
+pub(crate) use runner::{Board, Claims, EventListener, Hurry, Live, RunEvent, checkpoints, locks, share};
+pub use runner::{Job, Runner};
 pub use search::RunOptions;
-pub(crate) use search::walks::{NotWalked, PCT_DEPTH, WalkResult, take_walks};
-pub use search::walks::{ReportOptions, WalkFinding, Walked, walk_check};
+pub(crate) use search::walks::{NotWalked, PCT_DEPTH, WalkResult, Walked, take_walks};
+pub use search::walks::{ReportOptions, WalkFinding, walk_check};
 #[cfg(feature = "cli")]
 pub(crate) use search::worker;
 pub(crate) use search::{Hardware, Search};
 pub(crate) use tools::against::Followup;
 #[cfg(feature = "commands")]
 pub(crate) use tools::bounds::add_bound_edits;
-pub(crate) use tools::{against, source};
-pub use tools::{audit, variants};
+pub(crate) use tools::{against, audit, source, variants};
 pub(crate) use trial::{
     CodeOf, Division, InstanceCode, Key, Ledger, Purpose, RunLimits, Trial, WORK_DEFAULT, WORK_UNIT, digest_of,
     load_key,

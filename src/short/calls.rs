@@ -16,8 +16,10 @@ use serde::Serialize;
 use super::seen::Seen;
 
 /// What a condition takes from two nodes, as a tuple for each. The results may borrow, so they cannot be stored.
+#[doc(hidden)]
 pub struct Taken<R>(pub [R; 2]);
 
+#[doc(hidden)]
 pub trait Comparable {
     fn are_equal(&self) -> bool;
     fn first_hash(&self) -> u64;
@@ -40,6 +42,7 @@ impl<R: Eq + Hash + Serialize> Comparable for Taken<R> {
     }
 }
 
+#[doc(hidden)]
 pub type Visit<'a> = &'a mut dyn FnMut(&dyn Comparable);
 
 impl<R: Eq + Hash + Serialize> Taken<R> {
@@ -49,6 +52,7 @@ impl<R: Eq + Hash + Serialize> Taken<R> {
 }
 
 /// The compiler prefers the inherent method where its bounds are met.
+#[doc(hidden)]
 pub trait Incomparable {
     fn quorate_visit(&self, _: Visit<'_>) {}
 }
@@ -69,6 +73,7 @@ fn with_taken<P, T, R>(
 }
 
 /// The parts of the evidence, unless whole nodes are compared.
+#[doc(hidden)]
 pub fn taken<P, T>(
     take: Take<P, T>,
     protocol: &P,
@@ -83,6 +88,7 @@ pub fn taken<P, T>(
 }
 
 /// The reading of such a node.
+#[doc(hidden)]
 #[derive(Clone)]
 pub struct ByResults<P, T> {
     protocol: Arc<P>,

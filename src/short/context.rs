@@ -10,6 +10,7 @@ use stateright::actor::{Command, Id, Out, model_timeout};
 use super::with_calls::FromCall;
 
 /// The roles of a protocol. [`protocol!`](crate::protocol) implements it.
+#[doc(hidden)]
 pub trait Roles: Clone + Send + Sync + 'static {
     type Msg: Datum + Ord;
     type Timer: Datum + Ord;
@@ -31,6 +32,7 @@ pub trait Roles: Clone + Send + Sync + 'static {
 }
 
 /// Why a handler runs.
+#[doc(hidden)]
 pub enum Input<P: Roles> {
     Start,
     Msg(P::Msg),

@@ -8,6 +8,7 @@ use std::marker::PhantomData;
 use quorate_core::model::{CountDown, Countdown};
 
 /// A field with the type `T`.
+#[doc(hidden)]
 pub struct Field<T>(PhantomData<T>);
 
 impl<T: CountDown> Field<T> {
@@ -19,6 +20,7 @@ impl<T: CountDown> Field<T> {
 }
 
 /// A field that keeps no times.
+#[doc(hidden)]
 pub trait Timeless<T> {
     const COUNTDOWN: Countdown = Countdown::Never;
 

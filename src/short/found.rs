@@ -13,6 +13,7 @@ const CHARS_MAX: usize = 240;
 type Fields = Vec<(&'static str, Value)>;
 
 /// The parts of a sentence.
+#[doc(hidden)]
 #[derive(Default)]
 pub struct Found(Vec<String>);
 

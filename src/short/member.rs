@@ -64,6 +64,7 @@ fn restored<P: Roles>(protocol: &P, id: Id, saved: Option<&P::Saved>) -> P::Stat
 }
 
 /// The state of a node or, while it is down, the state with which it would restart.
+#[doc(hidden)]
 pub fn current<'a, P: Roles>(protocol: &P, node: &Node<'a, Member<P>>) -> Cow<'a, P::State> {
     node.state.map_or_else(|| Cow::Owned(restored(protocol, node.id, node.storage)), Cow::Borrowed)
 }
@@ -72,6 +73,7 @@ pub fn current<'a, P: Roles>(protocol: &P, node: &Node<'a, Member<P>>) -> Cow<'a
 ///
 /// The save is the first effect of a step. So a step that a crash interrupts has either no effect, and is not observed,
 /// or has saved what the whole handler computed.
+#[doc(hidden)]
 pub fn facts<P: Roles>(protocol: &P, step: &Step<'_, Member<P>>) -> Vec<P::Fact> {
     let (sender, input) = match step.cause {
         Cause::Crash => return Vec::new(),
@@ -85,6 +87,7 @@ pub fn facts<P: Roles>(protocol: &P, step: &Step<'_, Member<P>>) -> Vec<P::Fact>
 }
 
 /// One tick of a node's clock.
+#[doc(hidden)]
 pub fn tick<P: Roles>(protocol: &P, id: Id, state: &mut P::State) {
     let (effects, _) = Context::run(protocol, id, None, state, Input::Tick);
     assert!(effects.is_empty(), "`on_tick` changes a saved field");

@@ -193,6 +193,7 @@ pub(crate) mod generated {
 
     /// Stands in for the messages of a protocol that declares none, so that only that mistake is reported.
     pub mod no_messages {
+        /// No message.
         pub type Msg = ();
     }
 }

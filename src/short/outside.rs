@@ -11,6 +11,7 @@ use quorate_core::model::ParamType;
 use serde::Serialize;
 
 /// The traits of a value in a state.
+#[doc(hidden)]
 #[diagnostic::on_unimplemented(
     message = "`{Self}` lacks a trait that a state needs: declare it inside `protocol! {{ ... }}`, which derives them",
     label = "needs `Clone`, `Debug`, `PartialEq`, `Eq`, `Hash` and `Serialize`",
@@ -22,6 +23,7 @@ pub trait StateData {}
 impl<T: Clone + Debug + Eq + Hash + Serialize> StateData for T {}
 
 /// [`ParamType`], with a message that says what to do.
+#[doc(hidden)]
 #[diagnostic::on_unimplemented(
     message = "`{Self}` is no type of a parameter: use `usize`, `bool`, or an enum that is declared inside `protocol! {{ ... }}`",
     label = "an enum outside needs `quorate::choice_param!`"
@@ -31,18 +33,23 @@ pub trait ParameterData {}
 #[diagnostic::do_not_recommend]
 impl<T: ParamType> ParameterData for T {}
 
+#[doc(hidden)]
 pub const fn is_data<T: StateData>() {}
 
+#[doc(hidden)]
 pub const fn is_parameter<T: ParameterData>() {}
 
 /// A protocol that uses types from outside the macro.
+#[doc(hidden)]
 pub trait OutsideTypes {
     /// True, or else it does not compile.
     const FIT: bool;
 }
 
+#[doc(hidden)]
 pub struct Checked<const FIT: bool>;
 
+#[doc(hidden)]
 pub trait Same<T> {
     /// Always `T`.
     type Type;

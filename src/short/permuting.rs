@@ -5,8 +5,10 @@
 
 use quorate_core::model::{Permute, Rename, Renaming};
 
+#[doc(hidden)]
 pub struct Permuting<'a, T>(pub &'a T);
 
+#[doc(hidden)]
 pub trait ByRename<T> {
     fn quorate_permuted(&self, names: &Renaming<'_>) -> T;
 }
@@ -17,6 +19,7 @@ impl<T: Rename> ByRename<T> for &&Permuting<'_, T> {
     }
 }
 
+#[doc(hidden)]
 pub trait ByPermute<T> {
     fn quorate_permuted(&self, names: &Renaming<'_>) -> T;
 }
@@ -27,6 +30,7 @@ impl<T: Permute> ByPermute<T> for &Permuting<'_, T> {
     }
 }
 
+#[doc(hidden)]
 pub trait ByClone<T> {
     fn quorate_permuted(&self, names: &Renaming<'_>) -> T;
 }

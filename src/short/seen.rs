@@ -72,6 +72,7 @@ pub fn pairs<T: Clone>(items: impl IntoIterator<Item = T>) -> impl Iterator<Item
 }
 
 /// The nodes with these ids. `view` gets the index of a node, and returns whether it is up, and its fields.
+#[doc(hidden)]
 pub fn seen<T>(ids: &[Id], view: impl Fn(usize) -> (bool, T)) -> Vec<Seen<T>> {
     let node = |id: &Id| {
         let (is_up, fields) = view(usize::from(*id));
@@ -81,6 +82,7 @@ pub fn seen<T>(ids: &[Id], view: impl Fn(usize) -> (bool, T)) -> Vec<Seen<T>> {
 }
 
 /// The first evidence that `judge` finds for one of the `ids` of a role, or for the one with the index `subject`.
+#[doc(hidden)]
 pub fn for_each(ids: &[Id], subject: Option<usize>, judge: impl Fn(&[Id]) -> Option<Evidence>) -> Option<Evidence> {
     subjects(ids, subject).chunks(1).find_map(|one| {
         let found = judge(one)?;
@@ -89,14 +91,17 @@ pub fn for_each(ids: &[Id], subject: Option<usize>, judge: impl Fn(&[Id]) -> Opt
 }
 
 /// The ids of a role, or only the one with the index `subject`.
+#[doc(hidden)]
 pub fn subjects(ids: &[Id], subject: Option<usize>) -> &[Id] {
     subject.map_or(ids, |ix| ids.get(ix..=ix).unwrap_or_default())
 }
 
+#[doc(hidden)]
 pub fn change<T>(before: T, after: T) -> Change<T> {
     Change { before, after }
 }
 
+#[doc(hidden)]
 pub fn each_change<T>(all: Change<Vec<T>>) -> Vec<Change<T>> {
     all.before.into_iter().zip(all.after).map(|(before, after)| Change { before, after }).collect()
 }

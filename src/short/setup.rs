@@ -13,6 +13,7 @@ const NODES_MAX: usize = 64;
 static IDS: LazyLock<Vec<Id>> = LazyLock::new(|| Id::vec_from(0..NODES_MAX));
 
 /// Gives each role the next ids.
+#[doc(hidden)]
 #[derive(Default)]
 pub struct NextIds(usize);
 
@@ -25,6 +26,7 @@ impl NextIds {
 }
 
 /// `Default`, with a message that says what to do.
+#[doc(hidden)]
 #[diagnostic::on_unimplemented(
     message = "a field of the type `{Self}` has no initial value",
     label = "write `= value` after the type, or give the type a `Default`"

@@ -6,6 +6,7 @@
 use quorate_core::model::{CallFact, Datum, History, Operations, Permute, Rename, Renaming};
 use serde::Serialize;
 
+#[doc(hidden)]
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize)]
 pub struct WithCalls<H, O, A> {
     pub facts: H,
@@ -13,6 +14,7 @@ pub struct WithCalls<H, O, A> {
 }
 
 /// A fact for one part of [`WithCalls`].
+#[doc(hidden)]
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize)]
 pub enum FactOrCall<F, O, A> {
     Fact(F),
@@ -31,6 +33,7 @@ impl<H: History, O: Datum, A: Datum> History for WithCalls<H, O, A> {
 }
 
 /// The facts of a history that has calls.
+#[doc(hidden)]
 pub trait FromCall {
     type Operation;
     type Answer;

@@ -8,7 +8,7 @@ use super::Lock;
 
 /// The counts of one check, or of one cell of a sweep.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Counted {
+pub(crate) struct Counted {
     /// The name of the check, or of the sweep.
     pub name: String,
     /// The label of the cell.
@@ -21,7 +21,7 @@ pub struct Counted {
 ///
 /// # Errors
 /// If the text is not TOML.
-pub fn lock(text: &str, locks: &[Counted]) -> Result<String, TomlError> {
+pub(crate) fn lock(text: &str, locks: &[Counted]) -> Result<String, TomlError> {
     let mut document: DocumentMut = text.parse()?;
     let checks: Vec<&mut dyn TableLike> = match document.get_mut("check") {
         Some(Item::ArrayOfTables(tables)) => tables.iter_mut().map(|table| table as &mut dyn TableLike).collect(),

@@ -3,7 +3,7 @@
 use wildmatch::WildMatch;
 
 /// Whether `name` contains `pattern`. A pattern with wildcards must match the whole name.
-pub fn is_like(name: &str, pattern: &str) -> bool {
+pub(crate) fn is_like(name: &str, pattern: &str) -> bool {
     if pattern.contains(['*', '?']) { WildMatch::new(pattern).matches(name) } else { name.contains(pattern) }
 }
 

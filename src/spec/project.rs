@@ -30,7 +30,7 @@ use crate::stored::current_profile_key;
 const PROJECT_KEYS: &[&str] = &["specs", "profile"];
 
 /// The keys of a profile. Each is also an environment variable: `QUORATE_` and the key in upper case.
-pub const PROFILE_KEYS: &[&str] = &[
+pub(crate) const PROFILE_KEYS: &[&str] = &[
     "size",
     "tag",
     "skip_tag",
@@ -42,19 +42,9 @@ pub const PROFILE_KEYS: &[&str] = &[
     "undecided",
     "output",
     "artifacts",
+    "deny",
+    "allow",
 ];
-
-/// Further keys of a profile, which [`Profile`] has no room for.
-pub(crate) const LEVEL_KEYS: &[&str] = &["deny", "allow"];
-
-/// A `quorate.toml`.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Project {
-    /// Spec files and folders, relative to this file. Defaults to `specs`.
-    pub specs: Option<Vec<String>>,
-    /// Settings by name.
-    pub profiles: IndexMap<String, Profile>,
-}
 
 /// How checks are selected, run and reported. Unset keys are `None`.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -117,9 +107,10 @@ impl Settings {
     }
 }
 
-/// A [`Project`] with all keys of its profiles.
+/// A `quorate.toml`.
 #[derive(Debug, Default)]
-pub(crate) struct ProjectFile {
+pub struct ProjectFile {
+    /// Spec files and folders, relative to this file. Defaults to `specs`.
     pub(crate) specs: Option<Vec<String>>,
     pub(crate) profiles: IndexMap<String, Settings>,
 }
@@ -128,25 +119,13 @@ pub(crate) struct ProjectFile {
 ///
 /// # Errors
 /// Returns all errors in the file.
-pub fn read_project(source: Source) -> Result<Project, Mistakes> {
-    let ProjectFile { specs, profiles } = parse_project(source)?;
-    Ok(Project { specs, profiles: profiles.into_iter().map(|(name, settings)| (name, settings.profile)).collect() })
-}
-
-pub(crate) fn parse_project(source: Source) -> Result<ProjectFile, Mistakes> {
+pub fn parse_project(source: Source) -> Result<ProjectFile, Mistakes> {
     let (mut reader, root) = Reader::new(source)?;
     let project = project(&mut reader, &root);
     reader.finish(project)
 }
 
 /// Reads the keys of one profile, such as `max_time = "60s"`.
-///
-/// # Errors
-/// Returns all errors in the source.
-pub fn read_profile(source: Source) -> Result<Profile, Mistakes> {
-    Ok(parse_profile(source)?.profile)
-}
-
 pub(crate) fn parse_profile(source: Source) -> Result<Settings, Mistakes> {
     let (mut reader, root) = Reader::new(source)?;
     let profile = profile(&mut reader, &root);
@@ -181,7 +160,7 @@ fn with_current_keys(profile: &Node) -> Node {
 }
 
 fn profile(reader: &mut Reader, node: &Node) -> Option<Settings> {
-    let section = reader.section(node, &[PROFILE_KEYS, LEVEL_KEYS].concat())?;
+    let section = reader.section(node, PROFILE_KEYS)?;
     let profile = Profile {
         sizes: section.get("size").map(|node| sizes(reader, node)),
         tags: section.get("tag").map(|node| texts(reader, node)),
@@ -235,9 +214,9 @@ mod tests {
     fn a_project_has_specs_and_profiles() {
         let text =
             "specs = \"checks\"\n[profile.ci]\nsize = [\"small\", \"stress\"]\ntotal_time = \"5m\"\nthreads = 2\n";
-        let project = read_project(Source::file("quorate.toml", text)).unwrap();
+        let project = parse_project(Source::file("quorate.toml", text)).unwrap();
         assert_eq!(project.specs, Some(vec!["checks".to_owned()]));
-        let ci = &project.profiles["ci"];
+        let ci = &project.profiles["ci"].profile;
         assert_eq!(ci.sizes, Some(vec![Size::Small, Size::Stress]));
         assert_eq!((ci.threads, ci.time_in_all), (Some(2), Some(Duration::from_secs(300))));
     }
@@ -245,27 +224,23 @@ mod tests {
     #[test]
     fn all_errors_are_reported() {
         let text = "spec = \"checks\"\n[profile.ci]\nsize = \"smal\"\ntotal_tim = \"5m\"\nthreads = 0\nmemory = 3\n";
-        let mistakes = read_project(Source::file("quorate.toml", text)).unwrap_err();
+        let mistakes = parse_project(Source::file("quorate.toml", text)).unwrap_err();
         assert_eq!(mistakes.mistakes.len(), 5, "{mistakes}");
         assert!(mistakes.to_string().contains("did you mean `total_time`?"));
     }
 
     #[test]
     fn former_keys_mean_the_same_and_exclude_the_new_ones() {
-        let former = profile_of("time = '1s'
-time_in_all = '2s'").unwrap();
-        assert_eq!(former, profile_of("max_time = '1s'
-total_time = '2s'").unwrap());
+        let former = profile_of("time = '1s'\ntime_in_all = '2s'").unwrap();
+        assert_eq!(former, profile_of("max_time = '1s'\ntotal_time = '2s'").unwrap());
         assert_eq!(former.time, Some(Duration::from_secs(1)));
 
-        let twice = profile_of("time = '1s'
-max_time = '2s'").unwrap_err();
+        let twice = profile_of("time = '1s'\nmax_time = '2s'").unwrap_err();
         assert!(twice.to_string().contains("unknown key `time`"), "{twice}");
     }
 
     fn profile_of(keys: &str) -> Result<Profile, Mistakes> {
-        let project = parse_project(Source::file("quorate.toml", format!("[profile.ci]
-{keys}")))?;
+        let project = parse_project(Source::file("quorate.toml", format!("[profile.ci]\n{keys}")))?;
         Ok(project.profiles["ci"].profile.clone())
     }
 }

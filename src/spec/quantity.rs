@@ -9,7 +9,7 @@ pub(super) const SIZE: &str = "a size such as \"512M\" or \"2G\"";
 ///
 /// # Errors
 /// Returns a description of the expected format.
-pub fn duration(text: &str) -> Result<Duration, String> {
+pub(crate) fn duration(text: &str) -> Result<Duration, String> {
     let ms = |unit: &str| match unit {
         // Ambiguous: some tools read `M` as months.
         "M" => None,
@@ -29,7 +29,7 @@ pub fn duration(text: &str) -> Result<Duration, String> {
 ///
 /// # Errors
 /// Returns a description of the expected format.
-pub fn size(text: &str) -> Result<u64, String> {
+pub(crate) fn size(text: &str) -> Result<u64, String> {
     let bytes = |unit: &str| match unit.to_ascii_lowercase().as_str() {
         "k" | "kb" | "kib" => Some(1 << 10),
         "m" | "mb" | "mib" => Some(1 << 20),

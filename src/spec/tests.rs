@@ -1,11 +1,11 @@
 //! Property tests with damaged specs and arbitrary check names.
 
 use proptest::prelude::*;
+use quorate_test_support::damage::{config, damaged};
 
 use super::*;
 use crate::cli::CATALOGUE_OF_TESTS as CATALOGUE;
 use crate::report;
-use quorate_test_support::damage::{config, damaged};
 
 /// A spec that uses every key.
 const MANIFEST: &str = r#"
@@ -71,7 +71,7 @@ fn assert_has_position(wrong: &Mistakes) -> Result<(), TestCaseError> {
 fn fixtures_are_valid() {
     let read = parse(Source::file("a.toml", MANIFEST), CATALOGUE).unwrap_or_else(|wrong| panic!("{wrong}"));
     assert_eq!(read.checks.len(), 7);
-    read_project(Source::file("a.toml", PROJECT)).unwrap();
+    parse_project(Source::file("a.toml", PROJECT)).unwrap();
 }
 
 proptest! {
@@ -89,7 +89,7 @@ proptest! {
 
     #[test]
     fn invalid_project_is_rejected_with_a_position(text in damaged(PROJECT.to_owned())) {
-        if let Err(wrong) = read_project(Source::file("a.toml", text)) {
+        if let Err(wrong) = parse_project(Source::file("a.toml", text)) {
             assert_has_position(&wrong)?;
         }
     }

@@ -235,7 +235,8 @@ mod tests {
             for subject in [Subject::Check, Subject::Property("p".to_owned()), Subject::Assumption("a".to_owned())] {
                 let caveat = Caveat::about(*kind, subject).with_text("t").with_command("c");
                 let Caveat { kind, subject, text, support, .. } = &caveat;
-                let released = json!({ "Other": { "kind": kind, "subject": subject, "text": text, "support": support } });
+                let released =
+                    json!({ "Other": { "kind": kind, "subject": subject, "text": text, "support": support } });
 
                 assert_eq!(read(released), caveat);
                 assert_eq!(read(json!(caveat)), caveat);

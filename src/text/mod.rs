@@ -5,11 +5,11 @@ pub(crate) mod file_kind;
 #[cfg(any(feature = "commands", feature = "python"))]
 pub(crate) mod log_commands;
 pub(crate) mod markdown;
-pub mod numbers;
+pub(crate) mod numbers;
 #[cfg_attr(not(feature = "commands"), allow(dead_code, reason = "the command line uses the rest"))]
 pub(crate) mod ranking;
 pub(crate) mod shell;
-pub mod style;
+pub(crate) mod style;
 pub(crate) mod visible;
 pub(crate) mod wrap;
 pub(crate) mod xml;

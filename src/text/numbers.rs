@@ -1,7 +1,7 @@
 //! Formats counts, durations and sizes.
 
 /// `1234567` as `1,234,567`.
-pub fn count(number: u64) -> String {
+pub(crate) fn count(number: u64) -> String {
     let digits = number.to_string();
     let mut grouped = String::with_capacity(digits.len() * 4 / 3);
     for (n, digit) in digits.chars().enumerate() {
@@ -14,7 +14,7 @@ pub fn count(number: u64) -> String {
 }
 
 /// A number with its noun: `1 step`, `12 steps`.
-pub fn counted(number: u64, noun: &str) -> String {
+pub(crate) fn counted(number: u64, noun: &str) -> String {
     format!("{} {noun}{}", count(number), if number == 1 { "" } else { "s" })
 }
 
@@ -27,7 +27,7 @@ pub(crate) fn listed(phrases: &[String]) -> String {
 }
 
 /// A duration in microseconds: `0.04 s`, `12.3 s`, `3m 12s`, `2h 05m`.
-pub fn elapsed(us: u64) -> String {
+pub(crate) fn elapsed(us: u64) -> String {
     let seconds = us / 1_000_000;
     match seconds {
         0..10 => format!("{:.2} s", us as f64 / 1e6),
@@ -38,7 +38,7 @@ pub fn elapsed(us: u64) -> String {
 }
 
 /// A size in bytes: `640 B`, `1.5 KiB`, `2.0 GiB`.
-pub fn bytes(number: u64) -> String {
+pub(crate) fn bytes(number: u64) -> String {
     let units = ["B", "KiB", "MiB", "GiB", "TiB"];
     let mut size = number as f64;
     let mut unit_ix = 0;

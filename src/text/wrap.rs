@@ -79,6 +79,9 @@ mod tests {
 
     #[test]
     fn long_names_and_quoted_commands_stay_whole() {
-        assert_eq!(hanging(12, 1, "run `quorate check` on two-phase-commit"), " run\n     `quorate check`\n     on\n     two-phase-commit\n");
+        assert_eq!(
+            hanging(12, 1, "run `quorate check` on two-phase-commit"),
+            " run\n     `quorate check`\n     on\n     two-phase-commit\n"
+        );
     }
 }

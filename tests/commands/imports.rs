@@ -8,7 +8,6 @@
 //! - A re-export. It only gives an item another name.
 //! - A path in an inline module of unit tests.
 //! - A path from `$crate`. It belongs to the file that calls the macro.
-//! - A path into `compat` outside of a `use`. It inserts released items, and `.ci/without-compat` builds without it.
 //! - In the protocol library, a path outside of a `use` from a `mod.rs` into its own folder. A protocol's `mod.rs` has
 //!   the parameters and messages that its roles import, and its `impl Protocol` names the roles and their properties.
 
@@ -125,7 +124,7 @@ impl FilePaths {
     }
 
     fn add_inline(&mut self, path: &[String], depth: usize) {
-        if path.len() > 1 && !path.iter().any(|segment| segment == "compat") {
+        if path.len() > 1 {
             self.inline.push(from_top_level(path, depth));
         }
     }
@@ -413,7 +412,7 @@ fn modules_keep_the_order_of_the_architecture() {
         for (file, imported) in graph(files) {
             let top = |file: &str| file.split('/').next().unwrap().to_owned();
             let module = top(&file);
-            if ["", "compat"].contains(&module.as_str()) || file.ends_with("/tests") {
+            if module.is_empty() || file.ends_with("/tests") {
                 continue;
             }
             let Some(own) = rows.get(&module) else {

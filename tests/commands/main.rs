@@ -8,7 +8,7 @@
 //! | `dice` | tiny protocols that are drawn from seeds |
 //! | `errand` | a protocol of one page, for tests about verdicts |
 //! | `explorer` | the explorer over HTTP and in a real browser |
-//! | `former_names` | methods of systems under their former names |
+//! | `exports` | the public names of the crate |
 //! | `imports` | import cycles |
 //! | `manifests` | spec parsing and its error messages |
 //! | `schema` | validation against JSON Schema and XML Schema |
@@ -23,6 +23,7 @@ mod diary;
 mod dice;
 mod errand;
 mod explorer;
+mod exports;
 mod growth;
 mod imports;
 mod manifests;

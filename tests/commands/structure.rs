@@ -79,8 +79,7 @@ fn no_folder_has_more_than_twenty_files() {
 #[test]
 fn a_type_has_its_methods_in_a_few_files_of_its_own_folder() {
     let mut mistakes = Vec::new();
-    // Those add the released methods to working types.
-    for (folder, files) in folders().into_iter().filter(|(folder, _)| !folder.ends_with("compat")) {
+    for (folder, files) in folders() {
         let sources = files.iter().filter(|path| path.extension().is_some_and(|extension| extension == "rs"));
         let texts: Vec<String> = sources.map(|path| std::fs::read_to_string(path).unwrap()).collect();
         mistakes.extend(misplaced(&folder, &texts));

@@ -22,7 +22,7 @@ mod own_pairs;
 mod parts;
 mod python;
 mod refinement;
-#[allow(dead_code, deprecated, reason = "the long form of the counter, as it was released")]
+#[allow(dead_code, reason = "the long form of the counter, as it was released")]
 #[path = "../released/counter.rs"]
 mod released_counter;
 mod resends;

@@ -1,7 +1,7 @@
 //! The models in `python/examples` have the states of the same models in Rust.
 
+use quorate::__private::testing::Loader;
 use quorate::cluster::{Entry, entry};
-use quorate::external::Loader;
 use quorate_test_support::root;
 
 use crate::{assert_same, twins};

@@ -3,7 +3,7 @@
 use std::borrow::Cow;
 
 use quorate::{Actor, Id, Out};
-use quorate_core::cluster::Cluster;
+use quorate_core::cluster::AnyCluster;
 use quorate_core::engine::{Settings, Silent, StopWhen};
 use quorate_core::model::{Environment, Facts, Node, Property, Protocol, Roster, Step};
 use quorate_core::system::Evidence;
@@ -71,7 +71,7 @@ impl Protocol for Counters {
 
 /// The depth of each property's finding. The last is that of `handlers-behave`.
 fn depths(protocol: impl Protocol) -> Vec<Option<u32>> {
-    let cluster = Cluster::new(protocol, &Environment::default()).unwrap();
+    let cluster = AnyCluster::of(protocol, &Environment::default()).unwrap();
     let found = explore(&cluster, &Settings { threads: 1, stop_when: StopWhen::Never, ..Settings::default() }, &Silent);
     found.findings().iter().map(|finding| Some(finding.as_ref()?.depth)).collect()
 }

@@ -6,7 +6,7 @@ use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Stdio};
 use std::time::Duration;
 
-use quorate_core::cluster::Cluster;
+use quorate_core::cluster::AnyCluster;
 use quorate_core::engine::{Checkpoints, Decisions, Paths, Resources, Settings, Silent};
 use quorate_core::model::{Budget, Crashes, Environment};
 use quorate_test_support::search::explore_with;
@@ -37,7 +37,7 @@ fn a_child_that_searches() {
     let Some(folder) = std::env::var_os(FOLDER).map(PathBuf::from) else { return };
     let crashes = Crashes { total: Budget::AtMost(1), ..Crashes::default() };
     let environment = Environment { crashes, ..Environment::default() };
-    let cluster = Cluster::new(TwoPhase { participants: 4, kind: Kind::Asked }, &environment).unwrap();
+    let cluster = AnyCluster::of(TwoPhase { participants: 4, kind: Kind::Asked }, &environment).unwrap();
     let kept = folder.join("kept");
     let checkpoints = Checkpoints {
         every: Duration::from_millis(if std::env::var_os(IS_EAGER).is_some() { 0 } else { 3 }),

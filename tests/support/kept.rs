@@ -3,7 +3,7 @@
 use std::path::PathBuf;
 use std::time::Duration;
 
-use quorate::engine::Checkpoints;
+use quorate_core::engine::Checkpoints;
 use serde_json::Value as Json;
 
 /// The folder, which is removed when it is dropped.

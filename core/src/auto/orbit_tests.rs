@@ -8,7 +8,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::Duration;
 
-use crate::cluster::{AnyCluster, Cluster, PassedOrbits};
+use crate::cluster::{AnyCluster, PassedOrbits};
 use crate::model::{
     Deviations, Environment, NoDeviation, Property, Protocol, ProtocolInfo, Reductions, Roster, Symmetry,
 };
@@ -103,14 +103,14 @@ struct Check {
 impl Check {
     fn new(flaw: Flaw) -> Self {
         let protocol = Greeters { flaw, calls: Arc::default() };
-        let cluster = Cluster::new(protocol.clone(), &Environment::default()).unwrap();
-        Self { protocol, orbits: AnyCluster::of(&cluster).unwrap().new_passed_orbits().unwrap() }
+        let cluster = AnyCluster::of(protocol.clone(), &Environment::default()).unwrap();
+        Self { protocol, orbits: cluster.new_passed_orbits().unwrap() }
     }
 
     /// Verifies the first steps in a new cluster. Returns how many deliveries that has run, if it finds no difference.
     fn verify(&self, pairs: &[[usize; 2]], preserved: Preserved) -> Option<usize> {
-        let cluster = Cluster::new(self.protocol.clone(), &Environment::default()).unwrap();
-        AnyCluster::of(&cluster).unwrap().share_orbits(&self.orbits);
+        let cluster = AnyCluster::of(self.protocol.clone(), &Environment::default()).unwrap();
+        cluster.share_orbits(&self.orbits);
         cluster.successors(&cluster.initial()[0], &mut Successors::default());
 
         self.protocol.calls.store(0, Ordering::Relaxed);

@@ -14,12 +14,11 @@ use std::sync::mpsc::{Receiver, Sender};
 use super::coverage::Coverage;
 use super::subsystem::PropertySubsystem;
 use super::task::{ConfirmedPaths, Task};
-use crate::cluster::{AnyCluster, PassedOrbits, actors_of};
+use crate::cluster::PassedOrbits;
 use crate::engine::{Activity, Method, Path, Statistics, StopReason};
-use crate::parallel;
 use crate::proof::{Ledger, Obstacle, Proof, Reduction, Supervisor};
-use crate::running;
 use crate::system::{PropertySet, built_in_ix};
+use crate::{parallel, running};
 
 /// What a reduction has achieved in all of its subsystems, by the indices of the check.
 #[derive(Clone, Default)]
@@ -104,12 +103,10 @@ impl ReductionRun<'_> {
     /// Searches a new subsystem with the next group of open properties, and adds the outcome to the standing.
     fn prove_next_group(&mut self, reduction: &dyn Reduction) {
         let group = reduction.next_group(self.task.reducible(), self.open());
-        let subsystem = self.task.subsystem(group, self.method);
-        if let Some(cluster) = AnyCluster::of(subsystem.system())
-            && let Some(Turns { orbits: Some(orbits), .. }) = &self.turns
-        {
-            cluster.share_orbits(orbits);
-        }
+        let subsystem = match &self.turns {
+            Some(Turns { orbits: Some(orbits), .. }) => self.task.subsystem_sharing(group, self.method, orbits),
+            _ => self.task.subsystem(group, self.method),
+        };
 
         // Protocol code also runs on states that no real run has, so a panic is an obstacle and not a violation.
         // Handlers catch their own panics.
@@ -238,8 +235,8 @@ impl SubsystemSupervisor<'_, '_> {
     /// Gives up each `proved` property of an `ActorModel` whose proof rests on a wrong declaration of what a condition
     /// reads. Returns the other properties.
     fn give_up_undeclared(&mut self, proved: PropertySet) -> PropertySet {
-        let declared = actors_of(self.subsystem.system()).filter(|actors| actors.is_declared());
-        let unproved = declared.map(|actors| actors.unproved(proved)).unwrap_or_default();
+        let protocol = self.subsystem.system().instantiated();
+        let unproved = protocol.map(|it| it.wrongly_declared(proved)).unwrap_or_default();
 
         if !unproved.is_empty() {
             let proof = &mut self.run.standing.proof;

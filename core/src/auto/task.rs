@@ -24,9 +24,8 @@ use parking_lot::Mutex;
 use super::coverage::Coverage;
 use super::replay::{replay_declared, replay_unreduced};
 use super::subsystem::PropertySubsystem;
-use crate::behaviour::actors::ActorBehaviour;
 use crate::cancel;
-use crate::cluster::{AnyCluster, Entry, Instance, PassedOrbits, actors_of, declared_form};
+use crate::cluster::{Entry, Instance, PassedOrbits};
 use crate::engine::{
     Activity, Decisions, Ended, Finding, Method, Path, Phase, Progress, SearchRun, Settings, Statistics, StopReason,
     StopWhen,
@@ -34,7 +33,7 @@ use crate::engine::{
 use crate::memory::Meter;
 use crate::model::{Environment, NoOpDelivery, Reductions};
 use crate::proof::{Obstacle, Proof, Reduction, decidable};
-use crate::system::{Explain, Feature, PropertyCard, PropertySet};
+use crate::system::{Explain, Feature, Instantiated, ModelForm, PropertyCard, PropertySet};
 use crate::trace::{Bounds, MINIMISING_WORK, minimise_for};
 
 /// The work of shortening a witness, in steps of the full search. A check may have many, and a reader needs few.
@@ -193,7 +192,8 @@ impl Task<'_> {
     pub(super) fn reducible(&self) -> &dyn Explain {
         let separate = self.reducible.get_or_init(|| {
             let has_nodes = !self.system.internals().views.features().contains(&Feature::NoActors);
-            declared_form(self.system).or_else(|| has_nodes.then(|| self.build_whole(self.model.instance)))
+            let declared = self.system.instantiated().and_then(Instantiated::declared_form);
+            declared.or_else(|| has_nodes.then(|| self.build_whole(self.model.instance)))
         });
         separate.as_deref().unwrap_or(self.system)
     }
@@ -208,7 +208,7 @@ impl Task<'_> {
         let mut system = self.build_for(properties, self.instance_for(method));
 
         if <dyn Reduction>::named(method).is_some()
-            && let Some(declared) = declared_form(&*system)
+            && let Some(declared) = system.instantiated().and_then(Instantiated::declared_form)
         {
             system = declared;
         }
@@ -217,8 +217,20 @@ impl Task<'_> {
 
     /// A new record of verified symmetry, if the reductions can share one.
     pub(super) fn new_passed_orbits(&self) -> Option<Arc<PassedOrbits>> {
-        let subsystem = self.subsystem(PropertySet::EMPTY, Method::Full);
-        AnyCluster::of(subsystem.system())?.new_passed_orbits()
+        self.model.entry.build_cluster(Some(&[]), self.model.instance).ok()?.new_passed_orbits()
+    }
+
+    /// Like [`subsystem`](Self::subsystem), for a reduction whose verifiers use and extend that record.
+    pub(super) fn subsystem_sharing(
+        &self,
+        properties: PropertySet,
+        method: Method,
+        orbits: &Arc<PassedOrbits>,
+    ) -> PropertySubsystem {
+        let cluster = self.model.entry.build_cluster(Some(&self.names(properties)), self.instance_for(method));
+        let cluster = cluster.expect("the record is from a cluster of this instance");
+        cluster.share_orbits(orbits);
+        PropertySubsystem::new(Box::new(cluster), method, self.properties())
     }
 
     /// The instance that a search explores.
@@ -287,7 +299,7 @@ impl Task<'_> {
     /// - Any other subsystem has the real conditions, but may merge the states of nodes. So the path must also be a run
     ///   when no states are merged.
     fn real_path(&self, subsystem: &PropertySubsystem, property_ix: usize, path: &Path) -> Option<Path> {
-        let is_declared = actors_of(subsystem.system()).is_some_and(ActorBehaviour::is_declared);
+        let is_declared = subsystem.system().instantiated().is_some_and(|it| it.form() == ModelForm::DeclaredActors);
         let unreduced = &**self.unreduced(subsystem.method());
 
         if is_declared {

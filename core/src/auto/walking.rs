@@ -18,13 +18,12 @@ use parking_lot::Mutex;
 use super::subsystem::PropertySubsystem;
 use super::task::{ConfirmedPaths, Task};
 use crate::engine::{Activity, Attempt, Decisions, Ended, Method, Path, Phase, Silent, Stage, Statistics, StopReason};
-use crate::parallel;
 use crate::proof::Reduction;
 use crate::proof::reduced::{Bursts, Cache, Reduced};
-use crate::running;
 use crate::simulate::{WalkPlan, WalkSettings, WalkStrategy};
 use crate::sort::Arrange;
 use crate::system::PropertySet;
+use crate::{parallel, running};
 
 /// The walks of a full batch of bursts.
 const BURSTS_PER_BATCH: u64 = 1 << 8;

@@ -25,8 +25,7 @@ use crate::model::{
 use crate::refusal::Breakdown;
 use crate::running::attempt;
 use crate::store::{AnyValue, cast};
-use crate::system::words;
-use crate::system::{Caption, Caveat, Compiled, Evidence, Handler, Linearization, Meaning, Value};
+use crate::system::{Caption, Caveat, Compiled, Evidence, Handler, Linearization, Meaning, Value, words};
 
 type StateOf<P> = <<P as Protocol>::Actor as Actor>::State;
 type StorageOf<P> = <<P as Protocol>::Actor as Actor>::Storage;

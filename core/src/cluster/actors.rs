@@ -8,7 +8,7 @@ use crate::model::{Environment, Reductions};
 use crate::rng::WalkRng;
 use crate::running::quietly;
 use crate::store::Numbered;
-use crate::system::{Explain, PropertyKind, Successors, TransitionSystem, Word};
+use crate::system::{PropertyKind, Successors, TransitionSystem, Word};
 
 /// The size of the test before a proof: the first states in breadth, and then walks.
 const TRIAL_STATES: usize = 2_000;
@@ -33,21 +33,17 @@ pub(crate) fn real_form(
     Ok(AnyCluster { rebuild: Some(Box::new(rebuild)), ..cluster })
 }
 
-/// What the reductions search in the place of `system`, if that is an `ActorModel` with a declaration.
-pub(crate) fn declared_form(system: &dyn Explain) -> Option<Box<dyn Explain>> {
-    let model = actors_of(system)?.model();
+/// What the reductions search in the place of `cluster`, if that is an `ActorModel` with a declaration.
+pub(super) fn declared_form(cluster: &AnyCluster) -> Option<AnyCluster> {
+    let model = cluster.actors()?.model();
     model.reads?;
-    let environment = AnyCluster::of(system)?.environment();
+    let environment = cluster.environment();
     let trial = model.trials.get_or_run(environment, |environment| quietly(|| run_trial(model, environment)));
     // Without the boundary there are only more runs, so a proof is valid, if it ends.
     let assumed = Vec::from_iter(trial.passed.contains(model.boundary_ix()).then(|| BOUNDARY.to_owned()));
-    let names = Vec::from_iter(system.properties().iter().map(|card| card.name.clone()));
+    let names = Vec::from_iter(cluster.properties().iter().map(|card| card.name.clone()));
     let behaviour = ActorBehaviour::erased(model, environment.network, Some(trial)).select(&assumed, Some(&names));
-    Some(Box::new(AnyCluster::new(behaviour.ok()?, environment, Reductions::NONE, None).ok()?))
-}
-
-pub(crate) fn actors_of(system: &dyn Explain) -> Option<&ActorBehaviour> {
-    AnyCluster::of(system)?.behaviour().as_any()?.downcast_ref()
+    AnyCluster::new(behaviour.ok()?, environment, Reductions::NONE, None).ok()
 }
 
 /// Compares the real conditions with the declared ones.
@@ -55,7 +51,7 @@ fn run_trial(model: &Arc<ErasedModel>, environment: &Environment) -> Trial {
     let cluster = (ActorBehaviour::erased(model, environment.network, None).select(&[], Some(&[])))
         .and_then(|behaviour| AnyCluster::new(behaviour, environment, Reductions::NONE, None))
         .expect("the model was built in this environment before");
-    let actors = actors_of(&cluster).expect("it was built from actors");
+    let actors = cluster.actors().expect("it was built from actors");
     let mut passed = model.declared();
     let mut is_bounded = false;
     sample(&cluster, &mut |state| {

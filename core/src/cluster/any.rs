@@ -1,10 +1,8 @@
 //! The facade over the layers of a cluster.
 
-use std::any::Any;
 use std::sync::{Arc, OnceLock};
 
-use super::census::{Levels, drop_bounded};
-use super::explain::action_of_step;
+use super::census::Levels;
 use super::judge::Judge;
 use super::measures::Measures;
 use super::nodes::NodeGraphs;
@@ -16,7 +14,7 @@ use super::words::Words;
 use crate::behaviour::Behaviour;
 use crate::behaviour::actors::ActorBehaviour;
 use crate::model::{Edition, Environment, NetworkKind, Reductions};
-use crate::system::{Action, Census, Explain, Observation, Word};
+use crate::system::Observation;
 
 /// Builds the cluster of the same instance and properties in another environment, without reductions.
 type Rebuild = Box<dyn Fn(&Environment) -> Option<AnyCluster> + Send + Sync>;
@@ -78,37 +76,13 @@ impl AnyCluster {
         })
     }
 
-    /// The cluster that `system` is, if it is one.
-    pub(crate) fn of(system: &dyn Explain) -> Option<&Self> {
-        system.report_internals().cluster?.downcast_ref()
-    }
-
-    /// The actions of all successors of a state. [`Explain::action`] computes the earlier steps again for each of them.
-    pub(crate) fn actions(&self, state: &[Word]) -> Vec<Action> {
-        self.steps.enabled_steps(state).map(|step| action_of_step(&self.steps, state, step)).collect()
-    }
-
-    /// Removes the fields that have a bound from those that `census` calls growing. It walks in `system`, while it has time.
-    #[doc(hidden)]
-    pub fn drop_bounded(system: &dyn Explain, census: &mut Census, has_time: &dyn Fn() -> bool) {
-        if let Some(cluster) = Self::of(system) {
-            crate::running::quietly(|| drop_bounded(system, cluster.steps.words(), census, has_time));
-        }
-    }
-
-    /// Whether the assumption about resends is made, and a node lacks a resend before it has taken any step.
-    pub(crate) fn lacks_resend_at_start(&self) -> bool {
-        self.steps.judge().lacks_resend(&self.steps.words().initial())
-    }
-
     /// An empty record for other clusters of this instance. It takes over the tables of values, so no search may use this one.
     ///
     /// `None` where it would not help, or not be valid. All clusters of a dynamic protocol share the results of its calls
     /// anyway. Each cluster of an `ActorModel` derives a renaming of its own.
     pub(crate) fn new_passed_orbits(&self) -> Option<Arc<PassedOrbits>> {
         let graphs = self.steps.graphs();
-        let is_actor_model = self.behaviour().as_any().is_some_and(<dyn Any>::is::<ActorBehaviour>);
-        if self.behaviour().is_dynamic() || is_actor_model || graphs.exchanges().is_empty() {
+        if self.behaviour().is_dynamic() || self.actors().is_some() || graphs.exchanges().is_empty() {
             return None;
         }
         let rules = Rules::new(self.behaviour().outline(), self.environment(), Reductions::NONE, None).ok()?;
@@ -118,17 +92,6 @@ impl AnyCluster {
     /// Lets its verifiers of symmetry use and extend that record.
     pub(crate) fn share_orbits(&self, orbits: &Arc<PassedOrbits>) {
         self.passed_orbits.get_or_init(|| Arc::clone(orbits));
-    }
-
-    /// The same cluster with the names that each release wrote into traces, if those may differ.
-    pub(crate) fn with_former_names(&self) -> Vec<Self> {
-        Edition::OF_RELEASES.into_iter().filter_map(|edition| self.editions.as_ref()?(edition)).collect()
-    }
-
-    /// For each property of a system's protocol: for how many nodes it has a condition of its own. A system has only
-    /// the one for the `subject` of its environment. The list is empty if the system is no cluster.
-    pub fn subject_counts(system: &dyn Explain) -> &[usize] {
-        Self::of(system).map_or(&[], |cluster| &cluster.behaviour().outline().subject_counts)
     }
 
     pub(crate) fn environment(&self) -> &Environment {
@@ -150,11 +113,21 @@ impl AnyCluster {
         &**self.steps.graphs().behaviour()
     }
 
+    /// Its behaviour, if that is an `ActorModel`.
+    pub(super) fn actors(&self) -> Option<&ActorBehaviour> {
+        self.behaviour().as_any()?.downcast_ref()
+    }
+
     /// The cluster itself, if a log can be followed in it.
     ///
     /// # Errors
     /// If it cannot: following a log leaves out messages, and their losses, wherever the network is unordered.
-    pub(super) fn for_logs(self) -> Result<Self, String> {
+    pub(crate) fn for_logs(self) -> Result<Self, String> {
+        if self.actors().is_some() {
+            let advice = "make its actors the roles of a `protocol!`";
+            return Err(format!("logs cannot be checked against an `ActorModel`: {advice}"));
+        }
+
         let rules = self.steps.rules();
         if rules.has_connections() && rules.environment().network != NetworkKind::Fifo {
             return Err("this protocol has connections, so its logs need the network `fifo`".to_owned());

@@ -229,8 +229,8 @@ impl Entry for DynamicEntry {
         Ok(Box::new(self.cluster(Some(properties), instance, with)?))
     }
 
-    fn build_cluster(&self, instance: &Instance) -> Result<AnyCluster, String> {
-        self.cluster(Some(&[]), instance, Reductions::NONE)?.for_logs()
+    fn build_cluster(&self, properties: Option<&[String]>, instance: &Instance) -> Result<AnyCluster, String> {
+        self.cluster(properties, instance, Reductions::NONE)
     }
 
     fn internals(&self) -> EntryInternals<'_> {

@@ -9,7 +9,6 @@ pub fn find_entry<'c>(catalogue: &[&'c dyn Entry], name: &str) -> Option<&'c dyn
 }
 
 /// Every name that [`find_entry`] accepts.
-#[doc(hidden)]
 pub fn accepted_names(catalogue: &[&dyn Entry]) -> Vec<&'static str> {
     catalogue.iter().flat_map(|entry| entry.aliases().iter().copied().chain([entry.card().name])).collect()
 }

@@ -1,6 +1,6 @@
 //! Actors, network, faults and time as a transition system.
 //!
-//! [`Cluster`] is a [`TransitionSystem`](crate::system::TransitionSystem) made of a
+//! [`AnyCluster`] is a [`TransitionSystem`](crate::system::TransitionSystem) made of a
 //! [`Protocol`](crate::model::Protocol) and an [`Environment`](crate::model::Environment). This page defines its
 //! semantics. The tests compare it with an independent implementation of the same rules, and against stateright's
 //! `ActorModel` where the two agree.
@@ -292,18 +292,14 @@ mod unlinked;
 mod verify;
 mod words;
 
-pub(crate) use actors::{actors_of, declared_form, real_form};
+pub(crate) use actors::real_form;
 pub use any::AnyCluster;
 #[cfg(feature = "dynamic")]
 pub use dynamic::DynamicEntry;
-pub use entry::{AssumptionCard, Entry, Instance, Roles, entry};
-#[doc(hidden)]
-pub use entry::{CheckAdvice, CompiledCode, Editions, EntryInternals};
+pub use entry::{AssumptionCard, CheckAdvice, CompiledCode, Editions, Entry, EntryInternals, Instance, Roles, entry};
 pub(crate) use entry::{ClusterBuilder, places as deviation_places, values as parameter_values};
 pub(crate) use import::Import;
 pub use judge::{HANDLERS_BEHAVE, handlers_behave};
-pub use lookup::find_entry;
-pub use lookup::accepted_names;
-pub use of_protocol::Cluster;
+pub use lookup::{accepted_names, find_entry};
 pub(crate) use stepping::{StepName, Surroundings, Transition, Trigger};
 pub(crate) use verify::PassedOrbits;

@@ -21,20 +21,22 @@
 //! - A *real node* runs production code, and is compared by an observation of it. *Twins* are real nodes with the same
 //!   observation and different pasts. The search continues with one of them.
 
+use super::actors::declared_form;
 use super::any::AnyCluster;
-use super::census::{census, oversights};
+use super::census::{census, drop_bounded, oversights};
 use super::checkpoint::{follows_rules_of, restore, save};
-use super::explain::{action, snapshot};
+use super::explain::{action, action_of_step, snapshot};
 use super::judge::vacuity;
 use super::missed::Missed;
 use super::verify::{audit, confirm_reductions};
-use crate::model::Edition;
-use crate::running::caught;
+use crate::model::{Edition, Environment};
+use crate::running::{caught, quietly};
 use crate::system::{
-    Action, Census, ClientHistory, Confirmation, Evidence, Explain, FairInstances, IdleSteps, Label, Linearization,
-    Merging, ObservableCard, Observables, Observation, Oversight, PathConfirmation, PropertyCard, PropertyConditions,
-    PropertySet, ReportInternals, ResourceUsage, SavedTables, SearchInternals, SecondSearch, Snapshot, StepCache,
-    StepEvidence, StepFairness, StepLabels, Successors, TransitionSystem, Urgency, Vacuity, Word,
+    Action, Census, ClientHistory, Confirmation, Evidence, Explain, FairInstances, IdleSteps, Instantiated, Label,
+    Linearization, Merging, ModelForm, ObservableCard, Observables, Observation, Oversight, PathConfirmation,
+    PropertyCard, PropertyConditions, PropertySet, ReportInternals, ResourceUsage, SavedTables, SearchInternals,
+    SecondSearch, Snapshot, StepCache, StepEvidence, StepFairness, StepLabels, Successors, Survey, TransitionSystem,
+    Urgency, Vacuity, Word,
 };
 
 impl TransitionSystem for AnyCluster {
@@ -47,7 +49,7 @@ impl TransitionSystem for AnyCluster {
     }
 
     fn successors(&self, state: &[Word], out: &mut Successors) {
-        self.steps.successors(state, out)
+        self.steps.successors(state, out);
     }
 
     fn properties(&self) -> &[PropertyCard] {
@@ -129,13 +131,13 @@ impl Urgency for AnyCluster {
 
 impl StepFairness for AnyCluster {
     fn fair_instances(&self, state: &[Word], out: &mut FairInstances) {
-        self.steps.fair_instances(state, out)
+        self.steps.fair_instances(state, out);
     }
 }
 
 impl StepLabels for AnyCluster {
     fn labelled(&self, state: &[Word], out: &mut Successors, labels: &mut Vec<Label>) {
-        self.steps.labelled(state, out, labels)
+        self.steps.labelled(state, out, labels);
     }
 }
 
@@ -278,6 +280,11 @@ fn fits_edition(cluster: &AnyCluster, edition: Edition, saved: &[u32]) -> bool {
 }
 
 impl Explain for AnyCluster {
+    /// `action` would compute the earlier steps again for each of them.
+    fn actions(&self, state: &[Word], _: usize) -> Vec<Action> {
+        self.steps.enabled_steps(state).map(|step| action_of_step(&self.steps, state, step)).collect()
+    }
+
     fn action(&self, state: &[Word], index: usize) -> Action {
         action(&self.steps, state, index)
     }
@@ -300,14 +307,81 @@ impl Explain for AnyCluster {
     fn report_internals(&self) -> ReportInternals<'_> {
         ReportInternals {
             steps: self,
+            survey: self,
             history: self,
             measures: self,
             failures: self,
             notes: self,
             former: self,
             declarations: Some(&self.steps),
-            cluster: Some(self),
         }
+    }
+
+    fn instantiated(&self) -> Option<&dyn Instantiated> {
+        Some(self)
+    }
+}
+
+impl Instantiated for AnyCluster {
+    fn environment(&self) -> &Environment {
+        self.environment()
+    }
+
+    fn in_environment(&self, environment: &Environment) -> Option<Box<dyn Explain>> {
+        Some(Box::new(self.in_environment(environment)?))
+    }
+
+    fn with_former_names(&self) -> Vec<Box<dyn Explain>> {
+        let editions = Edition::OF_RELEASES.into_iter().filter_map(|edition| self.editions.as_ref()?(edition));
+        editions.map(|cluster| Box::new(cluster) as _).collect()
+    }
+
+    fn declared_form(&self) -> Option<Box<dyn Explain>> {
+        Some(Box::new(declared_form(self)?))
+    }
+
+    fn form(&self) -> ModelForm {
+        match self.actors() {
+            Some(actors) if actors.is_declared() => ModelForm::DeclaredActors,
+            Some(_) => ModelForm::Actors,
+            None if self.behaviour().is_dynamic() => ModelForm::Dynamic,
+            None => ModelForm::Compiled,
+        }
+    }
+
+    fn wrongly_declared(&self, proved: PropertySet) -> PropertySet {
+        let declared = self.actors().filter(|actors| actors.is_declared());
+        declared.map(|actors| actors.unproved(proved)).unwrap_or_default()
+    }
+
+    fn subject_counts(&self) -> &[usize] {
+        &self.behaviour().outline().subject_counts
+    }
+
+    fn lacks_resend_at_start(&self) -> bool {
+        self.steps.judge().lacks_resend(&self.steps.words().initial())
+    }
+}
+
+impl Survey for AnyCluster {
+    fn fingerprint(&self) -> Option<u64> {
+        Some(self.steps.graphs().sum_of_values())
+    }
+
+    fn census(&self, complete: Option<u64>) -> Option<Census> {
+        census(self.steps.words(), &self.levels, complete)
+    }
+
+    fn drop_bounded(&self, census: &mut Census, has_time: &dyn Fn() -> bool) {
+        quietly(|| drop_bounded(self, self.steps.words(), census, has_time));
+    }
+
+    fn oversights(&self, is_complete: bool) -> Vec<Oversight> {
+        oversights(self.steps.words(), &self.levels, is_complete)
+    }
+
+    fn audit(&self) -> Vec<String> {
+        audit(self.steps.graphs())
     }
 }
 

@@ -12,10 +12,7 @@ mod surroundings;
 mod term;
 
 pub use description::Description;
-pub use protocol::{DynamicProtocol, Effect, Event, Handlers, Outcome};
-#[doc(hidden)]
-pub use protocol::{Forgotten, InFlight, Judgement, Setting};
-#[doc(hidden)]
+pub use protocol::{DynamicProtocol, Effect, Event, Forgotten, Handlers, InFlight, Judgement, Outcome, Setting};
 pub use store_steps::{DeclaredStep, StoreSteps};
 pub use term::Term;
 pub(crate) use term::name;

@@ -143,7 +143,6 @@ impl Cuts {
 /// Why a search other than the full one has left properties undecided.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case", tag = "result")]
-#[doc(hidden)]
 pub enum Attempt {
     /// It does not apply to the system.
     Declined { search: Method, reason: String },

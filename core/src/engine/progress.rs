@@ -95,7 +95,6 @@ pub enum Stage {
 
 /// The progress of a reduction, or of walks.
 #[derive(Clone, Debug)]
-#[doc(hidden)]
 pub struct Activity {
     pub method: Method,
     pub stage: Stage,

@@ -8,8 +8,8 @@ use quorate_test_support::effort::is_thorough;
 use super::*;
 use crate::settle::{Question, answer};
 use crate::system::{
-    Action, StepKind, Evidence, Explain, PropertyCard, PropertyKind, PropertySet, ReportInternals, SavedTables,
-    SearchInternals, SecondSearch, Snapshot, Successors, TransitionSystem, Value, Word,
+    Action, Evidence, Explain, PropertyCard, PropertyKind, PropertySet, ReportInternals, SavedTables, SearchInternals,
+    SecondSearch, Snapshot, StepKind, Successors, TransitionSystem, Value, Word,
 };
 
 /// Numbers `0..size`; from each a step to the next and, where it is even, one to its double. A state is not the number

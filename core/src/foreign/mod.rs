@@ -2,7 +2,7 @@
 //!
 //! To move the tests of a model, use `quorate::checker`, which is faster. This module gives direct access to the engine.
 //!
-//! A [`Cluster`](crate::cluster::Cluster) uses the structure of its states to save time and memory. [`StaterightModel`]
+//! An [`AnyCluster`](crate::cluster::AnyCluster) uses the structure of its states to save time and memory. [`StaterightModel`]
 //! treats states as opaque: the state vector is the number of a state. The rest of the engine still
 //! applies: exact states (compared by `==`, never by hash), equal counts for any number of threads, shortest
 //! counterexamples, liveness, undecided verdicts at limits, and checkpoints.
@@ -68,7 +68,6 @@
 // states and steps a `presenter` turns into data. `clustered` gives an `ActorModel` the other searches.
 // `design` gives any model the command line. It and `opaque` number their `states` in any order.
 mod actors;
-#[doc(hidden)]
 pub mod adapted;
 mod cards;
 mod check;
@@ -82,14 +81,10 @@ mod route;
 mod states;
 mod timers;
 
-pub use self::design::{Design, Fair};
+pub use self::actors::{SharedActor, SharedHistory};
+pub use self::check::{CheckFailure, CheckOptions, Checkable, Conclusion, Doubt, Help, Helper, ModelRun, Monitor};
+pub use self::clustered::{ActorEntry, ClusteredModel, DeclaredReads};
+pub use self::design::{Design, DesignEntry, DesignModel, Fair};
 pub use self::opaque::StaterightModel;
-#[doc(hidden)]
-pub use {
-    self::actors::{SharedActor, SharedHistory},
-    self::check::{CheckFailure, CheckOptions, Checkable, Conclusion, Doubt, Help, Helper, ModelRun, Monitor},
-    self::clustered::{ActorEntry, ClusteredModel, DeclaredReads},
-    self::design::{DesignEntry, DesignModel},
-    self::replay::Replay,
-    self::route::Route,
-};
+pub use self::replay::Replay;
+pub use self::route::Route;

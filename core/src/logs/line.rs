@@ -5,7 +5,6 @@ use crate::system::StepKind;
 
 /// What happened to a node.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-#[doc(hidden)]
 pub enum Event {
     Receive,
     /// Part of the node's latest step.

@@ -51,7 +51,6 @@ pub mod history;
 mod line;
 mod lines;
 mod log;
-#[doc(hidden)]
 pub mod mapping;
 mod mismatch;
 mod misspelling;
@@ -77,16 +76,11 @@ pub use log::Log;
 pub use mapping::Mapping;
 pub use mismatch::{Candidate, Mismatch};
 pub use model::Model;
-pub use pattern::Difference;
-pub use pattern::FieldPath;
+pub use pattern::{Difference, FieldPath};
 pub use place::Place;
 pub use reader::Skipped;
-#[doc(hidden)]
 pub use scenario::Scenario;
 pub(crate) use scenario::{Misfit, search_along};
-pub use search::{Outcome, Verdict, check};
-#[doc(hidden)]
-pub use search::{Stall, check_watched};
+pub use search::{Outcome, Stall, Verdict, check, check_watched};
 pub use template::template;
-#[doc(hidden)]
 pub use unseen::Unseen;

@@ -88,7 +88,10 @@ impl Model {
             return Err(LogError::Model("crashes within steps are not supported here; remove `within_steps`".into()));
         }
 
-        let build = |instance: &Instance| entry.build_cluster(instance).map(Self::of_cluster).map_err(LogError::Model);
+        let build = |instance: &Instance| {
+            let cluster = entry.build_cluster(Some(&[]), instance).and_then(AnyCluster::for_logs);
+            cluster.map(Self::of_cluster).map_err(LogError::Model)
+        };
         let environment = as_in_production(instance.environment.clone());
         let mut instance = Instance { environment: without_delays(environment.clone()), ..instance.clone() };
         let mut plain = build(&instance)?;

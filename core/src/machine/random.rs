@@ -33,7 +33,7 @@ pub(super) struct Draw {
     pub(super) may_be_rejected: bool,
 }
 
-// A panic leaves the draws consistent. The lock does not say so itself, and the type was released with these traits.
+// A panic leaves the draws consistent. The lock does not say so itself.
 impl std::panic::UnwindSafe for Random {}
 impl std::panic::RefUnwindSafe for Random {}
 

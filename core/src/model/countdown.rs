@@ -12,7 +12,6 @@
 //! | the node restarts, and sets a timer for the rest | 5 s | 5 s |
 
 use std::cell::Cell;
-use std::cmp::Ordering;
 use std::collections::BTreeMap;
 
 use serde::Deserialize;
@@ -60,7 +59,7 @@ pub trait CountDown {
 }
 
 /// When a timed check counts down the times that a node keeps. A greater variant includes the lesser ones.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Deserialize)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 #[non_exhaustive]
 pub enum Countdown {
@@ -69,35 +68,11 @@ pub enum Countdown {
     Never,
     /// Only a restart reads them, so they are counted only if the node can crash and restart.
     ForRestarts,
-    /// Any handler may read them.
-    Always,
-    /// The end of a connection reads them too. This is between the two variants above.
+    /// The end of a connection reads them too.
     #[doc(hidden)]
     ForSessions,
-}
-
-impl Countdown {
-    /// The place in the order. The discriminants are released, so it cannot be derived.
-    fn rank(self) -> u8 {
-        match self {
-            Self::Never => 0,
-            Self::ForRestarts => 1,
-            Self::ForSessions => 2,
-            Self::Always => 3,
-        }
-    }
-}
-
-impl Ord for Countdown {
-    fn cmp(&self, other: &Self) -> Ordering {
-        self.rank().cmp(&other.rank())
-    }
-}
-
-impl PartialOrd for Countdown {
-    fn partial_cmp(&self, other: &Self) -> Option<Ordering> {
-        Some(self.cmp(other))
-    }
+    /// Any handler may read them.
+    Always,
 }
 
 impl<T: CountDown> CountDown for Box<T> {

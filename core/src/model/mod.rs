@@ -20,7 +20,6 @@
 //! | `property` | properties |
 //! | `condition` | conditions, by what they read; assumptions |
 //! | `observable` | quantities of a run, for estimates |
-//! | `environment` | network, time and fault budgets; the table of all faults |
 //! | `disk` | saves that can fail; parts of the storage that are synced separately |
 //! | `countdown` | deadlines that a node reads or saves |
 //! | `encoding` | how disk commands pass through stateright's `Out`, which has no place for them |
@@ -34,7 +33,6 @@ pub(crate) mod countdown;
 mod deviation;
 mod disk;
 pub(crate) mod encoding;
-mod environment;
 mod hints;
 mod history;
 mod log_invariant;
@@ -50,20 +48,10 @@ mod symmetry;
 mod values;
 
 pub use actor::{Datum, Node, ProtocolActor};
-pub use countdown::{CountDown, Countdown};
-#[doc(hidden)]
-pub use countdown::{FOREVER_MS, is_node_paused};
+pub use countdown::{CountDown, Countdown, FOREVER_MS, is_node_paused};
 pub use deviation::{Deviation, DeviationCard, Deviations, NoDeviation};
 pub use disk::{Disk, SaveCompletion, SaveOutcome, StoragePart, WriteAhead};
-#[doc(hidden)]
 pub use encoding::ChoiceKey;
-pub use environment::{
-    Budget, Choosing, Clocks, Crashes, Delay, Edition, Environment, InFlightAcrossSides, InFlightAtCrash,
-    Interpretation, LookAhead, Losses, NetworkKind, NoOpDelivery, Partitions, Pauses, Time, Timing, Topology,
-    WithinSteps,
-};
-#[doc(hidden)]
-pub use environment::{Defaults, FAULTS, Fault, FaultSetting};
 pub use hints::{Caution, Hints, Idealisation, ProgressPremise};
 pub use history::{Cause, Facts, History, Step};
 pub use log_invariant::LogInvariant;
@@ -77,12 +65,15 @@ pub use protocol::{
     Retransmission, StepCondition, Symmetry, World,
 };
 pub use reduction::Reductions;
-#[doc(hidden)]
-pub use role::handle;
-pub use role::{Commands, Role};
+pub use role::{Commands, Role, handle};
 pub use roster::{Member, Roster};
 pub use values::gather::Gather;
 pub use values::ids::Ids;
 pub use values::rename::{Permute, Rename, Renaming};
 
 pub use crate::refusal::Refusal;
+pub use crate::system::environment::{
+    Budget, Choosing, Clocks, Crashes, Defaults, Delay, Edition, Environment, FAULTS, Fault, FaultSetting,
+    InFlightAcrossSides, InFlightAtCrash, Interpretation, LookAhead, Losses, NetworkKind, NoOpDelivery, Partitions,
+    Pauses, Time, Timing, Topology, WithinSteps,
+};

@@ -5,10 +5,9 @@
 
 use stateright::actor::{Actor, Envelope, Id};
 
-use super::Hints;
 use super::{
-    Cause, Countdown, Defaults, Deviation, Deviations, Environment, Facts, History, LogInvariant, NetworkKind, Node,
-    Params, ProtocolActor, Reductions, Renaming, Roster, Step, StoragePart, Time, Topology,
+    Cause, Countdown, Defaults, Deviation, Deviations, Environment, Facts, Hints, History, LogInvariant, NetworkKind,
+    Node, Params, ProtocolActor, Reductions, Renaming, Roster, Step, StoragePart, Time, Topology,
 };
 use crate::system::{Action, Caveat, Evidence, Linearization, ObservableCard, PropertyCard};
 

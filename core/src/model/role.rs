@@ -95,7 +95,6 @@ pub trait Role {
 
 /// Runs `handler` on a copy of `state` and writes it back only if it differs, because stateright treats any write as a
 /// change.
-#[doc(hidden)]
 #[inline]
 pub fn handle<A, C, S>(state: &mut Cow<'_, S>, out: &mut Out<A>, handler: impl FnOnce(&mut S, &mut Out<C>))
 where

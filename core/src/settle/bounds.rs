@@ -13,9 +13,8 @@ use std::collections::BTreeSet;
 use super::assumptions::proved_without_assumptions;
 use super::inquiry::{Inquiry, bound};
 use super::unbounded;
-use crate::cluster::actors_of;
-use crate::system::PropertySet;
 use crate::system::caveats::{Caveat, Certainty};
+use crate::system::{ModelForm, PropertySet};
 
 /// After a proof by a reduction, the search for an open goal may still visit this many states.
 const GOAL_STATES_MIN: u64 = 2_000_000;
@@ -92,7 +91,11 @@ fn reached_bounds(inquiry: &Inquiry<'_>) -> Vec<Caveat> {
 fn is_cut_by_boundary(inquiry: &Inquiry<'_>) -> bool {
     // Only a cluster has declarations. Unless it wraps plain actors, it rules steps out by assumptions and named
     // bounds.
-    let has_boundary = inquiry.system.report_internals().declarations.is_none() || actors_of(inquiry.system).is_some();
+    let has_actors = inquiry
+        .system
+        .instantiated()
+        .is_some_and(|it| matches!(it.form(), ModelForm::Actors | ModelForm::DeclaredActors));
+    let has_boundary = inquiry.system.report_internals().declarations.is_none() || has_actors;
     let may_cut = has_boundary && !inquiry.searcher.question.accepts_boundary;
 
     may_cut && inquiry.decisions.statistics().ruled_out.iter().any(|count| *count > 0)

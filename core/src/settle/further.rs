@@ -12,7 +12,7 @@ use std::time::Instant;
 use super::onward::Onward;
 use super::question::Question;
 use super::quota::{Quota, WithinQuota, limits_with};
-use crate::cluster::{AnyCluster, Instance};
+use crate::cluster::Instance;
 use crate::engine::{Decisions, Ended, Limits, Path, Phase, Progress, Settings, StopReason, decide};
 use crate::logs::{Misfit, search_along};
 use crate::memory::{Meter, Resident};
@@ -96,14 +96,13 @@ impl<'a> Searcher<'a> {
     /// The environment of the question's system. A system that is no cluster gets the default, which is harmless
     /// because [`build`](Self::build) builds nothing for it.
     pub(super) fn environment(&self) -> Environment {
-        AnyCluster::of(self.question.system).map(|cluster| cluster.environment().clone()).unwrap_or_default()
+        self.question.system.instantiated().map(|cluster| cluster.environment().clone()).unwrap_or_default()
     }
 
     /// Builds the model in an environment, without reductions. Returns `None` if it is no cluster, or has no such
     /// instance.
     pub(super) fn build(&self, environment: &Environment) -> Option<Arc<dyn Explain>> {
-        let cluster = AnyCluster::of(self.question.system)?;
-        Some(Arc::new(cluster.in_environment(environment)?))
+        Some(self.question.system.instantiated()?.in_environment(environment)?.into())
     }
 
     /// Builds the model in an environment, and searches it. Returns `None` if the model has no such instance, or that
@@ -138,7 +137,7 @@ impl<'a> Searcher<'a> {
         self.progress.phase(Phase::Search);
         // A search with a quota is meant to prove something, so it needs all runs. Any other must keep to the scenario.
         if let Some(scenario) = self.question.scenario.filter(|_| quota.is_none()) {
-            let decisions = search_along(scenario, system, &settings, self.progress).ok();
+            let decisions = search_along(scenario, self.question.cluster_like(system), &settings, self.progress).ok();
             return decisions.filter(|decisions| Misfit::of(decisions).is_none());
         }
 
@@ -158,8 +157,8 @@ impl<'a> Searcher<'a> {
         let settings = self.in_time_left(self.question.settings);
         self.progress.phase(Phase::Search);
 
-        let mut decisions =
-            search_along(self.question.scenario?, &*self.build(&environment)?, &settings, self.progress).ok()?;
+        let cluster = self.question.cluster_like(&*self.build(&environment)?);
+        let mut decisions = search_along(self.question.scenario?, cluster, &settings, self.progress).ok()?;
         let system = decisions.first_mut().system.take()?;
         Some(Further { environment, system, decisions })
     }

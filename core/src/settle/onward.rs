@@ -91,7 +91,7 @@ impl TransitionSystem for Onward<'_> {
     }
 
     fn successors(&self, state: &[Word], out: &mut Successors) {
-        self.system.successors(state, out)
+        self.system.successors(state, out);
     }
 
     fn properties(&self) -> &[PropertyCard] {
@@ -163,6 +163,6 @@ impl Explain for Onward<'_> {
     }
 
     fn report_internals(&self) -> ReportInternals<'_> {
-        ReportInternals { cluster: None, ..self.system.report_internals() }
+        self.system.report_internals()
     }
 }

@@ -15,10 +15,10 @@
 use super::onward::Onward;
 use super::start::Start;
 use crate::auto::{Decided, Searches};
-use crate::cluster::Instance;
+use crate::cluster::{AnyCluster, Instance};
 use crate::engine::{Checkpoints, Progress, Resources, Settings, decide_with};
 use crate::logs::{Scenario, search_along};
-use crate::system::{Explain, PropertySet};
+use crate::system::{Explain, PropertySet, TransitionSystem};
 
 /// Asks for the verdicts of all properties of a system.
 #[derive(Clone, Copy)]
@@ -112,10 +112,25 @@ impl<'a> Question<'a> {
         self.searches.as_ref().map(Searches::instance)
     }
 
+    /// A cluster of the question's protocol, with the environment and the properties of `system`. `None` if the model
+    /// has no nodes.
+    pub(super) fn cluster_like(&self, system: &dyn Explain) -> Option<AnyCluster> {
+        let entry = self.searches?.entry();
+        let instance =
+            Instance { environment: system.instantiated()?.environment().clone(), ..self.instance()?.clone() };
+
+        let whole = entry.build_cluster(None, &instance).ok()?;
+        if whole.properties() == system.properties() {
+            return Some(whole);
+        }
+        let names = Vec::from_iter(system.properties().iter().map(|card| card.name.clone()));
+        entry.build_cluster(Some(&names), &instance).ok()
+    }
+
     /// Runs the first search, from the start if there is one. Its paths begin in an initial state in either case.
     pub(super) fn search(&self, progress: &dyn Progress) -> Result<Decided, String> {
         if let Some(scenario) = self.scenario {
-            let decisions = search_along(scenario, self.system, self.settings, progress);
+            let decisions = search_along(scenario, self.cluster_like(self.system), self.settings, progress);
             return decisions.map(Decided::from).map_err(|error| error.to_string());
         }
         let Some(start) = self.start else { return self.search_by(self.searches, self.system, progress) };

@@ -20,7 +20,6 @@ use std::sync::Arc;
 
 use super::further::Further;
 use super::inquiry::{Inquiry, bound};
-use crate::cluster::AnyCluster;
 use crate::engine::{Ending, Path, Paths, Settings, StopReason, StopWhen, Verdict};
 use crate::model::{Environment, NoOpDelivery};
 use crate::system::{Caveat, Explain, PropertySet, ShowsIn};
@@ -102,7 +101,7 @@ impl Retries {
         let system = inquiry.searcher.build(&without_late_losses)?;
 
         // A node that has no resend left at the start never had one.
-        let is_resending_off = AnyCluster::of(&*system)?.lacks_resend_at_start();
+        let is_resending_off = system.instantiated()?.lacks_resend_at_start();
         (!is_resending_off).then_some(Self {
             assumption,
             plain,
@@ -199,7 +198,7 @@ fn stuck_run_lines(inquiry: &Inquiry<'_>, property_ix: usize) -> Option<Vec<Stri
     let (searched, path) = counterexample(inquiry, property_ix)?;
 
     // The system of the search may have reductions, and it has too many values to label them.
-    let environment = AnyCluster::of(searched)?.environment().clone();
+    let environment = searched.instantiated()?.environment().clone();
     let system = inquiry.searcher.build(&environment)?;
     let path = replayed(searched, path, &*system)?;
 

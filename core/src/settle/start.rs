@@ -4,7 +4,6 @@
 //! data, such as "node 0 times out; a tick passes". If the tick was 1,000 ms, a system with ticks of 250 ms takes that
 //! start in five steps: the timeout, and four ticks.
 
-use crate::cluster::AnyCluster;
 use crate::engine::{Ending, Path, PortableStep};
 use crate::system::{Action, Explain, Successors, Word};
 
@@ -71,6 +70,6 @@ fn index_of(step: &PortableStep, system: &dyn Explain, state: &[Word], successor
 
 /// The length of a tick of `system`. It is a divisor, so it is at least 1, also for a system without time.
 fn tick_ms(system: &dyn Explain) -> u32 {
-    let timing = AnyCluster::of(system).and_then(|cluster| cluster.environment().timing());
+    let timing = system.instantiated().and_then(|cluster| cluster.environment().timing());
     timing.map_or(1, |timing| timing.tick_ms.max(1))
 }

@@ -17,11 +17,11 @@ use std::time::{Duration, Instant};
 use super::inquiry::{bound, with_verdict};
 use super::question::Question;
 use super::verdicts::Answer;
-use crate::cluster::{AnyCluster, Instance};
+use crate::cluster::Instance;
 use crate::engine::{Limits, Method, Settings, StopReason, StopWhen, Verdict};
 use crate::model::Environment;
 use crate::system::caveats::{Caveat, Covering, Kind, Subject, merge};
-use crate::system::{Explain, PropertySet};
+use crate::system::{Explain, Instantiated, PropertySet};
 
 const UNSEARCHED: &str = "a property for each node of a role could not be searched for all of them";
 
@@ -46,7 +46,8 @@ pub(super) fn settings_of_first(question: &Question<'_>) -> Settings {
 
 /// The most subjects that a property has besides its first.
 fn further_count(question: &Question<'_>) -> usize {
-    AnyCluster::subject_counts(question.system).iter().max().map_or(0, |count| count.saturating_sub(1))
+    let counts = question.system.instantiated().map(Instantiated::subject_counts).unwrap_or_default();
+    counts.iter().max().map_or(0, |count| count.saturating_sub(1))
 }
 
 /// The time for a subject that so many others follow.
@@ -58,8 +59,8 @@ fn time_for(question: &Question<'_>, later_count: usize, elapsed: Duration) -> O
 
 /// Extends the `answer` for one subject to all. The question's limit on time counts from `started`.
 pub(super) fn judge(question: &Question<'_>, settle: Settler<'_>, started: Instant, answer: &mut Answer) {
-    let Some(cluster) = AnyCluster::of(question.system) else { return };
-    let counts = AnyCluster::subject_counts(question.system);
+    let Some(cluster) = question.system.instantiated() else { return };
+    let counts = cluster.subject_counts();
     answer.decided.decisions_mut().note_of_several_nodes(PropertySet::of(counts.len(), |ix| counts[ix] > 1));
     if answer.misfit.is_some() || answer.decided.decisions().first().unsound.is_some() {
         return;
@@ -130,7 +131,7 @@ fn stop_when(question: &Question<'_>, answer: &Answer, doubted: PropertySet) -> 
 /// Answers the question for one subject. Returns `None` if the system cannot be built again, or its search fails.
 fn answer_for(
     subject: usize,
-    cluster: &AnyCluster,
+    cluster: &dyn Instantiated,
     question: &Question<'_>,
     settings: &Settings,
     settle: Settler<'_>,
@@ -138,7 +139,7 @@ fn answer_for(
     let mut environment = cluster.environment().clone();
     environment.interpretation.subject = subject;
 
-    let system: Arc<dyn Explain> = Arc::new(cluster.in_environment(&environment)?);
+    let system: Arc<dyn Explain> = cluster.in_environment(&environment)?.into();
     let instance = question.instance().map(|own| Instance { environment: environment.clone(), ..own.clone() });
 
     let answer = settle(&question.about(&*system, instance.as_ref(), settings))?;

@@ -19,10 +19,9 @@
 use super::further::Further;
 use super::inquiry::{Inquiry, bound};
 use super::quota::Quota;
-use crate::cluster::AnyCluster;
 use crate::model::Environment;
-use crate::system::PropertySet;
 use crate::system::caveats::{Caveat, Kind};
+use crate::system::{ModelForm, PropertySet};
 
 const SECOND_MS: u32 = 1000;
 /// Few models can afford a tick of a millisecond. So an optional tick is searched only if the search before it predicts
@@ -79,7 +78,7 @@ fn name_inexact_tick(inquiry: &mut Inquiry<'_>) {
 
 /// What a search with this tick leaves out, with the setting that changes it.
 pub(super) fn times_between_ticks(inquiry: &Inquiry<'_>, tick_ms: u32) -> String {
-    let is_dynamic = AnyCluster::of(inquiry.system).is_some_and(|cluster| cluster.behaviour().is_dynamic());
+    let is_dynamic = inquiry.system.instantiated().is_some_and(|it| it.form() == ModelForm::Dynamic);
     let setting = if is_dynamic { "timing(tick=)" } else { "tick_ms" };
     format!("times of the clock that are no multiple of {tick_ms} ms (`{setting}`)")
 }

@@ -12,6 +12,7 @@ use crate::memory::Meter;
 use crate::rng::WalkRng;
 use crate::system::{
     Explain, FairnessOverride, Label, PropertyKind, PropertySet, ShowsIn, StepKind, Successors, Word, is_wrong_start,
+    labelled,
 };
 
 /// Steps between two looks at the memory. A single walk can fill it if its states keep growing.

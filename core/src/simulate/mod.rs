@@ -35,19 +35,17 @@ mod priority;
 mod rounds;
 mod settings;
 mod strategy;
-#[doc(hidden)]
 pub mod tally;
 #[cfg(test)]
 mod tests;
 
-pub(crate) use crate::rng::WalkRng;
 pub(crate) use burst::Burst;
 pub(crate) use endless::Endless;
 pub use estimate::{Estimate, Interval, Quantile};
 pub use priority::Bound;
-pub use settings::{Covered, Freshness, Hit, Precision, Progress, Quantity, Simulation, Stopped, Weights};
-#[doc(hidden)]
-pub use {
-    rounds::WalkPlan,
-    settings::{WalkSettings, WalkStrategy},
+pub use rounds::WalkPlan;
+pub use settings::{
+    Covered, Freshness, Hit, Precision, Progress, Quantity, Simulation, Stopped, WalkSettings, WalkStrategy, Weights,
 };
+
+pub(crate) use crate::rng::WalkRng;

@@ -7,8 +7,8 @@ use std::time::Duration;
 use super::*;
 use crate::engine::Silent;
 use crate::system::{
-    Action, StepKind, Evidence, Explain, PropertyCard, PropertyKind, PropertySet, ReportInternals, SearchInternals,
-    SecondSearch, Snapshot, Successors, TransitionSystem, Value, Word,
+    Action, Evidence, Explain, PropertyCard, PropertyKind, PropertySet, ReportInternals, SearchInternals, SecondSearch,
+    Snapshot, StepKind, Successors, TransitionSystem, Value, Word,
 };
 
 /// Two counters that go up to `top`, each by itself; the first may crash back to zero as often as it likes.

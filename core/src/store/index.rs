@@ -27,9 +27,6 @@ pub(crate) struct Index {
     count: AtomicU32,
 }
 
-// The locks guard no data of their own. They do not say so themselves, and the interners were released with this trait.
-impl std::panic::RefUnwindSafe for Index {}
-
 /// The cells in which to look for a hash, in order.
 #[inline]
 fn probes(hash: u32, capacity: usize) -> impl Iterator<Item = usize> {

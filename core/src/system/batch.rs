@@ -69,7 +69,6 @@ pub(crate) struct Edit {
 
 /// Some states, and their transitions in any order. A reusable buffer.
 #[derive(Debug)]
-#[doc(hidden)]
 pub struct Batch {
     /// The properties for which visibility is tracked.
     pub(crate) asked: PropertySet,

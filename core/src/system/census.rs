@@ -64,7 +64,6 @@ pub struct Census {
 }
 
 /// A property that leaves the reductions little to skip.
-#[doc(hidden)]
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct WholeReader {
     /// The name of the property.
@@ -122,7 +121,6 @@ pub enum Oversight {
 }
 
 /// Consecutive lines of a source file.
-#[doc(hidden)]
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub struct Lines {
     /// The path from the folder of the model.

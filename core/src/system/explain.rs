@@ -12,12 +12,13 @@
 //!
 //! A *finding* is a violation, or a witness of a `sometimes` property. A property is named by its index.
 //!
-//! The file also has [`SecondSearch`], because the two traits return each other.
+//! The file also has [`Instantiated`] and [`SecondSearch`], because those traits return further systems.
 
 use std::sync::Arc;
 
 #[cfg(doc)]
 use super::ShowsIn;
+use super::environment::Environment;
 use super::{Action, Evidence, Fairness, PropertySet, ReportInternals, Snapshot, TransitionSystem, Word};
 
 /// A [`TransitionSystem`] that can decode its states and steps into plain data.
@@ -27,6 +28,11 @@ pub trait Explain: TransitionSystem {
     /// # Panics
     /// If `state` has no such transition.
     fn action(&self, state: &[Word], index: usize) -> Action;
+
+    /// The actions of all `count` transitions out of `state`. A system may compute them faster together.
+    fn actions(&self, state: &[Word], count: usize) -> Vec<Action> {
+        (0..count).map(|index| self.action(state, index)).collect()
+    }
 
     /// The whole state, as plain data.
     fn snapshot(&self, state: &[Word]) -> Snapshot;
@@ -41,6 +47,53 @@ pub trait Explain: TransitionSystem {
 
     /// The further jobs that this system does for reports.
     fn report_internals(&self) -> ReportInternals<'_>;
+
+    /// The protocol and the environment that have exactly the runs of this system. So a wrapper that changes the runs
+    /// has none.
+    fn instantiated(&self) -> Option<&dyn Instantiated> {
+        None
+    }
+}
+
+/// A protocol in an environment. It builds the related systems that a verdict or a replay needs.
+pub trait Instantiated {
+    /// The network, the faults and the model of time.
+    fn environment(&self) -> &Environment;
+
+    /// A new system of the same protocol and properties in this environment, without reductions.
+    fn in_environment(&self, environment: &Environment) -> Option<Box<dyn Explain>>;
+
+    /// The same system with the names that each release wrote into traces, if those may differ.
+    fn with_former_names(&self) -> Vec<Box<dyn Explain>>;
+
+    /// What the reductions search in the place of this system, if it is an `ActorModel` with a declaration.
+    fn declared_form(&self) -> Option<Box<dyn Explain>>;
+
+    /// How the protocol is written.
+    fn form(&self) -> ModelForm;
+
+    /// Those of the `proved` properties whose proofs rest on a wrong declaration of what a condition reads.
+    fn wrongly_declared(&self, proved: PropertySet) -> PropertySet;
+
+    /// For each property: for how many nodes it has a condition of its own. The system has only the one for the `subject`
+    /// of its environment.
+    fn subject_counts(&self) -> &[usize];
+
+    /// Whether the assumption about resends is made, and a node lacks a resend before it has taken any step.
+    fn lacks_resend_at_start(&self) -> bool;
+}
+
+/// How a protocol is written.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum ModelForm {
+    /// As a `Protocol` in Rust.
+    Compiled,
+    /// As a description at run time, such as that of a model in Python.
+    Dynamic,
+    /// As an `ActorModel` of stateright, with its real conditions.
+    Actors,
+    /// As an `ActorModel` whose conditions see only what their author has declared.
+    DeclaredActors,
 }
 
 /// Whether a step property is violated before any step: `state` is the initial one, and the property claims something
@@ -49,7 +102,6 @@ pub trait Explain: TransitionSystem {
 /// Only a cluster has such claims. It has evidence for a step property in a single state exactly in this case. Another
 /// system may return evidence there for any reason, so it is not asked. A cluster, and any wrapper of one, is recognised
 /// by its declarations.
-#[doc(hidden)]
 pub fn is_wrong_start(system: &dyn Explain, state: &[Word], property_ix: usize) -> bool {
     let is_cluster = system.report_internals().declarations.is_some();
     is_cluster && system.evidence(state, property_ix).is_some()

@@ -9,7 +9,6 @@
 use super::{Action, Caption, Handler, NodeSnapshot, Value, Word};
 
 /// The kind of value that a caption is for. Equal values of different kinds have separate captions.
-#[doc(hidden)]
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 #[non_exhaustive]
 pub enum Labelled {
@@ -20,7 +19,6 @@ pub enum Labelled {
 }
 
 /// A model's own descriptions of the values and steps that its system has produced so far.
-#[doc(hidden)]
 pub trait Labeller {
     /// The captions of messages, timers and options, each as `(kind, node, value, caption)`. A caption with the name of
     /// a node applies only where that node handles the value.

@@ -19,12 +19,12 @@
 //! - This module does not depend on any protocol, network or search.
 
 mod batch;
-#[doc(hidden)]
 pub mod caveats;
 mod census;
 mod cuts;
 mod deadlock;
 mod declared;
+pub(crate) mod environment;
 mod evidence;
 mod explain;
 mod fairness;
@@ -46,30 +46,21 @@ mod views;
 
 pub use batch::Batch;
 pub(crate) use batch::{BATCH_STATES, BatchStep, Change, Column, Edit};
-#[doc(hidden)]
 pub use caveats::{Caveat, Reach};
-#[doc(hidden)]
-pub use census::Lines;
-pub use census::{Census, Oversight, Variety, WholeReader};
+pub use census::{Census, Lines, Oversight, Variety, WholeReader};
 pub(crate) use cuts::is_cut_before_goal;
 pub use deadlock::is_deadlock;
 pub(crate) use deadlock::{
     GaveUp, IDLE_STATES_MAX, deadlocked, has_more_copies, is_stuck_with_any_copies, try_deadlocked,
 };
 pub(crate) use declared::Mark;
-#[doc(hidden)]
 pub use declared::{
-    BlockedStep, Caption, Declarations, Grounds, Lane, LaneKind, Meaning, Rejections, Shortcuts, ShownNode, ShownTable,
-    ShownTask, ValuesOf,
+    BlockedStep, Caption, Compiled, Declarations, Excerpt, Grounds, Handler, Lane, LaneKind, Meaning, Rejections,
+    Shortcuts, ShownNode, ShownTable, ShownTask, ValuesOf,
 };
-#[doc(hidden)]
-pub use declared::{Compiled, Excerpt, Handler};
 pub use evidence::Evidence;
-pub use explain::{Explain, SecondSearch, SecondSystems, is_wrong_start};
-#[doc(hidden)]
-pub use fairness::TimerClaims;
-pub use fairness::{FairClass, FairInstance, FairInstances, Fairness, FairnessOverride, Level};
-#[doc(hidden)]
+pub use explain::{Explain, Instantiated, ModelForm, SecondSearch, SecondSystems, is_wrong_start};
+pub use fairness::{FairClass, FairInstance, FairInstances, Fairness, FairnessOverride, Level, TimerClaims};
 pub use internals::{
     ActionClasses, BatchExpansion, ClientHistory, CodeFailures, Confirmation, FormerTraces, IdleSteps, Merging,
     ModelNotes, Observables, PathConfirmation, PropertyConditions, ReductionViews, ReportInternals, Representatives,
@@ -89,15 +80,10 @@ pub use steps::{Action, Cut, StepKind};
 pub use successors::{Successor, Successors};
 pub use transitions::{TransitionSystem, fair_instances, labelled};
 pub use vacuity::Vacuity;
-pub(crate) use value::present;
-#[doc(hidden)]
-pub use value::words;
-pub(crate) use value::{CALL_TAG, Difference, Segment, difference};
-pub use value::{Payload, Value};
-#[doc(hidden)]
+pub(crate) use value::{CALL_TAG, Difference, Segment, difference, present};
+pub use value::{Payload, Value, words};
 pub use views::*;
 
-#[doc(hidden)]
 pub use crate::refusal::Breakdown;
 pub use crate::store::{Interner, PairInterner, memo, table};
 

@@ -29,7 +29,7 @@
 
 use super::{
     ActionClasses, FairInstance, FairInstances, Fairness, Level, StepKind, Successors, TimerClaims, TimerFairness,
-    TransitionSystem, Word,
+    TransitionSystem, Word, fair_instances,
 };
 
 /// An instance that a fair run must not neglect.

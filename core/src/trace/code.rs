@@ -23,9 +23,9 @@ use super::analysis::contrast::path_of;
 use super::read::what;
 use super::written::Written;
 use crate::cluster::{Entry, Instance};
-use crate::stored::stored_entry;
 use crate::engine::{Ending, Path};
 use crate::model::Environment;
+use crate::stored::stored_entry;
 use crate::system::{Action, Explain, Successors, Word};
 
 /// The prefix of every code.

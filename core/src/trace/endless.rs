@@ -17,7 +17,6 @@ use crate::traversal::{Ended, Order, Traversal};
 
 /// The failure of the model's code that is the finding of a path. The goal or the trigger of a liveness property may fail
 /// anywhere on it.
-#[doc(hidden)]
 pub fn breakdown(system: &dyn Explain, path: &Path, property_ix: usize) -> Option<Breakdown> {
     let cards = system.properties();
     let last = path.states.len() - 1;
@@ -33,7 +32,6 @@ pub fn breakdown(system: &dyn Explain, path: &Path, property_ix: usize) -> Optio
 }
 
 /// The steps that assumptions block where a path stops, loops or is trapped.
-#[doc(hidden)]
 pub fn blocked_at_end(system: &dyn Explain, path: &Path) -> Vec<BlockedStep> {
     let (first, looks_ahead) = match path.ending {
         engine::Ending::Loop { from, .. } => (from, false),

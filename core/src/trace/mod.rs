@@ -45,41 +45,33 @@ mod written;
 pub use analysis::analyse::{NO_RETURN_STATES_MAX, analysed, analysed_after_search, analysed_within};
 pub use analysis::bounds::Bounds;
 pub use analysis::contrast::{contrast, contrast_of, contrast_within};
+pub use analysis::injection::Injector;
+pub use analysis::needs::Need;
 pub use analysis::no_return::{no_return, no_return_within};
 pub use analysis::order::canonical;
 pub(crate) use analysis::passes::MINIMISING_WORK;
+pub use analysis::sequel::with_sequel;
 pub(crate) use analysis::shrink::minimise_for;
 pub use analysis::shrink::{minimise, minimise_within};
+pub use analysis::stuck::without_needless_faults;
 pub use causes::{causes, causes_of};
 pub use code::{Astray, Code, CodeError, PREFIX as CODE_PREFIX};
 pub use confirm::{confirm, test_source};
+pub use edition::{instance_of_code, instance_of_trace};
 pub(crate) use endless::confirm_trap;
 pub use endless::{blocked_at_end, breakdown, settled};
 pub use format::{
     Change, Contrast, Ending, FORMAT, How, Kept, NoReturn, Outcome, Part, Step, Trace, VERSION, as_written,
 };
-pub use labels::Labels;
+pub use labels::faults::needs_of;
+pub use labels::starts::start_difference;
+pub use labels::{Join, Labels, Moment, Phrase, StepTraits, calls as shown_calls, invalidating_step, shown_snapshot};
 pub use lenient::{Detour, Lenient, lenient};
 pub use read::TraceError;
 pub use record::steps;
 pub use replay::{Replay, replay, retake};
 pub use setting::{circumstances, setting, time};
-pub use text::brief::{brief, brief_labelled, outline_labelled};
-pub use text::story::{outcome, outline, story, story_labelled};
+pub use text::brief::{brief, brief_labelled, outline_labelled, step_lines};
+pub use text::story::{event_of, outcome, outline, standstill, story, story_labelled, story_of_steps};
 pub use whole::{in_whole, until_stuck};
 pub use written::Written;
-#[doc(hidden)]
-pub use {
-    analysis::injection::Injector,
-    analysis::needs::Need,
-    analysis::sequel::with_sequel,
-    analysis::stuck::without_needless_faults,
-    edition::{instance_of_code, instance_of_trace},
-    labels::faults::needs_of,
-    labels::{Join, Moment, Phrase, StepTraits, calls as shown_calls, invalidating_step, shown_snapshot},
-    text::brief::step_lines,
-    text::story::{event_of, standstill, story_of_steps},
-};
-
-#[doc(hidden)]
-pub use labels::starts::start_difference;

@@ -146,12 +146,12 @@ pub(super) fn what(error: &serde_json::Error) -> String {
 #[cfg(test)]
 mod tests {
     use proptest::prelude::*;
+    use quorate_test_support::damage::{config, damaged};
     use serde_json::json;
 
     use super::super::script::{deadlock, instance, lease};
     use super::super::story;
     use super::*;
-    use quorate_test_support::damage::{config, damaged};
 
     fn text() -> String {
         let system = lease();

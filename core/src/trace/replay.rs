@@ -13,10 +13,10 @@ use serde_json::Value as Json;
 use super::format::json;
 use super::written::Written;
 use super::{Ending, Trace, endless};
-use crate::cluster::AnyCluster;
 use crate::engine::{self, Path};
 use crate::system::{
-    Action, Difference, Evidence, Explain, PropertyKind, Snapshot, Successors, Value, Word, difference, is_deadlock,
+    Action, Difference, Evidence, Explain, Instantiated, PropertyKind, Snapshot, Successors, Value, Word, difference,
+    is_deadlock,
 };
 
 type State = Box<[Word]>;
@@ -76,8 +76,8 @@ pub fn replay(system: &dyn Explain, trace: &Trace, property_ix: usize) -> Replay
     if has_all_steps(&replayed) {
         return replayed;
     }
-    let formers = AnyCluster::of(system).map(AnyCluster::with_former_names).unwrap_or_default().into_iter();
-    formers.map(|former| retake(&former, trace, property_ix).0).find(has_all_steps).unwrap_or(replayed)
+    let formers = system.instantiated().map(Instantiated::with_former_names).unwrap_or_default().into_iter();
+    formers.map(|former| retake(&*former, trace, property_ix).0).find(has_all_steps).unwrap_or(replayed)
 }
 
 /// Like [`replay`], but also returns the path if it is confirmed. So it tries no other system for an older trace.

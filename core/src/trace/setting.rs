@@ -31,7 +31,6 @@ fn parts_of_setting(instance: &Instance) -> Vec<String> {
 }
 
 /// The parts of the [`setting`] after the protocol and its parameters.
-#[doc(hidden)]
 pub fn circumstances(instance: &Instance) -> Vec<String> {
     let mut parts = Vec::new();
     match instance.deviations.as_slice() {

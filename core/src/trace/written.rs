@@ -7,7 +7,6 @@ use super::{Ending, Step};
 use crate::system::{Action, InFlight, Snapshot, Value};
 
 /// A part of a trace that contains values.
-#[doc(hidden)]
 pub trait Written: Sized {
     /// Replaces each value with what its JSON is read as.
     fn normalise(&mut self);
@@ -53,6 +52,7 @@ impl Written for Action {
             | Self::Duplicate { message: value, .. }
             | Self::Timeout { timer: value, .. }
             | Self::Choose { choice: value, .. }
+            | Self::FailSave { choice: value, .. }
             | Self::TearSave { storage: value, .. } => value.normalise(),
             Self::Corrupt { message, arrives, .. } => {
                 message.normalise();

@@ -14,7 +14,7 @@ use std::time::Instant;
 use quorate::cluster::entry;
 use quorate::machine::log::{Params, ReplicatedLog};
 use quorate::model::{Deviations, Protocol, Reductions};
-use quorate_core::cluster::{Cluster, Instance};
+use quorate_core::cluster::{AnyCluster, Instance};
 use quorate_core::engine::{Decisions, SearchRun, Settings, Silent};
 use quorate_core::system::{Explain, TransitionSystem};
 use quorate_models::consensus::Raft;
@@ -56,7 +56,7 @@ fn main() -> Result<(), String> {
     let (mut rates, mut shares) = (Vec::new(), Vec::new());
     for round in 0..ROUND_COUNT {
         let start = Instant::now();
-        let cluster = Cluster::new(protocol()?, &environment)?;
+        let cluster = AnyCluster::of(protocol()?, &environment)?;
         let found = search(&cluster);
         let total = start.elapsed();
 

@@ -21,7 +21,13 @@ impl Response {
 }
 
 /// Sends one request on a new connection, since the server may have restarted.
-pub(super) fn call(port: &Port, method: &str, path: &str, header: Option<(&str, &str)>, body: &str) -> io::Result<Response> {
+pub(super) fn call(
+    port: &Port,
+    method: &str,
+    path: &str,
+    header: Option<(&str, &str)>,
+    body: &str,
+) -> io::Result<Response> {
     let mut request = Request::builder().method(method).uri(format!("http://127.0.0.1:{port}{path}"));
     if let Some((name, value)) = header {
         request = request.header(name, value);

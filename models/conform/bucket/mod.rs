@@ -98,7 +98,8 @@ struct Objects<M> {
 impl<M> Objects<M> {
     /// Stores each text, and returns the tags. A master that has just started delays this by about 15 seconds.
     fn store_texts(server: &Server) -> io::Result<Vec<(ETag<String>, String)>> {
-        let store = |text: &Text| match call(server.gateway(), "PUT", &format!("{BUCKET}/text"), None, &text.content())? {
+        let store = |text: &Text| match call(server.gateway(), "PUT", &format!("{BUCKET}/text"), None, &text.content())?
+        {
             it if it.status == 200 => Ok((ETag::Digest(text.content()), it.header("ETag").replace('"', ""))),
             it => Err(io::Error::other(format!("SeaweedFS rejected the first write: {} {}", it.status, it.body))),
         };

@@ -61,7 +61,8 @@ impl Server {
         for Part { process, probe, .. } in &mut self.0 {
             process.start()?;
             clock.wait_for("SeaweedFS to start", || {
-                Ok(process.is_running()? && call(&process.port, "GET", probe, None, "").is_ok_and(|it| it.status == 200))
+                Ok(process.is_running()?
+                    && call(&process.port, "GET", probe, None, "").is_ok_and(|it| it.status == 200))
             })?;
         }
         Ok(())

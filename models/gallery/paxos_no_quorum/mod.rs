@@ -69,6 +69,8 @@
 mod acceptor;
 mod proposer;
 
+pub use acceptor::{Acceptor, AcceptorState};
+pub use proposer::{Proposer, ProposerState};
 use quorate::model::{
     Deviations, Environment, Facts, Hints, History, NoDeviation, Node, Property, Protocol, ProtocolInfo, Role, Roster,
     Step,
@@ -77,9 +79,6 @@ use quorate::system::Evidence;
 use quorate::{Id, Out};
 use serde::Serialize;
 use stateright::actor::model_timeout;
-
-pub use acceptor::{Acceptor, AcceptorState};
-pub use proposer::{Proposer, ProposerState};
 
 use super::decisions::Decisions;
 use crate::consensus::paxos::Value;

@@ -60,14 +60,13 @@ mod acceptor;
 mod message;
 mod proposer;
 
+use acceptor::{Acceptor, AcceptorState};
+pub use message::{Exception, Method, Msg, Object};
+use proposer::{Frame, Proposer, ProposerState};
 use quorate::Id;
 use quorate::model::{Environment, Facts, Hints, History, Node, Property, Step};
 use quorate::system::Evidence;
 use serde::Serialize;
-
-use acceptor::{Acceptor, AcceptorState};
-pub use message::{Exception, Method, Msg, Object};
-use proposer::{Frame, Proposer, ProposerState};
 
 use super::decisions::Decisions;
 

@@ -70,9 +70,8 @@
 mod properties;
 mod server;
 
-use quorate::model::{Environment, Facts, Hints, Step};
-
 pub use properties::{Fact, Ghost};
+use quorate::model::{Environment, Facts, Hints, Step};
 pub use server::{ElectionTimeout, Msg, Role, Server, ServerState};
 
 quorate::protocol! {

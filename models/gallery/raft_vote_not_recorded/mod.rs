@@ -90,13 +90,12 @@ mod properties;
 
 use std::borrow::Cow;
 
-use quorate::model::{Cause, Environment, Facts, Hints, History, Step};
-use quorate::{Actor, Id, Out, choice_param};
-use serde::Serialize;
-
 pub use append::{Follower, Leader};
 pub use candidate::Candidate;
 pub use election::{Election, Phase};
+use quorate::model::{Cause, Environment, Facts, Hints, History, Step};
+use quorate::{Actor, Id, Out, choice_param};
+use serde::Serialize;
 
 use super::elections::{Elections, Term};
 

@@ -58,7 +58,6 @@ mod server;
 use quorate::choice_param;
 use quorate::model::{Cause, Environment, Facts, Hints, History, Node, Property, Step};
 use quorate::system::Evidence;
-
 pub use server::{ElectionTimeout, Msg, Request, Role, Server, ServerState};
 
 use super::elections::Elections;

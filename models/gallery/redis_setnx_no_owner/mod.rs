@@ -58,11 +58,10 @@
 mod client;
 mod properties;
 
+pub use client::{Client, ClientState, Phase};
 use quorate::model::{Assumption, Cause, Facts, History, Role, Step};
 use quorate::{Id, Out};
 use serde::Serialize;
-
-pub use client::{Client, ClientState, Phase};
 
 use crate::locks::ownership::{Grant, KeyChange, Ownership, WrongDelete};
 use crate::stores::redis::{Answer, Expire, Key, RedisServer, RedisStore, Request};

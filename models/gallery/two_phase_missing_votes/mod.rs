@@ -58,14 +58,13 @@ mod properties;
 
 use std::borrow::Cow;
 
+pub use members::{ManagerState, ParticipantState, TransactionManager, Unanswered};
+pub use properties::{Fact, Ledger};
 use quorate::model::{
     Deviations, Environment, Facts, Gather, Hints, NoDeviation, Property, Protocol, ProtocolInfo, Roster, Step,
 };
 use quorate::{Actor, Id, Out, params};
 use serde::Serialize;
-
-pub use members::{ManagerState, ParticipantState, TransactionManager, Unanswered};
-pub use properties::{Fact, Ledger};
 
 params! {
     /// How many members there are, and which repairs are made.

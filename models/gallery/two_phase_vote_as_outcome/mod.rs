@@ -75,12 +75,11 @@ mod properties;
 
 use std::borrow::Cow;
 
+pub use coordinator::{Coordinator, CoordinatorState, Line};
+pub use participant::{Method, Participant, ParticipantState};
 use quorate::model::{Environment, Hints};
 use quorate::{Actor, Id, Out};
 use serde::Serialize;
-
-pub use coordinator::{Coordinator, CoordinatorState, Line};
-pub use participant::{Method, Participant, ParticipantState};
 
 use crate::stores::zookeeper::{
     Call, Command, Ensemble, FromEnsemble, Path, Reply, Request, SessionTimeout, Tree, Wire, Znode,

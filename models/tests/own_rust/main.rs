@@ -268,7 +268,7 @@ fn a_stale_engine_is_built_once_for_two_commands() {
     home.script("other-rustc", "case \"$*\" in */deps/libquorate-*) exit 1 ;; esac; exec rustc \"$@\"");
     home.run("RUSTC=other-rustc quorate check a.rs", 2, "cargo cannot build quorate's engine");
 
-    let linked = quorate::linked_crates!();
+    let linked = quorate::__private::binary::linked_crates!();
     std::os::unix::fs::symlink(linked.folders[0], home.path("rebuilt")).unwrap();
     let artifacts = linked.libraries.iter().map(|(name, file)| {
         let file = home.path("rebuilt").join(Path::new(file).file_name().unwrap());

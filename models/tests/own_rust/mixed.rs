@@ -24,7 +24,7 @@ fn action(home: &Home) -> &'static str {
     let action = std::fs::read_to_string(root().join("action.yml")).unwrap();
     home.write("action.sh", action.split_once("run: |\n").unwrap().1);
     "GITHUB_ACTIONS=true GITHUB_OUTPUT=output GITHUB_STEP_SUMMARY=summary INPUT_COMMAND=quorate INPUT_OUTPUT=out \
-     INPUT_TIME_IN_ALL=1h bash -eo pipefail action.sh"
+     INPUT_TOTAL_TIME=1h bash -eo pipefail action.sh"
 }
 
 #[test]

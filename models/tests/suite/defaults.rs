@@ -4,8 +4,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use quorate::__private::testing::Expected;
-use quorate::__private::testing::Session;
+use quorate::__private::testing::{Expected, Session};
 use quorate::cluster::Entry;
 use quorate::exit::Exit;
 use quorate::model::{Caution, Environment, Hints, Reductions};

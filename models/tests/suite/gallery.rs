@@ -1,4 +1,4 @@
-//! The gallery of mistakes: each documented run is real, and former names still work.
+//! The gallery of mistakes: each documented run is real, and stored files may use former names.
 //!
 //! The first release wrote the files that these tests open in `tests/released/library`.
 
@@ -6,11 +6,10 @@ use std::collections::BTreeSet;
 use std::fs;
 
 use quorate::__private::testing::protocol_page;
-use quorate::model::Protocol;
 use quorate::trace::confirm;
 use quorate_core::cluster::find_entry;
 use quorate_core::trace::{Code, Trace};
-use quorate_models::{CATALOGUE, commit, consensus, gallery, gossip, locks, replication};
+use quorate_models::CATALOGUE;
 use quorate_test_support::{released, root};
 
 use crate::binary::Empty;
@@ -43,51 +42,29 @@ fn no_two_protocols_share_a_name_or_alias() {
 }
 
 #[test]
-#[allow(deprecated, reason = "the deprecated paths are under test")]
-fn former_names_and_rust_paths_lead_to_the_same_protocols() {
-    let former = [
-        ("failover-article", replication::FailoverArticle::CARD),
-        ("gossip-star", gossip::GossipStar::CARD),
-        ("optimistic-article", locks::OptimisticArticle::CARD),
-        ("paxos-accept-unconditional", consensus::PaxosAcceptUnconditional::CARD),
-        ("paxos-decide-on-promise", consensus::PaxosDecideOnPromise::CARD),
-        ("paxos-zookeeper", consensus::PaxosZookeeper::CARD),
-        ("paxos-class", consensus::PaxosClass::CARD),
-        ("paxos-block", consensus::PaxosBlock::CARD),
-        ("paxos-random-id", consensus::PaxosRandomId::CARD),
-        ("paxos-leader-vote", consensus::PaxosLeaderVote::CARD),
-        ("raft-silence", consensus::RaftSilence::CARD),
-        ("raft-no-terms", consensus::RaftNoTerms::CARD),
-        ("raft-class", consensus::RaftClass::CARD),
-        ("raft-fragments", consensus::RaftFragments::CARD),
-        ("raft-block", consensus::RaftBlock::CARD),
-        ("redis-setnx", locks::RedisSetnx::CARD),
-        ("three-phase-article", commit::ThreePhaseArticle::CARD),
-        ("two-phase-sequence", commit::TwoPhaseSequence::CARD),
-        ("two-phase-class", commit::TwoPhaseClass::CARD),
-        ("two-phase-block", commit::TwoPhaseBlock::CARD),
-        ("two-phase-zookeeper", commit::TwoPhaseZookeeper::CARD),
-        ("zab-no-sync", consensus::ZabNoSync::CARD),
-        ("zookeeper-article", locks::ZookeeperArticle::CARD),
-        ("raft-class", consensus::raft_class::RaftClass::CARD),
-        ("zookeeper-article", locks::zookeeper::ZookeeperArticle::CARD),
-    ];
-    for (name, card) in former {
-        assert_eq!(find_entry(CATALOGUE, name).expect(name).card().name, card.name);
+fn each_former_name_in_a_spec_means_the_protocol_of_the_changelog() {
+    let empty = Empty::new("gallery-former");
+    let changelog = fs::read_to_string(root().join("CHANGELOG.md")).unwrap();
+    let rows = changelog.lines().filter_map(|line| line.strip_prefix("| the protocol `")?.strip_suffix("` |"));
+    let renamed = Vec::from_iter(rows.filter_map(|row| row.split_once("` | `")));
+    assert_eq!(renamed.len(), 17);
+
+    for (former, current) in renamed {
+        fs::write(empty.0.join("a.toml"), format!("protocol = '{former}'\n[[check]]\nname = 'a'\n")).unwrap();
+        let (_, out, err) = empty.run(&["check", "a.toml", "--max-states", "1", "--output", "json"]);
+        assert!(out.contains(&format!("\"protocol\": \"{current}\"")), "{former}: {out}{err}");
     }
-    let _: gallery::raft_leader_on_silence::ElectionTimeout = consensus::raft_silence::ElectionTimeout;
 }
 
 #[test]
-fn commands_accept_an_alias_and_print_the_current_name() {
+fn a_protocol_takes_precedence_over_a_folder_of_its_name() {
     let empty = Empty::new("gallery-commands");
-    // A protocol takes precedence over a folder of the same name.
-    fs::create_dir(empty.0.join("raft-silence")).unwrap();
+    fs::create_dir(empty.0.join("raft-no-terms")).unwrap();
     for (args, exit) in
-        [(["check", "raft-silence"], 1), (["simulate", "raft-silence"], 1), (["show", "Raft_Silence"], 0)]
+        [(["check", "raft-no-terms"], 1), (["simulate", "raft-no-terms"], 1), (["show", "Raft_No_Terms"], 0)]
     {
         let (code, out, err) = empty.run(&args);
-        assert!(code == Some(exit) && out.contains("raft-leader-on-silence"), "{args:?}: {out}{err}");
+        assert!(code == Some(exit) && out.contains("raft-no-terms"), "{args:?}: {out}{err}");
     }
 }
 

@@ -1,7 +1,6 @@
 //! A property of the library that holds could have failed, or its report says why not.
 
-use quorate::__private::testing::Expected;
-use quorate::__private::testing::Session;
+use quorate::__private::testing::{Expected, Session};
 use quorate::cluster::Entry;
 use quorate::model::Hints;
 use quorate_core::cluster::{HANDLERS_BEHAVE, Instance};

@@ -52,7 +52,7 @@ fn every_bug_is_violated_and_its_fix_holds_exhaustively_in_the_same_environment(
         for (check, verdict) in [(bug, Verdict::Violated), (fix, Verdict::Holds)] {
             if check.lock.unwrap().states <= STATES_MAX {
                 let manner = RunOptions { threads: 1, paths: Paths::Violations, stop_when: None, audit: false };
-                let checked = testing::run_check(&check, entry, manner, &Silent);
+                let checked = testing::run_check(check, entry, manner, &Silent);
                 let outcome = checked.outcome().unwrap();
                 assert_eq!(checked.exit(), Exit::Expected, "{file}: {:?}", outcome.failures);
                 assert!(broken.iter().all(|ix| outcome.verdict(*ix) == verdict), "{file}: {}", check.name);

@@ -56,7 +56,7 @@ pub fn is_wide(check: &CheckRequest) -> bool {
 pub fn search(check: &CheckRequest, threads: usize) -> Found {
     let paths = if is_wide(check) { Paths::Violations } else { Paths::All };
     let options = RunOptions { threads, paths, stop_when: None, audit: false };
-    let checked = testing::run_check(&check, entry_of(check), options, &Silent);
+    let checked = testing::run_check(check, entry_of(check), options, &Silent);
     let outcome = checked.outcome().expect("the check was run");
     let properties = || outcome.properties.iter().enumerate();
     Found {

@@ -13,8 +13,7 @@ use std::rc::Rc;
 
 use pulldown_cmark::{CodeBlockKind, Event, Options, Parser, Tag, TagEnd};
 use quorate::__private::testing;
-use quorate::__private::testing::Session;
-use quorate::__private::testing::Source;
+use quorate::__private::testing::{Session, Source};
 use quorate::cluster::{Entry, entry};
 use quorate_models::CATALOGUE;
 use quorate_test_support::{blesses, root};
@@ -239,7 +238,7 @@ fn specs_in_the_manual_are_valid() {
             } else if source.text.contains("[[rule]]") {
                 testing::read_mapping(source).err()
             } else {
-                testing::read_project(source).err()
+                testing::parse_project(source).err()
             };
             assert!(mistakes.is_none(), "{mistakes:?}");
         }

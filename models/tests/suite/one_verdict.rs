@@ -1,9 +1,8 @@
-//! The released functions give the verdicts of `check`. `python/tests/test_one_verdict.py` has that law for the commands.
+//! The searches that tests call give the verdicts of `check`. `python/tests/test_one_verdict.py` has that law for the commands.
 
 use quorate::__private::testing;
-use quorate::__private::testing::{Job, Runner, Source};
+use quorate::__private::testing::{Job, Loader, Runner, Source};
 use quorate::cluster::Entry;
-use quorate::external::Loader;
 use quorate_core::auto::Searches;
 use quorate_core::engine::Silent;
 use quorate_test_support::search::{explore, explore_by};

@@ -5,8 +5,8 @@ mod list;
 
 use std::collections::BTreeSet;
 
+use quorate::__private::binary::Topic;
 use quorate::__private::testing::{Expected, Size};
-use quorate::cli::Topic;
 use quorate_core::cluster::{accepted_names, find_entry};
 use quorate_core::model::FAULTS;
 use quorate_models::CATALOGUE;

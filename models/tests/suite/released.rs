@@ -1,7 +1,8 @@
 //! Files that releases wrote for the library, and for models in Python.
 
+use quorate::__private::testing::Loader;
 use quorate::cluster::Entry;
-use quorate::external::{Loader, register_stores};
+use quorate::external::register_stores;
 use quorate_core::trace::{Replay, Trace, replay, retake};
 use quorate_test_support::released;
 

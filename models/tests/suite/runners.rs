@@ -46,7 +46,7 @@ fn ci_scripts_run_shares_and_merge_them() {
     let action = read("action.yml");
     let action = format!("INPUT_COMMAND=./checker GITHUB_OUTPUT=outputs\n{}", action.split_once("run: |\n").unwrap().1);
     for number in 1..=2 {
-        bash(&format!("INPUT_PARTITION={number}/2 INPUT_TIMINGS=report.json INPUT_OUTPUT=share-{number}"), &action);
+        bash(&format!("INPUT_SHARE={number}/2 INPUT_BALANCE_BY=report.json INPUT_OUTPUT=share-{number}"), &action);
     }
     bash("INPUT_MERGE='share-*/quorate.json' INPUT_OUTPUT=out", &action);
     for file in ["report.xml", "out/quorate.xml"] {

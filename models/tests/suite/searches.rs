@@ -171,14 +171,14 @@ fn limits_end_the_reduced_search_and_walks() {
     let words = "raft -p terms=3 --property leader-completeness --search";
     assert_check(&format!("{words} reduced --max-states 1000"), 3, &["the limit on states was reached"]);
     assert_check(&format!("{words} reduced --memory 8M"), 3, &["the limit on memory was reached"]);
-    assert_check(&format!("{words} reduced --time 200ms"), 3, &["the limit on time was reached"]);
+    assert_check(&format!("{words} reduced --max-time 200ms"), 3, &["the limit on time was reached"]);
     assert_check(&format!("{words} walks --max-states 1000"), 3, &["no walk found anything, which proves nothing"]);
 }
 
 /// Its nodes queue every duplicate, so a network that keeps all messages gives them no end of states.
 #[test]
 fn the_reduced_search_of_a_protocol_that_counts_duplicates_ends_undecided() {
-    assert_check("clock-sync --search reduced --time 300ms --memory 300M", 3, &["undecided"]);
+    assert_check("clock-sync --search reduced --max-time 300ms --memory 300M", 3, &["undecided"]);
     assert_check("fair-lock --search reduced --max-states 2000", 3, &["undecided"]);
 }
 

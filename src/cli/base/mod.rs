@@ -1,7 +1,7 @@
 //! Finds the base of each protocol for `check --against`.
 //!
-//! A base that does not exist is an error, and so is a program that does not answer. One that lacks a model, or whose model does not load, is not: the change
-//! may add that model or repair it. Its checks are then not compared.
+//! A base that does not exist is an error, and so is a program that does not answer. One that lacks a model, or whose
+//! model does not load, is not: the change may add that model or repair it. Its checks are then not compared.
 
 mod git;
 mod serve;

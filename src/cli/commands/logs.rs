@@ -205,7 +205,7 @@ fn model(session: &Session<'_>, entry: &dyn Entry, args: &InstanceArgs, mapping:
 
 fn mapping(session: &Session<'_>, args: &SharedArgs) -> Result<Option<Mapping>, Error> {
     let Some(path) = &args.mapping else { return Ok(None) };
-    let source = Source::file(path.display().to_string(), session.workspace().read(path)?.text);
+    let source = Source::file(path.display().to_string(), session.workspace().read(path)?);
     Ok(Some(read_mapping(source)?))
 }
 

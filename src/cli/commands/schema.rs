@@ -13,7 +13,7 @@ pub(super) fn schema(name: Option<&str>, streams: &mut Streams<'_>) -> Result<Ex
         }
         return Ok(Exit::Expected);
     };
-    // `manifest` is the former name of a spec, and remains the name of its schema in the library.
+    // The schema of a spec is called `manifest`.
     let name = if name == "spec" { "manifest" } else { name };
     let Some(schema) = SCHEMAS.iter().find(|schema| schema.name == name) else {
         let near = suggestion(name, SCHEMAS.iter().map(|schema| schema.name));

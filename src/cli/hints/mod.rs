@@ -92,7 +92,7 @@ fn text(session: &Session<'_>, words: &[String]) -> String {
         text.extend(suggestions.first().map(|_| paint(STRONG, heading) + "\n"));
         for Suggestion { command, about } in suggestions {
             text += &format!("  {command}\n");
-            let about = wrapped_within(width, "", 0, 6, &visible(&about));
+            let about = wrapped_within(width, "", 6, &visible(&about));
             text.extend(about.lines().filter(|line| !line.is_empty()).map(|line| paint(FAINT, line) + "\n"));
         }
     }

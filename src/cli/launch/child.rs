@@ -88,7 +88,11 @@ impl Handover {
 
     /// The same program as one of several: with another command line, and places for what it returns.
     pub(super) fn among_others(&self, words: Words, property_names: PathBuf, parts: PathBuf) -> Self {
-        Self { words, launch: Launch { property_names: Some(property_names), parts: Some(parts), ..self.launch.clone() }, ..self.clone() }
+        Self {
+            words,
+            launch: Launch { property_names: Some(property_names), parts: Some(parts), ..self.launch.clone() },
+            ..self.clone()
+        }
     }
 
     /// Runs the only program of a command. This process gets its exit code, also one that quorate does not have.

@@ -24,8 +24,7 @@ use crate::report::{INDEX_FORMAT, ReportFormat};
 use crate::text::style::{STRONG, paint};
 
 /// The options that each program gets with other values than the user's.
-const REPLACED: [&str; 6] =
-    ["--output", "--artifacts", "--trace-dir", "--checkpoint", "--resume", "--total-time"];
+const REPLACED: [&str; 6] = ["--output", "--artifacts", "--trace-dir", "--checkpoint", "--resume", "--total-time"];
 const TEXT: &str = "text";
 /// The file in the scratch folder in which a program says what `--property` has selected.
 const PROPERTY_NAMES: &str = "properties";
@@ -149,7 +148,7 @@ impl<'a> JointReport<'a> {
     /// Runs one program, and keeps its parts.
     fn run(&mut self, handover: &Handover, streams: &mut Streams<'_>) -> Exit {
         let parts = self.scratch.path().to_owned();
-let handover = handover.among_others(self.words_for(handover), self.file_of(PROPERTY_NAMES), parts);
+        let handover = handover.among_others(self.words_for(handover), self.file_of(PROPERTY_NAMES), parts);
 
         // The reports must not look complete if a program has written none.
         let exit = match handover.run(self.session) {
@@ -205,20 +204,22 @@ let handover = handover.among_others(self.words_for(handover), self.file_of(PROP
         let Some(cli) = handover.words.parsed() else { return streams.error(error) };
         match &cli.command {
             Some(Command::Check(args)) => {
-let named = Named::by(self.session, &cli);
-fail_in_parts(self.session, args, &named, error, Some(self.scratch.path()), streams)
-}
+                let named = Named::by(self.session, &cli);
+                fail_in_parts(self.session, args, &named, error, Some(self.scratch.path()), streams)
+            }
             _ => streams.error(error),
         }
     }
 
     fn finish(mut self, command: &str, exit: Exit, streams: &mut Streams<'_>) -> Exit {
-        let overall = Overall { command, exit, elapsed_us: self.started.elapsed().as_micros() as u64, warning_count: 0 };
+        let overall =
+            Overall { command, exit, elapsed_us: self.started.elapsed().as_micros() as u64, warning_count: 0 };
 
         let Outputs { formats, errors, .. } = &mut self.outputs;
         for (format, destination) in formats.iter_mut().filter(|(format, _)| !self.parts[format.name].is_empty()) {
             let report = joined(format, &self.parts[format.name], overall);
-            let write = |streams: &mut Streams<'_>| errors.record(report.and_then(|it| destination.write(streams, &it)));
+            let write =
+                |streams: &mut Streams<'_>| errors.record(report.and_then(|it| destination.write(streams, &it)));
             if format.name == "github" { streams.with_commands(write) } else { write(streams) }
         }
         if let Some(folder) = self.artifacts.filter(|_| !self.index_parts.is_empty()) {

@@ -92,7 +92,7 @@ impl Report<'_> {
         let mut pages = Vec::new();
         if let Some(folder) = self.artifacts {
             let parts = outputs.parts.as_deref();
-outputs.errors.record(artifacts::write_artifacts(session, folder, parts, &account, &mut pages));
+            outputs.errors.record(artifacts::write_artifacts(session, folder, parts, &account, &mut pages));
         }
         if self.reports_to_github() {
             outputs.errors.record(github::summarise(session, &account, &pages));
@@ -122,7 +122,7 @@ outputs.errors.record(artifacts::write_artifacts(session, folder, parts, &accoun
         outputs.end(streams, &account, |format| !names_files_from_root(format));
         if let Some(folder) = self.artifacts {
             let parts = outputs.parts.as_deref();
-outputs.errors.record(artifacts::write_artifacts(self.session, folder, parts, &account, &mut Vec::new()));
+            outputs.errors.record(artifacts::write_artifacts(self.session, folder, parts, &account, &mut Vec::new()));
         }
         if self.reports_to_github() {
             outputs.errors.record(github::summarise(self.session, &account, &[]));

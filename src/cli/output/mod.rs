@@ -162,7 +162,15 @@ impl Outputs {
             texts.push(opened.default_destination());
         }
         let parts = program::folder_for_parts().map(Path::to_owned);
-Ok(Self { texts, formats, statistics_text, statistics_json, errors: WriteErrors::default(), assignment: None, parts })
+        Ok(Self {
+            texts,
+            formats,
+            statistics_text,
+            statistics_json,
+            errors: WriteErrors::default(),
+            assignment: None,
+            parts,
+        })
     }
 
     /// Writes text for people.

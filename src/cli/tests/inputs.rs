@@ -81,7 +81,7 @@ fn a_legacy_encoding_is_named_with_its_place() {
 #[test]
 fn an_empty_variable_is_not_set() {
     let project = Project::new(GREEN);
-    let variables = ["QUORATE_TIME", "QUORATE_SIZE", "QUORATE_PROFILE", "QUORATE_THREADS", "GITHUB_STEP_SUMMARY"];
+    let variables = ["QUORATE_MAX_TIME", "QUORATE_SIZE", "QUORATE_PROFILE", "QUORATE_THREADS", "GITHUB_STEP_SUMMARY"];
     let variables: Vec<(&str, &str)> =
         variables.iter().map(|name| (*name, "")).chain([("GITHUB_ACTIONS", "true")]).collect();
     let ran = project.run_with(&variables, &["check"]);

@@ -9,7 +9,7 @@ fn variant_spellings_are_accepted() {
     let ran = project.run(&["check"]);
     assert_eq!(ran.exit, Exit::Expected, "{}{}", ran.out, ran.err);
     for args in [
-        &["check", "COUNTERS", "-p", "Nodes=1", "--memory", "8GB", "--time", "5 min"][..],
+        &["check", "COUNTERS", "-p", "Nodes=1", "--memory", "8GB", "--max-time", "5 min"][..],
         &["show", "Counters"],
         &["check", "--size", "ALL"],
     ] {

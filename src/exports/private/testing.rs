@@ -7,6 +7,8 @@ use quorate_core::engine::Progress;
 pub use crate::cli::session::Session;
 #[cfg(feature = "explorer")]
 pub use crate::explorer::{Explorer, Offered};
+#[cfg(feature = "python")]
+pub use crate::external::loader::{Loader, Model};
 pub use crate::project::{CheckPlan, Selection, Workspace};
 pub use crate::report::json::traces_in;
 pub use crate::report::pages::protocol_page;
@@ -17,7 +19,7 @@ use crate::report::{Layout, failure_report};
 use crate::run::{Check, Search};
 pub use crate::run::{CheckResult, Failure, Job, ReportOptions, RunOptions, Runner, WalkFinding, walk_check};
 pub use crate::spec::{
-    CheckRequest, Expected, Incident, Lock, ParsedSpec, Size, Source, parse, read_mapping, read_project,
+    CheckRequest, Expected, Incident, Lock, ParsedSpec, Size, Source, parse, parse_project, read_mapping,
 };
 
 /// Runs a check without the passes that explain its result, by the full search unless the check names another.

@@ -35,7 +35,7 @@ const RESERVED: &str = "abstract alloc as async await become box break build con
 const AGENTS: &str = include_str!("templates/agents.md.in");
 
 /// The `quorate.toml` of a new project.
-pub fn project_settings() -> String {
+pub(crate) fn project_settings() -> String {
     format!("[profile.default]\n{}", Kind::denied_in_new_projects())
 }
 

@@ -16,7 +16,7 @@ use crate::run::audit::beyond::{Beyond, Neighbour, Violated, Violation};
 use crate::run::audit::vacuity::{Breaks, Row, Vacuity};
 
 /// The audit of one protocol as text.
-pub fn text(result: &AuditResult, protocol: &str, is_verbose: bool) -> String {
+pub(crate) fn text(result: &AuditResult, protocol: &str, is_verbose: bool) -> String {
     match result {
         AuditResult::Vacuity(audit) => vacuity(audit, protocol, is_verbose),
         AuditResult::Beyond(audit) => beyond(audit, protocol, is_verbose),
@@ -24,7 +24,7 @@ pub fn text(result: &AuditResult, protocol: &str, is_verbose: bool) -> String {
 }
 
 /// The audit of one protocol as JSON.
-pub fn json(result: &AuditResult, protocol: &str) -> Json {
+pub(crate) fn json(result: &AuditResult, protocol: &str) -> Json {
     match result {
         AuditResult::Vacuity(audit) => vacuity_json(audit, protocol),
         AuditResult::Beyond(Beyond { violated, neighbours }) => {

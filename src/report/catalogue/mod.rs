@@ -2,8 +2,8 @@
 
 #[cfg(feature = "commands")]
 pub(crate) mod outline;
-pub mod pages;
-pub mod protocols;
+pub(crate) mod pages;
+pub(crate) mod protocols;
 #[cfg(feature = "cli")]
 pub(crate) mod site;
 pub(super) mod starter;

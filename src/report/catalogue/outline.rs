@@ -32,7 +32,7 @@ pub(crate) fn show(
     }
     let of_checks = if checks.is_empty() { String::new() } else { counted(checks.len() as u64, "check") };
     let hint = |what: &str| {
-        format!("\n{}\n", paint(FAINT, wrapped_within(columns, "", 0, 0, &format!("`--verbose` {what}")).trim_end()))
+        format!("\n{}\n", paint(FAINT, wrapped_within(columns, "", 0, &format!("`--verbose` {what}")).trim_end()))
     };
     match (lines <= LINES_MAX, checks.is_empty()) {
         (true, _) => with(revealing) + &hint(&format!("lists its {of_checks}")),

@@ -11,7 +11,7 @@ use crate::report::numbers::count;
 use crate::report::style::{BAD, FAINT, NAME, STRONG, paint};
 use crate::spec::CheckRequest;
 use crate::text::visible::visible;
-use crate::text::wrap::{WIDTH, wrapped_within};
+use crate::text::wrap::wrapped_within;
 
 const LIST_FORMAT: &str = "quorate-protocols";
 const SHOW_FORMAT: &str = "quorate-protocol";
@@ -21,7 +21,7 @@ const VERSION: u32 = 1;
 const HEAD_INDENT: usize = 12;
 
 /// A line for each protocol, below the name of its family if there are families.
-pub fn list(catalogue: &[&dyn Entry]) -> String {
+pub(crate) fn list(catalogue: &[&dyn Entry]) -> String {
     let Some(families) = by_family(catalogue.iter().copied()) else { return list_with_counts(catalogue) };
     let group = |(family, entries): (&&str, &Vec<&dyn Entry>)| {
         let width = entries.iter().map(|entry| entry.card().name.chars().count()).max().unwrap_or_default();
@@ -48,21 +48,11 @@ fn list_with_counts(catalogue: &[&dyn Entry]) -> String {
     catalogue.iter().map(line).collect()
 }
 
-/// A protocol in full.
-pub fn show(entry: &dyn Entry) -> String {
-    show_with(entry, &|_| None)
-}
-
-/// The description of a protocol, with the command line that reveals each deviation where one is known.
-pub fn show_with(entry: &dyn Entry, revealing: &dyn Fn(&DeviationCard) -> Option<String>) -> String {
-    title(entry, WIDTH) + &head(entry, WIDTH) + &lists(entry, revealing, WIDTH)
-}
-
 /// The name and the title, and an empty line.
 pub(super) fn title(entry: &dyn Entry, columns: usize) -> String {
     let card = entry.card();
     let width = card.name.chars().count();
-    wrapped_within(columns, &paint(NAME, card.name), width, width + 2, card.title) + "\n"
+    wrapped_within(columns, &paint(NAME, card.name), width + 2, card.title) + "\n"
 }
 
 /// The source and the model, in `columns` columns.
@@ -121,10 +111,10 @@ fn section<'a>(title: &str, members: impl Iterator<Item = Member<'a>>, columns: 
 pub(super) fn row(label: &str, indent: usize, paragraph: &str, columns: usize) -> String {
     let width = label.chars().count();
     if width + 4 > indent {
-        let label = wrapped_within(columns, "", 0, 2, label);
-        return format!("{}\n{}", paint(NAME, label.trim_end()), wrapped_within(columns, "", 0, indent, paragraph));
+        let label = wrapped_within(columns, "", 2, label);
+        return format!("{}\n{}", paint(NAME, label.trim_end()), wrapped_within(columns, "", indent, paragraph));
     }
-    wrapped_within(columns, &format!("  {}", paint(NAME, label)), width + 2, indent, paragraph)
+    wrapped_within(columns, &format!("  {}", paint(NAME, label)), indent, paragraph)
 }
 
 fn parameter(parameter: &Parameter) -> (&str, String) {
@@ -240,7 +230,7 @@ struct PropertyRow {
 }
 
 /// [`list`] as a JSON document.
-pub fn list_json(catalogue: &[&dyn Entry]) -> String {
+pub(crate) fn list_json(catalogue: &[&dyn Entry]) -> String {
     let line = |entry: &&dyn Entry| {
         let card = entry.card();
         Line {
@@ -261,7 +251,7 @@ pub fn list_json(catalogue: &[&dyn Entry]) -> String {
 }
 
 /// [`show`] as a JSON document.
-pub fn show_json(entry: &dyn Entry) -> String {
+pub(crate) fn show_json(entry: &dyn Entry) -> String {
     let card = entry.card();
     let (network, roles) = shape(entry).map(|(network, roles)| (Some(network), roles)).unwrap_or_default();
     let deviation = |card: &DeviationCard| DeviationRow { name: card.name, about: card.about, breaks: card.breaks };

@@ -13,7 +13,7 @@ use crate::run::CheckOutcome;
 use crate::spec::Expected;
 
 /// The spec of the default instance, which expects all properties to hold and all witnesses to be reached.
-pub fn starter(entry: &dyn Entry) -> String {
+pub(crate) fn starter(entry: &dyn Entry) -> String {
     let expected = |card: &PropertyCard| Expected::of_kind(card.kind).word();
     manifest(entry, "", None, &expected, &|_| None)
 }

@@ -33,7 +33,7 @@ pub(crate) fn around(report: &str, account: &Account<'_>, layout: Layout<'_>, ha
 fn change(message: &ChangeAccount<'_>, layout: Layout<'_>, is_printed: bool) -> String {
     let width = layout.width.saturating_sub(2);
     let paragraph = |label: &str, text: &str| {
-        wrapped_within(width, &paint(FAINT, label), label.len(), if label.is_empty() { 0 } else { 7 }, text)
+        wrapped_within(width, &paint(FAINT, label), if label.is_empty() { 0 } else { 7 }, text)
     };
     let mut body: String = message.verdicts.iter().map(|line| format!("{line}\n")).collect();
     if let Some(place) = message.blamed() {

@@ -10,7 +10,9 @@ use quorate_core::trace::{Bounds, Code, NO_RETURN_STATES_MAX, Outcome, Trace, an
 use serde::{Deserialize, Serialize};
 use serde_json::{Value as Json, json};
 
-use crate::account::{Account, ChangeAccount, CheckAccount, Overall, RunResult, Tone, diff, failing_traces, open_command};
+use crate::account::{
+    Account, ChangeAccount, CheckAccount, Overall, RunResult, Tone, diff, failing_traces, open_command,
+};
 use crate::report::numbers::counted;
 use crate::report::traces::{ReplayedTrace, page_run};
 use crate::report::viewer::{Page, PageChange, PageCheck, PageLinks, PageRun, PageSummary};

@@ -51,9 +51,9 @@ use crate::spec::{Cell, Lock, Size};
 use crate::text::document::text;
 
 /// The value of the member `format`.
-pub const FORMAT: &str = "quorate-report";
+pub(crate) const FORMAT: &str = "quorate-report";
 /// The version of the format.
-pub const VERSION: u32 = 1;
+pub(crate) const VERSION: u32 = 1;
 
 #[derive(Serialize)]
 struct Report<'a> {
@@ -214,7 +214,11 @@ pub(super) fn content(account: &Account<'_>) -> Content {
         counterexamples: counterexamples(run, ix),
         ..row(check.result)
     });
-    Content { checks: checks.map(|row| json!(row)).collect(), larger_count: run.larger_count, against: against(account) }
+    Content {
+        checks: checks.map(|row| json!(row)).collect(),
+        larger_count: run.larger_count,
+        against: against(account),
+    }
 }
 
 pub(super) fn render(contents: Vec<Content>, overall: Overall<'_>) -> String {
@@ -287,7 +291,7 @@ pub(in crate::report) fn row(checked: &CheckResult) -> Row<'_> {
         ended,
         failures,
         cannot_be_checked: checked.unsupported().map(UnsupportedRow::of),
-        // An example limits no verdict, and released scripts test this list for being empty.
+        // An example limits no verdict, and scripts test this list for being empty.
         warnings: caveats.iter().filter(|it| it.warning().is_some() && it.kind != Kind::RulesOut).cloned().collect(),
         caveats,
         findings: Vec::new(),

@@ -85,8 +85,8 @@ fn lines<'a>(account: &Account<'a>, of_check: &CheckAccount<'a>) -> Vec<String> 
     remarks.extend(others.iter().map(|change| change.title.clone()));
     remarks.extend(of_check.notable().map(|caveat| format!("{}: {}", caveat.level.word(), caveat.text())));
     if reasons.is_empty() {
- return remarks;
- }
+        return remarks;
+    }
 
     let mut lines: Vec<String> = of_check.findings().iter().flat_map(Finding::explanation).collect();
     lines.extend(reasons.iter().map(|reason| reason.text.clone()).chain(remarks));

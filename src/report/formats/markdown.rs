@@ -102,12 +102,7 @@ pub(super) fn render(contents: Vec<Content>, overall: Overall<'_>) -> String {
     text
 }
 
-/// A counterexample on a page of its own.
-pub fn page(trace: &Trace, check: &str) -> String {
-    labelled_page(trace, check, &[])
-}
-
-/// Like [`page`], with the labels of the protocol.
+/// A counterexample on a page of its own, with the labels of the protocol.
 pub(crate) fn labelled_page(trace: &Trace, check: &str, catalogue: &[&dyn Entry]) -> String {
     format!(
         "# {}: {}\n\nCheck: {}\n\n{}",

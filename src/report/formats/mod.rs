@@ -3,7 +3,7 @@
 pub(super) mod format;
 pub(super) mod github;
 pub(super) mod html;
-pub mod json;
+pub(crate) mod json;
 pub(super) mod jsonl;
 pub(super) mod junit;
 pub(super) mod markdown;

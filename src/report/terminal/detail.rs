@@ -100,7 +100,7 @@ impl<'a> Layout<'a> {
     }
 
     fn paragraph(self, label: &str, text: &str) -> String {
-        wrapped_within(self.width, &paint(FAINT, label), label.len(), 7, text)
+        wrapped_within(self.width, &paint(FAINT, label), 7, text)
     }
 
     /// The text of the run that leads to a limit of the tool. `None` without such a run: code that is not deterministic

@@ -145,7 +145,7 @@ fn sentence(card: &PropertyCard, width: usize) -> String {
     if first.is_empty() || named(&first, [card.name.as_str()]).is_some() {
         return String::new();
     }
-    wrapped_within(width, "", 0, 4, &visible(&first)).lines().map(|line| paint(FAINT, line) + "\n").collect()
+    wrapped_within(width, "", 4, &visible(&first)).lines().map(|line| paint(FAINT, line) + "\n").collect()
 }
 
 /// One line for the witnesses that are reached, with as many names as fit.

@@ -23,7 +23,7 @@ const NARROW_BELOW: usize = 104;
 
 /// The layout of the table. It is fixed before the first check ends, so that rows can be printed as they come.
 #[derive(Clone, Debug)]
-pub struct Table {
+pub(crate) struct Table {
     name: usize,
     verdict: usize,
     /// The width up to which an unexpected verdict may overflow its column.

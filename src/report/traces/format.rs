@@ -6,7 +6,7 @@ use quorate_core::trace::{Labels, Trace};
 
 /// A replayed trace.
 #[derive(Clone, Copy)]
-pub struct ReplayedTrace<'a> {
+pub(crate) struct ReplayedTrace<'a> {
     /// The trace.
     pub trace: &'a Trace,
     /// The initial state, and the state after each step.
@@ -36,7 +36,7 @@ impl std::fmt::Debug for ReplayedTrace<'_> {
 }
 
 /// An export format.
-pub struct TraceFormat {
+pub(crate) struct TraceFormat {
     /// Its name on the command line.
     pub name: &'static str,
     /// Its file extension.

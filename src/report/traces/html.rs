@@ -46,11 +46,6 @@ fn counterexample(ReplayedTrace { system, trace, .. }: ReplayedTrace<'_>) -> Cou
     Counterexample { system, trace }
 }
 
-/// The data of a trace on an offline page.
-pub fn run(replayed: ReplayedTrace<'_>, title: String) -> OfflineRun {
-    labelled_run(replayed, title, &replayed.labels(), None)
-}
-
 fn labelled_run(replayed: ReplayedTrace<'_>, title: String, labels: &Labels, entry: Option<&dyn Entry>) -> OfflineRun {
     let view = view(replayed, labels);
     let exports = exports(replayed, &view, labels, entry);

@@ -9,7 +9,7 @@ use crate::program;
 use crate::text::markdown::{escaped, longest_run};
 
 /// The most characters of a comment. GitHub accepts 65,536; the rest is left for the user's own text.
-pub const LIMIT_CHARS: usize = 60_000;
+pub(crate) const LIMIT_CHARS: usize = 60_000;
 
 /// The trace as a comment. If it is too long, the diagram is dropped first, then the middle of the steps.
 pub(super) fn markdown(replayed: ReplayedTrace<'_>) -> String {

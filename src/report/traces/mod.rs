@@ -13,16 +13,14 @@ mod texts;
 
 #[cfg(feature = "commands")]
 pub(crate) use as_test::{python_regression_test, python_test, rust_regression_test};
-pub use format::{ReplayedTrace, TraceFormat};
+pub(crate) use format::{ReplayedTrace, TraceFormat};
 pub(crate) use html::page_run;
-pub use html::run;
 #[cfg(feature = "explorer")]
 pub(crate) use html::{all_options, test_export};
-pub use markdown::LIMIT_CHARS as MARKDOWN_LIMIT_CHARS;
 pub(super) use mermaid::mermaid;
 
 /// All export formats.
-pub static TRACE_FORMATS: &[TraceFormat] = &[
+pub(crate) static TRACE_FORMATS: &[TraceFormat] = &[
     texts::TEXT,
     texts::JSON,
     texts::ITF,

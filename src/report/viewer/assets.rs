@@ -144,7 +144,7 @@ pub(super) fn framed(title: &str, policy: &str, style: &str, scripts: &str, data
 }
 
 /// The page for the server, and its Content-Security-Policy.
-pub fn served() -> (String, String) {
+pub(crate) fn served() -> (String, String) {
     let map = import_map(|asset| format!("/assets/{}", asset.name));
     let policy = format!(
         "default-src 'none'; script-src 'self' '{}'; style-src 'self'; connect-src 'self'; img-src 'self' blob: data:; \

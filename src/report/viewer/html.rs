@@ -20,20 +20,9 @@ use crate::program::load_option;
 /// The start of the element that holds the data of a page.
 pub(crate) const PAGE_DATA_TAG: &str = "<script type=\"application/json\" id=\"runs\">";
 
-/// The data of an offline page.
-#[derive(Clone, Debug, Serialize)]
-pub struct Offline {
-    /// Its title.
-    pub title: String,
-    /// The runs that it has.
-    pub runs: Vec<OfflineRun>,
-    /// The checks, if the page is a report.
-    pub checks: Vec<CheckLine>,
-}
-
 /// One run of a page.
 #[derive(Clone, Debug, Serialize)]
-pub struct OfflineRun {
+pub(crate) struct OfflineRun {
     /// Its title.
     pub title: String,
     /// The run.
@@ -46,31 +35,20 @@ pub struct OfflineRun {
 
 impl OfflineRun {
     pub(crate) fn new(title: String, view: RunView, options: Vec<Options>, exports: Vec<Export>) -> Self {
-        // Released programs and stored pages use this name.
+        // Stored pages use this name.
         Self { title, telling: view, options, exports }
     }
 }
 
 /// A run in another format.
 #[derive(Clone, Debug, Serialize)]
-pub struct Export {
+pub(crate) struct Export {
     /// The name of the format.
     pub name: &'static str,
     /// Its file extension.
     pub extension: &'static str,
     /// The text.
     pub text: String,
-}
-
-/// The result of a check.
-#[derive(Clone, Debug, Serialize)]
-pub struct CheckLine {
-    /// Protocol and name.
-    pub title: String,
-    /// Whether it is as expected.
-    pub expected: bool,
-    /// Its verdicts.
-    pub words: String,
 }
 
 /// What the page says above the diagram.
@@ -138,7 +116,7 @@ impl Explanation {
     }
 }
 
-/// An [`Offline`] page with explanations, and with links from checks to their runs.
+/// An offline page with explanations, and with links from checks to their runs.
 ///
 /// In a report, the items of all lists are JSON, because they may come from several programs.
 #[derive(Serialize)]
@@ -225,11 +203,6 @@ impl<Run: Serialize> Page<Run> {
     pub(crate) fn html(&self) -> String {
         render_page(&self.title, &serde_json::to_string(self).expect("a page is valid JSON"))
     }
-}
-
-/// Renders an offline page.
-pub fn html(offline: &Offline) -> String {
-    render_page(&offline.title, &serde_json::to_string(offline).expect("a page is valid JSON"))
 }
 
 /// The page around its data.

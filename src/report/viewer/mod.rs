@@ -35,21 +35,20 @@ mod svg;
 mod words;
 
 pub(crate) use annotations::Counterexample;
-pub use assets::{ASSETS, Asset, import_map, served, sha256_base64};
-pub use calls::Call;
+pub(crate) use assets::served;
+pub use assets::{ASSETS, import_map, sha256_base64};
 #[cfg(feature = "explorer")]
 pub(crate) use crates::outdated_source;
-pub use diagram::{Arrow, Band, Diagram, Event, Flag, Span};
-pub use findings::{Found, OrderTold, PropertyTold};
+pub use diagram::Diagram;
 #[cfg(feature = "commands")]
 pub(crate) use html::PAGE_DATA_TAG;
-pub use html::{CheckLine, Export, Offline, OfflineRun, html};
-pub(crate) use html::{Explanation, Page, PageChange, PageCheck, PageLinks, PageRun, PageSummary};
+pub(crate) use html::{Explanation, Export, OfflineRun, Page, PageChange, PageCheck, PageLinks, PageRun, PageSummary};
 #[cfg(feature = "explorer")]
 pub(crate) use nodes::displayed;
 pub(crate) use options::labelled_options;
-pub use options::{Impossible, Options, Possible, options};
-pub use run_view::{ChangeView, ContrastView, Goal, RunView, StateView, StepView, TELLING_VERSION};
+pub use options::{Options, options};
+pub(crate) use run_view::ContrastView;
+pub use run_view::RunView;
 pub(crate) use sources::Sources;
 pub(crate) use svg::annotated_svg;
 pub use svg::svg;

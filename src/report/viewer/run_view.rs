@@ -21,7 +21,7 @@ use super::nodes::{NodeView, displayed};
 use super::words::{kind, sentence, subject};
 
 /// The version of the document.
-pub const TELLING_VERSION: u32 = 1;
+pub(crate) const TELLING_VERSION: u32 = 1;
 
 /// The data of a run.
 #[derive(Clone, Debug, Serialize)]

@@ -8,8 +8,8 @@ use super::annotations::{Annotations, Counterexample, MessageStyle, ShownLog};
 use super::diagram::{Arrow, Diagram, Event, Flag, Span};
 use super::run_view::RunView;
 use super::words::cut;
-use crate::text::xml::escaped;
 use crate::text::wrap::wrapped_lines;
+use crate::text::xml::escaped;
 
 /// Pixels from row to row, at least.
 const ROW: usize = 36;

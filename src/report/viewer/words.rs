@@ -1,6 +1,6 @@
 //! Descriptions of steps.
 
-use quorate_core::system::{Action, Meaning, StepKind};
+use quorate_core::system::{Action, Meaning};
 use quorate_core::trace::{Labels, Step};
 
 /// Truncates a text to one line of `chars_max` characters.

@@ -10,7 +10,7 @@ use quorate_core::system::PropertyCard;
 
 use super::crowding::with_room_for_reductions;
 use super::judge::judge;
-use super::passes::{Pass, Passes};
+use super::passes::Passes;
 use super::survey::survey;
 use crate::run::explain::analysis::analyse;
 use crate::run::explain::continuing::continue_briefly;
@@ -88,7 +88,7 @@ impl<'a> Check<'a> {
         let first_time = Duration::from_micros(first.decided().decisions().statistics().elapsed_us);
         announce_violations(search, built.system.properties(), first.decided().decisions());
 
-        let continues = self.passes.has(Pass::Continuing);
+        let continues = self.passes.continues;
         let (built, answer) = if continues { continue_briefly(search, built, first) } else { (built, first) };
         let (mut outcome, deferred) = survey(search, self.passes, &built, answer);
 

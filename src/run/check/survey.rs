@@ -20,7 +20,7 @@ use quorate_core::settle::{Answer, Environments};
 use quorate_core::system::caveats::{Caveat, Covering, Kind, Subject, merge};
 use quorate_core::system::{Breakdown, Explain};
 
-use super::passes::{Pass, Passes};
+use super::passes::Passes;
 use crate::run::explain::census::{census, needs_census, oversights};
 use crate::run::explain::confirm::coverage::unused_code;
 use crate::run::explain::confirm::deviations::no_deviation_breaks;
@@ -71,10 +71,10 @@ pub(super) fn survey(search: &Search<'_>, passes: Passes, built: &Built, answer:
     }
 
     progress.phase(Phase::Explaining);
-    if passes.has(Pass::Census) || passes.has(Pass::CensusOfAll) {
+    if passes.explains || passes.has_census {
         caveats.extend(oversights(check, system, decisions));
     }
-    if passes.has(Pass::CensusOfAll) || passes.has(Pass::Census) && needs_census(check, &outcome) {
+    if passes.has_census || passes.explains && needs_census(check, &outcome) {
         outcome.census = census(search, system, decisions);
     }
     if let Some(further_oversights) = further_oversights {
@@ -88,7 +88,7 @@ pub(super) fn survey(search: &Search<'_>, passes: Passes, built: &Built, answer:
             if decisions.has_seen_all() { system.report_internals().survey.fingerprint() } else { None };
         caveats.extend(code_notes);
     }
-    if passes.has(Pass::MadeUpStates) {
+    if passes.explains {
         caveats.extend(of_made_up_states(search, system, decisions, &caveats));
     }
 

@@ -4,7 +4,6 @@
 //! 9,000 values and is still growing. The full search has them in its tables. After any other search, or one on workers, a
 //! small full search provides them.
 
-use quorate_core::cluster::AnyCluster;
 use quorate_core::engine::{Decisions, Ended, Method, StopReason};
 use quorate_core::system::{Caveat, Census, Explain};
 
@@ -64,5 +63,6 @@ fn drop_bounded_fields(search: &Search<'_>, census: &mut Census) {
     let trial = trial.about([]).unreduced();
     let Ok(system) = trial.system() else { return };
 
-    let _ = trial.run(|meter, _| AnyCluster::drop_bounded(&*system, census, &|| meter.allows_step(&*system)));
+    let _ =
+        trial.run(|meter, _| system.report_internals().survey.drop_bounded(census, &|| meter.allows_step(&*system)));
 }

@@ -39,7 +39,7 @@ const SHOW_AFTER: Duration = Duration::from_secs(1);
 const PAUSE_STEP: Duration = Duration::from_millis(20);
 
 /// The status of the running searches.
-pub struct Board<'s> {
+pub(crate) struct Board<'s> {
     jobs: &'s [Job<'s>],
     interrupt: Interrupt<'s>,
     pub(super) ended: AtomicUsize,
@@ -132,12 +132,12 @@ impl<'s> Board<'s> {
     }
 
     /// How many checks have ended, and how many there are.
-    pub fn counts(&self) -> (usize, usize) {
+    pub(crate) fn counts(&self) -> (usize, usize) {
         (self.ended.load(Ordering::Relaxed), self.jobs.len())
     }
 
     /// Interrupts this run, for example because its output is closed.
-    pub fn cancel(&self) {
+    pub(crate) fn cancel(&self) {
         self.is_cancelled.store(true, Ordering::Relaxed);
     }
 

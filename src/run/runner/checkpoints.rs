@@ -5,8 +5,8 @@ use std::io::Write;
 use std::path::PathBuf;
 use std::time::Duration;
 
-use quorate_core::stored::checkpoint_name;
 use quorate_core::engine::{CheckpointError, Checkpoints};
+use quorate_core::stored::checkpoint_name;
 use serde_json::Value as Json;
 
 use super::job::Job;

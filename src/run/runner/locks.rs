@@ -70,8 +70,7 @@ fn write_file(
         let _ = writeln!(log, "{file}: not locked: `{}` {reason}", visible(&checked.check.name));
     }
 
-    let locked =
-        spec::lock(&text, &locks).map_err(|error| Error::Usage(format!("cannot read {file}: {error}")))?;
+    let locked = spec::lock(&text, &locks).map_err(|error| Error::Usage(format!("cannot read {file}: {error}")))?;
     if locked != text {
         let written = files::write(&workspace.path(path), &locked);
         written.map_err(|error| Error::File { verb: "write", path: path.to_owned(), error })?;

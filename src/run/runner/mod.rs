@@ -25,10 +25,9 @@ mod partial;
 mod pool;
 mod schedule;
 mod settings;
-pub mod share;
+pub(crate) mod share;
 
-pub use self::board::Board;
-pub(crate) use self::board::Live;
+pub(crate) use self::board::{Board, Live};
 pub(crate) use self::claims::Claims;
 pub(crate) use self::events::{EventListener, RunEvent};
 #[cfg(feature = "commands")]

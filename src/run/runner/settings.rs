@@ -18,7 +18,7 @@ use super::partial::with_partial_results;
 use super::pool::Pool;
 use super::schedule::{Schedule, Turn};
 use crate::project::{CheckPlan, ModelOptions};
-use crate::run::check::{Check, Pass, Passes};
+use crate::run::check::{Check, Passes, RequiredTests};
 use crate::run::result::{CheckConclusion, CheckResult};
 use crate::run::search::{Hardware, RunOptions, Search};
 use crate::run::trial::{Division, RunLimits};
@@ -65,18 +65,21 @@ impl Default for Runner<'_> {
 impl<'a> Runner<'a> {
     /// Runs checks as `quorate check` does: by their profile, with the search `auto`, and with warnings about what they do not test.
     pub(crate) fn for_plan(plan: &CheckPlan<'_>) -> Self {
-        let runner = Self::for_profile(&plan.profile, plan.model.as_ref(), plan.are_properties_named());
-        runner.with_pass(Pass::Premises, plan.model.is_some() || plan.is_shown_in_full())
+        let mut runner = Self::for_profile(&plan.profile, plan.model.as_ref(), plan.are_properties_named());
+        runner.passes.names_premises |= plan.is_shown_in_full();
+        runner
     }
 
     /// `model` is set for a check without a spec.
     pub fn for_profile(profile: &Profile, model: Option<&ModelOptions>, are_properties_named: bool) -> Self {
-        let runner = Self::default().threads(profile.threads).total_time(profile.time_in_all).like_check();
-        let Some(model) = model else { return runner.with_pass(Pass::Premises, false) };
+        let mut runner = Self::default().threads(profile.threads).total_time(profile.time_in_all).like_check();
+        runner.passes.names_premises = model.is_some();
+        let Some(model) = model else { return runner };
 
         let stop_when = if model.keeps_going() { StopWhen::Never } else { StopWhen::Violated };
-        let required = if are_properties_named { Pass::RequireEachTest } else { Pass::RequireAnyTest };
-        runner.stop_when(stop_when).with_pass(required, true)
+        let required = if are_properties_named { RequiredTests::EachProperty } else { RequiredTests::AnyProperty };
+        runner.passes.required_tests = Some(required);
+        runner.stop_when(stop_when)
     }
 
     /// Sets the number of threads, if one is given.
@@ -110,24 +113,24 @@ impl<'a> Runner<'a> {
         Self { options: RunOptions { audit, ..self.options }, ..self }
     }
 
-    /// Gives each check a [census](crate::run::Checked::census), also one that reaches no limit.
+    /// Gives each check a census, also one that reaches no limit.
     pub fn census_of_all(self) -> Self {
-        self.with_pass(Pass::CensusOfAll, true)
+        Self { passes: Passes { has_census: true, ..self.passes }, ..self }
     }
 
     /// Searches with `auto`, and warns about what a check does not test.
     pub(crate) fn like_check(self) -> Self {
-        Self { method: Method::Auto, passes: Passes::of_command().with(Pass::Premises, true), ..self }
-    }
-
-    fn with_pass(self, pass: Pass, is_included: bool) -> Self {
-        Self { passes: self.passes.with(pass, is_included), ..self }
+        Self {
+            method: Method::Auto,
+            passes: Passes { explains: true, names_premises: true, ..Passes::default() },
+            ..self
+        }
     }
 
     /// Whether a check that stops at a violation continues for a small, fixed amount of work.
     #[cfg(feature = "explorer")]
     pub(crate) fn continuing(self, continues: bool) -> Self {
-        self.with_pass(Pass::Continuing, continues)
+        Self { passes: Passes { continues, ..self.passes }, ..self }
     }
 
     /// Starts the checks in the order of their [history](super::history), and lets a long one pause for those that wait.
@@ -257,7 +260,7 @@ impl<'a> Runner<'a> {
             let watcher = board.watch(turn.job_ix, turn.patience);
             let run = || runner.check_with(&job, &watcher, &|checked| watcher.keep_violation(checked));
 
-            let mut checked = if self.passes.has(Pass::PartialResults) {
+            let mut checked = if self.passes.explains {
                 with_partial_results(&job, &watcher, runner.for_trials(), run)
             } else {
                 run()

@@ -2,7 +2,7 @@
 
 use std::time::Instant;
 
-use quorate_core::cluster::{AnyCluster, Entry, Instance};
+use quorate_core::cluster::{Entry, Instance};
 use quorate_core::engine::Path;
 use quorate_core::exit::Exit;
 use quorate_core::simulate::tally::{self, Tally};
@@ -235,7 +235,7 @@ fn missing_runs(system: &dyn Explain, instance: &Instance) -> impl Iterator<Item
     let environment = &instance.environment;
     let has_few_resends = shortcuts.retry_bound.is_some_and(|name| environment.assume.iter().all(|it| it != name))
         && environment.can_lose_messages();
-    let has_subjects = AnyCluster::subject_counts(system).iter().any(|count| *count > 1);
+    let has_subjects = system.instantiated().is_some_and(|it| it.subject_counts().iter().any(|count| *count > 1));
     let runs = [
         (has_subjects, "a property with `each` for other nodes than the first"),
         (!shortcuts.finer_ticks_ms.is_empty(), "times between two ticks"),

@@ -10,9 +10,9 @@
 //! | `source` | How does a model run with an edited source? |
 
 pub(crate) mod against;
-pub mod audit;
+pub(crate) mod audit;
 #[cfg(feature = "commands")]
 pub(super) mod bounds;
 mod breakage;
 pub(crate) mod source;
-pub mod variants;
+pub(crate) mod variants;

@@ -165,7 +165,7 @@ pub(crate) struct TriedDeviation<'a> {
 /// How a deviation came out.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "kebab-case")]
-pub enum Caught {
+pub(crate) enum Caught {
     /// It breaks the property that it names, which holds without it; or is called harmless and breaks none. See
     /// [`Variant::plain_depth`] for a search of the correct protocol that is incomplete.
     AsNamed,

@@ -57,7 +57,7 @@ impl Resolved {
         }
     }
 
-    /// Takes an instance that was stored, or that a released function was given. Clippy forbids any other use, because it
+    /// Takes an instance that was stored. Clippy forbids any other use, because it
     /// would get around the request.
     pub(crate) fn recorded(instance: Instance) -> Self {
         Self { instance, source: Source::Recorded }

@@ -74,7 +74,7 @@ fn a_run_and_a_trace_are_one_page_each() {
     assert_eq!(ran.exit, Exit::Differs);
     let file = format!("t/{}", project.files("t").remove(0));
     for (form, beginning) in [("html", "<!doctype html>"), ("svg", "<svg ")] {
-        let ran = project.run(&["trace", "convert", &file, "--to", form, "--out", form]);
+        let ran = project.run(&["trace", "convert", &file, "--to", form, "--save", form]);
         assert_eq!(ran.exit, Exit::Expected, "{}", ran.err);
         assert!(project.read(form).starts_with(beginning));
     }

@@ -1,4 +1,4 @@
-//! The names of options, their former names, and the short help.
+//! The names of options, and the short help.
 
 use quorate::exit::Exit;
 
@@ -9,7 +9,7 @@ fn words(line: &str) -> Vec<&str> {
 }
 
 #[test]
-fn former_names_do_the_same_and_are_not_in_the_help() {
+fn former_names_of_options_are_refused() {
     let project = Project::with_spec("flags-former", "[[check]]\nname = 'a'\n[[check]]\nname = 'b'\n");
     project.run(&words("check --output json=last.json"));
     project.run(&words("check turnstile --deviation let-all-in --output json=bug.json"));
@@ -29,10 +29,7 @@ fn former_names_do_the_same_and_are_not_in_the_help() {
         let [new, old] =
             [name, former].map(|name| project.run(&words(&format!("{command} {}", options.replace('@', name)))));
         assert_ne!(new.exit, Exit::Usage, "{command} {name}: {}", new.err);
-        assert_eq!((new.exit, new.out), (old.exit, old.out), "{command} {former}");
-        let help = project.run(&words(&format!("{command} --help"))).out;
-        let has = |flag: &str| help.split(|c: char| !c.is_alphabetic() && c != '-').any(|word| word == flag);
-        assert!(has(name) && !has(former), "{help}");
+        assert_eq!(old.exit, Exit::Usage, "{command} {former}");
     }
 }
 
@@ -51,9 +48,9 @@ fn a_misplaced_option_gets_an_error_about_itself() {
 }
 
 #[test]
-fn variables_have_the_names_of_options_and_keep_their_former_ones() {
+fn variables_have_the_names_of_options() {
     let project = Project::with_spec("flags-variables", "[[check]]\nname = 'a'\nparams = { clients = 1 }\n");
-    for name in ["QUORATE_MAX_TIME", "QUORATE_TIME", "QUORATE_TOTAL_TIME", "QUORATE_TIME_IN_ALL"] {
+    for name in ["QUORATE_MAX_TIME", "QUORATE_TOTAL_TIME"] {
         let (valid, invalid) = (project.run_with(&[(name, "1h")], &[]), project.run_with(&[(name, "soon")], &[]));
         assert_eq!((valid.exit, &valid.err[..], invalid.exit), (Exit::Expected, "", Exit::Usage), "{name}");
     }

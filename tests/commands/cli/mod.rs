@@ -149,7 +149,7 @@ fn a_wrong_command_line_names_the_nearest_right_one() {
         (&["chek"][..], "quorate check"),
         (&["check", "--sizes", "small"], "quorate check --size small"),
         (&["check", "--size", "smal"], "'small'"),
-        (&["check", "--time", "60"], "\"60s\""),
+        (&["check", "--max-time", "60"], "\"60s\""),
         (&["check", "--memory", "2GX"], "\"2G\""),
         (&["check", "--threads", "0"], "0"),
         (&["check", "turnstile", "--output", "jsn"], "json"),

@@ -98,8 +98,8 @@ fn unknown_names_suggest_the_nearest() {
 #[test]
 fn pages_addresses_and_code_files_are_replayed() {
     let project = project("replay-shared");
-    project.run(&["trace", "convert", FILE, "--to", "html", "--out", "run.html"]);
-    project.run(&["trace", "convert", FILE, "--to", "code", "--out", "run.q1"]);
+    project.run(&["trace", "convert", FILE, "--to", "html", "--save", "run.html"]);
+    project.run(&["trace", "convert", FILE, "--to", "code", "--save", "run.q1"]);
     let code = project.read("run.q1").trim().to_owned();
     project.write("windows.q1", &format!("\u{feff}{code}\r\n"));
     let address = format!("http://explorer.invalid/?token=1#{code}@2");

@@ -94,19 +94,19 @@ fn invalid_settings_are_reported_with_their_source() {
     project.write("quorate.toml", PROJECT);
     let ran = project.run(&["check", "--profile", "nightl"]);
     assert!(ran.exit == Exit::Usage && ran.err.contains("did you mean `nightly`?"), "{}", ran.err);
-    let variables = [("QUORATE_TIME", "60"), ("QUORATE_SIZE", "small,smal"), ("QUORATE_THREADS", "none")];
+    let variables = [("QUORATE_MAX_TIME", "60"), ("QUORATE_SIZE", "small,smal"), ("QUORATE_THREADS", "none")];
     let ran = project.run_with(&variables, &["check"]);
     assert_eq!(ran.exit, Exit::Usage);
     insta::assert_snapshot!(ran.err);
-    let ran = project.run_with(&[("QUORATE_TIEM", "60s")], &["check"]);
-    assert!(ran.exit == Exit::Expected && ran.err.contains("did you mean QUORATE_TIME?"), "{}", ran.err);
+    let ran = project.run_with(&[("QUORATE_MAX_TIEM", "60s")], &["check"]);
+    assert!(ran.exit == Exit::Expected && ran.err.contains("did you mean QUORATE_MAX_TIME?"), "{}", ran.err);
 }
 
 #[test]
 fn checks_after_the_total_time_limit_are_undecided() {
     let cells = "[[check]]\nname = \"many\"\nparams = { queue = \"kept\" }\nsweep = { \"params.clients\" = [2, 3, 4], \"faults.loss\" = [0, 1, 2, 3, 4, 5, 6, 7, 8, 9] }\n";
     let project = Project::with_spec("time-in-all", cells);
-    let ran = project.run(&["check", "--time-in-all", "1ms", "--threads", "1"]);
+    let ran = project.run(&["check", "--total-time", "1ms", "--threads", "1"]);
     // Timing decides which check is skipped first, and whether one is stopped.
     assert!(ran.out.contains("not run (out of time)"), "{}", ran.out);
     assert!(ran.out.contains("the time limit of the whole run was reached"));

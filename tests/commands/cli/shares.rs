@@ -1,4 +1,4 @@
-//! `--partition` and `report merge`. The oracle is the same run in one piece.
+//! `--share` and `report merge`. The oracle is the same run in one piece.
 
 use std::sync::atomic::Ordering;
 
@@ -17,7 +17,7 @@ fn run(project: &Project, line: &str) -> Ran {
 /// Runs all shares of a command, and merges them in reverse order.
 fn merged(project: &Project, command: &str, count: usize, outputs: &str) -> Ran {
     let share = |number| {
-        run(project, &format!("{command} --partition {number}/{count} --output json={number}.json"));
+        run(project, &format!("{command} --share {number}/{count} --output json={number}.json"));
         format!("{number}.json ")
     };
     let files: String = (1..=count).rev().map(share).collect();
@@ -65,13 +65,13 @@ fn merged_checks_have_the_reports_of_one_run() {
 #[test]
 fn merge_has_the_exit_code_of_the_whole_run() {
     let project = four_checks("shares-exit");
-    assert_eq!(run(&project, "check --partition 5/5").exit, Exit::Expected);
+    assert_eq!(run(&project, "check --share 5/5").exit, Exit::Expected);
     for command in ["check", "simulate --walks 40"] {
         assert_eq!(merged(&project, &format!("{command} --max-states 2"), 2, "").exit, Exit::Undecided);
         assert_eq!(merged(&project, command, 2, "").exit, Exit::Expected);
         let session = Session { folder: project.folder.clone(), ..Session::new(CATALOGUE) };
         session.interrupted.store(true, Ordering::Relaxed);
-        let line = format!("{command} --partition 2/2 --output json=2.json");
+        let line = format!("{command} --share 2/2 --output json=2.json");
         super::run(&session, &line.split(' ').collect::<Vec<_>>());
         assert_eq!(run(&project, "report merge 1.json 2.json").exit, Exit::Interrupted);
     }
@@ -84,7 +84,7 @@ fn slow_check_gets_a_share_of_its_own() {
     let mut last = project.json("last.json");
     last["checks"][2]["statistics"]["elapsed_us"] = 1_000_000_000.into();
     project.write("last.json", &last.to_string());
-    let ran = run(&project, "check --partition 1/2 --timings last.json --output json=1.json");
+    let ran = run(&project, "check --share 1/2 --balance-by last.json --output json=1.json");
     assert!(ran.err.contains("share 1/2: 1 of 4 checks"), "{}", ran.err);
     assert_eq!(project.json("1.json")["checks"][0]["name"], "c");
     let ran = run(&project, "report merge 1.json 2.json");
@@ -95,10 +95,10 @@ fn slow_check_gets_a_share_of_its_own() {
 fn wrong_shares_are_refused() {
     let project = four_checks("shares-errors");
     merged(&project, "check", 2, "--output json=whole.json");
-    run(&project, "check --partition 2/3 --output json=third.json");
-    run(&project, "check --partition 2/2 --max-depth 3 --output json=shallow.json");
-    run(&project, "simulate --partition 1/2 --walks 2 --output json=seed0.json");
-    run(&project, "simulate --partition 2/2 --walks 2 --seed 1 --output json=seed1.json");
+    run(&project, "check --share 2/3 --output json=third.json");
+    run(&project, "check --share 2/2 --max-depth 3 --output json=shallow.json");
+    run(&project, "simulate --share 1/2 --walks 2 --output json=seed0.json");
+    run(&project, "simulate --share 2/2 --walks 2 --seed 1 --output json=seed1.json");
     let second = project.read("2.json");
     project.write("cut.json", &second[..second.len() / 2]);
     project.write("damaged.json", &second.replace("Complete", "Stopped"));
@@ -117,12 +117,12 @@ fn wrong_shares_are_refused() {
         ("report merge 1.json damaged.json", "checksum"),
         ("report merge 1.json later.json", "version 2 of the format"),
         ("report merge 1.json 2.json --output json=1.json", "would overwrite"),
-        ("check --partition 0/2", "from 1 to N"),
-        ("check --partition 3/2", "from 1 to N"),
+        ("check --share 0/2", "from 1 to N"),
+        ("check --share 3/2", "from 1 to N"),
         ("check turnstile --partition 1", "--partitions"),
-        ("check turnstile --partition 1/2", "not a protocol"),
-        ("check --partition 1/2 --timings seed0.json", "expected a report of `check"),
-        ("simulate --partition 1/2 --strategy coverage", "--threads"),
+        ("check turnstile --share 1/2", "not a protocol"),
+        ("check --share 1/2 --balance-by seed0.json", "expected a report of `check"),
+        ("simulate --share 1/2 --strategy coverage", "--threads"),
         ("simulate --workers 2 --estimate steps", "cannot be used with"),
     ] {
         let ran = run(&project, line);
@@ -136,7 +136,7 @@ fn merged_walks_find_what_one_process_finds() {
     let mut latest_walk = 0;
     for options in [
         "--all",
-        "--all --strategy weighted --as-met",
+        "--all --strategy weighted --no-minimise",
         "--seed 1",
         "--strategy pct --seed 1",
         "--strategy pct --seed 2",

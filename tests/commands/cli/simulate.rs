@@ -45,7 +45,7 @@ fn a_limit_on_time_is_no_failure_unless_nothing_was_done() {
     // A busy machine needs a longer limit for its first walk.
     let ran = ["20ms", "1s", "10s"]
         .into_iter()
-        .map(|time| project.run(&["simulate", "--time", time, "--walks", "100000000"]))
+        .map(|time| project.run(&["simulate", "--max-time", time, "--walks", "100000000"]))
         .find(|ran| !ran.out.contains("  0 walks "))
         .expect("each check takes a walk");
     assert_eq!(ran.exit, Exit::Expected, "{}", ran.out);

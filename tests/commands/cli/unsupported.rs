@@ -127,7 +127,7 @@ fn a_spec_cannot_expect_it_as_a_violation() {
 #[test]
 fn it_survives_a_merge_of_shares() {
     let project = project("unsupported-shares", "deviations = ['socket']");
-    project.run_of(CATALOGUE, &["check", "--partition", "1/1", "--output", "json=share.json"]);
+    project.run_of(CATALOGUE, &["check", "--share", "1/1", "--output", "json=share.json"]);
     let ran = project.run_of(CATALOGUE, &["report", "merge", "share.json"]);
     assert!(ran.exit == Exit::Usage && ran.out.contains("cannot be checked after 2 steps"), "{}", ran.out);
 }

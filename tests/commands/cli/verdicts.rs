@@ -75,7 +75,7 @@ fn a_panic_that_is_no_verdict_exits_with_101() {
     let commands = [
         &["check", "errand", "-p", "panics=history"][..],
         &["check", "--threads", "2", "--undecided", "allowed"],
-        &["check", "--partition", "1/1", "--output", "json=share.json"],
+        &["check", "--share", "1/1", "--output", "json=share.json"],
         &["report", "merge", "share.json"],
         &["variants", "errand", "-p", "panics=history", "--undecided", "allowed"],
     ];

@@ -112,7 +112,7 @@ fn only_deviations_and_assumptions_without_effect_are_named() {
 #[test]
 fn every_format_has_the_warnings_of_a_spec_that_passes() {
     let project = Project::diary("warnings-formats", IDLE);
-    project.check("a.toml --partition 1/1 --output json=share.json");
+    project.check("a.toml --share 1/1 --output json=share.json");
     for format in ["text", "json", "jsonl", "junit", "sarif", "markdown", "github"] {
         let merged = project.run_of(CATALOGUE, &["report", "merge", "share.json", "--output", format]);
         for ran in [project.check(&format!("a.toml --output {format}")), merged] {

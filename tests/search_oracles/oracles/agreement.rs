@@ -3,7 +3,7 @@
 use std::hash::Hash;
 
 use indexmap::IndexSet;
-use quorate_core::cluster::Cluster;
+use quorate_core::cluster::AnyCluster;
 use quorate_core::engine::{Decisions, Ended, Finding, Path, Silent, StopReason};
 use quorate_core::model::{Environment, Protocol};
 use quorate_core::system::{
@@ -30,7 +30,7 @@ pub fn agree<P: Protocol>(
     let expected = Reference::new(protocol(), environment).census(&P::properties(), bounds);
     let mut replays = Vec::new();
     for threads in [1, 2] {
-        let cluster = Cluster::new(protocol(), environment)?;
+        let cluster = AnyCluster::of(protocol(), environment)?;
         let mut settings = everything(threads);
         settings.limits.depth = (!expected.complete).then(|| expected.depth());
         let mut found = explore(&cluster, &settings, &Silent);
@@ -121,7 +121,7 @@ pub fn walk_together<P: Protocol>(
     environment: &Environment,
     turns: &[usize],
 ) -> Result<(), String> {
-    let cluster = Cluster::new(protocol(), environment)?;
+    let cluster = AnyCluster::of(protocol(), environment)?;
     let reference = Reference::new(protocol(), environment);
     let mut states = IndexSet::from([cluster.initial().remove(0)]);
     let mut worlds = IndexSet::from([reference.init_states().remove(0)]);

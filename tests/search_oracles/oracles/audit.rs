@@ -12,11 +12,11 @@ use std::hash::{DefaultHasher, Hash, Hasher};
 use std::sync::atomic::{AtomicU64, Ordering};
 
 use quorate::{Actor, Id, Out};
-use quorate_core::cluster::{Cluster, Entry, HANDLERS_BEHAVE, entry};
+use quorate_core::cluster::{AnyCluster, Entry, HANDLERS_BEHAVE, entry};
 use quorate_core::engine::{Silent, Verdict};
 use quorate_core::exit::Exit;
 use quorate_core::model::{Deviations, NetworkKind, NoDeviation, Property, Protocol, ProtocolInfo, Roster};
-use quorate_core::system::{PropertyKind, TransitionSystem};
+use quorate_core::system::{Explain, PropertyKind, TransitionSystem};
 use quorate_test_support::search::explore;
 use serde::Serialize;
 use stateright::actor::model_timeout;
@@ -130,7 +130,7 @@ impl<const WRONG: u8> Protocol for Counting<WRONG> {
 
 /// The verdict on the handlers, and what an audit says a little later.
 fn audited<const WRONG: u8>() -> (Verdict, Vec<String>) {
-    let cluster = Cluster::new(Counting::<WRONG>, &calm(NetworkKind::Unordered)).unwrap();
+    let cluster = AnyCluster::of(Counting::<WRONG>, &calm(NetworkKind::Unordered)).unwrap();
     let found = explore(&cluster, &everything(1), &Silent);
     if WRONG == READS_A_CLOCK {
         CLOCK.fetch_add(1, Ordering::Relaxed);
@@ -183,9 +183,9 @@ fn checked(protocol: &'static dyn Entry, options: &[&str]) -> (Exit, String) {
 fn audit_flag_runs_the_audit() {
     let (exit, output) = checked(entry::<Counting<HASHES_LESS>>(), &[]);
     assert_eq!(exit, Exit::Expected, "{output}");
-    let (exit, output) = checked(entry::<Counting<HASHES_LESS>>(), &["--audit"]);
+    let (exit, output) = checked(entry::<Counting<HASHES_LESS>>(), &["--rerun-handlers"]);
     assert_eq!(exit, Exit::Differs, "{output}");
     assert!(output.contains("audit: two states have the same hash"), "{output}");
-    let (exit, output) = checked(entry::<Counting<NOTHING>>(), &["--audit"]);
+    let (exit, output) = checked(entry::<Counting<NOTHING>>(), &["--rerun-handlers"]);
     assert_eq!(exit, Exit::Expected, "{output}");
 }

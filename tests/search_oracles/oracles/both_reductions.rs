@@ -4,7 +4,7 @@ use std::borrow::Cow;
 use std::time::Duration;
 
 use quorate::{Actor, Envelope, Id, Out, rename};
-use quorate_core::cluster::Cluster;
+use quorate_core::cluster::AnyCluster;
 use quorate_core::engine::{Checkpoints, Ended, Limits, Resources, Settings, Silent, StopReason, Verdict};
 use quorate_core::model::{Environment, Node, Property, Protocol, Reductions, Roster, Symmetry};
 use quorate_core::system::{Evidence, PropertyKind};
@@ -104,7 +104,7 @@ impl Protocol for Party {
 fn message_stale_for_only_some_senders_is_detected() {
     let search = |afraid_of, reductions| {
         let cluster =
-            Cluster::reduced(Party { afraid_of, ignores_greetings: true }, &Environment::default(), reductions)
+            AnyCluster::reduced(Party { afraid_of, ignores_greetings: true }, &Environment::default(), reductions)
                 .unwrap();
         explore(&cluster, &everything(1), &Silent)
     };
@@ -125,7 +125,7 @@ fn a_corrected_declaration_is_noticed_in_a_checkpoint() {
     let folder = tempfile::tempdir().unwrap();
     let search = |ignores_greetings, depth, resume: bool| {
         let party = Party { afraid_of: None, ignores_greetings };
-        let cluster = Cluster::reduced(party, &Environment::default(), Reductions::STALE_MESSAGES).unwrap();
+        let cluster = AnyCluster::reduced(party, &Environment::default(), Reductions::STALE_MESSAGES).unwrap();
         let checkpoints = Checkpoints {
             folder: folder.path().to_owned(),
             every: Duration::from_secs(60),

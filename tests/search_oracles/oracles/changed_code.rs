@@ -6,7 +6,7 @@ use std::hash::{Hash, Hasher};
 use quorate::stateright::Model;
 use quorate::stateright::actor::model_timeout;
 use quorate::{Actor, Id, Out};
-use quorate_core::cluster::Cluster;
+use quorate_core::cluster::AnyCluster;
 use quorate_core::engine::{Decisions, Ended, Limits, Resources, SearchRun, Settings, Silent, Statistics};
 use quorate_core::foreign::StaterightModel;
 use quorate_core::model::{
@@ -106,7 +106,7 @@ impl Protocol for Version {
     }
 }
 
-fn cluster(version: Version, reductions: Reductions) -> Cluster<Version> {
+fn cluster(version: Version, reductions: Reductions) -> AnyCluster {
     let mut environment = Environment {
         crashes: Crashes { total: Budget::AtMost(1), ..Crashes::default() },
         torn_saves: losses(Budget::AtMost(1)),
@@ -114,10 +114,10 @@ fn cluster(version: Version, reductions: Reductions) -> Cluster<Version> {
         ..calm(NetworkKind::Unordered)
     };
     environment.crashes.within_steps = WithinSteps::Saves;
-    Cluster::reduced(version, &environment, reductions).unwrap()
+    AnyCluster::reduced(version, &environment, reductions).unwrap()
 }
 
-fn result(found: Decisions) -> (Ended, Option<String>, Vec<Option<u32>>, Statistics) {
+fn result(found: &Decisions) -> (Ended, Option<String>, Vec<Option<u32>>, Statistics) {
     let depths = found.findings().iter().map(|finding| Some(finding.as_ref()?.depth)).collect();
     let SearchRun { ended, unsound, statistics, .. } = found.first().clone();
     (ended, unsound, depths, Statistics { elapsed_us: 0, graph_us: 0, peak_bytes: 0, ..statistics })
@@ -130,13 +130,13 @@ fn refusals<S: Explain>(
     old: impl Fn() -> S,
     new: impl Fn() -> S,
 ) -> usize {
-    let expected = result(explore(&new(), &everything(1), &Silent));
+    let expected = result(&explore(&new(), &everything(1), &Silent));
     let is_refused = |depth: &u32| {
         let kept = Kept::new(&format!("changed-{name}"));
         let cut = Settings { limits: Limits { depth: Some(*depth), ..Limits::default() }, ..everything(1) };
         explore_with(&old(), &cut, &Silent, Some(&kept.anew()), Resources::default()).unwrap();
-        let resumed =
-            explore_with(&new(), &everything(1), &Silent, Some(&kept.going_on()), Resources::default()).map(result);
+        let resumed = explore_with(&new(), &everything(1), &Silent, Some(&kept.going_on()), Resources::default())
+            .map(|found| result(&found));
         match &resumed {
             Ok(found) => assert_eq!(*found, expected, "{name}, resumed at depth {depth}"),
             Err(error) => assert!(error.to_string().contains("has changed since"), "{name}: {error}"),

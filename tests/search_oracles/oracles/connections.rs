@@ -5,7 +5,7 @@ use std::borrow::Cow;
 use proptest::collection::vec;
 use proptest::prelude::*;
 use quorate::{Actor, Id, Out};
-use quorate_core::cluster::Cluster;
+use quorate_core::cluster::AnyCluster;
 use quorate_core::engine::{Ended, Silent, Verdict};
 use quorate_core::model::{Budget, Environment, NetworkKind, Property, Protocol, Reductions, Roster};
 use quorate_core::system::{Evidence, Feature, TransitionSystem};
@@ -103,7 +103,7 @@ fn both_ends_learn_of_every_fault_and_get_no_stale_message() {
         (crashes.total, crashes.restart) = (Budget::AtMost(2), restart);
         [loss.total, duplicates.total, partitions.total] = [Budget::AtMost(1); 3];
         for (has_connection, expected) in [(true, Verdict::Holds), (false, Verdict::Violated)] {
-            let cluster = Cluster::new(Sessions { has_connection }, &environment).unwrap();
+            let cluster = AnyCluster::of(Sessions { has_connection }, &environment).unwrap();
             let found = explore(&cluster, &everything(1), &Silent);
             for (ix, card) in cluster.properties().iter().enumerate().take(2) {
                 assert_eq!(found.verdict(ix, card.kind), expected, "{}", card.name);
@@ -115,13 +115,13 @@ fn both_ends_learn_of_every_fault_and_get_no_stale_message() {
 #[test]
 fn what_connections_do_not_support_is_refused() {
     let sessions = || Sessions { has_connection: true };
-    let error = Cluster::new(sessions(), &calm(NetworkKind::Duplicating)).err().unwrap();
+    let error = AnyCluster::of(sessions(), &calm(NetworkKind::Duplicating)).err().unwrap();
     assert!(error.contains("connections, which need the network `fifo` or `unordered`"), "{error}");
-    let cluster = Cluster::new(sessions(), &calm(NetworkKind::Fifo)).unwrap();
+    let cluster = AnyCluster::of(sessions(), &calm(NetworkKind::Fifo)).unwrap();
     assert!(!cluster.internals().views.features().contains(&Feature::ClosingConnections), "no fault can close them");
     let mut lossy = calm(NetworkKind::Fifo);
     lossy.loss.total = quorate_core::model::Budget::AtMost(1);
-    let cluster = Cluster::new(sessions(), &lossy).unwrap();
+    let cluster = AnyCluster::of(sessions(), &lossy).unwrap();
     assert!(cluster.internals().views.features().contains(&Feature::ClosingConnections));
 }
 
@@ -160,14 +160,14 @@ proptest! {
     ) {
         let (is_symmetric, notices) = (pools[0] == pools[1], vec![Some((1, 2)); 2]);
         let drawn = Drawn { notices, pools, ..drawn };
-        let Ok(reduced) = Cluster::reduced(drawn.clone(), &environment, Reductions::SYMMETRY) else {
+        let Ok(reduced) = AnyCluster::reduced(drawn.clone(), &environment, Reductions::SYMMETRY) else {
             prop_assert!(!is_symmetric);
             return Ok(());
         };
         prop_assert!(is_symmetric || environment.network == NetworkKind::Unordered);
         let mut settings = everything(1);
         settings.limits.states = Some(500);
-        let plain = explore(&Cluster::new(drawn, &environment).unwrap(), &settings, &Silent);
+        let plain = explore(&AnyCluster::of(drawn, &environment).unwrap(), &settings, &Silent);
         if plain.first().ended == Ended::Complete {
             let found = explore(&reduced, &settings, &Silent);
             for (ix, card) in reduced.properties().iter().enumerate() {
@@ -179,7 +179,7 @@ proptest! {
 
     #[test]
     fn a_search_with_connections_can_be_continued(drawn in connected(), environment in environment()) {
-        let [first, later] = [(); 2].map(|()| Cluster::new(drawn.clone(), &environment).unwrap());
+        let [first, later] = [(); 2].map(|()| AnyCluster::of(drawn.clone(), &environment).unwrap());
         let mut settings = everything(1);
         settings.limits.depth = Some(2);
         let widths = explore(&first, &settings, &Silent).statistics().widths.clone();

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use std::sync::atomic::{AtomicU32, Ordering};
 
 use quorate::{Actor, Envelope, Id, Out, rename};
-use quorate_core::cluster::Cluster;
+use quorate_core::cluster::AnyCluster;
 use quorate_core::engine::{Decisions, Paths, Progress, Settings, Silent, Statistics, StopReason, Verdict};
 use quorate_core::model::{
     Condition, Environment, Facts, History, NetworkKind, Node, Property, Protocol, Reductions, Rename, Renaming,
@@ -202,7 +202,7 @@ impl Protocol for Meeting {
 
 fn meeting(wrong: u8, reductions: Reductions) -> Decisions {
     let settings = Settings { paths: Paths::All, ..everything(2) };
-    explore(&Cluster::reduced(Meeting { wrong }, &calm(), reductions).unwrap(), &settings, &Silent)
+    explore(&AnyCluster::reduced(Meeting { wrong }, &calm(), reductions).unwrap(), &settings, &Silent)
 }
 
 fn refused(wrong: u8, reductions: Reductions) -> String {
@@ -241,13 +241,13 @@ fn a_wrong_declaration_of_symmetry_is_refused() {
 /// A panic whose message contains a name is an ordinary violation, reported with that message.
 #[test]
 fn panic_message_with_a_name_is_reported() {
-    let reduced = Cluster::reduced(Meeting { wrong: GETS_TIRED }, &calm(), Reductions::SYMMETRY).unwrap();
+    let reduced = AnyCluster::reduced(Meeting { wrong: GETS_TIRED }, &calm(), Reductions::SYMMETRY).unwrap();
     let settings = Settings { paths: Paths::All, ..everything(2) };
     let found = explore(&reduced, &settings, &Silent);
     assert_eq!(found.first().unsound, None);
     let behave = reduced.properties().len() - 1;
     assert_eq!(found.verdict(behave, reduced.properties()[behave].kind), Verdict::Violated);
-    let whole = Cluster::new(Meeting { wrong: GETS_TIRED }, &calm()).unwrap();
+    let whole = AnyCluster::of(Meeting { wrong: GETS_TIRED }, &calm()).unwrap();
     let path = in_whole(&reduced, found.findings()[behave].as_ref().unwrap().path.as_ref().unwrap(), &whole).unwrap();
     let evidence = whole.evidence(path.states.last().unwrap(), behave).unwrap();
     assert!(evidence.sentence.ends_with("is tired"), "{}", evidence.sentence);
@@ -256,10 +256,10 @@ fn panic_message_with_a_name_is_reported() {
 /// A path maps to the full system although the reduced initial state lacks its stale messages.
 #[test]
 fn initial_stale_messages_do_not_break_traces() {
-    let reduced = Cluster::reduced(Meeting { wrong: GREETS }, &calm(), Reductions::STALE_MESSAGES).unwrap();
+    let reduced = AnyCluster::reduced(Meeting { wrong: GREETS }, &calm(), Reductions::STALE_MESSAGES).unwrap();
     let found = explore(&reduced, &Settings { paths: Paths::All, ..everything(2) }, &Silent);
     assert_eq!(found.first().unsound, None);
-    let whole = Cluster::new(Meeting { wrong: GREETS }, &calm()).unwrap();
+    let whole = AnyCluster::of(Meeting { wrong: GREETS }, &calm()).unwrap();
     assert!(!whole.snapshot(&whole.initial()[0]).network.is_empty());
     assert!(reduced.snapshot(&reduced.initial()[0]).network.is_empty());
     let path = found.findings()[0].as_ref().unwrap().path.as_ref().unwrap();
@@ -270,7 +270,7 @@ fn initial_stale_messages_do_not_break_traces() {
 #[test]
 fn property_that_reads_stale_messages_is_undecided() {
     let verdict = |reductions| {
-        let cluster = Cluster::reduced(Meeting { wrong: GREETS }, &calm(), reductions).unwrap();
+        let cluster = AnyCluster::reduced(Meeting { wrong: GREETS }, &calm(), reductions).unwrap();
         let found = explore(&cluster, &everything(2), &Silent);
         assert_eq!((found.first().unsound.as_ref(), cluster.properties()[4].name.as_str()), (None, "greeted"));
         (cluster.internals().merging.preserves(4), found.verdict(4, PropertyKind::Sometimes))
@@ -285,7 +285,7 @@ fn property_that_reads_stale_messages_is_undecided() {
 fn reductions_preserve_handlers_behave() {
     for reductions in [Reductions::SYMMETRY, Reductions::STALE_MESSAGES] {
         let found = explore(
-            &Cluster::reduced(Meeting { wrong: NOTHING }, &calm(), reductions).unwrap(),
+            &AnyCluster::reduced(Meeting { wrong: NOTHING }, &calm(), reductions).unwrap(),
             &everything(2),
             &Silent,
         );
@@ -305,10 +305,10 @@ fn interrupted_verification_decides_nothing() {
             self.0.fetch_add(1, Ordering::Relaxed) >= 100
         }
     }
-    let cluster = Cluster::reduced(Meeting { wrong: NOTHING }, &calm(), Reductions::SYMMETRY).unwrap();
+    let cluster = AnyCluster::reduced(Meeting { wrong: NOTHING }, &calm(), Reductions::SYMMETRY).unwrap();
     let found = explore(&cluster, &everything(1), &Silent);
     let rounds = found.statistics().widths.len() as u32;
-    let cluster = Cluster::reduced(Meeting { wrong: NOTHING }, &calm(), Reductions::SYMMETRY).unwrap();
+    let cluster = AnyCluster::reduced(Meeting { wrong: NOTHING }, &calm(), Reductions::SYMMETRY).unwrap();
     let found = explore(&cluster, &everything(1), &Impatient(AtomicU32::new(100 - 2 * rounds - 1)));
     assert_eq!(found.verdict(1, PropertyKind::Always), Verdict::Undecided(StopReason::Interrupted));
 }
@@ -318,7 +318,7 @@ fn wrong_stale_declaration_is_rejected() {
     let duplicating = quiet(NetworkKind::Duplicating);
     let refused = |found: Decisions| found.first().unsound.clone().unwrap_or_default();
     fn search(wrong: u8, environment: &Environment) -> Decisions {
-        let cluster = Cluster::reduced(Meeting { wrong }, environment, Reductions::STALE_MESSAGES).unwrap();
+        let cluster = AnyCluster::reduced(Meeting { wrong }, environment, Reductions::STALE_MESSAGES).unwrap();
         explore(&cluster, &everything(2), &Silent)
     }
     assert_eq!(search(NOTHING, &duplicating).first().unsound, None);

@@ -7,7 +7,7 @@ use std::cell::Cell;
 
 use proptest::prelude::*;
 use proptest::test_runner::{TestCaseResult, TestRunner};
-use quorate_core::cluster::Cluster;
+use quorate_core::cluster::AnyCluster;
 use quorate_core::engine::{Decisions, Ended, Limits, Settings, Silent, Verdict};
 use quorate_core::model::{Environment, NetworkKind, NoOpDelivery, Protocol, Reductions, Time};
 use quorate_test_support::search::explore;
@@ -21,7 +21,7 @@ const BOTH: Reductions = Reductions { symmetry: true, stale_messages: true };
 
 /// `None` if the reductions are not possible in this environment, or the instance is large.
 fn search<P: Protocol + Clone>(protocol: &P, environment: &Environment, reductions: Reductions) -> Option<Decisions> {
-    let cluster = Cluster::reduced(protocol.clone(), environment, reductions).ok()?;
+    let cluster = AnyCluster::reduced(protocol.clone(), environment, reductions).ok()?;
     let settings = Settings { limits: Limits { states: Some(500), ..Limits::default() }, ..everything(1) };
     Some(explore(&cluster, &settings, &Silent)).filter(|found| found.first().ended == Ended::Complete)
 }

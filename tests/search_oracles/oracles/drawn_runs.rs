@@ -12,7 +12,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use indexmap::IndexSet;
 use proptest::prelude::*;
 use proptest::test_runner::{Config, TestCaseResult, TestRunner};
-use quorate_core::cluster::{Cluster, Instance};
+use quorate_core::cluster::{AnyCluster, Instance};
 use quorate_core::engine::{Decisions, Ended, Limits, Settings, Silent, Verdict, decide};
 use quorate_core::model::{
     Budget, Condition, Countdown, Delay, Environment, NetworkKind, NoOpDelivery, Partitions, Property, Protocol,
@@ -316,7 +316,7 @@ impl Counts {
 
 /// Replays each counterexample and witness from its JSON, in a new cluster.
 fn replay_all(
-    cluster: &Cluster<Lively>,
+    cluster: &AnyCluster,
     protocol: &Lively,
     environment: &Environment,
     found: &Decisions,
@@ -331,7 +331,7 @@ fn replay_all(
         let (protocol_name, params, deviations) = Default::default();
         let instance = Instance { protocol: protocol_name, params, deviations, environment };
         let trace = Trace::of(second.unwrap_or(cluster), finding.path.as_ref().unwrap(), &instance, ix);
-        let fresh = Cluster::new(protocol.clone(), &instance.environment).unwrap();
+        let fresh = AnyCluster::of(protocol.clone(), &instance.environment).unwrap();
         let replayed = replay(&fresh, &Trace::parse(&trace.to_json(), "trace.json").unwrap(), ix);
         prop_assert!(matches!(replayed, Replay::Confirmed { .. }), "{}: {replayed}", trace.property);
         if second.is_some() {
@@ -355,7 +355,7 @@ fn compare(
 ) -> TestCaseResult {
     // The engine finds much sooner than the reference that there are too many states.
     let consuming =
-        Cluster::new(protocol.clone(), &Environment { no_op: NoOpDelivery::Consume, ..environment.clone() });
+        AnyCluster::of(protocol.clone(), &Environment { no_op: NoOpDelivery::Consume, ..environment.clone() });
     let is_small = consuming.is_ok_and(|cluster| states(&cluster, STATES_MAX).is_some());
     let graph = is_small.then(|| Graph::of(&protocol, environment)).flatten();
     let mut graph = graph.ok_or_else(|| TestCaseError::reject("it is too large"))?;
@@ -394,7 +394,7 @@ fn compare_verdicts(
         if reductions.symmetry && protocol.0.roles.get(1).is_none_or(|(_, count)| *count < 2) {
             continue;
         }
-        let Ok(cluster) = Cluster::reduced(protocol.clone(), &environment, reductions) else {
+        let Ok(cluster) = AnyCluster::reduced(protocol.clone(), &environment, reductions) else {
             prop_assert!(!reductions.is_none());
             continue;
         };
@@ -430,7 +430,7 @@ fn walk(
     expected: &[bool],
     counts: &Counts,
 ) -> TestCaseResult {
-    let cluster = Cluster::new(protocol.clone(), environment).unwrap();
+    let cluster = AnyCluster::of(protocol.clone(), environment).unwrap();
     let settings = WalkSettings {
         threads: 1,
         strategy: WalkStrategy::Mixed,

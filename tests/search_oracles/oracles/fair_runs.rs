@@ -9,9 +9,9 @@ use quorate_core::cluster::Instance;
 use quorate_core::engine::{Decisions, Ending, Finding, Path, Silent, Verdict};
 use quorate_core::model::Environment;
 use quorate_core::system::{
-    Action, StepKind, Evidence, Explain, FairClass, FairInstance, FairInstances, Fairness, Level, PropertyCard,
+    Action, Evidence, Explain, FairClass, FairInstance, FairInstances, Fairness, Level, PropertyCard,
     PropertyConditions, PropertyKind, PropertySet, ReportInternals, SearchInternals, SecondSearch, Snapshot,
-    StepEvidence, StepFairness, Successors, TransitionSystem, Vacuity, Value, Word,
+    StepEvidence, StepFairness, StepKind, Successors, TransitionSystem, Vacuity, Value, Word,
 };
 use quorate_core::trace::{Need, Replay, Trace, minimise, needs_of, replay};
 use quorate_test_support::effort::{case_count, floor};

@@ -3,7 +3,7 @@
 use std::borrow::Cow;
 
 use quorate::{Actor, Id, Out};
-use quorate_core::cluster::{Cluster, entry};
+use quorate_core::cluster::{AnyCluster, entry};
 use quorate_core::engine::{Decisions, Ended, Finding, Limits, Resources, Settings, Silent, StopReason, Verdict};
 use quorate_core::exit::Exit;
 use quorate_core::model::{NetworkKind, Node, Property, Protocol, Roster};
@@ -19,8 +19,8 @@ use crate::peers::hoard::Hoard;
 /// 65,536 states: twice the number below which everything is cached.
 const HOARD: Hoard = Hoard { counters: 8, limit: 3, falters_at: None };
 
-fn cluster() -> Cluster<Hoard> {
-    Cluster::new(HOARD, &calm(NetworkKind::Unordered)).unwrap()
+fn cluster() -> AnyCluster {
+    AnyCluster::of(HOARD, &calm(NetworkKind::Unordered)).unwrap()
 }
 
 fn same(one: &Decisions, other: &Decisions) {
@@ -81,7 +81,7 @@ mod nightly {
     fn audit_keeps_every_call() {
         for at in ["at=0", "at=7"] {
             let (mut out, mut err) = (Vec::new(), Vec::new());
-            let command = ["check", "hoard", "-p", at, "--audit"];
+            let command = ["check", "hoard", "-p", at, "--rerun-handlers"];
             let exit = quorate::cli::run(&[entry::<Hoard>()], command, &mut out, &mut err);
             let output = String::from_utf8([out, err].concat()).unwrap();
             assert_eq!(exit, Exit::Differs, "{output}");
@@ -153,7 +153,7 @@ fn a_message_that_is_missed_in_an_unlogged_step_is_noticed_after_a_resume() {
     for mut checkpoints in [kept.anew(), kept.going_on()] {
         // Resume at the last level, so that caching is not switched off again.
         checkpoints.every = std::time::Duration::ZERO;
-        let cluster = Cluster::new(Late, &calm(NetworkKind::Unordered)).unwrap();
+        let cluster = AnyCluster::of(Late, &calm(NetworkKind::Unordered)).unwrap();
         let found = explore_with(&cluster, &everything(1), &Silent, Some(&checkpoints), Resources::default()).unwrap();
         assert_eq!(found.verdict(0, PropertyKind::NoDeadlock), Verdict::Violated);
     }

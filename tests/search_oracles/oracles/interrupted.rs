@@ -5,7 +5,7 @@ use std::borrow::Cow;
 use std::collections::BTreeSet;
 
 use quorate::{Actor, Envelope, Id, Out, rename};
-use quorate_core::cluster::Cluster;
+use quorate_core::cluster::AnyCluster;
 use quorate_core::engine::{Decisions, Ended, Silent};
 use quorate_core::model::{
     Budget, Crashes, Environment, Losses, Node, Property, Protocol, Reductions, Roster, Symmetry, WithinSteps,
@@ -130,8 +130,8 @@ fn environment(within_steps: WithinSteps, lost_saves: u32) -> Environment {
     Environment { crashes, lost_saves, ..Environment::default() }
 }
 
-fn search(saves_first: bool, environment: &Environment, reductions: Reductions) -> (Cluster<Election>, Decisions) {
-    let cluster = Cluster::reduced(Election { saves_first }, environment, reductions).unwrap();
+fn search(saves_first: bool, environment: &Environment, reductions: Reductions) -> (AnyCluster, Decisions) {
+    let cluster = AnyCluster::reduced(Election { saves_first }, environment, reductions).unwrap();
     let found = explore(&cluster, &everything(1), &Silent);
     assert_eq!((&found.first().ended, &found.first().unsound), (&Ended::Complete, &None));
     (cluster, found)
@@ -188,7 +188,7 @@ fn a_search_with_such_crashes_can_be_continued() {
     for environment in [environment(WithinSteps::Messages, 1), environment(WithinSteps::Saves, 2)] {
         let (cluster, found) = search(false, &environment, Reductions::NONE);
         let saved = cluster.internals().tables.save_tables().unwrap();
-        let later = Cluster::new(Election { saves_first: false }, &environment).unwrap();
+        let later = AnyCluster::of(Election { saves_first: false }, &environment).unwrap();
         later.internals().tables.restore_tables(&saved).unwrap();
         assert_eq!(explore(&later, &everything(2), &Silent).findings(), found.findings());
     }

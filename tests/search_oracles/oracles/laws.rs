@@ -5,7 +5,7 @@ use std::cell::Cell;
 
 use proptest::prelude::*;
 use proptest::test_runner::TestRunner;
-use quorate_core::cluster::Cluster;
+use quorate_core::cluster::AnyCluster;
 use quorate_core::engine::{Limits, Settings, Silent, Verdict};
 use quorate_core::model::{Budget, Condition, Delay, Environment, NetworkKind, NoOpDelivery, Protocol, Time, Timing};
 use quorate_core::system::{Fairness, PropertyCard, PropertyKind, ShowsIn};
@@ -46,7 +46,7 @@ fn assert_kept(applies: fn(&PropertyCard) -> bool, pair: fn(u8, u32) -> [Environ
         }
         let limits = Limits { states: Some(300), depth: Some(40), ..Limits::default() };
         let [fewer, more] = pair(fault, total).map(|environment| {
-            let cluster = Cluster::new(Lively(drawn.clone()), &environment).ok()?;
+            let cluster = AnyCluster::of(Lively(drawn.clone()), &environment).ok()?;
             Some(explore(&cluster, &Settings { limits, ..everything(1) }, &Silent))
         });
         // An assumption may be false at the start.

@@ -5,7 +5,7 @@
 use proptest::collection::vec;
 use proptest::prelude::*;
 use quorate::{Actor, Id, Out};
-use quorate_core::cluster::Cluster;
+use quorate_core::cluster::AnyCluster;
 use quorate_core::engine::{Ending, Path, Silent, Verdict, decide};
 use quorate_core::model::{
     Budget, Disk, Environment, NetworkKind, Partitions, Property, Protocol, Reductions, Roster, StoragePart, Symmetry,
@@ -120,7 +120,7 @@ fn symmetry_leaves_one_state_for_each_unlabelled_graph() {
         let mut environment = partitioned(|it| (it.links, it.one_way) = (Some(6), one_way));
         environment.pauses.total = Budget::Unlimited;
         let states = [Reductions::NONE, Reductions::SYMMETRY].map(|reductions| {
-            let cluster = Cluster::reduced(Writers { count, writes: &[] }, &environment, reductions).unwrap();
+            let cluster = AnyCluster::reduced(Writers { count, writes: &[] }, &environment, reductions).unwrap();
             explore(&cluster, &everything(1), &Silent).statistics().distinct
         });
         assert_eq!(states, expected);
@@ -131,7 +131,7 @@ fn symmetry_leaves_one_state_for_each_unlabelled_graph() {
 fn a_bounded_partition_heals_in_time_and_is_not_renewed_at_once() {
     let mut environment = partitioned(|it| (it.one_way, it.longest) = (true, Some(2)));
     environment.time = Time::Timed(Timing::default());
-    let cluster = Cluster::new(Writers { count: 2, writes: &[] }, &environment).unwrap();
+    let cluster = AnyCluster::of(Writers { count: 2, writes: &[] }, &environment).unwrap();
     let cuts = ["partition n0 cannot reach n1", "partition n1 cannot reach n0"];
     assert_eq!(enabled(&cluster, &[cuts[0], "tick"]), ["heal", "tick"]);
     assert_eq!(enabled(&cluster, &[cuts[0], "tick", "tick"]), ["heal"]);
@@ -146,7 +146,7 @@ fn cutting(entries: &[&str]) -> Environment {
 #[test]
 fn a_named_cut_is_the_only_partition() {
     let cluster =
-        Cluster::new(Writers { count: 4, writes: &[] }, &cutting(&["n0<->n1", " n3 -> * ", "n1 -> n0"])).unwrap();
+        AnyCluster::of(Writers { count: 4, writes: &[] }, &cutting(&["n0<->n1", " n3 -> * ", "n1 -> n0"])).unwrap();
     let cut = "partition n0 and n1 cannot reach each other; n3 cannot reach n0, n1, n2";
     assert_eq!(enabled(&cluster, &[]), [cut]);
     assert_eq!(enabled(&cluster, &[cut]), ["heal"]);
@@ -154,7 +154,8 @@ fn a_named_cut_is_the_only_partition() {
 
 #[test]
 fn symmetry_is_refused_if_a_named_cut_breaks_it() {
-    let reduced = |entry| Cluster::reduced(Writers { count: 3, writes: &[] }, &cutting(&[entry]), Reductions::SYMMETRY);
+    let reduced =
+        |entry| AnyCluster::reduced(Writers { count: 3, writes: &[] }, &cutting(&[entry]), Reductions::SYMMETRY);
     assert!(reduced("n2 <-> *").err().unwrap().contains("remove the reduction `symmetry`"));
     assert_eq!(explore(&reduced("* <-> *").unwrap(), &everything(1), &Silent).statistics().distinct, 2);
 }
@@ -195,7 +196,7 @@ fn a_property_reads_the_links_of_its_state() {
         (cutting(&["n0 -> n1"]), [Violated, Violated]),
         (partitioned(|_| {}), [Violated, Violated]),
     ] {
-        let cluster = Cluster::new(Linked, &environment).unwrap();
+        let cluster = AnyCluster::of(Linked, &environment).unwrap();
         let found = explore(&cluster, &everything(1), &Silent);
         assert_eq!([0, 1].map(|ix| found.verdict(ix, cluster.properties()[ix].kind)), expected, "{environment:?}");
         agree(|| Linked, &environment, Bounds::states(300)).unwrap();
@@ -205,7 +206,7 @@ fn a_property_reads_the_links_of_its_state() {
 #[test]
 fn a_power_failure_takes_each_part_back_as_far_as_its_sync() {
     let writes = &[Write::Save(0, 1), Write::Sync("log"), Write::Save(0, 2), Write::Save(7, 2)];
-    let cluster = Cluster::new(Writers { count: 1, writes }, &losing_power()).unwrap();
+    let cluster = AnyCluster::of(Writers { count: 1, writes }, &losing_power()).unwrap();
     let crashes = ["crash n", "tear-save n: (0, 1)", "tear-save n: (0, 2)", "tear-save n: (7, 1)"];
     assert_eq!(enabled(&cluster, &[]), crashes);
     assert_eq!(enabled(&cluster, &["crash n", "restart n"]), crashes);
@@ -215,7 +216,7 @@ fn a_power_failure_takes_each_part_back_as_far_as_its_sync() {
 fn a_power_failure_and_a_torn_save_have_their_own_budgets_and_counts() {
     let mut environment = losing_power();
     (environment.crashes.restart, environment.torn_saves.total) = (false, Budget::AtMost(1));
-    let cluster = Cluster::new(Writers { count: 1, writes: &[Write::Save(7, 2)] }, &environment).unwrap();
+    let cluster = AnyCluster::of(Writers { count: 1, writes: &[Write::Save(7, 2)] }, &environment).unwrap();
     let (start, mut successors) = (cluster.initial().remove(0), Successors::default());
     cluster.successors(&start, &mut successors);
     let alike = successors.iter().enumerate().filter(|(ix, _)| cluster.action(&start, *ix).subject() == "n: (7, 0)");
@@ -251,7 +252,7 @@ fn steps_that_look_alike_match_the_reference() {
 #[test]
 fn a_run_keeps_the_right_one_of_two_steps_that_look_alike() {
     let (drawn, environment) = crashing_around_a_sync();
-    let [searched, whole] = [(); 2].map(|()| Cluster::new(drawn.clone(), &environment).unwrap());
+    let [searched, whole] = [(); 2].map(|()| AnyCluster::of(drawn.clone(), &environment).unwrap());
     assert!(enabled(&searched, &[]).windows(2).any(|pair| pair[0] == pair[1]));
     let (start, mut successors) = (searched.initial().remove(0), Successors::default());
     searched.successors(&start, &mut successors);
@@ -265,7 +266,7 @@ fn a_run_keeps_the_right_one_of_two_steps_that_look_alike() {
 #[test]
 fn a_sync_of_an_unknown_part_fails_the_handler() {
     let writes = &[Write::Save(0, 1), Write::Sync("wal")];
-    let cluster = Cluster::new(Writers { count: 1, writes }, &losing_power()).unwrap();
+    let cluster = AnyCluster::of(Writers { count: 1, writes }, &losing_power()).unwrap();
     let sentence = cluster.evidence(&cluster.initial()[0], 0).unwrap().sentence;
     assert!(sentence.contains("unknown part `wal`; the parts of the storage are vote, log"), "{sentence}");
 }
@@ -290,7 +291,7 @@ fn contradictory_and_oversized_settings_are_refused() {
         (changed(losing_power(), |it| it.crashes.total = Budget::NEVER), "need crashes"),
         (changed(losing_power(), |it| it.assume.push("faults {}}".to_owned())), "there is no assumption"),
     ] {
-        let error = Cluster::new(Writers { count: 7, writes: &[] }, &environment).err().unwrap();
+        let error = AnyCluster::of(Writers { count: 7, writes: &[] }, &environment).err().unwrap();
         assert!(error.contains(expected), "{error}");
     }
 }
@@ -329,7 +330,7 @@ proptest! {
 
     #[test]
     fn any_text_is_a_cut_or_an_error(entry in "(n[0-3]|<|->|<->|-|\\*|,| |é){0,6}") {
-        if let Err(error) = Cluster::new(Writers { count: 3, writes: &[] }, &cutting(&[&entry])) {
+        if let Err(error) = AnyCluster::of(Writers { count: 3, writes: &[] }, &cutting(&[&entry])) {
             prop_assert!(error.starts_with(&format!("`{entry}` in `partitions.cut`: ")), "{error}");
         }
     }
@@ -342,7 +343,7 @@ proptest! {
 
     #[test]
     fn a_search_with_faulty_disks_can_be_continued(drawn in writing(), environment in faulty_disks()) {
-        let [first, later] = [(); 2].map(|()| Cluster::new(drawn.clone(), &environment).unwrap());
+        let [first, later] = [(); 2].map(|()| AnyCluster::of(drawn.clone(), &environment).unwrap());
         let mut settings = everything(1);
         settings.limits.depth = Some(2);
         let widths = explore(&first, &settings, &Silent).statistics().widths.clone();

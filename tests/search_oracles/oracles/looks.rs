@@ -4,8 +4,8 @@ use std::sync::atomic::{AtomicU64, Ordering};
 
 use quorate_core::engine::{Decisions, Limits, Settings, Silent, Verdict};
 use quorate_core::system::{
-    Action, StepKind, Evidence, Explain, IdleSteps, PropertyCard, PropertyKind, PropertySet, ReportInternals,
-    SearchInternals, SecondSearch, Snapshot, Successors, TransitionSystem, Value, Word,
+    Action, Evidence, Explain, IdleSteps, PropertyCard, PropertyKind, PropertySet, ReportInternals, SearchInternals,
+    SecondSearch, Snapshot, StepKind, Successors, TransitionSystem, Value, Word,
 };
 use quorate_test_support::effort::{case_count, first_seed};
 use quorate_test_support::search::explore;

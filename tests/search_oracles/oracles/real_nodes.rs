@@ -11,7 +11,7 @@ use std::sync::{Arc, Mutex};
 use quorate::__private::testing::Session;
 use quorate::stateright::actor::{Command, model_timeout};
 use quorate::{Actor, Id, Out};
-use quorate_core::cluster::{Cluster, Entry, entry};
+use quorate_core::cluster::{AnyCluster, Entry, entry};
 use quorate_core::engine::{Decisions, Silent, StopReason, Verdict};
 use quorate_core::exit::Exit;
 use quorate_core::machine::{IoOf, Machine, Packet, Random, RealNode};
@@ -311,7 +311,7 @@ fn crashing(network: NetworkKind, within_steps: WithinSteps) -> Environment {
 }
 
 fn search<A: Subject>(pair: Pair<A>, environment: &Environment, reductions: Reductions) -> Decisions {
-    explore(&Cluster::reduced(pair, environment, reductions).unwrap(), &everything(2), &Silent)
+    explore(&AnyCluster::reduced(pair, environment, reductions).unwrap(), &everything(2), &Silent)
 }
 
 /// Runs a command line, and asserts its exit code and a part of its output.
@@ -377,7 +377,7 @@ mod nightly {
     fn twins_may_differ_in_what_an_actor_around_them_drops() {
         // Threads race to record each step, on different twins.
         for thread_count in [1, 2, 4, 8].repeat(75) {
-            let cluster = Cluster::new(pair::<Muted>(Some(Quirk::Answers)), &calm(NetworkKind::Unordered)).unwrap();
+            let cluster = AnyCluster::of(pair::<Muted>(Some(Quirk::Answers)), &calm(NetworkKind::Unordered)).unwrap();
             let found = explore(&cluster, &everything(thread_count), &Silent);
             assert_eq!(found.verdict(0, PropertyKind::Always), Verdict::Holds, "{:?}", found.first().unsound);
         }
@@ -388,7 +388,7 @@ mod nightly {
 fn a_difference_that_shows_only_once_is_reported() {
     let refusal_with = |message_count| {
         MESSAGES_LEFT.store(message_count, Ordering::Relaxed);
-        let cluster = Cluster::new(pair::<Real>(Some(Quirk::Flaky)), &calm(NetworkKind::Unordered)).unwrap();
+        let cluster = AnyCluster::of(pair::<Real>(Some(Quirk::Flaky)), &calm(NetworkKind::Unordered)).unwrap();
         explore(&cluster, &everything(1), &Silent).first().unsound.clone()
     };
     assert_eq!(refusal_with(usize::MAX), None);

@@ -5,8 +5,8 @@ use proptest::collection::vec;
 use proptest::prelude::*;
 use quorate_core::engine::Silent;
 use quorate_core::system::{
-    Action, StepKind, Evidence, Explain, PropertyCard, PropertyKind, PropertySet, ReportInternals, SearchInternals,
-    SecondSearch, Snapshot, Successors, TransitionSystem, Value, Word,
+    Action, Evidence, Explain, PropertyCard, PropertyKind, PropertySet, ReportInternals, SearchInternals, SecondSearch,
+    Snapshot, StepKind, Successors, TransitionSystem, Value, Word,
 };
 use quorate_test_support::search::explore;
 use stateright::Model;

@@ -4,7 +4,7 @@ use std::borrow::Cow;
 use std::time::Duration;
 
 use quorate::{Actor, Id, Out};
-use quorate_core::cluster::Cluster;
+use quorate_core::cluster::AnyCluster;
 use quorate_core::engine::{Ended, Silent};
 use quorate_core::model::{
     Budget, Clocks, Crashes, Delay, Environment, InFlightAcrossSides, NetworkKind, Partitions, Pauses, Property,
@@ -20,7 +20,7 @@ use super::environments::{NETWORKS, calm};
 
 /// Whether a complete search has a finding for the property.
 fn finds<P: Protocol>(protocol: P, environment: &Environment, property_ix: usize) -> bool {
-    let cluster = Cluster::new(protocol, environment).unwrap();
+    let cluster = AnyCluster::of(protocol, environment).unwrap();
     let found = explore(&cluster, &everything(1), &Silent);
     assert_eq!(found.first().ended, Ended::Complete);
     found.findings()[property_ix].is_some()

@@ -5,9 +5,9 @@ use std::hash::Hash;
 
 use quorate_core::engine::{Decisions, Settings, Silent, Verdict};
 use quorate_core::system::{
-    Action, StepKind, Evidence, Explain, FairInstance, FairInstances, FairnessOverride, Interner, Level,
-    PropertyCard, PropertyConditions, PropertyKind, PropertySet, ReportInternals, SearchInternals, SecondSearch,
-    Snapshot, StepFairness, Successors, TransitionSystem, Vacuity, Value, Word,
+    Action, Evidence, Explain, FairInstance, FairInstances, FairnessOverride, Interner, Level, PropertyCard,
+    PropertyConditions, PropertyKind, PropertySet, ReportInternals, SearchInternals, SecondSearch, Snapshot,
+    StepFairness, StepKind, Successors, TransitionSystem, Vacuity, Value, Word,
 };
 use quorate_test_support::search::explore;
 

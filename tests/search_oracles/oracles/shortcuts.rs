@@ -5,7 +5,7 @@ use std::cell::Cell;
 use indexmap::IndexSet;
 use proptest::prelude::*;
 use proptest::test_runner::{TestCaseResult, TestRunner};
-use quorate_core::cluster::Cluster;
+use quorate_core::cluster::AnyCluster;
 use quorate_core::engine::Silent;
 use quorate_core::model::{Environment, NoOpDelivery};
 use quorate_core::system::{Explain, StepKind, Successors, Word};
@@ -39,7 +39,7 @@ fn each_system(check: impl Fn(&dyn Explain, &IndexSet<Box<[Word]>>) -> TestCaseR
     let cases = (drawn(), any_environment(), assumptions);
     let checked = TestRunner::new(super::seeded(2_000)).run(&cases, |(drawn, environment, assume)| {
         let environment = Environment { no_op: NoOpDelivery::Wait, assume, ..environment };
-        let Ok(cluster) = Cluster::new(Lively(drawn), &environment) else { return Ok(()) };
+        let Ok(cluster) = AnyCluster::of(Lively(drawn), &environment) else { return Ok(()) };
         states(&cluster, STATES_MAX).map_or(Ok(()), |states| check(&cluster, &states))
     });
     checked.unwrap();

@@ -7,7 +7,8 @@
 use std::fmt::Debug;
 use std::hash::Hash;
 
-use quorate_core::cluster::Cluster;
+use NetworkKind::{Fifo, Unordered};
+use quorate_core::cluster::AnyCluster;
 use quorate_core::engine::{Decisions, Ended, Limits, Settings, Silent, Verdict};
 use quorate_core::model::{Budget, Environment, NetworkKind, NoOpDelivery, Protocol};
 use quorate_core::system::PropertyKind;
@@ -29,8 +30,6 @@ use crate::peers::register::Registers;
 use crate::peers::single_copy::SingleCopy;
 use crate::peers::two_phase::{Kind, TwoPhase};
 
-use NetworkKind::{Fifo, Unordered};
-
 /// A network without or with unlimited loss.
 fn network(kind: NetworkKind, lossy: bool) -> Environment {
     let total = if lossy { Budget::Unlimited } else { Budget::NEVER };
@@ -38,7 +37,7 @@ fn network(kind: NetworkKind, lossy: bool) -> Environment {
 }
 
 fn explored<P: Protocol>(protocol: P, environment: &Environment) -> Decisions {
-    let cluster = Cluster::new(protocol, environment).unwrap();
+    let cluster = AnyCluster::of(protocol, environment).unwrap();
     explore(&cluster, &everything(2), &Silent)
 }
 
@@ -189,7 +188,7 @@ fn raft_agrees_with_the_exact_count() {
 
     let settings = Settings { limits: Limits { depth: Some(6), ..Limits::default() }, ..everything(2) };
     let environment = Environment { no_op: NoOpDelivery::Consume, ..calm(Unordered) };
-    let cluster = Cluster::new(raft(), &environment).unwrap();
+    let cluster = AnyCluster::of(raft(), &environment).unwrap();
     let found = explore(&cluster, &settings, &Silent);
     let exact = search(&raft().actor_model(Unordered, 0), Bounds::depth(6), &[]);
     assert_eq!(found.statistics().widths, exact.widths);

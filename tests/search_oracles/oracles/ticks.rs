@@ -5,7 +5,7 @@ use std::ops::Range;
 use std::time::Duration;
 
 use quorate::{Actor, Id, Out};
-use quorate_core::cluster::Cluster;
+use quorate_core::cluster::AnyCluster;
 use quorate_core::engine::{Decisions, Silent, Verdict};
 use quorate_core::model::{
     Budget, Clocks, Crashes, Delay, Environment, Partitions, Pauses, Property, Protocol, Roster, Time, Timing,
@@ -92,12 +92,12 @@ fn quiet(after: u64) -> Node {
 }
 
 fn search(nodes: Vec<Node>, environment: &Environment) -> Decisions {
-    explore(&Cluster::new(Nodes(nodes), environment).unwrap(), &everything(1), &Silent)
+    explore(&AnyCluster::of(Nodes(nodes), environment).unwrap(), &everything(1), &Silent)
 }
 
 /// Takes the first step of each kind in turn, and returns the kinds enabled afterwards.
 fn after(nodes: Vec<Node>, environment: &Environment, kinds: &[StepKind]) -> Vec<StepKind> {
-    let cluster = Cluster::new(Nodes(nodes), environment).unwrap();
+    let cluster = AnyCluster::of(Nodes(nodes), environment).unwrap();
     let (mut state, mut successors): (Box<[Word]>, _) = (cluster.initial().remove(0), Successors::default());
     for kind in kinds {
         cluster.successors(&state, &mut successors);

@@ -10,7 +10,7 @@ use proptest::prelude::*;
 use proptest::test_runner::TestRunner;
 use quorate::stateright::actor::model_timeout;
 use quorate::{Actor, Id, Out};
-use quorate_core::cluster::Cluster;
+use quorate_core::cluster::AnyCluster;
 use quorate_core::engine::{Ended, Silent, Verdict, decide};
 use quorate_core::model::{
     Awaited, Budget, Environment, Facts, InFlightAcrossSides, InFlightAtCrash, NetworkKind, NoOpDelivery, Property,
@@ -105,7 +105,7 @@ impl Protocol for Retry {
 
 /// The violated properties.
 fn violated(retry: Retry, environment: &Environment) -> String {
-    let cluster = Cluster::new(retry, environment).unwrap();
+    let cluster = AnyCluster::of(retry, environment).unwrap();
     let found = explore(&cluster, &everything(1), &Silent);
     let verdicts =
         cluster.properties().iter().enumerate().map(|(ix, card)| (&*card.name, found.verdict(ix, card.kind)));
@@ -164,7 +164,7 @@ fn a_peer_that_never_answers_does_not_hang_its_client() {
 fn the_reduced_search_declines_unless_timeouts_are_unlimited() {
     let reduced = <dyn Reduction>::named(quorate_core::engine::Method::Reduced).unwrap();
     let declines = |total| {
-        let cluster = Cluster::new(Retry::default(), &with_timeouts(total)).unwrap();
+        let cluster = AnyCluster::of(Retry::default(), &with_timeouts(total)).unwrap();
         decidable(reduced, &cluster, Default::default()).err()
     };
     assert_eq!(declines(Budget::AtMost(1)), Some(Obstacle::Unsupported(Feature::AwaitedTimeouts)));
@@ -248,7 +248,7 @@ fn environment() -> impl Strategy<Value = Environment> {
     })
 }
 
-fn early_timeouts(cluster: &Cluster<Awaiting>) -> u64 {
+fn early_timeouts(cluster: &AnyCluster) -> u64 {
     let mut settings = everything(1);
     settings.limits.depth = Some(2);
     let found = decide(cluster, &settings, &Silent);
@@ -267,7 +267,7 @@ fn timeouts_match_the_reference() {
         }
         walk_together(|| protocol.clone(), &environment, &turns).map_err(TestCaseError::fail)?;
         agree(|| protocol.clone(), &environment, Bounds::states(300)).map_err(TestCaseError::fail)?;
-        let [first, later] = [(); 2].map(|()| Cluster::new(protocol.clone(), &environment).unwrap());
+        let [first, later] = [(); 2].map(|()| AnyCluster::of(protocol.clone(), &environment).unwrap());
         let count = early_timeouts(&first);
         later
             .internals()
@@ -293,7 +293,7 @@ fn symmetry_changes_no_verdict_with_timeouts() {
         let mut settings = everything(1);
         settings.limits.states = Some(500);
         let search =
-            |with| explore(&Cluster::reduced(protocol.clone(), &environment, with).unwrap(), &settings, &Silent);
+            |with| explore(&AnyCluster::reduced(protocol.clone(), &environment, with).unwrap(), &settings, &Silent);
         let plain = search(Reductions::NONE);
         if plain.first().ended != Ended::Complete {
             return Ok(());

@@ -3,7 +3,7 @@
 use std::borrow::Cow;
 
 use quorate::{Actor, Id, Out, rename};
-use quorate_core::cluster::Cluster;
+use quorate_core::cluster::AnyCluster;
 use quorate_core::engine::Silent;
 use quorate_core::model::{
     Assumption, Budget, Condition, Crashes, Environment, Losses, NetworkKind, Node, Property, Protocol, Reductions,
@@ -29,7 +29,7 @@ enum Word {
 }
 
 rename! {
-    nobody in Word
+    no ids in Word
 }
 
 /// An unknown id, left behind by a torn save.
@@ -110,7 +110,7 @@ fn refused(torn: Vec<Id>) -> Option<String> {
         assume: vec![SAVED_FIRST.to_owned()],
         ..calm(NetworkKind::Unordered)
     };
-    let cluster = Cluster::reduced(Visiting { torn }, &environment, Reductions::SYMMETRY).unwrap();
+    let cluster = AnyCluster::reduced(Visiting { torn }, &environment, Reductions::SYMMETRY).unwrap();
     explore(&cluster, &everything(1), &Silent).first().unsound.clone()
 }
 

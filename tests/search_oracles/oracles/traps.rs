@@ -9,7 +9,7 @@ use std::sync::atomic::{AtomicU32, Ordering};
 use std::time::{Duration, Instant};
 
 use quorate::{Actor, Id, Out};
-use quorate_core::cluster::{Cluster, HANDLERS_BEHAVE};
+use quorate_core::cluster::{AnyCluster, HANDLERS_BEHAVE};
 use quorate_core::engine::{
     Decisions, Ended, Limits, Progress, Settings, Silent, Statistics, StopReason, StopWhen, Verdict,
 };
@@ -136,8 +136,8 @@ impl<const BELOW: u32> Protocol for Sketch<BELOW> {
 }
 
 impl<const BELOW: u32> Sketch<BELOW> {
-    fn cluster(nodes: &[Node], environment: &Environment) -> Cluster<Self> {
-        Cluster::new(Self(nodes.to_vec()), environment).unwrap()
+    fn cluster(nodes: &[Node], environment: &Environment) -> AnyCluster {
+        AnyCluster::of(Self(nodes.to_vec()), environment).unwrap()
     }
 
     fn explored(nodes: &[Node], settings: &Settings) -> Decisions {
@@ -485,7 +485,7 @@ mod in_flight {
 
         for network in [NetworkKind::Unordered, NetworkKind::Fifo] {
             let nodes = vec![Node::Sender { to: 1.into(), numbers: vec![1, 1] }, Node::Collector];
-            let cluster = Cluster::new(Counted(nodes), &calm(network)).unwrap();
+            let cluster = AnyCluster::of(Counted(nodes), &calm(network)).unwrap();
             let found = explore(&cluster, &everything(1), &Silent);
             assert_eq!(found.verdict(0, PropertyKind::Sometimes), Verdict::Reachable);
             assert_eq!(found.verdict(1, PropertyKind::Always), Verdict::Holds);
@@ -549,7 +549,7 @@ mod choices {
         // Before and after a choice that went nowhere.
         assert_eq!(search(&wrapped, Bounds::NONE, &[]).distinct(), 2);
 
-        let cluster = Cluster::new(OneServer, &calm(NetworkKind::Unordered)).unwrap();
+        let cluster = AnyCluster::of(OneServer, &calm(NetworkKind::Unordered)).unwrap();
         assert_eq!(explore(&cluster, &everything(1), &Silent).statistics().distinct, 3);
     }
 }

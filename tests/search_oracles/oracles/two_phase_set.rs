@@ -5,7 +5,7 @@
 
 use std::collections::BTreeSet;
 
-use quorate_core::cluster::Cluster;
+use quorate_core::cluster::AnyCluster;
 use quorate_core::engine::{Ended, Verdict};
 use quorate_core::model::NetworkKind;
 use quorate_test_support::search::explore;
@@ -145,7 +145,7 @@ fn four_methods_match_the_published_counts() {
     for (managers, expected) in [(3, 288), (5, 8_832), (7, 296_448)] {
         let model = TwoPhaseSet { managers };
         let actors = TwoPhase { participants: managers, kind: Kind::Unasked };
-        assert_eq!(ours(&Cluster::new(actors, &calm(NetworkKind::Duplicating)).unwrap()), expected);
+        assert_eq!(ours(&AnyCluster::of(actors, &calm(NetworkKind::Duplicating)).unwrap()), expected);
         if managers < 7 {
             assert_eq!(ours(&Whole::new(model.clone())), expected);
             assert_eq!(model.clone().checker().spawn_bfs().join().unique_state_count() as u64, expected);
@@ -159,7 +159,7 @@ fn depth_matches_the_published_one() {
     let census = search(&TwoPhaseSet { managers: 3 }, Bounds::NONE, &[]);
     assert_eq!(census.depth() + 1, 11);
     let actors = TwoPhase { participants: 3, kind: Kind::Unasked };
-    let cluster = Cluster::new(actors, &calm(NetworkKind::Duplicating)).unwrap();
+    let cluster = AnyCluster::of(actors, &calm(NetworkKind::Duplicating)).unwrap();
     let found = explore(&cluster, &everything(1), &quorate_core::engine::Silent);
     assert_eq!(found.statistics().widths, census.widths);
     assert_eq!(found.statistics().generated, census.generated);

@@ -4,7 +4,7 @@ use std::borrow::Cow;
 use std::sync::atomic::{AtomicUsize, Ordering};
 
 use quorate::{Actor, Id, Out};
-use quorate_core::cluster::Cluster;
+use quorate_core::cluster::AnyCluster;
 use quorate_core::engine::{Decisions, Paths, Progress, Settings, Statistics, Verdict};
 use quorate_core::model::{Delay, Environment, Node, Property, Protocol, Roster, Time, Timing, World};
 use quorate_core::system::{Evidence, PropertyKind};
@@ -89,7 +89,7 @@ impl Progress for InterruptAfter {
 /// Searches with and without paths, and interrupted at every possible moment. The first two are not interrupted.
 fn all_searches<const GRAPH: bool>(loops: bool, environment: &Environment) -> Vec<Decisions> {
     let search = |paths, asked| {
-        let cluster = Cluster::new(Alone::<GRAPH>(InOrder { loops }), environment).unwrap();
+        let cluster = AnyCluster::of(Alone::<GRAPH>(InOrder { loops }), environment).unwrap();
         explore(&cluster, &Settings { paths, ..everything(1) }, &InterruptAfter(AtomicUsize::new(asked)))
     };
     let moments = [usize::MAX].into_iter().chain(0..60);

@@ -6,8 +6,8 @@ use std::fmt::Debug;
 use std::hash::Hash;
 
 use quorate_core::system::{
-    Action, StepKind, Evidence, Explain, Interner, PropertyCard, PropertyKind, PropertySet, ReportInternals,
-    SearchInternals, SecondSearch, Snapshot, Successors, TransitionSystem, Value, Word,
+    Action, Evidence, Explain, Interner, PropertyCard, PropertyKind, PropertySet, ReportInternals, SearchInternals,
+    SecondSearch, Snapshot, StepKind, Successors, TransitionSystem, Value, Word,
 };
 use stateright::{Expectation, Model};
 

@@ -3,7 +3,7 @@
 use std::borrow::Cow;
 use std::time::Duration;
 
-use quorate_core::cluster::Cluster;
+use quorate_core::cluster::AnyCluster;
 use quorate_core::engine::Method;
 use quorate_core::model::{Deviations, Environment, NoDeviation, Node, Property, Protocol, ProtocolInfo, Roster};
 use quorate_core::proof::decidable;
@@ -147,7 +147,7 @@ impl Protocol for Stairs {
 /// Walks learn the whole graph of a random protocol. Here each round takes one more message for dead than it is.
 #[test]
 fn rounds_repeat_until_their_classes_were_right() {
-    let system = Cluster::new(Stairs, &Environment::default()).unwrap();
+    let system = AnyCluster::of(Stairs, &Environment::default()).unwrap();
     for rounds in [Rounds::Small, Rounds::Large] {
         let (_, found) = inspect_rounds(&system, PropertySet::EMPTY.with(0), None, rounds, WORK_MAX).unwrap();
         assert_eq!(Vec::from_iter(found.iter().map(|(_, path)| path.steps.len())), [usize::from(FLOORS) * 100]);

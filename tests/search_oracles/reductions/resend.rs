@@ -165,7 +165,7 @@ fn a_finding_is_shortened_in_little_memory() {
 
     let is_deadlock = |ix: &usize| system.properties()[*ix].kind == PropertyKind::NoDeadlock;
     let found = (0..system.properties().len()).filter(is_deadlock).find(|ix| decisions.findings()[*ix].is_some());
-    let bytes = decisions.deciding(found.unwrap()).system.as_ref().unwrap().table_bytes();
+    let bytes = decisions.deciding(found.unwrap()).system.as_ref().unwrap().internals().usage.table_bytes();
     assert!(bytes < 64 << 20, "{bytes}");
 }
 

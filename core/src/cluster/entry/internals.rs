@@ -1,12 +1,10 @@
-//! What do the commands need of a protocol in a catalogue, beyond the released methods of its entry?
+//! What do the commands need of a protocol in a catalogue, beyond the methods of its entry?
 //!
 //! Each such job is a small trait without default methods, and [`EntryInternals`] holds an entry's implementation of
 //! each. For example, `compiled.family()` is `Some("locks")` for the type `my_crate::locks::aba::Aba`. A protocol that is
 //! loaded from a file has no compiled code, so it keeps `compiled` of [`EntryInternals::NONE`], which returns `None`.
 //!
-//! A user's own entry has `NONE` for every job. A wrapper returns the internals of the entry that it wraps.
-
-#![allow(missing_docs, reason = "the trait of each field documents it")]
+//! A wrapper returns the internals of the entry that it wraps.
 
 use super::instance::Instance;
 use crate::cluster::any::AnyCluster;

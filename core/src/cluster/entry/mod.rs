@@ -119,11 +119,13 @@ pub trait Entry: Sync {
         self.build_reduced(instance, reductions)
     }
 
-    /// The cluster of this instance without its properties, for [checking logs](crate::logs).
+    /// The cluster of this instance, with the named properties or with all, and without reductions. It is for callers that
+    /// need more than a system, such as the [check of logs](crate::logs).
     ///
     /// # Errors
     /// As [`build`](Self::build), and if the protocol is not made of actors.
-    fn build_cluster(&self, instance: &Instance) -> Result<AnyCluster, String> {
+    fn build_cluster(&self, properties: Option<&[String]>, instance: &Instance) -> Result<AnyCluster, String> {
+        let _ = properties;
         Err(format!("`{}` is not made of actors, so it has no nodes whose steps could be logged", instance.protocol))
     }
 
@@ -216,7 +218,7 @@ fn system(
 }
 
 /// The protocol of an instance. A method of the protocol, so that this code is in the protocol's unit too.
-trait Instantiated: Protocol {
+trait FromInstance: Protocol {
     #[inline(never)]
     fn instantiated(instance: &Instance) -> Result<Self, String> {
         let values = values(&Self::Params::schema(), instance)?;
@@ -233,7 +235,7 @@ trait Instantiated: Protocol {
     }
 }
 
-impl<P: Protocol> Instantiated for P {}
+impl<P: Protocol> FromInstance for P {}
 
 /// `locks` for `my_crate::locks::aba::Aba`, and `None` for a type at the root of its crate.
 fn module_of(type_name: &'static str) -> Option<&'static str> {
@@ -316,8 +318,8 @@ impl<P: Protocol> Entry for [P; 0] {
         system(P::erased_from, Some(properties), instance, reductions)
     }
 
-    fn build_cluster(&self, instance: &Instance) -> Result<AnyCluster, String> {
-        cluster(P::erased_from, Some(&[]), instance, Reductions::NONE)?.for_logs()
+    fn build_cluster(&self, properties: Option<&[String]>, instance: &Instance) -> Result<AnyCluster, String> {
+        cluster(P::erased_from, properties, instance, Reductions::NONE)
     }
 
     fn internals(&self) -> EntryInternals<'_> {

@@ -220,6 +220,6 @@ impl Explain for Cautious<'_> {
     }
 
     fn report_internals(&self) -> ReportInternals<'_> {
-        ReportInternals { cluster: None, ..self.any.report_internals() }
+        self.any.report_internals()
     }
 }

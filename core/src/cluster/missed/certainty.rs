@@ -4,7 +4,6 @@ use indexmap::IndexMap;
 use rustc_hash::FxBuildHasher;
 
 use super::gone::Gone;
-
 use crate::cluster::rules::WHOLE;
 use crate::cluster::steps::{Delivery, Move, Steps, read_moves};
 use crate::store::Interner;

@@ -42,7 +42,7 @@ pub(super) fn deadlocks(any: &AnyCluster, open: PropertySet, has_room: &dyn Fn(u
         if found == open || !maxima.pop(&mut state) {
             break;
         }
-        if count.is_multiple_of(ROUND_STATES) && !has_room(maxima.bytes() + any.table_bytes()) {
+        if count.is_multiple_of(ROUND_STATES) && !has_room(maxima.bytes() + any.steps.table_bytes()) {
             return open;
         }
         any.successors(&state, &mut successors);

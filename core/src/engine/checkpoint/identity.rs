@@ -11,7 +11,6 @@ use super::folder::size_and_sum;
 const UNKNOWN: &str = "unknown";
 
 /// The checksum of this executable. Another build may behave differently.
-#[doc(hidden)]
 pub fn build() -> &'static str {
     static BUILD: OnceLock<String> = OnceLock::new();
     BUILD.get_or_init(|| {

@@ -4,12 +4,12 @@ use std::time::Duration;
 
 use proptest::prelude::*;
 use proptest::sample::Index;
+use quorate_test_support::damage::config;
 use serde_json::json;
 
 use super::*;
 use crate::engine::tests::{Numbers, explore, explore_keeping, explore_with, settings, without_time};
 use crate::engine::{Decisions, Ended, Limits, Resources, Settings, Silent, StopReason, StopWhen};
-use quorate_test_support::damage::config;
 
 fn checkpoints(folder: &Path, resume: bool) -> Checkpoints {
     Checkpoints {

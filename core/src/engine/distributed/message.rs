@@ -15,14 +15,12 @@ use super::super::progress::Frontier;
 use crate::system::{PropertySet, Word};
 
 /// Each process owns at least one shard.
-#[doc(hidden)]
 pub const PROCESSES_MAX: usize = SHARD_COUNT;
 /// The index of the process that starts searches.
 pub(super) const LEADER: usize = 0;
 
 /// Messages between two processes keep their order within a channel.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-#[doc(hidden)]
 pub enum Channel {
     Control,
     Keys,
@@ -35,7 +33,6 @@ impl Channel {
 
 /// The end of the connections between all processes.
 #[derive(Clone, Debug, Serialize, Deserialize)]
-#[doc(hidden)]
 pub struct LinkEnd {
     pub cause: LinkEndCause,
     /// What has happened, for the user.
@@ -44,7 +41,6 @@ pub struct LinkEnd {
 
 /// Why the connections have ended. That decides the exit code of each process.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-#[doc(hidden)]
 pub enum LinkEndCause {
     /// The leader has no further search.
     Over,
@@ -72,7 +68,6 @@ impl From<Halt> for LinkEnd {
 }
 
 /// The connections of one process to all others.
-#[doc(hidden)]
 pub trait Link: Send + Sync {
     fn process_ix(&self) -> usize;
 

@@ -22,7 +22,6 @@ const NOTHING: Open = Open { all: PropertySet::EMPTY, deadlocks: PropertySet::EM
 
 /// What a worker may use.
 #[derive(Clone, Copy, Debug)]
-#[doc(hidden)]
 pub struct Allowance<'a> {
     pub threads: usize,
     pub memory_bytes: Option<u64>,
@@ -36,7 +35,6 @@ type Build<'a> = &'a (dyn Fn(&str) -> Result<Box<dyn Explain>, String> + Sync);
 ///
 /// # Errors
 /// If the link has ended, or this process cannot continue.
-#[doc(hidden)]
 pub fn serve(link: &Arc<dyn Link>, allowance: Allowance<'_>, build: Build<'_>) -> Result<(), LinkEnd> {
     let ended = reading(|| parallel::with_threads(allowance.threads, || serve_with_shelf(link, allowance, build)));
     ended.map_err(Halt::of_peer)?.map_err(LinkEnd::from)

@@ -12,7 +12,7 @@
 
 use super::super::exploration::{Ending, Path};
 use super::portable::PortableStep;
-use crate::system::{Action, Explain, FairInstance, FairInstances, Fairness, Level, Successors, Word};
+use crate::system::{Action, Explain, FairInstance, FairInstances, Fairness, Level, Successors, Word, fair_instances};
 
 /// The same run in `shown`, or `None` if `shown` lacks one of its steps.
 pub(super) fn shown_path(searched: &dyn Explain, path: &Path, shown: &dyn Explain) -> Option<Path> {

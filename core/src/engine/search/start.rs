@@ -26,7 +26,6 @@ use crate::{cancel, parallel};
 
 /// What a search may use besides the memory and the threads of this process.
 #[derive(Clone, Copy, Default)]
-#[doc(hidden)]
 pub struct Resources<'a> {
     /// A folder for the states that do not fit in memory.
     pub disk: Option<&'a Path>,
@@ -35,7 +34,6 @@ pub struct Resources<'a> {
 
 /// Other processes, which [serve](crate::engine::serve) one search at a time.
 #[derive(Clone, Copy)]
-#[doc(hidden)]
 pub struct Workers<'a> {
     pub link: &'a Arc<dyn Link>,
     /// Describes the system to them.

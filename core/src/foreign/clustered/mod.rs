@@ -11,7 +11,8 @@ use serde_json::json;
 
 pub use self::model::{ClusteredModel, DeclaredReads};
 use crate::cluster::{
-    AssumptionCard, ClusterBuilder, CompiledCode, Entry, EntryInternals, Instance, Roles, parameter_values, real_form,
+    AnyCluster, AssumptionCard, ClusterBuilder, CompiledCode, Entry, EntryInternals, Instance, Roles, parameter_values,
+    real_form,
 };
 use crate::model::{DeviationCard, NetworkKind, ParamValue, Parameter, ProtocolInfo, Reductions};
 use crate::running::caught;
@@ -112,8 +113,8 @@ impl Entry for ActorEntry {
         Ok(Box::new(real_form(&self.model(instance)?.erased, &instance.environment, Some(names), with)?))
     }
 
-    fn build_cluster(&self, _: &Instance) -> Result<crate::cluster::AnyCluster, String> {
-        Err("logs cannot be checked against an `ActorModel`: make its actors the roles of a `protocol!`".to_owned())
+    fn build_cluster(&self, properties: Option<&[String]>, instance: &Instance) -> Result<AnyCluster, String> {
+        real_form(&self.model(instance)?.erased, &instance.environment, properties, Reductions::NONE)
     }
 
     fn internals(&self) -> EntryInternals<'_> {

@@ -119,7 +119,7 @@ impl<M: DesignModel> ModelNotes for DesignSystem<M> {
         let assumes_fairness = self.properties().iter().any(|card| card.kind.assumes_fairness());
         if assumes_fairness
             && is_complete
-            && !self.is_quotient()
+            && !self.internals().merging.is_quotient()
             && let Some(fairness) = self.fairness_in_words()
         {
             caveats.push(Caveat::new(Kind::DeclaredFairness, fairness));

@@ -22,10 +22,10 @@ use crate::running::Handler;
 use crate::store::table::Table;
 use crate::store::{Interner, Pages};
 use crate::system::{
-    ActionClasses, Confirmation, FairInstance, FairInstances, Label, Level, Merging, Observation,
-    PathConfirmation, PropertyCard, PropertyConditions, PropertyKind, PropertySet, Representatives, ResourceUsage,
-    SavedTables, SearchInternals, ShowsIn, StepFairness, StepKind, StepLabels, Successors, TransitionSystem, Vacuity,
-    Word, WorkMeter,
+    ActionClasses, Confirmation, FairInstance, FairInstances, Label, Level, Merging, Observation, PathConfirmation,
+    PropertyCard, PropertyConditions, PropertyKind, PropertySet, Representatives, ResourceUsage, SavedTables,
+    SearchInternals, ShowsIn, StepFairness, StepKind, StepLabels, Successors, TransitionSystem, Vacuity, Word,
+    WorkMeter,
 };
 
 /// A replay or a walk finds its last states among so many.

@@ -19,9 +19,9 @@ use super::states::{Handle, INITIAL, Keep, States, saved};
 use super::timers::timer_claims;
 use crate::store::table::Table;
 use crate::system::{
-    Action, StepKind, Evidence, Explain, FairInstance, FairInstances, Fairness, FormerTraces, Level, PropertyCard,
+    Action, Evidence, Explain, FairInstance, FairInstances, Fairness, FormerTraces, Level, PropertyCard,
     PropertyConditions, PropertyKind, PropertySet, ReportInternals, ResourceUsage, SavedTables, SearchInternals,
-    SecondSearch, ShowsIn, Snapshot, StepEvidence, StepFairness, Successors, TimerClaims, TimerFairness,
+    SecondSearch, ShowsIn, Snapshot, StepEvidence, StepFairness, StepKind, Successors, TimerClaims, TimerFairness,
     TransitionSystem, Vacuity, Value, Word,
 };
 

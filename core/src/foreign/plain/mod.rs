@@ -58,7 +58,7 @@ impl<M: Checkable> Space for PlainSpace<'_, M> {
     fn successors(&self, state: &[Word], out: &mut Successors) {
         for edge in self.graph().edges(state[0]) {
             match edge.to {
-                Some(to) => out.push(0, to, edge.kind.into(), true),
+                Some(to) => out.push(0, to, edge.kind, true),
                 None => out.rule_out(edge.kind),
             }
         }

@@ -47,7 +47,6 @@ pub struct Call {
 
 /// Why a verdict may say less than it seems to.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
-#[doc(hidden)]
 #[non_exhaustive]
 pub enum Doubt {
     #[error("nothing was judged: every call failed, timed out or never returned")]

@@ -8,7 +8,7 @@ use stateright::actor::{Actor, Id, Out, model_timeout};
 
 use super::calls::Call;
 use super::object::{Effect, Value, Values};
-use crate::cluster::{AssumptionCard, Cluster, Entry, Instance, Roles, entry};
+use crate::cluster::{AnyCluster, AssumptionCard, Entry, Instance, Roles, entry};
 use crate::engine::{Ending, Path};
 use crate::model::{
     CallFact, Cause, DeviationCard, Deviations, Environment, Facts, NetworkKind, NoDeviation, Operations, ParamValue,
@@ -116,7 +116,7 @@ impl Entry for Replay {
     }
 
     fn build_reduced(&self, instance: &Instance, reductions: Reductions) -> Result<Box<dyn Explain>, String> {
-        Ok(Box::new(Cluster::reduced(self.clients.clone(), &instance.environment, reductions)?))
+        Ok(Box::new(AnyCluster::reduced(self.clients.clone(), &instance.environment, reductions)?))
     }
 }
 

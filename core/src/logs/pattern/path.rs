@@ -22,7 +22,6 @@ use crate::logs::text::parsed::Parsed;
 ///
 /// The default has no key, and is the whole value.
 #[derive(Clone, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
-#[doc(hidden)]
 pub struct FieldPath(Arc<[String]>);
 
 impl FieldPath {

@@ -50,19 +50,19 @@ const PATIENT_ROUNDS: u64 = 3;
 /// The memory is measured, and the progress is reported, after this much work.
 const REPORT_WORK: u64 = 50_000;
 
-/// Looks for findings of the properties of `system` on the runs that fit a scenario. Their paths belong to a system of
+/// Looks for findings of the properties of `cluster` on the runs that fit a scenario. Their paths belong to a system of
 /// its own, in which an ignored message is gone.
 ///
 /// # Errors
-/// If the scenario has a mistake. That no run fits is no error here, but a [`Misfit`](super::Misfit): the system may lack
+/// If the scenario has a mistake, or there is no cluster. That no run fits is no error here, but a [`Misfit`](super::Misfit): the system may lack
 /// runs.
 pub(crate) fn search_along(
     scenario: &Scenario,
-    system: &dyn Explain,
+    cluster: Option<AnyCluster>,
     settings: &Settings,
     progress: &dyn Progress,
 ) -> Result<Decisions, ScenarioError> {
-    let given = AnyCluster::of(system).ok_or(ScenarioError::NoNodes)?;
+    let given = cluster.ok_or(ScenarioError::NoNodes)?;
     let environment = Environment { no_op: NoOpDelivery::Consume, ..given.environment().clone() };
     let model = Model::of_cluster(given.in_environment(&environment).ok_or(ScenarioError::NoNodes)?);
     let lines = scenario.lines(&model)?;

@@ -52,7 +52,6 @@ pub trait Rename {
 
 /// [`Rename`] for the data of a `protocol!` that declares no symmetry. Its author may implement that trait, so the
 /// macro cannot.
-#[doc(hidden)]
 pub trait Permute {
     /// The value with renamed members.
     #[must_use]

@@ -34,6 +34,7 @@ use crate::engine::Path;
 use crate::proof::replay::Replay;
 use crate::system::{
     Budgets, Centre, Exchange, Explain, FairInstance, FairInstances, Part, PropertySet, StepKind, Successors, Word,
+    fair_instances,
 };
 use crate::trace::settled;
 

@@ -9,9 +9,9 @@ use super::corridor::Corridor;
 use super::tables::Tables;
 use crate::engine::{Ending, Limits, Path, Paths, Progress, Settings, Statistics, StopReason, StopWhen, decide};
 use crate::system::{
-    Action, StepKind, EventSystem, Evidence, Explain, FairInstances, IdleSteps, Label, PropertyCard, PropertyKind,
-    PropertySet, ReportInternals, SearchInternals, SecondSearch, Snapshot, StepFairness, StepLabels, Successors,
-    TimerClaims, TimerFairness, TransitionSystem, Word, is_stuck_with_any_copies,
+    Action, EventSystem, Evidence, Explain, FairInstances, IdleSteps, Label, PropertyCard, PropertyKind, PropertySet,
+    ReportInternals, SearchInternals, SecondSearch, Snapshot, StepFairness, StepKind, StepLabels, Successors,
+    TimerClaims, TimerFairness, TransitionSystem, Word, fair_instances, is_stuck_with_any_copies, labelled,
 };
 use crate::traversal::{Order, Traversal};
 
@@ -256,6 +256,6 @@ impl Explain for FewCopies<'_> {
     }
 
     fn report_internals(&self) -> ReportInternals<'_> {
-        ReportInternals { cluster: None, ..self.system.report_internals() }
+        self.system.report_internals()
     }
 }

@@ -7,7 +7,6 @@
 use serde::{Deserialize, Serialize};
 
 /// The code that handles a step.
-#[doc(hidden)]
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Handler {
     /// The functions that have run, in the order of their calls. A model in another process reports them.
@@ -17,7 +16,6 @@ pub enum Handler {
 }
 
 /// The names by which a handler in Rust can be found in its source.
-#[doc(hidden)]
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Compiled {
     /// The path of the protocol's type.
@@ -33,7 +31,6 @@ pub struct Compiled {
 }
 
 /// A function in a source file, and what one step does in it. Lines count from 1.
-#[doc(hidden)]
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct Excerpt {

@@ -3,8 +3,6 @@
 //! A model may name a timer `crash` and mean a timeout by it. It declares [`Meaning::Timeout`] for that timer, so a trace
 //! shows "timeout" before the step, and not "FAULT". Renaming the timer changes nothing else in any report.
 
-#![allow(missing_docs, reason = "it is hidden, and the other names say it all")]
-
 mod blocked;
 mod caption;
 mod finding;

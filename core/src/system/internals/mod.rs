@@ -18,8 +18,6 @@
 //!   on a job that is added later.
 //! - The accessor is a dynamic call. A loop over all states gets the job once, before the loop.
 
-#![allow(missing_docs, reason = "the trait of each field documents it")]
-
 mod liveness;
 mod merging;
 mod none;

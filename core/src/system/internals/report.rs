@@ -6,8 +6,6 @@
 //!
 //! A state is a vector of [`Word`]s. The last part of the file defines [`ReportInternals::NONE`].
 
-use std::any::Any;
-
 use crate::refusal::{Breakdown, Refusal};
 #[cfg(doc)]
 use crate::system::ShowsIn;
@@ -27,10 +25,6 @@ pub struct ReportInternals<'a> {
     pub former: &'a dyn FormerTraces,
     /// What the model declares for reports. Only a cluster, or a wrapper of one, has declarations.
     pub declarations: Option<&'a dyn Declarations>,
-    /// The `AnyCluster` that has exactly the runs of this system. That type belongs to a higher module.
-    ///
-    /// Further systems are built from it, so a wrapper that has other runs must set it to `None`.
-    pub cluster: Option<&'a dyn Any>,
 }
 
 /// Explains the findings in steps.
@@ -48,6 +42,9 @@ pub trait Survey {
     /// After a search: which values it has produced. `complete` is the number of states if it has seen all. `None` if the
     /// system counts nothing, or [`end_level`](super::StepCache::end_level) was never called.
     fn census(&self, complete: Option<u64>) -> Option<Census>;
+
+    /// Removes the fields that have a bound from those that `census` calls growing. It walks while it has time.
+    fn drop_bounded(&self, census: &mut Census, has_time: &dyn Fn() -> bool);
 
     /// After a search: what is probably a mistake in the model. What never happened is listed only if it is complete.
     fn oversights(&self, is_complete: bool) -> Vec<Oversight>;
@@ -117,7 +114,6 @@ impl ReportInternals<'_> {
         notes: &NothingToAdd,
         former: &NothingToAdd,
         declarations: None,
-        cluster: None,
     };
 }
 
@@ -138,6 +134,8 @@ impl Survey for NothingToAdd {
     fn census(&self, _: Option<u64>) -> Option<Census> {
         None
     }
+
+    fn drop_bounded(&self, _: &mut Census, _: &dyn Fn() -> bool) {}
 
     fn oversights(&self, _: bool) -> Vec<Oversight> {
         Vec::new()

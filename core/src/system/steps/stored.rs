@@ -27,6 +27,7 @@ const ARROW: &str = "->";
 /// It borrows its values, so that comparing two actions copies nothing.
 #[derive(PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(tag = "kind", rename_all = "kebab-case")]
+#[allow(clippy::large_enum_variant, reason = "a box would allocate for each comparison")]
 enum Action<'a> {
     Deliver {
         from: Cow<'a, str>,

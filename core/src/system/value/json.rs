@@ -100,8 +100,8 @@ impl<'de> Deserialize<'de> for Value {
 }
 
 /// Deserialises an optional field for which `null` is a value and only absence means `None`.
-pub(crate) fn present<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Option<Value>, D::Error> {
-    Value::deserialize(deserializer).map(Some)
+pub(crate) fn present<'de, T: Deserialize<'de>, D: Deserializer<'de>>(deserializer: D) -> Result<Option<T>, D::Error> {
+    T::deserialize(deserializer).map(Some)
 }
 
 /// The members of a JSON object as fields, in their order.

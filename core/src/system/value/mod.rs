@@ -24,7 +24,6 @@ mod difference;
 mod display;
 mod json;
 mod serializer;
-#[doc(hidden)]
 pub mod words;
 
 pub(crate) use difference::{Difference, Segment, difference};

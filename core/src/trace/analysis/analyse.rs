@@ -37,7 +37,6 @@ pub fn analysed_within(
 }
 
 /// Like [`analysed_within`], for a run that a search has just found in `system`. It costs little more than that search.
-#[doc(hidden)]
 pub fn analysed_after_search(
     trace: Trace,
     system: &dyn Explain,

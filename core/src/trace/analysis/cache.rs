@@ -11,7 +11,6 @@ use hashbrown::HashMap;
 use indexmap::IndexSet;
 use rustc_hash::FxBuildHasher;
 
-use crate::cluster::AnyCluster;
 use crate::engine::{Ending, Path};
 use crate::system::{
     Action, Explain, Payload, PropertySet, ShowsIn, StepKind, Successors, Value, Word, is_deadlock, is_wrong_start,
@@ -87,10 +86,7 @@ impl<'a> TransitionCache<'a> {
             return Rc::clone(transitions);
         }
         let successors = self.successors(state);
-        let actions = match AnyCluster::of(self.system) {
-            Some(cluster) => cluster.actions(state),
-            None => (0..successors.len()).map(|index| self.system.action(state, index)).collect(),
-        };
+        let actions = self.system.actions(state, successors.len());
         debug_assert_eq!(actions.len(), successors.len());
 
         let mut counts: HashMap<(Action, bool), u32, FxBuildHasher> = HashMap::default();

@@ -16,7 +16,6 @@ use super::contrast::path_of;
 use super::follower::{Course, Follower};
 use super::passes::MINIMISING_WORK;
 use super::stuck::ADDED_STEPS_MAX;
-use crate::cluster::AnyCluster;
 use crate::engine::{Ending, Path};
 use crate::running::{attempt, quietly};
 use crate::system::{Action, Explain, ShowsIn};
@@ -55,8 +54,8 @@ pub(in crate::trace) fn test_needs(
     let mut needs = vec![Need::Unknown; faults.len()];
 
     // The work depends on what a system has computed before, and the caller's labels on what it computes now.
-    let unused = AnyCluster::of(system).and_then(|cluster| cluster.in_environment(cluster.environment()));
-    let system = unused.as_ref().map_or(system, |cluster| cluster as &dyn Explain);
+    let unused = system.instantiated().and_then(|cluster| cluster.in_environment(cluster.environment()));
+    let system = unused.as_deref().unwrap_or(system);
 
     // The model may fail in a state that no search has seen. What is known until then is valid.
     let _ = quietly(|| {

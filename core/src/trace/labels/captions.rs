@@ -5,7 +5,7 @@ use rustc_hash::FxHashMap;
 
 use super::abbreviation::Abbreviations;
 use super::namesakes::distinctions;
-use crate::system::{Action, Caption, InFlight, Labelled, Labeller, Snapshot, StepKind, Value};
+use crate::system::{Action, Caption, InFlight, Labelled, Labeller, Snapshot, Value};
 use crate::trace::own_captions::{OwnCaptions, subject};
 use crate::trace::{Part, Step};
 

@@ -18,7 +18,6 @@ pub(super) fn chosen_start(system: &dyn Explain, own: &[Word]) -> Option<String>
 }
 
 /// The values of the initial state `own` that `other` lacks. `None` if it is no other start of the model.
-#[doc(hidden)]
 pub fn start_difference(system: &dyn Explain, own: &[Word], other: &[Word]) -> Option<String> {
     joined(own_values(system, own, other).into_iter())
 }

@@ -55,7 +55,6 @@ pub fn story_labelled(trace: &Trace, labels: &Labels) -> String {
 }
 
 /// The start and the numbered steps of a run that belongs to no property, such as that of a log.
-#[doc(hidden)]
 pub fn story_of_steps(instance: &Instance, labels: &Labels) -> String {
     let mut lines = Lines::default();
     lines.paragraph(0, "", &format!("a run of {}", labels.setting(instance)));

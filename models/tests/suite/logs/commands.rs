@@ -65,7 +65,7 @@ fn cut_search_is_undecided() {
         let result = check(&format!("{ONE_ELECTION} {limit}"), example("lost-vote.ndjson"), "");
         assert_ends(result, Exit::Undecided, "undecided: ");
     }
-    let endless = check("etcd-raft -p bounded=false --time 50ms", r#"{"state": {"durable.term": 0}}"#, "");
+    let endless = check("etcd-raft -p bounded=false --max-time 50ms", r#"{"state": {"durable.term": 0}}"#, "");
     assert_ends(endless, Exit::Undecided, "the time ran out");
 }
 

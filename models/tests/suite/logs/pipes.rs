@@ -46,7 +46,7 @@ fn time_ends_a_pipe_that_stalls_or_is_never_opened() {
     let fifo = folder.path().join("fifo").display().to_string();
     assert!(Command::new("mkfifo").arg(&fifo).status().unwrap().success());
     for (command, file) in COMMANDS.into_iter().flat_map(|command| [(command, "-"), (command, &fifo)]) {
-        assert_ends(start(command, file, "--time 100ms"), 3, "the time ran out before the end of the input");
+        assert_ends(start(command, file, "--max-time 100ms"), 3, "the time ran out before the end of the input");
     }
 }
 
@@ -55,7 +55,7 @@ fn time_ends_an_endless_input() {
     const EMPTY_GZIP: &[u8] = b"\x1F\x8B\x08\0\0\0\0\0\0\x03\x03\0\0\0\0\0\0\0\0\0";
     for command in COMMANDS {
         for unit in [b"other\n", &b" "[..], b"\n\0", EMPTY_GZIP] {
-            let mut child = start(command, "-", "--time 100ms");
+            let mut child = start(command, "-", "--max-time 100ms");
             feed(&mut child, b"", unit);
             assert_ends(child, 3, "the time ran out before the end of the input");
         }

@@ -10,7 +10,6 @@ use quorate_core::cluster::Entry;
 use quorate_core::engine::{Limits, Paths, StopWhen, Verdict};
 use quorate_core::model::{FAULTS, Fault};
 use quorate_core::sort::Arrange;
-use quorate_core::system::StepKind;
 use quorate_core::trace::Trace;
 
 use crate::program;

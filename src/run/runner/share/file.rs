@@ -26,7 +26,7 @@ const SHARES_MAX: u16 = 1024;
 
 /// One of the shares of a run: `2/8`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Partition {
+pub(crate) struct Partition {
     /// From 1 to `count`.
     pub(crate) number: u16,
     pub(crate) count: u16,

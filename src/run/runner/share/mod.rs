@@ -6,9 +6,8 @@ mod partition;
 mod set;
 mod walks;
 
-pub use file::Partition;
+pub(crate) use file::Partition;
 pub(crate) use merge::{MergedShares, merge_expected_shares, merge_shares, protocols};
-pub(crate) use partition::cost_us;
-pub use partition::{Assignment, Timings};
+pub(crate) use partition::{Assignment, Timings, cost_us};
 pub(crate) use set::{Expectation, command_to_merge, ledger_of_shares};
 pub(crate) use walks::{Answer, WalkJob};

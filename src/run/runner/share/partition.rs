@@ -11,7 +11,7 @@ use crate::run::trial::divide;
 use crate::spec::{CheckRequest, Size};
 
 /// The checks that this runner takes.
-pub struct Assignment {
+pub(crate) struct Assignment {
     pub(crate) header: Header,
     /// Their positions in the whole run, ascending.
     positions: Vec<usize>,
@@ -44,7 +44,7 @@ impl Assignment {
 }
 
 /// Microseconds by the names of spec and check. Folders are ignored, because they differ between machines.
-pub type Timings = BTreeMap<(String, String), u64>;
+pub(crate) type Timings = BTreeMap<(String, String), u64>;
 
 /// The measured time of a check, or else a guess: a microsecond for each state.
 pub(crate) fn cost_us(check: &CheckRequest, timings: &Timings) -> u64 {

@@ -47,7 +47,7 @@ struct ShareFile<'a> {
 impl<'a> ShareFile<'a> {
     fn read(workspace: Workspace<'_>, path: &'a Path) -> Result<Self, Error> {
         let invalid = |problem: String| Error::Usage(about(path, &problem));
-        let (share, version) = Share::parse(&workspace.read(path)?.text).map_err(invalid)?;
+        let (share, version) = Share::parse(&workspace.read(path)?).map_err(invalid)?;
         Ok(Self { path, share, version })
     }
 

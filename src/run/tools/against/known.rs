@@ -72,7 +72,7 @@ pub(crate) struct Gain {
 pub(super) fn known_failures(surveyor: Surveyor<'_>) -> Option<KnownFailures> {
     let Surveyor { jobs, workspace, limit, runner, .. } = surveyor;
     let file = find::original_spec(workspace).filter(|_| !limit.is_zero())?;
-    let original: DocumentMut = workspace.read(&file).ok()?.text.parse().ok()?;
+    let original: DocumentMut = workspace.read(&file).ok()?.parse().ok()?;
 
     // A spec names a model by its path, and a check by the name of its file.
     let protocol = Path::new(original.get("protocol")?.as_str()?).file_name()?.to_str()?;

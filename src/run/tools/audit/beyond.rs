@@ -235,7 +235,7 @@ fn neighbour(
 }
 
 /// What happens just beyond the bounds of some checks.
-pub struct Beyond {
+pub(crate) struct Beyond {
     pub(crate) violated: Vec<Violated>,
     pub(crate) neighbours: Vec<Neighbour>,
 }

@@ -22,9 +22,9 @@ use quorate_core::exit::Exit;
 use quorate_core::memory::Ceiling;
 use quorate_core::parallel;
 
-pub use self::beyond::Beyond;
+pub(crate) use self::beyond::Beyond;
 use self::probe::Probe;
-pub use self::vacuity::Vacuity;
+pub(crate) use self::vacuity::Vacuity;
 use crate::project::{Error, ModelOptions, Workspace, find};
 use crate::run::runner::Runner;
 use crate::run::trial::Division;
@@ -34,7 +34,7 @@ use crate::text::visible::visible;
 /// Which checks to audit, and how.
 #[derive(Clone, Debug)]
 #[must_use]
-pub struct Audit {
+pub(crate) struct Audit {
     targets: Vec<String>,
     sizes: Vec<Size>,
     names: Vec<String>,
@@ -48,7 +48,7 @@ pub struct Audit {
 
 /// The audit of one protocol. [`report::audit`](crate::report::audit) formats it.
 #[non_exhaustive]
-pub enum AuditResult {
+pub(crate) enum AuditResult {
     /// What could have broken the properties that hold.
     Vacuity(Vacuity),
     /// What happens just beyond the bounds.
@@ -57,7 +57,7 @@ pub enum AuditResult {
 
 impl AuditResult {
     /// The exit code for this protocol.
-    pub fn exit(&self) -> Exit {
+    pub(crate) fn exit(&self) -> Exit {
         match self {
             Self::Vacuity(audit) => audit.rows().values().map(vacuity::Row::exit).fold(Exit::Expected, Exit::and),
             Self::Beyond(audit) => {
@@ -75,7 +75,7 @@ impl AuditResult {
 
 impl Audit {
     /// Audits specs, folders and protocols, or the whole project, with limits for each search.
-    pub fn new(targets: Vec<String>, max_states: u64, time: Option<Duration>) -> Self {
+    pub(crate) fn new(targets: Vec<String>, max_states: u64, time: Option<Duration>) -> Self {
         Self {
             targets,
             sizes: Vec::new(),
@@ -89,17 +89,17 @@ impl Audit {
     }
 
     /// Only checks of these sizes (by default the small ones), and with names that match a pattern, if there is any.
-    pub fn only(self, sizes: Vec<Size>, names: Vec<String>) -> Self {
+    pub(crate) fn only(self, sizes: Vec<Size>, names: Vec<String>) -> Self {
         Self { sizes, names, ..self }
     }
 
     /// Limits the memory of all searches together, instead of the runner's default.
-    pub fn memory(self, memory_bytes: Option<u64>) -> Self {
+    pub(crate) fn memory(self, memory_bytes: Option<u64>) -> Self {
         Self { memory_bytes, ..self }
     }
 
     /// Looks beyond the bounds instead, with this many walks through each larger instance that the search cannot finish.
-    pub fn beyond(self, walks: Option<u64>) -> Self {
+    pub(crate) fn beyond(self, walks: Option<u64>) -> Self {
         Self { walks_beyond: walks, ..self }
     }
 
@@ -113,7 +113,7 @@ impl Audit {
     ///
     /// # Errors
     /// If a spec is invalid, no check is selected, or `each` fails.
-    pub fn run(
+    pub(crate) fn run(
         &self,
         workspace: Workspace<'_>,
         runner: Runner<'_>,

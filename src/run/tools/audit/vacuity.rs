@@ -82,7 +82,7 @@ fn with_each_deviation(probe: Probe<'_>, check: &CheckRequest) -> Audited {
 }
 
 /// What could have broken the properties that hold.
-pub struct Vacuity {
+pub(crate) struct Vacuity {
     pub(crate) checks: Vec<Audited>,
     /// Properties that no deviation breaks, each with a check whose parameters or faults do.
     pub(crate) conditional: Vec<(String, String)>,

@@ -29,7 +29,7 @@ impl<'a> CheckText<'a> {
     /// `None` if the check is in no spec.
     pub(super) fn of(check: &'a CheckRequest, entry: &'a dyn Entry, workspace: Workspace<'a>) -> Option<Self> {
         let (file, _) = check.place.clone()?;
-        let spec = workspace.read(file.as_ref()).ok()?.text.parse().ok()?;
+        let spec = workspace.read(file.as_ref()).ok()?.parse().ok()?;
         Some(Self { check, entry, whole: workspace.entry(entry.card().name)?, file, spec })
     }
 

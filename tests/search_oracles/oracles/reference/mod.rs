@@ -31,19 +31,17 @@ mod world;
 use std::borrow::Cow;
 use std::sync::Mutex;
 
+use disk::{SAVE_KEY, SYNC_PREFIX};
+use network::{Network, Pace};
 use quorate::{Actor, Envelope, Id, Out};
 use quorate_core::model::{
     Budget, Cause, Environment, Facts, History, InFlightAcrossSides, InFlightAtCrash, Losses, NetworkKind,
     NoOpDelivery, Protocol, Roster, Step,
 };
-use stateright::Model;
-use stateright::actor::Command;
-
 pub use state::GlobalOf;
 use state::{Due, Global, Memory, Node, NodeOf, Spent};
-
-use disk::{SAVE_KEY, SYNC_PREFIX};
-use network::{Network, Pace};
+use stateright::Model;
+use stateright::actor::Command;
 
 /// A protocol in an environment, as a model to be searched naively.
 pub struct Reference<P: Protocol> {

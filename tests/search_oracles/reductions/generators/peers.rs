@@ -11,8 +11,7 @@ use quorate_core::model::{
     Property, PropertyBuilder, Protocol, ProtocolInfo, Reductions, Rename, Renaming, Roster, Step, Symmetry,
 };
 use serde::Serialize;
-use stateright::actor::Command;
-use stateright::actor::{Actor, Id, Out};
+use stateright::actor::{Actor, Command, Id, Out};
 
 use super::dice::Dice;
 use super::history::{Beginning, Fact, found};

@@ -122,7 +122,7 @@ fn chain(system: &dyn Explain) -> (Vec<Box<[Word]>>, Vec<Chances>) {
     let mut numbers: BTreeMap<Box<[Word]>, usize> = BTreeMap::from([(states[0].clone(), 0)]);
     let (mut chances, mut successors, mut labels) = (Vec::new(), Successors::default(), Vec::new());
     while let Some(state) = states.get(chances.len()).cloned() {
-        labelled(system, &state, &mut successors, &mut labels);
+        quorate_core::system::labelled(system, &state, &mut successors, &mut labels);
         let kinds: Vec<_> = successors.iter().map(|successor| successor.kind).collect();
         assert!(kinds.windows(2).all(|pair| pair[0] == pair[1]), "steps of one kind only");
         let total: f64 = labels.iter().map(|label| label.weight).sum();

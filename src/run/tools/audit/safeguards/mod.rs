@@ -127,7 +127,7 @@ impl SafeguardAudit<'_> {
                     }
                 }
                 Round::Variants { due, allowance } => {
-                    self.try_variants(&mut variants, &due, &settings, allowance, searcher)
+                    self.try_variants(&mut variants, &due, &settings, allowance, searcher);
                 }
             }
         }

@@ -236,7 +236,7 @@ fn options_in(entry: &str) -> Option<Options> {
 mod tests {
     use serde_json::json;
 
-    use crate::model::{Budget, Edition, Environment, LookAhead, WithinSteps};
+    use super::super::{Budget, Edition, Environment, LookAhead, WithinSteps};
 
     #[test]
     fn settings_without_a_member_are_stored_after_the_assumptions() {
