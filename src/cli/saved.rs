@@ -2,7 +2,7 @@
 
 use quorate_core::cluster::Instance;
 use quorate_core::engine::Path;
-use quorate_core::stored::upgrade_protocol_name;
+use quorate_core::renamed::upgrade_protocol_name;
 use quorate_core::system::Explain;
 use quorate_core::trace::{
     Astray, CODE_PREFIX, Code, Labels, Trace, instance_of_code, instance_of_trace, retake, settled,

@@ -7,8 +7,8 @@ use quorate_core::cluster::{Entry, Instance, find_entry};
 use quorate_core::engine::{Ending, Path};
 use quorate_core::memory::{Meter, Resident};
 use quorate_core::model::Environment;
+use quorate_core::renamed::upgrade_protocol_name;
 use quorate_core::settle::Start;
-use quorate_core::stored::upgrade_protocol_name;
 use quorate_core::system::{Explain, PropertyKind, ShowsIn, Successors, Word};
 use quorate_core::trace::{
     Astray, Bounds, Code, Labels, NO_RETURN_STATES_MAX, NoReturn, Trace, analysed_within, contrast_within,

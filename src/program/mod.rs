@@ -17,8 +17,8 @@ use std::sync::OnceLock;
 use quorate_core::cluster::{Entry, Instance, accepted_names, find_entry};
 use quorate_core::model::Protocol;
 use quorate_core::nearest::named;
+use quorate_core::renamed::renamed_entry;
 use quorate_core::sort::Arrange;
-use quorate_core::stored::renamed_entry;
 
 pub use self::defaults::{AssumedAway, Spared};
 pub use self::launch::Linked;

@@ -7,7 +7,7 @@ use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
 use quorate_core::cluster::Entry;
-use quorate_core::stored::renamed_entry;
+use quorate_core::renamed::renamed_entry;
 use toml_edit::{DocumentMut, Item, TableLike};
 
 use super::workspace::Workspace;

@@ -6,7 +6,7 @@ use indexmap::IndexMap;
 use quorate_core::cluster::{Entry, Instance, find_entry};
 use quorate_core::engine::{Limits, Method};
 use quorate_core::model::{ParamValue, Reductions};
-use quorate_core::stored::names_in_files;
+use quorate_core::renamed::names_in_files;
 
 use super::names::Names;
 use super::programs::{self, Programs};

@@ -7,7 +7,7 @@
 //! | `tags` | the checks of 0.2 and older, which kept facts in their tags |
 //! | `caveats` | the layouts of caveats of 0.9 and older |
 //!
-//! The core replays traces itself, so the former names of protocols are in [`quorate_core::stored`]. `tests/released` has the
+//! The core replays traces itself, so the former names of protocols are in [`quorate_core::renamed`]. `tests/released` has the
 //! files of each release.
 
 mod caveats;

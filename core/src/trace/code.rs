@@ -25,7 +25,7 @@ use super::written::Written;
 use crate::cluster::{Entry, Instance};
 use crate::engine::{Ending, Path};
 use crate::model::Environment;
-use crate::stored::stored_entry;
+use crate::renamed::stored_entry;
 use crate::system::{Action, Explain, Successors, Word};
 
 /// The prefix of every code.

@@ -4,7 +4,7 @@ use super::edition::instance_of_code;
 use super::replay::judge;
 use super::{Code, Replay, Trace};
 use crate::cluster::Entry;
-use crate::stored::stored_entry;
+use crate::renamed::stored_entry;
 use crate::system::ShowsIn;
 
 /// Replays a code against the protocols of a catalogue, and returns the property's evidence at the end.

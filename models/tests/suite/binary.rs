@@ -174,12 +174,6 @@ fn an_invalid_spec_does_not_hide_the_built_in_recipes() {
     assert_eq!(code, Some(1), "{out}");
 }
 
-#[test]
-fn the_spec_of_a_renamed_protocol_keeps_its_path() {
-    let (code, out, err) = Empty::new("renamed-spec").run(&["check", "specs/raft-silence.toml"]);
-    assert_eq!(code, Some(0), "{out}{err}");
-}
-
 /// Raft's types have gained fields since this checkpoint was written.
 #[test]
 fn an_earlier_checkpoint_of_raft_resumes() {

@@ -6,7 +6,7 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 use quorate_core::engine::{CheckpointError, Checkpoints};
-use quorate_core::stored::checkpoint_name;
+use quorate_core::renamed::checkpoint_name;
 use serde_json::Value as Json;
 
 use super::job::Job;

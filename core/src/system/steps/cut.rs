@@ -12,7 +12,8 @@ use std::fmt;
 
 use serde::{Deserialize, Serialize};
 
-use super::stored::Sides;
+/// A cut link is stored as the side `[sender, ARROW, receiver]`.
+const ARROW: &str = "->";
 
 /// What a partition cuts. Nodes have their roster names.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
@@ -78,4 +79,37 @@ fn describe_links(links: &[(String, String)]) -> String {
 
 fn has_link(links: &[(String, String)], sender: &str, receiver: &str) -> bool {
     links.iter().any(|(from, to)| from == sender && to == receiver)
+}
+
+/// The stored form of a cut. It is empty if the network is whole.
+#[derive(Serialize, Deserialize)]
+#[serde(transparent)]
+struct Sides(Vec<Vec<String>>);
+
+impl From<Cut> for Sides {
+    fn from(cut: Cut) -> Self {
+        match cut {
+            Cut::Sides(sides) => Self(sides),
+            Cut::Links(links) => Self(links.into_iter().map(|(from, to)| vec![from, ARROW.to_owned(), to]).collect()),
+        }
+    }
+}
+
+impl From<Sides> for Cut {
+    /// The sides are links if there is at least one, and each has the form of a link.
+    fn from(Sides(sides): Sides) -> Self {
+        let links: Option<Vec<_>> = sides.iter().map(|side| decode_link(side)).collect();
+        match links {
+            Some(links) if !links.is_empty() => Self::Links(links),
+            _ => Self::Sides(sides),
+        }
+    }
+}
+
+/// The sender and the receiver of the link that `side` encodes. `None` if it is an ordinary list of nodes.
+fn decode_link(side: &[String]) -> Option<(String, String)> {
+    match side {
+        [from, arrow, to] if arrow == ARROW => Some((from.clone(), to.clone())),
+        _ => None,
+    }
 }

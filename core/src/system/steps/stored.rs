@@ -1,11 +1,7 @@
-//! How do trace files and codes write an [`Action`](super::Action) and a [`Cut`]?
+//! How do trace files and codes write an [`Action`](super::Action)?
 //!
-//! The stored form has no variant for two faults, and encodes them in others:
-//!
-//! | step | stored form |
-//! |---|---|
-//! | a save of `a` fails | `{ "kind": "choose", "node": "a", "key": "try_save() error", .. }` |
-//! | a partition cuts only the link from `a` to `b` | `{ "kind": "partition", "sides": [["a", "->", "b"]] }` |
+//! The stored form has no variant for a save that fails. It writes that step as a choice:
+//! `{ "kind": "choose", "node": "a", "key": "try_save() error", .. }`.
 //!
 //! Actions are also ordered by this form. A minimised trace is the least order of its steps, so another order would
 //! change the traces that users have recorded.
@@ -20,9 +16,6 @@ use crate::system::{InFlight, Value, present};
 
 /// The key of the stored choice that is a failed save.
 pub(super) const FAILED_SAVE_KEY: &str = "try_save() error";
-
-/// A cut link is stored as the side `[sender, ARROW, receiver]`.
-const ARROW: &str = "->";
 
 /// It borrows its values, so that comparing two actions copies nothing.
 #[derive(PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
@@ -221,39 +214,6 @@ impl Ord for super::Action {
 impl PartialOrd for super::Action {
     fn partial_cmp(&self, other: &Self) -> Option<Ordering> {
         Some(self.cmp(other))
-    }
-}
-
-/// The stored form of a cut. It is empty if the network is whole.
-#[derive(Serialize, Deserialize)]
-#[serde(transparent)]
-pub(super) struct Sides(Vec<Vec<String>>);
-
-impl From<Cut> for Sides {
-    fn from(cut: Cut) -> Self {
-        match cut {
-            Cut::Sides(sides) => Self(sides),
-            Cut::Links(links) => Self(links.into_iter().map(|(from, to)| vec![from, ARROW.to_owned(), to]).collect()),
-        }
-    }
-}
-
-impl From<Sides> for Cut {
-    /// The sides are links if there is at least one, and each has the form of a link.
-    fn from(Sides(sides): Sides) -> Self {
-        let links: Option<Vec<_>> = sides.iter().map(|side| decode_link(side)).collect();
-        match links {
-            Some(links) if !links.is_empty() => Self::Links(links),
-            _ => Self::Sides(sides),
-        }
-    }
-}
-
-/// The sender and the receiver of the link that `side` encodes. `None` if it is an ordinary list of nodes.
-fn decode_link(side: &[String]) -> Option<(String, String)> {
-    match side {
-        [from, arrow, to] if arrow == ARROW => Some((from.clone(), to.clone())),
-        _ => None,
     }
 }
 

@@ -6,8 +6,6 @@ use std::path::{Path, PathBuf};
 
 use rustix::process::{Resource, getrlimit};
 
-use super::ASSUMED_FREE_BYTES;
-
 /// The files of one version of control groups.
 struct Hierarchy {
     root: &'static str,
@@ -32,12 +30,13 @@ const BASE_ADDRESS_BYTES: u64 = 64 << 20;
 /// Less would make the default too small to be watched.
 const ALLOCATABLE_BYTES_MIN: u64 = 22 << 20;
 
-pub(super) fn available_bytes() -> u64 {
-    available_by(&|file| std::fs::read_to_string(file).unwrap_or_default())
+/// The free memory within the limits of the process. `assumed_free` stands for it if Linux does not report it.
+pub(super) fn available_bytes(assumed_free: u64) -> u64 {
+    available_by(assumed_free, &|file| std::fs::read_to_string(file).unwrap_or_default())
 }
 
-fn available_by(read: &dyn Fn(PathBuf) -> String) -> u64 {
-    free_bytes(read).unwrap_or(ASSUMED_FREE_BYTES).min(allocatable_bytes(read).unwrap_or(u64::MAX))
+fn available_by(assumed_free: u64, read: &dyn Fn(PathBuf) -> String) -> u64 {
+    free_bytes(read).unwrap_or(assumed_free).min(allocatable_bytes(read).unwrap_or(u64::MAX))
 }
 
 /// The memory that `ulimit -v` and `ulimit -d` leave, if one is set. Beyond them an allocation aborts the process.
@@ -96,7 +95,7 @@ mod tests {
 
     #[test]
     fn there_is_a_limit_without_proc() {
-        assert_eq!(available_by(&|_| String::new()), 4 << 30);
+        assert_eq!(available_by(4 << 30, &|_| String::new()), 4 << 30);
     }
 
     #[test]

@@ -12,12 +12,12 @@ const ASSUMED_FREE_BYTES: u64 = 4 << 30;
 /// The default memory limit for all searches: three quarters of the free memory. The rest keeps the machine usable and
 /// covers underestimated tables.
 pub(super) fn memory_share() -> u64 {
-    available_bytes() / 4 * 3
+    available_bytes(ASSUMED_FREE_BYTES) / 4 * 3
 }
 
 #[cfg(not(target_os = "linux"))]
-fn available_bytes() -> u64 {
+fn available_bytes(assumed_free: u64) -> u64 {
     let mut system = sysinfo::System::new();
     system.refresh_memory();
-    Some(system.available_memory()).filter(|bytes| *bytes > 0).unwrap_or(ASSUMED_FREE_BYTES)
+    Some(system.available_memory()).filter(|bytes| *bytes > 0).unwrap_or(assumed_free)
 }
