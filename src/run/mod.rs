@@ -1,16 +1,6 @@
 //! Runs and judges checks. The command line, [`assert_spec!`](crate::assert_spec) and the explorer all use this module.
 //!
-//! ```no_run
-//! # const CATALOGUE: &[&dyn quorate::cluster::Entry] = &[];
-//! use quorate::project::{Selection, Workspace};
-//! use quorate::run::{Job, Runner};
-//!
-//! let selected = Selection::default().load(Workspace::new(CATALOGUE, ".".as_ref()), &mut |note| eprintln!("{note}"))?;
-//! for checked in Runner::of(&selected).run(&Job::all(&selected), &mut |_, _| {}) {
-//!     print!("{}", quorate::report::failures(&checked));
-//! }
-//! # Ok::<(), quorate::project::Error>(())
-//! ```
+//! A `Selection` loads the checks, `Job::all` makes a job of each, and a `Runner` returns a `CheckResult` for each job.
 //!
 //! The folders are layers. Each uses only those above it in this table.
 //!

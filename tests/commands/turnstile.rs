@@ -143,7 +143,7 @@ impl Protocol for Turnstile {
         title: "A turnstile",
         source: "Made up for the tests.",
         modelled: "A server that lets one client in at a time.",
-        left_out: "Tickets.",
+        left_out: "Tickets, their prices, and the opening hours of the hall behind it.",
     };
 
     type Params = Params;

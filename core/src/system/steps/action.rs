@@ -13,8 +13,8 @@
 //! An *interrupted* step is a [`CrashWithin`](Action::CrashWithin). It contains two other actions: the step that the
 //! node began, and the crash that ended it.
 
-use super::{Cut, StepKind};
-use crate::system::{InFlight, Value};
+use super::StepKind;
+use crate::system::{Cut, InFlight, Value};
 
 /// One step of a system, with its values. Nodes have their roster names.
 ///

@@ -8,16 +8,13 @@
 //! |---|---|
 //! | `kind` | the kinds of step |
 //! | `action` | a step with its values |
-//! | `cut` | what a partition cuts |
-//! | `stored` | an action and a cut as trace files have them |
+//! | `stored` | an action as trace files have it |
 //! | `text` | an action in one line |
 
 mod action;
-mod cut;
 mod kind;
 mod stored;
 mod text;
 
 pub use action::Action;
-pub use cut::Cut;
 pub use kind::StepKind;

@@ -11,8 +11,7 @@ use std::cmp::Ordering;
 
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 
-use super::Cut;
-use crate::system::{InFlight, Value, present};
+use crate::system::{Cut, InFlight, Value, present};
 
 /// The key of the stored choice that is a failed save.
 pub(super) const FAILED_SAVE_KEY: &str = "try_save() error";
