@@ -9,6 +9,7 @@ use super::error::Error;
 use super::find::Root;
 use super::trust::SAFE_ROOTS;
 use crate::spec::{self, PROFILE_KEYS, Profile, ProjectFile, Settings, Source, nearest, suggestion};
+use crate::stored::current_profile_key;
 
 /// The prefix of environment variables. The rest of the name is a profile key.
 const PREFIX: &str = "QUORATE_";
@@ -124,7 +125,9 @@ pub(super) fn note_unknown(variables: &Variables, note: &mut dyn FnMut(&str)) {
     // The tests of quorate have variables of their own.
     let is_setting = |name: &str| name.strip_prefix(PREFIX).is_some_and(|key| !key.starts_with("TEST_"));
     for name in variables.keys().filter(|name| is_setting(name) && !known().any(|known| known == *name)) {
-        let near = nearest(name, known()).map(|near| format!(", did you mean {near}?")).unwrap_or_default();
+        let renamed = current_profile_key(&name[PREFIX.len()..].to_lowercase());
+        let meant = renamed.map_or_else(|| name.clone(), |key| format!("{PREFIX}{}", key.to_uppercase()));
+        let near = nearest(&meant, known()).map(|near| format!(", did you mean {near}?")).unwrap_or_default();
         note(&format!("unknown variable {name}{near}"));
     }
 }

@@ -1,6 +1,6 @@
 //! Runs and judges checks. The command line, [`assert_spec!`](crate::assert_spec) and the explorer all use this module.
 //!
-//! A `Selection` loads the checks, `Job::all` makes a job of each, and a `Runner` returns a `CheckResult` for each job.
+//! A `Job` is a check with its protocol. A `Runner` takes a list of jobs, and returns a `CheckResult` for each.
 //!
 //! The folders are layers. Each uses only those above it in this table.
 //!

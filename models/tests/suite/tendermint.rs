@@ -52,7 +52,8 @@ fn outcome(_: &Recorded, node: &Node<'_, Member>) -> Outcome {
 }
 
 fn reached(mut check: CheckRequest, safety_only: bool) -> BTreeSet<Vec<Outcome>> {
-    check.instance = check.instance.edit(entry::<Recorded>(), |request| {
+    // The defaults, such as the network, must be those of the real protocol.
+    check.instance = check.instance.edit(entry::<Tendermint>(), |request| {
         request.params.insert("safety_only".to_owned(), ParamValue::Flag(safety_only))
     });
     check.expect.clear();

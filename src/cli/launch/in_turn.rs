@@ -153,7 +153,7 @@ impl<'a> JointReport<'a> {
         // The reports must not look complete if a program has written none.
         let exit = match handover.run(self.session) {
             Ok(exit @ (Exit::NothingSelected | Exit::Interrupted)) => exit,
-            Ok(exit) if self.parts.keys().all(|format| self.file_of(format).exists()) => exit,
+            Ok(exit) if self.has_all_parts() => exit,
             Ok(exit) => exit.and(self.fail(&handover, &handover.without_reports(exit), streams)),
             Err(error) => self.fail(&handover, &error, streams),
         };
@@ -169,6 +169,12 @@ impl<'a> JointReport<'a> {
         }
         self.index_parts.extend(take(&self.file_of(INDEX_FORMAT.name)));
         exit
+    }
+
+    /// Whether the program that has just run has written its part of each report, and of the index of the artifacts.
+    fn has_all_parts(&self) -> bool {
+        let has_index = self.artifacts.is_none() || self.file_of(INDEX_FORMAT.name).exists();
+        has_index && self.parts.keys().all(|format| self.file_of(format).exists())
     }
 
     fn file_of(&self, format: &str) -> PathBuf {
