@@ -335,9 +335,21 @@ fn timed(input: ParseStream<'_>) -> Result<Timed> {
     let place = input.span();
     let settings = list(input, |input| Ok((input.parse::<Ident>()?, assigned(input)?)))?;
     let value = |key: &str| settings.iter().find(|(name, _)| name == key)?.1.clone();
-    match (value("tick_ms"), value("delay"), settings.len()) {
-        (Some(tick_ms), Some(delay), 2) => Ok(Timed { tick_ms, delay }),
+    let choices = value("choices");
+    let chooses_at_once = choices.as_ref().map(is_at_once).transpose()?.unwrap_or(false);
+
+    match (value("tick_ms"), value("delay"), settings.len() - usize::from(choices.is_some())) {
+        (Some(tick_ms), Some(delay), 2) => Ok(Timed { tick_ms, delay, chooses_at_once }),
         _ => Err(Error::new(place, "expected these two settings, as in `timed { tick_ms = 1000, delay = 1 }`")),
+    }
+}
+
+/// Reads the value of `choices`, which has the words of a spec.
+fn is_at_once(choices: &syn::Expr) -> Result<bool> {
+    match choices {
+        syn::Expr::Lit(syn::ExprLit { lit: syn::Lit::Str(word), .. }) if word.value() == "at-once" => Ok(true),
+        syn::Expr::Lit(syn::ExprLit { lit: syn::Lit::Str(word), .. }) if word.value() == "any-time" => Ok(false),
+        _ => Err(Error::new_spanned(choices, r#"expected `"any-time"` or `"at-once"`"#)),
     }
 }
 

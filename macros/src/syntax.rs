@@ -68,6 +68,8 @@ pub(crate) struct Timed {
     pub(crate) tick_ms: Expr,
     /// The most ticks that a message takes.
     pub(crate) delay: Expr,
+    /// Whether a node makes its choices before time passes.
+    pub(crate) chooses_at_once: bool,
 }
 
 /// The connections between the nodes of two roles.

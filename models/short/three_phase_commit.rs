@@ -27,7 +27,7 @@ quorate::protocol! {
     pub protocol ThreePhaseCommit;
     source "Skeen, Nonblocking Commit Protocols (1981), https://doi.org/10.1145/582318.582339; \
             Bernstein, Hadzilacos and Goodman, Concurrency Control and Recovery in Database Systems (1987), 7.5";
-    timed { tick_ms = 1_000, delay = 1 }
+    timed { tick_ms = 1_000, delay = 1, choices = "at-once" }
 
     params {
         /// The number of participants.

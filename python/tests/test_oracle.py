@@ -35,8 +35,7 @@ def properties(generator, explorer, *, may_fail):
 def spec(environment, verdicts):
     faults = [f"{name} = 1" for name in ("loss", "duplicates") if name in environment]
     if "crashes" in environment:
-        within = environment["within_steps"]
-        faults.append("crashes = { total = 1" + (f', within_steps = "{within}"' if within else "") + " }")
+        faults.append(f'crashes = {{ total = 1, within_steps = "{environment["within_steps"]}" }}')
     expect = ", ".join(f'{name} = "{verdict}"' for name, verdict in verdicts.items())
     check = f'network = "{environment["network"]}"\nfaults = {{ {", ".join(faults)} }}\nexpect = {{ {expect} }}'
     full = f'[[check]]\nname = "full"\nsearch = "full"\n{check}'

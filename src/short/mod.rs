@@ -56,7 +56,7 @@
 //! | `history BTreeSet<Fact>;` | what [`Context::record`] adds to: any [`History`](crate::model::History), with `= first` unless it has a default |
 //! | `calls Register;` | what [`Context::invoke`] and [`Context::complete`] add to: the [calls](crate::model::Operations) of a [`Sequential`](crate::model::Sequential) object |
 //! | `network Fifo;` | the [network](crate::model::NetworkKind) that the protocol assumes |
-//! | `timed { tick_ms = 1000, delay = 1 }` | the protocol assumes [timed mode](crate::model::Protocol::TIME): a message takes at most `delay` ticks, clocks are perfect, and a choice takes no time |
+//! | `timed { tick_ms = 1000, delay = 1 }` | the protocol assumes [timed mode](crate::model::Protocol::TIME): a message takes at most `delay` ticks, and clocks are perfect. A choice may stay open for any time, unless you add `choices = "at-once"` |
 //! | `connect client, server => Msg::Closed;` | the nodes of two roles have [connections](crate::model::Protocol::closed), and get this notice when one closes. The network becomes `Fifo` |
 //! | `symmetric client;` | roles whose nodes are interchangeable, for `--reduce symmetry`. Without this part, the faster searches try each role. Declared data gets its [`Rename`](crate::model::Rename) |
 //! | `always name(server, client) { … }` | a property |

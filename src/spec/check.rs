@@ -233,6 +233,7 @@ impl CheckRequest {
         let cards = system.properties();
         Question::new(searches, system, settings)
             .guarding(PropertySet::of(cards.len(), |ix| self.expects_violation(&cards[ix].name)))
+            .keeping_ignored(self.instance.states_no_op())
             .accepting_cuts(self.levels.allows(crate::caveats::Kind::BoundReached))
     }
 

@@ -8,6 +8,7 @@
 mod architecture;
 #[path = "../../examples/counter/src/lib.rs"]
 mod counter;
+mod defaults;
 mod derived;
 mod each;
 #[allow(dead_code, reason = "its `main`")]

@@ -19,6 +19,8 @@ pub(super) struct Coverage {
     pub(super) caveats: Option<Vec<Caveat>>,
     /// A hash of all calls of handlers and their results, from the first proof that has one.
     pub(super) fingerprint: Option<u64>,
+    /// Whether a proof has met a [late save](crate::system::Shortcuts::has_uninterrupted_save) without its crash.
+    pub(super) has_uninterrupted_save: bool,
 }
 
 impl Coverage {
@@ -44,7 +46,8 @@ impl Coverage {
         // A proof covers every run, so what it has not used, no run uses.
         caveats.extend(system.internals().log.unused().into_iter().map(Caveat::from));
         caveats.extend(system.report_internals().notes.omissions(true));
-        Self { caveats: Some(caveats), fingerprint }
+        let has_uninterrupted_save = system.internals().log.shortcuts().has_uninterrupted_save;
+        Self { caveats: Some(caveats), fingerprint, has_uninterrupted_save }
     }
 
     /// Adds the coverage of another proof about the same runs.
@@ -55,6 +58,7 @@ impl Coverage {
             (Some(_), None) => {}
         }
         self.fingerprint = self.fingerprint.or(other.fingerprint);
+        self.has_uninterrupted_save |= other.has_uninterrupted_save;
     }
 
     /// Drops each caveat that is about a single property, unless that property has one of these names.

@@ -17,6 +17,16 @@
 use super::views::{LeafOptions, NodeView, StepView, View, WorldView};
 use crate::system::{Diagram, Evidence};
 
+/// What is known of whether a condition reads the messages in flight.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum MessageReading {
+    /// It cannot, or its model has its own rule for ignored messages.
+    Never,
+    /// It gets them, and has not looked at them in any call so far.
+    NotYet,
+    Reads,
+}
+
 /// Evaluates the conditions and the observables of a protocol.
 ///
 /// Each [`View`] must be of the kind that the outline says the condition [reads](super::Reads).
@@ -32,6 +42,9 @@ pub(crate) trait Evaluation {
 
     /// Evaluates a condition on a step.
     fn judge_step(&self, condition: usize, before: View<'_>, after: View<'_>) -> Option<Evidence>;
+
+    /// Whether a condition that gets the whole state reads the messages in flight.
+    fn reading_of_messages(&self, condition: usize) -> MessageReading;
 
     /// The results of a condition for all combinations of the options of `leaves`. Everything else is as in `worlds`,
     /// the states before and after a step. `None` if each combination must be evaluated separately.

@@ -53,7 +53,7 @@ use stateright::actor::Id;
 use self::data::Data;
 pub(crate) use self::data::Kind;
 pub(crate) use self::diagnostics::Diagnostics;
-pub(crate) use self::evaluation::Evaluation;
+pub(crate) use self::evaluation::{Evaluation, MessageReading};
 pub(crate) use self::faults::FaultEffects;
 pub(crate) use self::handlers::{Boot, Command, Handlers, Input, Reaction, Reason};
 pub(crate) use self::input_rules::InputRules;

@@ -8,6 +8,7 @@
 use std::any::{Any, type_name};
 use std::borrow::Cow;
 use std::cmp::Ordering;
+use std::sync::atomic::{self, AtomicU64};
 
 use stateright::actor::{Actor, Command as ActorCommand, Envelope, Id, Out};
 
@@ -15,8 +16,8 @@ use super::data::{AnyDatum, Cast, Data};
 use super::outline::{Declaration, Source};
 use super::{
     Behaviour, Command, ConditionInfo, Diagnostics, Draft, Drafts, Erased, Evaluation, FaultEffects, Handlers, Input,
-    InputRules, Kind, Mark, NodeView, NumberedValues, Outline, Presentation, Reaction, Reads, Reason, Recording,
-    StepView, View, WorldView,
+    InputRules, Kind, Mark, MessageReading, NodeView, NumberedValues, Outline, Presentation, Reaction, Reads, Reason,
+    Recording, StepView, View, WorldView,
 };
 use crate::model::{
     Assumption, Cause, ChoiceKey, Condition, History, Node, Observable, Property, Protocol, Reading, Renaming, Roster,
@@ -61,6 +62,29 @@ struct Tables<P: Protocol> {
     observables: Vec<Observable<P>>,
     symmetry: Option<Symmetry<P>>,
     parts: Vec<StoragePart<StorageOf<P>>>,
+    reading_messages: Readers,
+}
+
+/// The conditions that have read the messages in flight, with a bit for each. Those from 63 on share the last bit.
+#[derive(Default)]
+struct Readers(AtomicU64);
+
+impl Readers {
+    fn bit(condition: usize) -> u64 {
+        1 << condition.min(u64::BITS as usize - 1)
+    }
+
+    #[inline(never)]
+    fn note(&self, condition: usize, has_read: bool) {
+        if has_read && self.reading(condition) != MessageReading::Reads {
+            self.0.fetch_or(Self::bit(condition), atomic::Ordering::Relaxed);
+        }
+    }
+
+    fn reading(&self, condition: usize) -> MessageReading {
+        let has_read = self.0.load(atomic::Ordering::Relaxed) & Self::bit(condition) != 0;
+        if has_read { MessageReading::Reads } else { MessageReading::NotYet }
+    }
 }
 
 #[inline(never)]
@@ -103,6 +127,7 @@ pub(crate) trait Erase: Protocol {
                 Self::GUESSED_SYMMETRY.map(|guess| guess(&self))
             },
             parts: self.storage_parts(),
+            reading_messages: Readers::default(),
         };
         Erased(Box::new((self, tables)))
     }
@@ -315,19 +340,20 @@ impl<P: Protocol> Run<P> for Typed<P> {
 
     #[inline(never)]
     fn world(&self, view: &WorldView) -> World<'_, P> {
-        let mut world = World {
-            nodes: Vec::with_capacity(view.nodes.len()),
-            history: self.history(view.history),
-            in_flight: Vec::with_capacity(view.in_flight.len()),
-            topology: view.topology.clone(),
-        };
+        let mut nodes = Vec::with_capacity(view.nodes.len());
         for (node, of_node) in view.nodes.iter().enumerate() {
-            world.nodes.push(self.node(node, *of_node));
+            nodes.push(self.node(node, *of_node));
         }
+        let mut in_flight = Vec::with_capacity(view.in_flight.len());
         for message in &view.in_flight {
-            world.in_flight.push(self.message(*message));
+            in_flight.push(self.message(*message));
         }
-        world
+        World {
+            nodes,
+            history: self.history(view.history),
+            in_flight: in_flight.into(),
+            topology: view.topology.clone(),
+        }
     }
 }
 
@@ -695,14 +721,23 @@ impl<P: Protocol> Evaluation for Typed<P> {
         match (self.condition(condition), view) {
             (Condition::History(find), View::History(history)) => find(&self.0, self.history(history)),
             (Condition::Nodes(nodes), View::Readings(readings)) => nodes.judge(&self.0, readings),
-            (Condition::World(find), View::World(world)) => find(&self.0, &self.world(world)),
+            (Condition::World(find), View::World(world)) => {
+                let world = self.world(world);
+                let found = find(&self.0, &world);
+                self.1.reading_messages.note(condition, world.in_flight.was_read());
+                found
+            }
             _ => unreachable!("{OTHER_VIEW}"),
         }
     }
 
+    fn reading_of_messages(&self, condition: usize) -> MessageReading {
+        self.1.reading_messages.reading(condition)
+    }
+
     fn judge_step(&self, condition: usize, before: View<'_>, after: View<'_>) -> Option<Evidence> {
-        let Condition::Step(condition) = self.condition(condition) else { unreachable!("{OTHER_VIEW}") };
-        match (condition, before, after) {
+        let Condition::Step(of_step) = self.condition(condition) else { unreachable!("{OTHER_VIEW}") };
+        match (of_step, before, after) {
             (StepCondition::History(find), View::History(before), View::History(after)) => {
                 find(&self.0, self.history(before), self.history(after))
             }
@@ -710,7 +745,10 @@ impl<P: Protocol> Evaluation for Typed<P> {
                 nodes.judge(&self.0, before, after)
             }
             (StepCondition::World(find), View::World(before), View::World(after)) => {
-                find(&self.0, &self.world(before), &self.world(after))
+                let (before, after) = (self.world(before), self.world(after));
+                let found = find(&self.0, &before, &after);
+                self.1.reading_messages.note(condition, before.in_flight.was_read() || after.in_flight.was_read());
+                found
             }
             _ => unreachable!("{OTHER_VIEW}"),
         }

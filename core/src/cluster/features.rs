@@ -6,7 +6,7 @@ use super::steps::Steps;
 use crate::behaviour::Reads;
 use crate::model::{
     Clocks, Crashes, Environment, InFlightAcrossSides, InFlightAtCrash, Interpretation, Losses, NetworkKind,
-    Partitions, Pauses, Time, Timing, WithinSteps,
+    Partitions, Pauses, Time, Timing,
 };
 use crate::system::Feature;
 
@@ -39,7 +39,7 @@ pub(super) fn of(steps: &Steps) -> Vec<Feature> {
         interpretation,
     } = rules.environment();
     // The reductions take the targets of faults, restarts and delays from the steps of the nodes.
-    let Crashes { total: crashes, at_once, in_flight, of_roles: _, restart, within_steps } = crashes;
+    let Crashes { total: crashes, at_once, in_flight, of_roles: _, restart, within_steps: _ } = crashes;
     let Pauses { total: pauses, longest, resume, of_roles: _ } = pauses;
     let Partitions {
         total: partitions,
@@ -58,6 +58,8 @@ pub(super) fn of(steps: &Steps) -> Vec<Feature> {
         look_ahead: _,
         no_late_losses: _,
         edition: _,
+        // The rules combine it with `within_steps`.
+        interrupts_late_saves: _,
         // Only a design sets it, and that is no cluster.
         no_nodes: _,
         // It only selects among the conditions of a property.
@@ -87,7 +89,7 @@ pub(super) fn of(steps: &Steps) -> Vec<Feature> {
         Feature::UnlimitedCrashes => crashes.bound().is_none(),
         Feature::CrashesAtOnce => at_once.bound().is_some(),
         Feature::LossAtCrash => *in_flight != InFlightAtCrash::Kept,
-        Feature::CrashesWithinSteps => *within_steps != WithinSteps::Never,
+        Feature::CrashesWithinSteps => rules.interrupts_steps(),
         Feature::CrashNotices => outline.has_crash_notices && crashes.allows_any() && !restart,
         Feature::DiskFaults => {
             [lost_saves, torn_saves, failed_saves, power_failures].iter().any(|fault| fault.total.allows_any())

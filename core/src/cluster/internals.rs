@@ -13,7 +13,7 @@ use super::star::Star;
 use super::steps::{BareSteps, HeldCalls, Shortcut};
 use super::unlinked::Unlinked;
 use super::verify::Verifier;
-use crate::behaviour::NodeView;
+use crate::behaviour::{MessageReading, NodeView};
 use crate::model::Countdown;
 use crate::refusal::{Breakdown, Refusal};
 use crate::system::{
@@ -140,6 +140,9 @@ impl SearchLog for AnyCluster {
         Shortcuts {
             has_presumed_answer: self.steps.shortcuts().contains(Shortcut::PresumedAnswer),
             has_stopped_time: self.steps.shortcuts().contains(Shortcut::StoppedTime),
+            has_uninterrupted_save: self.steps.graphs().has_uninterrupted_save(),
+            seeing_ignored: self.steps.judge().seeing_ignored_messages(MessageReading::Reads),
+            may_see_ignored: self.steps.judge().seeing_ignored_messages(MessageReading::NotYet),
             finer_ticks_ms: finer_ticks_ms(self),
             exact_tick_ms: exact_tick_ms(self),
             plain_assumptions: outline.plain_assumptions(),

@@ -15,7 +15,8 @@
 //! # Steps
 //!
 //! A handler runs atomically: its new state, saves, timers and sends take effect together, or not at all if the node
-//! crashes first. [`WithinSteps`](crate::model::WithinSteps) allows [crashes within a step](#crashes-within-a-step).
+//! crashes first. The exception is a [crash within a step](#crashes-within-a-step), where
+//! [`WithinSteps`](crate::model::WithinSteps) allows one.
 //! **A transition that leaves the whole state unchanged is not a step.**
 //!
 //! | step | enabled when | effect |
@@ -108,6 +109,9 @@
 //!
 //! A crash before the first effect only takes the message with it, and the observer sees only the crash. Like a no-op
 //! delivery, this is a step only where such a message is consumed.
+//!
+//! With [`LateSaves`](crate::model::WithinSteps::LateSaves), a crash comes only before a save that follows a send or a
+//! save, and before a sync that follows a send.
 //!
 //! # Pauses
 //!

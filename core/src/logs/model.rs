@@ -15,7 +15,7 @@ use super::pattern::{Distance, Extent, Names, Pattern, name_of};
 use crate::behaviour::{Input, Kind};
 use crate::cluster::{AnyCluster, ClusterBuilder, Entry, Instance, Surroundings, Transition, Trigger};
 use crate::engine::{Ending, Path};
-use crate::model::{Budget, Environment, LogInvariant, NetworkKind, NoOpDelivery, ParamValue, Parameter, WithinSteps};
+use crate::model::{Budget, Environment, LogInvariant, NetworkKind, NoOpDelivery, ParamValue, Parameter};
 use crate::refusal::Refusal;
 use crate::system::{Explain, Feature, StepKind, Successors, TransitionSystem, Value, Word};
 use crate::trace::Code;
@@ -84,7 +84,7 @@ impl Model {
     /// # Errors
     /// If the instance is invalid, has crashes within steps, or is not made of actors.
     pub fn new(entry: &dyn Entry, instance: &Instance, mapping: Mapping) -> Result<Self, LogError> {
-        if instance.environment.crashes.within_steps != WithinSteps::Never {
+        if instance.environment.interrupts_steps() {
             return Err(LogError::Model("crashes within steps are not supported here; remove `within_steps`".into()));
         }
 

@@ -413,7 +413,7 @@ pub struct World<'a, P: Protocol> {
     /// The history that the observer has recorded.
     pub history: &'a P::History,
     /// The messages in flight. A message that is in flight twice is listed twice.
-    pub in_flight: Vec<&'a Envelope<<P::Actor as Actor>::Msg>>,
+    pub in_flight: super::Messages<'a, <P::Actor as Actor>::Msg>,
     /// The links that a partition cuts.
     pub topology: Topology,
 }

@@ -24,7 +24,8 @@
 //! | `unbounded` | beyond the bound on the calls that a loop abandons. `bounds` asks it first |
 //!
 //! Then `raised` finds the caveats that only the runs of these searches have. `subjects` repeats all of this for
-//! a property that is stated for each node of a role.
+//! a property that is stated for each node of a role. Last, `withheld` repeats the whole question with crashes within
+//! steps, or with ignored messages gone, if that can matter. Both use `repeated`.
 
 mod assumptions;
 mod bounds;
@@ -36,6 +37,7 @@ mod onward;
 mod question;
 mod quota;
 mod raised;
+mod repeated;
 mod retries;
 mod scenario;
 mod start;
@@ -44,6 +46,7 @@ mod ticks;
 mod timeouts;
 mod unbounded;
 mod verdicts;
+mod withheld;
 
 use self::further::Searcher;
 use self::inquiry::Inquiry;
@@ -67,6 +70,9 @@ pub fn answer(question: &Question<'_>, progress: &dyn Progress) -> Result<Answer
 
     let settle = |further: &Question<'_>| settle_after(further, progress, further).ok();
     subjects::judge(question, &settle, started, &mut answer);
+
+    // The repeated question has the withheld steps, so the recursion ends.
+    withheld::judge(question, &|repeated| self::answer(repeated, progress).ok(), started, &mut answer);
 
     match &answer.misfit {
         Some(misfit) => Err(misfit.to_string()),

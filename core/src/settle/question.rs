@@ -36,6 +36,8 @@ pub struct Question<'a> {
     pub(super) accepts_cuts: bool,
     /// Whether the boundary of a system defines its runs, and so cuts none.
     pub(super) accepts_boundary: bool,
+    /// Whether an ignored message stays in flight even for a condition that reads the messages.
+    pub(super) keeps_ignored: bool,
     /// `None` if only the system is known, which leaves the full search.
     searches: Option<Searches<'a>>,
     checkpoints: Option<&'a Checkpoints>,
@@ -64,6 +66,7 @@ impl<'a> Question<'a> {
             guarded: PropertySet::ALL,
             accepts_cuts: false,
             accepts_boundary: true,
+            keeps_ignored: false,
             searches: None,
             checkpoints: None,
             resources: Resources::default(),
@@ -91,6 +94,11 @@ impl<'a> Question<'a> {
         Self { accepts_cuts, ..self }
     }
 
+    /// Sets whether an ignored message stays in flight for all conditions. By default it may also be gone.
+    pub fn keeping_ignored(self, keeps_ignored: bool) -> Self {
+        Self { keeps_ignored, ..self }
+    }
+
     /// Gives the full search checkpoints, a disk or workers.
     pub fn with(self, checkpoints: Option<&'a Checkpoints>, resources: Resources<'a>) -> Self {
         Self { checkpoints, resources, ..self }
@@ -105,6 +113,11 @@ impl<'a> Question<'a> {
     pub(super) fn about(self, system: &'a dyn Explain, instance: Option<&'a Instance>, settings: &'a Settings) -> Self {
         let searches = self.searches.zip(instance).map(|(searches, instance)| searches.of(instance));
         Self { system, settings, searches, ..self }.with(None, Resources::default())
+    }
+
+    /// Whether workers, or the run that has written a checkpoint, evaluate some of the states.
+    pub(super) fn has_other_processes(&self) -> bool {
+        self.resources.workers.is_some() || self.checkpoints.is_some_and(|it| it.resume.is_some())
     }
 
     /// The instance to which the system belongs, if it is known.

@@ -11,32 +11,20 @@
 //! The search for `client0` may never end, while `client2` fails after two steps. So a part of the time is reserved for the
 //! later subjects.
 
-use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-use super::inquiry::{bound, with_verdict};
+use super::inquiry::with_verdict;
 use super::question::Question;
+use super::repeated::{Repeated, Settler, leave_undecided};
 use super::verdicts::Answer;
-use crate::cluster::Instance;
-use crate::engine::{Limits, Method, Settings, StopReason, StopWhen, Verdict};
-use crate::model::Environment;
-use crate::system::caveats::{Caveat, Covering, Kind, Subject, merge};
-use crate::system::{Explain, Instantiated, PropertySet};
+use crate::engine::{Limits, Settings, StopReason, StopWhen, Verdict};
+use crate::system::caveats::{Caveat, Kind};
+use crate::system::{Instantiated, PropertySet};
 
 const UNSEARCHED: &str = "a property for each node of a role could not be searched for all of them";
 
 /// All subjects but the first together are sure to get the limit on time divided by this.
 const RESERVE_DIVISOR: u32 = 10;
-
-/// Answers a question for the subject that its system has. Returns `None` if the search fails.
-type Settler<'s> = &'s dyn Fn(&Question<'_>) -> Option<Answer>;
-
-/// The answer for a further subject.
-struct FurtherSubject {
-    environment: Environment,
-    system: Arc<dyn Explain>,
-    answer: Answer,
-}
 
 /// The settings of the search for the first subject.
 pub(super) fn settings_of_first(question: &Question<'_>) -> Settings {
@@ -86,11 +74,13 @@ pub(super) fn judge(question: &Question<'_>, settle: Settler<'_>, started: Insta
         let settings =
             Settings { limits, stop_when: stop_when(question, answer, doubted), ..question.settings.clone() };
 
-        match answer_for(subject, cluster, question, &settings, settle) {
-            Some(further) => adopt(answer, further, doubted),
+        let mut environment = cluster.environment().clone();
+        environment.interpretation.subject = subject;
+
+        match Repeated::in_environment(environment, question, &settings, settle) {
+            Some(repeated) => repeated.worsen(answer, doubted, UNSEARCHED),
             None => {
-                answer.decided.decisions_mut().cuts_mut().add(UNSEARCHED, doubted);
-                answer.caveats.push(bound(UNSEARCHED));
+                leave_undecided(answer, doubted, UNSEARCHED);
                 break;
             }
         }
@@ -125,68 +115,5 @@ fn stop_when(question: &Question<'_>, answer: &Answer, doubted: PropertySet) -> 
         StopWhen::AllFound(doubted)
     } else {
         question.settings.stop_when
-    }
-}
-
-/// Answers the question for one subject. Returns `None` if the system cannot be built again, or its search fails.
-fn answer_for(
-    subject: usize,
-    cluster: &dyn Instantiated,
-    question: &Question<'_>,
-    settings: &Settings,
-    settle: Settler<'_>,
-) -> Option<FurtherSubject> {
-    let mut environment = cluster.environment().clone();
-    environment.interpretation.subject = subject;
-
-    let system: Arc<dyn Explain> = cluster.in_environment(&environment)?.into();
-    let instance = question.instance().map(|own| Instance { environment: environment.clone(), ..own.clone() });
-
-    let answer = settle(&question.about(&*system, instance.as_ref(), settings))?;
-    Some(FurtherSubject { environment, system, answer })
-}
-
-/// Takes the verdicts of those `doubted` properties that are worse for a further subject, and what the others rest on.
-fn adopt(answer: &mut Answer, further: FurtherSubject, doubted: PropertySet) {
-    let FurtherSubject { environment, system, answer: other } = &further;
-    let theirs = other.decided.decisions();
-    let their = |wanted: Verdict| with_verdict(&**system, theirs, |it| it == wanted).intersection(doubted);
-
-    let own = answer.decided.decisions_mut();
-    let held = with_verdict(&**system, own, |it| it == Verdict::Holds).intersection(doubted);
-    let changed = held.without(their(Verdict::Holds)).union(their(Verdict::Violated));
-    own.adopt(theirs, changed, system);
-    own.note_tested_further(their(Verdict::Holds).filter(|ix| !further.is_vacuous(ix)));
-
-    // What a cut leaves open is recorded beside the searches, so it does not come with them.
-    own.cuts_mut().cover(theirs.cuts(), doubted);
-    let open = their(Verdict::Undecided(StopReason::Refused)).filter(|ix| !own.cuts().leaves_open(ix));
-    if !open.intersection(changed).is_empty() {
-        own.cuts_mut().add(UNSEARCHED, open.intersection(changed));
-        answer.caveats.push(bound(UNSEARCHED));
-    }
-
-    for property_ix in changed.iter() {
-        let found_in = other.environments.environment_of(property_ix).unwrap_or(environment);
-        answer.environments.push(PropertySet::EMPTY.with(property_ix), found_in.clone());
-    }
-
-    let mut caveats = further.answer.caveats;
-    caveats.retain(|caveat| !matches!(caveat.subject, Subject::Vacuous { .. }));
-    merge(&mut answer.caveats, caveats, Covering::SameRuns);
-}
-
-impl FurtherSubject {
-    /// Whether a property that holds has had nothing to judge. A reduction says that in a caveat, since it has a system of
-    /// its own.
-    fn is_vacuous(&self, property_ix: usize) -> bool {
-        let decisions = self.answer.decided.decisions();
-        if decisions.deciding(property_ix).method == Method::Full || decisions.has_seen_all() {
-            return self.system.internals().conditions.vacuity(property_ix).is_some();
-        }
-
-        let name = &self.system.properties()[property_ix].name;
-        let mut subjects = self.answer.caveats.iter().map(|caveat| &caveat.subject);
-        subjects.any(|subject| matches!(subject, Subject::Vacuous { property, .. } if property == name))
     }
 }

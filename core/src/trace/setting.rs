@@ -168,7 +168,8 @@ fn crash_details(crashes: &Crashes) -> String {
         text += ", no restart";
     }
     text += match crashes.within_steps {
-        WithinSteps::Never => "",
+        WithinSteps::Never => ", only between steps",
+        WithinSteps::LateSaves => "",
         WithinSteps::Saves => ", also before each save of a step",
         WithinSteps::Messages => ", also between the saves and messages of a step",
     };

@@ -148,14 +148,15 @@ fn guessed_symmetry(declaration: &Declaration) -> Option<TokenStream> {
     })
 }
 
-fn time(Timed { tick_ms, delay }: &Timed) -> TokenStream {
+fn time(Timed { tick_ms, delay, chooses_at_once }: &Timed) -> TokenStream {
     let model = quote!(::quorate::model);
+    let choices = if *chooses_at_once { quote!(AtOnce) } else { quote!(AnyTime) };
     quote! {
         const TIME: #model::Time = #model::Time::Timed(#model::Timing {
             tick_ms: ::core::num::NonZeroU32::new(#tick_ms).expect("`tick_ms` must be at least 1").get(),
             delay: #model::Delay { at_least: 0, at_most: Some(#delay) },
             clocks: #model::Clocks::Perfect,
-            choices: #model::Choosing::AtOnce,
+            choices: #model::Choosing::#choices,
         });
     }
 }

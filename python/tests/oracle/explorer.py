@@ -45,7 +45,7 @@ class State(NamedTuple):
 
 
 class Explorer:
-    def __init__(self, model, states_max, *, network, loss=0, duplicates=0, crashes=0, within_steps=None):
+    def __init__(self, model, states_max, *, network, loss=0, duplicates=0, crashes=0, within_steps="never"):
         self.model, self.network, self.within_steps = model, network, within_steps
         self.lines = set()
         """The lines of the model that some step has run."""
@@ -179,7 +179,7 @@ class Explorer:
         """The whole step, and each crash within it. A crash before any effect only removes a consumed message."""
         local, effects = self.handle(node, state.nodes[node], event, value)
         yield self.apply(state, node, local, effects)
-        beginnings = list(self.beginnings(effects)) if self.within_steps and state.crashes else []
+        beginnings = list(self.beginnings(effects)) if self.within_steps != "never" and state.crashes else []
         for done in [*filter(None, beginnings), *[[]] * bool(consumes and beginnings)]:
             yield self.crash(state, node, done)
 

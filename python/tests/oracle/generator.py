@@ -53,7 +53,7 @@ class Generator:
             "network": draw.choice(["unordered", "unordered", "duplicating", *["fifo"] * (not self.has_awaits)])
         }
         if draw.random() < 0.6:
-            environment.update(crashes=1, within_steps=draw.choice([None, "saves", "saves", "messages"]))
+            environment.update(crashes=1, within_steps=draw.choice(["never", "saves", "saves", "messages"]))
         if draw.random() < 0.3:
             environment[draw.choice(["loss", *["duplicates"] * (environment["network"] != "duplicating")])] = 1
         return environment

@@ -27,7 +27,7 @@ use std::collections::BTreeSet;
 use std::time::Duration;
 
 use quorate_core::cluster::{Entry, Instance, find_entry};
-use quorate_core::model::{Environment, FAULTS, WithinSteps};
+use quorate_core::model::{Environment, FAULTS};
 use quorate_core::running::places_of_panic;
 use quorate_core::system::{Action, Breakdown, Explain};
 use quorate_core::trace::{
@@ -383,7 +383,7 @@ fn violates_correct_protocol(trace: &Trace, catalogue: &[&dyn Entry]) -> Option<
 fn steps_show_everything(environment: &Environment) -> bool {
     let of_disks = [&environment.lost_saves, &environment.torn_saves, &environment.power_failures];
     environment.timing().is_none()
-        && environment.crashes.within_steps == WithinSteps::Never
+        && !environment.interrupts_steps()
         && of_disks.iter().all(|fault| !fault.total.allows_any())
 }
 

@@ -238,6 +238,8 @@ fn missing_runs(system: &dyn Explain, instance: &Instance) -> impl Iterator<Item
     let has_subjects = system.instantiated().is_some_and(|it| it.subject_counts().iter().any(|count| *count > 1));
     let runs = [
         (has_subjects, "a property with `each` for other nodes than the first"),
+        (shortcuts.has_uninterrupted_save, "crashes before a save that follows a send or a save"),
+        (!shortcuts.seeing_ignored.is_empty(), "states in which an ignored message is gone"),
         (!shortcuts.finer_ticks_ms.is_empty(), "times between two ticks"),
         (shortcuts.has_presumed_answer || is_fair && has_budget, "some timeouts whose answer never comes"),
         (is_fair && has_few_resends, "whether a stuck run only lacks another resend"),

@@ -16,8 +16,12 @@ pub(super) const NETWORKS: &Words<NetworkKind> =
 pub(super) const NO_OPS: &Words<NoOpDelivery> = &[("wait", NoOpDelivery::Wait), ("consume", NoOpDelivery::Consume)];
 const IN_FLIGHT: &Words<InFlightAtCrash> = &[("kept", InFlightAtCrash::Kept), ("lost", InFlightAtCrash::Lost)];
 
-const WITHIN_STEPS: &Words<WithinSteps> =
-    &[("never", WithinSteps::Never), ("saves", WithinSteps::Saves), ("messages", WithinSteps::Messages)];
+const WITHIN_STEPS: &Words<WithinSteps> = &[
+    ("never", WithinSteps::Never),
+    ("late-saves", WithinSteps::LateSaves),
+    ("saves", WithinSteps::Saves),
+    ("messages", WithinSteps::Messages),
+];
 
 const ACROSS_SIDES: &Words<InFlightAcrossSides> =
     &[("kept", InFlightAcrossSides::Kept), ("lost", InFlightAcrossSides::Lost)];
@@ -138,8 +142,13 @@ pub(super) fn given_time(reader: &mut Reader, node: &Node) -> GivenTime {
     }
 
     let Some(section) = reader.section(node, TIME_KEYS) else { return GivenTime::Asynchronous };
-    let mode = section.required(reader, "mode", "`time`");
-    let is_timed = mode.and_then(|node| reader.word(node, "mode of time", TIMES));
+    // Only timed mode has other keys, so these imply it.
+    let has_bounds = TIME_KEYS[1..].iter().any(|key| section.get(key).is_some());
+    let is_timed = if has_bounds && section.get("mode").is_none() {
+        Some(true)
+    } else {
+        section.required(reader, "mode", "`time`").and_then(|node| reader.word(node, "mode of time", TIMES))
+    };
     let table = TimeTable {
         tick_ms: section.get("tick_ms").and_then(|node| ticks(reader, node, 1, u32::MAX)),
         delay: section.get("delay").map(|node| delay(reader, node)),

@@ -74,6 +74,11 @@ impl Resolved {
         if let Source::Refused(_, reason) = &self.source { Some(reason) } else { None }
     }
 
+    /// Whether the user has said what happens to an ignored message.
+    pub(crate) fn states_no_op(&self) -> bool {
+        matches!(&self.source, Source::Request(request, _) if request.no_op.is_some())
+    }
+
     /// The plain instance, for a trace or a report.
     pub fn to_instance(&self) -> Instance {
         self.instance.clone()

@@ -168,9 +168,14 @@ fn some_budget() -> impl Strategy<Value = Budget> {
 }
 
 fn any_with_common_faults() -> impl Strategy<Value = Environment> {
-    let points = prop::sample::select(&[WithinSteps::Never, WithinSteps::Saves, WithinSteps::Messages][..]);
-    (any_with_atomic_steps(), points)
-        .prop_map(|(any, within_steps)| Environment { crashes: Crashes { within_steps, ..any.crashes }, ..any })
+    use WithinSteps::{LateSaves, Messages, Never, Saves};
+    let with_points = |(mut any, within_steps): (Environment, WithinSteps)| {
+        any.crashes.within_steps = within_steps;
+        any.interpretation.interrupts_late_saves = within_steps == LateSaves;
+        any
+    };
+    (any_with_atomic_steps(), prop::sample::select(&[Never, LateSaves, Saves, Messages][..]))
+        .prop_map(with_points)
         .boxed()
 }
 

@@ -317,6 +317,11 @@ impl Recording for ActorBehaviour {
 }
 
 impl Evaluation for ActorBehaviour {
+    /// In stateright an ignored message stays in flight, and a model for it means that.
+    fn reading_of_messages(&self, _: usize) -> super::MessageReading {
+        super::MessageReading::Never
+    }
+
     fn read(&self, _: usize, _: usize, view: NodeView) -> u32 {
         self.readings.of(&self.items, view.last_state())
     }

@@ -557,6 +557,10 @@ impl Recording for Dynamic {
 }
 
 impl Evaluation for Dynamic {
+    fn reading_of_messages(&self, condition: usize) -> super::MessageReading {
+        self.reader(condition).reading_of_messages()
+    }
+
     fn read(&self, condition: usize, _: usize, view: NodeView) -> u32 {
         self.reader(condition).read(&self.data, view)
     }

@@ -12,7 +12,7 @@ use stateright::actor::Envelope;
 
 use super::history::{Past, or_fail};
 use crate::behaviour::data::Data;
-use crate::behaviour::{ConditionInfo, Kind, LeafOptions, NodeView, Reads, View, WorldView};
+use crate::behaviour::{ConditionInfo, Kind, LeafOptions, MessageReading, NodeView, Reads, View, WorldView};
 use crate::dynamic::description::Condition;
 use crate::dynamic::memo::{Memo, Memoised};
 use crate::dynamic::read_tree::{Part, Place, ReadTree};
@@ -71,6 +71,10 @@ impl Reader {
             of_messages,
             findings,
         }
+    }
+
+    pub(super) fn reading_of_messages(&self) -> MessageReading {
+        if self.condition.reads_in_flight { MessageReading::Reads } else { MessageReading::Never }
     }
 
     pub(super) fn info(&self) -> ConditionInfo {

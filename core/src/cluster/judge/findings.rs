@@ -21,9 +21,9 @@
 use super::Judge;
 use super::conditions::CachedCondition;
 use super::readings::StateReadings;
-use crate::behaviour::{Reads, View};
+use crate::behaviour::{MessageReading, Reads, View};
 use crate::cluster::nodes::Life;
-use crate::system::{Evidence, PropertySet, Word};
+use crate::system::{Evidence, PropertySet, ShowsIn, Word};
 
 impl Judge {
     /// The properties in `open` that have a finding in `state`. For a liveness property, that is a missing goal.
@@ -231,6 +231,29 @@ impl Judge {
     /// Whether a condition of the property, or its trigger, reads the whole state, messages in flight included.
     pub(crate) fn reads_world(&self, property_ix: usize) -> bool {
         self.conditions.property_reads(property_ix, |reads| reads == Reads::World)
+    }
+
+    /// The properties whose verdicts can depend on whether an ignored message is still in flight, if a condition counts
+    /// as reading the messages from `least` on.
+    ///
+    /// An assumption affects all. The [second search](crate::cluster::missed) covers the conditions of deadlocks and liveness.
+    pub(crate) fn seeing_ignored_messages(&self, least: MessageReading) -> PropertySet {
+        let environment = self.rules().environment();
+        if environment.consumes_no_ops() || environment.keeps_delivered() || !self.graphs().has_ignored_message() {
+            return PropertySet::EMPTY;
+        }
+
+        let reads_messages = |condition_ix: usize| {
+            let condition = &self.conditions.cached[condition_ix];
+            condition.info.reads == Reads::World && self.graphs().behaviour().reading_of_messages(condition.ix) >= least
+        };
+        let is_assumed = self.conditions.assumed_of_states().any(reads_messages);
+
+        let cards = self.conditions.cards();
+        PropertySet::of(cards.len(), |ix| {
+            let is_of_runs = matches!(cards[ix].kind.shows_in(), ShowsIn::Deadlock | ShowsIn::Graph);
+            is_assumed || !is_of_runs && self.conditions.of_property(ix).into_iter().flatten().any(reads_messages)
+        })
     }
 
     /// The name of an assumption that is broken in `state`, if one is.

@@ -175,6 +175,26 @@ impl NodeGraphs {
             && self.behaviour.has_mark(Input::Message(self.message(node, message).message), Mark::Excess)
     }
 
+    /// Notes if a call has ignored its message.
+    #[inline]
+    pub(super) fn note_ignored(&self, call: &NodeCall, outcome: &CallResult) {
+        let is_ignored = call.message.is_some() && outcome.after == call.before && outcome.sent.is_empty();
+        // Reading first keeps the threads from writing to one cache line.
+        if is_ignored && !self.has_ignored.load(Ordering::Relaxed) {
+            self.has_ignored.store(true, Ordering::Relaxed);
+        }
+    }
+
+    /// Whether a node may have ignored a message.
+    pub(crate) fn has_ignored_message(&self) -> bool {
+        self.has_ignored.load(Ordering::Relaxed) || (0..self.nodes.len()).any(|node| self.has_unrepeated_calls(node))
+    }
+
+    /// Whether the search has resumed from a checkpoint that lacks some of the node's calls.
+    pub(super) fn has_unrepeated_calls(&self, node: usize) -> bool {
+        self.is_restored.load(Ordering::Relaxed) && !self.is_logged(node)
+    }
+
     /// Whether the state records that a message has arrived, even if it has had no effect.
     pub(crate) fn is_consumed(&self, node: usize, message: u32) -> bool {
         match self.rules.tracked() {

@@ -5,6 +5,9 @@
 //! leave any subset of them; those to one receiver keep their order. This makes the rule independent of the names of
 //! nodes, too. With power failures, a sync counts as a save.
 //!
+//! By default a crash comes only before a *late* save: one that follows a send or another save. A sync is late if it
+//! follows a send. The rest of this page is about the other settings, which have further crashes.
+//!
 //! A crash may also come before the first effect. It differs from a crash before the step only in that the message is
 //! gone, as if it had been ignored. So it is a step only where ignored messages are consumed, and the observer sees
 //! only the crash.
@@ -21,10 +24,12 @@
 //!
 //! | crashes come between | a crash leaves the old storage, and has sent | it leaves the new storage, and has sent |
 //! |---|---|---|
-//! | saves | `a` | never: the step is then complete |
+//! | late saves, or saves | `a` | never: the step is then complete |
 //! | messages | `a` | `a`; `a` and `b`; `a` and `c` |
 //!
 //! The crashes within one step are always listed in the same order, so a *place* in that list identifies one.
+
+use std::sync::atomic::Ordering;
 
 use super::NodeGraphs;
 use super::calls::{Act, CallResult, NodeCall};
@@ -72,23 +77,28 @@ struct Stage {
     sends: Sends,
     /// How many facts are recorded at its end, with those of earlier stages.
     recorded: usize,
+    /// Whether a late save or sync ends it.
+    ends_late: bool,
 }
 
 /// Divides commands at each write. `stored` has the storage before the step, and `write` applies a command.
 fn stages(commands: &[Command], stored: NodeState, write: impl Fn(&mut NodeState, &Command)) -> Vec<Stage> {
     let mut stages = Vec::new();
-    let mut current = Stage { stored, sends: Vec::new(), recorded: 0 };
+    let mut current = Stage { stored, sends: Vec::new(), recorded: 0, ends_late: false };
+    let mut has_sent = false;
     for command in commands {
         current.recorded += usize::from(*command == Command::Record);
         if let Command::Send { to, message } = command {
             current.sends.push((*to, *message));
+            has_sent = true;
         }
 
         // Saving the stored value again has no effect. Neither has a sync without new writes.
         let mut written = current.stored;
         write(&mut written, command);
         if written != current.stored {
-            let next = Stage { stored: written, sends: Vec::new(), recorded: current.recorded };
+            current.ends_late = has_sent || !stages.is_empty() && matches!(command, Command::Save(_));
+            let next = Stage { stored: written, sends: Vec::new(), recorded: current.recorded, ends_late: false };
             stages.push(std::mem::replace(&mut current, next));
         }
     }
@@ -109,10 +119,11 @@ fn parts(
     let mut parts = Vec::new();
     let mut sent_earlier = Vec::new();
 
-    for (ix, Stage { stored, sends, recorded }) in stages.into_iter().enumerate() {
+    for (ix, Stage { stored, sends, recorded, ends_late }) in stages.into_iter().enumerate() {
         let subsets = match points {
             WithinSteps::Never => Vec::new(),
-            WithinSteps::Saves => vec![sends.iter().map(|(_, message)| *message).collect()],
+            WithinSteps::LateSaves if !ends_late => Vec::new(),
+            WithinSteps::LateSaves | WithinSteps::Saves => vec![sends.iter().map(|(_, message)| *message).collect()],
             WithinSteps::Messages => choices(&sends),
         };
         for subset in subsets {
@@ -165,6 +176,30 @@ fn prefixes(sends: &Sends, receivers: &[usize], mut lengths: Vec<usize>) -> Vec<
 }
 
 impl NodeGraphs {
+    /// Notes if the commands of a call have a late save that a crash could precede in another system. `stored` has the
+    /// storage before them.
+    #[inline]
+    pub(super) fn note_late_save(&self, call: &NodeCall, commands: &[Command], stored: NodeState) {
+        // All nodes have started in the initial state, so no crash comes within the first start.
+        if commands.len() < 2 || call.event == NodeEvent::Start || !self.rules.withholds_interruptions(call.node) {
+            return;
+        }
+
+        // Most handlers have no write after their first command, and that test is cheaper than the stages.
+        let may_be_late = commands[1..].iter().any(|command| matches!(command, Command::Save(_) | Command::Sync(_)));
+        let write = |state: &mut NodeState, command: &Command| self.write(call.node, state, command);
+        if may_be_late && stages(commands, stored, write).iter().any(|stage| stage.ends_late) {
+            self.has_late_save.store(true, Ordering::Relaxed);
+        }
+    }
+
+    /// Whether a handler has had a late save, and this system has no crash before it.
+    pub(crate) fn has_uninterrupted_save(&self) -> bool {
+        // A checkpoint repeats only some of the calls of a node whose steps are not cached.
+        let may_have_missed = |node| self.rules.withholds_interruptions(node) && self.has_unrepeated_calls(node);
+        self.has_late_save.load(Ordering::Relaxed) || (0..self.nodes.len()).any(may_have_missed)
+    }
+
     /// The ways to crash within a step: after each part of it, each crash that is possible with the saves of that part.
     fn interruptions(&self, call: &NodeCall) -> Vec<Interruption> {
         let points = self.rules.within_steps();
@@ -223,6 +258,10 @@ impl NodeGraphs {
 
     /// Whether a crash may come before the first effect of the step that an event of `node` begins.
     pub(crate) fn is_interruptible(&self, node: usize, state: u32, event: NodeEvent) -> bool {
+        if self.rules.within_steps() == WithinSteps::LateSaves {
+            return false;
+        }
+
         let graph = &self.nodes[node];
         let has_effect = graph.interruptible.get_or_compute(state, event.code(), || {
             let _running = running::enter(self.running_key, node, event.handler());
@@ -301,6 +340,14 @@ mod tests {
         let first_sent = [send(1, 7), send(2, 8), Command::Save(0), Command::Save(1), send(1, 9), Command::Save(2)];
         assert_eq!(crashes(&first_sent, WithinSteps::Saves), [(Some(0), vec![7, 8]), (Some(1), vec![7, 8, 9])]);
         assert!(crashes(&first_sent, WithinSteps::Never).is_empty());
+    }
+
+    #[test]
+    fn a_save_is_late_after_a_send_or_another_save() {
+        let late = |commands: &[Command]| crashes(commands, WithinSteps::LateSaves);
+        assert!(late(&[Command::Record, Command::Save(1), send(1, 7), Command::Save(1)]).is_empty());
+        assert_eq!(late(&[send(1, 7), Command::Save(1)]), [(Some(0), vec![7])]);
+        assert_eq!(late(&[Command::Record, Command::Save(1), Command::Save(2)]), [(Some(1), vec![])]);
     }
 
     #[test]

@@ -107,6 +107,12 @@ pub(crate) struct NodeGraphs {
     calls: AtomicU64,
     /// Whether any handler has failed.
     failed: AtomicBool,
+    /// Whether a handler has had a late save that no crash of this system precedes.
+    has_late_save: AtomicBool,
+    /// Whether a handler has ignored a message.
+    has_ignored: AtomicBool,
+    /// Whether the tables come from a checkpoint.
+    is_restored: AtomicBool,
     has_failed_history: AtomicBool,
     /// The least refusal that a handler or a condition has raised.
     refusal: Mutex<Option<Refusal>>,
@@ -137,6 +143,9 @@ impl NodeGraphs {
             queries: Queries::default(),
             calls: AtomicU64::new(0),
             failed: AtomicBool::new(false),
+            has_late_save: AtomicBool::new(false),
+            has_ignored: AtomicBool::new(false),
+            is_restored: AtomicBool::new(false),
             has_failed_history: AtomicBool::new(false),
             refusal: Mutex::default(),
             asymmetry: OnceLock::new(),

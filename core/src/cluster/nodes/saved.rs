@@ -169,6 +169,7 @@ impl NodeGraphs {
         // The rest is the journal. It is kept for the next checkpoint, and its calls reproduce the values.
         let mut restored = Restored { states, messages, facts, histories };
         self.journal.replace(reader.0.to_vec());
+        self.is_restored.store(true, Ordering::Relaxed);
         while let Some(entry) = reader.entry()? {
             self.replay(entry, &mut restored)?;
         }

@@ -235,7 +235,12 @@ impl Rules {
 
     /// Whether some crash may come within a step.
     pub(crate) fn interrupts_steps(&self) -> bool {
-        self.within_steps() != WithinSteps::Never
+        self.environment.interrupts_steps()
+    }
+
+    /// Whether the node may crash before a late save, although that is no step of this system.
+    pub(crate) fn withholds_interruptions(&self, node: usize) -> bool {
+        self.targets.crashing[node] && self.within_steps() == WithinSteps::LateSaves && !self.interrupts_steps()
     }
 
     /// Whether the node may crash within a step.

@@ -4,6 +4,7 @@
 //! shorter ticks in `finer_ticks_ms`, and [`settle`](crate::settle) searches again with them. So a shortcut can change a
 //! verdict, while a [`Caveat`] only explains one.
 
+use crate::system::PropertySet;
 use crate::system::caveats::{Caveat, Kind};
 
 /// How the rules of a system may have left out runs, in the steps that it has computed so far.
@@ -13,6 +14,12 @@ pub struct Shortcuts {
     pub has_presumed_answer: bool,
     /// An assumption blocks a step that must happen before time passes.
     pub has_stopped_time: bool,
+    /// A handler has a [late save](crate::model::WithinSteps::LateSaves), and no crash comes before it.
+    pub has_uninterrupted_save: bool,
+    /// A node has ignored a message, which stays in flight. These properties, or an assumption, have read the messages.
+    pub seeing_ignored: PropertySet,
+    /// The same for all conditions that get the messages, whether they have read them in this process or not.
+    pub may_see_ignored: PropertySet,
     /// Shorter ticks, in descending order, with which the clocks of the nodes show further values.
     pub finer_ticks_ms: Vec<u32>,
     /// If nodes compare times: a search has all their results only if its tick divides this one.

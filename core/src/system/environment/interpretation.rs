@@ -13,6 +13,8 @@ pub struct Interpretation {
     pub look_ahead: LookAhead,
     /// Whether to omit the losses that happen while a node has no resend left.
     pub no_late_losses: bool,
+    /// Whether a crash before a [late save](super::WithinSteps::LateSaves) is a step.
+    pub interrupts_late_saves: bool,
     /// The index in its role of the node that each property for several nodes is about. A check tries each.
     pub subject: usize,
     /// Whose rules apply. It is set where a stored file fits only a former edition, and in what is derived from that file.

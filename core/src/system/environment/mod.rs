@@ -105,6 +105,16 @@ impl Environment {
             || self.partitions.total.allows_any() && !self.partitions.heal
     }
 
+    /// Whether a crash within a handler is a step of the system.
+    #[doc(hidden)]
+    pub fn interrupts_steps(&self) -> bool {
+        match self.crashes.within_steps {
+            WithinSteps::Never => false,
+            WithinSteps::LateSaves => self.interpretation.interrupts_late_saves,
+            WithinSteps::Saves | WithinSteps::Messages => true,
+        }
+    }
+
     /// Whether every message arrives within a bound.
     pub fn bounds_delays(&self) -> bool {
         self.timing().is_some_and(|timing| timing.delay.at_most.is_some())
@@ -147,7 +157,8 @@ pub enum NetworkKind {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Default, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum NoOpDelivery {
-    /// It stays in flight: a later state may react to it.
+    /// It stays in flight: a later state may react to it. If a condition can tell the difference, a check also searches
+    /// with [`Consume`](Self::Consume), unless it states this value.
     #[default]
     Wait,
     /// It is removed. On a duplicating network each message arrives once or more, and need not arrive again.
@@ -225,7 +236,7 @@ impl Default for Crashes {
             of_roles: Vec::new(),
             restart: true,
             in_flight: InFlightAtCrash::Kept,
-            within_steps: WithinSteps::Never,
+            within_steps: WithinSteps::default(),
         }
     }
 }
@@ -236,8 +247,14 @@ impl Default for Crashes {
 #[serde(rename_all = "kebab-case")]
 pub enum WithinSteps {
     /// Nowhere: a step happens as a whole or not at all.
-    #[default]
     Never,
+    /// Before each *late* save, which follows a send or another save of the same handler. So a handler that saves once,
+    /// before it sends, is never interrupted.
+    ///
+    /// Most protocols have no late save, and all reductions apply to them. So a system has these crashes only with
+    /// [`Interpretation::interrupts_late_saves`], which a check sets once it has seen such a save.
+    #[default]
+    LateSaves,
     /// Before each save. What was sent earlier in the step is in flight.
     Saves,
     /// Also between messages. Any of those sent after the same save may be missing, since each receiver has its own

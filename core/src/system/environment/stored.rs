@@ -21,9 +21,12 @@ use super::{
 /// Starts the entry of `assume` that holds the [`Options`], as JSON.
 const OPTIONS_PREFIX: &str = "faults ";
 
-/// The entries of `assume` that allow crashes within a step.
-const CRASH_POINTS: [(WithinSteps, &str); 2] =
-    [(WithinSteps::Saves, "crashes between saves"), (WithinSteps::Messages, "crashes between saves and messages")];
+/// The entries of `assume` that say where a crash may come. The default has none.
+const CRASH_POINTS: [(WithinSteps, &str); 3] = [
+    (WithinSteps::Never, "crashes only between steps"),
+    (WithinSteps::Saves, "crashes between saves"),
+    (WithinSteps::Messages, "crashes between saves and messages"),
+];
 
 #[derive(Debug, Serialize, Deserialize)]
 pub(super) struct Environment {
@@ -103,6 +106,8 @@ struct Options {
     edition: Edition,
     #[serde(skip_serializing_if = "is_default")]
     no_nodes: bool,
+    #[serde(skip_serializing_if = "is_default")]
+    interrupts_late_saves: bool,
 }
 
 impl super::Environment {
@@ -139,7 +144,8 @@ impl From<super::Environment> for Environment {
             timeouts,
             assume: _,
             time,
-            interpretation: Interpretation { look_ahead, no_late_losses, subject, edition, no_nodes },
+            interpretation:
+                Interpretation { look_ahead, no_late_losses, interrupts_late_saves, subject, edition, no_nodes },
         } = environment;
 
         let super::Crashes { total, at_once, of_roles, restart, in_flight, within_steps: _ } = crashes;
@@ -161,6 +167,7 @@ impl From<super::Environment> for Environment {
             subject,
             edition,
             no_nodes,
+            interrupts_late_saves,
         };
         if !is_default(&options) {
             assume.push(OPTIONS_PREFIX.to_owned() + &serde_json::to_string(&options).expect("options are plain data"));
@@ -186,7 +193,7 @@ impl From<super::Environment> for Environment {
 impl From<Environment> for super::Environment {
     fn from(stored: Environment) -> Self {
         let mut assume = Vec::new();
-        let mut within_steps = WithinSteps::Never;
+        let mut within_steps = WithinSteps::default();
         let mut options = Options::default();
         for entry in stored.assume {
             if let Some(found) = options_in(&entry) {
@@ -206,7 +213,7 @@ impl From<Environment> for super::Environment {
         let Options { one_way, links, cut, longest_partition: longest, .. } = options;
         let partitions = super::Partitions { total, of_roles, sides, heal, in_flight, one_way, links, cut, longest };
 
-        let Options { look_ahead, no_late_losses, subject, edition, no_nodes, .. } = options;
+        let Options { look_ahead, no_late_losses, interrupts_late_saves, subject, edition, no_nodes, .. } = options;
         Self {
             network: stored.network,
             no_op: stored.no_op,
@@ -223,7 +230,14 @@ impl From<Environment> for super::Environment {
             timeouts: options.timeouts,
             assume,
             time: stored.time,
-            interpretation: Interpretation { look_ahead, no_late_losses, subject, edition, no_nodes },
+            interpretation: Interpretation {
+                look_ahead,
+                no_late_losses,
+                interrupts_late_saves,
+                subject,
+                edition,
+                no_nodes,
+            },
         }
     }
 }
@@ -254,12 +268,14 @@ mod tests {
         environment.interpretation.subject = 6;
         environment.interpretation.edition = Edition::FormerCalls;
         environment.interpretation.no_nodes = true;
+        environment.interpretation.interrupts_late_saves = true;
 
         let options = concat!(
             r#"faults {"one_way":true,"links":2,"cut":["a -> b"],"longest_partition":3,"#,
             r#""failed_saves":{"total":4,"of":[]},"power_failures":{"total":5,"of":[]},"#,
             r#""timeouts":{"total":"unlimited","of":[]},"#,
-            r#""look_ahead":"loops","no_late_losses":true,"subject":6,"edition":"former-calls","no_nodes":true}"#,
+            r#""look_ahead":"loops","no_late_losses":true,"subject":6,"edition":"former-calls","no_nodes":true,"#,
+            r#""interrupts_late_saves":true}"#,
         );
         let mut stored = json!(Environment::default());
         stored["assume"] = json!(["few-down", "crashes between saves", options]);

@@ -131,7 +131,7 @@ impl<P: Protocol> Reference<P> {
     pub fn interruptions(&self, world: &WorldOf<P>, steps: &[MoveOf<P::Actor>]) -> Vec<MoveOf<P::Actor>> {
         let crashes = &self.environment.crashes;
         let mut interruptions = Vec::new();
-        for step in steps.iter().filter(|_| self.environment.crashes.within_steps != WithinSteps::Never) {
+        for step in steps.iter().filter(|_| self.environment.interrupts_steps()) {
             let Some((id, _, effects)) = self.handled(world, step) else { continue };
             let is_up = world.nodes[usize::from(id)].memory.is_some();
             let down_count = world.nodes.iter().filter(|node| node.memory.is_none()).count() as u32;
@@ -145,16 +145,26 @@ impl<P: Protocol> Reference<P> {
                 let next = part.len();
                 part.iter().copied().eq(0..next) && matches!(effects[next], Effect::Save(_))
             };
+            let only_late = crashes.within_steps == WithinSteps::LateSaves;
+            // A sync keeps the storage of the effect before it, and is late only after a send.
+            let is_before_late_save = |part: &Vec<usize>| match (&effects[part.len() - 1], &effects[part.len()]) {
+                (Effect::Save(last), Effect::Save(next)) if last.storage == next.storage => {
+                    part.iter().any(|ix| matches!(effects[*ix], Effect::Send(..)))
+                }
+                _ => true,
+            };
             let all = self.environment.crashes.within_steps == WithinSteps::Messages;
             // Before the first effect, a crash takes only the message with it.
             let uses_up = matches!(step, Move::Deliver(it) | Move::Corrupt(it, _) if !world.network.has_arrived(it) && self.consumes(it));
             let has_point = effects.iter().any(|effect| all || matches!(effect, Effect::Save(_)));
-            if uses_up && has_point && crashes.in_flight == InFlightAtCrash::Kept {
+            if uses_up && has_point && !only_late && crashes.in_flight == InFlightAtCrash::Kept {
                 for end in self.crashes_of(world, id, &world.nodes[usize::from(id)]) {
                     interruptions.push(Move::Interrupt(Box::new(step.clone()), vec![], Box::new(end)));
                 }
             }
-            for part in parts(&effects).into_iter().filter(|part| all || is_before_a_save(part)) {
+            let is_possible =
+                |part: &Vec<usize>| all || is_before_a_save(part) && (!only_late || is_before_late_save(part));
+            for part in parts(&effects).into_iter().filter(is_possible) {
                 let (id, Turn { node, sent }) = self.at_crash(world, step, &part);
                 for end in self.crashes_of(world, id, &node) {
                     let same = self.left_by(&node, &end) == world.nodes[usize::from(id)].storage;

@@ -36,7 +36,7 @@ impl<P: Protocol> Reference<P> {
                 let world = World {
                     nodes,
                     history: &world.history,
-                    in_flight: in_flight.iter().map(|(envelope, _)| envelope).collect(),
+                    in_flight: Vec::from_iter(in_flight.iter().map(|(envelope, _)| envelope)).into(),
                     topology,
                 };
                 condition(&self.protocol, &world)
