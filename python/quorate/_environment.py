@@ -55,9 +55,13 @@ class Settings:
     def is_timed(self) -> bool:
         return self.delay_ms is not None if chosen.get("timed") is None else bool(chosen["timed"])
 
+    def has_former_orders(self) -> bool:
+        """Whether answers, exceptions and actions follow the rules of version 0.9, for the files that it has written."""
+        return chosen.get("edition") is not None
+
     def has_former_calls(self) -> bool:
         """Whether reads and sessions are named as in version 0.5, for the files that it has written."""
-        return chosen.get("edition") not in (None, "former-sessions", "former-deadlines")
+        return chosen.get("edition") not in (None, "former-orders", "former-sessions", "former-deadlines")
 
     def has_former_names(self) -> bool:
         """Whether tasks, calls and sessions are numbered as in version 0.4, for the files that it has written."""
@@ -242,6 +246,8 @@ def describe(callers: list[str]) -> dict[str, Any]:
     for store in context.nodes:
         settings.connections.update(_pair(store, it) for it in clients if store._role._is_connected)
         settings.pools.update(_pair(store, it) for it in clients if store._role._is_pool)
+    actions = [it for node in context.nodes for it in node._role._actions.values()]
+    has_alternatives = any(it.has_alternatives for it in actions)
     keys: dict[str, Any] = {
         "connections": [_connection(pair, callers) for pair in sorted(settings.connections)],
         "pools": [list(pair) for pair in sorted(settings.pools)],
@@ -249,14 +255,11 @@ def describe(callers: list[str]) -> dict[str, Any]:
         "counts_restarts": callers,
         "reads_network": bool(callers),
         "reads_setting": bool(callers),
-        "editions": bool(plans or callers or any(node._role._is_store for node in context.nodes)),
+        "editions": bool(plans or callers or has_alternatives or any(node._role._is_store for node in context.nodes)),
         "marks": [
             *(["excess", "owner", "urgent"] if plans or callers else []),
-            *(
-                ["optional"]
-                if any(not it.is_fair for ref in context.nodes for it in ref._role._actions.values())
-                else []
-            ),
+            *(["optional"] if any(not it.is_fair for it in actions) else []),
+            *(["action"] if has_alternatives and not settings.has_former_orders() else []),
         ],
     }
     settings.has_timeouts = mentions.uses("wait_for", "timeout")

@@ -46,6 +46,11 @@ def arguments_of(fields: Json) -> Json:
     return {name: decode(value) for name, value in fields.items() if name != "await" and name[0] != "~"}
 
 
+def action_of(fields: Json) -> str | None:
+    """The action that a timer belongs to. Those with the same `~action` share their fairness."""
+    return fields.get("~action") or fields.get("~each")
+
+
 def label(request: Json) -> Json:
     ((tag, fields),) = request["value"].items()
     if tag == HANG_UP or tag == RETURN and fields.get("call") == HANG_UP:
@@ -59,7 +64,7 @@ def label(request: Json) -> Json:
     else:
         text = _message(tag, fields, _roles(request.get("node")))
     caption = {"label": _without_addresses(text)}
-    if text is not None and "~action" in fields:
+    if text is not None and action_of(fields):
         caption["kind"] = "action"
     for role in _roles(request.get("node")):
         if role._handlers.get(tag) in labels and "~task" not in fields:
@@ -93,6 +98,8 @@ def _event(tag: str, fields: Json) -> str:
         return f"save {outcome}, {'written' if is_stored else 'not written'}"
     key = key_of(fields)
     task = shown(key)
+    if "~order" in fields:
+        return f"{task} gets the answers in the order {decode(fields['value'])!r}"
     if tag == RETURN:
         return f"{'choose' if key == MAIN else task + ' chooses'} {decode(fields['value'])!r}"
     return f"{task} {_EVENTS[tag]}"

@@ -10,7 +10,7 @@ from importlib.util import decode_source
 from itertools import islice
 from types import ModuleType
 
-from . import _environment, _history, _order, _probes, _purity
+from . import _caches, _environment, _history, _order, _probes, _purity
 from ._codes import register
 from ._context import context, only_while_loading, refuse
 from ._counters import counters
@@ -26,7 +26,7 @@ from ._nodes import Durable, prepare
 from ._properties import conditions
 from ._revision import revision
 from ._rewrite import compile_model
-from ._tasks.calls import note_use
+from ._tasks.calls import note_use, watched
 from ._values import note_constants
 
 TYPE_CHECKING = False
@@ -56,6 +56,7 @@ _BUILTINS = {
     "_quorate_raise_mistake": raise_mistake,
     "_quorate_unsuppressed": unsuppressed,
     "_quorate_used": note_use,
+    "_quorate_watched": watched,
     "_quorate_ordered": _order.ordered,
     _probes.PROBE: _probes.reached.add,
 }
@@ -150,6 +151,7 @@ class Loader:
     def load(self) -> tuple[dict[str, Any], _purity.Globals]:
         """Runs the model. Returns its description, and its global values."""
         _purity.guard_sources()
+        _caches.guard_caches()
         sys.path.insert(0, self._folder)
         sys.meta_path.insert(sys.meta_path.index(PathFinder), self)
         known = set(sys.modules)
@@ -188,4 +190,4 @@ class Loader:
             "reports_reads": True,
             "revision": revision(self.modules, sorted(set(sys.modules) - known)),
         }
-        return description, _purity.Globals(self.modules)
+        return description, _purity.Globals(self.modules, [*self.modules, _caches.loaded_results])

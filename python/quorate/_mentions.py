@@ -23,10 +23,6 @@ class Mentions:
         """The names of its functions with `async def`."""
         self.attributes: set[tuple[str, str]] = set()
         """Each `owner.attribute`. The owner is "" unless it is a variable."""
-        self.awaited: set[str] = set()
-        """The fields from which it awaits something, or takes a `result()`."""
-        self.awaits_variables = False
-        """The same for any variable."""
         self.keywords: set[str] = set()
         """The names of its keyword arguments."""
         self.texts: set[str] = set()

@@ -9,12 +9,12 @@ from ._declare import declared
 from ._tasks.calls import Call
 from ._tasks.waits import RETURN as RETURN
 from ._tasks.waits import current_loop
-from ._values import NodeId, Opaque, Record, decode, encode, encode_named
+from ._values import NodeId, Opaque, Record, canonical, decode, encode, encode_named, has_mutable_part
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
     from collections.abc import Callable, Iterable
-    from typing import Any, ClassVar, overload
+    from typing import Any, ClassVar, Literal, overload
     from typing import Generic as Generic
 
     from typing_extensions import Self, TypeVar
@@ -104,12 +104,16 @@ def task(method: Function) -> Function:
 
 
 class Action:
-    def __init__(self, method: Any, when: Any, over: Any, times: int | None, is_fair: bool) -> None:
+    def __init__(self, method: Any, when: Any, over: Any, times: int | None, fair: bool | str) -> None:
         self.names = parameters(method)[1]
         self.when = when
         self.over = over
         self.times = times
-        self.is_fair = is_fair
+        self.is_fair = bool(fair)
+        self.is_each_fair = fair == "each"
+        """Whether each of its calls has a fairness of its own."""
+        self.has_alternatives = over is not None and fair is True
+        """Whether it has several calls, any of which satisfies its fairness."""
 
     def arguments(self, node: Any) -> list[dict[str, Any]]:
         """The encoded arguments of each call that is possible now."""
@@ -138,12 +142,12 @@ if TYPE_CHECKING:
         when: Callable[[Any], object] = ...,
         over: Callable[[Any], Iterable[Any]] = ...,
         times: int = ...,
-        fair: bool = ...,
+        fair: bool | Literal["each"] = ...,
     ) -> Callable[[Function], Function]: ...
 
 
 def action(
-    method: Any = None, /, *, when: Any = None, over: Any = None, times: int | None = None, fair: bool = True
+    method: Any = None, /, *, when: Any = None, over: Any = None, times: int | None = None, fair: Any = True
 ) -> Any:
     """Marks a method that runs by itself, at any moment.
 
@@ -151,7 +155,8 @@ def action(
     liveness assume that it does run. With `fair=False` it never has to, like a user, an operator or an eviction.
 
     If it has parameters, `over(self)` lists the arguments with which it can run now: values for one parameter, and
-    tuples for several. Each is explored, and has its own fairness.
+    tuples for several. Each is explored. Fairness makes the action run, and it may take the same arguments every time.
+    With `fair="each"` it must also run with each of them that stays listed.
     """
     if method is None:
         return partial(action, when=when, over=over, times=times, fair=fair)
@@ -161,8 +166,8 @@ def action(
         refuse("`over` is a function of the node, `lambda self: ...`, for an action with parameters")
     if when is not None and not callable(when) or times is not None and (type(times) is not int or times < 0):
         refuse("`when` is a function of the node, `lambda self: ...`, and `times` a whole number from 0")
-    if type(fair) is not bool:
-        refuse(f"`fair` is True or False, not {fair!r}")
+    if type(fair) is not bool and (fair != "each" or over is None):
+        refuse(f'`fair` is True or False, or "each" for an action with `over`, not {fair!r}')
     actions[method] = Action(method, when, over, times, fair)
     return method
 
@@ -180,6 +185,27 @@ def parameters(method: Any) -> tuple[Any, tuple[str, ...]]:
     return method, code.co_varnames[1 : code.co_argcount + code.co_kwonlyargcount]
 
 
+def _defaults(method: Any) -> dict[str, Any]:
+    function, names = parameters(method)
+    positional = names[: function.__code__.co_argcount - 1]
+    last = zip(positional[::-1], (function.__defaults__ or ())[::-1], strict=False)
+    return {**dict(last), **(function.__kwdefaults__ or {})}
+
+
+@cache
+def _mutable_defaults(method: Any) -> dict[str, Any]:
+    is_own = parameters(method)[0].__code__.co_filename in context.files
+    return {name: value for name, value in _defaults(method).items() if is_own and has_mutable_part(value)}
+
+
+def with_own_defaults(method: Any, arguments: dict[str, Any]) -> dict[str, Any]:
+    """A message has a copy of each default. The method gets the default itself, so that a change of it is noticed."""
+    for name, default in _mutable_defaults(method).items():
+        if name in arguments and canonical(encode(arguments[name])) == canonical(encode(default)):
+            arguments[name] = default
+    return arguments
+
+
 def message(name: str, method: Any, args: tuple[Any, ...], named: dict[str, Any]) -> dict[str, Any]:
     """The call of a method as a value. Wrong arguments are an error here, at the line of the sender."""
     function, names = parameters(method)
@@ -194,8 +220,7 @@ def message(name: str, method: Any, args: tuple[Any, ...], named: dict[str, Any]
             if key not in names or key in arguments:
                 refuse(f"`{name}` has no further parameter `{key}`{suggestion(key, names[len(args) :])}")
         # With its defaults, the same call is the same message.
-        defaults = dict(zip(names[: code.co_argcount - 1][::-1], (function.__defaults__ or ())[::-1], strict=False))
-        arguments = {**defaults, **(function.__kwdefaults__ or {}), **arguments, **named}
+        arguments = {**_defaults(method), **arguments, **named}
         for key in names:
             if key not in arguments:
                 refuse(f"`{name}` needs the argument `{key}`")
@@ -206,7 +231,8 @@ def deliver(record: Any, value: dict[str, Any]) -> Any:
     """Calls the method that `message` has made a value of."""
     ((tag, fields),) = value.items()
     context.function = method = record._handlers[tag]
-    return method(record, **{name: decode(item) for name, item in fields.items() if name != "await"})
+    arguments = {name: decode(item) for name, item in fields.items() if name != "await"}
+    return method(record, **with_own_defaults(method, arguments))
 
 
 def prepare(kind: Any) -> None:

@@ -88,10 +88,6 @@ def _refuse(path: str, node: Any, message: str) -> NoReturn:
     raise SyntaxError(message, (path, node.lineno, node.col_offset + 1, None))
 
 
-def _fields(*nodes: Any) -> set[str]:
-    return {it.attr for it in _inside(*nodes) if isinstance(it, ast.Attribute) and _name(it.value) == "self"}
-
-
 class _Rewriter(ast.NodeTransformer):
     def __init__(self, path: str) -> None:
         self.path = path
@@ -123,7 +119,11 @@ class _Rewriter(ast.NodeTransformer):
             test = test.values[-1]
         if isinstance(test, ast.Compare) or isinstance(test, ast.UnaryOp) and isinstance(test.op, ast.Not):
             _refuse(self.path, node, "the result of this test is not used; put `assert`, `return` or `_ =` before it")
-        return self.generic_visit(node)
+        self.generic_visit(node)
+        match node.value:
+            case ast.Call(function, [ast.Call() as work, *_]) if _name(function) == "spawn":
+                node.value.args[0] = _call("_quorate_watched", work) if self.path in context.files else work
+        return node
 
     def visit_Assert(self, node: Any) -> Any:
         """`_falsify` does not cover the assertions of handlers."""
@@ -134,8 +134,6 @@ class _Rewriter(ast.NodeTransformer):
     def visit_Attribute(self, node: Any) -> Any:
         """These methods are written in C, where `_purity` cannot guard them."""
         owner = _name(node.value)
-        if node.attr == "result":
-            self._note_awaited(node.value)
         self.mentions.attributes.add((getattr(node.value, "id", ""), node.attr))
         if owner in ("date", "datetime") and node.attr in ("now", "today", "utcnow"):
             _refuse(self.path, node, "a model cannot read the clock; use a timer")
@@ -156,24 +154,13 @@ class _Rewriter(ast.NodeTransformer):
 
     def visit_Await(self, node: Any) -> Any:
         operand = node.value
-        self._note_awaited(operand)
         self.mentions.awaits_calls |= getattr(getattr(operand, "func", None), "id", "") not in _LOCAL_WAITS
         return self.generic_visit(node)
-
-    def _note_awaited(self, node: Any) -> None:
-        self.mentions.awaited |= _fields(node)
-        if isinstance(node, ast.Call) and _name(node.func) in ("gather", "shield", "wait_for"):
-            for work in node.args[: 1 if _name(node.func) == "wait_for" else None]:
-                self._note_awaited(work)
-        elif isinstance(node, ast.Starred | ast.Subscript):
-            self._note_awaited(node.value)
-        self.mentions.awaits_variables |= isinstance(node, ast.Name)
 
     def visit_For(self, node: Any) -> Any:
         if self.is_lowered and any(isinstance(it, ast.Await | ast.AsyncWith) for it in _inside(node)):
             sources = [it.iter for it in getattr(node, "generators", [node])]
             names = set(map(_name, _inside(*sources)))
-            self.mentions.awaited |= _fields(*sources)
             self.mentions.waiting_loops.append((self.path, node.lineno, names))
         return self.generic_visit(node)
 

@@ -8,7 +8,7 @@ import json
 import signal
 import sys
 
-from . import _steps
+from . import _caches, _steps
 from ._context import (
     HANDLER,
     LOADING,
@@ -37,6 +37,7 @@ from ._probes import reached
 from ._properties import conditions, read
 from ._reruns import is_rerun_due
 from ._tasks import CancelledError
+from ._tasks.answers import open_orders
 from ._tasks.dormant import addressee
 from ._values import decode, encode, fields_of, restore
 
@@ -165,7 +166,7 @@ class _Server:
                 raise _Endless
 
     def answer(self, request: Json) -> Json:
-        context.function = None
+        context.function, open_orders.chosen = None, None
         try:
             if request.get("trace"):
                 self.trace(lambda frame: self.write({"at": source_line(frame.f_code.co_filename, frame.f_lineno)}))
@@ -192,7 +193,9 @@ class _Server:
                 return self.source(request)
             read.clear()
             sys.stdout = self.output
-            answer = self.call(request)
+            answer = self.call_in_all_orders(request)
+            if "error" in answer:
+                return answer
             if context.phase is HANDLER:
                 answer["reached"] = list(reached)
             elif context.phase is PROPERTY:
@@ -236,6 +239,7 @@ class _Server:
 
         def end_run() -> None:
             self.ticks_left = self.ticks
+            _caches.end_call()
             self.globals.check()
 
         sys.stdout = self.discard
@@ -254,6 +258,12 @@ class _Server:
         """Runs a step once more, and follows its lines. Its failure is one of them."""
         from ._excerpts import Recording
 
+        # The step may end at a choice of the order of answers.
+        if mentions.uses("quorum"):
+            sys.stdout = self.discard
+            self.call_in_all_orders({**request, "op": request["step"]})
+            reached.clear()
+
         recording, printed = Recording(), io.StringIO()
         sys.stdout = printed
         sys.settrace(recording.tracer)
@@ -265,6 +275,37 @@ class _Server:
             sys.settrace(None)
         context.phase = OTHER
         return {"source": recording.excerpts(), "printed": printed.getvalue().encode(errors="replace").decode()}
+
+    def call_in_all_orders(self, request: Json) -> Json:
+        """Runs a call with each order of the answers of its quorums. If one matters, that order becomes a choice."""
+        answer, open_orders.chosen = self.compare_orders(request)
+        if open_orders.chosen is None:
+            return answer
+
+        answer, still_open = self.compare_orders(request)
+        if still_open is not None:
+            refuse("it depends on the order of the answers of a `quorum`; use `sorted`, or read them in its task")
+        return answer
+
+    def compare_orders(self, request: Json) -> tuple[Json, int | None]:
+        """The answer for the first orders, and the number of a list of answers on whose order it depends."""
+        first = self.outcome(request)
+        try:
+            for picks in open_orders.others():
+                sys.stdout, open_orders.picks = self.discard, picks
+                if _essence(self.outcome(request)) != _essence(first):
+                    # With 0 in the place of any of these picks, the result was still the first one.
+                    return first, next(number for number, pick in enumerate(picks) if pick)
+        finally:
+            open_orders.picks = ()
+        return first, None
+
+    def outcome(self, request: Json) -> Json:
+        try:
+            return self.call(request)
+        except BaseException as error:
+            self.ticks_left = None
+            return self.explain(error)
 
     def call(self, request: Json) -> Json:
         """Runs a call in each order of the sets and dicts that it iterates over, or else perhaps twice."""
@@ -297,10 +338,12 @@ class _Server:
         context.phase, operation = _OPS[request["op"]]
         context.mistake, self.ticks_left = None, self.ticks
         orders.begin(pick)
+        open_orders.begin()
         try:
             answer = operation(request)
         finally:
             self.ticks_left = None
+            _caches.end_call()
             self.globals.check()
             if context.mistake:
                 raise context.mistake

@@ -6,20 +6,21 @@ from ._context import context, emit, refuse
 from ._dialogue import QUESTIONS, dialogue
 from ._environment import NOTICE, check_duration, settings
 from ._frames import Resumable, loose, refuse_at
-from ._labels import arguments_of, label
+from ._labels import action_of, arguments_of, label
 from ._mentions import is_expected
-from ._nodes import RETURN, SAVE_ENDS, Node, actions, background, corruptions, message_name
+from ._nodes import RETURN, SAVE_ENDS, Node, actions, background, corruptions, message_name, with_own_defaults
 from ._tasks.calls import HANG_UP, answer, kept, on_hang_up, reply_to, tentative
 from ._tasks.excess import bounded, is_bounded
+from ._tasks.failures import may_be_received
 from ._tasks.loop import Loop, choice_key
 from ._tasks.names import origin_of_message, origin_of_request
 from ._tasks.orphans import forget
 from ._tasks.reader import Reader
 from ._tasks.repeats import verified
 from ._tasks.sessions import rename_apart
-from ._tasks.task import Task, key_of
+from ._tasks.task import key_of
 from ._tasks.unawaited import loop_after_unawaited
-from ._tasks.waits import Wait, running
+from ._tasks.waits import Future, Wait, running
 from ._tasks.writer import Writer
 from ._values import Seen, encode, encode_named, fields_of, has_mutable_part, members, restore
 
@@ -82,10 +83,22 @@ def step(request: Json) -> Json:
     if me._role._is_store:
         return _outcome_of_store(request, node, loop)
     outcome = verified(request, {"state": _state(node, loop), "effects": _effects()})
+    _raise_forgotten(node, loop, is_partial="partial" in request)
     # A client library that this step has made wakes all tasks.
     if "partial" in request and loop.touched is not None and not (loop.clients or is_bounded(request)):
         outcome["touched"] = [encode(key) for key in loop.touched]
     return bounded(request, outcome, (TASKS,))
+
+
+def _raise_forgotten(node: Any, loop: Loop, is_partial: bool) -> None:
+    """Raises the exception of a task that is still held, if nothing can receive it any more."""
+    for failed, place in list(loose.values()):
+        is_pending = isinstance(failed, Future) and failed.raised_at is not None and not settings.has_former_orders()
+        if is_pending and not may_be_received(failed, node, loop.tasks.values()):
+            # A task that this step lacks may receive it.
+            if is_partial:
+                return loop.touch()
+            failed.dropped(place)
 
 
 def _outcome_of_unawaited(request: Json) -> Json | None:
@@ -148,8 +161,8 @@ def _handle(node: Any, loop: Loop, op: str, value: Json, agenda: Agenda) -> None
         name = node._handlers[tag].__name__
         if op == "choice":
             loop.choices.pop(fields.get("~key", name), None)
-        elif "~action" in fields:
-            name = fields["~action"]
+        elif action := action_of(fields):
+            name = agenda.acted = action
             agenda.enabled.pop(_action_key(name, encode_named(arguments_of(fields))), None)
             if actions[node._methods[name]].times is not None:
                 loop.action_counts[name] = loop.action_counts.get(name, 0) + 1
@@ -161,7 +174,7 @@ def _call(node: Any, loop: Loop, op: str, tag: str, fields: Json) -> None:
     arguments, running.reply = arguments_of(fields), reply_to(node.sender, tag, fields)
     copies = [] if op == "message" else list(_copies_of_state(node, arguments))
     try:
-        result = method(node, **arguments)
+        result = method(node, **with_own_defaults(method, dict(arguments)))
     except Exception as error:
         if running.reply is None or not is_expected(error):
             raise
@@ -211,6 +224,8 @@ class Agenda:
         self.offers = loop.offers()
         self.taken: str | None = None
         """The key of the choice that this step closes."""
+        self.acted: str | None = None
+        """The action that this step runs."""
         self.awaited = {task.key: loop.awaited(task) for task in loop.tasks.values() if task.deadlines}
         self.enabled = {} if is_start else self.enabled_actions()
         """The timers of actions that are set."""
@@ -221,7 +236,8 @@ class Agenda:
         for name, action in self.node._actions.items():
             if name not in running_names and (action.times is None or counts.get(name, 0) < action.times):
                 context.function = self.node._methods[name]
-                marks = {"~action": name, **({} if action.is_fair else {"~optional": True})}
+                key = "~each" if action.is_each_fair else "~action"
+                marks = {key: name, **({} if action.is_fair else {"~optional": True})}
                 for arguments in action.arguments(self.node):
                     enabled[_action_key(name, arguments)] = {message_name(name): {**arguments, **marks}}
         return enabled
@@ -236,6 +252,10 @@ class Agenda:
                 emit("choose", key, sorted((option for some in options for option in some), key=repr))
         for call in sorted(enabled.keys() ^ self.enabled.keys()):
             emit("set_timer" if call in enabled else "cancel_timer", enabled.get(call) or self.enabled[call])
+        if self.acted and self.node._actions[self.acted].has_alternatives and not settings.has_former_orders():
+            # Its other calls start over. So this one satisfies their fairness, even if it has changed nothing.
+            for call in sorted(it for it in enabled.keys() & self.enabled.keys() if it[0] == self.acted):
+                emit("set_timer", enabled[call])
         if settings.has_timeouts:
             for task in self.loop.ordered():
                 self._update_timeouts(task)
@@ -265,7 +285,7 @@ def _state(node: Any, loop: Loop) -> Json:
     for value, place in list(loose.values()):
         if not writer.holds(value):
             value.dropped(place)
-        elif id(value) in seen and not isinstance(value, Task):
+        elif id(value) in seen and not (isinstance(value, Future) and value.raised_at):
             refuse_at(place, "this call has no value without `await`; add it, or use `spawn(...)` to keep the call")
         elif id(value) in tentative:
             tentative[id(value)].clear()

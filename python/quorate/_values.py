@@ -13,13 +13,14 @@ from ._order import Dict, FrozenSet, Set, items_of
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
-    from collections.abc import Iterable
+    from collections.abc import Container, Iterable
     from typing import Any, ClassVar, NoReturn, TypeVar
 
     Class = TypeVar("Class", bound=type)
 
 _SCALARS = frozenset([type(None), bool, int, str])
 """Most fields are these. They are copied without a call."""
+_UNORDERED = ("#set", "#frozenset", "#map")
 BYTES_KEY = "~bytes"
 """The hidden field of encoded bytes. Their tag is their literal, which reports show."""
 
@@ -92,6 +93,21 @@ def is_same(one: Any, other: Any) -> bool:
         return False
     keys = one if type(one) is dict else range(len(one)) if type(one) is list else ()
     return all(is_same(one[key], other[key]) for key in keys)
+
+
+def canonical(value: Any, nameless: Container[int] = ()) -> str:
+    """A text for an encoded value that does not depend on the order of its sets, maps and fields."""
+    if isinstance(value, list):
+        return f"[{','.join(canonical(item, nameless) for item in value)}]"
+    if not isinstance(value, dict):
+        return ascii(value)
+    if value.get("#node", -1) in nameless:
+        return "node"
+    parts = []
+    for key in sorted(value):
+        items = value[key] if key in _UNORDERED else [value[key]]
+        parts.append(f"{key}:{','.join(sorted(canonical(item, nameless) for item in items))}")
+    return f"{{{';'.join(parts)}}}"
 
 
 class Handle:

@@ -117,20 +117,7 @@ class Model:
             caveats.append(Caveat("assumes", f"{text}: they cannot be seeded, and were renamed between processes"))
         if error := self.world.site.setup_error:
             caveats.append(Caveat("setup-failed", f"`setup` has continued after an error: {error}"))
-        return [*self._outcomes.caveats(), *self._time_caveats(), *caveats]
-
-    def _time_caveats(self) -> Iterator[Caveat]:
-        """At most one, for all clients."""
-        uses = {ix: it.use_of_time for (ix, _), it in self.world.programs.items() if it.use_of_time}
-        if not uses:
-            return
-        who = " and ".join(map(name, uses))
-        how = f"{name(min(uses))}: {uses[min(uses)]}"
-        if self.world.check.ticks_ms:
-            text = f"`ticks` do not move the clock of {who}, although it matters ({how})"
-            yield Caveat("warning", f'{text}; move it with `client_time = "ticks"`, or accept that with "ignored"')
-        else:
-            yield Caveat("assumes", f"no time passes for {who}, although it matters ({how})")
+        return [*self._outcomes.caveats(), *caveats]
 
     def _state(self, key: str) -> State:
         if key not in self._states:

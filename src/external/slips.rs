@@ -13,8 +13,14 @@ use serde_json::Value as Json;
 const KEYS: &str =
     "assumptions buffered connections faults history marks network object pools properties timeouts timing";
 /// Each mark, and the values that can have it.
-const MARKS: [(&str, &str); 5] =
-    [("~excess", MESSAGE), ("~optional", TIMER), ("~owner", OPTION), ("~slot", MESSAGE), ("~urgent", OPTION)];
+const MARKS: [(&str, &str); 6] = [
+    ("~action", TIMER),
+    ("~excess", MESSAGE),
+    ("~optional", TIMER),
+    ("~owner", OPTION),
+    ("~slot", MESSAGE),
+    ("~urgent", OPTION),
+];
 const MESSAGE: &str = "a message";
 const OPTION: &str = "an option";
 const TIMER: &str = "a timer";

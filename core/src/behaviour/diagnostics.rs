@@ -17,11 +17,6 @@ pub(crate) trait Diagnostics {
         Vec::new()
     }
 
-    /// The likely mistakes that the steps so far have made.
-    fn oversights(&self) -> Vec<Oversight> {
-        Vec::new()
-    }
-
     /// The code that the steps so far have not reached, and the durations that an untimed search ignores.
     fn unused(&self, _is_timed: bool) -> Vec<Oversight> {
         Vec::new()

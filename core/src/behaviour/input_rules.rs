@@ -22,6 +22,11 @@ pub(crate) trait InputRules {
         None
     }
 
+    /// A number for the [action](Mark::Action) of a timer. `None` if the timer has a fairness of its own.
+    fn action(&self, _timer: u32) -> Option<u32> {
+        None
+    }
+
     /// Whether two messages have the same value for [`Mark::Slot`].
     fn have_same_slot(&self, _messages: [u32; 2]) -> bool {
         false

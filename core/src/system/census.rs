@@ -115,7 +115,7 @@ pub enum Oversight {
     /// A timer has a duration, and the search is untimed.
     #[doc(hidden)]
     IgnoredDuration { role: String, timer: String, min_ms: u64, max_ms: u64 },
-    /// A client of the sequential object has returned without an open call.
+    /// A client of the sequential object has returned without an open call. Only stored shares have this note.
     #[doc(hidden)]
     StrayReturn { role: String },
 }

@@ -8,11 +8,13 @@ that can continue does so in a step of its own, so that every message, timer and
 | `waits` | what suspends a task: sleeps, conditions, choices, futures |
 | `names` | the keys of tasks, and the tags of calls |
 | `calls` | calls to other nodes, and their answers |
+| `answers` | the order of the answers of a quorum |
 | `identity`, `excess` | calls where the network makes copies; calls of a loop beyond its bound |
 | `reads`, `repeats` | which calls only read; how a retry replaces one |
 | `unawaited` | answers that a node takes without decoding its tasks |
 | `sessions` | keeps the names of sessions apart |
 | `task` | a task, with its cancellation and its timeouts |
+| `failures` | whether the exception of a task may still be received |
 | `loop` | the scheduler of one node |
 | `writer`, `reader` | all of that as a value in the state |
 | `dormant` | the tasks that a step can leave out |

@@ -5,8 +5,9 @@ from __future__ import annotations
 from functools import wraps
 
 from .._context import emit, refuse
-from .._environment import milliseconds
+from .._environment import milliseconds, settings
 from .._frames import Advance, AsyncGenerator, Ready, Resumable, loose, model_place, refuse_at, resumable
+from .calls import Call
 from .task import Task
 from .waits import CancelledError, Future, Wait, current_loop, running
 
@@ -87,12 +88,21 @@ def wait_for(work: Awaitable[Value], timeout: float | None) -> Awaitable[Value]:
 class _Gather(Wait):
     is_passive = True
     is_cancelled = False
+    earliest = 0
+    """The place of the future that has failed first, where one before it in the list has failed later."""
 
     def __init__(self, futures: tuple[Future, ...], returns_exceptions: bool) -> None:
         self.futures, self.returns_exceptions = futures, returns_exceptions
 
     def _failed(self) -> list[Future]:
-        return [] if self.returns_exceptions else [it for it in self.futures if it.error is not None]
+        """The one whose exception is raised comes first."""
+        return [] if self.returns_exceptions else [it for it in self.futures[self.earliest :] if it.error is not None]
+
+    def note_failure(self, future: Future) -> None:
+        failed = self._failed()
+        is_overtaking = len(failed) > 1 and failed[0] is future and not settings.has_former_orders()
+        if is_overtaking and repr(future.error) != repr(failed[1].error):
+            self.earliest = next(place for place, it in enumerate(self.futures) if it is failed[1])
 
     def is_over(self) -> bool:
         return all(it.is_done for it in self.futures) or bool(self._failed())
@@ -127,6 +137,8 @@ def gather(*works: Awaitable[Any], return_exceptions: bool = False) -> Awaitable
     for future in futures:
         if isinstance(future, Task):
             future.is_gathered = True
+        elif isinstance(future, Call):
+            future.spawned_at = None
     wait = _Gather(futures, return_exceptions)
     wait.must_be_awaited()
     return wait

@@ -13,9 +13,10 @@ from __future__ import annotations
 
 from .._context import context, emit, refuse
 from .._environment import settings
-from .._frames import loose, model_place, position, refuse_at
+from .._frames import loose, model_place, position, refuse_at, resumable
 from .._order import Set, items_of
 from .._values import Opaque, decode, encode, encode_error, encode_named
+from .answers import open_orders
 from .identity import identity
 from .names import call_tag, hanging_up, is_of_read, place_of
 from .repeats import as_read
@@ -56,6 +57,7 @@ class Asking(Future):
         self.settle(value, error)
 
     def revived(self) -> None:
+        super().revived()
         running.loop.calls.open.update(dict.fromkeys(items_of(self.keys) if self.keys else (), self))
 
     def cancel(self) -> bool:
@@ -78,6 +80,8 @@ class Call(Asking):
     to: Any = None
     request: Opaque | None = None
     """Until it is started."""
+    spawned_at: Place | None = None
+    """The name of the file and the line at which `spawn` has made it a task, until it has ended."""
 
     def __init__(self, to: Any, name: str, request: dict[str, Any]) -> None:
         self.to, self.request = to, Opaque(request)
@@ -108,7 +112,20 @@ class Call(Asking):
         if self.request is not None:
             loose[id(self)] = self, None
 
+    def settle(self, value: Any, error: BaseException | None) -> None:
+        super().settle(value, error)
+        place, self.spawned_at = self.spawned_at, None
+        if place and error is not None and not isinstance(error, CancelledError):
+            self.must_be_received(place)
+
+    def interrupt(self, task: Any) -> bool:
+        """As in asyncio, a task that awaits it has received its exception, even if it continues with another."""
+        self.outcome()
+        return super().interrupt(task)
+
     def dropped(self, place: Place | None) -> None:
+        if self.raised_at:
+            super().dropped(place)
         if id(self) in kept or id(self) in tentative and self.to._role._is_store:
             refuse_at(place, "this call has no value without `await`; add it, or use `send(...)` for no answer")
 
@@ -119,6 +136,14 @@ def note_use(value: Value) -> Value:
         kept.add(id(value))
         loose[id(value)] = value, loose[id(value)][1] or model_place()
     return value
+
+
+def watched(work: Any) -> Any:
+    """Surrounds the argument of a `spawn` whose result is not kept. A call gets a task, which raises its exception."""
+    if type(work) is not Call or settings.has_former_orders():
+        return work
+    work.start()
+    return resumable(work)
 
 
 def send(call: Awaitable[Any]) -> None:
@@ -153,11 +178,13 @@ class _Quorum(Asking):
         if not len(self.answers) < self.need <= len(self.answers) + self.left:
             running.loop.calls.abandon(self)
             self.settle(list(self.answers) if len(self.answers) >= self.need else None, None)
+            if self.value and not settings.has_former_orders():
+                open_orders.add(self.value)
             self.answers, self.need, self.left = (), 0, 0
 
 
 def quorum(calls: Iterable[Awaitable[Value]], need: int | None = None) -> Awaitable[list[Value] | None]:
-    """Sends the calls at once, and returns the first `need` answers, by default a majority.
+    """Sends the calls at once, and returns the first `need` answers in any order, by default a majority.
 
     An answer that is False or an exception does not count. The result is None once too few calls remain.
     """

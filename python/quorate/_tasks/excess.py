@@ -9,9 +9,8 @@ from __future__ import annotations
 
 from .._context import context
 from .._environment import settings
-from .._values import decode
+from .._values import canonical, decode
 from .calls import EXCESS, bound_reached
-from .identity import canonical
 from .names import place_of
 from .repeats import SLOT
 from .waits import RETURN

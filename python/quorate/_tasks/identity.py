@@ -12,18 +12,15 @@ from zlib import crc32
 from .._context import context
 from .._declare import declared
 from .._frames import Frame
-from .._values import Seen, decode, fields_of
+from .._values import Seen, canonical, decode, fields_of
 from .waits import running
 from .writer import Writer
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
-    from collections.abc import Container
     from typing import Any
 
     from .task import Task
-
-_UNORDERED = ("#set", "#frozenset", "#map")
 
 
 def identity(task: Task | None, request: dict[str, Any]) -> tuple[Any, ...]:
@@ -57,18 +54,3 @@ def _is_in_loop(task: Task) -> bool:
             return True
         coroutine = coroutine.inner
     return False
-
-
-def canonical(value: Any, nameless: Container[int] = ()) -> str:
-    """A text for an encoded value that does not depend on the order of its sets, maps and fields."""
-    if isinstance(value, list):
-        return f"[{','.join(canonical(item, nameless) for item in value)}]"
-    if not isinstance(value, dict):
-        return ascii(value)
-    if value.get("#node", -1) in nameless:
-        return "node"
-    parts = []
-    for key in sorted(value):
-        items = value[key] if key in _UNORDERED else [value[key]]
-        parts.append(f"{key}:{','.join(sorted(canonical(item, nameless) for item in items))}")
-    return f"{{{';'.join(parts)}}}"

@@ -6,10 +6,11 @@ from functools import cache
 
 from .._context import context, emit, refuse
 from .._environment import settings
-from .._frames import Frame, loose, resumable
+from .._frames import Frame, model_place, resumable
 from .._mentions import is_expected, mentions
 from .._values import Opaque, decode, decode_error, encode
-from .calls import Asking, Calls, answer
+from .answers import ChooseOrder, open_orders
+from .calls import Asking, Call, Calls, answer
 from .dormant import dormant_groups
 from .names import MAIN, origin_of, origin_of_request, task_key
 from .sessions import Named, task_of_session
@@ -34,7 +35,10 @@ CANCELLED_MAX = 1
 
 def spawn(work: Awaitable[Any], name: str | None = None) -> Task:
     """Starts a coroutine or a call beside the running code. The result can be awaited and cancelled."""
-    return current_loop().spawn(work, name, may_outlive=True)  # type: ignore[no-any-return]
+    task: Any = current_loop().spawn(work, name, may_outlive=True)
+    if type(task) is Call and not task.is_done and not settings.has_former_orders() and (place := model_place()):
+        task.spawned_at = context.files[place[0]], place[1]
+    return task  # type: ignore[no-any-return]
 
 
 class Loop:
@@ -49,8 +53,8 @@ class Loop:
         """The sessions that this step has made."""
         self.touched: list[Key] | None = []
         """The keys on whose tasks this step depends, besides its addressee. None for all."""
-        self.in_fields: dict[int, str] = {}
-        """By the identity of each future that a field held before this step: the name of that field."""
+        self.in_fields: set[int] = set()
+        """The identity of each future that a field held before this step."""
         self.restarts = 0
         self.ticks = 0
         """Its clock, if the model has a horizon."""
@@ -146,6 +150,9 @@ class Loop:
 
     def run(self, task: Task, chosen: Any = None) -> None:
         """Runs a task up to its next suspension."""
+        if answers := open_orders.take_chosen():
+            task.wait = ChooseOrder(answers, task.wait, chosen)
+            return
         running.task, node, coroutine = task, running.node, task.coroutine
         assert coroutine is not None
         key = task.key
@@ -195,17 +202,7 @@ class Loop:
         if reply and not is_cancelled:
             answer(reply, value, error)
         elif error is not None and not is_cancelled and not is_gathered:
-            task.raised_at = _last_place(error)
-            loose[id(task)] = task, task.raised_at
-            self._warn_if_forgotten(task)
-
-    def _warn_if_forgotten(self, task: Task) -> None:
-        """A field or a variable can keep a failed task forever, and then its exception is never raised."""
-        field, waits = self.in_fields.get(id(task)), [it.wait for it in self.tasks.values() if it.wait is not None]
-        may_be_awaited = field in mentions.awaited if field else mentions.awaits_variables
-        if task.raised_at and not may_be_awaited and not any(part is task for it in waits for part in it.parts()):
-            failure = f"{type(task.error).__name__} ({task.raised_at[0]}:{task.raised_at[1]})"
-            emit("caveat", "warning", f"the task `{task.name}` ends with {failure} while nothing awaits it")
+            task.must_be_received(_last_place(error))
 
     def on_answer(self, sender: Any, fields: dict[str, Any]) -> None:
         key = self.calls.answered_by(sender, fields)
@@ -263,6 +260,12 @@ class Loop:
             task.expire(fields.get("depth", 0))
             if task.is_ready():
                 self.run(task)
+        elif isinstance(choice := task.wait, ChooseOrder):
+            choice.arrange(fields)
+            task.wait = choice.wait
+            # The condition of an `until` may be false again.
+            if task.is_ready():
+                self.run(task, choice.chosen)
         else:
             self.run(task, task.wait.taken(fields) if isinstance(task.wait, Choose) else None)
 

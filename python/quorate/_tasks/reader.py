@@ -12,6 +12,7 @@ from .._values import (
     decode,
     find,
 )
+from .answers import open_orders
 from .loop import COUNTS, Loop
 from .names import MAIN
 from .task import Task
@@ -47,7 +48,7 @@ class Reader:
         if "abandoned" in self.state:
             loop.calls.open.update(dict.fromkeys(items_of(decode(self.state["abandoned"]))))
         handles = [(self.follow(path), contents) for path, contents in self.entries("handles")]
-        loop.in_fields = {id(self.follow(path)): path[0] for path, _ in self.entries("handles")}
+        loop.in_fields = {id(stub) for stub, _ in handles}
         loop.tasks.update((decode(contents["task"]), stub) for stub, contents in handles if "task" in contents)
         tasks = [(decode(key), attributes) for key, attributes in self.entries("tasks")]
         for key, _ in tasks:
@@ -122,9 +123,11 @@ class Reader:
                 self.made[name] = made = CellType()
                 for item in inner:
                     made.cell_contents = self.value(item)
-            case "list":
+            case "list" | "answers":
                 self.made[name] = made = []
                 made += map(self.value, inner)
+                if tag == "answers":
+                    open_orders.add(made)
             case "dict" | "map":
                 self.made[name] = made = {} if tag == "dict" else Dict()
                 for key, item in inner if tag == "dict" else inner["#map"]:

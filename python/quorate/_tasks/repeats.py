@@ -12,8 +12,8 @@ from __future__ import annotations
 
 from .._context import context
 from .._environment import settings
-from .._values import encode
-from .identity import canonical, may_recur
+from .._values import canonical, encode
+from .identity import may_recur
 from .names import read_tag
 from .waits import RETURN, running
 

@@ -2,8 +2,6 @@
 
 from __future__ import annotations
 
-from .._context import context
-from .._frames import loose, raise_at
 from .._values import decode, encode
 from .names import MAIN, origin_of, task_key
 from .waits import CancelledError, Future, Wait, current_loop
@@ -13,7 +11,7 @@ if TYPE_CHECKING:
     from collections.abc import Awaitable, Iterable
     from typing import Any, TypeVar
 
-    from .._frames import Place, Resumable
+    from .._frames import Resumable
     from .names import Key
 
     Value = TypeVar("Value")
@@ -49,8 +47,6 @@ class Task(Future):
     """For each timeout around it, outermost first: `cancels` at its start, and whether it has expired."""
     watches: tuple[Any, ...] = ()
     """Its open `WATCH` on each Redis."""
-    raised_at: Place | None = None
-    """The name of the file and the line at which it has raised an exception that nothing has received yet."""
 
     def is_main(self) -> bool:
         return bool(self.key == MAIN)
@@ -107,24 +103,6 @@ class Task(Future):
         vars(self).clear()
         self.name = name
         self.settle(value, error)
-
-    def outcome(self) -> tuple[Any, BaseException | None]:
-        self.receive()
-        return super().outcome()
-
-    def receive(self) -> None:
-        """Its exception, if any, has reached the model."""
-        self.raised_at = None
-        loose.pop(id(self), None)
-
-    def revived(self) -> None:
-        if self.raised_at:
-            loose[id(self)] = self, self.raised_at
-
-    def dropped(self, place: Place | None) -> None:
-        assert self.error is not None
-        paths = [path for path, name in context.files.items() if place and name == place[0]]
-        raise_at((paths[0], place[1]) if paths and place else None, self.error.with_traceback(None))
 
 
 class _Shield(Wait):

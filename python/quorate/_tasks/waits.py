@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from .._context import HANDLER, NO_CHOICE, OTHER, context, emit, refuse
 from .._environment import milliseconds
-from .._frames import Suspension, loose, model_place, position, refuse_at
+from .._frames import Suspension, loose, model_place, position, raise_at, refuse_at
 from .._order import Dict
 from .._values import Handle, Opaque, decode, encode, has_mutable_part
 
@@ -68,6 +68,9 @@ class Wait(Suspension):
     def parts(self) -> Iterable[Any]:
         """The futures that can end it."""
         return ()
+
+    def note_failure(self, future: Future) -> None:
+        """A future of its node has just failed."""
 
     def must_be_awaited(self) -> None:
         loose[id(self)] = self, model_place()
@@ -149,10 +152,13 @@ class Choose(Wait):
                 copy += 1
             self.originals[shown, copy] = option if is_mutable else None
 
-    def options(self, task: Any) -> list[Any]:
+    def address(self, task: Any) -> dict[str, Any]:
+        """The fields that all its options have."""
         place = position(task.coroutine)
-        own = {"await": place} if task.is_main() else {**task.address(place), **task.owner()}
-        keys = dict.keys(self.originals)
+        return {"await": place} if task.is_main() else {**task.address(place), **task.owner()}
+
+    def options(self, task: Any) -> list[Any]:
+        own, keys = self.address(task), dict.keys(self.originals)
         return [{RETURN: {**own, "value": shown.json, **({"copy": copy} if copy else {})}} for shown, copy in keys]
 
     def taken(self, fields: dict[str, Any]) -> Any:
@@ -178,6 +184,8 @@ class Future(Wait, Handle):
     is_done = False
     value: Any = None
     error: BaseException | None = None
+    raised_at: Place | None = None
+    """The name of the file and the line of an exception that the model must receive, and has not received yet."""
 
     def done(self) -> bool:
         """Whether it has returned, raised or been cancelled."""
@@ -205,9 +213,25 @@ class Future(Wait, Handle):
 
     def revived(self) -> None:
         """It has been read from a state."""
+        if self.raised_at:
+            loose[id(self)] = self, self.raised_at
 
     def settle(self, value: Any, error: BaseException | None) -> None:
         self.is_done, self.value, self.error = True, value, error
+        for task in running.loop.tasks.values() if error is not None else ():
+            if task.wait is not None:
+                task.wait.note_failure(self)
+
+    def must_be_received(self, place: Place) -> None:
+        """It has failed, and that is a violation unless the model receives the exception."""
+        self.raised_at = place
+        loose[id(self)] = self, place
+
+    def dropped(self, place: Place | None) -> None:
+        if self.raised_at is None or self.error is None:
+            return super().dropped(place)
+        paths = [path for path, name in context.files.items() if name == self.raised_at[0]]
+        raise_at((paths[0], self.raised_at[1]) if paths else None, self.error.with_traceback(None))
 
     def begin(self, task: Any) -> None:
         self.start()
@@ -216,6 +240,9 @@ class Future(Wait, Handle):
         return self.is_done
 
     def outcome(self) -> tuple[Any, BaseException | None]:
+        if self.raised_at:
+            self.raised_at = None
+            loose.pop(id(self), None)
         return self.value, self.error
 
     def interrupt(self, task: Any) -> bool:

@@ -26,6 +26,7 @@ from .._values import (
     members,
     name_of,
 )
+from .answers import open_orders
 from .task import Task
 from .waits import Future
 
@@ -168,6 +169,8 @@ class Writer:
         kind = type(value)
         if isinstance(value, Frame):
             return {"frame": self.frame(value)}
+        if kind is list and (answers := open_orders.sorted_if_open(value)):
+            return {"answers": [self.value(item) for item in answers]}
         if kind is list:
             return {"list": [self.value(item) for item in value]}
         if kind is CellType:

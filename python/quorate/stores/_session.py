@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from .._context import refuse
 from .._nodes import Generic, local
-from .._tasks import CancelledError, send, shield, spawn
+from .._tasks import CancelledError, send, shield
 from .._tasks.sessions import Named
 from .._tasks.waits import current_loop, running
 from ._node import form, incomplete
@@ -68,7 +68,7 @@ class Stream(Generic[Event]):
         if not self.session.is_open:
             raise StopAsyncIteration
         if self.pending is None:
-            self.pending = spawn(self.session.store.execute_blocking(None, (self.form,), self.session.name, "never"))
+            self.pending = self.session.store.execute_blocking(None, (self.form,), self.session.name, "never")
         try:
             event: Event = await shield(self.pending)
         except ConnectionError:

@@ -99,7 +99,7 @@ class Copy:
                 how = f"a timer acts while it waits for the reply to {_described(self._site, call)}"
                 if self.is_late:
                     raise DependsOnTime(how)
-                raise Refused(f'{how}; turn the timer off, or remove `client_time = "ticks"`')
+                raise Refused(f'{how}; turn the timer off, or let its clock stand still with `client_time = "ignored"`')
         self._process.answer(call.connection, reply and replaced(reply, [(new, old) for old, new in self._tokens]))
         self._act = None
 

@@ -1,8 +1,8 @@
 """A client's command and seed as a function from its replies to what it does next.
 
 Two copies get the same replies, which shows whether it is deterministic. Unless the check says what the clocks of
-clients do, the second copy is late, which shows whether it depends on time. If it does, the verdict says so, and the
-check continues without late copies.
+clients do, the second copy is late, which shows whether it depends on time. If it does, it is refused, because its
+clock would stand still.
 """
 
 import contextlib
@@ -27,6 +27,11 @@ _ID_BYTES_MAX = 64
 _CHANCE_REMEDY = (
     "it must not keep anything in files, or depend on the order of its threads; if a library draws this value, pass it "
     "a fixed one, such as a name for each client"
+)
+_CLOCK_REMEDY = 'let `ticks` move that clock with `client_time = "ticks"`, or let it stand still with "ignored"'
+_TIME_REMEDY = (
+    'say how time may pass, as in `ticks = ["30s"]` with `client_time = "ticks"`, or let it stand still with '
+    "`ticks = []`"
 )
 
 
@@ -64,8 +69,6 @@ class Program:
         self._site = site
         self._seed = seed
         self._tests_time = site.check.client_time == "unused" and site.check.ticks_ms != []
-        #: How a late copy has differed.
-        self.use_of_time: str | None = None
         #: A process with another id than the kernel's cannot find itself in /proc, so this is set only if needed.
         self._fixes_pid = False
         self._histories: dict[str, History | Refused] = {}
@@ -83,9 +86,8 @@ class Program:
             try:
                 self._explore(key, parent, reply, now_ms)
             except DependsOnTime as how:
-                self.use_of_time = str(how)
-                self._tests_time = False
-                self.rest()
+                remedy = _CLOCK_REMEDY if self._site.check.ticks_ms else _TIME_REMEDY
+                self._histories[key] = Refused(f"its own clock matters: {how}; {remedy}")
             except Refused as refusal:
                 self._histories[key] = refusal
         if isinstance(history := self._histories[key], Refused):

@@ -12,7 +12,7 @@ from ..check import Caveat, Refused
 from ..text import shortened
 from . import sql
 from .pgtables import Ask
-from .store import MESSAGES, TICKS_REMEDY, Footprint, Request
+from .store import MESSAGES, Footprint, Request
 
 #: Smaller ids belong to what `initdb` has made.
 _FIRST_OID = 16384
@@ -32,6 +32,13 @@ _ON_WRITE = f"""
         union all select confrelid, conrelid::regclass::text from pg_constraint
             where contype = 'f' and not (confdeltype in ('a', 'r') and confupdtype in ('a', 'r'))
         union all select inhparent, inhrelid::regclass::text from pg_inherits
+        union all select ev_class, pg_get_ruledef(oid) from pg_rewrite where ev_type <> '1'
+    ) parts (id, text) on id = c.oid where c.oid >= {_FIRST_OID}"""
+#: What decides about a write, besides its own code and that of functions.
+_CHECKS = f"""
+    select relname, text from pg_class c join (
+        select conrelid, pg_get_constraintdef(oid) from pg_constraint where contype = 'c'
+        union all select tgrelid, pg_get_triggerdef(oid) from pg_trigger where not tgisinternal
         union all select ev_class, pg_get_ruledef(oid) from pg_rewrite where ev_type <> '1'
     ) parts (id, text) on id = c.oid where c.oid >= {_FIRST_OID}"""
 #: Operators, casts, aggregates and domains call functions without their names. A session can cache a sequence.
@@ -68,7 +75,7 @@ class Reach(NamedTuple):
     written: frozenset[str]
     #: Whether it changes rows and reads others. The server reads a changed row again, but not the others.
     joins_in_write: bool
-    #: Defaults and triggers do not count: most only store the time.
+    #: The default of a column does not count: it only stores the time.
     reads_clock: bool
     #: The functions and batches with several statements, in words.
     compounds: list[str]
@@ -101,12 +108,12 @@ def _by_name(rows: list[list[str]]) -> dict[str, str]:
 
 
 class Catalog:
-    def __init__(self, ask: Ask, has_ticks: bool) -> None:
-        self._has_ticks = has_ticks
+    def __init__(self, ask: Ask) -> None:
         functions = ask(_FUNCTIONS)
         self._functions = _by_name(functions)
         self._on_read = _by_name(ask(_ON_READ))
         self._on_write = _by_name(ask(_ON_WRITE))
+        self._checks = _by_name(ask(_CHECKS))
         self._volatile = {sql.word_of(name) for (name,) in ask("select proname from pg_proc where provolatile = 'v'")}
         self._has_unnamed_effects = ask(_HAS_UNNAMED_EFFECTS) == [["t"]]
         #: The functions that use tables with snapshots of their own.
@@ -128,12 +135,12 @@ class Catalog:
         if name := min(_calls(statement.lower()) & self._remedies.keys(), default=None):
             raise Refused(f"{name} is not explored; {self._remedies[name]}")
 
-    def _expanded(self, code: str, follows_writes: bool, follows_calls: bool = True) -> str:
+    def _expanded(self, code: str, follows_writes: bool) -> str:
         """With the code of all that it names, directly or not."""
         parts = {code}
         while True:
             code = " ".join(parts)
-            found = {self._functions.get(name, "") for name in _calls(code) if follows_calls}
+            found = {self._functions.get(name, "") for name in _calls(code)}
             for texts in [self._on_read, self._on_write] if follows_writes and _WRITE.search(code) else [self._on_read]:
                 found |= {texts.get(name, "") for name in _words(code)}
             if found <= parts:
@@ -162,13 +169,19 @@ class Catalog:
             footprint,
             written=frozenset(_words(code) if _WRITE.search(code) else ()),
             joins_in_write=bool(_CHANGE.search(code) and _SOURCE.search(code)),
-            # A function that reads it gets a warning instead.
-            reads_clock=bool(sql.CLOCK.search(re.sub(r'"\w+"', "?", self._expanded(own, False, follows_calls=False)))),
+            reads_clock=self._reads_clock(own, code),
             compounds=compounds,
             caveats=list(self._caveats(code)),
             sets_sequence="setval" in _calls(code),
             is_discardable=footprint is not Footprint.UNKNOWN and not any(map(_CUSTOM_SETTING.search, texts)),
         )
+
+    def _reads_clock(self, own: str, code: str) -> bool:
+        """`own` is the code of a request, and `code` has all that it reaches too."""
+        functions = [self._functions.get(name, "") for name in _calls(code)]
+        checks = [self._checks.get(name, "") for name in _words(code)] if _WRITE.search(code) else []
+        reached = self._expanded(" ".join([own, *functions, *checks]), False)
+        return bool(sql.CLOCK.search(re.sub(r'"\w+"', "?", reached)))
 
     def _caveats(self, code: str) -> Iterator[Caveat]:
         if _NOTIFY.search(code):
@@ -183,10 +196,6 @@ class Catalog:
         body = self._functions[function]
         if found := re.search(sql.RANDOM, body):
             yield Caveat("warning", f"the function `{function}` calls {found[1]}(), whose values are not explored")
-        if not self._has_ticks and sql.CLOCK.search(body):
-            yield Caveat(
-                "warning", f"the function `{function}` reads the server's clock, which stands still; {TICKS_REMEDY}"
-            )
 
     def _footprint(self, statement: str) -> Footprint:
         if _CONTROL.match(statement) or sql.is_harmless(statement, False):

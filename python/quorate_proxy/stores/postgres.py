@@ -189,7 +189,7 @@ class Postgres(Store):
         self._client_settings = [statement for (statement,) in ask(_CLIENT_SETTINGS)]
         ask(_SESSIONS)
         self._last_table = int(ask("select max(oid) from pg_class")[0][0])
-        self._catalog = Catalog(ask, has_ticks=self.check.ticks_ms is not None)
+        self._catalog = Catalog(ask)
         self._gate = Gate(ask)
         self._tables = Tables(ask)
 

@@ -48,12 +48,6 @@ impl Past {
         self.own.as_ref().err().and_then(|(history, fact)| code.record(history, fact).err())
     }
 
-    /// The client, if the fact is a return and it has no open call.
-    pub(super) fn stray_return(&self, fact: &Fact) -> Option<usize> {
-        let Fact::Call(CallFact::Returned(client, _)) = fact else { return None };
-        self.calls.of(*client).last().is_none_or(|call| call.answer.is_some()).then(|| usize::from(*client))
-    }
-
     pub(super) fn record(&mut self, fact: &Fact, code: &Memoised) {
         match (fact, &self.own) {
             (Fact::Own(fact), Ok(own)) => self.own = code.record(own, fact).map_err(|_| (own.clone(), fact.clone())),
@@ -70,7 +64,11 @@ impl Past {
 
     /// The evidence against linearizability.
     pub(super) fn unexplained(&self, code: &Memoised) -> Option<String> {
-        self.linearization(code).filter(|order| !order.is_whole)?;
+        if self.linearization(code)?.is_whole {
+            self.calls.refuse_stray_return();
+            return None;
+        }
+
         let text = |term| code.label(None, term).unwrap_or_else(|| Value::of(term).to_string());
         let calls = self.calls.calls().map(|(client, call)| {
             let answer =

@@ -31,6 +31,7 @@ use crate::dynamic::{Effect, Event, InFlight, Outcome, Term, name};
 use crate::model::{ChoiceKey, Reductions, Rename, Renaming};
 use crate::refusal::{Breakdown, Refusal};
 use crate::running::caught;
+use crate::store::Interner;
 use crate::store::cast;
 use crate::system::{Caption, Caveat, Diagram, Evidence, Handler, Linearization, Oversight, PropertyCard};
 
@@ -58,6 +59,8 @@ struct Dynamic {
     usage: Usage,
     /// The key of each choice with each owner of its options.
     owners: Mutex<IndexSet<(u32, Term)>>,
+    /// The values of the mark of actions.
+    actions: Interner<Term>,
 }
 
 /// Erases the types of an instance.
@@ -80,6 +83,7 @@ pub(crate) fn erased(protocol: &'static str, code: Arc<Memoised>) -> Erased {
         buffered: buffered.map(|field| name(field)).collect::<IndexSet<_>>().into_iter().collect(),
         usage: Usage::default(),
         owners: Mutex::default(),
+        actions: Interner::default(),
         members,
         code,
     }))
@@ -152,6 +156,7 @@ impl Dynamic {
         let field = match mark {
             _ if !self.outline.marks.contains(&mark) => return None,
             Mark::Optional => "~optional",
+            Mark::Action => "~action",
             Mark::Urgent => "~urgent",
             Mark::Owner => "~owner",
             Mark::Excess => "~excess",
@@ -484,6 +489,11 @@ impl InputRules for Dynamic {
         Some(self.owners.lock().insert_full((key, owner)).0 as u32)
     }
 
+    fn action(&self, timer: u32) -> Option<u32> {
+        let action = self.mark(Input::Timer(timer), Mark::Action)?;
+        Some(self.actions.intern(action.clone()))
+    }
+
     fn have_same_slot(&self, messages: [u32; 2]) -> bool {
         let [first, second] = messages.map(|message| self.mark(Input::Message(message), Mark::Slot));
         first == second
@@ -541,7 +551,6 @@ impl Recording for Dynamic {
     fn record(&self, history: u32, facts: u32) -> u32 {
         let mut next = self.get::<Past>(Kind::History, history).clone();
         for fact in self.get::<Vec<Fact>>(Kind::Facts, facts) {
-            next.stray_return(fact).inspect(|client| self.usage.add_stray_return(self.members[*client].0));
             next.record(fact, &self.code);
         }
         self.data.number(Kind::History, &next)
@@ -628,10 +637,6 @@ impl Diagnostics for Dynamic {
 
     fn omissions(&self, _: bool) -> Vec<Caveat> {
         self.usage.caveats()
-    }
-
-    fn oversights(&self) -> Vec<Oversight> {
-        self.usage.stray_returns()
     }
 
     fn unused(&self, is_timed: bool) -> Vec<Oversight> {

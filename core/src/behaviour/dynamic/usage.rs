@@ -25,8 +25,6 @@ struct Seen {
     reached: BTreeSet<u32>,
     /// By role and range: the smallest node and timer.
     durations: BTreeMap<(&'static str, Duration, Duration), (usize, Term)>,
-    /// The roles that have returned without an open call.
-    stray_returns: BTreeSet<&'static str>,
     caveats: BTreeSet<Caveat>,
 }
 
@@ -56,14 +54,6 @@ impl Usage {
 
     pub(super) fn caveats(&self) -> Vec<Caveat> {
         self.seen().caveats.iter().cloned().collect()
-    }
-
-    pub(super) fn add_stray_return(&self, role: &'static str) {
-        self.seen().stray_returns.insert(role);
-    }
-
-    pub(super) fn stray_returns(&self) -> Vec<Oversight> {
-        self.seen().stray_returns.iter().map(|role| Oversight::StrayReturn { role: (*role).to_owned() }).collect()
     }
 
     /// The code that no step has reached, and without `is_timed` the durations of timers.

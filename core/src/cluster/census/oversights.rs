@@ -18,9 +18,6 @@ pub(crate) fn oversights(words: &Words, levels: &Levels, is_complete: bool) -> V
     let is_whole = is_complete && now.are_small();
     let Some(sizes) = is_whole.then_some(now).or_else(|| Some(levels.last_and_earlier()?.0)) else { return Vec::new() };
     let mut found = unknown_receivers(graphs, sizes.messages);
-    if is_complete {
-        found.extend(graphs.behaviour().oversights());
-    }
     if is_whole && (0..sizes.nodes.len()).all(|node| graphs.is_logged(node)) {
         found.extend(without_effect(graphs, &sizes));
     }

@@ -171,7 +171,7 @@ impl<'a> Certainty<'a> {
             let word = state[node];
             if step.kind == StepKind::Timeout && step.delivery == Delivery::Plain && timers_fire {
                 let timer = graphs.lists().timers(words.state(node, word))[step.number as usize].timer;
-                if !is_renewed(FairInstance { kind: step.kind.basic(), node: node as u32, number: timer }) {
+                if !is_renewed(self.steps.timer_instance(node, timer)) {
                     send(&mut resent, step, self.reasons.intern(Reason::Timer(node, timer)));
                 }
             } else if step.kind == StepKind::Deliver {

@@ -4,14 +4,14 @@
 //! serves a key after its deadline. Today that key has expired, so the run does not replay. It is tried again in the
 //! edition of 0.7, in which `expires_keys_in_pauses` is off, and there it replays.
 //!
-//! | rule | current | 0.7 | 0.6 and earlier |
-//! |---|---|---|---|
-//! | `counts_down_times` | on | on | |
-//! | `counts_down_for_sessions` | on | | |
-//! | `counts_sessions_from_last_ping` | on | | |
-//! | `expires_keys_in_pauses` | on | | |
-//! | `ignores_futile_resends` | on | | |
-//! | `uses_current_library` | on | | |
+//! | rule | current | 0.8 and 0.9 | 0.7 | 0.6 and earlier |
+//! |---|---|---|---|---|
+//! | `counts_down_times` | on | on | on | |
+//! | `counts_down_for_sessions` | on | on | | |
+//! | `counts_sessions_from_last_ping` | on | on | | |
+//! | `expires_keys_in_pauses` | on | on | | |
+//! | `ignores_futile_resends` | on | on | | |
+//! | `uses_current_library` | on | | | |
 //!
 //! Only this file knows what an edition means for a cluster. All other code reads the named rules, or passes the edition
 //! on. The editions before 0.6 differ only in the Python library, which decodes them itself.
@@ -51,13 +51,13 @@ impl EditionRules {
     };
 
     // Each version has the rules of the next one, without those that the next one has introduced.
+    const VERSION_0_9: Self = Self { uses_current_library: false, ..Self::CURRENT };
     const VERSION_0_7: Self = Self {
         counts_down_for_sessions: false,
         counts_sessions_from_last_ping: false,
         expires_keys_in_pauses: false,
         ignores_futile_resends: false,
-        uses_current_library: false,
-        ..Self::CURRENT
+        ..Self::VERSION_0_9
     };
     const VERSION_0_6: Self = Self { counts_down_times: false, ..Self::VERSION_0_7 };
 
@@ -65,6 +65,7 @@ impl EditionRules {
     pub(crate) fn of(edition: Edition) -> Self {
         match edition {
             Edition::Current => Self::CURRENT,
+            Edition::FormerOrders => Self::VERSION_0_9,
             Edition::FormerSessions => Self::VERSION_0_7,
             Edition::FormerDeadlines | Edition::FormerCalls | Edition::FormerNames | Edition::FormerRules => {
                 Self::VERSION_0_6
@@ -84,7 +85,11 @@ pub(crate) fn may_differ_from_next_edition(edition: Edition, environment: &Envir
         // Without `counts_down_times`, a deadline is forgotten in a crash.
         Edition::FormerDeadlines => is_timed && environment.crashes.total.allows_any(),
         // The current edition has no later one, and the others change only the Python library.
-        Edition::Current | Edition::FormerCalls | Edition::FormerNames | Edition::FormerRules => false,
+        Edition::Current
+        | Edition::FormerOrders
+        | Edition::FormerCalls
+        | Edition::FormerNames
+        | Edition::FormerRules => false,
     }
 }
 
@@ -93,8 +98,9 @@ mod tests {
     use super::*;
     use crate::model::{Budget, Time, Timing};
 
-    const EDITIONS: [Edition; 6] = [
+    const EDITIONS: [Edition; 7] = [
         Edition::Current,
+        Edition::FormerOrders,
         Edition::FormerSessions,
         Edition::FormerDeadlines,
         Edition::FormerCalls,
@@ -114,8 +120,9 @@ mod tests {
             uses_current_library: since_0_8,
         };
         let (current, of_0_7, earlier) = (rules(true, true), rules(true, false), rules(false, false));
+        let of_0_9 = EditionRules { uses_current_library: false, ..current };
 
-        assert_eq!(EDITIONS.map(EditionRules::of), [current, of_0_7, earlier, earlier, earlier, earlier]);
+        assert_eq!(EDITIONS.map(EditionRules::of), [current, of_0_9, of_0_7, earlier, earlier, earlier, earlier]);
     }
 
     #[test]

@@ -17,7 +17,7 @@ use super::rules::message_of;
 use super::steps::Steps;
 use crate::system::{
     Budgets, Centre, Conflict, Dependence, Diagram, Echo, Exchange, FairInstance, Forgetting, ForgettingRule,
-    FreeTimeouts, Part, StarRow, StarSystem, StepKind, Word,
+    FreeTimeouts, Part, StarRow, StarSystem, Word,
 };
 
 /// A dynamic protocol keeps its results, and the full search needs most of them too. So little of that work is lost.
@@ -140,11 +140,7 @@ impl StarSystem for Star<'_> {
             let own = self.steps.words().state_number(node, state[node]);
             let events = self.steps.selected_moves(node, state[node], &|_, _| true).into_iter().filter_map(|it| it.1);
             let renewed = events.flat_map(|event| graphs.renewed(node, own, event));
-            timers.extend(renewed.map(|set| FairInstance {
-                kind: StepKind::Timeout,
-                node: node as u32,
-                number: set.timer,
-            }));
+            timers.extend(renewed.map(|set| self.steps.timer_instance(node, set.timer)));
         }
         timers.sort_unstable();
         timers.dedup();

@@ -29,7 +29,6 @@ use rustc_hash::FxHashSet;
 use smallvec::SmallVec;
 
 use super::known_waits::LookAheadResult;
-use super::liveness::instance;
 use super::moves::{Delivery, Move, read_moves};
 use super::wait_outcomes::{Edge, State, Vertex};
 use super::{Shortcut, Steps};
@@ -185,7 +184,7 @@ impl<'a> Wait<'a> {
                     Continue(Some(to)) => {
                         // A timer that is set again starts over, which is fair to it too.
                         let renewed = steps.renewed_by(node, &step, state[node]);
-                        let taken = renewed.map(|timer| instance(StepKind::Timeout, node, timer)).chain([own]);
+                        let taken = renewed.map(|timer| steps.timer_instance(node, timer)).chain([own]);
                         vertex.edges.push(Edge { to, is_ordinary, taken: taken.collect() });
                     }
                 }

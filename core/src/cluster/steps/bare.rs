@@ -112,7 +112,7 @@ impl<'a> BareSteps<'a> {
             message: message.map(|message| (node as u32, message)),
             is_duplicate: step.begun().0 == StepKind::Duplicate,
             wipe: (loses_inbox && step.kind.is_crash()).then_some(Wipe::Inbox(node as u32)),
-            renewed: renewed.map(|timer| instance(StepKind::Timeout, node, timer)).collect(),
+            renewed: renewed.map(|timer| self.steps.timer_instance(node, timer)).collect(),
             ..BareStep::plain(taken)
         }
     }
@@ -233,7 +233,7 @@ impl BareSystem for BareSteps<'_> {
         let mut timers = Vec::new();
         for node in 0..rules.node_count() {
             let postponed = self.steps.postponed(node, &state);
-            timers.extend(postponed.into_iter().map(|timer| instance(StepKind::Timeout, node, timer)));
+            timers.extend(postponed.into_iter().map(|timer| self.steps.timer_instance(node, timer)));
         }
         timers
     }

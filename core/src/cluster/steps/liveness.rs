@@ -26,10 +26,6 @@ pub(super) fn instance(kind: StepKind, node: usize, number: u32) -> FairInstance
     FairInstance { kind: kind.basic(), node: node as u32, number }
 }
 
-fn timer_instance(node: usize, timer: u32) -> FairInstance {
-    instance(StepKind::Timeout, node, timer)
-}
-
 /// Lists the instance of the one step that was applied to `applied`, unless that is disabled. Clears `applied` for the
 /// next.
 #[inline]
@@ -87,6 +83,13 @@ impl Steps {
         })
     }
 
+    /// The instance of a timer. All timers of an action are one instance. Actions are numbered from the top, so that
+    /// none has the number of a timer.
+    pub(crate) fn timer_instance(&self, node: usize, timer: u32) -> FairInstance {
+        let number = self.graphs().behaviour().action(timer).map_or(timer, |action| u32::MAX - action);
+        instance(StepKind::Timeout, node, number)
+    }
+
     /// The timers of a state that are renewed, postponed or deadlines. Its successors must have been computed, because
     /// running the handlers reveals which nodes renew timers.
     pub(crate) fn timer_claims(&self, state: &[Word]) -> TimerClaims {
@@ -104,16 +107,18 @@ impl Steps {
             for (step, &number) in read_moves(self.moves(node, state[node])).zip(numbers) {
                 if has_renewals && self.apply(node, &step, state, &mut steps) {
                     let renewed = self.renewed_by(node, &step, state[node]);
-                    claims.renewed.extend(renewed.map(|timer| (steps.len() - 1, timer_instance(node, timer))));
+                    claims.renewed.extend(renewed.map(|timer| (steps.len() - 1, self.timer_instance(node, timer))));
                 }
 
                 // It is tried as an ordinary timeout, so that the budget plays no part.
                 let is_deadline = step.kind == StepKind::EarlyTimeout && step.delivery == Delivery::Plain;
                 if is_deadline && self.is_enabled(node, &step.begun_as(StepKind::Timeout), state) {
-                    claims.deadlines.push(timer_instance(node, number));
+                    claims.deadlines.push(instance(StepKind::Timeout, node, number));
                 }
             }
-            claims.postponed.extend(self.postponed(node, state).into_iter().map(|timer| timer_instance(node, timer)));
+            claims
+                .postponed
+                .extend(self.postponed(node, state).into_iter().map(|timer| self.timer_instance(node, timer)));
         }
         claims
     }
@@ -233,7 +238,10 @@ impl Steps {
         match step.kind {
             Deliver | Duplicate | Drop => self.words().message_at(node, word, step.number as usize),
             Corrupt => self.words().message_at(node, word, corrupted(step.number).0),
-            Timeout | EarlyTimeout => lists.timers(self.words().state(node, word))[step.number as usize].timer,
+            Timeout | EarlyTimeout => {
+                let timer = lists.timers(self.words().state(node, word))[step.number as usize].timer;
+                self.timer_instance(node, timer).number
+            }
             // All options of a choice are one instance, unless the protocol gives them owners. Even numbers are
             // choices, and odd ones owners.
             Choose => {

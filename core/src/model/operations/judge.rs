@@ -33,8 +33,16 @@ const USUAL_CONFIGURATIONS: usize = 28;
 impl<O: Datum, A: Datum> Operations<O, A> {
     /// Whether some sequential order of the calls respects real time and makes `object` return the recorded answers. A
     /// call without an answer may be included or omitted.
+    ///
+    /// # Panics
+    /// If the calls have such an order, and a client has also returned without an open call. A check then ends with
+    /// "cannot be checked".
     pub fn is_linearizable<S: Sequential<Operation = O, Answer = A>>(&self, object: S) -> bool {
-        self.linearization(object).is_whole
+        let is_whole = self.linearization(object).is_whole;
+        if is_whole {
+            self.refuse_stray_return();
+        }
+        is_whole
     }
 
     /// The order that [`is_linearizable`](Self::is_linearizable) finds. It has every call that has returned, or as many
@@ -43,7 +51,7 @@ impl<O: Datum, A: Datum> Operations<O, A> {
     pub fn linearization<S: Sequential<Operation = O, Answer = A>>(&self, object: S) -> Linearization {
         let mut calls = Vec::new();
         let mut outlines = Vec::new();
-        for (client, own) in &self.0 {
+        for (client, own) in &self.by_client {
             for (call_ix, call) in own.iter().enumerate() {
                 calls.push(call);
                 outlines.push(CallOutline {

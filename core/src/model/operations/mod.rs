@@ -32,6 +32,7 @@ use serde::{Serialize, Serializer};
 use stateright::actor::Id;
 
 use super::{Datum, Gather, History, Permute, Rename, Renaming};
+use crate::refusal::Refusal;
 use crate::system::Value;
 use crate::system::words::is_for_display;
 
@@ -47,8 +48,19 @@ pub trait Sequential: Clone + Ord {
 }
 
 /// The calls of one object by its clients, each of which makes one call after the other.
-#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize)]
-pub struct Operations<O, A>(BTreeMap<Id, Vec<Call<O, A>>>);
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+pub struct Operations<O, A> {
+    by_client: BTreeMap<Id, Vec<Call<O, A>>>,
+    /// Whether a client has returned while it had no open call. No call has that answer, so no order can check it.
+    has_stray_return: bool,
+}
+
+/// Reports and stored runs show only the calls.
+impl<O: Serialize, A: Serialize> Serialize for Operations<O, A> {
+    fn serialize<S: Serializer>(&self, to: S) -> Result<S::Ok, S::Error> {
+        to.serialize_newtype_struct("Operations", &self.by_client)
+    }
+}
 
 /// One call of one client.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
@@ -98,7 +110,7 @@ impl<O: Serialize, A: Serialize> Serialize for Call<O, A> {
 pub enum CallFact<O, A> {
     /// A client invokes an operation. If its last call is still open, it gives that one up.
     Invoked(Id, O),
-    /// The open call of a client returns.
+    /// The open call of a client returns. If it has none, linearizability cannot be checked.
     Returned(Id, A),
 }
 
@@ -106,7 +118,7 @@ macro_rules! renamed_calls {
     ($Trait:ident, $method:ident) => {
         impl<O: $Trait, A: $Trait> $Trait for Operations<O, A> {
             fn $method(&self, names: &Renaming<'_>) -> Self {
-                Self(self.0.$method(names))
+                Self { by_client: self.by_client.$method(names), has_stray_return: self.has_stray_return }
             }
         }
 
@@ -133,7 +145,7 @@ renamed_calls!(Permute, permute);
 
 impl<O, A> Default for Operations<O, A> {
     fn default() -> Self {
-        Self(BTreeMap::new())
+        Self { by_client: BTreeMap::new(), has_stray_return: false }
     }
 }
 
@@ -143,15 +155,16 @@ impl<O: Datum, A: Datum> History for Operations<O, A> {
     fn record(&mut self, fact: &CallFact<O, A>) {
         match fact {
             CallFact::Invoked(client, operation) => {
-                let others = self.0.iter().filter(|(other, _)| *other != client);
+                let others = self.by_client.iter().filter(|(other, _)| *other != client);
                 let after = others.map(|(other, calls)| (*other, returned(calls))).filter(|(_, count)| *count > 0);
                 let call = Call { operation: operation.clone(), after: after.gather(), answer: None };
-                self.0.entry(*client).or_default().push(call);
+                self.by_client.entry(*client).or_default().push(call);
             }
             CallFact::Returned(client, answer) => {
-                let open = self.0.get_mut(client).and_then(|calls| calls.last_mut());
-                if let Some(call) = open.filter(|call| call.answer.is_none()) {
-                    call.answer = Some(answer.clone());
+                let open = self.by_client.get_mut(client).and_then(|calls| calls.last_mut());
+                match open.filter(|call| call.answer.is_none()) {
+                    Some(call) => call.answer = Some(answer.clone()),
+                    None => self.has_stray_return = true,
                 }
             }
         }
@@ -167,18 +180,32 @@ impl<O: Datum, A: Datum> Operations<O, A> {
     #[cfg(feature = "dynamic")]
     pub(crate) fn with_answers(&self, replace: impl Fn(&A) -> A) -> Self {
         let mut calls = self.clone();
-        calls.0.values_mut().flatten().flat_map(|call| &mut call.answer).for_each(|answer| *answer = replace(answer));
         calls
+            .by_client
+            .values_mut()
+            .flatten()
+            .flat_map(|call| &mut call.answer)
+            .for_each(|answer| *answer = replace(answer));
+        calls
+    }
+
+    /// Ends the running condition if an answer belongs to no call, so that its property cannot hold.
+    pub(crate) fn refuse_stray_return(&self) {
+        if self.has_stray_return {
+            let reason = "a client returns an answer while it has no open call, so that answer cannot be checked; \
+                          record each call with `invoke`, and its answer only once";
+            Refusal::new(reason).by_mistake().raise();
+        }
     }
 
     /// The calls of `client`, in its order.
     pub fn of(&self, client: Id) -> &[Call<O, A>] {
-        self.0.get(&client).map_or(&[], Vec::as_slice)
+        self.by_client.get(&client).map_or(&[], Vec::as_slice)
     }
 
     /// All calls, by client.
     pub fn calls(&self) -> impl Iterator<Item = (Id, &Call<O, A>)> {
-        self.0.iter().flat_map(|(client, calls)| calls.iter().map(|call| (*client, call)))
+        self.by_client.iter().flat_map(|(client, calls)| calls.iter().map(|call| (*client, call)))
     }
 }
 
@@ -206,7 +233,7 @@ pub(crate) fn judged_answers(condition: impl FnOnce()) -> Option<usize> {
 /// Lists the calls, each with its client, its operation and its answer.
 impl<O: fmt::Display, A: fmt::Display> fmt::Display for Operations<O, A> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let calls = self.0.iter().flat_map(|(client, calls)| calls.iter().map(move |call| (client, call)));
+        let calls = self.by_client.iter().flat_map(|(client, calls)| calls.iter().map(move |call| (client, call)));
         for (ix, (client, call)) in calls.enumerate() {
             let comma = if ix == 0 { "" } else { "; " };
             write!(f, "{comma}{client:?}: {}", call.operation)?;

@@ -9,6 +9,8 @@
 pub(crate) enum Mark {
     /// A timer that never has to fire.
     Optional,
+    /// A timer that is one of several ways to run an action. Fairness applies to those with the same value together.
+    Action,
     /// An option that is taken before time passes.
     Urgent,
     /// An option that serves another node, or one of its requests. Fairness applies to each such owner separately.

@@ -28,6 +28,9 @@ pub enum Edition {
     /// Nothing.
     #[default]
     Current,
+    /// Version 0.9: the answers of a quorum are sorted, a task that is held may fail unnoticed, and each call of an action
+    /// has its own fairness.
+    FormerOrders,
     /// Version 0.7: a session has its whole timeout after its connection, a key outlives its deadline in a pause, and a
     /// resend to a node that stays down counts as lost.
     FormerSessions,
@@ -44,8 +47,8 @@ pub enum Edition {
 
 impl Edition {
     /// Those in which a stored run or checkpoint may have been written, latest first.
-    pub(crate) const OF_RELEASES: [Self; 4] =
-        [Self::FormerSessions, Self::FormerDeadlines, Self::FormerCalls, Self::FormerNames];
+    pub(crate) const OF_RELEASES: [Self; 5] =
+        [Self::FormerOrders, Self::FormerSessions, Self::FormerDeadlines, Self::FormerCalls, Self::FormerNames];
 }
 
 /// How thoroughly a cluster looks for the timeouts that [need no budget](crate::cluster#timeouts).
