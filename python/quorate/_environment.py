@@ -56,7 +56,7 @@ class Settings:
         return self.delay_ms is not None if chosen.get("timed") is None else bool(chosen["timed"])
 
     def has_former_orders(self) -> bool:
-        """Whether answers, exceptions and actions follow the rules of version 0.9, for the files that it has written."""
+        """Whether answers, exceptions and actions are as in version 0.9, for the files that it has written."""
         return chosen.get("edition") is not None
 
     def has_former_calls(self) -> bool:

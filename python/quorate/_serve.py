@@ -291,7 +291,7 @@ class _Server:
         """The answer for the first orders, and the number of a list of answers on whose order it depends."""
         first = self.outcome(request)
         try:
-            for picks in open_orders.others():
+            for picks in open_orders.others() if context.phase is HANDLER else ():
                 sys.stdout, open_orders.picks = self.discard, picks
                 if _essence(self.outcome(request)) != _essence(first):
                     # With 0 in the place of any of these picks, the result was still the first one.

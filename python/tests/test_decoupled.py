@@ -324,7 +324,7 @@ class Decoupled(Case):
             class Client(Node):
                 is_surprised = False
                 async def run(self):
-                    spawn(auth.login())
+                    _ = spawn(auth.login())
                     try:
                         self.is_surprised = await server.knows() and not await server.knows()
                     except ConnectionError:

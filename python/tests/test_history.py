@@ -85,9 +85,10 @@ class Histories(Case):
                 self.model(ANSWERS.format(expected=expected, given=given))
                 self.quorate("check model.py", code)
 
-    def test_a_return_without_a_call_gets_a_note(self):
-        note = "client returns an answer while it has no open call"
+    def test_a_return_without_a_call_is_refused(self):
         self.model(ANSWERS.format(expected=0, given="calls.returned(0) or 5"))
-        self.quorate("check model.py", 0, note)
+        for search in ("auto", "full", "walks"):
+            with self.subTest(search):
+                self.quorate(f"check model.py --search {search}", 2, "returns an answer while it has no open call")
         self.model(ANSWERS.format(expected=0, given=0))
-        self.assertNotIn(note, self.quorate("check model.py", 0))
+        self.quorate("check model.py", 0)

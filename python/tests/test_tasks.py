@@ -60,25 +60,6 @@ class Tasks(Case):
             "t = spawn(wait_for(server.refuse(), None))\nawait sleep()\ntry: await t\nexcept Refused: pass", HOLDS
         )
 
-    def test_a_failed_task_in_a_field_gets_a_warning_unless_the_model_awaits_it(self):
-        model = """
-            class Client(Node):
-                worker = None
-                def start(self): self.worker = spawn(self.work())
-                async def work(self): raise Refused()
-                async def run(self):
-                    await sleep()
-                    with suppress(Refused): {}
-            client = Client.one()
-            from contextlib import suppress
-        """
-        warning = "the task `work` ends with Refused"
-        self.check(model.format("await server.echo(1)"), HOLDS, warning)
-        kept = "job = spawn(self.work()); await until(lambda: False); job.cancel()"
-        self.check(model.format(kept).replace("self.worker = spawn(self.work())", "pass"), HOLDS, warning)
-        for body in "await self.worker", "self.worker.done() and self.worker.result()":
-            self.assertNotIn(warning, self.check(model.format(body), HOLDS))
-
     def test_a_missing_await_is_refused_at_its_line(self):
         for body in (
             "row = server.echo(1)",

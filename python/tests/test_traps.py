@@ -28,6 +28,8 @@ TRAPS = {
     "typo_message": (VIOLATED, "no handler `putt`; did you mean `put`?", "typo_message.py:16"),
 }
 
+CACHES = "from enum import Enum\nfrom functools import cache, cached_property, lru_cache"
+
 # A timer runs BODY once.
 HANDLER = """
 import collections, copy, datetime, logging, os, random, time, uuid
@@ -113,6 +115,44 @@ class Traps(Case):
         """
         body = "LOG.debug(str(HERE))\nself.value = double(PAIR.a), bool(~Mode.A)"
         self.handler(body, HOLDS, "every reachable state was seen", textwrap.dedent(top))
+
+    def test_a_cache_keeps_no_state(self):
+        for top, body in (
+            ("@cache\ndef known(): return []", "known().append(1)"),
+            ("@lru_cache(8)\ndef known(key): return key, {}", "known(1)[1]['a'] = 1"),
+            ("@cache\ndef known(): return [0]\nknown().append(1)", "known().pop()"),
+            ("known = cache(set)", "known().add(1)"),
+            ("class Box:\n  @cached_property\n  def known(self): return []\nbox = Box()", "box.known.append(1)"),
+            ("class E(Enum):\n  A = 1\n  @cached_property\n  def known(self): return []", "E.A.known.append(1)"),
+        ):
+            self.handler(body, REFUSED, "outside of the state", f"{CACHES}\n{top}")
+        for top, body, text in (
+            ("@cache\ndef name(): return unique_token()", "self.value = name()", "`name()` is cached"),
+            ("@cache\ndef first(): return list({1, 2})[0]", "self.value = first()", "depends on the order"),
+            ("class Box:\n  @cache\n  def size(self): return 0", "Box().size()", "would outlast a change"),
+        ):
+            self.handler(body, REFUSED, text, f"{CACHES}\n{top}")
+
+    def test_a_cached_result_may_be_read(self):
+        top = f"{CACHES}\n@cache\ndef row(n): return [1] if n == 0 else [*row(n - 1), len(row(n - 1))]"
+        self.handler("self.value = sum(row(40))", HOLDS, "every reachable state was seen", top)
+
+    def test_a_handler_cannot_change_its_default_argument(self):
+        for body, code, texts in (("seen.append(1)", REFUSED, ["outside of the state"]), ("len(seen)", HOLDS, [])):
+            self.model(f"""
+                class Server(Node):
+                    def start(self): self.me.put()
+                    def put(self, seen=[]): {body}
+                server = Server.one()
+                @always
+                def up(): assert server.up
+            """)
+            self.quorate("check model.py", code, *texts)
+
+    def test_a_variable_of_a_thread_or_a_context_is_refused(self):
+        self.handler("own.x = 1", REFUSED, "outside of the state", "import threading\nown = threading.local()")
+        top = "import contextvars\nown = contextvars.ContextVar('own')"
+        self.handler("own.set(1)", REFUSED, "outside of the state", top)
 
     @long
     def test_chance_and_clocks_are_refused(self):

@@ -187,7 +187,11 @@ class Verdicts(Programs):
                 sys.exit(1)
             add()"""
         self.spec([self.script(text)] * 2, COUNTED, 'ticks = ["40s"]')
-        self.check(0, "`ticks` do not move the clock of client0 and client1", 'client_time = "ticks"')
+        self.check(2, "its own clock matters", 'client_time = "ticks"')
+        self.spec([self.script(text)] * 2, COUNTED)
+        self.check(2, "its own clock matters", "`ticks = []`")
+        self.spec([self.script(text)] * 2, COUNTED, "ticks = []")
+        self.check(0)
         self.spec([self.script(text)] * 2, COUNTED, 'ticks = ["40s"]', 'client_time = "ticks"')
         self.check(1, "40 s pass")
 
@@ -310,7 +314,7 @@ class Refusals(Programs):
             if time.monotonic() - start < 30:
                 add()"""
         self.spec([self.script(text)] * 2)
-        self.assertIn("if it is late", str(self.report("check app.toml", 1)["caveats"]))
+        self.check(2, "its own clock matters", "if it is late")
         self.spec([self.script(text)], 'client_time = "ignored"')
         caveats = str(self.report("check app.toml")["caveats"])
         self.assertIn("the clocks of clients", caveats)
@@ -320,8 +324,7 @@ class Refusals(Programs):
         text = """const timer = setTimeout(() => pool.query("update item set a = 1"), 20000);
             pool.query("select a from item").then(() => (clearTimeout(timer), pool.end()));"""
         acts = "a timer acts while it waits for the reply to `select a from item`"
-        self.spec([self.node(text)])
-        self.check(0, "no time passes for client0", acts)
+        self.refused(self.node(text), "its own clock matters", acts)
         self.refused(self.node(text), acts, lines=['ticks = ["30s"]', 'client_time = "ticks"'])
 
     def test_concurrent_requests(self):

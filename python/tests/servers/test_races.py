@@ -221,10 +221,18 @@ class Long(Shells):
         self.spec([psql("select add()"), psql(batch)], schema=f"{SCHEMA}; {function}")
         self.check(0, "the function `add` ran as one step", f"the batch `{batch}` ran as one step")
 
-    def test_clock_in_a_function_stands_still_with_a_warning(self):
+    def test_clock_in_a_function_a_trigger_or_a_constraint_needs_ticks(self):
         function = "create function touch() returns void language sql as $$ update item set until = now() $$"
-        self.spec([psql("select touch()")] * 2, schema=f"{SCHEMA}; {function}")
-        self.check(0, "the function `touch` reads the server's clock, which stands still")
+        trigger = """create function stamp() returns trigger language plpgsql as
+                'begin new.until = clock_timestamp(); return new; end';
+            create trigger stamp before update on item for each row execute function stamp()"""
+        constraint = "alter table item add check (until > now())"
+        write = "update item set a = 1"
+        for schema, request in ((function, "select touch()"), (trigger, write), (constraint, write)):
+            self.spec([psql(request)], schema=f"{SCHEMA}; {schema}")
+            self.check(2, "reads the server's clock", "`ticks = []`")
+        self.spec([psql("select touch()")] * 2, "ticks = []", schema=f"{SCHEMA}; {function}")
+        self.check(0)
 
     def test_clock_in_a_view_needs_ticks(self):
         self.spec([psql("table due")], schema=f"{SCHEMA}; create view due as select id from item where until < now()")

@@ -59,6 +59,14 @@ fn clients() -> (Id, Id) {
 use self::CallFact::{Invoked, Returned};
 
 #[test]
+fn an_answer_without_an_open_call_is_refused() {
+    let (client, _) = clients();
+    let twice = calls(&[Invoked(client, Ask::Read), Returned(client, 0), Returned(client, 3)]);
+    let payload = std::panic::catch_unwind(|| twice.is_linearizable(Cell4(0))).unwrap_err();
+    assert!(payload.downcast_ref::<crate::refusal::Refusal>().unwrap().reason().contains("no open call"));
+}
+
+#[test]
 fn finds_a_complete_or_longest_partial_order() {
     let (a, b) = clients();
     let good = [Invoked(a, Ask::Add), Invoked(b, Ask::Add), Returned(b, 2), Returned(a, 1)];

@@ -1,0 +1,75 @@
+"""The exception of a task must be received, whatever holds that task."""
+
+import textwrap
+
+from support import Case
+
+WORKER = """
+from contextlib import suppress
+class Disk(Node):
+    def write(self): raise OSError("full")
+    def ping(self): pass
+class Worker(Node):
+    job, jobs, by_key = None, [], {{}}
+    async def work(self): await disk.write()
+    async def join(self, job):
+        with suppress(OSError): await job
+    async def stop(self): await self.join(self.job)
+    def poll(self):
+        with suppress(OSError): self.job.done() and self.job.result()
+    async def run(self):
+{body}
+disk, worker = Disk.one(), Worker.one()
+@always
+def up(): assert disk.up
+"""
+
+
+class Failures(Case):
+    def check(self, body: str, code: int, *texts: str) -> None:
+        for work in ("self.work()", "disk.write()"):
+            with self.subTest(body=body, work=work):
+                self.model(WORKER.format(body=textwrap.indent(body.replace("WORK", work), " " * 8)))
+                self.quorate("check model.py", code, *texts)
+
+    def test_an_exception_that_nothing_can_receive_is_a_violation(self) -> None:
+        forever = "while True: await sleep()"
+        for body in (
+            "spawn(WORK)",
+            "self.job = spawn(WORK)",
+            f"self.jobs.append(spawn(WORK))\nother = spawn(disk.ping())\nawait other\n{forever}",
+            "self.by_key[1] = spawn(WORK)\nawait sleep()\nfor job in self.by_key.values(): job.cancel()",
+            "kept = spawn(WORK)\nawait until(lambda: False)\nkept.cancel()",
+            "self.job = spawn(WORK)\nawait until(lambda: self.job.done())",
+            "self.job = spawn(WORK)\nif await choose(True, False): await self.stop()",
+        ):
+            self.check(body, 1, "handlers-behave is violated", "OSError: full")
+
+    def test_an_exception_may_be_received_later(self) -> None:
+        for body in (
+            "self.job = spawn(WORK)\nawait sleep()\nawait self.stop()",
+            "self.job = spawn(WORK)\nworker.stop()",
+            "self.job = spawn(WORK)\nawait until(lambda: self.job.done())\nself.set_timer(self.poll)",
+            "self.jobs.append(spawn(WORK))\nawait sleep()\nfor it in self.jobs: await self.join(it)",
+            "self.by_key[1] = spawn(WORK)\nawait sleep()\nwith suppress(OSError): await self.by_key.pop(1)",
+            "both = [spawn(WORK), spawn(WORK)]\nawait sleep()\nawait gather(*both, return_exceptions=True)",
+            "for it in [spawn(WORK), spawn(WORK)]:\n    await sleep()\n    await self.join(it)",
+            "spawn(self.join(spawn(WORK)))",
+        ):
+            self.check(body, 0)
+
+    def test_a_task_that_a_step_leaves_out_may_receive_it(self) -> None:
+        self.model("""
+            class Worker(Node):
+                job = None
+                def start(self): self.job = spawn(self.fail()); spawn(self.watch())
+                async def fail(self): raise OSError
+                async def watch(self):
+                    await sleep()
+                    try: await self.job
+                    except OSError: pass
+            worker = Worker.one()
+            @always
+            def up(): assert worker.up
+        """)
+        self.quorate("check model.py", 0)
