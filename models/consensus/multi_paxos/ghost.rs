@@ -39,6 +39,9 @@ impl History for Ghost {
         match fact {
             Fact::Voted(slot, vote, voter) => drop(self.votes.insert((*slot, *vote, *voter))),
             Fact::Executed(slot, command, effect) => drop(self.executed.insert((*slot, *command, *effect))),
+            // A client that has lost a save asks again. Only the first answer counts.
+            Fact::Call(CallFact::Returned(client, _))
+                if self.calls.of(*client).last().is_some_and(|call| call.answer.is_some()) => {}
             Fact::Call(call) => self.calls.record(call),
         }
     }

@@ -58,6 +58,9 @@ impl History for Ghost {
             Fact::Dropped => self.dropped = true,
             Fact::Transferred => self.transferred = true,
             Fact::Fell(replica, from, to) => drop(self.fell.get_or_insert((*replica, *from, *to))),
+            // A client that has lost a save asks again. Only the first answer counts.
+            Fact::Call(CallFact::Returned(client, _))
+                if self.calls.of(*client).last().is_some_and(|call| call.answer.is_some()) => {}
             Fact::Call(call) => self.calls.record(call),
         }
     }

@@ -92,6 +92,9 @@ impl Remembered for Ghost {
                     self.astray.get_or_insert((*round, *server, *leader));
                 }
             }
+            // A client that has lost a save asks again. Only the first answer counts.
+            Fact::Call(CallFact::Returned(client, _))
+                if self.calls.of(*client).last().is_some_and(|call| call.answer.is_some()) => {}
             Fact::Call(call) => self.calls.record(call),
         }
     }

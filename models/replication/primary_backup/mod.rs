@@ -42,6 +42,7 @@
 //! | `member` | servers, monitor and clients as one actor |
 //! | `properties` | what the observer sees, and the properties |
 
+mod calls;
 mod client;
 mod member;
 mod message;
@@ -53,8 +54,9 @@ mod stored;
 mod writes;
 
 use quorate::Id;
-use quorate::model::{Assumption, CallFact, Cause, Environment, Facts, Hints, Operations, Step};
+use quorate::model::{Assumption, CallFact, Cause, Environment, Facts, Hints, Step};
 
+pub use calls::Calls;
 pub use client::Client;
 pub use member::{Member, State};
 pub use message::{Msg, Position, Timer};
@@ -162,7 +164,7 @@ quorate::protocol! {
     role reader: [Member; params.readers] = protocol.client(0, 2);
     // A message may come late, more than once, or never.
     network Duplicating;
-    history Operations<Request, Writes>;
+    history Calls;
     properties properties::all();
 
     labels {

@@ -1,18 +1,17 @@
 //! What the observer sees of the clients, the properties, and what a check may assume.
 
 use quorate::Id;
-use quorate::model::{Assumption, CallFact, Cause, Condition, Facts, Node, Operations, Property, Step, World};
+use quorate::model::{Assumption, CallFact, Cause, Condition, Facts, Node, Property, Step, World};
 use quorate::system::Evidence;
 
 use super::PrimaryBackup;
+use super::calls::Calls;
 use super::client::Client;
 use super::member::{Member, State};
 use super::message::Msg;
 use super::server::{Role, ServerState};
 use super::stored::Stored;
 use super::writes::{Request, Writes};
-
-type Calls = Operations<Request, Writes>;
 
 /// A client asks when it starts and when it is answered. When it is back after a crash it repeats what it has asked.
 pub(super) fn observe(client: &Client, step: &Step<'_, Member>, facts: &mut Facts<CallFact<Request, Writes>>) {
@@ -125,7 +124,7 @@ fn two_primaries(epochs: &[Option<usize>], of_one_epoch: bool) -> Option<Evidenc
 
 fn not_linearizable(_: &PrimaryBackup, calls: &Calls) -> Option<Evidence> {
     let holds = calls.is_linearizable(Writes::default());
-    (!holds).then(|| Evidence::new(format!("these calls are not linearizable: {calls}")))
+    (!holds).then(|| Evidence::new(format!("these calls are not linearizable: {}", **calls)))
 }
 
 /// A read without a write that the same client made before, or that it has read before.

@@ -25,7 +25,7 @@ mod tests;
 use std::cell::Cell;
 use std::collections::BTreeMap;
 use std::fmt;
-use std::hash::Hash;
+use std::hash::{Hash, Hasher};
 
 use serde::ser::SerializeStruct;
 use serde::{Serialize, Serializer};
@@ -48,11 +48,18 @@ pub trait Sequential: Clone + Ord {
 }
 
 /// The calls of one object by its clients, each of which makes one call after the other.
-#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+#[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Operations<O, A> {
     by_client: BTreeMap<Id, Vec<Call<O, A>>>,
     /// Whether a client has returned while it had no open call. No call has that answer, so no order can check it.
     has_stray_return: bool,
+}
+
+/// A checkpoint holds the hash of each history, and that covers only the calls.
+impl<O: Hash, A: Hash> Hash for Operations<O, A> {
+    fn hash<H: Hasher>(&self, state: &mut H) {
+        self.by_client.hash(state);
+    }
 }
 
 /// Reports and stored runs show only the calls.
