@@ -5,7 +5,7 @@ use quorate_core::engine::Path;
 use quorate_core::renamed::upgrade_protocol_name;
 use quorate_core::system::Explain;
 use quorate_core::trace::{
-    Astray, CODE_PREFIX, Code, Labels, Trace, instance_of_code, instance_of_trace, retake, settled,
+    Astray, CODE_PREFIX, Code, Labels, Trace, instance_of_finding, instance_of_trace, retake, settled,
 };
 use serde::Deserialize;
 use serde_json::Value as Json;
@@ -169,7 +169,7 @@ impl Saved {
 
                 upgrade_protocol_name(workspace.catalogue, &mut code.instance);
                 if let Some(entry) = workspace.entry(&code.instance.protocol) {
-                    code.instance = instance_of_code(&code, entry);
+                    code.instance = instance_of_finding(&code, entry);
                 }
                 if code.instance != stored {
                     *text = code.text();

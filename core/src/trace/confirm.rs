@@ -1,6 +1,6 @@
 //! A trace as a test: it fails once the trace no longer applies.
 
-use super::edition::instance_of_code;
+use super::edition::instance_of_finding;
 use super::replay::judge;
 use super::{Code, Replay, Trace};
 use crate::cluster::Entry;
@@ -20,7 +20,7 @@ pub fn confirm(catalogue: &[&dyn Entry], code: &str) -> Result<String, String> {
     let protocol = &code.instance.protocol;
     let entry = stored_entry(catalogue, protocol);
     let entry = entry.ok_or_else(|| format!("the catalogue has no protocol `{protocol}`"))?;
-    let system = entry.build(&instance_of_code(&code, entry))?;
+    let system = entry.build(&instance_of_finding(&code, entry))?;
     let property_ix = system.properties().iter().position(|card| card.name == code.property);
     let property_ix = property_ix.ok_or_else(|| format!("{protocol} has no property `{}`", code.property))?;
     let path = code.follow(&*system).map_err(|astray| format!("step {} is no longer possible", astray.step))?;

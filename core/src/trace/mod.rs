@@ -57,7 +57,7 @@ pub use analysis::stuck::without_needless_faults;
 pub use causes::{causes, causes_of};
 pub use code::{Astray, Code, CodeError, PREFIX as CODE_PREFIX};
 pub use confirm::{confirm, test_source};
-pub use edition::{instance_of_code, instance_of_trace};
+pub use edition::{instance_of_code, instance_of_finding, instance_of_trace};
 pub(crate) use endless::confirm_trap;
 pub use endless::{blocked_at_end, breakdown, settled};
 pub use format::{
