@@ -172,7 +172,7 @@ fn deviations(unit: Duration) {
         check.expect.insert(property.to_owned(), Expected::Violated { at_most_steps: None });
         (check.limits.time, check.limits.depth, check.limits.states) = (Some(unit * 6), None, None);
         let started = Instant::now();
-        let checked = Runner::for_profile(&selected.profile, None, false)
+        let checked = Runner::for_profile(&selected.profile, None)
             .threads(Some(1_usize))
             .check_one(&Job::of(check, *entry), &quorate_core::engine::Silent);
         let verdict = checked.outcome().map_or("refused", |outcome| {
@@ -207,8 +207,7 @@ impl Progress for Clock {
 
 fn phases(unit: Duration) {
     let (selected, clock) = (library(), Clock(Mutex::new((Phase::Search, Instant::now(), BTreeMap::new()))));
-    let (runner, mut slowest) =
-        (Runner::for_profile(&selected.profile, None, false).threads(Some(1_usize)), Vec::new());
+    let (runner, mut slowest) = (Runner::for_profile(&selected.profile, None).threads(Some(1_usize)), Vec::new());
     for (job, check) in Job::of_plan(&selected).iter().zip(&selected.checks) {
         let started = Instant::now();
         runner.check_one(job, &clock);

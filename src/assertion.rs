@@ -5,7 +5,7 @@ use std::io::Write as _;
 use quorate_core::cluster::Entry;
 use quorate_core::exit::Exit;
 
-use crate::account::{Account, RunResult, denials, deny};
+use crate::account::{Account, RunResult, add_objections, objections};
 use crate::project::{Error, Selection, Workspace};
 use crate::report;
 use crate::run::{CheckResult, Job, Runner};
@@ -43,13 +43,14 @@ pub fn assert_spec(folder: &str, file: &str, catalogue: &[&dyn Entry]) {
             let jobs = Job::of_plan(&selected);
             let _ceiling = runner.ceiling(&jobs);
             let mut checked = runner.check_all(&jobs, &mut |_, _| {});
-            let denials = denials(&RunResult::of_checks(&checked), false);
-            deny(&mut checked, denials);
+            let objections = objections(&RunResult::of_checks(&checked), false);
+            add_objections(&mut checked, objections);
             let account = Account::of(RunResult::of_checks(&checked));
-            report::plain(&report::shared_caveats(account.notable(), layout)).lines().for_each(print);
+            let caveats = report::shared_caveats(account.notable(), layout);
+            report::plain(&caveats).lines().for_each(print);
             (
                 checked.iter().map(CheckResult::exit).fold(Exit::Expected, Exit::and),
-                checked.iter().map(|checked| report::failure_report(checked, layout)).collect(),
+                checked.iter().map(|checked| report::failure_report(checked, layout)).chain([caveats]).collect(),
             )
         }
         Err(Error::Mistakes(mistakes)) => (Exit::Usage, mistakes.iter().map(report::mistakes).collect()),

@@ -9,11 +9,12 @@
 //!   help: fix the model or the property, or add a deviation that breaks it  the advice
 //! ```
 
-use quorate_core::system::caveats::{Caveat, Subject};
+use quorate_core::system::caveats::{Caveat, Omission, Subject};
 use quorate_core::system::{Lines, Vacuity};
-use serde::Serialize;
+use serde::{Serialize, Serializer};
 
 use crate::caveats::{Kind, Level, Levels};
+use crate::spec::CheckRequest;
 
 pub(crate) const SYMMETRY: &str = "symmetric states count as one";
 pub(crate) const STALE_MESSAGES: &str = "stale messages are discarded";
@@ -21,9 +22,15 @@ pub(crate) const STALE_MESSAGES: &str = "stale messages are discarded";
 /// A caveat as every format shows it. Its serialised form is that of the JSON report.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub(crate) struct ReportedCaveat {
-    #[serde(rename = "word")]
+    #[serde(rename = "word", serialize_with = "as_name")]
     pub(crate) kind: Kind,
     pub(crate) level: Level,
+    /// See [`Caveat::omission`].
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(super) omission: Option<Omission>,
+    /// Whether the check has proved nothing unless the user allows the caveat by name.
+    #[serde(rename = "unaccepted", skip_serializing_if = "std::ops::Not::not")]
+    pub(super) is_unaccepted: bool,
     /// The name of the property, if the caveat concerns exactly one.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) property: Option<String>,
@@ -51,12 +58,18 @@ pub(crate) struct ReportedCaveat {
     warning: Option<Caveat>,
 }
 
+fn as_name<S: Serializer>(kind: &Kind, to: S) -> Result<S::Ok, S::Error> {
+    kind.named().serialize(to)
+}
+
 impl ReportedCaveat {
     /// A sentence with the usual level of its kind, and nothing below it.
     pub(super) fn new(kind: Kind, sentence: String) -> Self {
         Self {
             kind,
             level: kind.level(),
+            omission: kind.named().omission(),
+            is_unaccepted: false,
             property: None,
             sentence,
             only_tested: None,
@@ -73,6 +86,7 @@ impl ReportedCaveat {
     pub(super) fn of(caveat: &Caveat) -> Self {
         let mut reported = Self {
             property: caveat.subject.property().map(str::to_owned),
+            omission: caveat.omission(),
             only_tested: caveat.only_tested(),
             lines: caveat.subject.unreached_lines().cloned(),
             run: caveat.support.run.clone(),
@@ -115,6 +129,36 @@ impl ReportedCaveat {
             self.help = Some(self.kind.next_step().to_owned());
         }
         self
+    }
+
+    /// Marks the caveat as one that `check` has yet to accept, and says how. It fails the check, unless that may stay
+    /// undecided.
+    pub(super) fn unaccepted_in(self, check: &CheckRequest) -> Self {
+        let step = match self.help.as_deref().unwrap_or(self.kind.next_step()) {
+            // The usual next step has the way to accept it too.
+            step if step == Kind::NotTested.next_step() => "change the instance or the property",
+            step => step,
+        };
+        let help = Some(format!("{step}. To accept it, {}", self.acceptance(check)));
+
+        let level = if check.undecided_allowed { Level::Warning } else { Level::Error };
+        Self { level, is_unaccepted: true, help, ..self }
+    }
+
+    /// What the user must write to accept the caveat.
+    fn acceptance(&self, check: &CheckRequest) -> String {
+        let name = self.kind.name();
+        if check.place.is_none() {
+            return format!("pass `--allow {name}`");
+        }
+
+        match self.warning().map_or(&[][..], |warning| warning.subject.not_tested_keys()) {
+            [] => format!("add `allow.{name} = \"REASON\"` to the check"),
+            keys => {
+                let lines = Vec::from_iter(keys.iter().map(|key| format!("`not_tested.{key} = \"REASON\"`")));
+                format!("add {} to the check", lines.join(" and "))
+            }
+        }
     }
 
     /// The warning of the outcome that this caveat shows. `None` for any other, such as a setting of the check.

@@ -11,6 +11,7 @@ use quorate_core::system::caveats::{Caveat, Kind, Subject};
 
 use super::caveat::ReportedCaveat;
 use super::gather::{NotableSetting, notable_settings};
+use super::ruling::Claims;
 use crate::run::{CheckOutcome, Failure};
 use crate::spec::CheckRequest;
 
@@ -30,12 +31,16 @@ pub(crate) fn onward_caveats(
     system: &dyn Explain,
     check: &CheckRequest,
     of_answer: Vec<Caveat>,
+    is_proved: bool,
 ) -> Vec<ReportedCaveat> {
     // Even a finished onward search has not taken every step of the system.
     let omissions = system.report_internals().notes.omissions(false);
     let declared = system.report_internals().declarations.map(|declarations| declarations.caveats(false));
     let selected = select_onward(of_answer, &omissions, declared.unwrap_or_default(), notable_settings(check));
-    selected.into_iter().map(|caveat| caveat.under(&check.levels)).collect()
+    let observation = system.internals().confirmation.observation().map(Caveat::from);
+
+    let claims = Claims::of_proofs(check, is_proved);
+    selected.into_iter().chain(observation.as_ref().map(ReportedCaveat::of)).map(|it| claims.weigh(it)).collect()
 }
 
 /// Selects and orders the [`onward_caveats`] from their sources: the answer, the `omissions` that the system has recorded,
@@ -85,7 +90,7 @@ mod tests {
         let reported = select_onward(of_answer, &[], Vec::new(), Vec::new());
 
         let kinds = BTreeSet::from_iter(reported.iter().map(|caveat| caveat.kind.name()));
-        assert_eq!(kinds, BTreeSet::from(["cut-runs", "declared-reads", "named-facts"]));
+        assert_eq!(kinds, BTreeSet::from(["assumes", "declared-reads", "named-facts"]));
         let only_tested = BTreeSet::from_iter(reported.iter().filter_map(|caveat| caveat.only_tested));
         assert_eq!(only_tested, BTreeSet::from(["`reads_fact`", "the declaration of what conditions read"]));
         assert!(reported.iter().all(ReportedCaveat::is_note));
@@ -98,6 +103,6 @@ mod tests {
         let reported = select_onward(notes.to_vec(), &notes, Vec::new(), Vec::new());
 
         let shown = Vec::from_iter(reported.iter().map(|caveat| (caveat.kind.name(), caveat.sentence.as_str())));
-        assert_eq!(shown, [("code", "the reductions need `reads_actors`")]);
+        assert_eq!(shown, [("assumes", "the reductions need `reads_actors`")]);
     }
 }

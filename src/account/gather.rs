@@ -16,6 +16,7 @@ use quorate_core::trace;
 
 use super::attempts;
 use super::caveat::{ReportedCaveat, STALE_MESSAGES, SYMMETRY};
+use super::ruling::Claims;
 use crate::run::remedy::Loosening;
 use crate::run::{CheckOutcome, CheckResult};
 use crate::spec::CheckRequest;
@@ -51,7 +52,8 @@ pub(crate) fn caveats(checked: &CheckResult) -> Vec<ReportedCaveat> {
         }
     }
 
-    distinct.into_iter().map(|caveat| caveat.under(&checked.check.levels)).chain(unused_subkinds(checked)).collect()
+    let claims = Claims::of_search(checked, outcome);
+    distinct.into_iter().map(|caveat| claims.weigh(caveat)).chain(unused_subkinds(checked)).collect()
 }
 
 /// The note that a check passes with a raised count, or has lost a promise. The warning about a bound has the assumption that helps there.
@@ -122,7 +124,7 @@ fn allowed_undecided(checked: &CheckResult, outcome: &CheckOutcome) -> Option<Ca
     Some(Caveat::new(Kind::UndecidedAllowed, limit.to_string()))
 }
 
-/// The properties that the chosen search cannot decide, and of which the check expects nothing. No failure names them.
+/// The properties that the chosen search cannot decide, and of which the check says nothing. No failure names them.
 fn undecidable(checked: &CheckResult, outcome: &CheckOutcome) -> Option<Caveat> {
     let names = Vec::from_iter(checked.undecidable().into_iter().map(|ix| outcome.properties[ix].name.as_str()));
     if names.is_empty() || checked.check.undecided_allowed || checked.check.scenario.is_some() {

@@ -15,7 +15,7 @@
 //! | `caveat`, `gather`, `attempts` | a caveat as reports show it; all caveats of a check; those about undecided properties |
 //! | `shared`, `unreached` | the caveats of several checks, each once; one warning for the code of a file that never ran |
 //! | `explorer` | the caveats that only the explorer shows |
-//! | `denial` | the caveats that fail their checks |
+//! | `ruling`, `objections` | which caveats keep a check from passing, and its exit code and result line; when it gets them |
 //! | `setting`, `headline` | the first and the last line about a check: its instance; its answer and colour |
 //! | `headline/grounds` | the assumption that a pass rests on most, and what happens without it |
 //! | `walks`, `growth` | the account of random walks; how far each property holds |
@@ -25,7 +25,6 @@ mod attempts;
 mod cause;
 mod caveat;
 mod change;
-mod denial;
 #[cfg(feature = "explorer")]
 mod explorer;
 mod finding;
@@ -34,7 +33,9 @@ mod gather;
 pub(crate) mod growth;
 mod headline;
 mod next;
+mod objections;
 mod reasons;
+mod ruling;
 mod run;
 mod setting;
 mod shared;
@@ -49,7 +50,6 @@ pub(crate) use attempts::{advice_on_size, clear};
 pub(crate) use cause::{Cause, LateMessage, deviations, missed_messages};
 pub(crate) use caveat::{ReportedCaveat, STALE_MESSAGES, SYMMETRY};
 pub(crate) use change::{ChangeAccount, Topic, diff};
-pub(crate) use denial::{denials, denied_so_far, deny};
 #[cfg(feature = "explorer")]
 pub(crate) use explorer::{missed_witnesses, onward_caveats};
 pub(crate) use finding::{Finding, explore_command, open_command};
@@ -58,6 +58,7 @@ pub(crate) use gather::caveats;
 pub(crate) use headline::{Grounds, Premise};
 pub(crate) use headline::{Headline, Tone, with_warnings};
 pub(crate) use next::{again_command, next_command};
+pub(crate) use objections::{add_objections, objections, with_objections_so_far};
 pub(crate) use reasons::{OUT_OF_TIME, UnsupportedRow, error_text, failing_traces, failure_text, trace_of};
 pub(crate) use run::RunResult;
 pub(crate) use setting::{setting, setting_of_instance};

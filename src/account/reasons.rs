@@ -1,8 +1,8 @@
 //! Why did a check not pass? Every format gives the same reasons, in the same words.
 //!
 //! A check without verdicts has one reason, such as "the run was interrupted". Any other has a reason for each *failure*,
-//! a result that differs from what the check expects or is undecided, and for each *denial*, a caveat that the user has
-//! made an error. With `--deny unused-fault`, a check in which no node can crash has the reason:
+//! a result that differs from what the check expects or is undecided, and for each *objection*, a caveat that is an
+//! error. With `--deny unused-fault`, a check in which no node can crash has the reason:
 //!
 //! ```text
 //! unused-fault is denied: allowed, but never happened: crash
@@ -16,7 +16,7 @@ use serde::Serialize;
 
 use super::attempts::clear;
 use super::undecided::{UndecidedGroup, undecided};
-use crate::run::{CheckConclusion, CheckOutcome, CheckResult, Denial, Failure, Rank, Unsupported};
+use crate::run::{CheckConclusion, CheckOutcome, CheckResult, Failure, Rank, Unsupported};
 use crate::text::visible::visible;
 
 /// The reason of a check for which the run had no time left.
@@ -58,7 +58,7 @@ pub(super) fn severity(checked: &CheckResult) -> u8 {
     }
 }
 
-/// The reasons why a check did not pass: wrong verdicts first, then other failures, then denials. Empty if it passed.
+/// The reasons why a check did not pass: wrong verdicts first, then other failures, then objections. Empty if it passed.
 pub(crate) fn reasons(checked: &CheckResult) -> Vec<Reason> {
     if let Some((word, text)) = checked.conclusion.error() {
         return vec![Reason { word, text }];
@@ -91,8 +91,10 @@ fn reasons_of_search(checked: &CheckResult, outcome: &CheckOutcome) -> Vec<Reaso
         let text = format!("{}: undecided: {}{remedy}", group.names().join(", "), group.sentence());
         reasons.push(Reason { word: "undecided", text });
     }
-    for Denial { kind, sentence } in &outcome.denials {
-        reasons.push(Reason { word: kind.name(), text: format!("{} is denied: {sentence}", kind.name()) });
+    for objection in &outcome.objections {
+        let word = objection.kind.name();
+        let ground = if objection.is_denied() { "is denied" } else { "is not allowed" };
+        reasons.push(Reason { word, text: format!("{word} {ground}: {}", objection.sentence) });
     }
     reasons
 }
@@ -161,7 +163,6 @@ pub(crate) fn trace_of<'a>(outcome: &'a CheckOutcome, failure: &Failure) -> Opti
         | Failure::Undecided { .. }
         | Failure::CountMoved { .. }
         | Failure::NoReturn { .. }
-        | Failure::NeverActed { .. }
         | Failure::Unsound { .. } => return None,
     };
     outcome.traces[property_ix].as_ref()

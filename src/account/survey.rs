@@ -94,7 +94,8 @@ impl<'a> ChangeAccount<'a> {
         }
     }
 
-    /// It belongs to the check that the broken instance is a neighbour of, so that check fails if `missed` is denied.
+    /// It belongs to the check that the broken instance is a neighbour of, so that check fails, unless it allows
+    /// `missed` by name.
     fn of_regression(survey: &'a Survey, regression: &'a Regression, run: &RunResult<'a>) -> Self {
         let Regression { changed, checked, .. } = regression;
         let origin = &run.checks[changed.check_ix];
@@ -116,7 +117,7 @@ impl<'a> ChangeAccount<'a> {
             topic: Topic::Survey(survey),
             word: "MISSED",
             title,
-            level: origin.check.levels.of(Kind::Missed),
+            level: if origin.check.levels.accepts(Kind::Missed) { Level::Detail } else { Level::Error },
             kind: Some(Kind::Missed),
             places: Some(&survey.places),
             check_ixs: vec![changed.check_ix],
@@ -173,7 +174,7 @@ fn protocol_prefix(survey: &Survey, run: &RunResult<'_>) -> String {
 /// reached. The title stands above the rows of all checks, so it counts each that does not pass, for whatever reason.
 fn state_of_checks(survey: &Survey, run: &RunResult<'_>) -> String {
     let unpassed = Vec::from_iter(checks_of(survey, run).filter(|checked| checked.exit() != Exit::Expected));
-    let failed_count = unpassed.iter().filter(|it| it.exit() == Exit::Differs || !it.denials().is_empty()).count();
+    let failed_count = unpassed.iter().filter(|it| it.exit() == Exit::Differs || it.is_denied()).count();
 
     match (failed_count, unpassed.len()) {
         (_, 0) => "the checks pass".to_owned(),

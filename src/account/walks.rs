@@ -8,8 +8,8 @@ use quorate_core::exit::Exit;
 
 use super::caveat::ReportedCaveat;
 use super::headline::Headline;
-use crate::caveats::Level;
-use crate::run::WalkResult;
+use super::ruling::{Claims, objections};
+use crate::run::{Objection, WalkResult};
 
 /// The caveats, the answer and the exit of the walks of one check.
 pub(crate) struct WalkAccount {
@@ -17,19 +17,17 @@ pub(crate) struct WalkAccount {
     pub(crate) caveats: Vec<ReportedCaveat>,
     /// `None` if there were no walks.
     pub(crate) headline: Option<Headline>,
-    /// The exit of the walks, combined with the exit of each denied caveat.
+    /// The exit of the walks, combined with those of their objections.
     pub(crate) exit: Exit,
 }
 
 impl WalkAccount {
     /// Applies the `deny` and `allow` of a check to the result of its walks.
     pub(crate) fn of(result: &WalkResult) -> Self {
-        let warnings = result.caveats.iter().map(ReportedCaveat::of_warning);
-        let caveats = Vec::from_iter(warnings.map(|warning| warning.under(&result.check.levels)));
+        let claims = Claims::of_walks(result);
+        let caveats = Vec::from_iter(result.caveats.iter().map(|it| claims.weigh(ReportedCaveat::of_warning(it))));
 
-        let denied = caveats.iter().filter(|caveat| caveat.level == Level::Error);
-        let exit = denied.map(|caveat| caveat.kind.exit()).fold(result.exit(), Exit::and);
-
+        let exit = Objection::exit_with(result.exit(), &objections(&caveats));
         let headline = result.walked.as_ref().ok().map(|walked| Headline::of_walks(walked, result.exit(), &caveats));
         Self { caveats, headline, exit }
     }

@@ -90,10 +90,10 @@ pub(super) fn changes<'a>(run: &RunResult<'a>) -> Vec<ChangeAccount<'a>> {
     all
 }
 
-/// Whether a check fails only because `missed` is denied: an edit breaks a *neighbour*, a similar instance that the spec
+/// Whether a check fails only because of `missed`: an edit breaks a *neighbour*, a similar instance that the spec
 /// lacks. The change about that neighbour says all there is to say.
 fn has_only_missed(checked: &CheckResult) -> bool {
-    checked.exit_of_verdicts() == Exit::Expected && matches!(checked.denials(), [only] if only.kind == Kind::Missed)
+    checked.exit_of_verdicts() == Exit::Expected && matches!(checked.objections(), [only] if only.kind == Kind::Missed)
 }
 
 /// Whether the run `shown` says all that `other` would: it violates the same property, and needs no further deviation.
@@ -229,7 +229,7 @@ impl<'a> CheckAccount<'a> {
         let of_changes = changes.iter().filter(|change| change.check_ixs.contains(&index)).map(|change| change.level);
         let warning_count = count_warnings(caveats.iter().map(|caveat| caveat.level).chain(of_changes));
 
-        // A denied change fails the first of its checks, so it also ranks that one.
+        // A change that is an error fails the first of its checks, so it also ranks that one.
         let denied = changes.iter().filter(|change| change.check_ixs[0] == index && change.level == Level::Error);
         let rank = denied.map(|change| change.rank).fold(Rank::of_check(result), Rank::min);
 

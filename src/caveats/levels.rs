@@ -8,7 +8,7 @@
 //! 2. Otherwise the strongest rule that covers the kind decides, except as in the example.
 //! 3. Without a rule, the kind has the level of its row.
 
-use quorate_core::system::caveats::{Kind, Level};
+use quorate_core::system::caveats::{Kind, Level, Name};
 use serde::{Deserialize, Serialize};
 
 /// A name after `deny` or `allow`.
@@ -16,19 +16,23 @@ use serde::{Deserialize, Serialize};
 pub(crate) enum Selector {
     /// Every kind whose row has the level of a warning.
     Warnings,
+    /// Every kind with this name.
+    Named(Name),
+    /// One kind, as stored files may select it.
     One(Kind),
 }
 
 impl Selector {
     /// Every selector, with the name that a user writes for it.
     pub(crate) fn all() -> Vec<(&'static str, Self)> {
-        let kinds = Kind::ALL.iter().map(|kind| (kind.name(), Self::One(*kind)));
-        [("warnings", Self::Warnings)].into_iter().chain(kinds).collect()
+        let names = Name::ALL.iter().map(|name| (name.word(), Self::Named(*name)));
+        [("warnings", Self::Warnings)].into_iter().chain(names).collect()
     }
 
     fn covers(self, kind: Kind) -> bool {
         match self {
             Self::Warnings => kind.level() == Level::Warning,
+            Self::Named(name) => name == kind.named(),
             Self::One(one) => one == kind,
         }
     }
@@ -50,7 +54,7 @@ impl Rule {
     /// denying all warnings spares a kind that is allowed by name.
     fn against(self, stronger: Self) -> Self {
         match (self, stronger) {
-            (Self::Allow(Selector::One(_)), Self::Deny(Selector::Warnings)) => self,
+            (Self::Allow(Selector::Named(_) | Selector::One(_)), Self::Deny(Selector::Warnings)) => self,
             _ => stronger,
         }
     }
@@ -99,6 +103,13 @@ impl Levels {
         self.of(kind) == Level::Detail
     }
 
+    /// Whether this kind is allowed by its name. Only that accepts a caveat which would keep the check from passing.
+    pub(crate) fn accepts(&self, kind: Kind) -> bool {
+        let in_rules = self.rules.iter().filter(|rule| matches!(rule, Rule::Allow(_))).map(|rule| rule.selector());
+        let mut allowed = in_rules.chain(self.exceptions.iter().map(|(selector, _)| *selector));
+        self.allows(kind) && allowed.any(|selector| selector != Selector::Warnings && selector.covers(kind))
+    }
+
     /// The level of a kind in this check.
     pub(crate) fn of(&self, kind: Kind) -> Level {
         if self.reason(kind).is_some() {
@@ -119,7 +130,7 @@ mod tests {
     use super::*;
 
     const ALL: &[Selector] = &[Selector::Warnings];
-    const NAMED: &[Selector] = &[Selector::One(Kind::NeverRan)];
+    const NAMED: &[Selector] = &[Selector::Named(Name::NeverRan)];
 
     #[test]
     fn a_name_beats_warnings_within_one_source() {
@@ -127,6 +138,13 @@ mod tests {
         assert_eq!(Levels::new(ALL, NAMED).of(Kind::NotTested), Level::Error);
         assert_eq!(Levels::new(ALL, NAMED).of(Kind::Assumes), Level::Note);
         assert_eq!(Levels::new(NAMED, ALL).of(Kind::NeverRan), Level::Error);
+    }
+
+    #[test]
+    fn only_a_name_accepts_a_caveat() {
+        assert!(Levels::new(&[], NAMED).then(&Levels::new(&[], ALL)).accepts(Kind::NeverRan));
+        assert!(!Levels::new(&[], ALL).accepts(Kind::NeverRan));
+        assert!(!Levels::new(&[], NAMED).then(&Levels::new(NAMED, &[])).accepts(Kind::NeverRan));
     }
 
     #[test]

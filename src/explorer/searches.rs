@@ -431,7 +431,8 @@ impl Search {
                 let trace = path.map(|path| Trace::of(searched, path, &instance, ix));
                 results.push(result(runs, &verdicts, ix, card, trace.as_ref()));
             }
-            Ok(Status::finished(&verdicts, cards, results, onward_caveats(&*system, check, of_answer)))
+            let caveats = onward_caveats(&*system, check, of_answer, crate::run::is_proved(cards, &verdicts));
+            Ok(Status::finished(&verdicts, cards, results, caveats))
         };
         self.finish(|| search().unwrap_or_else(|reason: String| Status::failed(&reason)));
     }

@@ -46,7 +46,9 @@ pub(crate) use explain::{
     note_on_size, note_on_time, restrictions_of,
 };
 pub(crate) use result::record::Record;
-pub(crate) use result::{CheckConclusion, CheckOutcome, Denial, Rank, Unsupported, by_importance, is_proved, remedy};
+pub(crate) use result::{
+    CheckConclusion, CheckOutcome, Ground, Objection, Rank, Unsupported, by_importance, is_proved, remedy,
+};
 pub use result::{CheckResult, Failure};
 #[cfg(feature = "commands")]
 pub(crate) use runner::History;

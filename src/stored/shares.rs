@@ -16,6 +16,11 @@ pub(crate) fn upgrade_share(share: &mut Json) {
     for record in list_at(share, "/results/Searches/records").iter_mut().filter_map(|pair| pair.get_mut(1)) {
         tags::upgrade(record);
         list_at(record, "/conclusion/Searched/warnings").iter_mut().for_each(caveats::upgrade);
+
+        // The caveat about those deviations is stored too, and now fails the check by itself.
+        if let Some(Json::Array(failures)) = record.pointer_mut("/conclusion/Searched/failures") {
+            failures.retain(|failure| failure.get("NeverActed").is_none());
+        }
     }
 
     // A pair has a job, and its answer.

@@ -83,7 +83,8 @@ fn replace_first_search(inquiry: &mut Inquiry<'_>, further: Further) {
 fn unsearched_runs(inquiry: &Inquiry<'_>, environment: &Environment) -> Option<String> {
     let system = inquiry.decisions.first().system.as_deref()?;
     let raised = system.report_internals().notes.omissions(true).into_iter().filter(Caveat::is_raised);
-    let mut cuts = raised.filter(|caveat| matches!(caveat.kind, Kind::BoundReached | Kind::NotExplored));
+    let mut cuts =
+        raised.filter(|caveat| matches!(caveat.kind, Kind::BoundReached | Kind::NotExplored | Kind::FixedOrder));
     if let Some(cut) = cuts.next() {
         return Some(format!("a run that the search has cut: {}", cut.text));
     }

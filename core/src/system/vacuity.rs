@@ -7,7 +7,7 @@ use std::fmt;
 
 use serde::{Deserialize, Serialize};
 
-/// Why a property that holds had nothing to judge in a complete search.
+/// Why a property that holds had nothing to judge in a complete search, or in random walks.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 #[non_exhaustive]
@@ -28,6 +28,8 @@ pub enum Vacuity {
     Inapplicable,
     /// The goal of the property holds in no state: a bound or an assumption cuts every fair run.
     AllRunsCut,
+    /// No random walk has come to a state in which the property can be evaluated.
+    NeverEvaluated,
 }
 
 impl fmt::Display for Vacuity {
@@ -40,6 +42,7 @@ impl fmt::Display for Vacuity {
             Self::NeverTriggered => "its trigger never holds while something is pending",
             Self::GoalAtStart => "its goal holds at the start",
             Self::AllRunsCut => "a bound or an assumption cuts every run before its goal",
+            Self::NeverEvaluated => "no walk has evaluated it",
             Self::Inapplicable => "it does not apply with these parameters",
         })
     }

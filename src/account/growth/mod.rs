@@ -13,9 +13,10 @@ use serde::Serialize;
 
 use super::caveat::ReportedCaveat;
 use super::headline::Tone;
+use super::ruling::{Claims, Ruling, objections};
 use super::setting::setting_of_instance;
 use super::survey::division_note;
-use crate::caveats::{Kind, Level};
+use crate::caveats::Kind;
 use crate::program;
 use crate::project::ModelOptions;
 use crate::run::growth::{Candidate, Extent, Growth, Knowledge, Origin};
@@ -120,10 +121,16 @@ impl GrowthAccount {
         caveats
             .extend(division_note(growth.division.merged_count(), undecided).map(|it| Caveat::new(Kind::Remedy, it)));
 
+        if entry.properties().is_empty() && check.selected.is_empty() {
+            caveats.push(Caveat::new(Kind::NoProperty, ""));
+        }
+
+        let passes = properties.iter().all(|it| it.violated.is_empty() && it.given == GivenVerdict::Holds);
+        let claims = Claims::of_proofs(check, passes);
         let mut distinct: Vec<ReportedCaveat> = Vec::new();
         let mut notable = Vec::new();
         for caveat in &caveats {
-            let reported = ReportedCaveat::of(caveat).under(&check.levels);
+            let reported = claims.weigh(ReportedCaveat::of(caveat));
             if distinct.iter().all(|earlier| earlier.sentence != reported.sentence) {
                 notable.extend(reported.is_notable().then_some(caveat));
                 distinct.push(reported);
@@ -134,7 +141,8 @@ impl GrowthAccount {
         let farthest = Extent::farthest_of_all(growth, &Vec::from_iter(growing.map(|it| it.name.as_str())));
         let all_hold = farthest.into_iter().filter_map(|it| growth.settings(it, 0).pop()?.cell).collect();
 
-        let (exit, result) = headline(&properties, &distinct, &assuming(&notable), decided, undecided);
+        let (exit, sentence) = headline(&properties, &distinct, &assuming(&notable), decided, undecided);
+        let Ruling { exit, sentence: result, .. } = Ruling::of(exit, sentence, &objections(&distinct));
         Self {
             instance: check.instance.to_instance(),
             setting: setting_of_instance(&check.instance, Some(*entry)),
@@ -289,7 +297,8 @@ fn obstacles(growth: &Growth<'_>) -> Vec<Caveat> {
     notes
 }
 
-/// The exit code and the last line. Every growth ends at undecided instances, so only the given one can make it undecided.
+/// The exit code and the last line, without objections. Every growth ends at undecided instances, so only the given one can
+/// make it undecided.
 fn headline(
     properties: &[PropertyExtent],
     caveats: &[ReportedCaveat],
@@ -312,9 +321,6 @@ fn headline(
         return (Exit::Differs, format!("{} is violated {place}{more}", first.name));
     }
 
-    if let Some(denied) = caveats.iter().find(|caveat| caveat.level == Level::Error) {
-        return (denied.kind.exit(), format!("failed, because {} is denied", denied.kind.name()));
-    }
     if let Some(open) = properties.iter().find(|it| it.given == GivenVerdict::Undecided) {
         return (Exit::Undecided, format!("{} is undecided in {GIVEN}", open.name));
     }

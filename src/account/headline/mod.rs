@@ -9,7 +9,10 @@
 //! 2. The result is wrong in another way.
 //! 3. The check has asked only for witnesses, and all are reachable.
 //! 4. The check passes with a proof. The sentence names what the proof rests on.
-//! 5. The check is undecided. The sentence says why.
+//! 5. The check passes, and accepts that it tests nothing.
+//! 6. The check is undecided. The sentence says why.
+//!
+//! An [objection](super::ruling) replaces the sentence of a check that would pass.
 //!
 //! Only a complete answer without a warning is green, even if the check allows undecided properties.
 
@@ -20,7 +23,7 @@ use indexmap::{IndexMap, IndexSet};
 use quorate_core::cluster::{Entry, HANDLERS_BEHAVE};
 use quorate_core::engine::{StopReason, Verdict};
 use quorate_core::exit::Exit;
-use quorate_core::system::caveats::Subject;
+use quorate_core::system::caveats::{Omission, Subject};
 use serde::Serialize;
 
 #[cfg(feature = "commands")]
@@ -28,6 +31,7 @@ use self::grounds::Clause;
 #[cfg(feature = "commands")]
 pub(crate) use self::grounds::{Grounds, Premise};
 use super::caveat::ReportedCaveat;
+use super::ruling::{Ruling, objections};
 use super::undecided::undecided;
 use crate::caveats::{Kind, Level};
 use crate::run::{CheckOutcome, CheckResult, Walked, by_importance};
@@ -95,7 +99,7 @@ enum Wording {
     Short,
 }
 
-/// What the verdicts of a check say, before any caveat is denied.
+/// What the verdicts of a check say, without its objections.
 struct VerdictSummary {
     sentence: String,
     /// Whether the sentence answers all that the check has asked.
@@ -116,14 +120,18 @@ impl Headline {
         let [summary, short] = [Wording::Full, Wording::Short]
             .map(|wording| VerdictSummary::of(checked, outcome, entry, caveats, warning_count, wording));
 
+        // Only the whole run has shown which objections fail the check. Those that it tolerates are among its caveats.
+        let mut all = outcome.objections.clone();
+        all.extend(objections(caveats.iter().filter(|caveat| caveat.level < Level::Error)));
+        let ruling = Ruling::of(checked.exit_of_verdicts(), summary.sentence, &all);
+
         // A check may pass with undecided properties, but it is not green.
-        let exit = if summary.is_complete { checked.exit() } else { checked.exit().and(Exit::Undecided) };
-        let denied = Vec::from_iter(outcome.denials.iter().map(|denial| denial.kind));
+        let exit = if summary.is_complete { ruling.exit } else { ruling.exit.and(Exit::Undecided) };
         Some(Self {
             tone: Tone::of(exit, warning_count),
-            sentence: unless_denied(summary.sentence, checked.exit_of_verdicts(), &denied),
-            short: Some(unless_denied(short.sentence, checked.exit_of_verdicts(), &denied)),
-            proof: short.proof.filter(|_| denied.is_empty()),
+            sentence: ruling.sentence,
+            short: (!ruling.is_overruled).then_some(short.sentence),
+            proof: short.proof.filter(|_| !ruling.is_overruled),
         })
     }
 
@@ -136,7 +144,7 @@ impl Headline {
         Self { short: short.or_else(|| self.short.clone()), ..self.clone() }
     }
 
-    /// The headline of random walks, which prove nothing. `exit` is their result if no caveat is denied.
+    /// The headline of random walks, which prove nothing. `exit` is their result without objections.
     pub(super) fn of_walks(walked: &Walked, exit: Exit, caveats: &[ReportedCaveat]) -> Self {
         let hit_counts = walked.properties.iter().zip(&walked.simulation.met);
         let violated = hit_counts.filter(|(card, hit_count)| !card.kind.is_witness() && **hit_count > 0);
@@ -151,15 +159,8 @@ impl Headline {
             _ => format!("undecided after {walks} without a violation"),
         };
 
-        let errors = caveats.iter().filter(|caveat| caveat.level == Level::Error);
-        let denied = Vec::from_iter(errors.map(|caveat| caveat.kind));
-        let exit_with_denials = denied.iter().copied().map(Kind::exit).fold(exit, Exit::and);
-        Self {
-            tone: Tone::of(exit_with_denials, warning_count),
-            sentence: unless_denied(sentence, exit, &denied),
-            short: None,
-            proof: None,
-        }
+        let ruling = Ruling::of(exit, sentence, &objections(caveats));
+        Self { tone: Tone::of(ruling.exit, warning_count), sentence: ruling.sentence, short: None, proof: None }
     }
 }
 
@@ -238,6 +239,10 @@ impl VerdictSummary {
 
                 let sentence = [&proof.claim, &proof.scope, &proof.premises, &proof.rest].map(String::as_str).concat();
                 return Self { sentence, is_complete: is_decided, proof: Some(proof) };
+            }
+            if is_decided {
+                let sentence = format!("no property is tested, which the check accepts{warnings}");
+                return Self { sentence, is_complete: false, proof: None };
             }
         }
 
@@ -318,6 +323,13 @@ fn proof(holding: &[usize], outcome: &CheckOutcome, caveats: &[ReportedCaveat], 
     if !only_tested.is_empty() {
         proof.reserve(&format!("; {} tested, not proved", subject(&only_tested)));
     }
+
+    let chosen = caveats.iter().filter(|caveat| matches!(caveat.omission, Some(Omission::Chosen(_))));
+    let accepted = chosen.filter(|caveat| caveat.only_tested.is_none() && caveat.level == Level::Detail);
+    let accepted = IndexSet::<&str>::from_iter(accepted.map(|caveat| caveat.kind.name()));
+    if !accepted.is_empty() {
+        proof.reserve(&format!("; {} allowed", subject(&Vec::from_iter(accepted))));
+    }
     proof
 }
 
@@ -366,18 +378,6 @@ pub(crate) fn with_warnings(count: usize) -> String {
     if count == 0 { String::new() } else { format!(", with {}", counted(count as u64, "warning")) }
 }
 
-/// The `sentence` about the verdicts, unless the check fails only because some kinds of caveat are `denied`. Such a check
-/// must not begin its answer with "holds", so the result then names each of those kinds once.
-fn unless_denied(sentence: String, exit_of_verdicts: Exit, denied: &[Kind]) -> String {
-    if denied.is_empty() || exit_of_verdicts != Exit::Expected {
-        return sentence;
-    }
-
-    let word = if denied.iter().any(|kind| kind.exit() == Exit::Differs) { "failed" } else { "undecided" };
-    let names: IndexSet<&str> = denied.iter().copied().map(Kind::name).collect();
-    format!("{word}, because {} denied", subject(&Vec::from_iter(names)))
-}
-
 /// Names as a list in a sentence: "a, b and c".
 fn listed(names: &[&str]) -> String {
     match names {
@@ -387,6 +387,6 @@ fn listed(names: &[&str]) -> String {
 }
 
 /// Names as the subject of a sentence, with the form of "to be" that follows them: "a is", "a and b are".
-fn subject(names: &[&str]) -> String {
+pub(super) fn subject(names: &[&str]) -> String {
     format!("{} {}", listed(names), if names.len() > 1 { "are" } else { "is" })
 }

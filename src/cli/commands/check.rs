@@ -7,7 +7,7 @@ use quorate_core::engine::{Paths, Verdict};
 use quorate_core::exit::Exit;
 
 use super::grow::grow;
-use crate::account::denied_so_far;
+use crate::account::with_objections_so_far;
 use crate::cli::args::CheckArgs;
 use crate::cli::base::Bases;
 use crate::cli::hardware::{Acquired, disk_folder};
@@ -94,7 +94,7 @@ pub(super) fn check(session: &Session<'_>, args: &CheckArgs, streams: &mut Strea
         Table::for_checks(report.width(), selected.checks.iter().zip(cards.iter().map(Vec::as_slice)))
     });
     let kept = kept_results(division, &selected)?;
-    for checked in kept.iter().map(denied_so_far) {
+    for checked in kept.iter().map(with_objections_so_far) {
         table.iter_mut().for_each(|table| outputs.text(streams, &table.row_of(&checked)));
         outputs.row(streams, &checked);
     }
@@ -105,11 +105,11 @@ pub(super) fn check(session: &Session<'_>, args: &CheckArgs, streams: &mut Strea
     let searched = shown(session, streams, run, |update, board, streams| match update {
         RunEvent::Violated(checked) => early.show_violation(checked, streams),
         RunEvent::Ended(checked) => {
-            early.add(denied_so_far(checked), board, streams);
+            early.add(with_objections_so_far(checked), board, streams);
         }
         RunEvent::Tick => early.log_if_due(board, streams),
         RunEvent::Finished(checked) => {
-            let checked = &denied_so_far(checked);
+            let checked = &with_objections_so_far(checked);
             if let Some(table) = &mut table {
                 outputs.text(streams, &table.row_of(checked));
             }

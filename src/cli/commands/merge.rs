@@ -6,7 +6,7 @@ use std::time::Instant;
 use quorate_core::exit::Exit;
 use quorate_core::simulate::WalkSettings;
 
-use crate::account::{WalkAccount, denied_so_far};
+use crate::account::{WalkAccount, with_objections_so_far};
 use crate::cli::args::{CheckArgs, MergeArgs};
 use crate::cli::output::finish::Report;
 use crate::cli::output::{Documents, Outputs, artifacts};
@@ -27,7 +27,7 @@ pub(super) fn merge(
             let mut outputs = Outputs::open(session, &args.output, &[], &args.files)?;
             for checked in &mut checked {
                 checked.check.levels = checked.check.levels.clone().then(&args.levels.levels());
-                outputs.row(streams, &denied_so_far(checked));
+                outputs.row(streams, &with_objections_so_far(checked));
             }
             let artifacts = args.artifacts.as_deref();
             let args = &CheckArgs { command, ..CheckArgs::default() };

@@ -7,7 +7,7 @@ use quorate_core::cluster::find_entry;
 use quorate_core::exit::Exit;
 
 use super::{Outputs, artifacts, github, repository, switched_off};
-use crate::account::{Account, CheckAccount, Grounds, RunResult, denials, deny};
+use crate::account::{Account, CheckAccount, Grounds, RunResult, add_objections, objections};
 use crate::cli::args::CheckArgs;
 use crate::cli::hardware::Acquired;
 use crate::cli::{Session, Streams, start};
@@ -79,8 +79,8 @@ impl Report<'_> {
         let is_cut = session.is_interrupted() && (followup.comparison.is_some() || !followup.causes.is_empty());
         let of_workers = of_workers.and(if is_cut { Exit::Interrupted } else { Exit::Expected });
         switched_off::add(session, &mut checked);
-        let denials = denials(&self.run(&checked, &followup, of_workers), args.share.own.share.is_some());
-        deny(&mut checked, denials);
+        let objections = objections(&self.run(&checked, &followup, of_workers), args.share.own.share.is_some());
+        add_objections(&mut checked, objections);
         let exit = checked.iter().fold(of_workers, |exit, checked| exit.and(checked.exit()));
         let account = self.account(&checked, &followup, exit);
         outputs.text(streams, &self.text(&account, outputs));

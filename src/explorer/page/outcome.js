@@ -20,7 +20,7 @@ export const isPlain = (search) => search?.status?.tone === "good";
  * Whether a warning concerns what a search has proved. That other properties are undecided does not.
  * @type {(search: Search | null) => boolean}
  */
-export const hasDoubts = (search) => warningsOf(search?.status).some(({ word }) => word !== "undecided-allowed");
+export const hasDoubts = (search) => warningsOf(search?.status).some(({ word }) => word !== "undecided");
 
 /**
  * In words, the claims of the run's protocol if a search has proved all that it was asked about. Empty otherwise.
@@ -32,7 +32,8 @@ export function proofOf(run, search) {
   const verdicts = claims.map(({ name }) => verdictOf(search, name));
   const hasFailed = search?.status?.verdicts.some(({ verdict }) => verdict === "violated");
   const proved = verdicts.filter(isProved).length;
-  if (hasFailed || !proved || !verdicts.every((one) => one?.verdict === "holds")) return "";
+  const isUnaccepted = search?.status?.caveats.some(({ unaccepted }) => unaccepted);
+  if (hasFailed || isUnaccepted || !proved || !verdicts.every((one) => one?.verdict === "holds")) return "";
 
   const some = proved < claims.length ? `${proved} of ${claims.length}` : `all ${proved}`;
   const { ofAll, ofProgress } = premisesOf(search);

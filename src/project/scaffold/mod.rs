@@ -22,7 +22,7 @@ pub use origin::Origin;
 
 use self::workflow::{OWN_FILE, Workflow};
 use super::Error;
-use crate::caveats::Kind;
+use crate::caveats::Name;
 use crate::program;
 
 /// Cargo refuses these as the name of a package, or they would hide a crate that the code uses.
@@ -36,7 +36,7 @@ const AGENTS: &str = include_str!("templates/agents.md.in");
 
 /// The `quorate.toml` of a new project.
 pub(crate) fn project_settings() -> String {
-    format!("[profile.default]\n{}", Kind::denied_in_new_projects())
+    format!("[profile.default]\n{}", Name::denied_in_new_projects())
 }
 
 /// Writes a project with models in Python into `folder`, which is relative to `base`. `files` are paths with their

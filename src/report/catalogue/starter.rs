@@ -8,7 +8,7 @@ use quorate_core::model::DeviationCard;
 use quorate_core::system::PropertyCard;
 use quorate_core::system::caveats::{Caveat, Subject};
 
-use crate::caveats::Kind;
+use crate::caveats::Name;
 use crate::run::CheckOutcome;
 use crate::spec::Expected;
 
@@ -59,7 +59,7 @@ fn manifest(
     let card = entry.card();
     let mut text =
         format!("# {}.\n# `quorate schema spec` describes every key.\nprotocol = \"{}\"\n", card.title, card.name);
-    text += &Kind::denied_in_new_projects();
+    text += &Name::denied_in_new_projects();
     text += "\n# The protocol without faults.\n[[check]]\nname = \"no faults\"\n";
     text += keys;
     if let Some(states) = states {

@@ -119,7 +119,7 @@ fn title(checked: &CheckResult) -> String {
 
 fn level(checked: &CheckResult) -> &'static str {
     let is_open = matches!(checked.exit(), Exit::Undecided | Exit::Interrupted);
-    if is_open && checked.denials().is_empty() { "warning" } else { "error" }
+    if is_open && !checked.is_denied() { "warning" } else { "error" }
 }
 
 /// The whole lines that fit into a message. Half of a command would be useless.

@@ -322,9 +322,10 @@ fn failures(outcome: &CheckOutcome) -> Vec<FailureRow<'_>> {
             _ => failure.to_string(),
         },
     };
-    let denied = outcome.denials.iter();
-    let denied = denied.map(|it| FailureRow { word: it.kind.name(), property: None, sentence: it.sentence.clone() });
-    outcome.failures.iter().map(row).chain(denied).collect()
+    let objections = outcome.objections.iter();
+    let objections =
+        objections.map(|it| FailureRow { word: it.kind.name(), property: None, sentence: it.sentence.clone() });
+    outcome.failures.iter().map(row).chain(objections).collect()
 }
 
 fn properties<'a>(checked: &CheckResult, outcome: &'a CheckOutcome) -> Vec<PropertyRow<'a>> {

@@ -41,7 +41,7 @@ enum Line<'a> {
         /// By protocol.
         #[serde(skip_serializing_if = "BTreeMap::is_empty")]
         origins: BTreeMap<&'a str, &'a CodeOrigin>,
-        /// Some denials are known only after the line of their check.
+        /// Some objections are known only after the line of their check.
         #[serde(skip_serializing_if = "Vec::is_empty")]
         denied: Vec<Json>,
         #[serde(skip_serializing_if = "Option::is_none")]
@@ -65,7 +65,10 @@ pub(super) struct Content {
 pub(super) fn content(account: &Account<'_>) -> Content {
     let checks = account.run.checks;
     let denied = checks.iter().enumerate().flat_map(|(ix, checked)| {
-        checked.denials().iter().map(move |it| json!({ "check": ix, "word": it.kind, "sentence": it.sentence }))
+        checked
+            .objections()
+            .iter()
+            .map(move |it| json!({ "check": ix, "word": it.kind.name(), "sentence": it.sentence }))
     });
     let origins = account.owned_origins();
     Content { check_count: checks.len(), origins, denied: denied.collect(), against: against(account) }

@@ -63,7 +63,7 @@ fn case<'a>(account: &Account<'a>, of_check: &CheckAccount<'a>) -> Case {
     let checked = of_check.result;
     let outcome = match checked.exit() {
         Exit::Expected => Outcome::Pass,
-        exit if exit == Exit::Differs || !checked.denials().is_empty() => Outcome::Failure,
+        exit if exit == Exit::Differs || checked.is_denied() => Outcome::Failure,
         _ => Outcome::Error,
     };
     Case {

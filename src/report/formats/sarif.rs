@@ -219,7 +219,7 @@ fn of_change(account: &Account<'_>, change: &ChangeAccount<'_>, rules: &mut Rule
 }
 
 fn of_caveat(site: &Site<'_>, caveat: &ReportedCaveat, rules: &mut Rules) -> Json {
-    let rule = rules.ix(&format!("quorate/{}", caveat.kind.name()), caveat.kind.meaning());
+    let rule = rules.ix(&format!("quorate/{}", caveat.kind.name()), caveat.kind.named().meaning());
     let site = site.in_model(caveat.lines.as_ref().map(|lines| (lines.file.as_str(), lines.line, lines.last_line)));
     // The sentence distinguishes the caveats of one check.
     result(&site, rules, rule, caveat.level.word(), &caveat.sentence, &caveat.text(), None)

@@ -16,7 +16,7 @@ fn block(caveat: &ReportedCaveat, sentence: &str, indent: usize, layout: Layout<
     };
     let word = caveat.level.word();
     let text = format!("{sentence}{}", caveat.tag());
-    let begins_with_kind = caveat.is_assumption() || caveat.kind == Kind::NotExplored;
+    let begins_with_kind = caveat.is_assumption() || matches!(caveat.kind, Kind::NotExplored | Kind::FixedOrder);
     let mut block = if begins_with_kind && caveat.is_note() {
         hanging(layout.width, indent, &text)
     } else {

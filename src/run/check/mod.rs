@@ -22,5 +22,5 @@ mod passes;
 mod steps;
 mod survey;
 
-pub(crate) use self::passes::{Passes, RequiredTests};
+pub(crate) use self::passes::Passes;
 pub(crate) use self::steps::{Check, abandoned};

@@ -9,7 +9,7 @@ use crate::run::explain::confirm::witnesses::excuse_ruled_out;
 use crate::run::explain::hints::{apply_hints, name_premises_of_progress};
 use crate::run::explain::remedies::remedies;
 use crate::run::explain::repetition::warn_of_unused;
-use crate::run::explain::untested::{compare_with_not_tested, require_tests, warn_of_unbroken, warn_without_property};
+use crate::run::explain::untested::{compare_with_not_tested, warn_of_unbroken, warn_without_property};
 use crate::run::result::{CheckConclusion, CheckResult};
 use crate::run::search::Search;
 use crate::run::trial::RunLimits;
@@ -25,16 +25,8 @@ pub(crate) struct Passes {
     pub(crate) continues: bool,
     /// Whether it takes a census even if it has not stalled.
     pub(crate) has_census: bool,
-    /// Set for a check without a spec.
-    pub(crate) required_tests: Option<RequiredTests>,
-}
-
-/// What a check must test. Otherwise it is undecided.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum RequiredTests {
-    AnyProperty,
-    /// The properties were selected by name.
-    EachProperty,
+    /// Whether it warns of a deviation that does not break its property. A spec says itself what it expects.
+    pub(crate) doubts_unbroken: bool,
 }
 
 impl Passes {
@@ -44,9 +36,8 @@ impl Passes {
         if self.explains {
             self.explain(search, named, checked);
         }
-        if let Some(required) = self.required_tests {
+        if self.doubts_unbroken {
             warn_of_unbroken(checked, search.entry);
-            require_tests(checked, required == RequiredTests::EachProperty);
         }
 
         if let CheckConclusion::Searched(outcome) = &mut checked.conclusion {

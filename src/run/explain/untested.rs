@@ -1,16 +1,15 @@
-//! What has a finished check not tested, and what follows from that?
+//! What has a finished check not tested?
 //!
 //! `check lock --deviation no-fencing` ends with "holds", and has tested nothing if the deviation never acted. The user has
-//! asked about the deviation, so that check is undecided. A spec can say that it knows, with the key `not_tested`.
+//! asked about the deviation, so the account calls that check undecided. A spec can say that it knows, with the key `not_tested`.
 
 use quorate_core::cluster::{Entry, Instance};
-use quorate_core::engine::{Method, StopReason, Verdict};
+use quorate_core::engine::{Method, Verdict};
 use quorate_core::system::caveats::{Caveat, Kind, Subject};
 
 use crate::project::Workspace;
 use crate::project::recipes::Recipes;
-use crate::run::result::{CheckConclusion, CheckOutcome, CheckResult, Failure, is_proved};
-use crate::run::search::vacuity::may_be_the_claim;
+use crate::run::result::{CheckConclusion, CheckOutcome, CheckResult, is_proved};
 use crate::spec::CheckRequest;
 
 /// Warns if a model passes that has no property, unless the user has `named` the built-in one.
@@ -101,37 +100,6 @@ fn would_have_warning(instance: &Instance, outcome: &CheckOutcome, name: &String
         Verdict::Holds => outcome.decisions.deciding(ix).method == Method::Full,
         verdict => verdict == Verdict::Violated,
     }
-}
-
-/// Makes a check without a spec undecided if it has not tested what the user asked for: its deviations, a property that was
-/// selected by name, or any property.
-pub(in crate::run) fn require_tests(checked: &mut CheckResult, are_selected: bool) {
-    let tests_nothing = checked.tests_nothing();
-    let CheckResult { check, conclusion: CheckConclusion::Searched(outcome) } = checked else { return };
-    if check.undecided_allowed {
-        return;
-    }
-
-    let failures = outcome.caveats.iter().filter_map(|it| failure_for(it, outcome, are_selected, tests_nothing));
-    let failures = Vec::from_iter(failures);
-    outcome.failures.extend(failures);
-}
-
-/// The failure that follows from a caveat, if it is about something that the user has asked for.
-fn failure_for(caveat: &Caveat, outcome: &CheckOutcome, are_selected: bool, tests_nothing: bool) -> Option<Failure> {
-    let subject = caveat.unexcused_subject()?;
-    if let Subject::Deviations(deviations) = subject {
-        return (caveat.kind == Kind::NeverActed).then(|| Failure::NeverActed { deviations: deviations.clone() });
-    }
-
-    let property_ix = outcome.properties.iter().position(|card| Some(card.name.as_str()) == subject.property())?;
-    let kind = outcome.properties[property_ix].kind;
-    let is_asked_for = match subject {
-        Subject::Vacuous { reason, .. } => are_selected || tests_nothing && !may_be_the_claim(*reason, kind),
-        Subject::Off { .. } => (are_selected || tests_nothing) && !kind.is_witness(),
-        _ => false,
-    };
-    is_asked_for.then_some(Failure::Undecided { property_ix, cut: StopReason::Refused })
 }
 
 /// The keys that `not_tested` needs to excuse a caveat. Empty if it cannot, or if it has done so already.

@@ -10,6 +10,7 @@ use quorate_core::system::{Breakdown, Census, Fairness, Lines, Observation, Prop
 use quorate_core::trace::Trace;
 
 use super::failure::{Failure, failures_of};
+use super::objection::Objection;
 use super::remedy::{BoundEdit, Change, Remedy};
 use super::taken::TakenSteps;
 use super::unsupported::Unsupported;
@@ -96,15 +97,8 @@ pub struct CheckOutcome {
     pub(crate) switched_off: Vec<Lines>,
     /// About the work of its searches, in steps of the full search. It is 0 unless it ran here as a check.
     pub(crate) work: u64,
-    /// The account adds them when the whole run has ended.
-    pub(crate) denials: Vec<Denial>,
-}
-
-/// A caveat that fails its check.
-#[derive(Clone, Debug)]
-pub(crate) struct Denial {
-    pub(crate) kind: Kind,
-    pub(crate) sentence: String,
+    /// The caveats that fail the check. The account adds them when the whole run has ended.
+    pub(crate) objections: Vec<Objection>,
 }
 
 /// Whether some property holds and none is violated. Only then does it matter what a search has not tested.
@@ -154,16 +148,21 @@ impl CheckResult {
         self.outcome()?.census.as_ref()
     }
 
-    pub(crate) fn denials(&self) -> &[Denial] {
-        self.outcome().map_or(&[], |outcome| &outcome.denials)
+    pub(crate) fn objections(&self) -> &[Objection] {
+        self.outcome().map_or(&[], |outcome| &outcome.objections)
+    }
+
+    /// Whether the check has a caveat that the user denies.
+    pub(crate) fn is_denied(&self) -> bool {
+        self.objections().iter().any(Objection::is_denied)
     }
 
     /// The exit code for this check.
     pub fn exit(&self) -> Exit {
-        self.denials().iter().map(|denial| denial.kind.exit()).fold(self.exit_of_verdicts(), Exit::and)
+        Objection::exit_with(self.exit_of_verdicts(), self.objections())
     }
 
-    /// The exit code without denied warnings. An ad hoc check has no required witnesses, so a missing one only makes it
+    /// The exit code without its objections. An ad hoc check has no required witnesses, so a missing one only makes it
     /// undecided.
     pub(crate) fn exit_of_verdicts(&self) -> Exit {
         let ad_hoc = self.check.place.is_none();
@@ -236,7 +235,7 @@ impl CheckOutcome {
             sampled_steps: None,
             switched_off: Vec::new(),
             work: 0,
-            denials: Vec::new(),
+            objections: Vec::new(),
         }
     }
 

@@ -92,11 +92,6 @@ pub enum Failure {
         /// A message that names the handler.
         sentence: String,
     },
-    /// The search is the same without the deviations, so its verdicts do not test them.
-    NeverActed {
-        /// Their names.
-        deviations: Vec<String>,
-    },
     /// The protocol's code breaks an assumption of the search, so no "holds" is valid.
     Unsound {
         /// The audit's finding, or the precondition of a reduction that does not hold.
@@ -119,7 +114,6 @@ impl Failure {
             Self::Decided { .. } => "decided",
             Self::CountMoved { .. } => "count-moved",
             Self::NoReturn { .. } => "no-return",
-            Self::NeverActed { .. } => "never-acted",
             Self::Unsound { .. } => "unsound",
         }
     }
@@ -136,7 +130,7 @@ impl Failure {
             | Self::WitnessReached { property_ix, .. }
             | Self::Undecided { property_ix, .. }
             | Self::Decided { property_ix, .. } => Some(*property_ix),
-            Self::CountMoved { .. } | Self::NoReturn { .. } | Self::NeverActed { .. } | Self::Unsound { .. } => None,
+            Self::CountMoved { .. } | Self::NoReturn { .. } | Self::Unsound { .. } => None,
         }
     }
 
@@ -145,7 +139,7 @@ impl Failure {
         match self {
             Self::Undecided { cut: StopReason::Interrupted, .. }
             | Self::NoReturn { cut: StopReason::Interrupted, .. } => Exit::Interrupted,
-            Self::Undecided { .. } | Self::NoReturn { .. } | Self::NeverActed { .. } => Exit::Undecided,
+            Self::Undecided { .. } | Self::NoReturn { .. } => Exit::Undecided,
             _ => Exit::Differs,
         }
     }
@@ -175,9 +169,6 @@ impl fmt::Display for Failure {
                 write!(f, "expected to be undecided, but it is decided: {}", verdict.word())
             }
             Self::NoReturn { sentence, .. } | Self::Unsound { sentence } => f.write_str(sentence),
-            Self::NeverActed { deviations } => {
-                write!(f, "{} never acted: the run without it is the same", deviations.join(" and "))
-            }
             Self::CountMoved { locked, found } => write!(
                 f,
                 "count changed: locked {} states at depth {}, found {} at depth {}",

@@ -11,6 +11,7 @@
 
 mod checked;
 mod failure;
+mod objection;
 mod rank;
 pub(crate) mod record;
 pub(crate) mod remedy;
@@ -20,10 +21,11 @@ mod unsupported;
 mod untested;
 
 pub use self::checked::CheckResult;
-pub(crate) use self::checked::{CheckConclusion, CheckOutcome, Denial, is_proved};
+pub(crate) use self::checked::{CheckConclusion, CheckOutcome, is_proved};
 pub use self::failure::Failure;
 pub(super) use self::failure::{another_shape, is_proof_despite_reductions};
 pub(crate) use self::failure::{failures_of, lockable_counts};
+pub(crate) use self::objection::{Ground, Objection};
 pub(crate) use self::rank::{Rank, by_importance};
 pub(super) use self::taken::TakenSteps;
 pub(crate) use self::unsupported::Unsupported;

@@ -279,7 +279,7 @@ impl OutcomeRecord {
             sampled_steps,
             switched_off: Vec::new(),
             work: 0,
-            denials: Vec::new(),
+            objections: Vec::new(),
         })
     }
 }

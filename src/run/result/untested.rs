@@ -33,7 +33,7 @@ impl CheckResult {
         claims.peek().is_some() && claims.all(|(ix, _)| self.not_tested(ix).is_some())
     }
 
-    /// The properties that its search or its reductions cannot decide, and that it passes without. A check with a
+    /// The properties that its search or its reductions cannot decide, and of which its spec says nothing. A check with a
     /// violation has its answer, and ignores the other properties.
     pub(crate) fn undecidable(&self) -> Vec<usize> {
         let Some(outcome) = self.outcome() else { return Vec::new() };
@@ -42,7 +42,10 @@ impl CheckResult {
         if expects_violation || all().any(|ix| outcome.verdict(ix) == Verdict::Violated) {
             return Vec::new();
         }
-        let is_ignored = |ix: &usize| outcome.expected[*ix] == Expected::Anything;
+        let is_ignored = |ix: &usize| {
+            outcome.expected[*ix] == Expected::Anything
+                && !self.check.expect.contains_key(&outcome.properties[*ix].name)
+        };
         all().filter(is_ignored).filter(|ix| outcome.verdict(*ix) == Verdict::Undecided(StopReason::Reduced)).collect()
     }
 

@@ -18,7 +18,7 @@ use super::partial::with_partial_results;
 use super::pool::Pool;
 use super::schedule::{Schedule, Turn};
 use crate::project::{CheckPlan, ModelOptions};
-use crate::run::check::{Check, Passes, RequiredTests};
+use crate::run::check::{Check, Passes};
 use crate::run::result::{CheckConclusion, CheckResult};
 use crate::run::search::{Hardware, RunOptions, Search};
 use crate::run::trial::{Division, RunLimits};
@@ -65,20 +65,19 @@ impl Default for Runner<'_> {
 impl<'a> Runner<'a> {
     /// Runs checks as `quorate check` does: by their profile, with the search `auto`, and with warnings about what they do not test.
     pub(crate) fn for_plan(plan: &CheckPlan<'_>) -> Self {
-        let mut runner = Self::for_profile(&plan.profile, plan.model.as_ref(), plan.are_properties_named());
+        let mut runner = Self::for_profile(&plan.profile, plan.model.as_ref());
         runner.passes.names_premises |= plan.is_shown_in_full();
         runner
     }
 
     /// `model` is set for a check without a spec.
-    pub fn for_profile(profile: &Profile, model: Option<&ModelOptions>, are_properties_named: bool) -> Self {
+    pub fn for_profile(profile: &Profile, model: Option<&ModelOptions>) -> Self {
         let mut runner = Self::default().threads(profile.threads).total_time(profile.time_in_all).like_check();
         runner.passes.names_premises = model.is_some();
         let Some(model) = model else { return runner };
 
         let stop_when = if model.keeps_going() { StopWhen::Never } else { StopWhen::Violated };
-        let required = if are_properties_named { RequiredTests::EachProperty } else { RequiredTests::AnyProperty };
-        runner.passes.required_tests = Some(required);
+        runner.passes.doubts_unbroken = true;
         runner.stop_when(stop_when)
     }
 

@@ -69,7 +69,7 @@ fn assumed_retransmission(check: &CheckRequest, entry: &dyn Entry, card: &Proper
 
 /// Whether a property of this kind may claim exactly what makes it vacuous: that a history of mistakes never changes, that
 /// no step changes some value, or that no work is ever left. Its vacuity then does not show that it is untested.
-pub(in crate::run) fn may_be_the_claim(reason: Vacuity, kind: PropertyKind) -> bool {
+fn may_be_the_claim(reason: Vacuity, kind: PropertyKind) -> bool {
     matches!(reason, Vacuity::HistoryUnchanged | Vacuity::NoStep)
         || kind == PropertyKind::NoDeadlock && reason != Vacuity::Inapplicable
 }

@@ -2,14 +2,14 @@
 
 use std::time::Instant;
 
-use quorate_core::cluster::{Entry, Instance};
+use quorate_core::cluster::{Entry, HANDLERS_BEHAVE, Instance};
 use quorate_core::engine::Path;
 use quorate_core::exit::Exit;
 use quorate_core::simulate::tally::{self, Tally};
 use quorate_core::simulate::{Hit, Progress, Quantity, Simulation, Stopped, WalkPlan, WalkSettings, WalkStrategy};
 use quorate_core::sort::Arrange;
 use quorate_core::system::caveats::{Caveat, Certainty, Kind, Subject};
-use quorate_core::system::{Explain, Feature, PropertyCard, PropertySet, ShowsIn, StepKind};
+use quorate_core::system::{Explain, Feature, PropertyCard, PropertySet, ShowsIn, StepKind, Vacuity};
 use quorate_core::trace::{Bounds, Code, Trace, analysed_after_search, canonical, minimise};
 use serde::{Deserialize, Serialize};
 
@@ -40,7 +40,7 @@ pub struct WalkResult {
     pub(crate) check: CheckRequest,
     /// The result, or why there is none.
     pub walked: Result<Walked, NotWalked>,
-    /// The bounds of the model at which walks were cut, the runs that they lack, and the properties that are off.
+    /// The bounds of the model at which walks were cut, the runs that they lack, and what they have not tested.
     pub(crate) caveats: Vec<Caveat>,
 }
 
@@ -190,7 +190,7 @@ pub(crate) fn conclude_walks(
         simulation,
         properties,
     };
-    caveats.extend(off);
+    caveats.extend(untested(&check, &walked, off));
     WalkResult { check, walked: Ok(walked), caveats }
 }
 
@@ -218,6 +218,49 @@ fn properties_off(
         }
     }
     caveats
+}
+
+/// The caveats about what the walks have not tested, with the reasons that `not_tested` of the spec gives. These are the
+/// properties that are `off`, and those that no walk has evaluated, if they are selected or are all that the check has.
+fn untested(check: &CheckRequest, walked: &Walked, off: Vec<Caveat>) -> Vec<Caveat> {
+    let mut caveats = off;
+
+    // Walks for estimates are not meant to test anything.
+    if walked.quantities.is_empty() && walked.told.is_empty() && walked.simulation.walks > 0 {
+        caveats.extend(unevaluated(check, walked, &caveats));
+
+        let is_named = !check.selected.is_empty() || check.expect.contains_key(HANDLERS_BEHAVE);
+        if !is_named && walked.properties.iter().all(|card| card.name == HANDLERS_BEHAVE) {
+            caveats.push(Caveat::about(Kind::NoProperty, Subject::Check));
+        }
+    }
+
+    for caveat in &mut caveats {
+        caveat.excuse = caveat.subject.property().and_then(|name| check.not_tested.get(name)).cloned();
+    }
+    caveats
+}
+
+/// A caveat for each property that should hold and that no walk has evaluated. Empty if the user has selected none, and
+/// the walks have evaluated another one.
+fn unevaluated(check: &CheckRequest, walked: &Walked, off: &[Caveat]) -> Vec<Caveat> {
+    let mut caveats = Vec::new();
+    let mut has_evaluated_any = false;
+    for (ix, card) in walked.properties.iter().enumerate() {
+        let is_off = off.iter().any(|caveat| caveat.subject.property() == Some(&card.name));
+        if is_off || card.kind.is_witness() || card.name == HANDLERS_BEHAVE {
+            continue;
+        }
+
+        if walked.simulation.evaluated[ix] > 0 {
+            has_evaluated_any = true;
+        } else if walked.expected[ix] == Expected::Holds {
+            let subject = Subject::Vacuous { property: card.name.clone(), reason: Vacuity::NeverEvaluated };
+            caveats.push(Caveat::about(Kind::NotTested, subject));
+        }
+    }
+
+    if has_evaluated_any && check.selected.is_empty() { Vec::new() } else { caveats }
 }
 
 /// What the walks must find of a property. A witness that is `off` may be missing, unless the user has selected it.
@@ -334,18 +377,13 @@ impl WalkResult {
         Self { check, walked: Err(reason), caveats: Vec::new() }
     }
 
-    /// The exit code for this check. Walks cannot prove absence: an expected finding that no walk hit is undecided, and
+    /// The exit code without objections. Walks cannot prove absence: an expected finding that no walk hit is undecided, and
     /// an expected absence passes.
     ///
     /// Reaching a state or memory limit makes the run undecided, as in a search, because fewer walks ran than
     /// requested. A time limit is the usual way to size a simulation, so it counts only if no walk ran.
-    ///
-    /// Without a spec, a selected property that is off makes the run undecided too.
     pub(crate) fn exit(&self) -> Exit {
-        let selects_off =
-            self.caveats.iter().any(|caveat| matches!(caveat.subject, Subject::Off { is_named: true, .. }));
-        let start = if selects_off && self.check.place.is_none() { Exit::Undecided } else { Exit::Expected };
-        match self.walked.as_ref().map(|walked| start.and(walked.exit())) {
+        match self.walked.as_ref().map(Walked::exit) {
             Err(_) => Exit::Usage,
             Ok(Exit::Undecided) if self.check.undecided_allowed => Exit::Expected,
             Ok(exit) => exit,

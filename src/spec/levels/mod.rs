@@ -8,6 +8,7 @@
 use super::named;
 use super::reader::{Entry, Form, Node, Reader, Section};
 use crate::caveats::{Levels, Selector};
+use crate::stored::former_selector;
 
 pub(super) fn of_profile(reader: &mut Reader, section: &Section<'_>) -> Levels {
     Levels::new(&names(reader, section.get("deny")), &names(reader, section.get("allow")))
@@ -26,13 +27,20 @@ pub(super) fn of_spec(reader: &mut Reader, section: &Section<'_>) -> Levels {
 
 fn names(reader: &mut Reader, node: Option<&Node>) -> Vec<Selector> {
     let nodes = node.map(Node::one_or_more).unwrap_or_default();
-    nodes.iter().filter_map(|node| reader.word(node, "warning", &Selector::all())).collect()
+    nodes.iter().filter_map(|node| name(reader, node)).collect()
+}
+
+fn name(reader: &mut Reader, node: &Node) -> Option<Selector> {
+    let former = if let Form::Text(word) = &node.form { former_selector(word) } else { None };
+    former.or_else(|| reader.word(node, "warning", &Selector::all()))
 }
 
 fn exception(reader: &mut Reader, entry: &Entry) -> Option<(Selector, String)> {
     let selectors = Selector::all();
     let known = || selectors.iter().map(|(name, _)| *name);
-    let Some(name) = named(&entry.key, known()) else {
+    let name = named(&entry.key, known());
+    let current = selectors.iter().find(|(other, _)| Some(*other) == name).map(|(_, selector)| *selector);
+    let Some(selector) = current.or_else(|| former_selector(&entry.key)) else {
         reader.unknown(&entry.key_span, "warning", &entry.key, known());
         return None;
     };
@@ -40,5 +48,5 @@ fn exception(reader: &mut Reader, entry: &Entry) -> Option<(Selector, String)> {
     if reason.is_empty() {
         reader.wrong(&entry.node.span, "the reason is empty", "why the warning is acceptable here");
     }
-    selectors.iter().find(|(other, _)| *other == name).map(|(_, selector)| (*selector, reason.to_owned()))
+    Some((selector, reason.to_owned()))
 }

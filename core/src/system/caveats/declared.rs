@@ -1,6 +1,6 @@
 //! Which caveats can a model in another process declare, and how does it send them?
 //!
-//! The model protocol has six of the kinds. A model sends `{"kind": "assumes", "text": "keys never expire"}`, and the
+//! The model protocol has seven of the kinds. A model sends `{"kind": "assumes", "text": "keys never expire"}`, and the
 //! report says "assumes: keys never expire". It cannot send a kind that only quorate can establish, such as `never-ran`.
 
 use std::cmp::Ordering;
@@ -20,11 +20,19 @@ pub enum DeclaredKind {
     Assumes,
     NotExplored,
     SetupFailed,
+    FixedOrder,
 }
 
 impl DeclaredKind {
-    const ALL: [Self; 6] =
-        [Self::BoundReached, Self::KinderStore, Self::Warning, Self::Assumes, Self::NotExplored, Self::SetupFailed];
+    const ALL: [Self; 7] = [
+        Self::BoundReached,
+        Self::KinderStore,
+        Self::Warning,
+        Self::Assumes,
+        Self::NotExplored,
+        Self::SetupFailed,
+        Self::FixedOrder,
+    ];
 
     /// The row of this kind in the table.
     pub fn kind(self) -> Kind {
@@ -35,6 +43,7 @@ impl DeclaredKind {
             Self::Assumes => Kind::Assumes,
             Self::NotExplored => Kind::NotExplored,
             Self::SetupFailed => Kind::SetupFailed,
+            Self::FixedOrder => Kind::FixedOrder,
         }
     }
 

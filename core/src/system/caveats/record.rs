@@ -14,7 +14,8 @@ use std::fmt;
 
 use serde::{Deserialize, Serialize};
 
-use super::kind::{Kind, Level};
+use super::kind::Kind;
+use super::name::{Level, Omission};
 use super::subject::Subject;
 use crate::system::census::Oversight;
 use crate::system::observation::Observation;
@@ -151,6 +152,15 @@ impl Caveat {
     /// observation that was explored to the end is more than tested.
     pub fn only_tested(&self) -> Option<&'static str> {
         if self.subject == Subject::Observation(Observation::Explored) { None } else { self.kind.only_tested() }
+    }
+
+    /// The kind of omission that the caveat reports, if it leaves out runs. An observation that was explored to the end
+    /// rests only on the fingerprint, which the user has written.
+    pub fn omission(&self) -> Option<Omission> {
+        match self.subject {
+            Subject::Observation(Observation::Explored) => Some(Omission::Stated),
+            _ => self.kind.named().omission(),
+        }
     }
 
     /// The subject, unless the spec excuses the caveat. An excused caveat is only shown, and has no other consequence.

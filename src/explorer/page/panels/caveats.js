@@ -24,12 +24,12 @@ export const Edit = ({ change: { place, diff } }) => place && html`<pre class="e
 function Without({ word, command, premises }) {
   const address = premises.find((premise) => premise.command === command)?.address;
   if (address) return html` <a class="without" href=${address} title=${command}>Check without that</a>`;
-  return html`<pre>${word !== "progress" && "fails "}without that: ${command}</pre>`;
+  return html`<pre>${word !== "assumes" && "fails "}without that: ${command}</pre>`;
 }
 
 /** @type {(caveat: Caveat, premises?: Premise[]) => View} */
 const item = ({ word, level, sentence, run, command }, premises = []) => html`<li class=${level === "note" ? `note ${command ? "premise" : ""}` : "warning"}>
-  ${level !== "note" && html`<strong>${level === "error" ? "Denied" : "Warning"}: </strong>`}${prose(sentence)}
+  ${level !== "note" && html`<strong>${level === "error" ? "Error" : "Warning"}: </strong>`}${prose(sentence)}
   ${command && html`<${Without} ...${{ word, command, premises }} />`}
   ${run && html`<details><summary>A run that shows it</summary><pre>${run.join("\n")}</pre></details>`}
 </li>`;
@@ -40,7 +40,7 @@ const item = ({ word, level, sentence, run, command }, premises = []) => html`<l
  */
 export function Caveats({ of }) {
   const all = of?.caveats ?? [];
-  const shown = new Set([...warningsOf(of), ...all.filter(({ word, command }) => command || word === "intended")]);
+  const shown = new Set([...warningsOf(of), ...all.filter(({ word, command }) => command || word === "advice")]);
   const notes = all.filter((caveat) => !shown.has(caveat));
   return all.length > 0 && html`<ul class="caveats">
     ${[...shown].map((caveat) => item(caveat, of?.premises))}
