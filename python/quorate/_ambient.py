@@ -4,12 +4,16 @@ from __future__ import annotations
 
 from ._context import HANDLER, Cut, context, emit, refuse
 from ._environment import between, settings
+from ._mentions import mentions
 from ._tasks.waits import current_loop, running
 from ._values import known
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
     from typing import Any
+
+_ORDERING = ("heappush", "insort", "max", "min", "sort", "sorted")
+"""The functions by which a model may put the texts of tokens in order."""
 
 
 @known
@@ -26,7 +30,7 @@ class UniqueToken(tuple):  # type: ignore[type-arg]
         return f"{self.node}#{self.restarts}.{self.number}" if self.restarts else f"{self.node}#{self.number}"
 
     def __str__(self) -> str:
-        note_order()
+        note_order(is_used=any(map(mentions.has_name, _ORDERING)))
         return repr(self)
 
     def __lt__(self, other: Any) -> bool:
@@ -35,9 +39,10 @@ class UniqueToken(tuple):  # type: ignore[type-arg]
     __le__ = __gt__ = __ge__ = __lt__
 
 
-def note_order() -> None:
+def note_order(is_used: bool) -> None:
     """Tokens get one fixed order as texts, and as the keys of a store."""
-    effect = ["caveat", "not-explored", "other orders of the keys or texts that are made of unique tokens"]
+    kind = "fixed-order" if is_used else "not-explored"
+    effect = ["caveat", kind, "other orders of the keys or texts that are made of unique tokens"]
     if context.phase is HANDLER and effect not in context.effects:
         emit(*effect)
 

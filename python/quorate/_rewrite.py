@@ -52,6 +52,11 @@ def compile_model(source: str, path: str) -> CodeType:
 
         refuse_unknown_syntax(tree, path)
 
+    if "get_children" in source:
+        from ._listings import may_use_order
+
+        mentions.uses_order_of_children |= may_use_order(tree)
+
     tree = _Rewriter(path).visit(probed(tree, path))
     # With `-O`, the asserts of the properties would be removed.
     return compile(tree, path, "exec", dont_inherit=True, optimize=0)

@@ -35,7 +35,7 @@ class CheckFailed(AssertionError):
 
 
 class CheckError(Exception):
-    """There is no verdict: the model has a typo, an option is invalid, a limit was reached, or nothing was tested.
+    """There is no verdict: the model has a typo, an option is invalid, a limit was reached, or nothing was proved.
 
     It is no `CheckFailed`, so a test that expects a violation does not pass by accident.
     """
@@ -55,7 +55,7 @@ def check(target: str | os.PathLike[str], /, *, params: dict[str, Any] | None = 
     `crashes={"total": 1, "of": ["client"]}`, `keep_going=True`. A list repeats its option.
 
     A warning becomes a `CheckWarning`. With `deny="warnings"`, or a list of names, it raises `CheckError`, and
-    `allow` silences it.
+    `allow` silences it. `allow` also accepts by name what leaves a check undecided, such as `kinder-store`.
     """
     __tracebackhide__ = True
     folder = _folder_with(target, Path(sys._getframe(1).f_globals.get("__file__", "test")).resolve().parent)

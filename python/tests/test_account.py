@@ -149,7 +149,7 @@ class Caveats(Reports):
         return "./counter"
 
     def test_what_a_model_declares_is_in_every_format(self) -> None:
-        reports = self.reports(f"check {self.program()}", 0)
+        reports = self.reports(f"check {self.program()}", 3)
         (run,) = self.folder.glob(".quorate/*.txt")
         reports["text"] = reports["text"].replace(f"run: .quorate/{run.name}", run.read_text())
         self.assert_in_every_format(
@@ -336,9 +336,9 @@ class Green(Reports):
         self.assert_in_every_format(self.reports("check model.py --assume frozen", 0), "no node takes a step")
         self.assertNotIn("no node takes", self.quorate("check model.py --assume outside --property bounded", 0))
 
-    def test_a_model_without_a_property_is_a_warning(self) -> None:
+    def test_a_model_without_a_property_is_undecided(self) -> None:
         self.model(COUNTER.replace("@always", ""))
-        self.assert_in_every_format(self.reports("check model.py", 0), "the model has no property")
+        self.assert_in_every_format(self.reports("check model.py", 3), "the model has no property")
         self.assertNotIn("warning", self.quorate("check model.py --property handlers-behave", 0))
 
     def spec(self, keys: str) -> dict[str, str]:

@@ -129,12 +129,12 @@ class Caveats(StoreCase):
             zk = stores.ZooKeeper.one()
             """
         body = """
-            await zk.get_children("/")
+            assert (await zk.get_children("/"))[:1] == []
             await fails(wait_for(store.set(f"job-{unique_token()}", 1), 1), TimeoutError)
             """
         self.script("stores.Redis.one()", body, head, "connect(Monitor.one(), store)")
         texts = ["`get_children`", "unique tokens", "`ConnectionError` in client", "later snapshot", "`pool(clients"]
-        self.quorate(crash("redis"), 0, *texts)
+        self.quorate(crash("redis"), 3, *texts)
 
 
 class Redis(StoreCase):

@@ -95,13 +95,13 @@ class Unbroken(Case):
         self.write("pool.py", POOL.replace("2 if DIRTY", "1 if DIRTY").replace('"starts-empty"', '"bounded"'))
         check = "check pool.py --deviation dirty --property bounded --deny not-broken"
         self.assertNotIn("fails in", self.quorate(f"{check} -p times=1", 3, "declared to break it"))
-        self.assertNotIn("not-broken", self.quorate(f"{check} -p times=2", 1))
+        self.assertNotIn("never-acted", self.quorate(f"{check} -p times=2", 1))
         self.write("s.toml", spec("pool.py", 'name = "a"\nparams.times = 1\ndeviations = ["dirty"]'))
         self.quorate("check s.toml --property bounded --deny not-broken", 0)
 
     def test_the_warning_names_an_instance_that_fails(self):
         caveats = self.report("check multi-paxos --deviation minority -p replicas=2 --property agreement")["caveats"]
-        (command,) = [it["command"] for it in caveats if it["word"] == "not-broken"]
+        (command,) = [it["command"] for it in caveats if it["word"] == "never-acted"]
         self.quorate(command.partition(" ")[2], 1, "agreement is violated")
 
     def test_raft_without_a_possible_change_of_membership_is_not_tested(self):

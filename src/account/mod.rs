@@ -17,6 +17,7 @@
 //! | `explorer` | the caveats that only the explorer shows |
 //! | `ruling`, `objections` | which caveats keep a check from passing, and its exit code and result line; when it gets them |
 //! | `setting`, `headline` | the first and the last line about a check: its instance; its answer and colour |
+//! | `phrases` | several names in one sentence |
 //! | `headline/grounds` | the assumption that a pass rests on most, and what happens without it |
 //! | `walks`, `growth` | the account of random walks; how far each property holds |
 //! | `change`, `survey` | what has changed since a base, and why; what an edit does beside the checks |
@@ -34,6 +35,7 @@ pub(crate) mod growth;
 mod headline;
 mod next;
 mod objections;
+mod phrases;
 mod reasons;
 mod ruling;
 mod run;

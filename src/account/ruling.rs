@@ -26,7 +26,7 @@ use quorate_core::system::PropertyCard;
 use quorate_core::system::caveats::{Caveat, Kind, Level, Omission};
 
 use super::caveat::ReportedCaveat;
-use super::headline::subject;
+use super::phrases::subject;
 use crate::run::{CheckOutcome, CheckResult, Ground, Objection, WalkResult};
 use crate::spec::{CheckRequest, Expected};
 
@@ -76,13 +76,20 @@ impl<'a> Claims<'a> {
     /// Gives a caveat its level in the check, and marks it if the user has yet to accept it.
     pub(super) fn weigh(&self, caveat: ReportedCaveat) -> ReportedCaveat {
         let needs_acceptance = self.passes && self.is_undermined_by(&caveat);
-        let caveat = caveat.under(&self.check.levels);
+        let mut caveat = caveat.under(&self.check.levels);
 
-        if needs_acceptance && caveat.level != Level::Error && !self.check.levels.accepts(caveat.kind) {
-            caveat.unaccepted_in(self.check)
-        } else {
-            caveat
+        if !needs_acceptance || caveat.level == Level::Error {
+            return caveat;
         }
+        if !self.check.levels.accepts(caveat.kind) {
+            return caveat.unaccepted_in(self.check);
+        }
+
+        // An accepted omission stays in sight, because the proof rests on it.
+        if caveat.omission.is_some() {
+            caveat.level = Level::Note;
+        }
+        caveat
     }
 
     /// The table of the module, but for its last row, which is about a change and not about a check.

@@ -43,6 +43,7 @@ pub(crate) const LIBRARY: &[(&str, &str)] = &modules![
     "_inputs",
     "_labels",
     "_lazy",
+    "_listings",
     "_load",
     "_lower/__init__",
     "_lower/blocks",

@@ -90,6 +90,8 @@ pub(super) enum Caveat {
     Kinder(&'static str),
     /// The command can also fail for a reason that the model lacks.
     NotExplored(&'static str),
+    /// The reply has one of several orders that the real system may give.
+    FixedOrder(&'static str),
 }
 
 impl Caveat {
@@ -103,6 +105,7 @@ impl Caveat {
         match self {
             Self::Kinder(text) => ["kinder-store", text],
             Self::NotExplored(text) => ["not-explored", text],
+            Self::FixedOrder(text) => ["fixed-order", text],
         }
     }
 }

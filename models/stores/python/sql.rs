@@ -203,6 +203,11 @@ impl Hosted for Sql {
                 Caveat::NotExplored("other orders of the keys or texts that are made of unique tokens"),
             ),
             (
+                matches!(statement, Some(Statement::Rows(it)) if self.orders_tokens(it.table))
+                    && any(|reply| matches!(reply, Reply::Rows(rows) if rows.len() > 1)),
+                Caveat::FixedOrder("other orders of rows whose keys are made of unique tokens"),
+            ),
+            (
                 waits().any(|one| waits().any(|other| one.0 != other.0 && one.1 == other.1)),
                 Caveat::Kinder("statements that wait for one transaction continue in order; in PostgreSQL they race"),
             ),

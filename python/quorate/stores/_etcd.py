@@ -78,7 +78,7 @@ def _only_key(reply: Any) -> KeyValue | None:
 @form
 def _found(reply: Any, oldest_first: bool) -> list[KeyValue]:
     if not oldest_first and sum(has_token(key) for key, *_ in reply[2][0]) > 1:
-        note_order()
+        note_order(is_used=True)
     return sorted(map(_event, reply[2][0]), key=lambda found: found.created * oldest_first)
 
 

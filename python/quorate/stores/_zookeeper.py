@@ -261,8 +261,8 @@ def _request(store: Any, part: str, request: Any, watch: Any = None) -> Reply[An
 
 
 def _read(store: Any, part: str, name: str, path: str, watch: Watcher) -> Reply[Any]:
-    if name == "Children":
-        caveat("not-explored", "other orders of the result of `get_children`, if the model does not sort it")
+    if name == "Children" and mentions.uses_order_of_children:
+        caveat("fixed-order", "other orders of the result of `get_children`, which the model does not sort")
     if watch is None:
         return _request(store, part, (name, _path(path), False))
     only_remote(store, "watch")

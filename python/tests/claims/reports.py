@@ -168,7 +168,7 @@ def _of_flips(flips: list[Json], words: str, given: Request) -> Iterator[Claim]:
 def of_partial_results(check: Json, design: Design) -> Iterator[Claim]:
     """The notes of an undecided check of one part."""
     name = design.knobs[0].part.claim
-    for sentence in (it["sentence"] for it in check.get("caveats", []) if it["word"] == "partial"):
+    for sentence in (it["sentence"] for it in check.get("caveats", []) if it["sentence"].startswith("partial result")):
         if violated := re.search(r"(\S+) is violated with (.+): `(.+)`", sentence):
             yield Claim(sentence, {violated[1]: "violated"}, design.request.changed_by(violated[2]), violated[3])
         elif holding := re.search(rf"{name} holds with ([^;]+)(?:; the deviation \w+ is (.+) there)?", sentence):

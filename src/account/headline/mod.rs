@@ -31,6 +31,7 @@ use self::grounds::Clause;
 #[cfg(feature = "commands")]
 pub(crate) use self::grounds::{Grounds, Premise};
 use super::caveat::ReportedCaveat;
+use super::phrases::{listed, subject};
 use super::ruling::{Ruling, objections};
 use super::undecided::undecided;
 use crate::caveats::{Kind, Level};
@@ -325,7 +326,7 @@ fn proof(holding: &[usize], outcome: &CheckOutcome, caveats: &[ReportedCaveat], 
     }
 
     let chosen = caveats.iter().filter(|caveat| matches!(caveat.omission, Some(Omission::Chosen(_))));
-    let accepted = chosen.filter(|caveat| caveat.only_tested.is_none() && caveat.level == Level::Detail);
+    let accepted = chosen.filter(|caveat| caveat.only_tested.is_none() && caveat.is_note());
     let accepted = IndexSet::<&str>::from_iter(accepted.map(|caveat| caveat.kind.name()));
     if !accepted.is_empty() {
         proof.reserve(&format!("; {} allowed", subject(&Vec::from_iter(accepted))));
@@ -376,17 +377,4 @@ fn add_reservations(proof: &mut Proof, caveats: &[ReportedCaveat], wording: Word
 /// The end of a sentence about a result, such as ", with 2 warnings". Empty if there is none.
 pub(crate) fn with_warnings(count: usize) -> String {
     if count == 0 { String::new() } else { format!(", with {}", counted(count as u64, "warning")) }
-}
-
-/// Names as a list in a sentence: "a, b and c".
-fn listed(names: &[&str]) -> String {
-    match names {
-        [others @ .., last] if !others.is_empty() => format!("{} and {last}", others.join(", ")),
-        _ => names.concat(),
-    }
-}
-
-/// Names as the subject of a sentence, with the form of "to be" that follows them: "a is", "a and b are".
-pub(super) fn subject(names: &[&str]) -> String {
-    format!("{} {}", listed(names), if names.len() > 1 { "are" } else { "is" })
 }

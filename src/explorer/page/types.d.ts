@@ -13,7 +13,7 @@ interface NodeState {
   name: string; kind: "role" | "store" | "client"; role: string; command?: string; state?: Value; storage?: Value;
   lane_label?: string; paused?: boolean; panic?: string; tasks?: Task[]; tables?: { title: string; columns: string[]; rows: string[][] }[];
 }
-interface Caveat { word: string; level: "error" | "warning" | "note"; sentence: string; run?: string[]; command?: string; only_tested?: string }
+interface Caveat { word: string; level: "error" | "warning" | "note"; sentence: string; run?: string[]; command?: string; only_tested?: string; unaccepted?: boolean }
 interface Change { mark: "A" | "M" | "D"; path: string; before?: Value; after?: Value }
 interface Step { kind: string; subject: string; action: { message?: Value; timer?: Value; choice?: Value }; changes: Change[] }
 interface Call { client: string; turn: number; operation: Value; answer: Value; invoked: number; returned: number | null }

@@ -50,6 +50,8 @@ const NEVER_ACTED: &str = "double never acted: the run without it is the same";
 const UNUSED: &str = "assumption five-entries removed nothing: the run without it is the same";
 /// A check with each kind of warning.
 const IDLE: &str = "params = { calls = false }\ndeviations = ['double']\nassume = ['five-entries']\n";
+/// With this key, a check passes although it tests nothing, and keeps its warnings.
+const MAY_BE_UNDECIDED: &str = "undecided = 'allowed'\n";
 const ALL: [&str; 4] = [NO_CALL, NO_TRIGGER, NEVER_ACTED, UNUSED];
 
 #[test]
@@ -98,7 +100,8 @@ fn without_a_spec_what_was_asked_for_and_not_tested_is_undecided() {
 #[test]
 fn only_deviations_and_assumptions_without_effect_are_named() {
     let warnings = |keys: &str| {
-        let mut warnings = Project::diary("warnings-unused", keys).warnings("a.toml --property kept");
+        let mut warnings =
+            Project::diary("warnings-unused", keys).warnings("a.toml --property kept --allow never-acted");
         warnings.retain(|sentence| sentence.ends_with("is the same"));
         warnings
     };
@@ -111,7 +114,7 @@ fn only_deviations_and_assumptions_without_effect_are_named() {
 
 #[test]
 fn every_format_has_the_warnings_of_a_spec_that_passes() {
-    let project = Project::diary("warnings-formats", IDLE);
+    let project = Project::diary("warnings-formats", &format!("{IDLE}{MAY_BE_UNDECIDED}"));
     project.check("a.toml --share 1/1 --output json=share.json");
     for format in ["text", "json", "jsonl", "junit", "sarif", "markdown", "github"] {
         let merged = project.run_of(CATALOGUE, &["report", "merge", "share.json", "--output", format]);
@@ -129,6 +132,13 @@ fn every_format_has_the_warnings_of_a_spec_that_passes() {
     assert_eq!(violations(&json(SARIF), &json(&project.check("a.toml --output sarif").out)), [""; 0]);
 }
 
+#[test]
+#[should_panic(expected = "exit code 3")]
+fn a_spec_as_a_test_fails_if_it_tests_nothing() {
+    let project = Project::diary("warnings-assert-idle", IDLE);
+    quorate::__private::macros::assert_spec(project.folder.to_str().unwrap(), "a.toml", CATALOGUE, &[]);
+}
+
 /// The test runs itself in a child process, whose standard error it reads.
 #[test]
 fn a_spec_as_a_test_passes_and_prints_its_warnings() {
@@ -136,7 +146,7 @@ fn a_spec_as_a_test_passes_and_prints_its_warnings() {
     if let Ok(folder) = std::env::var(FOLDER) {
         return quorate::__private::macros::assert_spec(&folder, "a.toml", CATALOGUE, &[]);
     }
-    let project = Project::diary("warnings-assert", IDLE);
+    let project = Project::diary("warnings-assert", &format!("{IDLE}{MAY_BE_UNDECIDED}"));
     let mut child = Command::new(std::env::current_exe().unwrap());
     let output = child.arg("a_spec_as_a_test_passes_and").env(FOLDER, &project.folder).output().unwrap();
     let err = String::from_utf8(output.stderr).unwrap();
@@ -149,10 +159,10 @@ fn threads_and_checkpoints_do_not_change_the_warnings() {
     for (keys, expected) in [(IDLE.replace("false", "false, bystanders = 3"), &ALL[..]), (busy.to_owned(), &[])] {
         for depth in [1, 2, 3] {
             let project = Project::diary("warnings-resumed", &keys);
-            assert_eq!(project.warnings(&format!("a.toml --threads {depth}")), expected);
+            assert_eq!(project.warnings(&format!("a.toml --threads {depth} --allow never-acted")), expected);
             let cut = project.check(&format!("a.toml --max-depth {} --checkpoint kept", expected.len() % 3 + depth));
             assert_eq!(cut.exit, Exit::Undecided, "{}", cut.out);
-            assert_eq!(project.warnings("a.toml --resume kept"), expected);
+            assert_eq!(project.warnings("a.toml --resume kept --allow never-acted"), expected);
         }
     }
 }
@@ -180,7 +190,7 @@ const LARGE: &str = "params = { calls = false, bystanders = 14 }\ndeviations = [
 #[test]
 fn workers_do_not_change_the_warnings() {
     let (leader, worker) = with_worker(&Project::diary("warnings-worker", LARGE), "worker");
-    assert_eq!((leader.exit, worker), (Exit::Expected, Exit::Expected), "{}", leader.err);
+    assert_eq!((leader.exit, worker), (Exit::Undecided, Exit::Expected), "{}", leader.err);
     assert!(!leader.err.contains("without workers"), "{}", leader.err);
     assert_eq!(sentences(&leader.out), [NO_CALL, NEVER_ACTED]);
 }
@@ -315,7 +325,7 @@ fn a_wrong_name_or_a_missing_reason_is_an_error() {
 
 #[test]
 fn warnings_wrap_at_the_width_of_the_terminal() {
-    let out = Project::diary("warnings-wrapped", IDLE).check_within("50", "a.toml").out;
+    let out = Project::diary("warnings-wrapped", &format!("{IDLE}{MAY_BE_UNDECIDED}")).check_within("50", "a.toml").out;
     let warnings = out.split("\n\n").nth(1).unwrap();
     assert!(warnings.starts_with("warning: ") && warnings.lines().all(|line| line.len() <= 50), "{out}");
 }

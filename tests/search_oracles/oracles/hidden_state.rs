@@ -145,7 +145,7 @@ impl<const IS_DUMPED: bool> Protocol for Backup<IS_DUMPED> {
 /// Runs `check backup`, and asserts the exit code and parts of the output.
 #[track_caller]
 fn assert_check(options: &str, exit: Exit, parts: &[&str]) -> String {
-    assert_run(&format!("check backup --threads 1 {options}"), exit, parts)
+    assert_run(&format!("check backup --threads 1 --allow observed {options}"), exit, parts)
 }
 
 #[track_caller]
@@ -170,6 +170,14 @@ fn a_verdict_says_that_it_rests_on_the_observation() {
     assert_check(&format!("{SAFE} --output markdown"), Exit::Expected, &[TESTED]);
     let json = [r#""states": "observed""#, r#""observation": "tested""#];
     assert_check(&format!("{SAFE} --output json"), Exit::Expected, &json);
+}
+
+#[test]
+fn a_tested_observation_proves_nothing_until_it_is_accepted() {
+    let result = "result: undecided, because the observation of real nodes is tested, not proved; `--allow observed`";
+    assert_run(&format!("check backup {SAFE}"), Exit::Undecided, &[result]);
+    assert_run(&format!("check backup {SAFE} --allow warnings"), Exit::Undecided, &[result]);
+    assert_run(&format!("check backup {SAFE} -p fingerprint=true"), Exit::Expected, &["1 property holds"]);
 }
 
 #[test]

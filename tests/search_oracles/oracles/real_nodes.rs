@@ -327,7 +327,7 @@ fn assert_run(folder: &TempDir, command: &str, exit: Exit, part: &str) -> String
 
 #[track_caller]
 fn assert_check(options: &str, exit: Exit, part: &str) -> String {
-    assert_run(&TempDir::new().unwrap(), &format!("check pair {options}"), exit, part)
+    assert_run(&TempDir::new().unwrap(), &format!("check pair --allow observed {options}"), exit, part)
 }
 
 #[test]
@@ -501,7 +501,12 @@ fn a_resumed_search_rebuilds_its_nodes() {
     let folder = TempDir::new().unwrap();
     let whole = search(pair::<Plain>(None), &calm(NetworkKind::Unordered), Reductions::NONE).statistics().distinct;
     assert_run(&folder, "check pair --max-depth 2 --checkpoint saved", Exit::Undecided, "the limit on depth");
-    assert_run(&folder, "check pair --resume saved", Exit::Expected, &format!(" {whole} distinct states"));
+    assert_run(
+        &folder,
+        "check pair --resume saved --allow observed",
+        Exit::Expected,
+        &format!(" {whole} distinct states"),
+    );
 }
 
 #[test]

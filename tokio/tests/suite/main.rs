@@ -31,7 +31,7 @@ impl Report {
         static HOOK: Once = Once::new();
         HOOK.call_once(quorate_core::running::print_caught_panics_once);
         let (mut out, mut err) = (Vec::new(), Vec::new());
-        let args = ["check", entry.card().name].into_iter().chain(args.split_whitespace());
+        let args = ["check", entry.card().name, "--allow=observed"].into_iter().chain(args.split_whitespace());
         let exit = quorate::cli::run(&[entry], args, &mut out, &mut err);
         let text = String::from_utf8_lossy(&[out, err].concat()).into_owned();
         println!("{text}");
