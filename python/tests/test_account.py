@@ -202,20 +202,20 @@ class Caveats(Reports):
 
     def test_a_step_that_no_run_takes_raises_no_caveat(self) -> None:
         for search in ("full", "auto"):
-            text = self.quorate(f"check {self.program()} --assume once --search {search}", 0, "it never evicts")
+            text = self.quorate(f"check {self.program()} --assume once --search {search}", 3, "it never evicts")
             self.assertNotIn("bound was reached", text)
             self.assertNotIn("comes second", text)
 
     def test_every_search_has_the_same_caveats_and_each_once(self) -> None:
         for search in ("full", "reduced", "commuting"):
-            text = self.quorate(f"check {self.program()} --search {search}", 0)
+            text = self.quorate(f"check {self.program()} --search {search}", 3)
             for sentence in ("2 requests", "it never evicts", "a third client", "comes second"):
                 self.assertEqual(text.count(sentence), 1, text)
 
     def test_one_node_has_several_lanes(self) -> None:
         command = f"check {self.program()} -p most=1"
         self.quorate(command, 1, "client bob: ./add.sh with two clients 1 request ann -> server: INCR")
-        self.quorate(f"check {self.program()}", 0, "counter two clients", "holds up to a bound")
+        self.quorate(f"check {self.program()} --allow kinder-store", 0, "counter two clients", "holds up to a bound")
         self.quorate(f"{command} --verbose", 1, "checked counter; two clients")
         self.quorate(f"{command} --output markdown", 1, "participant n1 as bob", "n0->>n2: 1. INCR")
 
@@ -341,13 +341,13 @@ class Green(Reports):
         self.assert_in_every_format(self.reports("check model.py", 3), "the model has no property")
         self.assertNotIn("warning", self.quorate("check model.py --property handlers-behave", 0))
 
-    def spec(self, keys: str) -> dict[str, str]:
+    def spec(self, keys: str, code: int = 0) -> dict[str, str]:
         self.write("spec.toml", f'protocol = "model.py"\n[[check]]\nname = "one"\n{keys}')
-        return self.reports("check spec.toml", 0)
+        return self.reports("check spec.toml", code)
 
-    def test_a_property_that_the_search_cannot_decide_is_a_warning(self) -> None:
+    def test_a_property_that_the_search_cannot_decide_is_an_error(self) -> None:
         self.model(FLAG + "\n    @eventually\n    def counts():\n        return server.count > 1")
-        reports = self.spec('search = "reduced"')
+        reports = self.spec('search = "reduced"', 3)
         self.assert_in_every_format(reports, "this search leaves undecided: counts")
         self.assertIn("1 undecided, 1 holds", reports["text"])
         self.assertNotIn("warning", self.spec('search = "reduced"\nexpect.counts = "undecided"')["markdown"])

@@ -79,7 +79,7 @@ class Cuts(Case):
     def test_a_walk_that_ends_at_a_bound_is_cut(self) -> None:
         self.copy("tests/cuts/horizon_goal.py")
         command = "simulate horizon_goal.py --walks 20 --seed 1 --threads 1 --output text --output json=walks.json"
-        self.quorate(command, 0, "0 walks at rest, 20 cut", HORIZON)
+        self.quorate(command, 3, "0 walks at rest, 20 cut", HORIZON)
         self.assertEqual(json.loads((self.folder / "walks.json").read_text())["checks"][0]["walks_cut"], 20)
 
     def test_a_transaction_beyond_the_bound_is_cut_and_not_nested(self) -> None:

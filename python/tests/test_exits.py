@@ -76,8 +76,8 @@ class NothingTested(Specs):
         self.model(UNRECORDED.replace("RECORD", "pass"))
         self.spec()
         self.quorate("check spec.toml --share 1/1 --output json=share.json", 3)
-        self.quorate("report merge share.json", 3, "pays-once is not tested")
-        self.quorate("report merge share.json --allow not-tested", 0)
+        self.quorate("report merge share.json --load model.py", 3, "pays-once is not tested")
+        self.quorate("report merge share.json --load model.py --allow not-tested", 0)
 
     def test_a_deviation_that_never_acts_needs_a_reason(self):
         self.model('    IDLE = deviation("idle")' + UNRECORDED.replace("RECORD", "payments.paid()"))

@@ -217,4 +217,4 @@ class Features(Case):
                     await self.ask(3)
             echo, client = Echo.one(), Client.one()
         """)
-        self.quorate("check model.py --network duplicating", 0)
+        self.quorate("check model.py --property handlers-behave --network duplicating", 0)

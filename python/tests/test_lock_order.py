@@ -48,7 +48,7 @@ class LockOrder(Case):
     def test_more_than_three_rows_have_a_warning(self):
         self.clients(f"await tx.advisory_lock(1)\n{ADD}")
         self.assertNotIn("kinder", self.quorate("check model.py -p rows=3", 0))
-        self.quorate("check model.py -p rows=4", 0, "more than three rows")
+        self.quorate("check model.py -p rows=4", 3, "more than three rows")
 
     @long
     def test_a_write_stays_atomic_and_ends_under_faults(self):
@@ -76,7 +76,7 @@ class LockOrder(Case):
             @eventually
             def ends(): return all(it.count == 3 for it in clients)
         """)
-        self.assertNotIn("never ran", self.quorate("check model.py", 0, "a deadlock fails"))
+        self.assertNotIn("never ran", self.quorate("check model.py", 3, "a deadlock fails"))
 
     def test_endless_writes_beside_a_statement_that_waits_have_finitely_many_states(self):
         self.model("""

@@ -59,14 +59,14 @@ class Shop(Reports):
 
 
 class Neighbours(Shop):
-    def test_a_broken_neighbour_is_in_every_format_and_the_result_is_not_plain(self):
+    def test_a_broken_neighbour_is_in_every_format_and_fails_unless_it_is_allowed(self):
         self.versions(ONE_MORE)
-        reports = self.reports(f"check shop.py {AGAINST} --neighbour-time 1h", 0)
+        reports = self.reports(f"check shop.py {AGAINST} --neighbour-time 1h", 1)
         title = "no check notices this edit, but not-oversold is now violated with buyers = 3"
         self.assert_in_every_format(reports, title, "params.buyers = 3")
-        self.assertRegex(reports["text"], r"result: 1 property holds .*, with 1 warning\n$")
-        self.assertIn("# quorate: every verdict is as expected, with 1 warning", reports["markdown"])
-        self.assertIn("::warning file=shop.py,line=10,", reports["github"])
+        self.assertIn("result: failed, because an edit breaks a property in another instance", reports["text"])
+        self.assertIn("::error file=shop.py,line=10,", reports["github"])
+        self.quorate(f"check shop.py {AGAINST} --neighbour-time 1h --allow missed", 0, title)
 
     def test_a_denied_neighbour_fails_as_a_violation_does(self):
         self.versions(ONE_MORE)
@@ -78,7 +78,7 @@ class Neighbours(Shop):
     @long
     def test_the_check_to_add_fails_with_the_edit_and_passes_without(self):
         self.versions(ONE_MORE)
-        self.write("spec.toml", self.against("", 0)["edits"][0]["regression"]["spec"].replace("../", ""))
+        self.write("spec.toml", self.against("", 1)["edits"][0]["regression"]["spec"].replace("../", ""))
         self.quorate("check spec.toml", 1, "not-oversold is violated")
         self.versions()
         self.quorate("check spec.toml", 0, "1 as expected")
@@ -122,24 +122,24 @@ class Neighbours(Shop):
         self.write("shelf.txt", "2")
         self.assertEqual(self.against("", 0)["edits"], [])
         self.write("shelf.txt", "3")
-        self.assertEqual(self.against("", 0)["edits"][0]["regression"]["difference"], "buyers = 3")
+        self.assertEqual(self.against("", 1)["edits"][0]["regression"]["difference"], "buyers = 3")
 
     def test_a_check_with_an_expected_violation_has_neighbours_for_what_holds(self):
         self.versions(ONE_MORE, base=UNSOLD)
         expect = '{ unsold = "violated", not-oversold = "holds" }'
         self.write("spec.toml", f'protocol = "shop.py"\n[[check]]\nname = "two"\nexpect = {expect}')
         missed = "not-oversold is now violated with buyers = 3"
-        self.quorate(f"check spec.toml {AGAINST} --neighbour-time 1h", 0, missed, 'unsold = "violated"')
+        self.quorate(f"check spec.toml {AGAINST} --neighbour-time 1h", 1, missed, 'unsold = "violated"')
 
     def test_a_line_that_begins_with_a_division_is_code(self):
         self.versions(("// 2", "// 1"), base=SHOP.replace("sold < LIMIT", "sold < (4\n                // 2)"))
-        self.assertEqual(self.against("", 0)["edits"][0]["regression"]["difference"], "buyers = 3")
+        self.assertEqual(self.against("", 1)["edits"][0]["regression"]["difference"], "buyers = 3")
 
     def test_a_check_that_stops_at_a_violation_does_not_stand_for_a_neighbour(self):
         self.versions(ONE_MORE, base=UNSOLD.replace("unsold", "few").replace("not shop.sold", "len(buyers) < 3"))
         three = '[[check]]\nname = "three"\nparams.buyers = 3\nexpect.few = "violated"'
         self.write("spec.toml", f'protocol = "shop.py"\n[[check]]\nname = "two"\n{three}')
-        self.quorate(f"check spec.toml {AGAINST} --neighbour-time 1h", 0, "is now violated with buyers = 3")
+        self.quorate(f"check spec.toml {AGAINST} --neighbour-time 1h", 1, "is now violated with buyers = 3")
 
     def test_a_violation_of_a_renamed_property_is_reported(self):
         self.versions(ONE_MORE, ("not_oversold", "within_limit"))
@@ -148,7 +148,7 @@ class Neighbours(Shop):
 
     def test_one_more_fault_is_a_neighbour(self):
         self.versions(("sold <= LIMIT", "sold <= len(buyers)"), base=SHOP.replace("LIMIT = 2", "LIMIT = 9"))
-        self.assertEqual(self.against("", 0)["edits"][0]["regression"]["difference"], "a crash of buyer")
+        self.assertEqual(self.against("", 1)["edits"][0]["regression"]["difference"], "a crash of buyer")
 
 
 class NewFeatures(Shop):
@@ -164,7 +164,7 @@ class NewFeatures(Shop):
 
     def test_a_new_value_is_a_new_feature(self):
         self.versions(("high=2", "high=3"), ONE_MORE, base=SHOP.replace("high=4", "high=2"))
-        self.assertTrue(self.against("", 0)["edits"][0]["regression"]["new_feature"])
+        self.assertTrue(self.against("", 1)["edits"][0]["regression"]["new_feature"])
 
     def test_the_spec_declares_a_value_that_is_unsafe_on_purpose(self):
         self.versions(*SPARE)

@@ -71,7 +71,7 @@ class Rewrites(ShortcutCase):
                 def run(self): return ask(self)
             server, client = Server.one(), Client.one()
             """)
-        self.quorate("check model.py --crashes 1", HOLDS)
+        self.quorate("check model.py --property handlers-behave --crashes 1", HOLDS)
 
     def test_a_call_to_the_end_of_a_connection_that_counts_as_its_client_is_named(self) -> None:
         self.model("""
@@ -83,7 +83,7 @@ class Rewrites(ShortcutCase):
             left, right = Peer.one(name="left"), Peer.one(name="right")
             connect(left, right)
             """)
-        self.quorate("check model.py --crashes 1", HOLDS, "further calls that fail while a left is down")
+        self.quorate("check model.py --property handlers-behave --crashes 1", HOLDS, "further calls that fail while a left is down")
 
     def test_a_timeout_that_is_passed_as_a_value_has_the_budget(self) -> None:
         edits = {"await wait_for(": "await limit(", "def run(self):": "def run(self, limit=wait_for):"}
@@ -206,7 +206,7 @@ etcd = Server.one()"""
             """)
         timed = "--timing '{mode=\"timed\",delay=2,tick_ms=1000}'"
         for options in ("--timeouts 3", "--timeouts 3 --network fifo", "--timeouts unlimited", timed):
-            self.quorate(f"check model.py {options}", HOLDS)
+            self.quorate(f"check model.py --property handlers-behave {options}", HOLDS)
 
     def test_a_read_that_was_given_up_can_still_fail(self) -> None:
         server = self.SERVER.replace("self.data.get(key)", "self.data[key]\n    def clear(self): self.data = {}")

@@ -46,7 +46,7 @@ class Crashes(StoreCase):
 
     def test_a_crash_without_connections_is_kinder(self):
         self.script("stores.Redis.one()", 'await store.get("n")')
-        self.quorate(crash("redis"), 0, KINDER, "connect(clients, redis)")
+        self.quorate(crash("redis"), 3, KINDER, "connect(clients, redis)")
         self.assertNotIn(KINDER, self.quorate(crash("client"), 0))
 
 
@@ -117,7 +117,7 @@ class Caveats(StoreCase):
         self.script('Db.one(rows={("t", 1): {"n": 0}, ("t", 2): {"n": 0}})', body, head)
         texts = ["stored procedure", "whole pages", "savepoints=False", "existing=False"]
         texts += ["`watch_prefix`", "None in redis-py", "1 and '1'", KINDER]
-        self.quorate("check model.py -p uses=true", 0, *texts)
+        self.quorate("check model.py -p uses=true", 3, *texts)
         printed = self.quorate("check model.py", 0)
         self.assertEqual([text for text in texts if text in printed], [])
 
@@ -256,7 +256,7 @@ class ZooKeeper(StoreCase):
             assert await store.get_children("/a/b") == [] and await store.ensure_path("/a")
             """
         self.script('stores.ZooKeeper.one(nodes={"/c/d": 1})', body)
-        self.quorate("check model.py", 0, "a call after `stop`")
+        self.quorate("check model.py", 3, "a call after `stop`")
 
     def test_an_expiry_fails_a_call_in_two_ways(self):
         body = 'with suppress(stores.{}):\n    await store.create("/a", b"x")\n    await store.exists("/a")'

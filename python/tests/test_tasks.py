@@ -21,7 +21,7 @@ class Tasks(Case):
     def check(self, text, code, *texts, options=""):
         self.write("body.txt", text)
         self.model(ECHO + (self.folder / "body.txt").read_text())
-        return self.quorate(f"check model.py {options}", code, *texts)
+        return self.quorate(f"check model.py --allow not-tested {options}", code, *texts)
 
     def run_body(self, body, code, *texts, options=""):
         lines = "".join(f"\n        {line}" for line in body.split("\n"))

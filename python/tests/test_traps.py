@@ -66,7 +66,7 @@ class Traps(Case):
     def handler(self, body, code, text, top=""):
         with self.subTest(body):
             self.model(HANDLER.format(top=top, body=textwrap.indent(body, " " * 8)))
-            self.quorate("check model.py", code, text, *(["(model.py:"] if code else []))
+            self.quorate("check model.py --property handlers-behave", code, text, *(["(model.py:"] if code else []))
 
     @long
     def test_order_is_noticed_wherever_a_set_or_a_dict_comes_from(self):
@@ -192,7 +192,7 @@ class Traps(Case):
                             pass
                 server = Server.one()
             """)
-            self.quorate("check model.py", code)
+            self.quorate("check model.py --property handlers-behave", code)
 
     def test_a_history_swallows_no_mistake(self):
         top = (

@@ -116,6 +116,6 @@ class Unreached(Case):
                 def expire(self): self.is_free = True
             lock = Lock.one()
         """)
-        self.assertNotIn("ignores", self.quorate("check model.py", 0, "no faults; untimed"))
-        self.quorate("check model.py --verbose", 0, "ignores the 10 to 20 ms of `expire()` in lock")
-        self.assertNotIn("untimed", self.quorate("""check model.py --timing '{mode="timed",tick_ms=10}'""", 0))
+        self.assertNotIn("ignores", self.quorate("check model.py --allow not-tested", 0, "no faults; untimed"))
+        self.quorate("check model.py --allow not-tested --verbose", 0, "ignores the 10 to 20 ms of `expire()` in lock")
+        self.assertNotIn("untimed", self.quorate("""check model.py --allow not-tested --timing '{mode="timed",tick_ms=10}'""", 0))

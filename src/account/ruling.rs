@@ -14,7 +14,7 @@
 //! | a proof rests on something that quorate chose or only tested | the check asks for that reduction |
 //! | a selected property is not tested, or no property is | `not_tested` of the spec gives a reason |
 //! | the deviations never acted | the same |
-//! | the model has no property | `handlers-behave` is named |
+//! | the model has no property | `handlers-behave` is named, or the check compares locked counts |
 //! | the chosen search cannot decide a property | the check expects that |
 //! | an edit breaks a property in an instance that the spec lacks | |
 
@@ -98,7 +98,8 @@ impl<'a> Claims<'a> {
         match caveat.kind {
             Kind::NotTested => subject.and_then(|it| it.property()).is_some_and(|name| self.required.contains(&name)),
             Kind::NeverActed => subject.is_some(),
-            Kind::NoProperty | Kind::Undecidable => true,
+            Kind::NoProperty => self.check.lock.is_none(),
+            Kind::Undecidable => true,
             kind => {
                 let is_chosen = matches!(caveat.omission, Some(Omission::Chosen(_)));
                 is_chosen && self.has_proof && !asks_for_reduction(self.check, kind)

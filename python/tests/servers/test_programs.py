@@ -348,8 +348,8 @@ class Refusals(Programs):
             (f"set -e\n! false\nif echo a | grep b; then exit 1; fi\nfalse || yes | head -1\n{ready}", None),
         ]:
             self.spec([redis("-e rename ready done")], f"setup = {json.dumps(setup)}", store="redis")
-            self.check(0, *["`setup` has continued after an error", text] if text else [])
-            self.quorate("check app.toml --deny setup-failed", 3 if text else 0)
+            self.check(3 if text else 0, *["`setup` has continued after an error", text] if text else [])
+            self.quorate("check app.toml --allow setup-failed", 0)
 
     def test_only_functions_of_the_server_are_refused(self):
         schema = "create table lo_item (txid_hash text)"

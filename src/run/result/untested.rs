@@ -42,10 +42,7 @@ impl CheckResult {
         if expects_violation || all().any(|ix| outcome.verdict(ix) == Verdict::Violated) {
             return Vec::new();
         }
-        let is_ignored = |ix: &usize| {
-            outcome.expected[*ix] == Expected::Anything
-                && !self.check.expect.contains_key(&outcome.properties[*ix].name)
-        };
+        let is_ignored = |ix: &usize| outcome.expected[*ix] == Expected::Anything;
         all().filter(is_ignored).filter(|ix| outcome.verdict(*ix) == Verdict::Undecided(StopReason::Reduced)).collect()
     }
 

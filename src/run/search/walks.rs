@@ -229,7 +229,7 @@ fn untested(check: &CheckRequest, walked: &Walked, off: Vec<Caveat>) -> Vec<Cave
     if walked.quantities.is_empty() && walked.told.is_empty() && walked.simulation.walks > 0 {
         caveats.extend(unevaluated(check, walked, &caveats));
 
-        let is_named = !check.selected.is_empty() || check.expect.contains_key(HANDLERS_BEHAVE);
+        let is_named = !check.selected.is_empty() || !check.named_in_expect.is_empty();
         if !is_named && walked.properties.iter().all(|card| card.name == HANDLERS_BEHAVE) {
             caveats.push(Caveat::about(Kind::NoProperty, Subject::Check));
         }
