@@ -20,7 +20,8 @@ def may_use_order(tree: ast.Module) -> bool:
 
 def _is_awaited_in_any_order(method: ast.AST, parents: dict[ast.AST, ast.AST]) -> bool:
     call = parents[method]
-    return isinstance(call, ast.Call) and isinstance(parents[call], ast.Await) and _ignores_order(parents[call], parents)
+    is_awaited = isinstance(call, ast.Call) and isinstance(parents[call], ast.Await)
+    return is_awaited and _ignores_order(parents[call], parents)
 
 
 def _ignores_order(value: ast.AST, parents: dict[ast.AST, ast.AST]) -> bool:
@@ -43,7 +44,8 @@ def _ignores_order(value: ast.AST, parents: dict[ast.AST, ast.AST]) -> bool:
 
 def _variable_ignores_order(name: str, assignment: ast.Assign, parents: dict[ast.AST, ast.AST]) -> bool:
     """The next statement sorts the variable, or no use in its function depends on the order."""
-    block: list[ast.AST] = next(it for _, it in ast.iter_fields(parents[assignment]) if type(it) is list and assignment in it)
+    fields = (value for _, value in ast.iter_fields(parents[assignment]))
+    block: list[ast.AST] = next(it for it in fields if type(it) is list and assignment in it)
     match block[block.index(assignment) + 1 :]:
         case [ast.Expr(value=ast.Call(func=ast.Attribute(value=ast.Name(id=owner), attr="sort"))), *_] if owner == name:
             return True

@@ -66,7 +66,8 @@ class NothingTested(Specs):
         self.quorate("check model.py", 0, "result: 1 property holds in every run")
 
     def test_one_tested_property_is_enough_unless_the_other_is_selected(self):
-        self.model(UNRECORDED.replace("RECORD", "pass") + "    @always\n    def cheap():\n        return till.cents < 2\n")
+        cheap = "    @always\n    def cheap():\n        return till.cents < 2\n"
+        self.model(UNRECORDED.replace("RECORD", "pass") + cheap)
         self.spec()
         for target in ("model.py", "spec.toml"):
             self.quorate(f"check {target}", 0, "warning: pays-once is not tested")

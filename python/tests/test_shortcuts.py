@@ -83,7 +83,8 @@ class Rewrites(ShortcutCase):
             left, right = Peer.one(name="left"), Peer.one(name="right")
             connect(left, right)
             """)
-        self.quorate("check model.py --property handlers-behave --crashes 1", HOLDS, "further calls that fail while a left is down")
+        command = "check model.py --property handlers-behave --crashes 1"
+        self.quorate(command, HOLDS, "further calls that fail while a left is down")
 
     def test_a_timeout_that_is_passed_as_a_value_has_the_budget(self) -> None:
         edits = {"await wait_for(": "await limit(", "def run(self):": "def run(self, limit=wait_for):"}

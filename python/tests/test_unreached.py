@@ -118,4 +118,5 @@ class Unreached(Case):
         """)
         self.assertNotIn("ignores", self.quorate("check model.py --allow not-tested", 0, "no faults; untimed"))
         self.quorate("check model.py --allow not-tested --verbose", 0, "ignores the 10 to 20 ms of `expire()` in lock")
-        self.assertNotIn("untimed", self.quorate("""check model.py --allow not-tested --timing '{mode="timed",tick_ms=10}'""", 0))
+        timed = """--timing '{mode="timed",tick_ms=10}'"""
+        self.assertNotIn("untimed", self.quorate(f"check model.py --allow not-tested {timed}", 0))
