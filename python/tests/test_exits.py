@@ -111,7 +111,7 @@ class NothingTested(Specs):
         self.quorate(f"simulate model.py {walks}", 0, "result: no violation in 3 walks")
 
     def test_a_spec_says_what_its_search_cannot_decide(self):
-        fair = "    @always_possible\n    def can_pay():\n        return till.cents == 1\n"
+        fair = "    @eventually\n    def can_pay():\n        return till.cents == 2\n"
         self.model(UNRECORDED.replace("RECORD", "payments.paid()") + fair)
         self.spec('search = "reduced"')
         self.quorate("check spec.toml", 3, "this search leaves undecided: can-pay")

@@ -106,7 +106,7 @@ class Neighbours(Shop):
         self.versions(ONE_MORE, base=SHOP + few)
         for keys in ("", 'properties = ["not-oversold"]'):
             self.write("spec.toml", f'protocol = "shop.py"\n[[check]]\nname = "two"\nparams.buyers = 2\n{keys}')
-            printed = self.quorate(f"check spec.toml {AGAINST} --neighbour-time 1h", 0, "the base violates few there")
+            printed = self.quorate(f"check spec.toml {AGAINST} --neighbour-time 1h", 1, "the base violates few there")
             self.assertNotIn("violated with buyers", printed)
 
     @long

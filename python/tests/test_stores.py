@@ -79,7 +79,7 @@ class Stores(StoreCase):
                 assert bool(await store.get("u", savepoints)) == savepoints
             """,
         )
-        self.quorate("check model.py", 0)
+        self.quorate("check model.py --allow kinder-store", 0)
 
     def test_a_commit_shows_its_rows(self):
         self.script(
@@ -104,7 +104,7 @@ class Stores(StoreCase):
             assert await fails(store.add(1), stores.IntegrityError) and (await store.get("t", 0))["n"] == 1
             """
         self.script('Db.one(rows={("t", 0): {"n": 0}})', body, head)
-        self.quorate("check model.py", 0)
+        self.quorate("check model.py --allow kinder-store", 0)
 
     def test_etcd_has_revisions_leases_and_watches(self):
         self.script(
@@ -120,7 +120,7 @@ class Stores(StoreCase):
             assert [(await anext(events))[:2] for _ in range(3)] == [("a/1", 1), ("a/0", self.me), ("a/0", None)]
             """,
         )
-        self.quorate("check model.py", 0)
+        self.quorate("check model.py --allow kinder-store", 0)
 
     def test_a_bucket_has_conditional_writes(self):
         self.script(
@@ -167,7 +167,7 @@ class Stores(StoreCase):
                 def kept():
                     return not client.wrote or redis.data == {{"k": 1}}
                 """)
-            self.quorate("""check model.py --crashes '{total=1,of=["redis"]}'""", code)
+            self.quorate("""check model.py --allow kinder-store --crashes '{total=1,of=["redis"]}'""", code)
 
     def test_a_database_rolls_back_for_a_client_that_has_died(self):
         self.model("""
