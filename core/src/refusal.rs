@@ -51,6 +51,13 @@ impl Refusal {
         self.is_mistake
     }
 
+    /// The refusal of a model that does not repeat a step which a search has taken.
+    pub(crate) fn of_two_results() -> Self {
+        let reason = "the same state and action gave two results. The model must not depend on a clock, a random number, \
+                      the order of a hash set, or a field that `==` ignores";
+        Self::new(reason).by_mistake()
+    }
+
     /// Names a shorter tick with which the model can take the step.
     #[doc(hidden)]
     #[must_use]

@@ -141,6 +141,17 @@ pub fn attempt<T>(run: impl FnOnce() -> T) -> Result<T, Breakdown> {
     })
 }
 
+/// Runs work that a [`Refusal`] may end outside of any call of the model, as when a step cannot be repeated.
+///
+/// # Errors
+/// That refusal. A panic is passed on.
+pub fn unless_refused<T>(work: impl FnOnce() -> T) -> Result<T, Refusal> {
+    catch_unwind(AssertUnwindSafe(work)).map_err(|payload| match payload.downcast::<Refusal>() {
+        Ok(refusal) => *refusal,
+        Err(payload) => std::panic::resume_unwind(payload),
+    })
+}
+
 /// Like [`attempt`], for callers that only report the failure.
 ///
 /// # Errors

@@ -89,7 +89,7 @@ fn lacks_wanted_verdict(outcome: &CheckOutcome, property_ix: usize) -> bool {
 /// The kind of the note about an attempt: a remedy, which is always shown, if the user can act on it, and else a detail.
 fn kind_of(attempt: &Attempt, first_method: Method) -> Kind {
     match attempt {
-        Attempt::KeptOut { .. } | Attempt::Saved { .. } => Kind::Remedy,
+        Attempt::KeptOut { .. } | Attempt::Saved { .. } | Attempt::Unaccepted { .. } => Kind::Remedy,
         // The user has chosen this search, so its reason is the result.
         _ if first_method != Method::Full => Kind::Remedy,
         _ => Kind::Attempt,
@@ -122,6 +122,13 @@ fn sentence(attempt: &Attempt) -> String {
             format!("{all}; {} of them checked every kind of property", count(*general_walks))
         }
         Attempt::Unmatched { place, hint } => format!("{place}: no run was found that fits up to this line; {hint}"),
+        Attempt::Unaccepted { allow, properties } => format!(
+            "the proof of {} rests on a declaration that was only tested, and a search without it has not finished. To accept \
+             the declaration, add `{}`, or `allow = [{}]` in a spec. To search without it for longer, use `--search full`",
+            named_or_counted(properties),
+            allowing(allow),
+            Vec::from_iter(allow.iter().map(|kind| format!("{:?}", kind.name()))).join(", ")
+        ),
         Attempt::KeptOut { setting } => format!("only the full search ran, because of {setting}"),
         Attempt::Saved { folder } => format!("to continue, repeat the command with --resume {}", shell_word(folder)),
         Attempt::Declined { search, reason } => format!("the {} search does not apply: {reason}", search.word()),
@@ -141,6 +148,11 @@ fn sentence(attempt: &Attempt) -> String {
             format!("the {} search {end}{size}", search.word())
         }
     }
+}
+
+/// The options that allow these kinds of caveat.
+pub(super) fn allowing(kinds: &[Kind]) -> String {
+    Vec::from_iter(kinds.iter().map(|kind| format!("--allow {}", kind.name()))).join(" ")
 }
 
 /// The names of a few properties, or the number of many.

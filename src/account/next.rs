@@ -8,6 +8,7 @@
 //! | a small limit on memory | has a higher limit |
 //! | any other limit on memory, or a signal | checks one property. For a single one it uses the disk, or walks |
 //! | a bound of the model | makes the assumption that has decided it in a trial, or else accepts a result up to the bound |
+//! | a declaration that was only tested | accepts it |
 //! | walks, a scenario or a reduction | uses a search that can prove the properties |
 
 use std::time::Duration;
@@ -18,6 +19,7 @@ use quorate_core::exit::Exit;
 use quorate_core::model::Reductions;
 use quorate_core::system::{PropertyCard, ShowsIn};
 
+use super::attempts::allowing;
 use crate::caveats::Kind;
 use crate::program;
 use crate::project::ModelOptions;
@@ -99,6 +101,11 @@ fn next_try(given: &CheckRequest, outcome: &CheckOutcome) -> Option<NextTry> {
             return Some(next);
         }
         _ => {}
+    }
+
+    if let (StopReason::Reduced, Some((kinds, _))) = (reason, outcome.decisions.unaccepted()) {
+        options.push(allowing(kinds));
+        return Some(next);
     }
 
     match (reason, outcome.decisions.first().method) {

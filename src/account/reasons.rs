@@ -110,7 +110,9 @@ pub(crate) fn failure_text(checked: &CheckResult, outcome: &CheckOutcome, failur
 /// search would not help. For another undecided property, it adds how deep the search was complete.
 fn unnamed_failure_text(checked: &CheckResult, outcome: &CheckOutcome, failure: &Failure) -> String {
     match failure {
-        Failure::Undecided { property_ix, cut } if outcome.decisions.cuts().leaves_open(*property_ix) => {
+        Failure::Undecided { property_ix, cut }
+            if outcome.decisions.cuts().leaves_open(*property_ix) || outcome.decisions.unaccepted().is_some() =>
+        {
             format!("undecided: {}", undecided(outcome, *cut))
         }
         Failure::Undecided { property_ix, .. } => match checked.not_tested(*property_ix) {

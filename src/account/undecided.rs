@@ -8,6 +8,7 @@
 
 use quorate_core::engine::{Method, StopReason, Verdict};
 
+use super::attempts::allowing;
 use crate::run::CheckOutcome;
 use crate::text::numbers::counted;
 
@@ -60,6 +61,10 @@ impl<'a> UndecidedGroup<'a> {
 
 /// Why a property is undecided: the `reason` for which its search stopped, made specific where the outcome allows it.
 pub(crate) fn undecided(outcome: &CheckOutcome, reason: StopReason) -> String {
+    if let (StopReason::Reduced, Some((kinds, _))) = (reason, outcome.decisions.unaccepted()) {
+        return format!("its proof rests on a declaration that was only tested, which `{}` accepts", allowing(kinds));
+    }
+
     match (reason, outcome.decisions.first().method) {
         (StopReason::Reduced, method @ (Method::Reduced | Method::Commuting | Method::Decoupled | Method::Resend)) => {
             format!("the {} search cannot decide it", method.word())

@@ -7,9 +7,10 @@ use std::net::ToSocketAddrs;
 use std::sync::Arc;
 use std::time::Duration;
 
+use quorate_core::auto::Accepted;
 use quorate_core::cluster::Entry;
 use quorate_core::foreign::{
-    ActorEntry, CheckOptions, Checkable, ClusteredModel, DeclaredReads, Design, DesignModel, Helper, Route,
+    ActorEntry, Boundary, CheckOptions, Checkable, ClusteredModel, DeclaredReads, Design, DesignModel, Helper, Route,
     SharedActor, SharedHistory,
 };
 use quorate_core::model::{ParamValue, Params};
@@ -32,6 +33,7 @@ pub trait Quorate: Model {
             fairness: None,
             allows_incomplete: false,
             reads: DeclaredReads::default(),
+            accepted: Accepted::default(),
         }
     }
 }
@@ -56,6 +58,7 @@ pub struct QuorateBuilder<M: Model> {
     fairness: Option<Level>,
     allows_incomplete: bool,
     reads: DeclaredReads,
+    accepted: Accepted,
 }
 
 impl<M: Model> QuorateBuilder<M> {
@@ -184,7 +187,8 @@ impl<A: SharedActor, C: Send + Sync + 'static, H: SharedHistory> QuorateBuilder<
     ///
     /// Quorate tests the declaration on real and made-up states, and leaves a condition that reads more to the full search
     /// and the walks. That is a test and no proof, so name such properties with
-    /// [`reads_everything`](Self::reads_everything). A discovery is always a run of the real model.
+    /// [`reads_everything`](Self::reads_everything). A discovery is always a run of the real model. If the full search cannot
+    /// confirm a proof, the assertions pass only with [`allow_declared_reads`](Self::allow_declared_reads).
     ///
     /// From 20,000 states on, counts are only those of the first levels, and a discovery need not be a shortest one.
     /// With a visitor, `target_state_count` or `target_max_depth`, only the full search runs.
@@ -201,6 +205,13 @@ impl<A: SharedActor, C: Send + Sync + 'static, H: SharedHistory> QuorateBuilder<
     pub fn reads_history(mut self) -> Self {
         self.reads.add_history();
         self
+    }
+
+    /// Lets assertions pass on a proof that rests on [`reads_actors`](Self::reads_actors) or
+    /// [`reads_history`](Self::reads_history), although those are only tested. On the command line, use
+    /// `--allow declared-reads` instead.
+    pub fn allow_declared_reads(self) -> Self {
+        Self { accepted: Accepted::ALL, ..self }
     }
 
     /// Declares that this property reads more than the others, such as the network. No reduction decides it.
@@ -238,11 +249,12 @@ impl<A: SharedActor, C: Send + Sync + 'static, H: SharedHistory> QuorateBuilder<
         let counts_states =
             self.visitor.is_some() || self.options.state_count.is_some() || self.options.max_depth.is_some();
         let reads = Some(self.reads.clone()).filter(|reads| !reads.is_empty() && !counts_states);
+        let accepted = self.accepted;
         move |model| {
             let model = Arc::new(model);
             let helper = reads.map(|reads| -> Box<Helper> {
-                let clustered = ClusteredModel::new("model", &model, &reads);
-                Box::new(move |open, monitor| reductions::decide(clustered.clone()?, open, monitor))
+                let clustered = ClusteredModel::new("model", &model, &reads, Boundary::AsInStateright);
+                Box::new(move |open, monitor| reductions::decide(clustered.clone()?, accepted, open, monitor))
             });
             Route::of_actors(model, helper)
         }
@@ -259,7 +271,7 @@ pub fn actor_entry<P: Params, A: SharedActor, C: Send + Sync + 'static, H: Share
 ) -> impl Entry {
     let clustered = move |values: &[ParamValue]| {
         let QuorateBuilder { model, reads, .. } = build(P::from_values(values));
-        ClusteredModel::new(name, &Arc::new(model), &reads)
+        ClusteredModel::new(name, &Arc::new(model), &reads, Boundary::AsInTlc)
     };
     // `Add::add` has the overflow checks of the crate that instantiates this code.
     ActorEntry::new(

@@ -19,6 +19,8 @@ const LEAVES_BOUNDARY: &str = "A run leaves `within_boundary` before the conditi
 const MAY_BE_RENEWED: &str = "`eventually` needs a timer to fire, which a handler might set again forever. Generic code \
     hides that: call `spawn_bfs` where the type is `ActorModel<A, C, H>`, or assume that timers fire with \
     `.fairness(FairnessLevel::Strong)`.";
+const ONLY_TESTED: &str = "It has no discovery if the conditions read only what is declared. That was only tested, and the \
+    model is too large for a search without the declaration. To accept it, add `.allow_declared_reads()`.";
 
 /// The harness hides `eprintln!` in a test that passes, so the first warning of each test goes around it. A test may
 /// check thousands of models.
@@ -44,6 +46,7 @@ pub(super) fn caveat<S>(conclusion: &Conclusion<S>, ix: usize, monitor: &Monitor
     let reason = match (conclusion.doubts[ix], conclusion.verdicts[ix]) {
         (Some(Doubt::Boundary), _) => return Some(LEAVES_BOUNDARY.to_owned()),
         (Some(Doubt::Renewals), _) => return Some(MAY_BE_RENEWED.to_owned()),
+        (Some(Doubt::DeclaredReads), _) => return Some(ONLY_TESTED.to_owned()),
         (None, Verdict::Undecided(reason)) => reason,
         (None, _) => return None,
     };

@@ -1,6 +1,6 @@
 //! The reductions and the walks, for an `ActorModel` that is too large for the full search.
 
-use quorate_core::auto::Searches;
+use quorate_core::auto::{Accepted, Searches};
 use quorate_core::cluster::{Entry, Instance};
 use quorate_core::engine::{Method, Paths, Progress, Settings, Statistics, StopWhen, Verdict};
 use quorate_core::foreign::{ActorEntry, ClusteredModel, Help, Monitor};
@@ -25,7 +25,12 @@ impl Progress for Limited<'_> {
 ///
 /// # Errors
 /// Says why there is no such check.
-pub(super) fn decide(model: ClusteredModel, open: PropertySet, monitor: &Monitor) -> Result<Help, String> {
+pub(super) fn decide(
+    model: ClusteredModel,
+    accepted: Accepted,
+    open: PropertySet,
+    monitor: &Monitor,
+) -> Result<Help, String> {
     let environment = model.environment().clone();
     let entry = ActorEntry::new("model", Vec::new(), Box::new(move |_| Ok(model.clone())), None);
     let instance =
@@ -39,8 +44,9 @@ pub(super) fn decide(model: ClusteredModel, open: PropertySet, monitor: &Monitor
         _ => StopWhen::Violated,
     };
     let settings = Settings { threads: monitor.options().threads, stop_when, paths: Paths::All, ..Settings::default() };
+    let searches = Searches::new(&entry, &instance).accepting(accepted);
     #[expect(clippy::disallowed_methods, reason = "this is the search that the user has asked for")]
-    let answer = answer(&Question::new(Searches::new(&entry, &instance), &*system, &settings), &Limited(monitor))?;
+    let answer = answer(&Question::new(searches, &*system, &settings), &Limited(monitor))?;
     let decisions = answer.decided().decisions();
     let actions = |ix: usize| {
         let path = decisions.findings()[ix].as_ref()?.path.as_ref()?;
@@ -50,10 +56,12 @@ pub(super) fn decide(model: ClusteredModel, open: PropertySet, monitor: &Monitor
     let mut help = Help { to_failure: actions(built_in), ..Help::default() };
     // A failed actor takes no more steps, so runs are missing.
     let has_all_runs = decisions.verdict(built_in, PropertyKind::Always) == Verdict::Holds;
+    let unaccepted = decisions.unaccepted().map(|(_, names)| names).unwrap_or_default();
     for (own_ix, ix) in open.iter().enumerate() {
         // A cluster delivers the messages that are ignored. That adds runs, and changes what a goal sees of the network.
         let is_of_runs = cards[ix].kind == PropertyKind::Eventually;
         match decisions.verdict(own_ix, cards[ix].kind) {
+            _ if unaccepted.contains(&cards[ix].name) => help.unaccepted = help.unaccepted.with(ix),
             Verdict::Holds if is_of_runs && decisions.deciding(own_ix).method == Method::Full => {}
             Verdict::Holds | Verdict::Unreachable if has_all_runs => help.proved = help.proved.with(ix),
             _ if is_of_runs => {}

@@ -69,7 +69,7 @@ use std::process::ExitCode;
 use clap::FromArgMatches;
 use quorate_core::cluster::Entry;
 use quorate_core::exit::Exit;
-use quorate_core::running::print_caught_panics_once;
+use quorate_core::running::{print_caught_panics_once, unless_refused};
 
 #[cfg(not(feature = "cli"))]
 use self::absent::{loading, unpacking, workers};
@@ -114,7 +114,12 @@ pub fn main_with(catalogue: &[&dyn Entry], program: Program) -> ExitCode {
 /// The program with this command line.
 fn process(catalogue: &[&dyn Entry], args: impl IntoIterator<Item = OsString>) -> Exit {
     let args: Vec<OsString> = args.into_iter().collect();
-    let warning = overflow::warning(catalogue).filter(|_| !walkers::is_child(&args));
+    quorate_core::hash_maps::count_seeds();
+    if let Some(refusal) = overflow::refusal(catalogue) {
+        let _ = writeln!(std::io::stderr(), "error: {refusal}");
+        return Exit::Usage;
+    }
+
     let mut session = Session::new(catalogue);
     let text = |(name, value): (OsString, OsString)| Some((name.into_string().ok()?, value.into_string().ok()?));
     session.variables = std::env::vars_os().filter_map(text).collect();
@@ -127,9 +132,6 @@ fn process(catalogue: &[&dyn Entry], args: impl IntoIterator<Item = OsString>) -
         streams_of_process(session.variable(PRINT) == Some("all"), output::github::is_here(&session));
     print_caught_panics_once();
     signals::listen(&session.interrupted);
-    if let Some(warning) = warning {
-        let _ = writeln!(err, "{warning}");
-    }
     if args.is_empty() {
         if let Some(greeting) = start::greeting(&session) {
             let _ = write!(out, "{greeting}");
@@ -202,7 +204,8 @@ impl Session<'_> {
                         }
                         // A debugger needs the terminal.
                         let _diverted = (!cli.is_debugged()).then(crate::program::printing::diversion::begin);
-                        commands::run(&session, cli, command, &words[1..], &mut streams)
+                        unless_refused(|| commands::run(&session, cli, command, &words[1..], &mut streams))
+                            .unwrap_or_else(|refusal| Err(Error::Usage(refusal.to_string())))
                     }))
                 }
             }

@@ -67,11 +67,6 @@ struct Worker {
 
 const CHILD_ARGS: [&str; 2] = ["simulate", "--job-from-stdin"];
 
-/// Whether these are the arguments of a child process. It shares the standard error of its parent.
-pub(crate) fn is_child(args: &[std::ffi::OsString]) -> bool {
-    args.get(..CHILD_ARGS.len()).is_some_and(|first| first == CHILD_ARGS)
-}
-
 impl Worker {
     fn start(session: &Session<'_>, job: &WalkJob) -> io::Result<Self> {
         let output = tempfile::tempfile()?;

@@ -3,6 +3,9 @@
 //! Cargo reuses a build if no source has a later time of modification. After `mv main.rs.orig main.rs` that is the wrong
 //! build. So quorate records the contents of the sources, and what cargo has made of them. If cargo reuses the build of a
 //! local package that this record does not confirm, quorate cleans that package, and builds again.
+//!
+//! The user's packages get overflow checks and debug assertions, each by its name, so that the engine is not compiled again.
+//! Only a build shows which packages those are. So the first one is repeated if it has more than the crate itself.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::io;
@@ -17,8 +20,9 @@ use super::direct::Built;
 use super::error::BuildError;
 use super::inputs::{Before, Hashes, hash_of_file};
 use super::package::{MANIFEST, Package};
+use super::profile::CHECKS;
 use super::tools::{Artifact, Tools};
-use super::workspace::is_own_source;
+use super::workspace::{is_own_source, package_name_in};
 
 /// The folder from which cargo lists the sources of a program.
 const ROOT: &str = "/";
@@ -29,6 +33,9 @@ struct CargoRecord {
     sources: Hashes,
     /// When each file was written that cargo has built from them. Another call of cargo may have replaced it since.
     outputs: BTreeMap<PathBuf, Option<SystemTime>>,
+    /// The names of the user's packages.
+    #[serde(default)]
+    packages: BTreeSet<String>,
 }
 
 /// The packages of a build that are folders of this machine. Those from a registry or a commit never change.
@@ -52,14 +59,21 @@ pub(super) fn build(package: &Package, tools: &mut Tools<'_>) -> Result<Built, B
 
     // Without such a binary, or without a valid manifest, the errors of the build say best what is wrong.
     let name = package.checker().map(|binary| binary.name).filter(|name| !name.is_empty());
-    let mut artifacts = run(package, name.as_deref(), tools)?;
-    let doubtful = LocalPackages::of(&artifacts).doubtful(&last);
+    let mut checked = last.packages.clone();
+    checked.extend(package_name_in(&package.folder));
+    let mut artifacts = run(package, name.as_deref(), &checked, tools)?;
+
+    let local = LocalPackages::of(&artifacts);
+    let doubtful = local.doubtful(&last);
+    let of_user = local.names_of_user();
     if !doubtful.is_empty() {
         tools.note("cargo has reused a build that may be of other sources, so it compiles your code again");
         let mut clean = tools.cargo(&package.folder);
         clean.args(["clean", "--release", "--quiet"]).args(doubtful.iter().map(|id| format!("--package={id}")));
         tools.run(clean)?;
-        artifacts = run(package, name.as_deref(), tools)?;
+    }
+    if !doubtful.is_empty() || !of_user.is_subset(&checked) {
+        artifacts = run(package, name.as_deref(), &of_user, tools)?;
     }
 
     let mut of_checker = artifacts.iter().filter(|artifact| Some(&artifact.target.name) == name.as_ref());
@@ -88,8 +102,21 @@ fn under_own_name(program: &Path, package: &Package) -> io::Result<PathBuf> {
     renamed.map(|()| own)
 }
 
-fn run(package: &Package, binary: Option<&str>, tools: &mut Tools<'_>) -> Result<Vec<Artifact>, BuildError> {
+/// Runs cargo. The packages with the `checked` names get overflow checks and debug assertions.
+fn run(
+    package: &Package,
+    binary: Option<&str>,
+    checked: &BTreeSet<String>,
+    tools: &mut Tools<'_>,
+) -> Result<Vec<Artifact>, BuildError> {
     let mut cargo = tools.cargo_build(&package.folder);
+    for name in checked {
+        // Cargo refuses two keys for one package, and the manifest may have one such as `demo@0.1.0`.
+        let mut keys = package.keys(&["profile", "release", "package"]);
+        let spec = keys.find(|spec| spec.split(['@', ':']).next() == Some(name)).unwrap_or(name);
+        cargo.args(CHECKS.map(|key| format!("--config=profile.release.package.'{spec}'.{key}=true")));
+    }
+
     // The user's setting would make the paths of the sources relative to an unknown folder.
     cargo.env("CARGO_BUILD_DEP_INFO_BASEDIR", ROOT);
     cargo.args(binary.map(|name| format!("--bin={name}")));
@@ -115,6 +142,10 @@ impl<'a> LocalPackages<'a> {
         self.0.iter().filter(|(folder, _)| !is_own_source(folder)).map(|(folder, all)| (*folder, &all[..]))
     }
 
+    fn names_of_user(&self) -> BTreeSet<String> {
+        self.of_user().filter_map(|(folder, _)| package_name_in(folder)).collect()
+    }
+
     /// The ids of the packages of which cargo has reused something that the `last` build does not confirm.
     fn doubtful(&self, last: &CargoRecord) -> Vec<String> {
         let hidden = Vec::from_iter(last.hidden_changes().map(|file| self.owner(file)));
@@ -138,6 +169,7 @@ impl<'a> LocalPackages<'a> {
         CargoRecord {
             sources: sources.map(|file| (file.clone(), before.hash_if_stable(&file))).collect(),
             outputs: outputs.map(|file| (file.clone(), modified(file))).collect(),
+            packages: self.names_of_user(),
         }
     }
 }

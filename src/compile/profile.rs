@@ -7,19 +7,17 @@ use super::package::Package;
 use crate::project::profile::{Variables, variable};
 
 /// The keys that are passed on, each with the compiler's name for it, and cargo's default.
-const PASSED_ON: [(&str, &str, &str); 4] = [
-    ("opt-level", "opt-level", "3"),
-    ("overflow-checks", "overflow-checks", "false"),
-    ("debug-assertions", "debug-assertions", "false"),
-    ("debug", "debuginfo", "0"),
-];
+const PASSED_ON: [(&str, &str, &str); 2] = [("opt-level", "opt-level", "3"), ("debug", "debuginfo", "0")];
+/// The keys that are on for the user's code, whatever a profile says. Without them a number that wraps, or a failed
+/// `debug_assert!`, would be no violation.
+pub(super) const CHECKS: [&str; 2] = ["overflow-checks", "debug-assertions"];
 /// The keys that change only the speed or the size of the program, or apply to its dependencies. Any value is right.
 const IGNORED: [&str; 8] =
     ["build-override", "codegen-units", "incremental", "lto", "package", "rpath", "split-debuginfo", "strip"];
 
 /// Whether the direct build is right with any value of this key.
 pub(super) fn is_known(key: &str) -> bool {
-    PASSED_ON.iter().any(|(known, ..)| *known == key) || IGNORED.contains(&key)
+    PASSED_ON.iter().any(|(known, ..)| *known == key) || CHECKS.contains(&key) || IGNORED.contains(&key)
 }
 
 /// The options for a single file, which are those of a crate from `new`.
@@ -29,8 +27,11 @@ pub(super) fn is_known(key: &str) -> bool {
 pub(super) fn options_of_file(has_design: bool) -> Vec<String> {
     // Without link-time optimisation, nothing is inlined from one unit into another.
     let speed: &[&str] = if has_design { &["-Copt-level=3", "-Ccodegen-units=1"] } else { &["-Copt-level=1"] };
-    let others = ["-Coverflow-checks=true", "-Cdebug-assertions=false", "-Cstrip=debuginfo"];
-    speed.iter().chain(&others).map(|option| (*option).to_owned()).collect()
+    speed.iter().chain(&["-Cstrip=debuginfo"]).map(|option| (*option).to_owned()).chain(options_of_checks()).collect()
+}
+
+fn options_of_checks() -> [String; 2] {
+    CHECKS.map(|key| format!("-C{key}=true"))
 }
 
 /// The options for a crate. A variable such as `CARGO_PROFILE_RELEASE_OPT_LEVEL` wins over the manifest.
@@ -61,6 +62,7 @@ pub(super) fn options(package: &Package, variables: &Variables) -> Result<Vec<St
         };
         options.push(format!("-C{option}={value}"));
     }
+    options.extend(options_of_checks());
     // Its default depends on whether the build is incremental, and a direct one always is.
     options.extend(setting(package, variables, "codegen-units")?.map(|count| format!("-Ccodegen-units={count}")));
     if options.iter().any(|option| option == "-Cdebuginfo=0") {

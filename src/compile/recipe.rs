@@ -120,11 +120,11 @@ mod tests {
         assert!(profile::options_of_file(false).iter().all(|option| unchanged.options.contains(option)));
         assert_eq!((unchanged.dependencies, unchanged.origin), (vec!["quorate", "quorate_stores"], None));
 
-        let edit = "debug-assertions = true\ndebug = true\n\
+        let edit = "overflow-checks = false\ndebug = true\n\
                     [lints.rust]\ndead_code = 'deny'\nunused = { level = 'allow', priority = -1 }";
         assert_eq!(
             after_edit("Cargo.toml", "overflow-checks = true", edit).unwrap().options.join(" "),
-            "-Copt-level=1 -Coverflow-checks=false -Cdebug-assertions=true -Cdebuginfo=2 --allow=unused --deny=dead_code"
+            "-Copt-level=1 -Cdebuginfo=2 -Coverflow-checks=true -Cdebug-assertions=true --allow=unused --deny=dead_code"
         );
     }
 

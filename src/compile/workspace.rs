@@ -31,8 +31,12 @@ fn root_named_in(folder: &Path) -> Option<(PathBuf, DocumentMut)> {
 
 /// Whether a folder has the sources of quorate or of its library.
 pub(crate) fn is_own_source(folder: &Path) -> bool {
-    let name = |manifest: &DocumentMut| Some(manifest.get("package")?.get("name")?.as_str()?.to_owned());
-    manifest_in(folder).as_ref().and_then(name).is_some_and(|name| OWN_PACKAGES.contains(&name.as_str()))
+    package_name_in(folder).is_some_and(|name| OWN_PACKAGES.contains(&name.as_str()))
+}
+
+/// The name of the package whose manifest is in a folder.
+pub(super) fn package_name_in(folder: &Path) -> Option<String> {
+    Some(manifest_in(folder)?.get("package")?.get("name")?.as_str()?.to_owned())
 }
 
 /// The packages that quorate itself consists of.

@@ -47,6 +47,9 @@ pub(super) fn extent(outcome: &CheckOutcome) -> String {
         (Ended::Cut(StopReason::Reduced), Method::Reduced | Method::Commuting | Method::Decoupled | Method::Resend) => {
             "the search gave up".to_owned()
         }
+        (Ended::Complete | Ended::Stopped, _) if outcome.decisions.unaccepted().is_some() => {
+            "the search without the declaration is incomplete".to_owned()
+        }
         (Ended::Complete, _) if is_further_search_cut => "a further search was incomplete".to_owned(),
         (Ended::Complete, _) if outcome.has_reached_bound() => "every state up to the bound was seen".to_owned(),
         _ if outcome.decisions.has_proof_beyond_bound() => "the search is complete".to_owned(),

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::path::Path;
 
 use indexmap::IndexMap;
-use quorate_core::auto::Searches;
+use quorate_core::auto::{Accepted, Searches};
 use quorate_core::engine::{Limits, Method, Settings, StopWhen};
 use quorate_core::logs::Scenario;
 use quorate_core::model::Reductions;
@@ -15,7 +15,7 @@ use quorate_core::system::{
 use serde::{Deserialize, Serialize};
 
 use super::{Cell, Incident, Inherited, Programs, Resolved, is_like};
-use crate::caveats::Levels;
+use crate::caveats::{Kind, Levels};
 
 /// A spec: one file of checks, usually for one protocol.
 #[derive(Clone, Debug, PartialEq)]
@@ -231,9 +231,11 @@ impl CheckRequest {
         settings: &'a Settings,
     ) -> Question<'a> {
         let cards = system.properties();
-        Question::new(searches, system, settings)
+        let is_reduced = |kind| kind == Kind::DeclaredSymmetry && self.reductions.symmetry;
+        let accepted = Accepted::of(|kind| self.levels.allows(kind) || is_reduced(kind));
+        Question::new(searches.accepting(accepted), system, settings)
             .guarding(PropertySet::of(cards.len(), |ix| self.expects_violation(&cards[ix].name)))
-            .accepting_cuts(self.levels.allows(crate::caveats::Kind::BoundReached))
+            .accepting_cuts(self.levels.allows(Kind::BoundReached))
     }
 
     /// Accepts any verdict of these properties, so that none is analysed. An expected violation stays, because it makes

@@ -21,6 +21,7 @@ use std::time::Instant;
 
 use parking_lot::Mutex;
 
+use super::accepted::Accepted;
 use super::coverage::Coverage;
 use super::replay::{replay_declared, replay_unreduced};
 use super::subsystem::PropertySubsystem;
@@ -48,6 +49,7 @@ pub(super) struct CheckedModel<'a> {
     pub(super) is_compared: bool,
     /// Whether each run of the instance is a run of the check's own system.
     pub(super) has_all_runs: bool,
+    pub(super) accepted: Accepted,
 }
 
 /// One check, as all of its searches see it. Sets of properties have the indices of the check, unless stated otherwise.
@@ -330,6 +332,11 @@ impl Task<'_> {
             coverage.restrict_to(&self.names(cleared));
             self.coverage.lock().add(coverage);
         }
+    }
+
+    /// Whether the user has accepted each tested declaration that proofs with this coverage rest on.
+    pub(super) fn accepts(&self, coverage: &Coverage) -> bool {
+        self.model.accepted.missing_for(coverage.caveats.as_deref().unwrap_or_default()).is_empty()
     }
 
     pub(super) fn into_coverage(self) -> Coverage {

@@ -85,6 +85,7 @@ impl TransitionSystem for AnyCluster {
             log: self,
             classes: None,
             representatives: None,
+            repeats: Some(self.steps.graphs().repeats()),
         }
     }
 }

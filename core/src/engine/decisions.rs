@@ -7,6 +7,7 @@ use serde::{Deserialize, Serialize};
 
 use super::exploration::{Effort, Ended, Finding, Statistics, StopReason, Subtotals, Verdict};
 use super::method::Method;
+use crate::system::caveats::Kind;
 use crate::system::{Explain, PropertyKind, PropertySet, ShowsIn};
 
 /// One search that has ended.
@@ -154,6 +155,8 @@ pub enum Attempt {
     Unconfirmed { search: Method, properties: Vec<String> },
     /// A limit has ended it. `states` are those of its last round.
     Unfinished { search: Method, states: u64, lacks_memory: bool },
+    /// These properties hold if a declaration is right that was only tested. To `allow` its caveat accepts it.
+    Unaccepted { allow: Vec<Kind>, properties: Vec<String> },
     /// A setting of the check has left only the full search.
     KeptOut { setting: String },
     /// The full search can continue from the checkpoints in this folder.
@@ -200,6 +203,14 @@ impl Decisions {
     /// What the other searches have done for the undecided properties.
     pub fn attempts(&self) -> &[Attempt] {
         &self.attempts
+    }
+
+    /// What the user must allow to accept the proofs that rest on a tested declaration, and the properties of those.
+    pub fn unaccepted(&self) -> Option<(&[Kind], &[String])> {
+        self.attempts.iter().find_map(|attempt| match attempt {
+            Attempt::Unaccepted { allow, properties } => Some((&allow[..], &properties[..])),
+            _ => None,
+        })
     }
 
     /// The work that the other searches were given beside the full one, in steps of the full search.
@@ -397,7 +408,7 @@ impl Decisions {
         }
     }
 
-    /// Removes a finding that is none. No search then answers for its property.
+    /// Removes a finding or a proof that is none. No search then answers for its property.
     pub(crate) fn withdraw(&mut self, property_ix: usize) {
         self.findings[property_ix] = None;
         self.searches.iter_mut().for_each(|search| search.answers = search.answers.filter(|ix| ix != property_ix));

@@ -13,6 +13,7 @@ use serde::{Deserialize, Serialize};
 use super::exploration::{Ending, Path};
 use super::level::Level;
 use crate::parallel;
+use crate::refusal::Refusal;
 use crate::system::{Explain, PropertySet, Successors, Word};
 
 /// States in which a property found something, all at the same distance from the start.
@@ -88,7 +89,8 @@ pub(super) fn walk(system: &dyn Explain, way: &[States]) -> Path {
         states.contains(&representative)
     };
     let start = system.initial().into_iter().find(|state| is_on(&way[0], state));
-    let mut states = vec![start.expect("a way begins at an initial state")];
+    // The search has come from an initial state, so only a model that does not repeat its steps leaves none.
+    let mut states = vec![start.unwrap_or_else(|| Refusal::of_two_results().raise())];
     let mut steps = Vec::new();
     let mut successors = Successors::default();
     for ahead in &way[1..] {
@@ -101,7 +103,12 @@ pub(super) fn walk(system: &dyn Explain, way: &[States]) -> Path {
         };
         let onward = (0..successors.len()).filter(|index| is_on(ahead, &after(*index)));
         let least = onward.min_by_key(|index| (system.action(here, *index), *index));
-        let Some(step) = least else { break };
+        let Some(step) = least else {
+            if system.internals().merging.is_quotient() {
+                break;
+            }
+            Refusal::of_two_results().raise()
+        };
         states.push(after(step));
         steps.push(step);
     }

@@ -13,6 +13,8 @@
 //!
 //! | file | the runs |
 //! |---|---|
+//! | `seeds` | that other seeds of the model's hash maps give. They make the question an error |
+//! | `declarations` | that a declaration hides, if it was only tested |
 //! | `assumptions` | that an assumption blocks |
 //! | `scenario` | of all kinds below, if no run of the first search fits a scenario |
 //! | `initial` | without a step, in which a step property already fails |
@@ -28,6 +30,7 @@
 
 mod assumptions;
 mod bounds;
+mod declarations;
 mod further;
 mod initial;
 mod inquiry;
@@ -38,6 +41,7 @@ mod quota;
 mod raised;
 mod retries;
 mod scenario;
+mod seeds;
 mod start;
 mod subjects;
 mod ticks;
@@ -58,8 +62,8 @@ use crate::system::{Explain, PropertySet};
 /// Decides the properties of a question.
 ///
 /// # Errors
-/// If the search does not apply, a checkpoint or the disk cannot be used, the start is no run of the system, or no run
-/// fits the scenario.
+/// If the search does not apply, a checkpoint or the disk cannot be used, the start is no run of the system, no run
+/// fits the scenario, or the model depends on the order of a hash map.
 pub fn answer(question: &Question<'_>, progress: &dyn Progress) -> Result<Answer, String> {
     let settings = subjects::settings_of_first(question);
     let started = std::time::Instant::now();
@@ -79,6 +83,8 @@ pub fn answer(question: &Question<'_>, progress: &dyn Progress) -> Result<Answer
 fn settle_after(question: &Question<'_>, progress: &dyn Progress, first: &Question<'_>) -> Result<Answer, String> {
     let searcher = Searcher::new(question, progress);
     let mut decided = first.search(progress)?;
+    seeds::require_same_results(question, decided.decisions())?;
+    declarations::judge(&searcher, &mut decided);
     let searched_at = std::time::Instant::now();
 
     // This step may replace the whole first search, so it precedes the inquiry.

@@ -12,12 +12,15 @@
 //! A bound *cuts* a run if the run could continue only beyond it. The *boundary* is the set of states to which a model
 //! restricts itself.
 
+use std::sync::Arc;
+
 use super::onward::Onward;
 use super::start::Start;
-use crate::auto::{Decided, Searches};
+use crate::auto::{Accepted, Decided, Searches};
 use crate::cluster::{AnyCluster, Instance};
 use crate::engine::{Checkpoints, Progress, Resources, Settings, decide_with};
 use crate::logs::{Scenario, search_along};
+use crate::model::Reductions;
 use crate::system::{Explain, PropertySet, TransitionSystem};
 
 /// Asks for the verdicts of all properties of a system.
@@ -110,6 +113,18 @@ impl<'a> Question<'a> {
     /// The instance to which the system belongs, if it is known.
     pub(super) fn instance(&self) -> Option<&'a Instance> {
         self.searches.as_ref().map(Searches::instance)
+    }
+
+    /// The tested declarations on which a proof may rest. A caller that has built the system has chosen its reductions.
+    pub(super) fn accepted(&self) -> Accepted {
+        self.searches.as_ref().map_or(Accepted::ALL, Searches::accepted)
+    }
+
+    /// A new system of the instance with the same properties, and without reductions. `None` if only the system is known.
+    pub(super) fn new_plain_system(&self) -> Option<Arc<dyn Explain>> {
+        let names = Vec::from_iter(self.system.properties().iter().map(|card| card.name.clone()));
+        let system = self.searches?.entry().build_for(&names, self.instance()?, Reductions::NONE).ok()?;
+        (system.properties() == self.system.properties()).then(|| system.into())
     }
 
     /// A cluster of the question's protocol, with the environment and the properties of `system`. `None` if the model

@@ -1,13 +1,11 @@
-//! The warning about protocols that were compiled without overflow checks.
+//! The refusal of protocols that were compiled without overflow checks. Only a build by plain cargo can lack them.
 
 use std::panic::{catch_unwind, set_hook, take_hook};
 
 use quorate_core::cluster::Entry;
 
-use crate::report::style::{DOUBTFUL, paint};
-
-/// The warning, if a protocol needs it. This replaces the panic hook for a moment, so call it before threads start.
-pub(crate) fn warning(catalogue: &[&dyn Entry]) -> Option<String> {
+/// Why the program cannot check its protocols, if it cannot. This replaces the panic hook for a moment, so call it before threads start.
+pub(crate) fn refusal(catalogue: &[&dyn Entry]) -> Option<String> {
     // The probe would end a program that aborts on a panic.
     if cfg!(not(panic = "unwind")) {
         return None;
@@ -20,9 +18,8 @@ pub(crate) fn warning(catalogue: &[&dyn Entry]) -> Option<String> {
     let unchecked = catalogue.iter().find(wraps);
     set_hook(hook);
     Some(format!(
-        "{}: `{}` was compiled without overflow checks, so a number that wraps can hide a violation\n  \
-         set `overflow-checks = true` under `[profile.release]` in Cargo.toml",
-        paint(DOUBTFUL, "warning"),
+        "`{}` was compiled without overflow checks, so a number that wraps can hide a violation\n  \
+         set `overflow-checks = true` and `debug-assertions = true` under `[profile.release]` in Cargo.toml",
         unchecked?.card().name
     ))
 }

@@ -6,7 +6,8 @@ use std::time::{Duration, Instant};
 
 use quorate_core::cluster::{Entry, handlers_behave};
 use quorate_core::engine::{Decisions, Statistics, StopReason};
-use quorate_core::system::PropertyCard;
+use quorate_core::running::unless_refused;
+use quorate_core::system::{Breakdown, PropertyCard};
 
 use super::crowding::with_room_for_reductions;
 use super::judge::judge;
@@ -61,7 +62,9 @@ impl<'a> Check<'a> {
             return CheckResult { check, conclusion: CheckConclusion::Skipped };
         }
 
-        let conclusion = match with_room_for_reductions(search, &|search| self.take_steps(search)) {
+        let ended = unless_refused(|| with_room_for_reductions(search, &|search| self.take_steps(search)));
+        let ended = ended.unwrap_or_else(|refusal| Err(CheckConclusion::of_breakdown(Breakdown::Refusal(refusal))));
+        let conclusion = match ended {
             Ok(outcome) => return CheckResult::searched(check, outcome),
             Err(without_verdicts) => without_verdicts,
         };

@@ -23,6 +23,7 @@ mod values;
 
 use std::cmp::Ordering;
 use std::sync::Arc;
+use std::sync::atomic::{self, AtomicBool};
 
 use stateright::actor::Id;
 
@@ -42,7 +43,9 @@ use super::{
 use crate::model::{NetworkKind, Reductions};
 use crate::refusal::{Breakdown, Refusal};
 use crate::running::{attempt, is_restart, quietly};
-use crate::system::{Caption, Caveat, Evidence, Handler, Linearization, PropertyKind, PropertySet, caveats};
+use crate::system::{
+    Caption, Caveat, Evidence, Handler, Linearization, PropertyCard, PropertyKind, PropertySet, caveats,
+};
 
 pub(crate) struct ActorBehaviour {
     outline: Outline,
@@ -55,6 +58,8 @@ pub(crate) struct ActorBehaviour {
     images: Images,
     scenes: Scenes,
     readings: Readings,
+    /// Whether a state outside the boundary was kept, because it violates an invariant.
+    has_kept_outside: AtomicBool,
 }
 
 impl ActorBehaviour {
@@ -68,6 +73,7 @@ impl ActorBehaviour {
             images: Images::default(),
             scenes: Scenes::new(network),
             readings: Readings::new(model.members.len(), network),
+            has_kept_outside: AtomicBool::new(false),
         }))
     }
 
@@ -86,6 +92,36 @@ impl ActorBehaviour {
 
     pub(crate) fn is_outside(&self, world: &WorldView) -> bool {
         quietly(|| attempt(|| self.scenes.is_true(&self.items, world, self.model().boundary_ix()))) == Ok(Some(false))
+    }
+
+    /// Whether the real form has a state that [is outside](Self::is_outside) the boundary.
+    pub(crate) fn has_state_outside(&self) -> bool {
+        !self.is_declared() && self.has_kept_outside.load(atomic::Ordering::Relaxed)
+    }
+
+    /// The result of the model's condition with this index. `None` if the view lacks an actor.
+    fn is_true(&self, ix: usize, view: View<'_>) -> Option<bool> {
+        let Self { items, readings, .. } = self;
+        let actor_count = self.model().members.len();
+        match view {
+            View::World(world) => self.scenes.is_true(items, world, ix),
+            View::Readings(all) => readings.is_true(items, &all[..actor_count], all.get(actor_count).copied(), ix),
+            View::History(history) => readings.is_true(items, readings.at_start(items), Some(history), ix),
+        }
+    }
+
+    /// Whether a state outside the boundary is kept all the same: it violates an invariant that this form can evaluate.
+    fn keeps_outside(&self, view: View<'_>) -> bool {
+        let is_violated = |(ix, card): (usize, &PropertyCard)| {
+            card.kind == PropertyKind::Always
+                && self.trial.is_none_or(|trial| trial.passed.contains(ix))
+                && self.is_true(ix, view) == Some(false)
+        };
+        let is_kept = self.model().checks_outside && self.model().properties.iter().enumerate().any(is_violated);
+        if is_kept {
+            self.has_kept_outside.store(true, atomic::Ordering::Relaxed);
+        }
+        is_kept
     }
 
     /// Those of these conditions of the model that read more than is declared, in this state.
@@ -326,14 +362,8 @@ impl Evaluation for ActorBehaviour {
     }
 
     fn judge(&self, condition: usize, view: View<'_>) -> Option<Evidence> {
-        let Self { items, readings, .. } = self;
         let ix = self.source(condition);
-        let actor_count = self.model().members.len();
-        let is_true = match view {
-            View::World(world) => self.scenes.is_true(items, world, ix),
-            View::Readings(all) => readings.is_true(items, &all[..actor_count], all.get(actor_count).copied(), ix),
-            View::History(history) => readings.is_true(items, readings.at_start(items), Some(history), ix),
-        }?;
+        let is_true = self.is_true(ix, view)? || ix == self.model().boundary_ix() && self.keeps_outside(view);
         let kind = self.model().properties.get(ix).map(|card| card.kind);
         (is_true == (kind == Some(PropertyKind::Sometimes))).then(|| match view {
             View::World(world) if kind == Some(PropertyKind::Always) && self.model().reads == Some(Reads::Nodes) => {

@@ -21,6 +21,8 @@ pub(crate) struct ErasedModel {
     pub(crate) reads: Option<Reads>,
     /// The conditions that the declaration leaves out.
     pub(crate) exempt: PropertySet,
+    /// Whether invariants are evaluated just outside the boundary too, as in TLC. Stateright drops such a state unseen.
+    pub(crate) checks_outside: bool,
     pub(crate) trials: Trials,
 }
 

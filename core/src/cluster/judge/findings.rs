@@ -21,6 +21,7 @@
 use super::Judge;
 use super::conditions::CachedCondition;
 use super::readings::StateReadings;
+use crate::behaviour::actors::ActorBehaviour;
 use crate::behaviour::{Reads, View};
 use crate::cluster::nodes::Life;
 use crate::system::{Evidence, PropertySet, Word};
@@ -278,6 +279,16 @@ impl Judge {
 
         let mut after = state.to_vec();
         edits.iter().for_each(|(position, word)| after[*position as usize] = *word);
-        self.broken_assumption(&after).is_some()
+        self.broken_assumption(&after).is_some() || self.is_outside_boundary(state)
+    }
+
+    /// Whether this is a state of an `ActorModel` that was kept only for its violation. No step leads on from it.
+    fn is_outside_boundary(&self, state: &[Word]) -> bool {
+        let behaviour = self.graphs().behaviour();
+        if !behaviour.outline().has_stateright_conditions {
+            return false;
+        }
+        let actors = behaviour.as_any().and_then(|any| any.downcast_ref::<ActorBehaviour>());
+        actors.is_some_and(|actors| actors.has_state_outside() && actors.is_outside(&self.words.world(state)))
     }
 }

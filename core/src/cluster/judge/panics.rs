@@ -16,6 +16,7 @@ use std::sync::atomic::Ordering;
 use super::Judge;
 use super::conditions::CachedCondition;
 use crate::behaviour::{Reads, View};
+use crate::hash_maps::Code;
 use crate::refusal::Breakdown;
 use crate::running::{Handler, attempt};
 use crate::system::{Evidence, PropertyKind, Word};
@@ -56,7 +57,8 @@ impl Judge {
         // A limit can end the work before the call, and can name the code if it hangs.
         crate::cancel::point();
         let _running = self.graphs().enter(Handler::Condition);
-        attempt(|| self.graphs().behaviour().judge_step(ix, before, after))
+        let judge = || self.graphs().behaviour().judge_step(ix, before, after);
+        attempt(|| self.graphs().with_one_result(Code::Condition, judge, Option::is_some))
     }
 
     /// Evaluates a condition in a state. A step condition finds nothing there.
@@ -118,7 +120,8 @@ impl Judge {
         }
         crate::cancel::point();
         let _running = self.graphs().enter(Handler::Condition);
-        attempt(|| self.graphs().behaviour().judge(condition_ix, view))
+        let judge = || self.graphs().behaviour().judge(condition_ix, view);
+        attempt(|| self.graphs().with_one_result(Code::Condition, judge, Option::is_some))
     }
 
     /// Whether a reading has panicked. That sets the flag of failures, so most calls need not look at the readings.

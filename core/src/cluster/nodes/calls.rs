@@ -26,6 +26,7 @@ use super::state::HandlerFailure;
 use super::state::{Choices, Life, Lists, NodeState, OpenChoice, Pace, SetTimer, Timers};
 use crate::behaviour::{Command, Input, Kind, NodeView, Reaction, Reason, StepView};
 use crate::cluster::rules::{Passing, Span};
+use crate::hash_maps::Code;
 use crate::machine::{alive, live_inputs};
 use crate::model::countdown::while_paused;
 use crate::running::{self, Handler};
@@ -80,7 +81,7 @@ impl NodeGraphs {
         Some((NodeEvent::from_code(code).expect("only events have numbers"), place))
     }
 
-    /// Runs the handler twice, because one that reads a clock or iterates over a hash map would silently corrupt
+    /// Runs the handler twice, and more often if it creates a hash map, because a clock or an order would silently corrupt
     /// verdicts. A handler that panics or gives two results marks the node as failed, which is an ordinary violation
     /// with a trace. The results of a dynamic protocol are kept, so its second run would show nothing.
     pub(crate) fn run(&self, call: &NodeCall) -> CallResult {
@@ -124,19 +125,35 @@ impl NodeGraphs {
     /// Describes how the two runs differ.
     fn run_twice(&self, call: &NodeCall) -> Result<CallResult, String> {
         let first = self.handle(call);
-        let second = self.handle(call);
-        if first == second {
+        let (second, mut others) = self.with_repeats(Code::Step, || self.handle(call));
+        if first == second && others.iter().all(|other| *other == first) {
             // Equal commands have equal effects, so apply them once. The observer is protocol code, so it also runs
             // twice.
             let outcome = self.conclude(call, first);
-            let observed = self.observe(call, &outcome);
-            return if observed == outcome.facts { Ok(outcome) } else { Err(self.two_facts(outcome.facts, observed)) };
+            let (observed, others) = self.with_repeats(Code::Step, || self.observe(call, &outcome));
+            return match others.into_iter().chain([observed]).find(|facts| *facts != outcome.facts) {
+                None => Ok(outcome),
+                Some(facts) => self.only_result(vec![CallResult { facts, ..outcome.clone() }, outcome]),
+            };
         }
 
         // Reordered commands may still have the same effect.
-        let first = self.conclude(call, first);
-        let second = self.conclude(call, second);
-        if first == second { Ok(first) } else { Err(self.difference(&first, &second)) }
+        others.extend([first, second]);
+        self.only_result(others.into_iter().map(|act| self.conclude(call, act)).collect())
+    }
+
+    /// The one value that all `results` of a call have.
+    ///
+    /// # Errors
+    /// Describes the two that come first by their texts, so that it does not matter in which order they came.
+    fn only_result(&self, mut results: Vec<CallResult>) -> Result<CallResult, String> {
+        results.sort_by_cached_key(|result| {
+            (self.described(&result.after), self.described_messages(&result.sent), self.described_facts(result.facts))
+        });
+        match results.iter().find(|other| **other != results[0]) {
+            Some(other) => Err(self.difference(&results[0], other)),
+            None => Ok(results.swap_remove(0)),
+        }
     }
 
     /// The result of a handler that has failed: none of its commands apply, and the node never acts again.

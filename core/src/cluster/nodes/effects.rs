@@ -20,6 +20,7 @@ use super::graph::{Effect, Sent};
 use super::journal::Logged;
 use super::state::{Lists, NodeState, Pace, SetTimer, Timers};
 use crate::behaviour::{Command, Input, Mark};
+use crate::hash_maps::Code;
 use crate::system::Word;
 
 /// Without caching, running every handler twice would cost a fifth of the search, so only one state in this many is
@@ -82,7 +83,11 @@ impl NodeGraphs {
         let graph = &self.nodes[node];
         self.calls.fetch_add(1, Ordering::Relaxed);
         let call = self.call(node, graph.states.get(state), event);
-        let outcome = if state.is_multiple_of(CHECKED_STATES) { self.run(&call) } else { self.run_once(&call) };
+        let outcome = if state.is_multiple_of(CHECKED_STATES) {
+            self.run(&call)
+        } else {
+            self.run_once_unless_it_has_maps(&call)
+        };
         self.note_failed(outcome.after.has_failed());
 
         // The same call may come millions of times, and a checkpoint needs it only if it has made something new.
@@ -162,7 +167,8 @@ impl NodeGraphs {
     pub(crate) fn record(&self, history: Word, facts: u32) -> Word {
         self.recorded.get_or_compute(history, facts, || {
             let _running = self.enter(crate::running::Handler::Record);
-            let next = self.behaviour.record(*self.histories.get(history), *self.facts.get(facts));
+            let record = || self.behaviour.record(*self.histories.get(history), *self.facts.get(facts));
+            let next = self.with_one_result(Code::Step, record, |next| *next);
             let after = self.history_word(next);
             self.journal.add(Logged::Recorded { history, facts, after });
             after

@@ -23,6 +23,7 @@
 //! |---|---|
 //! | `state`, `event`, `graph` | the states, the events, and the tables of one node |
 //! | `calls`, `commands`, `effects` | running a handler; applying its commands; numbering and caching the result |
+//! | `repeated` | the test that a call does not depend on the order of a hash map |
 //! | `disk`, `interrupted` | what a crash leaves of the storage, and of a step |
 //! | `channels` | the order of messages, and connections |
 //! | `progress`, `sessions` | which changes are more than the passing of time; the timers that end sessions |
@@ -42,6 +43,7 @@ mod interrupted;
 mod journal;
 mod progress;
 mod queries;
+mod repeated;
 mod saved;
 mod sessions;
 mod state;
@@ -69,6 +71,7 @@ use self::state::Lists;
 pub(crate) use self::state::{Life, NodeState, OpenChoice, Pace};
 use super::rules::{Channel, Rules};
 use crate::behaviour::{Behaviour, Input, Reaction};
+use crate::hash_maps::Repeats;
 use crate::refusal::{Breakdown, Refusal};
 use crate::running;
 use crate::store::memo::PairMemo;
@@ -105,6 +108,7 @@ pub(crate) struct NodeGraphs {
     queries: Queries,
     /// Number of calls of handlers.
     calls: AtomicU64,
+    repeats: Repeats,
     /// Whether any handler has failed.
     failed: AtomicBool,
     has_failed_history: AtomicBool,
@@ -136,6 +140,7 @@ impl NodeGraphs {
             journal: Journal::default(),
             queries: Queries::default(),
             calls: AtomicU64::new(0),
+            repeats: Repeats::default(),
             failed: AtomicBool::new(false),
             has_failed_history: AtomicBool::new(false),
             refusal: Mutex::default(),

@@ -1,7 +1,7 @@
 //! What other searches contribute to a large check.
 
 use super::monitor::Monitor;
-use super::run::{CheckFailure, Checkable, Conclusion, ModelRun};
+use super::run::{CheckFailure, Checkable, Conclusion, Doubt, ModelRun};
 use crate::engine::Verdict;
 use crate::foreign::opaque::finds;
 use crate::foreign::presenter::Presenter;
@@ -16,6 +16,8 @@ pub type Helper = dyn Fn(PropertySet, &Monitor) -> Result<Help, String> + Send +
 pub struct Help {
     /// The properties that have no discovery.
     pub proved: PropertySet,
+    /// Those that have none if the declaration of what conditions read is right, which the user has not accepted.
+    pub unaccepted: PropertySet,
     /// Properties, each with the steps to a discovery.
     pub found: Vec<(usize, Vec<Action>)>,
     /// The steps after which code of the model has failed.
@@ -25,6 +27,7 @@ pub struct Help {
 /// What the other searches have decided, with only the runs that the model's own code repeats.
 pub(in crate::foreign) struct Confirmed<S> {
     pub(super) proved: PropertySet,
+    pub(super) unaccepted: PropertySet,
     pub(super) runs: Vec<(usize, ModelRun<S>)>,
     pub(super) panic: Option<(String, ModelRun<S>)>,
 }
@@ -47,6 +50,11 @@ impl<S> Confirmed<S> {
         for ix in self.proved.intersection(open).iter() {
             own.verdicts[ix] = if cards[ix].kind.is_witness() { Verdict::Unreachable } else { Verdict::Holds };
         }
+        for ix in self.unaccepted.intersection(open).iter() {
+            if matches!(own.verdicts[ix], Verdict::Undecided(_)) {
+                own.doubts[ix] = Some(Doubt::DeclaredReads);
+            }
+        }
         for (ix, run) in self.runs.into_iter().filter(|(ix, _)| open.contains(*ix)) {
             own.verdicts[ix] = if cards[ix].kind.is_witness() { Verdict::Reachable } else { Verdict::Violated };
             own.runs[ix] = Some(run);
@@ -61,7 +69,8 @@ impl Help {
         model: &M,
         presenter: &dyn Presenter<M>,
     ) -> Confirmed<M::State> {
-        let mut confirmed = Confirmed { proved: self.proved, runs: Vec::new(), panic: None };
+        let mut confirmed =
+            Confirmed { proved: self.proved, unaccepted: self.unaccepted, runs: Vec::new(), panic: None };
         let properties = model.properties();
         let found = self.found.into_iter().map(|(ix, steps)| (Some(ix), steps));
         for (property_ix, steps) in found.chain(self.to_failure.map(|steps| (None, steps))) {

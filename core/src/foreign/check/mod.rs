@@ -38,11 +38,7 @@ pub(super) type Ask<'a, S> = &'a (dyn Fn(PropertySet) -> Confirmed<S> + Sync);
 
 /// Ends a check whose model does not repeat a step.
 pub(super) fn refuse_nondeterminism() -> ! {
-    Refusal::new(
-        "the same state and action gave two results. The model must not depend on a clock, a random number, the order \
-         of a hash set, or a field that `==` ignores",
-    )
-    .raise()
+    Refusal::of_two_results().raise()
 }
 
 pub(super) fn check<'a, M: Checkable>(
@@ -78,7 +74,7 @@ pub(super) fn check<'a, M: Checkable>(
             // The other searches assume weak fairness.
             let asked = open.filter(|ix| cards[ix].kind != PropertyKind::Eventually || fairness >= Level::Weak);
             let help = help.get_or_init(|| ask(asked));
-            let is_decided = open.without(help.proved).without(help.found()).is_empty();
+            let is_decided = open.without(help.proved).without(help.unaccepted).without(help.found()).is_empty();
             is_decided || help.panic.is_some() || has_enough(found.union(help.found()))
         };
         let decisions = search(space.untyped(), &cards, PropertySet::ALL, monitor, &is_finished);

@@ -149,13 +149,15 @@ impl<S> Conclusion<S> {
     }
 }
 
-/// Why an `eventually` without a counterexample need not hold.
+/// Why a property without a counterexample need not hold.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Doubt {
     /// The boundary cuts a run before its goal.
     Boundary,
     /// It needs a timer to fire, and the search cannot see whether that timer is set again forever.
     Renewals,
+    /// Only a reduction has proved it, which rests on the declaration of what conditions read.
+    DeclaredReads,
 }
 
 /// Why a check has no verdicts.

@@ -9,7 +9,7 @@ use indexmap::IndexMap;
 use parking_lot::Mutex;
 use serde_json::json;
 
-pub use self::model::{ClusteredModel, DeclaredReads};
+pub use self::model::{Boundary, ClusteredModel, DeclaredReads};
 use crate::cluster::{
     AnyCluster, AssumptionCard, ClusterBuilder, CompiledCode, Entry, EntryInternals, Instance, Roles, parameter_values,
     real_form,

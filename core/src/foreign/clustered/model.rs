@@ -65,6 +65,15 @@ impl DeclaredReads {
     }
 }
 
+/// What becomes of the first state of a run that is outside `within_boundary`.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Boundary {
+    /// It is dropped.
+    AsInStateright,
+    /// It must satisfy the invariants, and is then dropped.
+    AsInTlc,
+}
+
 /// An `ActorModel` of which clusters can be built.
 #[derive(Clone)]
 pub struct ClusteredModel {
@@ -79,6 +88,7 @@ impl ClusteredModel {
         name: &'static str,
         model: &Arc<ActorModel<A, C, H>>,
         declared: &DeclaredReads,
+        boundary: Boundary,
     ) -> Result<Self, String> {
         let message = |it: Envelope<A::Msg>| -> (Link, Shared) { ([it.src.into(), it.dst.into()], Arc::new(it.msg)) };
         let properties = cards(model.properties.iter().map(|it| (it.name, kind_of(&it.expectation))).collect())?;
@@ -90,6 +100,7 @@ impl ClusteredModel {
             properties,
             initial_messages: in_flight(&model.init_network).into_iter().map(message).collect(),
             reads: declared.reads::<H>(),
+            checks_outside: boundary == Boundary::AsInTlc,
             trials: Default::default(),
         };
         match erased.initial_messages.iter().flat_map(|(link, _)| link).find(|id| **id >= erased.members.len()) {

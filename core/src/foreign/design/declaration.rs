@@ -2,6 +2,7 @@
 
 use std::fmt::{self, Debug};
 use std::hash::Hash;
+use std::sync::Arc;
 
 use stateright::Model;
 
@@ -109,39 +110,39 @@ impl<M: DesignModel> Design<M> {
         let fairness = DeclaredFairness::OfEachAction(Level::Progress);
         let mut design = Self { model, claims: Vec::new(), representative: None, fairness };
         for property in own {
-            design = design.about_states(property.name, kind_of(&property.expectation), Box::new(property.condition));
+            design = design.about_states(property.name, kind_of(&property.expectation), Arc::new(property.condition));
         }
         design
     }
 
     /// Adds an invariant: the condition is true in every state.
     pub fn always(self, name: &str, condition: impl Fn(&M, &M::State) -> bool + Send + Sync + 'static) -> Self {
-        self.about_states(name, PropertyKind::Always, Box::new(condition))
+        self.about_states(name, PropertyKind::Always, Arc::new(condition))
     }
 
     /// Adds a witness: the condition is true in some state.
     pub fn sometimes(self, name: &str, condition: impl Fn(&M, &M::State) -> bool + Send + Sync + 'static) -> Self {
-        self.about_states(name, PropertyKind::Sometimes, Box::new(condition))
+        self.about_states(name, PropertyKind::Sometimes, Arc::new(condition))
     }
 
     /// Adds the property that `is_done` is true in every state in which no action changes anything.
     pub fn no_deadlock(self, name: &str, is_done: impl Fn(&M, &M::State) -> bool + Send + Sync + 'static) -> Self {
-        self.about_states(name, PropertyKind::NoDeadlock, Box::new(is_done))
+        self.about_states(name, PropertyKind::NoDeadlock, Arc::new(is_done))
     }
 
     /// Adds the property that every fair run reaches a state in which the goal is true.
     pub fn eventually(self, name: &str, goal: impl Fn(&M, &M::State) -> bool + Send + Sync + 'static) -> Self {
-        self.about_states(name, PropertyKind::Eventually, Box::new(goal))
+        self.about_states(name, PropertyKind::Eventually, Arc::new(goal))
     }
 
     /// Adds the property that in every fair run the goal is true from some point on.
     pub fn eventually_always(self, name: &str, goal: impl Fn(&M, &M::State) -> bool + Send + Sync + 'static) -> Self {
-        self.about_states(name, PropertyKind::EventuallyAlways, Box::new(goal))
+        self.about_states(name, PropertyKind::EventuallyAlways, Arc::new(goal))
     }
 
     /// Adds the property that some run leads from every state to one in which the goal is true.
     pub fn always_possible(self, name: &str, goal: impl Fn(&M, &M::State) -> bool + Send + Sync + 'static) -> Self {
-        self.about_states(name, PropertyKind::AlwaysPossible, Box::new(goal))
+        self.about_states(name, PropertyKind::AlwaysPossible, Arc::new(goal))
     }
 
     /// Adds a property of steps. The condition gets the states before and after each step that changes the state.
@@ -150,7 +151,7 @@ impl<M: DesignModel> Design<M> {
         name: &str,
         condition: impl Fn(&M, &M::State, &M::State) -> bool + Send + Sync + 'static,
     ) -> Self {
-        self.with(name, PropertyKind::AlwaysStep, Condition::OfStep(Box::new(condition)))
+        self.with(name, PropertyKind::AlwaysStep, Condition::OfStep(Arc::new(condition)))
     }
 
     /// Adds the property that in every fair run, wherever the trigger is true, the goal is true then or later.
@@ -160,7 +161,7 @@ impl<M: DesignModel> Design<M> {
         trigger: impl Fn(&M, &M::State) -> bool + Send + Sync + 'static,
         goal: impl Fn(&M, &M::State) -> bool + Send + Sync + 'static,
     ) -> Self {
-        self.with(name, PropertyKind::LeadsTo, Condition::LeadsTo { trigger: Box::new(trigger), goal: Box::new(goal) })
+        self.with(name, PropertyKind::LeadsTo, Condition::LeadsTo { trigger: Arc::new(trigger), goal: Arc::new(goal) })
     }
 
     /// States properties for each member of a set. Those that `add` gives one name become one property, which holds if it
@@ -181,7 +182,8 @@ impl<M: DesignModel> Design<M> {
     /// Declares that states which differ only in the names of interchangeable members count as one.
     ///
     /// `representative` must return the same state for all renamings of a state, such as the least of them. A check tests
-    /// that, and that the actions and the properties treat the members alike. It is a test, and no proof.
+    /// that, and that the actions and the properties treat the members alike. It is a test, and no proof. So a property
+    /// holds only if a search without the symmetry agrees, unless the check has `--reduce symmetry`.
     pub fn symmetry(self, representative: impl Fn(&M, &M::State) -> M::State + Send + Sync + 'static) -> Self {
         Self { representative: Some(Box::new(representative)), ..self }
     }

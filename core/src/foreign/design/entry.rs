@@ -5,12 +5,13 @@ use std::sync::OnceLock;
 use super::declaration::{Design, DesignModel};
 use super::flaws::require_determinism;
 use super::machine::Machine;
-use super::properties::Properties;
+use super::properties::{Properties, Safety};
 use super::system::DesignSystem;
 use crate::cluster::{
     AssumptionCard, ClusterBuilder, CompiledCode, Entry, EntryInternals, Instance, Roles, deviation_places,
     parameter_values,
 };
+use crate::hash_maps::{Code, Repeats, watch};
 use crate::model::{DeviationCard, Environment, NetworkKind, ParamValue, Parameter, ProtocolInfo, Reductions};
 use crate::running::{caught, key};
 use crate::system::{Explain, Fairness, ObservableCard, PropertyCard};
@@ -70,25 +71,32 @@ impl<M: DesignModel> DesignEntry<M> {
             return Err(format!("`{}` has no nodes, and so no stale messages", self.name));
         }
 
-        let Design { model, claims, representative, fairness } = self.design_of(instance)?;
+        let (design, has_maps) = watch(|| self.design_of(instance));
+        let Design { model, claims, representative, fairness } = design?;
         if reductions.symmetry && representative.is_none() {
             return Err(format!("`{}` declares no symmetry: add one with `Design::symmetry`", self.name));
         }
 
+        let safety = Safety::of(&claims);
         let mut properties = Properties::new(claims, Fairness::all(fairness.level_max()))?;
         self.require_default_properties(properties.own_cards())?;
         if let Some(names) = selected {
             properties = properties.only(names);
         }
 
-        let machine = caught(|| Machine::new(model, representative, fairness, key(self.name)));
+        let (machine, starts_with_maps) =
+            watch(|| caught(|| Machine::new(model, safety, representative, fairness, key(self.name))));
         let machine = machine.map_err(|panic| format!("computing the initial states panicked: {panic}"))?;
         if machine.initial.is_empty() {
             return Err(format!("`{}` has no initial state within its boundary, so nothing can be checked", self.name));
         }
         require_determinism(&machine)?;
 
-        Ok(Box::new(DesignSystem::new(machine, properties, reductions.symmetry)))
+        let repeats = Repeats::default();
+        if has_maps || starts_with_maps {
+            repeats.count_call(Code::Step);
+        }
+        Ok(Box::new(DesignSystem::new(machine, properties, reductions.symmetry, repeats)))
     }
 
     /// Specs and command lines name properties before they have an instance.

@@ -58,7 +58,7 @@ impl<M: DesignModel> Explain for DesignSystem<M> {
         // The class comes first, so that steps with one result have the order of their fairness instances.
         let steps = self.steps(state[0], Keep::Cached, |action| (self.fairness_of(action), value_of_action(action)));
         let step = steps.into_iter().filter(|step| step.to.is_some()).nth(index);
-        OneNode::choosing("", step.expect("the index is that of a successor").about.1)
+        OneNode::choosing("", step.unwrap_or_else(|| Refusal::of_two_results().raise()).about.1)
     }
 
     /// The watched member is the history, because it belongs to the observer and not to the model.

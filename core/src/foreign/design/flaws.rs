@@ -1,11 +1,15 @@
 //! Which mistakes in a design would make its verdicts wrong? The mistakes of a symmetry have their own module.
 
-use rustc_hash::{FxHashMap, FxHashSet};
+use std::collections::BTreeSet;
+
+use rustc_hash::FxHashMap;
 
 use super::declaration::{DesignModel, Fair};
 use super::machine::Machine;
 use super::stage::Stage;
 use crate::foreign::presenter::text_of;
+use crate::hash_maps::REPEATS_MAX;
+use crate::refusal::Refusal;
 use crate::running::quietly;
 use crate::store::long_hash_of;
 use crate::system::Level;
@@ -18,25 +22,12 @@ const REPEATED_STATES_MAX: usize = 64;
 /// # Errors
 /// With a state that has not.
 pub(super) fn require_determinism<M: DesignModel>(machine: &Machine<M>) -> Result<(), String> {
-    let successors = |stage: &Stage<M::State>| {
-        let outcomes = quietly(|| machine.outcomes(stage, |_| ()));
-        Vec::from_iter(outcomes.into_iter().filter_map(|outcome| outcome.next))
-    };
-    let hashes = |stages: &[Stage<M::State>]| FxHashSet::from_iter(stages.iter().map(long_hash_of));
-
-    let mut stages = Vec::from_iter(machine.initial.iter().take(REPEATED_STATES_MAX).cloned().map(Stage::At));
+    let mut stages = Vec::from_iter(machine.initial.iter().take(REPEATED_STATES_MAX).cloned());
     let mut done_count = 0;
     while let Some(stage) = stages.get(done_count) {
-        let first = successors(stage);
-        if hashes(&first) != hashes(&successors(stage)) {
-            return Err(format!(
-                "`actions` or `next_state` gives two results for one state: they may depend only on their arguments\n  \
-                 state: {}",
-                text_of(stage.state())
-            ));
-        }
+        require_one_result(machine, stage, 1).map_err(|refusal| refusal.to_string())?;
 
-        for next in first {
+        for next in successors(machine, stage) {
             if stages.len() < REPEATED_STATES_MAX && !stages.contains(&next) {
                 stages.push(next);
             }
@@ -44,6 +35,50 @@ pub(super) fn require_determinism<M: DesignModel>(machine: &Machine<M>) -> Resul
         done_count += 1;
     }
     Ok(())
+}
+
+/// Computes the steps of a stage, and then `repeat_count` times again.
+///
+/// # Errors
+/// If they differ.
+pub(super) fn require_one_result<M: DesignModel>(
+    machine: &Machine<M>,
+    stage: &Stage<M::State>,
+    repeat_count: u64,
+) -> Result<(), Refusal> {
+    let hashes = || BTreeSet::from_iter(successors(machine, stage).iter().map(long_hash_of));
+    let first = hashes();
+    if (0..repeat_count).all(|_| hashes() == first) {
+        return Ok(());
+    }
+
+    let action = varying_action(machine, stage).map(|action| format!("\n  action: {action}")).unwrap_or_default();
+    Err(two_results("`actions` or `next_state`", stage, &action))
+}
+
+/// The refusal of `code` that gives two results for a stage. `details` are further lines.
+pub(super) fn two_results<S: std::fmt::Debug>(code: &str, stage: &Stage<S>, details: &str) -> Refusal {
+    let reason = format!(
+        "{code} gives two results for one state: it may depend only on its arguments, and not on the order of a hash \
+         map\n  state: {}{details}",
+        text_of(stage.state())
+    );
+    Refusal::new(reason).by_mistake()
+}
+
+fn successors<M: DesignModel>(machine: &Machine<M>, stage: &Stage<M::State>) -> Vec<Stage<M::State>> {
+    let outcomes = quietly(|| machine.outcomes(stage, |_| ()));
+    outcomes.into_iter().filter_map(|outcome| outcome.next).collect()
+}
+
+/// The lexicographically smallest action that does not always lead to the same stage.
+fn varying_action<M: DesignModel>(machine: &Machine<M>, stage: &Stage<M::State>) -> Option<String> {
+    let steps = || {
+        let outcomes = quietly(|| machine.outcomes(stage, |action| action.map(|action| text_of(action))));
+        BTreeSet::from_iter(outcomes.into_iter().filter_map(|it| Some((it.about?, long_hash_of(&it.next)))))
+    };
+    let first = steps();
+    (0..REPEATS_MAX).filter_map(|_| Some(steps().symmetric_difference(&first).next()?.0.clone())).min()
 }
 
 /// Tests what the function of the fairness has returned for the actions of a search.

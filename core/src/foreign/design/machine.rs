@@ -6,6 +6,7 @@
 use stateright::Model;
 
 use super::declaration::{DeclaredFairness, DesignModel, Representative};
+use super::properties::Safety;
 use super::stage::Stage;
 use crate::foreign::states::Derivation;
 use crate::refusal::Breakdown;
@@ -45,16 +46,17 @@ pub(super) struct Outcome<S, T> {
     pub(super) action_ix: u32,
     /// What the caller has noted of the action, which `next_state` consumes.
     pub(super) about: T,
-    /// `None` if it leaves the boundary.
+    /// `None` if it leaves the boundary, and violates nothing there.
     pub(super) next: Option<Stage<S>>,
 }
 
 /// The code of a design, without its properties.
 pub(super) struct Machine<M: Model> {
     pub(super) model: M,
-    /// The different initial states within the boundary, in an order that is the same in every process.
-    pub(super) initial: Vec<M::State>,
+    /// The different initial stages, in an order that is the same in every process. Those within the boundary come first.
+    pub(super) initial: Vec<Stage<M::State>>,
     pub(super) has_start_outside_boundary: bool,
+    safety: Safety<M>,
     representative: Option<Representative<M>>,
     pub(super) fairness: DeclaredFairness<M>,
     /// The [key](crate::running::key) of the protocol's name.
@@ -66,18 +68,20 @@ impl<M: DesignModel> Machine<M> {
     /// If the model's code does so for the initial states.
     pub(super) fn new(
         model: M,
+        safety: Safety<M>,
         representative: Option<Representative<M>>,
         fairness: DeclaredFairness<M>,
         key: u16,
     ) -> Self {
-        let mut initial = model.init_states();
-        let declared_count = initial.len();
-        initial.retain(|state| model.within_boundary(state));
-        let has_start_outside_boundary = initial.len() < declared_count;
+        let mut states = model.init_states();
+        states.sort_by_cached_key(long_hash_of);
+        states.dedup();
 
-        initial.sort_by_cached_key(long_hash_of);
-        initial.dedup();
-        Self { model, initial, has_start_outside_boundary, representative, fairness, key }
+        let (inside, outside): (Vec<_>, Vec<_>) = states.into_iter().partition(|state| model.within_boundary(state));
+        let has_start_outside_boundary = !outside.is_empty();
+        let violating = outside.into_iter().filter(|state| safety.is_violated(&model, None, state));
+        let initial = inside.into_iter().map(Stage::At).chain(violating.map(Stage::Outside)).collect();
+        Self { model, initial, has_start_outside_boundary, safety, representative, fairness, key }
     }
 
     /// Notes that this thread runs the model's code, so that a call which never returns can be reported.
@@ -98,7 +102,8 @@ impl<M: DesignModel> Machine<M> {
 
     /// Gives each of the [outcomes](Self::outcomes) to `take`.
     ///
-    /// If `actions` itself panics, there is one outcome, for which `note` gets no action.
+    /// If `actions` itself panics, or the stage is outside the boundary, there is one outcome, for which `note` gets no
+    /// action.
     #[inline]
     pub(super) fn for_each_outcome<T>(
         &self,
@@ -106,7 +111,11 @@ impl<M: DesignModel> Machine<M> {
         note: impl Fn(Option<&M::Action>) -> T,
         mut take: impl FnMut(Outcome<M::State, T>),
     ) {
-        let Stage::At(state) = stage else { return };
+        let state = match stage {
+            Stage::At(state) => state,
+            Stage::Failed(_) => return,
+            Stage::Outside(_) => return take(Outcome { action_ix: 0, about: note(None), next: None }),
+        };
         let _running = self.enter(Handler::Action);
 
         let actions = match self.actions(state) {
@@ -138,7 +147,10 @@ impl<M: DesignModel> Machine<M> {
         let result = attempt(|| {
             let next = self.model.next_state(state, action).filter(|next| next != state)?;
             method = "within_boundary";
-            Some(self.model.within_boundary(&next).then_some(Stage::At(next)))
+            if self.model.within_boundary(&next) {
+                return Some(Some(Stage::At(next)));
+            }
+            Some(self.safety.is_violated(&self.model, Some(state), &next).then_some(Stage::Outside(next)))
         });
         result.unwrap_or_else(|breakdown| Some(Some(Stage::failed(state, method, breakdown))))
     }
@@ -155,9 +167,10 @@ impl<M: DesignModel> Machine<M> {
         let Some(representative) = &self.representative else { return Ok(stage.clone()) };
         let state = attempt(|| representative(&self.model, stage.state()))?;
 
-        Ok(match stage.failure() {
-            None => Stage::At(state),
-            Some(failure) => Stage::failed(&state, failure.method, Breakdown::Panic(String::new())),
+        Ok(match stage {
+            Stage::At(_) => Stage::At(state),
+            Stage::Outside(_) => Stage::Outside(state),
+            Stage::Failed(failure) => Stage::failed(&state, failure.method, Breakdown::Panic(String::new())),
         })
     }
 
@@ -191,7 +204,7 @@ impl<M: DesignModel> Derivation for Machine<M> {
         let fits = |stage: &Self::State| fits(long_hash_of(stage));
         let Some(before) = before else {
             let Derived::Step(ix) = Derived::decode(step) else { return None };
-            return self.initial.get(ix as usize).cloned().map(Stage::At).filter(fits);
+            return self.initial.get(ix as usize).cloned().filter(fits);
         };
 
         let represented = |stage: Self::State| Some(self.representative(&stage).unwrap_or(stage));

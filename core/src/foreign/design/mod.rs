@@ -17,7 +17,7 @@
 //! |---|---|
 //! | `declaration` | what the author says: properties, symmetry and fairness |
 //! | `properties` | the properties of one system, and their findings |
-//! | `stage` | a state, or a step that has failed |
+//! | `stage` | a state, a step that has failed, or a violation outside the boundary |
 //! | `machine` | calls of the model's own code, which may panic |
 //! | `system` | the transition system: numbered states and their steps |
 //! | `explain` | those states and steps as data for reports |

@@ -6,6 +6,8 @@
 //!
 //! Every other property has its claims in the runs that watch member 0, and none in the others.
 
+use std::sync::Arc;
+
 use stateright::Model;
 
 use super::stage::{Stage, is_final};
@@ -15,8 +17,8 @@ use crate::refusal::Breakdown;
 use crate::running::attempt;
 use crate::system::{Evidence, Fairness, PropertyCard, PropertyKind, PropertySet, ShowsIn};
 
-pub(super) type OfState<M> = Box<dyn Fn(&M, &<M as Model>::State) -> bool + Send + Sync>;
-type OfStep<M> = Box<dyn Fn(&M, &<M as Model>::State, &<M as Model>::State) -> bool + Send + Sync>;
+pub(super) type OfState<M> = Arc<dyn Fn(&M, &<M as Model>::State) -> bool + Send + Sync>;
+type OfStep<M> = Arc<dyn Fn(&M, &<M as Model>::State, &<M as Model>::State) -> bool + Send + Sync>;
 
 pub(super) enum Condition<M: Model> {
     OfState(OfState<M>),
@@ -31,6 +33,38 @@ pub(super) struct Claim<M: Model> {
     /// The member of each set that it is stated for, outermost first.
     pub(super) members: Vec<String>,
     pub(super) condition: Condition<M>,
+}
+
+/// The invariants and the step properties of a design, whichever of them a check selects.
+///
+/// They are also evaluated just outside the boundary, as TLC does outside a `CONSTRAINT`. Otherwise a boundary of three
+/// items would hide that a queue for three accepts a fourth.
+pub(super) struct Safety<M: Model> {
+    of_states: Vec<OfState<M>>,
+    of_steps: Vec<OfStep<M>>,
+}
+
+impl<M: Model> Safety<M> {
+    pub(super) fn of(claims: &[Claim<M>]) -> Self {
+        let mut safety = Self { of_states: Vec::new(), of_steps: Vec::new() };
+        for claim in claims {
+            match (&claim.condition, claim.kind) {
+                (Condition::OfState(condition), PropertyKind::Always) => safety.of_states.push(Arc::clone(condition)),
+                (Condition::OfStep(condition), _) => safety.of_steps.push(Arc::clone(condition)),
+                _ => {}
+            }
+        }
+        safety
+    }
+
+    /// Whether a state violates one of them, or the step to it from the state `before`. A panic counts as a violation.
+    pub(super) fn is_violated(&self, model: &M, before: Option<&M::State>, state: &M::State) -> bool {
+        let holds = || {
+            self.of_states.iter().all(|holds| holds(model, state))
+                && before.is_none_or(|before| self.of_steps.iter().all(|holds| holds(model, before, state)))
+        };
+        attempt(holds) != Ok(true)
+    }
 }
 
 /// What a claim says about one state.
@@ -193,6 +227,10 @@ impl<M: Model<State: PartialEq>> Properties<M> {
                 continue;
             }
 
+            if card.kind.is_witness() && stage.is_outside() {
+                continue;
+            }
+
             for claim in self.claims(ix, watched) {
                 let reading = claim.read(model, stage.state()).unwrap_or_else(|_| {
                     if card.kind != PropertyKind::NoDeadlock || is_final(model, stage.state()) {
@@ -221,7 +259,7 @@ impl<M: Model<State: PartialEq>> Properties<M> {
     }
 
     fn violating_claim(&self, model: &M, step: [&Stage<M::State>; 2], property_ix: usize) -> Option<&Claim<M>> {
-        let [Stage::At(before), Stage::At(after)] = step else { return None };
+        let [Stage::At(before), Stage::At(after) | Stage::Outside(after)] = step else { return None };
         self.claims(property_ix, 0).iter().find(|claim| claim.read_step(model, before, after).unwrap_or(true))
     }
 

@@ -1,4 +1,4 @@
-//! Where is a run of a design? In a state of the model, or after a step that has failed.
+//! Where is a run of a design? In a state of the model, after a step that has failed, or just outside the boundary.
 
 use stateright::Model;
 
@@ -11,6 +11,9 @@ use crate::system::Evidence;
 pub(super) enum Stage<S> {
     At(S),
     Failed(Box<Failure<S>>),
+    /// A state outside the boundary, which is kept because it [shows a violation](super::properties::Safety). All its
+    /// steps are cut.
+    Outside(S),
 }
 
 /// A step that has not returned.
@@ -26,9 +29,13 @@ impl<S> Stage<S> {
     /// The state, which a failed step leaves as it was.
     pub(super) fn state(&self) -> &S {
         match self {
-            Self::At(state) => state,
+            Self::At(state) | Self::Outside(state) => state,
             Self::Failed(failure) => &failure.before,
         }
+    }
+
+    pub(super) fn is_outside(&self) -> bool {
+        matches!(self, Self::Outside(_))
     }
 
     pub(super) fn failure(&self) -> Option<&Failure<S>> {

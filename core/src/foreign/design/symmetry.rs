@@ -150,7 +150,7 @@ impl SymmetryTest {
 impl<M: DesignModel> Comparison<'_, M> {
     /// Compares the states near the start. Returns whether those are all, or `None` if it was ended.
     fn compare_first_states(&self, should_continue: &dyn Fn() -> bool) -> Result<Option<bool>, String> {
-        let mut queue = Vec::from_iter(self.machine.initial.iter().take(FIRST_STATES + 1).cloned().map(Stage::At));
+        let mut queue = Vec::from_iter(self.machine.initial.iter().take(FIRST_STATES + 1).cloned());
         let mut index = HashTable::new();
 
         for ix in 0..FIRST_STATES {
@@ -183,7 +183,7 @@ impl<M: DesignModel> Comparison<'_, M> {
             }
 
             let stage = if choices.is_empty() || step.is_multiple_of(WALK_STEPS_MAX) {
-                Stage::At(self.machine.initial[rng.below(self.machine.initial.len())].clone())
+                self.machine.initial[rng.below(self.machine.initial.len())].clone()
             } else {
                 choices.swap_remove(rng.below(choices.len()))
             };
@@ -211,7 +211,7 @@ impl<M: DesignModel> Comparison<'_, M> {
         if self.representative(&representative)? != representative {
             return flaw(format!("the second has yet another representative. {NOT_CANONICAL}"));
         }
-        if !self.machine.is_within_boundary(representative.state()) {
+        if !stage.is_outside() && !self.machine.is_within_boundary(representative.state()) {
             return flaw("only the first is within the boundary".to_owned());
         }
         self.compare_findings(stage, &representative)?;

@@ -12,12 +12,13 @@ use std::sync::atomic::{AtomicBool, AtomicU64, AtomicUsize, Ordering};
 use smallvec::SmallVec;
 
 use super::declaration::{DeclaredFairness, DesignModel, Fair};
-use super::flaws::require_consistent_fairness;
+use super::flaws::{require_consistent_fairness, require_one_result, two_results};
 use super::machine::{Derived, Machine, Outcome};
 use super::properties::{Properties, Valuation};
 use super::stage::Stage;
 use super::symmetry::SymmetryTest;
 use crate::foreign::states::{Derivation, INITIAL, Keep, Numbered, States, saved};
+use crate::hash_maps::{Code, Repeats, watch};
 use crate::running::Handler;
 use crate::store::table::Table;
 use crate::store::{Interner, Pages};
@@ -32,6 +33,8 @@ use crate::system::{
 const CACHED_STATES_MIN: usize = 256;
 /// Most states have no more steps than this.
 const USUAL_STEPS: usize = 8;
+/// The steps of one state in so many are repeated, for code that reads a clock or a global variable.
+const STATES_PER_REPEAT: Word = 64;
 /// The work of a step, in steps of a cluster, which mostly look up a result.
 const STEP_WORK: u64 = 16;
 /// The same for a state that owns heap memory, which each step copies.
@@ -80,10 +83,11 @@ pub(super) struct DesignSystem<M: DesignModel> {
     /// The steps among which walks have chosen.
     walked_step_count: AtomicU64,
     is_restored_exactly: AtomicBool,
+    repeats: Repeats,
 }
 
 impl<M: DesignModel> DesignSystem<M> {
-    pub(super) fn new(machine: Machine<M>, properties: Properties<M>, uses_symmetry: bool) -> Self {
+    pub(super) fn new(machine: Machine<M>, properties: Properties<M>, uses_symmetry: bool, repeats: Repeats) -> Self {
         let decides_liveness = !uses_symmetry && !properties.that_show_in(ShowsIn::Graph).is_empty();
         Self {
             states: States::new(machine, CACHED_STATES_MIN),
@@ -99,6 +103,7 @@ impl<M: DesignModel> DesignSystem<M> {
             expansion_count: AtomicU64::new(0),
             walked_step_count: AtomicU64::new(0),
             is_restored_exactly: AtomicBool::new(true),
+            repeats,
         }
     }
 
@@ -110,29 +115,60 @@ impl<M: DesignModel> DesignSystem<M> {
         &self.machine().model
     }
 
-    /// The steps that change a state, each with what `note` makes of its action. Those within the boundary come last.
+    /// The steps that change a state, each with what `note` makes of its action. Those that are cut come first,
+    /// and those to a stage outside the boundary last.
     ///
     /// They are sorted by their results, because a model may list its actions in another order each time. Steps with one
     /// result are sorted by their notes. So an index means the same step for notes that begin alike.
     pub(super) fn steps<T: Ord>(&self, from: Word, keep: Keep, note: impl Fn(Option<&M::Action>) -> T) -> Vec<Step<T>> {
-        let mut steps = SmallVec::<[(u64, Step<T>); 16]>::new();
-        let mut notes = SmallVec::<[T; 16]>::new();
+        let mut steps = SmallVec::<[((bool, u64), Step<T>); 16]>::new();
+        let mut notes = SmallVec::<[(bool, T); 16]>::new();
         let mut successors = Vec::with_capacity(USUAL_STEPS);
-        self.machine().for_each_outcome(&self.states.get(from), note, |Outcome { action_ix, about, next }| {
+        self.for_each_outcome(from, &self.states.get(from), note, |Outcome { action_ix, about, next }| {
             if let Some(next) = next {
-                notes.push(about);
+                notes.push((next.is_outside(), about));
                 successors.push((Derived::Step(action_ix).encode(), next));
             } else {
-                steps.push((0, Step { to: None, about }));
+                steps.push(((false, 0), Step { to: None, about }));
             }
         });
 
-        for (next, about) in self.number_all(from, successors, keep).into_iter().zip(notes) {
-            steps.push((next.hash, Step { to: Some(next.number), about }));
+        for (next, (is_outside, about)) in self.number_all(from, successors, keep).into_iter().zip(notes) {
+            steps.push(((is_outside, next.hash), Step { to: Some(next.number), about }));
         }
 
         steps.sort_unstable();
         steps.into_iter().map(|(_, step)| step).collect()
+    }
+
+    /// Gives each outcome of the stage with this number to `take`. It raises a refusal if a repeat has other outcomes.
+    #[inline]
+    fn for_each_outcome<T>(
+        &self,
+        number: Word,
+        stage: &Stage<M::State>,
+        note: impl Fn(Option<&M::Action>) -> T,
+        take: impl FnMut(Outcome<M::State, T>),
+    ) {
+        let ((), has_maps) = watch(|| self.machine().for_each_outcome(stage, note, take));
+
+        let is_sampled = number % STATES_PER_REPEAT == STATES_PER_REPEAT - 1;
+        let repeat_count = if has_maps { self.repeats.count_call(Code::Step) } else { is_sampled.into() };
+        if repeat_count > 0
+            && let Err(refusal) = require_one_result(self.machine(), stage, repeat_count)
+        {
+            refusal.raise();
+        }
+    }
+
+    /// The result of `conditions` about a stage. It raises a refusal if that depends on the order of a hash map.
+    #[inline]
+    fn one_result<T: PartialEq>(&self, stage: &Stage<M::State>, conditions: impl Fn() -> T) -> T {
+        let (result, has_maps) = watch(&conditions);
+        if has_maps && (0..self.repeats.count_call(Code::Condition)).any(|_| conditions() != result) {
+            two_results("the condition of a property", stage, "").raise();
+        }
+        result
     }
 
     /// Numbers the successors of a state. A search will ask whether a new one violates an invariant, but only a level
@@ -145,7 +181,9 @@ impl<M: DesignModel> DesignSystem<M> {
 
         let _running = self.machine().enter(Handler::Condition);
         for new in numbered.iter().filter(|next| next.is_new) {
-            let valuation = self.properties.evaluate(self.model(), &self.states.get(new.number), 0, PropertySet::ALL);
+            let stage = self.states.get(new.number);
+            let valuation =
+                self.one_result(&stage, || self.properties.evaluate(self.model(), &stage, 0, PropertySet::ALL));
             if valuation.findings.intersection(self.invariants).is_empty() {
                 self.is_safe.cell(new.number as usize).store(true, Ordering::Relaxed);
             }
@@ -214,7 +252,7 @@ impl<M: DesignModel> DesignSystem<M> {
         let evaluate = |wanted| {
             let stage = self.states.get(state[0]);
             let _running = self.machine().enter(Handler::Condition);
-            self.properties.evaluate(self.model(), &stage, watched, wanted)
+            self.one_result(&stage, || self.properties.evaluate(self.model(), &stage, watched, wanted))
         };
 
         let Some(graph) = &self.graph else {
@@ -252,7 +290,7 @@ impl<M: DesignModel> TransitionSystem for DesignSystem<M> {
     /// The runs that watch member 0 come first, so a system with fewer properties has the first of these states.
     fn initial(&self) -> Vec<Box<[Word]>> {
         let stages = (0..).zip(&self.machine().initial);
-        let stages = stages.map(|(ix, state)| (Derived::Step(ix).encode(), Stage::At(state.clone())));
+        let stages = stages.map(|(ix, stage)| (Derived::Step(ix).encode(), stage.clone()));
         let numbered = self.states.number_all(INITIAL, stages.collect(), Keep::Always);
 
         let starts = |watched: Word| numbered.iter().map(move |initial| Box::from([initial.number, watched]));
@@ -282,7 +320,7 @@ impl<M: DesignModel> TransitionSystem for DesignSystem<M> {
 
         let [before, after] = [before, after].map(|state| self.states.get(state[0]));
         let _running = self.machine().enter(Handler::Condition);
-        self.properties.violated_by(self.model(), [&before, &after], open)
+        self.one_result(&before, || self.properties.violated_by(self.model(), [&before, &after], open))
     }
 
     fn internals(&self) -> SearchInternals<'_> {
@@ -300,6 +338,7 @@ impl<M: DesignModel> TransitionSystem for DesignSystem<M> {
 
             classes: has_classes.then_some(self),
             representatives: self.is_quotient().then_some(self),
+            repeats: Some(&self.repeats),
             ..SearchInternals::NONE
         }
     }
@@ -459,7 +498,9 @@ impl<M: DesignModel> Representatives for DesignSystem<M> {
 
         let mut violated = PropertySet::EMPTY;
         let mut representatives = Vec::new();
-        for Outcome { action_ix, next, .. } in self.machine().outcomes(&stage, |_| ()) {
+        let mut outcomes = Vec::new();
+        self.for_each_outcome(state[0], &stage, |_| (), |outcome| outcomes.push(outcome));
+        for Outcome { action_ix, next, .. } in outcomes {
             let Some(next) = next else {
                 add_step(out, None);
                 continue;

@@ -36,6 +36,7 @@ pub(super) use self::handle::Handle;
 use self::records::Records;
 pub(super) use self::records::{INITIAL, Origin};
 use self::window::Window;
+use crate::refusal::Refusal;
 use crate::store::long_hash_of;
 use crate::system::Word;
 
@@ -178,10 +179,7 @@ impl<D: Derivation<State: Clone>> States<D> {
         if D::IS_FLAT { Handle::Flat(state) } else { Handle::Shared(Arc::new(state)) }
     }
 
-    /// Any state.
-    ///
-    /// # Panics
-    /// If it was dropped, and the model no longer gives it.
+    /// Any state. It raises a [`Refusal`] if the state was dropped, and the model no longer gives it.
     #[inline]
     pub(super) fn get(&self, number: Word) -> Handle<D::State> {
         self.in_memory(number).unwrap_or_else(|| self.rebuild(number))
@@ -218,7 +216,7 @@ impl<D: Derivation<State: Clone>> States<D> {
         // No sibling has the same hash, or the state would have been kept.
         let hash = self.records.hash(number);
         let state = self.derivation.derive(before, self.records.origin(number).step, &|other| other == hash);
-        let state = Self::handle(state.expect("the model must give the same successors for the same state each time"));
+        let state = Self::handle(state.unwrap_or_else(|| Refusal::of_two_results().raise()));
 
         self.shard(hash).cache.add_rebuilt(number, state.clone());
         state

@@ -33,6 +33,7 @@ impl SearchInternals<'_> {
         labels: None,
         classes: None,
         representatives: None,
+        repeats: None,
     };
 }
 

@@ -9,6 +9,7 @@
 use super::liveness::{ActionClasses, IdleSteps, PropertyConditions, StepFairness, TimerFairness, Urgency};
 use super::merging::{Confirmation, Merging, PathConfirmation, Representatives};
 use super::tables::{ResourceUsage, SavedTables, StepCache};
+use crate::hash_maps::Repeats;
 use crate::system::{
     BareSystem, Batch, ConditionVerifier, Conflict, Feature, Label, NodeSystem, Oversight, Preserved, Shortcuts,
     StarSystem, Successors, SymmetryVerifier, Word,
@@ -40,6 +41,8 @@ pub struct SearchInternals<'a> {
     pub classes: Option<&'a dyn ActionClasses>,
     /// Without it, a search represents each successor on its own.
     pub representatives: Option<&'a dyn Representatives>,
+    /// Without it, nothing is known about the hash maps of the model.
+    pub repeats: Option<&'a Repeats>,
 }
 
 /// Estimates the cost of a search without a clock, so that a limit on work ends it at the same point on every machine.
