@@ -11,7 +11,7 @@
 use super::further::Searcher;
 use super::inquiry::with_verdict;
 use crate::auto::{Decided, PLAIN_WORK};
-use crate::engine::{Attempt, Decisions, Limits, Method, Settings, StopReason, StopWhen, Verdict};
+use crate::engine::{Attempt, Decisions, Ended, Limits, Method, Settings, StopReason, StopWhen, Verdict};
 use crate::system::caveats::{Caveat, Kind};
 use crate::system::{Explain, PropertySet};
 
@@ -65,7 +65,7 @@ fn search_without_symmetry(searcher: &Searcher<'_>, decided: &mut Decided, prove
 
     let first_us = decided.decisions().statistics().elapsed_us;
     let total_us = first_us + decisions.statistics().elapsed_us;
-    if decisions.has_seen_all() {
+    if matches!(decisions.first().ended, Ended::Complete | Ended::Stopped) {
         decisions.first_mut().system = Some(plain);
         *decided = Decided::from(decisions);
     } else {

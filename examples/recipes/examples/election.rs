@@ -92,5 +92,6 @@ fn main() -> ExitCode {
 fn five_servers_elect_one_leader_in_each_term() {
     use quorate::stateright::Checker;
 
-    model(5).quorate().reads_actors(|s| s.leads.then_some(s.term)).spawn_bfs().join().assert_properties();
+    let checker = model(5).quorate().reads_actors(|s| s.leads.then_some(s.term));
+    checker.allow_declared_reads().spawn_bfs().join().assert_properties();
 }

@@ -56,6 +56,28 @@ fn a_file_that_is_replaced_while_it_compiles_is_compiled_again() {
 }
 
 #[test]
+fn a_file_and_a_crate_have_debug_assertions() {
+    let home = Home::new();
+    let asserting = "impl Role for Peer { fn on_start(&mut self, _: &mut Cx) { debug_assert!(false, \"unsound\") } }";
+    let model = COUNTS.replace("impl Role for Peer {}", asserting);
+    home.write("model.rs", &model);
+    home.run("quorate check model.rs", 1, "unsound");
+
+    home.run("quorate new mine", 0, "");
+    home.edit("mine/Cargo.toml", "debug-assertions = true", "");
+    let main = "fn main() -> std::process::ExitCode { quorate::cli::main(&[quorate::cluster::entry::<Model>()]) }";
+    home.write("mine/src/main.rs", &(model + main));
+    home.run("cd mine && quorate check model", 1, "unsound");
+}
+
+#[test]
+fn cargo_gives_the_local_packages_debug_assertions() {
+    let home = stub();
+    home.write("text/src/lib.rs", r#"pub const TEXT: &str = if cfg!(debug_assertions) { "checked" } else { "not" };"#);
+    home.run("unset CARGO_TARGET_DIR; quorate check stub", 0, "it says: checked");
+}
+
+#[test]
 fn members_whose_binaries_have_one_name_each_run_their_own() {
     let home = with_real_cargo();
     home.write("Cargo.toml", "[workspace]\nmembers = ['one', 'two']\nresolver = '3'\n");
@@ -160,11 +182,9 @@ mod nightly {
             ("", "", "", "", direct),
             ("publish = false", "readme = 'A.md'\nauthors = ['a', 'b']", "", "", direct),
             ("0.1.0\"", "0.2.0-rc.1\"\n[lints.rust]\nunsafe_code = 'forbid'\n[package.metadata]", "", "", direct),
-            ("overflow-checks = true", "debug = true\ndebug-assertions = true", "", "", direct),
             ("", "", "[env]\nBUG = '1'", "", direct),
             ("", "", "[env]\nBUG = { value = 'x', relative = true, force = true }", "BUG=2", direct),
-            ("", "", "", "CARGO_PROFILE_RELEASE_OVERFLOW_CHECKS=false", direct),
-            ("", "", "profile.release.debug-assertions = true", "", by_cargo),
+            ("", "", "profile.release.debug = 1\nenv.BUG = '3'", "", by_cargo),
             ("", "", "", "RUSTC_WORKSPACE_WRAPPER=wrap", by_cargo),
             ("[workspace]", "[workspace]\n[features]\nfast = []\ndefault = ['fast']", "", "", by_cargo),
         ] {

@@ -7,7 +7,7 @@ use quorate_core::cluster::Entry;
 use serde_json::Value as Json;
 use stateright::Expectation::{Always, Eventually, Sometimes};
 use stateright::actor::{Actor, ActorModel, Id, Network, Out, model_peers, model_timeout};
-use stateright::{Checker, Model};
+use stateright::{Checker, Model, StateRecorder};
 
 use super::election::{self, Msg, Server};
 use super::failure;
@@ -66,11 +66,21 @@ fn drawn(seed: u64) -> RandomModel {
     }
 }
 
+/// The invariants that a successor of these states violates outside the boundary.
+fn violated_outside(model: &RandomModel, states: &[RandomState]) -> Vec<&'static str> {
+    let successors = states.iter().flat_map(|state| model.next_states(state));
+    let outside = Vec::from_iter(successors.filter(|next| !Model::within_boundary(model, next)));
+    let invariants = model.properties.iter().filter(|it| it.expectation == Always);
+    invariants.filter(|it| outside.iter().any(|state| !(it.condition)(model, state))).map(|it| it.name).collect()
+}
+
 #[test]
 fn every_search_agrees_with_the_rules_of_stateright() {
     let mut decided = [0; 2];
     for seed in (0..SEEDS).filter(|seed| Model::within_boundary(&drawn(*seed), &drawn(*seed).init_states()[0])) {
-        let plain = drawn(seed).quorate().target_state_count(3_000).allow_incomplete().spawn_bfs().join();
+        let (recorder, visited) = StateRecorder::new_with_accessor();
+        let plain =
+            drawn(seed).quorate().visitor(recorder).target_state_count(3_000).allow_incomplete().spawn_bfs().join();
         let entry = actor_entry("model", move |()| {
             let builder = drawn(seed).quorate().reads_actors(|state| *state);
             if seed % 5 < 2 { builder.reads_history() } else { builder }
@@ -78,6 +88,21 @@ fn every_search_agrees_with_the_rules_of_stateright() {
         if plain.state_count() >= 3_000 || printed(&entry, "--property true").contains("which no actor has") {
             continue;
         }
+
+        // Stateright drops a state outside the boundary, whatever it violates.
+        let violated_outside = violated_outside(plain.model(), &visited());
+        for property in &violated_outside {
+            assert_eq!(is_found(&entry, property, "--search full"), Some(true), "{seed} {property}");
+            assert_ne!(
+                is_found(&entry, property, "--search reduced --max-states 4000"),
+                Some(false),
+                "{seed} {property}"
+            );
+        }
+        if !violated_outside.is_empty() {
+            continue;
+        }
+
         if !matches!(plain.model().init_network, Network::UnorderedDuplicating(..)) {
             let count = &report(&entry, "--property true")["statistics"]["distinct"];
             assert_eq!(*count, plain.unique_state_count(), "{seed}");
@@ -101,7 +126,7 @@ fn every_search_agrees_with_the_rules_of_stateright() {
 }
 
 fn declared(model: ActorModel<Server>) -> QuorateBuilder<ActorModel<Server>> {
-    model.quorate().reads_actors(|state| state.leads.then_some(state.term))
+    model.quorate().reads_actors(|state| state.leads.then_some(state.term)).allow_declared_reads()
 }
 
 #[test]

@@ -37,7 +37,7 @@ fn run(entry: &dyn Entry, line: &str) -> (u8, String, String) {
 }
 
 /// The exit code of a command, and all that it prints with single spaces.
-fn printed(entry: &dyn Entry, line: &str) -> (u8, String) {
+pub fn printed(entry: &dyn Entry, line: &str) -> (u8, String) {
     let (code, out, err) = run(entry, line);
     (code, Vec::from_iter(out.split_whitespace().chain(err.split_whitespace())).join(" "))
 }
@@ -92,6 +92,12 @@ fn counts_and_findings_are_those_of_stateright() {
         let theirs = drawn(seed).checker().spawn_bfs().join();
         let ours = checked(&model_entry("model", move |()| drawn(seed).quorate()), "--threads 1");
 
+        // Stateright drops a state outside the boundary, whatever it violates.
+        if Graph::of(drawn(seed)).is_unsafe_outside() {
+            assert!(steps_to(&ours, "safe").is_some(), "seed {seed}");
+            continue;
+        }
+
         assert_eq!(ours["statistics"]["distinct"], theirs.unique_state_count(), "seed {seed}");
         for name in ["safe", "rare"] {
             let their_steps = theirs.discovery(name).map(|path| path.into_actions().len());
@@ -135,13 +141,16 @@ fn symmetry_leaves_one_state_of_each_class_and_decides_no_liveness() {
         let entry = entry_of(drawn(seed));
         let classes = BTreeSet::from_iter(graph.depths.keys().map(State::sorted));
 
+        let kept = graph.violating_outside();
+        let kept_classes = BTreeSet::from_iter(kept.iter().map(|state| state.sorted()));
+
         let reduced = checked(&entry, ONLY_SAFETY);
-        assert_eq!(reduced["statistics"]["distinct"], classes.len(), "seed {seed}");
+        assert_eq!(reduced["statistics"]["distinct"], classes.len() + kept_classes.len(), "seed {seed}");
         assert_same_shortest_runs(&reduced, &graph, seed);
         assert_findings_replay(&entry, &reduced, seed);
 
         let full = checked(&entry, &format!("{ONLY_SAFETY} --search full"));
-        assert_eq!(full["statistics"]["distinct"], graph.depths.len(), "seed {seed}");
+        assert_eq!(full["statistics"]["distinct"], graph.depths.len() + kept.len(), "seed {seed}");
 
         let forced = checked(&entry, "--reduce symmetry --search full");
         assert!(OF_RUNS.iter().all(|name| property(&forced, name)["verdict"] == "undecided"), "seed {seed}");
@@ -226,7 +235,7 @@ fn dropped_states_are_rebuilt_with_any_threads_and_after_a_checkpoint() {
     });
 
     let mut traces = BTreeMap::new();
-    for (options, state_count) in [("--search full", 70 * 70), ("--search auto", 70 * 71 / 2)] {
+    for (options, state_count) in [("--search full", 70 * 70), ("--reduce symmetry", 70 * 71 / 2)] {
         let folder = tempfile::tempdir().unwrap();
         let path = folder.path().display();
         let cut = checked(&entry, &format!("{options} --max-states 1500 --checkpoint {path}"));
@@ -256,7 +265,7 @@ fn a_flaw_far_from_the_start_is_found_and_a_larger_proof_names_its_symmetry() {
     assert_has(&text, "the condition of `first-is-fine` is true only in the second");
     assert_eq!(code, 1, "{text}");
 
-    let (code, text) = printed(&entry(None), "check model");
+    let (code, text) = printed(&entry(None), "check model --reduce symmetry");
     assert_has(text.rsplit_once("result:").unwrap().1, "the symmetry");
     assert_eq!(code, 0, "{text}");
 }
@@ -312,7 +321,7 @@ fn a_proof_of_liveness_names_its_fairness() {
 fn the_example_has_the_counts_of_tlc_and_catches_its_deviations() {
     let entry = model_entry("in-sync", in_sync::design);
     let safety = "--property in-sync-replicas-are-complete";
-    assert_eq!(checked(&entry, safety)["statistics"]["distinct"], 3_502);
+    assert_eq!(checked(&entry, &format!("{safety} --reduce symmetry"))["statistics"]["distinct"], 3_502);
     assert_eq!(checked(&entry, &format!("{safety} --search full"))["statistics"]["distinct"], 20_448);
     assert_eq!(printed(&entry, "check in-sync -p replicas=2").0, 0);
 

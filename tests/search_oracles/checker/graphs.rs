@@ -155,11 +155,13 @@ pub struct Graph {
     /// The distance of each state from the start.
     pub depths: BTreeMap<State, usize>,
     steps: BTreeMap<State, Vec<(Class, Option<State>)>>,
+    /// The steps that leave the boundary.
+    exits: Vec<[State; 2]>,
 }
 
 impl Graph {
     pub fn of(model: Drawn) -> Self {
-        let mut graph = Self { model, depths: BTreeMap::new(), steps: BTreeMap::new() };
+        let mut graph = Self { model, depths: BTreeMap::new(), steps: BTreeMap::new(), exits: Vec::new() };
         let mut queue = VecDeque::from_iter(model.init_states().into_iter().map(|state| (state, 0)));
 
         while let Some((state, depth)) = queue.pop_front() {
@@ -170,6 +172,9 @@ impl Graph {
             let step = |(action, next)| (model.fairness(action), Some(next).filter(|next| model.within_boundary(next)));
             let steps = Vec::from_iter(changes.map(step));
 
+            let outside = model.next_states(&state).into_iter().filter(|next| !model.within_boundary(next));
+            graph.exits.extend(outside.map(|next| [state.clone(), next]));
+
             queue.extend(steps.iter().filter_map(|(_, next)| Some((next.clone()?, depth + 1))));
             graph.depths.insert(state.clone(), depth);
             graph.steps.insert(state, steps);
@@ -179,6 +184,17 @@ impl Graph {
 
     pub fn reaches_boundary(&self) -> bool {
         self.steps.values().flatten().any(|(_, next)| next.is_none())
+    }
+
+    /// Whether a state just outside the boundary violates the invariant.
+    pub fn is_unsafe_outside(&self) -> bool {
+        self.exits.iter().any(|[_, outside]| !self.model.is_safe(outside))
+    }
+
+    /// The states just outside the boundary that violate the invariant, or that a step which is not smooth leads to.
+    pub fn violating_outside(&self) -> BTreeSet<&State> {
+        let violates = |[from, to]: &&[State; 2]| !self.model.is_safe(to) || !self.model.is_smooth(from, to);
+        self.exits.iter().filter(violates).map(|[_, outside]| outside).collect()
     }
 
     fn successors(&self, state: &State) -> impl Iterator<Item = &State> {
@@ -195,7 +211,12 @@ impl Graph {
             "smooth" => self.successors(state).any(|next| !model.is_smooth(state, next)).then_some(depth + 1),
             _ => unreachable!("{property}"),
         };
-        self.depths.iter().filter_map(length).min()
+        let length_of_exit = |[from, to]: &[State; 2]| match property {
+            "safe" => (!model.is_safe(to)).then_some(self.depths[from] + 1),
+            "smooth" => (!model.is_smooth(from, to)).then_some(self.depths[from] + 1),
+            _ => None,
+        };
+        self.depths.iter().filter_map(length).chain(self.exits.iter().filter_map(length_of_exit)).min()
     }
 
     /// Whether a liveness property is violated for a member.

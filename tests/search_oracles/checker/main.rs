@@ -7,6 +7,7 @@
 #[path = "../../../examples/recipes/examples/chain.rs"]
 mod chain;
 mod declared;
+mod defaults;
 mod designs;
 #[allow(dead_code, reason = "it is a program")]
 #[path = "../../../examples/recipes/examples/election.rs"]

@@ -60,7 +60,12 @@ fn model() -> ActorModel<Counting> {
 #[test]
 fn a_resend_timer_is_decided_and_the_result_names_its_test() {
     let entry = actor_entry("model", |()| model().quorate());
-    let proof = printed(&entry, "--property done --property kept --crashes 1 --loss 1");
+    let options = "--property done --property kept --crashes 1 --loss 1";
+    let unaccepted = printed(&entry, options);
+    assert_has(&unaccepted, "result: undecided");
+    assert_has(&unaccepted, "add `--allow unread-network`");
+
+    let proof = printed(&entry, &format!("{options} --allow unread-network"));
 
     assert_has(&proof, "done eventually holds");
     assert_has(&proof, "kept always holds");

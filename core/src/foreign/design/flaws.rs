@@ -52,15 +52,16 @@ pub(super) fn require_one_result<M: DesignModel>(
         return Ok(());
     }
 
-    let action = varying_action(machine, stage).map(|action| format!("\n  action: {action}")).unwrap_or_default();
+    let action =
+        varying_action(machine, stage).map(|action| format!(", and the action is {action}")).unwrap_or_default();
     Err(two_results("`actions` or `next_state`", stage, &action))
 }
 
-/// The refusal of `code` that gives two results for a stage. `details` are further lines.
+/// The refusal of `code` that gives two results for a stage. `details` end its sentence.
 pub(super) fn two_results<S: std::fmt::Debug>(code: &str, stage: &Stage<S>, details: &str) -> Refusal {
     let reason = format!(
         "{code} gives two results for one state: it may depend only on its arguments, and not on the order of a hash \
-         map\n  state: {}{details}",
+         map. The state is {}{details}",
         text_of(stage.state())
     );
     Refusal::new(reason).by_mistake()
