@@ -8,7 +8,7 @@
 use crate::system::caveats::{Caveat, Kind};
 
 /// The work that a search without the declaration gets, in steps of the full search. That is some seconds.
-pub(crate) const PLAIN_WORK: u64 = 1 << 27;
+pub(crate) const PLAIN_WORK: u64 = 1 << 28;
 
 /// The caveats that name a declaration which was only tested.
 const KINDS: [Kind; 3] = [Kind::DeclaredSymmetry, Kind::DeclaredReads, Kind::UnreadNetwork];
