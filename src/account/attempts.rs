@@ -89,7 +89,7 @@ fn lacks_wanted_verdict(outcome: &CheckOutcome, property_ix: usize) -> bool {
 /// The kind of the note about an attempt: a remedy, which is always shown, if the user can act on it, and else a detail.
 fn kind_of(attempt: &Attempt, first_method: Method) -> Kind {
     match attempt {
-        Attempt::KeptOut { .. } | Attempt::Saved { .. } => Kind::Remedy,
+        Attempt::KeptOut { .. } | Attempt::Saved { .. } | Attempt::NamedFacts { .. } => Kind::Remedy,
         // The user has chosen this search, so its reason is the result.
         _ if first_method != Method::Full => Kind::Remedy,
         _ => Kind::Attempt,
@@ -133,6 +133,12 @@ fn sentence(attempt: &Attempt) -> String {
             "the {} search cannot decide {}: the runs that it found do not replay in the real system",
             search.word(),
             named_or_counted(properties)
+        ),
+        Attempt::NamedFacts { properties } => format!(
+            "the proof of {} rests on `reads_fact`, which is only tested, and with all facts the search is too large. \
+             Write the history with `history!`, or accept the declaration with `--allow {}`",
+            named_or_counted(properties),
+            Kind::NamedFacts.name()
         ),
         Attempt::Unfinished { search, states, lacks_memory } => {
             let end = if *lacks_memory { "ran out of memory" } else { "was not finished" };

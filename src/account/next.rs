@@ -71,8 +71,10 @@ pub(crate) fn next_command(checked: &CheckResult, entry: Option<&dyn Entry>) -> 
     }];
     words.extend(check.method.map(|method| format!("--search {}", method.word())));
     words.extend(limit_options(check.limits));
-    if check.place.is_none() && check.levels.allows(Kind::BoundReached) {
-        words.push(allow_bound());
+    for kind in [Kind::BoundReached, Kind::NamedFacts] {
+        if check.place.is_none() && check.levels.allows(kind) {
+            words.push(allow(kind));
+        }
     }
     words.extend(options);
     Some(words.join(" "))
@@ -102,6 +104,8 @@ fn next_try(given: &CheckRequest, outcome: &CheckOutcome) -> Option<NextTry> {
     }
 
     match (reason, outcome.decisions.first().method) {
+        (StopReason::Reduced, _) if outcome.decisions.needs_named_facts() => options.push(allow(Kind::NamedFacts)),
+
         // Only a spec can take these out of its own check.
         (_, Method::Scenario) if given.place.is_some() => return None,
         (StopReason::Reduced, _) if given.place.is_some() && given.reductions != Reductions::NONE => return None,
@@ -115,7 +119,7 @@ fn next_try(given: &CheckRequest, outcome: &CheckOutcome) -> Option<NextTry> {
             check.reductions = Reductions::NONE;
         }
         (StopReason::Refused, _) if has_cut_runs(outcome) && !given.levels.allows(Kind::BoundReached) => {
-            options.push(allow_bound());
+            options.push(allow(Kind::BoundReached));
         }
 
         (StopReason::States, _) => limits.states = Some(limits.states?.max(1).saturating_mul(STATES_FACTOR)),
@@ -171,8 +175,8 @@ fn has_cut_runs(outcome: &CheckOutcome) -> bool {
     (0..outcome.properties.len()).any(|ix| outcome.decisions.cuts().leaves_open(ix))
 }
 
-fn allow_bound() -> String {
-    format!("--allow {}", Kind::BoundReached.name())
+fn allow(kind: Kind) -> String {
+    format!("--allow {}", kind.name())
 }
 
 fn limit_options(limits: Limits) -> impl Iterator<Item = String> {

@@ -61,6 +61,9 @@ impl<'a> UndecidedGroup<'a> {
 /// Why a property is undecided: the `reason` for which its search stopped, made specific where the outcome allows it.
 pub(crate) fn undecided(outcome: &CheckOutcome, reason: StopReason) -> String {
     match (reason, outcome.decisions.first().method) {
+        (StopReason::Reduced, _) if outcome.decisions.needs_named_facts() => {
+            "its proof rests on `reads_fact`, which is only tested".to_owned()
+        }
         (StopReason::Reduced, method @ (Method::Reduced | Method::Commuting | Method::Decoupled | Method::Resend)) => {
             format!("the {} search cannot decide it", method.word())
         }

@@ -10,9 +10,10 @@
 pub use quorate_core::model::{
     Assumption, Awaited, Budget, Call, CallFact, Cause, Caution, ChoiceParam, Choosing, Clocks, Commands, Condition,
     CountDown, Countdown, Crashes, Datum, Delay, Deviation, DeviationCard, Deviations, Disk, Domain, Environment,
-    Facts, Gather, Hints, History, Idealisation, Ids, InFlightAcrossSides, InFlightAtCrash, LogInvariant, Losses,
-    Measure, Member, NetworkKind, NoDeviation, NoOpDelivery, Node, Observable, Operations, ParamType, ParamValue,
-    Parameter, Params, Partitions, Pauses, Permute, Property, PropertyBuilder, Protocol, ProtocolActor, ProtocolInfo,
-    Reductions, Refusal, Rename, Renaming, Retransmission, Role, Roster, SaveCompletion, SaveOutcome, Sequential, Step,
-    StepPropertyBuilder, StoragePart, Symmetry, Time, Timing, Topology, WithinSteps, World, WriteAhead, count_answers,
+    Facts, Fields, Gather, Hints, History, Idealisation, Ids, InFlightAcrossSides, InFlightAtCrash, LogInvariant,
+    Losses, Measure, Member, NetworkKind, NoDeviation, NoOpDelivery, Node, Observable, Operations, ParamType,
+    ParamValue, Parameter, Params, Partitions, Pauses, Permute, Property, PropertyBuilder, Protocol, ProtocolActor,
+    ProtocolInfo, Reductions, Refusal, Rename, Renaming, Retransmission, Role, Roster, SaveCompletion, SaveOutcome,
+    Sequential, Step, StepPropertyBuilder, StoragePart, Symmetry, Time, Timing, Topology, WithinSteps, World,
+    WriteAhead, count_answers,
 };

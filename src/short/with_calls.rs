@@ -24,6 +24,8 @@ pub enum FactOrCall<F, O, A> {
 impl<H: History, O: Datum, A: Datum> History for WithCalls<H, O, A> {
     type Fact = FactOrCall<H::Fact, O, A>;
 
+    const CAN_PANIC: bool = H::CAN_PANIC;
+
     fn record(&mut self, fact: &Self::Fact) {
         match fact {
             FactOrCall::Fact(fact) => self.facts.record(fact),

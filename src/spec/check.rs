@@ -231,6 +231,7 @@ impl CheckRequest {
         settings: &'a Settings,
     ) -> Question<'a> {
         let cards = system.properties();
+        let searches = searches.accepting_named_facts(self.levels.allows(crate::caveats::Kind::NamedFacts));
         Question::new(searches, system, settings)
             .guarding(PropertySet::of(cards.len(), |ix| self.expects_violation(&cards[ix].name)))
             .accepting_cuts(self.levels.allows(crate::caveats::Kind::BoundReached))

@@ -19,6 +19,9 @@ pub(super) struct Coverage {
     pub(super) caveats: Option<Vec<Caveat>>,
     /// A hash of all calls of handlers and their results, from the first proof that has one.
     pub(super) fingerprint: Option<u64>,
+    /// The names of the properties whose only proof rests on `reads_fact`, in a check that does not accept that. Their
+    /// verdicts must be withdrawn.
+    pub(super) unproved: Vec<String>,
 }
 
 impl Coverage {
@@ -44,7 +47,7 @@ impl Coverage {
         // A proof covers every run, so what it has not used, no run uses.
         caveats.extend(system.internals().log.unused().into_iter().map(Caveat::from));
         caveats.extend(system.report_internals().notes.omissions(true));
-        Self { caveats: Some(caveats), fingerprint }
+        Self { caveats: Some(caveats), fingerprint, unproved: Vec::new() }
     }
 
     /// Adds the coverage of another proof about the same runs.
@@ -55,10 +58,12 @@ impl Coverage {
             (Some(_), None) => {}
         }
         self.fingerprint = self.fingerprint.or(other.fingerprint);
+        self.unproved.extend(other.unproved);
     }
 
     /// Drops each caveat that is about a single property, unless that property has one of these names.
     pub(super) fn restrict_to(&mut self, names: &[String]) {
+        self.unproved.retain(|name| names.contains(name));
         if let Some(caveats) = &mut self.caveats {
             caveats.retain(|caveat| caveat.subject.property().is_none_or(|own| names.iter().any(|name| name == own)));
         }

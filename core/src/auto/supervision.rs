@@ -284,6 +284,19 @@ impl Supervisor for SubsystemSupervisor<'_, '_> {
         Ok(())
     }
 
+    fn accepts_named_facts(&self) -> bool {
+        self.run.task.accepts_named_facts()
+    }
+
+    /// The properties count as cleared until the searches have ended, so that none continues for them.
+    fn left_unproved(&mut self, properties: PropertySet) {
+        let properties = self.subsystem.in_check(properties);
+
+        let standing = &mut self.run.standing;
+        standing.coverage.unproved.extend(self.run.task.names(properties));
+        standing.proof.cleared = standing.proof.cleared.union(properties);
+    }
+
     fn time_check(&self) -> Box<dyn Fn() -> bool + Sync + '_> {
         let task = self.run.task;
         Box::new(|| task.check_time().is_ok())

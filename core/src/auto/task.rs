@@ -48,6 +48,8 @@ pub(super) struct CheckedModel<'a> {
     pub(super) is_compared: bool,
     /// Whether each run of the instance is a run of the check's own system.
     pub(super) has_all_runs: bool,
+    /// Whether a proof may rest on `reads_fact`, which is only tested.
+    pub(super) accepts_named_facts: bool,
 }
 
 /// One check, as all of its searches see it. Sets of properties have the indices of the check, unless stated otherwise.
@@ -118,6 +120,10 @@ impl<'a> Task<'a> {
 
     pub(super) fn progress(&self) -> &'a dyn Progress {
         self.progress
+    }
+
+    pub(super) fn accepts_named_facts(&self) -> bool {
+        self.model.accepts_named_facts
     }
 
     pub(super) fn memory(&self) -> &Meter {

@@ -28,6 +28,7 @@
 
 pub(crate) mod actors;
 mod data;
+mod dependencies;
 mod diagnostics;
 #[cfg(feature = "dynamic")]
 pub(crate) mod dynamic;
@@ -52,6 +53,7 @@ use stateright::actor::Id;
 
 use self::data::Data;
 pub(crate) use self::data::Kind;
+pub use self::dependencies::HANDLERS_BEHAVE;
 pub(crate) use self::diagnostics::Diagnostics;
 pub(crate) use self::evaluation::Evaluation;
 pub(crate) use self::faults::FaultEffects;

@@ -40,8 +40,8 @@ pub(crate) trait Recording {
     /// How the code of a history has failed, if it has.
     fn history_failure(&self, history: u32) -> Option<Breakdown>;
 
-    /// The means to test the declaration that [`select_facts`](Self::select_facts) relies on. `None` if it relies on
-    /// none, and keeps each fact whose recording can fail.
+    /// The means to test the declaration that [`select_facts`](Self::select_facts) relies on. `None` if the selection
+    /// is exact.
     fn drafts(&self) -> Option<&dyn Drafts> {
         None
     }

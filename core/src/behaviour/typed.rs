@@ -12,6 +12,7 @@ use std::cmp::Ordering;
 use stateright::actor::{Actor, Command as ActorCommand, Envelope, Id, Out};
 
 use super::data::{AnyDatum, Cast, Data};
+use super::dependencies::{Dependencies, HANDLERS_BEHAVE, RuleFields, Sight};
 use super::outline::{Declaration, Source};
 use super::{
     Behaviour, Command, ConditionInfo, Diagnostics, Draft, Drafts, Erased, Evaluation, FaultEffects, Handlers, Input,
@@ -42,8 +43,10 @@ type Typed<P> = (P, Tables<P>);
 
 /// A history, and the facts on which its `record` has panicked. It then stays as it was before them.
 ///
-/// The message of the panic is computed again, because it could not be renamed.
-type Past<P> = (<P as Protocol>::History, Option<Box<Vec<FactOf<P>>>>);
+/// A history with rules continues after a panic. The last part has the index of each rule that has panicked, with the fact.
+///
+/// The message of a panic is computed again, because it could not be renamed.
+type Past<P> = (<P as Protocol>::History, Option<Box<Vec<FactOf<P>>>>, Vec<(usize, FactOf<P>)>);
 
 /// [`attempt`], compiled only once.
 #[inline(never)]
@@ -58,6 +61,7 @@ struct Tables<P: Protocol> {
     properties: Vec<Property<P>>,
     own_property_count: usize,
     assumptions: Vec<Assumption<P>>,
+    dependencies: Dependencies,
     observables: Vec<Observable<P>>,
     symmetry: Option<Symmetry<P>>,
     parts: Vec<StoragePart<StorageOf<P>>>,
@@ -71,7 +75,7 @@ fn untyped(cast: Cast) -> Box<(Outline, Data)> {
 #[inline]
 fn info<P: Protocol>(condition: &Condition<P>) -> ConditionInfo {
     let (reads, of_steps) = match condition {
-        Condition::History(_) => (Reads::History, false),
+        Condition::History(_) | Condition::Fields(_) => (Reads::History, false),
         Condition::Nodes(nodes) if nodes.reads_history() => (Reads::NodesAndHistory, false),
         Condition::Nodes(_) => (Reads::Nodes, false),
         Condition::World(_) => (Reads::World, false),
@@ -82,6 +86,33 @@ fn info<P: Protocol>(condition: &Condition<P>) -> ConditionInfo {
     ConditionInfo { reads, of_steps }
 }
 
+fn sight<P: Protocol>(condition: &Condition<P>) -> Sight {
+    match condition {
+        Condition::Fields(fields) => Sight::Fields(fields.names),
+        _ if info(condition).reads == Reads::Nodes => Sight::Nothing,
+        _ => Sight::Everything,
+    }
+}
+
+fn dependencies<P: Protocol>(properties: &[Property<P>], assumptions: &[Assumption<P>]) -> Dependencies {
+    let mut rules = Vec::new();
+    for rule in P::History::RULES {
+        rules.push(RuleFields { writes: rule.writes, reads: rule.reads });
+    }
+
+    let mut conditions = Vec::new();
+    for Property { card, condition, asked } in properties {
+        conditions.push((card.name.as_str(), sight(condition)));
+        if let Some(asked) = asked {
+            conditions.push((card.name.as_str(), sight(asked)));
+        }
+    }
+    for assumption in assumptions {
+        conditions.push((assumption.name, sight(&assumption.broken)));
+    }
+    Dependencies::new(&rules, &conditions)
+}
+
 /// Erases the types of an instance. A trait, so that its code is compiled in the protocol's unit.
 pub(crate) trait Erase: Protocol {
     #[inline(never)]
@@ -89,13 +120,15 @@ pub(crate) trait Erase: Protocol {
         let mut properties = Self::properties();
         let own_property_count = properties.len();
         properties.append(&mut self.further_subjects());
+        let assumptions = Self::assumptions();
 
         let tables = Tables {
             untyped: untyped(<Typed<Self>>::datum),
             roster: self.roster(),
+            dependencies: dependencies(&properties, &assumptions),
             properties,
             own_property_count,
-            assumptions: Self::assumptions(),
+            assumptions,
             observables: Self::observables(),
             symmetry: if const { Self::REDUCTIONS.symmetry } {
                 self.symmetry()
@@ -169,6 +202,9 @@ fn compiled(
 
 /// What the methods of [`Behaviour`] have in common, in the protocol's own types.
 trait Run<P: Protocol>: Behaviour {
+    /// Whether `history!` implements the history.
+    const HAS_RULES: bool = !P::History::RULES.is_empty();
+
     fn state(&self, number: u32) -> &StateOf<P> {
         Stored::stored(self.data(), Kind::State, number)
     }
@@ -215,7 +251,34 @@ trait Run<P: Protocol>: Behaviour {
         }
     }
 
+    /// Records facts rule by rule. A rule that panics changes nothing, and is never applied again.
+    fn recorded_by_rules(past: &Past<P>, facts: &[FactOf<P>]) -> Past<P> {
+        let (mut history, _, mut failed) = past.clone();
+        for fact in facts {
+            for (ix, rule) in P::History::RULES.iter().enumerate() {
+                if !(rule.matches)(fact) || failed.iter().any(|(other, _)| *other == ix) {
+                    continue;
+                }
+
+                let mut next = history.clone();
+                match breakdown_of(&mut || (rule.apply)(&mut next, fact)) {
+                    Some(_) => failed.push((ix, fact.clone())),
+                    None => history = next,
+                }
+            }
+        }
+        (history, None, failed)
+    }
+
+    /// The whole state as a condition gets it. Panics as [`history_for`](Self::history_for) does.
+    fn world_for(&self, condition: usize, view: &WorldView) -> World<'_, P> {
+        World { history: self.history_for(condition, view.history), ..self.world(view) }
+    }
+
     fn datum(kind: Kind, value: &dyn Any) -> &dyn AnyDatum;
+    fn history_for(&self, condition: usize, history: u32) -> &P::History;
+    fn repeat_panic_of_rules(&self, reader: &str, history: u32);
+    fn is_read_by(&self, reader: &str, fact: &FactOf<P>) -> bool;
     fn condition(&self, ix: usize) -> &Condition<P>;
     fn reaction(&self, node: usize, state: u32, out: &Out<P::Actor>) -> Reaction;
     fn cause(&self, reason: Reason) -> Cause<'_, P::Actor>;
@@ -235,6 +298,47 @@ impl<P: Protocol> Run<P> for Typed<P> {
             Kind::Facts => cast::<Vec<FactOf<P>>>(value),
             Kind::History => &cast::<Past<P>>(value).0,
         }
+    }
+
+    /// The history as a condition gets it. Panics if a rule on which the condition depends has panicked.
+    fn history_for(&self, condition: usize, history: u32) -> &P::History {
+        if const { Self::HAS_RULES } {
+            let reader = match self.outline().sources[condition] {
+                Source::Property(ix) | Source::Trigger(ix) => self.1.properties[ix].card.name.as_str(),
+                Source::Assumption(ix) => self.1.assumptions[ix].name,
+            };
+            self.repeat_panic_of_rules(reader, history);
+        }
+        self.history(history)
+    }
+
+    /// Panics if a rule on which the named property or assumption depends has panicked.
+    fn repeat_panic_of_rules(&self, reader: &str, history: u32) {
+        let (history, _, failed) = self.past(history);
+        for (rule, fact) in failed {
+            if self.1.dependencies.is_needed_by(reader, *rule) {
+                (P::History::RULES[*rule].apply)(&mut history.clone(), fact);
+
+                // Other rules have changed its fields since, so its own message is lost.
+                panic!("a rule of the history has panicked on {fact:?}");
+            }
+        }
+    }
+
+    /// Whether a proof of the named property or assumption records a fact.
+    fn is_read_by(&self, reader: &str, fact: &FactOf<P>) -> bool {
+        let dependencies = &self.1.dependencies;
+        if const { Self::HAS_RULES } {
+            let mut rules = P::History::RULES.iter().enumerate();
+            return rules.any(|(ix, rule)| dependencies.is_needed_by(reader, ix) && (rule.matches)(fact));
+        }
+        if reader != HANDLERS_BEHAVE {
+            return P::reads_fact(reader, fact);
+        }
+
+        // Each fact can cause a panic. But the built-in property is part of every proof, so it must not undo
+        // `reads_fact`. A proof that skips a fact here rests on the test of that declaration, which covers panics.
+        dependencies.readers().iter().all(|other| P::reads_fact(other, fact))
     }
 
     #[inline(never)]
@@ -354,6 +458,7 @@ impl<P: Protocol> Drafts for Typed<P> {
         let after = cast::<P::History>(&**after);
         match self.condition(condition) {
             Condition::History(find) => find(&self.0, after).is_some(),
+            Condition::Fields(fields) => fields.find(&self.0, after).is_some(),
             Condition::Step(StepCondition::History(find)) => before != after && find(&self.0, before, after).is_some(),
             Condition::Nodes(nodes) => {
                 nodes.judge(&self.0, &[readings, &[nodes.history_reading(&self.0, after)]].concat()).is_some()
@@ -418,6 +523,10 @@ impl<P: Protocol> Behaviour for Typed<P> {
         }
         if self.0.crash_notice().is_some() {
             add(Declaration::CrashNotices);
+        }
+        let can_fail = if Self::HAS_RULES { self.1.dependencies.has_unread_rule() } else { P::History::CAN_PANIC };
+        if can_fail {
+            add(Declaration::FallibleHistory);
         }
         if P::HAS_TASKS {
             add(Declaration::Tasks);
@@ -586,12 +695,15 @@ impl<P: Protocol> NumberedValues for Typed<P> {
             Kind::Options => self.data().number(Kind::Options, &(symmetry.options)(self.options(number), &names)),
             Kind::Facts => self.data().number(Kind::Facts, &renamed_facts(self.facts(number))),
             Kind::History => {
-                let (history, failed) = self.past(number);
+                let (history, failed, failed_rules) = self.past(number);
                 let failed = match failed {
                     Some(facts) => Some(Box::new(renamed_facts(facts))),
                     None => None,
                 };
-                let renamed: Past<P> = ((symmetry.history)(history, &names), failed);
+                let mut renamed: Past<P> = ((symmetry.history)(history, &names), failed, Vec::new());
+                for (rule, fact) in failed_rules {
+                    renamed.2.push((*rule, (symmetry.fact)(fact, &names)));
+                }
                 self.data().number(Kind::History, &renamed)
             }
         }
@@ -625,7 +737,7 @@ impl<P: Protocol> InputRules for Typed<P> {
 
 impl<P: Protocol> Recording for Typed<P> {
     fn first_history(&self) -> u32 {
-        let first: Past<P> = (self.0.history(), None);
+        let first: Past<P> = (self.0.history(), None, Vec::new());
         self.data().number(Kind::History, &first)
     }
 
@@ -644,7 +756,7 @@ impl<P: Protocol> Recording for Typed<P> {
         let mut selected = Vec::new();
         for fact in self.facts(facts) {
             for reader in readers {
-                if P::reads_fact(reader, fact) {
+                if self.is_read_by(reader, fact) {
                     selected.push(fact.clone());
                     break;
                 }
@@ -654,21 +766,27 @@ impl<P: Protocol> Recording for Typed<P> {
     }
 
     fn record(&self, history: u32, facts: u32) -> u32 {
-        let (before, None) = self.past(history) else { return history };
-        let next: Past<P> = match Self::recorded(before, self.facts(facts)) {
-            Ok(next) => (next, None),
-            Err(_) => (before.clone(), Some(Box::new(self.facts(facts).clone()))),
+        let past @ (before, None, failed_rules) = self.past(history) else { return history };
+        let facts = self.facts(facts);
+
+        let next: Past<P> = match Self::recorded(before, facts) {
+            Ok(next) if failed_rules.is_empty() => (next, None, Vec::new()),
+            _ if const { Self::HAS_RULES } => Self::recorded_by_rules(past, facts),
+            _ => (before.clone(), Some(Box::new(facts.clone())), Vec::new()),
         };
         self.data().number(Kind::History, &next)
     }
 
     fn history_failure(&self, history: u32) -> Option<Breakdown> {
-        let (before, Some(facts)) = self.past(history) else { return None };
+        if const { Self::HAS_RULES } {
+            return breakdown_of(&mut || self.repeat_panic_of_rules(HANDLERS_BEHAVE, history));
+        }
+        let (before, Some(facts), _) = self.past(history) else { return None };
         Self::recorded(before, facts).err()
     }
 
     fn drafts(&self) -> Option<&dyn Drafts> {
-        Some(self)
+        if const { Self::HAS_RULES } { None } else { Some(self) }
     }
 
     fn linearization(&self, history: u32) -> Option<Linearization> {
@@ -682,35 +800,40 @@ impl<P: Protocol> Evaluation for Typed<P> {
         match self.condition(condition) {
             Condition::Nodes(nodes) => nodes.reading(&self.0, &node),
             Condition::Step(StepCondition::Nodes(nodes)) => nodes.reading(&self.0, &node),
-            Condition::History(_) | Condition::World(_) | Condition::Step(_) => unreachable!("{OTHER_VIEW}"),
+            Condition::History(_) | Condition::Fields(_) | Condition::World(_) | Condition::Step(_) => {
+                unreachable!("{OTHER_VIEW}")
+            }
         }
     }
 
     fn read_history(&self, condition: usize, history: u32) -> u32 {
         let Condition::Nodes(nodes) = self.condition(condition) else { unreachable!("{OTHER_VIEW}") };
-        nodes.history_reading(&self.0, self.history(history))
+        nodes.history_reading(&self.0, self.history_for(condition, history))
     }
 
     fn judge(&self, condition: usize, view: View<'_>) -> Option<Evidence> {
         match (self.condition(condition), view) {
-            (Condition::History(find), View::History(history)) => find(&self.0, self.history(history)),
+            (Condition::History(find), View::History(history)) => find(&self.0, self.history_for(condition, history)),
+            (Condition::Fields(fields), View::History(history)) => {
+                fields.find(&self.0, self.history_for(condition, history))
+            }
             (Condition::Nodes(nodes), View::Readings(readings)) => nodes.judge(&self.0, readings),
-            (Condition::World(find), View::World(world)) => find(&self.0, &self.world(world)),
+            (Condition::World(find), View::World(world)) => find(&self.0, &self.world_for(condition, world)),
             _ => unreachable!("{OTHER_VIEW}"),
         }
     }
 
     fn judge_step(&self, condition: usize, before: View<'_>, after: View<'_>) -> Option<Evidence> {
-        let Condition::Step(condition) = self.condition(condition) else { unreachable!("{OTHER_VIEW}") };
-        match (condition, before, after) {
+        let Condition::Step(of_steps) = self.condition(condition) else { unreachable!("{OTHER_VIEW}") };
+        match (of_steps, before, after) {
             (StepCondition::History(find), View::History(before), View::History(after)) => {
-                find(&self.0, self.history(before), self.history(after))
+                find(&self.0, self.history(before), self.history_for(condition, after))
             }
             (StepCondition::Nodes(nodes), View::Readings(before), View::Readings(after)) => {
                 nodes.judge(&self.0, before, after)
             }
             (StepCondition::World(find), View::World(before), View::World(after)) => {
-                find(&self.0, &self.world(before), &self.world(after))
+                find(&self.0, &self.world(before), &self.world_for(condition, after))
             }
             _ => unreachable!("{OTHER_VIEW}"),
         }

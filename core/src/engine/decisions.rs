@@ -152,6 +152,8 @@ pub enum Attempt {
     GaveUp { search: Method, reason: String },
     /// It has findings for these properties that the real system does not confirm.
     Unconfirmed { search: Method, properties: Vec<String> },
+    /// It has proved these properties only without the facts that `reads_fact` excludes. With all facts it was too large.
+    NamedFacts { properties: Vec<String> },
     /// A limit has ended it. `states` are those of its last round.
     Unfinished { search: Method, states: u64, lacks_memory: bool },
     /// A setting of the check has left only the full search.
@@ -200,6 +202,12 @@ impl Decisions {
     /// What the other searches have done for the undecided properties.
     pub fn attempts(&self) -> &[Attempt] {
         &self.attempts
+    }
+
+    /// Whether a property is undecided only because the check does not accept `reads_fact`.
+    #[doc(hidden)]
+    pub fn needs_named_facts(&self) -> bool {
+        self.attempts.iter().any(|attempt| matches!(attempt, Attempt::NamedFacts { .. }))
     }
 
     /// The work that the other searches were given beside the full one, in steps of the full search.

@@ -7,18 +7,30 @@ use std::hash::Hash;
 use serde::Serialize;
 use stateright::actor::{Actor, Envelope, Id};
 
-use super::Datum;
+use super::{Datum, HistoryRule};
 
 /// What an observer records about a run. Protocol code cannot read it. It is part of the state, so record only what a
 /// property needs: everything else multiplies the number of states.
 ///
 /// It grows by facts. [`Protocol::observe`](super::Protocol::observe) turns a step into facts without reading the
 /// history, so a step without facts costs nothing.
+///
+/// If the properties read different fields of a struct, implement this trait with [`history!`](crate::history). A proof
+/// then records only the facts that it needs.
 pub trait History: Clone + Eq + Hash + fmt::Debug + Serialize + Send + Sync + 'static {
     /// What can be recorded.
     type Fact: Datum;
 
-    /// Records `fact`. A panic in a run violates `handlers-behave`.
+    /// The rules of which `record` consists. It is empty unless `history!` implements the trait.
+    #[doc(hidden)]
+    const RULES: &'static [HistoryRule<Self>] = &[];
+
+    /// Whether `record` runs code of the model. Only quorate's own histories say that it does not.
+    #[doc(hidden)]
+    const CAN_PANIC: bool = true;
+
+    /// Records `fact`. A panic in a run violates `handlers-behave`, so a proof calls it even if no property reads the
+    /// history.
     ///
     /// A proof also calls it with facts in an order that no run has. It may panic there, but it must return.
     fn record(&mut self, fact: &Self::Fact);
@@ -28,12 +40,16 @@ pub trait History: Clone + Eq + Hash + fmt::Debug + Serialize + Send + Sync + 's
 impl History for () {
     type Fact = ();
 
+    const CAN_PANIC: bool = false;
+
     fn record(&mut self, (): &()) {}
 }
 
 /// The facts so far, without their order and without repetitions.
 impl<F: Datum + Ord> History for BTreeSet<F> {
     type Fact = F;
+
+    const CAN_PANIC: bool = false;
 
     fn record(&mut self, fact: &F) {
         self.insert(fact.clone());

@@ -44,6 +44,7 @@ mod protocol;
 mod reduction;
 mod role;
 mod roster;
+mod rules;
 mod symmetry;
 mod values;
 
@@ -67,6 +68,7 @@ pub use protocol::{
 pub use reduction::Reductions;
 pub use role::{Commands, Role, handle};
 pub use roster::{Member, Roster};
+pub use rules::{Fields, HistoryRule};
 pub use values::gather::Gather;
 pub use values::ids::Ids;
 pub use values::rename::{Permute, Rename, Renaming};

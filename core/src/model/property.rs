@@ -11,7 +11,7 @@ use std::marker::PhantomData;
 
 use stateright::actor::Id;
 
-use super::{Condition, Node, Property, Protocol, StepCondition, Topology, World};
+use super::{Condition, Fields, Node, Property, Protocol, StepCondition, Topology, World};
 use crate::system::{Evidence, Fairness, PropertyCard, PropertyKind};
 
 impl<'a, P: Protocol> World<'a, P> {
@@ -121,6 +121,11 @@ impl<P: Protocol> PropertyBuilder<P> {
         condition: impl Fn(&P, &P::History) -> Option<Evidence> + Send + Sync + 'static,
     ) -> Property<P> {
         self.by(Condition::by_history(condition))
+    }
+
+    /// The condition reads only the fields of the history that [`fields!`](crate::fields) names.
+    pub fn by_fields(self, condition: Fields<P, P::History>) -> Property<P> {
+        self.by(Condition::Fields(condition))
     }
 
     /// The condition reads a value from each node, and evaluates the values, indexed by node.

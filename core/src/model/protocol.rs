@@ -152,13 +152,12 @@ pub trait Protocol: Sized + Send + Sync + 'static {
     /// Records facts about `step`.
     fn observe(&self, step: &Step<'_, Self::Actor>, facts: &mut Facts<<Self::History as History>::Fact>) {}
 
-    /// Whether the property or assumption with this name depends on a fact. The reduced search and bursts record only
-    /// the facts that a selected condition reads, and fewer histories make far fewer states. The full search records
-    /// all.
+    /// Whether the property or assumption with this name depends on a fact. Prefer [`history!`](crate::history), from which
+    /// quorate derives that. This function is not called for such a history.
     ///
-    /// A condition must give the same result without the other facts. A proof tests that on random sequences of the
-    /// facts that it has seen, and records all facts for a condition that fails. The test can miss a mistake, so list the
-    /// facts that a condition ignores, and return `true` for any other fact or name.
+    /// The reduced search and bursts first record only the facts that a selected condition reads, and fewer histories make
+    /// far fewer states. A condition must give the same result without the other facts. Quorate can only test that, so
+    /// it then repeats the proof with all facts, unless the check has `--allow named-facts`.
     fn reads_fact(name: &str, fact: &<Self::History as History>::Fact) -> bool {
         let _ = (name, fact);
         true
@@ -440,6 +439,8 @@ type OfTwoWorlds<P> = Box<dyn Fn(&P, &World<'_, P>, &World<'_, P>) -> Option<Evi
 pub enum Condition<P: Protocol> {
     /// The history only: asked once for each history.
     History(OfHistory<P>),
+    /// Some fields of the history: asked once for each history.
+    Fields(super::Fields<P, P::History>),
     /// A reading of each node, and perhaps one of the history.
     Nodes(Box<dyn Nodes<P>>),
     /// Everything: asked in every state.

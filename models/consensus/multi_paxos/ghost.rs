@@ -1,24 +1,28 @@
 //! The observer's history: all votes (replicas keep only the latest), executed commands, and client calls.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 
-use quorate::model::{CallFact, Cause, Facts, History, Operations, Step};
-use quorate::{Id, Rename};
+use quorate::model::{CallFact, Cause, Facts, Operations, Step};
+use quorate::{Id, Rename, history};
 use serde::Serialize;
 
 use super::member::{Member, State};
 use super::message::{Command, Msg, Slot, Vote, Votes};
 use crate::consensus::tally::Operation;
 
+pub(super) type AllVotes = BTreeSet<(Slot, Vote, Id)>;
+pub(super) type Executed = BTreeSet<(Slot, Command, bool)>;
+pub(super) type Calls = Operations<Operation, usize>;
+
 /// The history of the run.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize, Rename)]
 pub struct Ghost {
     /// Every vote, with its voter.
-    pub votes: BTreeSet<(Slot, Vote, Id)>,
+    pub votes: AllVotes,
     /// The commands executed in each slot, and whether they took effect there.
-    pub executed: BTreeSet<(Slot, Command, bool)>,
+    pub executed: Executed,
     /// The calls of the clients, with their results.
-    pub calls: Operations<Operation, usize>,
+    pub calls: Calls,
 }
 
 /// An event that the observer records.
@@ -32,27 +36,12 @@ pub enum Fact {
     Call(CallFact<Operation, usize>),
 }
 
-impl History for Ghost {
-    type Fact = Fact;
+history! {
+    Ghost records Fact;
 
-    fn record(&mut self, fact: &Fact) {
-        match fact {
-            Fact::Voted(slot, vote, voter) => drop(self.votes.insert((*slot, *vote, *voter))),
-            Fact::Executed(slot, command, effect) => drop(self.executed.insert((*slot, *command, *effect))),
-            Fact::Call(call) => self.calls.record(call),
-        }
-    }
-}
-
-impl Ghost {
-    /// The chosen commands: those that a quorum accepted in one ballot.
-    pub fn chosen(&self, quorum: usize) -> impl Iterator<Item = (Slot, Vote)> {
-        let mut voters: BTreeMap<(Slot, Vote), usize> = BTreeMap::new();
-        for (slot, vote, _) in &self.votes {
-            *voters.entry((*slot, *vote)).or_default() += 1;
-        }
-        voters.into_iter().filter(move |(_, count)| *count >= quorum).map(|(chosen, _)| chosen)
-    }
+    Fact::Voted(slot, vote, voter) => writes(votes) { votes.insert((*slot, *vote, *voter)); }
+    Fact::Executed(slot, command, effect) => writes(executed) { executed.insert((*slot, *command, *effect)); }
+    Fact::Call(call) => writes(calls) { calls.record(call); }
 }
 
 /// Records the facts of a step. `effects` selects the commands of a replica that take effect.

@@ -1,13 +1,15 @@
 //! The properties of Multi-Paxos, progress, and the witnesses.
 
-use quorate::Id;
+use std::collections::BTreeMap;
+
 use quorate::model::{Node, Property};
 use quorate::system::Evidence;
+use quorate::{Id, fields};
 
 use super::MultiPaxos;
-use super::ghost::{Fact, Ghost};
+use super::ghost::{AllVotes, Calls, Executed, Ghost};
 use super::member::{Member, State};
-use super::message::{Ballot, Command, Request};
+use super::message::{Ballot, Command, Request, Slot, Vote};
 use super::replica::Role;
 use super::stored::Stored;
 use crate::consensus::tally::{Operation, Tally};
@@ -15,22 +17,27 @@ use crate::consensus::tally::{Operation, Tally};
 /// All properties.
 pub(super) fn all() -> Vec<Property<MultiPaxos>> {
     vec![
-        Property::always("agreement", "No two commands are chosen for one slot").by_history(two_in_one_slot),
+        Property::always("agreement", "No two commands are chosen for one slot")
+            .by_fields(fields!(Ghost { votes }, two_in_one_slot)),
         Property::always("validity", "A chosen command is a no-op or the request of a client")
-            .by_history(not_asked_for),
+            .by_fields(fields!(Ghost { votes, calls }, not_asked_for)),
         Property::always("executed-chosen", "A replica executes in each slot only the chosen command")
-            .by_history(not_chosen),
-        Property::always("executed-once", "No request takes effect in two slots").by_history(executed_twice),
-        Property::always("linearizable", "The results that clients see are linearizable").by_history(not_linearizable),
+            .by_fields(fields!(Ghost { votes, executed }, not_chosen)),
+        Property::always("executed-once", "No request takes effect in two slots")
+            .by_fields(fields!(Ghost { executed }, executed_twice)),
+        Property::always("linearizable", "The results that clients see are linearizable")
+            .by_fields(fields!(Ghost { calls }, not_linearizable)),
         Property::no_deadlock(
             "progress",
             "In a final state with a leader whose quorum has promised no higher ballot, all requests are answered",
         )
         .by_nodes(part, unanswered),
-        Property::sometimes("chosen", "A command is chosen").by_history(chosen),
-        Property::sometimes("carried-over", "A command is chosen in two ballots").by_history(carried_over),
-        Property::sometimes("hole-filled", "A no-op is chosen").by_history(hole_filled),
-        Property::sometimes("chosen-twice", "A request is chosen for two slots").by_history(chosen_twice),
+        Property::sometimes("chosen", "A command is chosen").by_fields(fields!(Ghost { votes }, chosen)),
+        Property::sometimes("carried-over", "A command is chosen in two ballots")
+            .by_fields(fields!(Ghost { votes }, carried_over)),
+        Property::sometimes("hole-filled", "A no-op is chosen").by_fields(fields!(Ghost { votes }, hole_filled)),
+        Property::sometimes("chosen-twice", "A request is chosen for two slots")
+            .by_fields(fields!(Ghost { votes }, chosen_twice)),
         Property::sometimes("two-leaders", "Two replicas lead at once, in different ballots")
             .by_nodes(leads, two_leaders),
         Property::sometimes("done", "All requests of all clients are answered").by_nodes(open_request, done),
@@ -41,22 +48,17 @@ fn quorum(it: &MultiPaxos) -> usize {
     it.params.replicas / 2 + 1
 }
 
-pub(super) fn reads_fact(name: &str, fact: &Fact) -> bool {
-    // Every property reads a new kind of fact, until it is listed here.
-    let is_listed = matches!(fact, Fact::Voted(..) | Fact::Executed(..) | Fact::Call(..));
-    match name {
-        _ if !is_listed => true,
-        "agreement" | "chosen" | "carried-over" | "hole-filled" | "chosen-twice" => matches!(fact, Fact::Voted(..)),
-        "validity" => matches!(fact, Fact::Voted(..) | Fact::Call(_)),
-        "executed-chosen" => matches!(fact, Fact::Voted(..) | Fact::Executed(..)),
-        "executed-once" => matches!(fact, Fact::Executed(..)),
-        "linearizable" => matches!(fact, Fact::Call(_)),
-        _ => true,
+/// The chosen commands: those that a quorum accepted in one ballot.
+fn chosen_votes(it: &MultiPaxos, votes: &AllVotes) -> impl Iterator<Item = (Slot, Vote)> {
+    let mut voters: BTreeMap<(Slot, Vote), usize> = BTreeMap::new();
+    for (slot, vote, _) in votes {
+        *voters.entry((*slot, *vote)).or_default() += 1;
     }
+    voters.into_iter().filter(|(_, count)| *count >= quorum(it)).map(|(chosen, _)| chosen)
 }
 
-fn two_in_one_slot(it: &MultiPaxos, ghost: &Ghost) -> Option<Evidence> {
-    let chosen: Vec<_> = ghost.chosen(quorum(it)).collect();
+fn two_in_one_slot(it: &MultiPaxos, votes: &AllVotes) -> Option<Evidence> {
+    let chosen: Vec<_> = chosen_votes(it, votes).collect();
     chosen.iter().find_map(|(slot, one)| {
         let (_, other) = chosen.iter().find(|(same, other)| same == slot && other.command != one.command)?;
         Some(Evidence::new(format!(
@@ -66,39 +68,39 @@ fn two_in_one_slot(it: &MultiPaxos, ghost: &Ghost) -> Option<Evidence> {
     })
 }
 
-fn not_asked_for(it: &MultiPaxos, ghost: &Ghost) -> Option<Evidence> {
+fn not_asked_for(it: &MultiPaxos, votes: &AllVotes, calls: &Calls) -> Option<Evidence> {
     let is_asked_for = |command: Command| match command {
         Command::NoOp => true,
         Command::Request(Request { client, number, reads }) => {
             let operation = if reads { Operation::Read } else { Operation::Append };
-            let call = number.checked_sub(1).and_then(|ix| ghost.calls.of(client).get(ix));
+            let call = number.checked_sub(1).and_then(|ix| calls.of(client).get(ix));
             call.is_some_and(|call| call.operation == operation)
         }
     };
-    let (slot, vote) = ghost.chosen(quorum(it)).find(|(_, vote)| !is_asked_for(vote.command))?;
+    let (slot, vote) = chosen_votes(it, votes).find(|(_, vote)| !is_asked_for(vote.command))?;
     Some(Evidence::new(format!(
         "{} is chosen for slot {slot} in {}, but no client requested it",
         vote.command, vote.ballot
     )))
 }
 
-fn not_chosen(it: &MultiPaxos, ghost: &Ghost) -> Option<Evidence> {
-    let chosen: Vec<_> = ghost.chosen(quorum(it)).map(|(slot, vote)| (slot, vote.command)).collect();
-    let (slot, command, _) = ghost.executed.iter().find(|(slot, command, _)| !chosen.contains(&(*slot, *command)))?;
+fn not_chosen(it: &MultiPaxos, votes: &AllVotes, executed: &Executed) -> Option<Evidence> {
+    let chosen: Vec<_> = chosen_votes(it, votes).map(|(slot, vote)| (slot, vote.command)).collect();
+    let (slot, command, _) = executed.iter().find(|(slot, command, _)| !chosen.contains(&(*slot, *command)))?;
     Some(Evidence::new(format!("{command} is executed in slot {slot} and is not chosen for it")))
 }
 
-fn executed_twice(_: &MultiPaxos, ghost: &Ghost) -> Option<Evidence> {
-    let effective = || ghost.executed.iter().filter(|(.., effect)| *effect);
+fn executed_twice(_: &MultiPaxos, executed: &Executed) -> Option<Evidence> {
+    let effective = || executed.iter().filter(|(.., effect)| *effect);
     effective().find_map(|(slot, command, _)| {
         let (again, ..) = effective().find(|(other, same, _)| same == command && other > slot)?;
         Some(Evidence::new(format!("{command} takes effect in slot {slot} and again in slot {again}")))
     })
 }
 
-fn not_linearizable(_: &MultiPaxos, ghost: &Ghost) -> Option<Evidence> {
-    let holds = ghost.calls.is_linearizable(Tally::default());
-    (!holds).then(|| Evidence::new(format!("these calls are not linearizable: {}", ghost.calls)))
+fn not_linearizable(_: &MultiPaxos, calls: &Calls) -> Option<Evidence> {
+    let holds = calls.is_linearizable(Tally::default());
+    (!holds).then(|| Evidence::new(format!("these calls are not linearizable: {}", calls)))
 }
 
 /// The part of a member's state that `progress` reads.
@@ -140,26 +142,26 @@ fn unanswered(it: &MultiPaxos, parts: &[Part]) -> Option<Evidence> {
     Some(Evidence::new(format!("request {request} of {client:?} is never answered, although {leader:?} has a quorum")))
 }
 
-fn chosen(it: &MultiPaxos, ghost: &Ghost) -> Option<Evidence> {
-    let (slot, vote) = ghost.chosen(quorum(it)).next()?;
+fn chosen(it: &MultiPaxos, votes: &AllVotes) -> Option<Evidence> {
+    let (slot, vote) = chosen_votes(it, votes).next()?;
     Some(Evidence::new(format!("{} is chosen for slot {slot} in {}", vote.command, vote.ballot)))
 }
 
-fn carried_over(it: &MultiPaxos, ghost: &Ghost) -> Option<Evidence> {
-    let chosen: Vec<_> = ghost.chosen(quorum(it)).collect();
+fn carried_over(it: &MultiPaxos, votes: &AllVotes) -> Option<Evidence> {
+    let chosen: Vec<_> = chosen_votes(it, votes).collect();
     let (slot, vote) = chosen
         .iter()
         .find(|(slot, vote)| chosen.iter().any(|(other, later)| other == slot && later.ballot > vote.ballot))?;
     Some(Evidence::new(format!("{} is chosen for slot {slot} in {} and in a later one", vote.command, vote.ballot)))
 }
 
-fn hole_filled(it: &MultiPaxos, ghost: &Ghost) -> Option<Evidence> {
-    let (slot, _) = ghost.chosen(quorum(it)).find(|(_, vote)| vote.command == Command::NoOp)?;
+fn hole_filled(it: &MultiPaxos, votes: &AllVotes) -> Option<Evidence> {
+    let (slot, _) = chosen_votes(it, votes).find(|(_, vote)| vote.command == Command::NoOp)?;
     Some(Evidence::new(format!("a no-op is chosen for slot {slot}")))
 }
 
-fn chosen_twice(it: &MultiPaxos, ghost: &Ghost) -> Option<Evidence> {
-    let chosen: Vec<_> = ghost.chosen(quorum(it)).collect();
+fn chosen_twice(it: &MultiPaxos, votes: &AllVotes) -> Option<Evidence> {
+    let chosen: Vec<_> = chosen_votes(it, votes).collect();
     let is_request = |command: Command| command != Command::NoOp;
     let (slot, vote) = chosen.iter().find(|(slot, vote)| {
         is_request(vote.command) && chosen.iter().any(|(other, same)| other > slot && same.command == vote.command)

@@ -5,11 +5,15 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use quorate::model::{Cause, Facts, History, Step};
-use quorate::{Id, Rename};
+use quorate::model::{Cause, Facts, Step};
+use quorate::{Id, Rename, history};
 use serde::{Deserialize, Serialize};
 
 use super::{Ballot, Member, Msg, State, Value, Vote};
+
+pub(super) type Promises = BTreeMap<Id, Ballot>;
+pub(super) type Votes = BTreeSet<(Vote, Id)>;
+pub(super) type Learned = BTreeSet<(Id, Value)>;
 
 /// What was proposed, promised, voted and learned so far.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize, Rename)]
@@ -17,13 +21,13 @@ pub struct Ghost {
     /// The proposals of phase 2a.
     pub proposed: BTreeSet<Vote>,
     /// The highest ballot that each acceptor promised.
-    pub promised: BTreeMap<Id, Ballot>,
+    pub promised: Promises,
     /// Every vote, with its voter.
-    pub votes: BTreeSet<(Vote, Id)>,
+    pub votes: Votes,
     /// The first vote below a promise, its acceptor, and the promise.
     pub broken_promise: Option<(Id, Ballot, Vote)>,
     /// What each learner has learned.
-    pub learned: BTreeSet<(Id, Value)>,
+    pub learned: Learned,
 }
 
 /// An event that the observer records.
@@ -39,27 +43,26 @@ pub enum Fact {
     Learned(Id, Value),
 }
 
-impl History for Ghost {
-    type Fact = Fact;
+history! {
+    Ghost records Fact;
 
-    fn record(&mut self, fact: &Fact) {
-        match *fact {
-            Fact::Proposed(vote) => {
-                self.proposed.insert(vote);
-            }
-            Fact::Promised(acceptor, ballot) => {
-                let highest = self.promised.entry(acceptor).or_insert(ballot);
-                *highest = ballot.max(*highest);
-            }
-            Fact::Voted(acceptor, vote) => {
-                self.votes.insert((vote, acceptor));
-                let promise = self.promised.get(&acceptor).filter(|promise| vote.ballot < **promise);
-                self.broken_promise = self.broken_promise.or(promise.map(|promise| (acceptor, *promise, vote)));
-            }
-            Fact::Learned(learner, value) => {
-                self.learned.insert((learner, value));
-            }
-        }
+    Fact::Proposed(vote) => writes(proposed) {
+        proposed.insert(*vote);
+    }
+    Fact::Promised(acceptor, ballot) => writes(promised) {
+        let highest = promised.entry(*acceptor).or_insert(*ballot);
+        *highest = *ballot.max(highest);
+    }
+    Fact::Voted(acceptor, vote) => writes(votes) {
+        votes.insert((*vote, *acceptor));
+    }
+    // This is a rule of its own, so that a proof about `votes` needs no promises.
+    Fact::Voted(acceptor, vote) => writes(broken_promise) reads(promised) {
+        let promise = promised.get(acceptor).filter(|promise| vote.ballot < **promise);
+        *broken_promise = broken_promise.or(promise.map(|promise| (*acceptor, *promise, *vote)));
+    }
+    Fact::Learned(learner, value) => writes(learned) {
+        learned.insert((*learner, *value));
     }
 }
 
@@ -83,25 +86,5 @@ pub(super) fn observe(step: &Step<'_, Member>, facts: &mut Facts<Fact>) {
             facts.extend(me.learned.map(|value| Fact::Learned(step.node, value)));
         }
         _ => {}
-    }
-}
-
-impl Ghost {
-    /// The proposals that at least `quorum2` acceptors voted for, with their voters.
-    pub fn chosen(&self, quorum2: usize) -> impl Iterator<Item = (Vote, Vec<Id>)> {
-        let mut voters: BTreeMap<Vote, Vec<Id>> = BTreeMap::new();
-        for (vote, acceptor) in &self.votes {
-            voters.entry(*vote).or_default().push(*acceptor);
-        }
-        voters.into_iter().filter(move |(_, voters)| voters.len() >= quorum2)
-    }
-
-    /// Whether the promises and votes of `acceptor` rule out a vote in `ballot` for any value but `vote.value`.
-    pub fn is_settled(&self, acceptor: Id, ballot: Ballot, value: Value) -> bool {
-        let mut votes = self.votes.iter().filter(|(_, id)| *id == acceptor).map(|(vote, _)| vote);
-        match votes.clone().find(|vote| vote.ballot == ballot) {
-            Some(vote) => vote.value == value,
-            None => self.promised.get(&acceptor) > Some(&ballot) || votes.any(|vote| vote.ballot > ballot),
-        }
     }
 }

@@ -134,10 +134,6 @@ quorate::protocol! {
                 .progress_assumes("terminates", "no proposer outbids the last ballot", "quorate check paxos-duel")
         }
 
-        fn reads_fact(name: &str, fact: &Fact) -> bool {
-            properties::reads_fact(name, fact)
-        }
-
         fn is_stale(&self, node: &Node<'_, Member>, message: &Envelope<Msg>) -> bool {
             is_stale(node, &message.msg)
         }

@@ -1,8 +1,10 @@
 //! The properties of the extensions. Each invariant holds trivially while its extension is off.
 
-use quorate::Id;
+use std::collections::BTreeSet;
+
 use quorate::model::{Node, Property};
 use quorate::system::Evidence;
+use quorate::{Id, fields};
 
 use super::Raft;
 use super::extension::Extension;
@@ -18,12 +20,12 @@ pub(super) fn all() -> Vec<Property<Raft>> {
         Property::always("match-accurate", "With `hints`, a follower has every entry that its leader counts it for")
             .by_nodes(matches, lacks_entries),
         Property::always("in-contact", "A leader passes its quorum check only if a quorum has answered since the last")
-            .by_history(out_of_contact),
+            .by_fields(fields!(Ghost { out_of_contact }, too_few_answers)),
         Property::always(
             "leader-recognised",
             "With `sticky`, a follower grants a pre-vote to its own leader if that has an up-to-date log",
         )
-        .by_history(leader_refused),
+        .by_fields(fields!(Ghost { breaches }, leader_refused)),
         Property::always("lease-exclusive", "While a leader holds a lease, no server leads in a later term")
             .by_nodes(lease, superseded),
         Property::always("transfer-ready", "While a leader waits for its successor's election, that has its whole log")
@@ -32,7 +34,7 @@ pub(super) fn all() -> Vec<Property<Raft>> {
             .by_nodes(outdated_config, first_found),
         // One witness serves all extensions. With one for each, every check would have to list those that are off.
         Property::sometimes("extensions-used", "Every extension that is on has had its effect, in one run")
-            .by_history(all_used),
+            .by_fields(fields!(Ghost { used }, all_used)),
     ]
 }
 
@@ -78,15 +80,13 @@ fn lacks_entries(_: &Raft, replicas: &[Option<Replica>]) -> Option<Evidence> {
     })
 }
 
-fn out_of_contact(_: &Raft, ghost: &Ghost) -> Option<Evidence> {
-    ghost.breaches.iter().find_map(|breach| {
-        let Breach::OutOfContact(leader, answered) = breach else { return None };
-        Some(Evidence::new(format!("{leader:?} passes its quorum check with answers only from {answered:?}")))
-    })
+fn too_few_answers(_: &Raft, out_of_contact: &Option<Breach>) -> Option<Evidence> {
+    let Some(Breach::OutOfContact(leader, answered)) = out_of_contact else { return None };
+    Some(Evidence::new(format!("{leader:?} passes its quorum check with answers only from {answered:?}")))
 }
 
-fn leader_refused(_: &Raft, ghost: &Ghost) -> Option<Evidence> {
-    ghost.breaches.iter().find_map(|breach| {
+fn leader_refused(_: &Raft, breaches: &BTreeSet<Breach>) -> Option<Evidence> {
+    breaches.iter().find_map(|breach| {
         let Breach::LeaderRefused(follower, leader) = breach else { return None };
         Some(Evidence::new(format!("{follower:?} refuses a pre-vote to {leader:?}, the leader that it hears")))
     })
@@ -111,10 +111,10 @@ fn outdated_config(raft: &Raft, node: &Node<'_, Server>) -> Option<Evidence> {
     (used != latest).then(|| Evidence::new(format!("{:?} uses the members {used}, and its log has {latest}", node.id)))
 }
 
-fn all_used(raft: &Raft, ghost: &Ghost) -> Option<Evidence> {
-    let is_complete = Extension::enabled(&raft.params).all(|extension| ghost.used.contains(&extension));
-    is_complete.then(|| match ghost.used.is_empty() {
+fn all_used(raft: &Raft, used: &[Extension]) -> Option<Evidence> {
+    let is_complete = Extension::enabled(&raft.params).all(|extension| used.contains(&extension));
+    is_complete.then(|| match used.is_empty() {
         true => Evidence::new("no extension is on"),
-        false => Evidence::new(format!("these extensions have acted: {:?}", ghost.used)),
+        false => Evidence::new(format!("these extensions have acted: {:?}", used)),
     })
 }

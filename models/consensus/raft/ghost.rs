@@ -3,10 +3,11 @@
 //! On a duplicating network most of it follows from the messages ever sent, so it hardly multiplies states.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::mem::discriminant;
 
-use quorate::model::{CallFact, Cause, Facts, History, Operations, Step};
-use quorate::{Id, Rename};
-use serde::Serialize;
+use quorate::model::{CallFact, Cause, Facts, Operations, Step};
+use quorate::{Id, Rename, history};
+use serde::{Serialize, Serializer};
 
 use super::config::{Config, Members};
 use super::extension::Extension;
@@ -16,15 +17,20 @@ use super::server::Server;
 use super::state::{FollowerRead, Read, Role, ServerState, Timer, is_default};
 use crate::consensus::tally::Operation;
 
+pub(super) type Won = BTreeSet<(Term, Id, Log)>;
+pub(super) type Committed = BTreeMap<(usize, Entry), Term>;
+pub(super) type Calls = Operations<Operation, usize>;
+
 /// What happened so far.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Rename)]
+#[serde(remote = "Self")]
 pub struct Ghost {
     /// The term, leader and log of each election that was won.
-    pub won: BTreeSet<(Term, Id, Log)>,
+    pub won: Won,
     /// The first vote, by term and voter.
     pub votes: BTreeMap<(Term, Id), Id>,
     /// What was committed at which index, and the lowest term of a server that committed it.
-    pub committed: BTreeMap<(usize, Entry), Term>,
+    pub committed: Committed,
     /// Whether a server has removed an entry that conflicted with its leader's.
     pub truncated: bool,
     /// Whether a server has removed a configuration from its log, and gone back to the one before.
@@ -40,9 +46,19 @@ pub struct Ghost {
     /// The term of the latest election. Recorded only with pre-votes.
     pub stood: Term,
     /// The requests of clients and their answers. Recorded only with `clients`.
-    pub calls: Operations<Operation, usize>,
-    /// The first step of each kind that must never be taken.
+    pub calls: Calls,
+    /// The first breach of each kind that a step shows by itself. The other kinds have their own fields, so that a
+    /// property depends only on the facts of its kind.
     pub breaches: BTreeSet<Breach>,
+    /// The first [`Breach::VotedTwice`].
+    #[serde(skip)]
+    pub voted_twice: Option<Breach>,
+    /// The first [`Breach::StaleRead`].
+    #[serde(skip)]
+    pub stale_read: Option<Breach>,
+    /// The first [`Breach::OutOfContact`].
+    #[serde(skip)]
+    pub out_of_contact: Option<Breach>,
     /// Pairs of a leader and a server that has answered it since its last quorum check.
     #[serde(skip_serializing_if = "is_default")]
     pub contacts: BTreeSet<(Id, Id)>,
@@ -114,65 +130,71 @@ pub enum Fact {
     Used(Extension),
 }
 
-impl History for Ghost {
-    type Fact = Fact;
+history! {
+    Ghost records Fact;
 
-    fn record(&mut self, fact: &Fact) {
-        match fact.clone() {
-            Fact::Won(term, leader, log) => drop(self.won.insert((term, leader, log))),
-            Fact::Voted(term, voter, candidate) => {
-                let first = *self.votes.entry((term, voter)).or_insert(candidate);
-                if first != candidate {
-                    self.breach(Breach::VotedTwice { voter, term, candidates: (first, candidate) });
-                }
-            }
-            Fact::Committed(term, index, entry) => {
-                let earliest = self.committed.entry((index, entry)).or_insert(term);
-                *earliest = term.min(*earliest);
-            }
-            Fact::Truncated => self.truncated = true,
-            Fact::Undone => self.undone = true,
-            Fact::SteppedDown => self.stepped_down = true,
-            Fact::Installed => self.installed = true,
-            Fact::Asked(leader) => {
-                let index = self.committed.keys().map(|(index, _)| *index).max();
-                self.reads.insert(leader, index.unwrap_or(0));
-            }
-            Fact::Answered(leader, index) => {
-                let due = self.reads.remove(&leader).unwrap_or(0);
-                if index < due {
-                    self.breach(Breach::StaleRead(leader, index, due));
-                }
-            }
-            Fact::Silent(server) => drop(self.silent.insert(server)),
-            Fact::Stood(term) => self.stood = self.stood.max(term),
-            Fact::Call(call) => self.calls.record(&call),
-            Fact::Breach(breach) => self.breach(breach),
-            Fact::Contact(leader, server) => drop(self.contacts.insert((leader, server))),
-            Fact::PassedCheck(leader, config) => {
-                let own = self.contacts.iter().filter(|(of, _)| *of == leader);
-                let answered = own.fold(Members::default(), |all, (_, server)| all.with(*server));
-                if !config.has_majority(answered.with(leader)) {
-                    self.breach(Breach::OutOfContact(leader, answered));
-                }
-            }
-            Fact::ContactsExpired(leader) => self.contacts.retain(|(of, _)| *of != leader),
-            Fact::Used(extension) => {
-                if let Err(place) = self.used.binary_search(&extension) {
-                    self.used.insert(place, extension);
-                }
-            }
+    Fact::Won(term, leader, log) => writes(won) { won.insert((*term, *leader, log.clone())); }
+    &Fact::Voted(term, voter, candidate) => writes(votes, voted_twice) {
+        let first = *votes.entry((term, voter)).or_insert(candidate);
+        if first != candidate {
+            voted_twice.get_or_insert(Breach::VotedTwice { voter, term, candidates: (first, candidate) });
+        }
+    }
+    &Fact::Committed(term, index, entry) => writes(committed) {
+        let earliest = committed.entry((index, entry)).or_insert(term);
+        *earliest = term.min(*earliest);
+    }
+    Fact::Truncated => writes(truncated) { *truncated = true; }
+    Fact::Undone => writes(undone) { *undone = true; }
+    Fact::SteppedDown => writes(stepped_down) { *stepped_down = true; }
+    Fact::Installed => writes(installed) { *installed = true; }
+    Fact::Asked(leader) => writes(reads) reads(committed) {
+        let index = committed.keys().map(|(index, _)| *index).max();
+        reads.insert(*leader, index.unwrap_or(0));
+    }
+    &Fact::Answered(leader, index) => writes(reads, stale_read) {
+        let due = reads.remove(&leader).unwrap_or(0);
+        if index < due {
+            stale_read.get_or_insert(Breach::StaleRead(leader, index, due));
+        }
+    }
+    Fact::Silent(server) => writes(silent) { silent.insert(*server); }
+    Fact::Stood(term) => writes(stood) { *stood = *term.max(stood); }
+    Fact::Call(call) => writes(calls) { calls.record(call); }
+    // One kind of breach must not hide another.
+    Fact::Breach(breach) => writes(breaches) {
+        if breaches.iter().all(|earlier| discriminant(earlier) != discriminant(breach)) {
+            breaches.insert(breach.clone());
+        }
+    }
+    Fact::Contact(leader, server) => writes(contacts) { contacts.insert((*leader, *server)); }
+    Fact::PassedCheck(leader, config) => writes(out_of_contact) reads(contacts) {
+        let own = contacts.iter().filter(|(of, _)| of == leader);
+        let answered = own.fold(Members::default(), |all, (_, server)| all.with(*server));
+        if !config.has_majority(answered.with(*leader)) {
+            out_of_contact.get_or_insert(Breach::OutOfContact(*leader, answered));
+        }
+    }
+    Fact::ContactsExpired(leader) => writes(contacts) { contacts.retain(|(of, _)| of != leader); }
+    Fact::Used(extension) => writes(used) {
+        if let Err(place) = used.binary_search(extension) {
+            used.insert(place, *extension);
         }
     }
 }
 
 impl Ghost {
-    /// Keeps the first breach of each kind, so that one kind does not hide another.
-    fn breach(&mut self, breach: Breach) {
-        let is_alike = |earlier: &Breach| std::mem::discriminant(earlier) == std::mem::discriminant(&breach);
-        if !self.breaches.iter().any(is_alike) {
-            self.breaches.insert(breach);
-        }
+    /// The first breach of each kind. Traces and checkpoints have them as one set.
+    pub(super) fn all_breaches(&self) -> BTreeSet<Breach> {
+        let derived = [&self.voted_twice, &self.stale_read, &self.out_of_contact].into_iter().flatten();
+        self.breaches.iter().chain(derived).cloned().collect()
+    }
+}
+
+impl Serialize for Ghost {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        // This calls the derived function, which `remote` has made an inherent one.
+        Self::serialize(&Self { breaches: self.all_breaches(), ..self.clone() }, serializer)
     }
 }
 

@@ -35,10 +35,34 @@ macro_rules! hash_struct {
 hash_struct!(Durable { term, voted_for, log, snapshot; config });
 hash_struct!(ServerState { durable, commit, hears_leader, role; leader, config, follower_read, is_dispatching });
 hash_struct!(Read { index, confirmed, is_answered; follower });
-hash_struct!(Ghost {
-    won, votes, committed, truncated, undone, stepped_down, installed, reads, silent, stood, calls, breaches;
-    contacts, used
-});
+
+impl Hash for Ghost {
+    fn hash<H: Hasher>(&self, hasher: &mut H) {
+        // Without `..`, a new field cannot be forgotten here.
+        let Self {
+            won,
+            votes,
+            committed,
+            truncated,
+            undone,
+            stepped_down,
+            installed,
+            reads,
+            silent,
+            stood,
+            calls,
+            contacts,
+            used,
+            breaches: _,
+            voted_twice: _,
+            stale_read: _,
+            out_of_contact: _,
+        } = self;
+
+        (won, votes, committed, truncated, undone, stepped_down, installed, reads, silent, stood, calls).hash(hasher);
+        (self.all_breaches(), IfUsed(contacts), IfUsed(used)).hash(hasher);
+    }
+}
 
 impl Hash for Role {
     fn hash<H: Hasher>(&self, hasher: &mut H) {

@@ -227,10 +227,6 @@ impl Protocol for Raft {
         ghost::observe(self.server(step.node), step, facts);
     }
 
-    fn reads_fact(name: &str, fact: &Fact) -> bool {
-        properties::reads_fact(name, fact)
-    }
-
     fn tick_clock(&self, _: Id, state: &mut ServerState) {
         state.tick();
     }

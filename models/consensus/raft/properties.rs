@@ -1,11 +1,13 @@
 //! The properties of Raft: the five of figure 3, those that they rest on, progress, and the witnesses.
 
-use quorate::Id;
+use std::collections::BTreeSet;
+
 use quorate::model::{Node, Property};
 use quorate::system::Evidence;
+use quorate::{Id, fields};
 
 use super::config::{Config, Members};
-use super::ghost::{Breach, Fact, Ghost};
+use super::ghost::{Breach, Calls, Committed, Ghost, Won};
 use super::log::{Entry, Log, Term};
 use super::server::Server;
 use super::state::{Read, Role, ServerState};
@@ -15,10 +17,12 @@ use crate::consensus::tally::Tally;
 /// The properties that apply without extensions too.
 pub(super) fn all() -> Vec<Property<Raft>> {
     vec![
-        Property::always("election-safety", "No term has two leaders").by_history(two_leaders_in_one_term),
-        Property::always("votes-once", "No server votes for two candidates in one term").by_history(two_votes),
+        Property::always("election-safety", "No term has two leaders")
+            .by_fields(fields!(Ghost { won }, two_leaders_in_one_term)),
+        Property::always("votes-once", "No server votes for two candidates in one term")
+            .by_fields(fields!(Ghost { voted_twice }, two_votes)),
         Property::always("leader-append-only", "A leader removes or replaces no entry of its own log")
-            .by_history(overwritten),
+            .by_fields(fields!(Ghost { breaches }, overwritten)),
         Property::always(
             "log-matching",
             "Two logs that have an entry of the same index and term are the same up to that entry",
@@ -27,23 +31,23 @@ pub(super) fn all() -> Vec<Property<Raft>> {
         Property::always("terms-in-order", "No entry of a log is of an earlier term than the one before")
             .by_nodes(falls, first_found),
         Property::always("leader-completeness", "Every later leader has in its log what was committed in a term")
-            .by_history(leader_without),
+            .by_fields(fields!(Ghost { won, committed }, leader_without)),
         Property::always("state-machine-safety", "No two entries are committed at the same index")
-            .by_history(two_at_one_index),
+            .by_fields(fields!(Ghost { committed }, two_at_one_index)),
         Property::always("commit-monotone", "The commit index of a server that is up never falls")
-            .by_history(commit_fell),
+            .by_fields(fields!(Ghost { breaches }, commit_fell)),
         Property::always("reads-current", "A read returns everything that was committed when it began")
-            .by_history(stale_read),
+            .by_fields(fields!(Ghost { stale_read }, read_behind)),
         Property::always(
             "linearizable",
             "The answers of clients are linearizable, where each client has the leader of one term",
         )
-        .by_history(not_linearizable),
+        .by_fields(fields!(Ghost { calls }, not_linearizable)),
         Property::always(
             "undisturbed",
             "With pre-votes, no server starts an election while a majority is up and hears from the leader",
         )
-        .by_history(disturbed),
+        .by_fields(fields!(Ghost { silent, stood }, disturbed)),
         Property::always(
             "steps-down",
             "A leader steps down when it knows that a configuration without it is committed",
@@ -64,112 +68,63 @@ pub(super) fn all() -> Vec<Property<Raft>> {
             "In a final state with a majority up that includes a candidate, there is a leader or no term is left",
         )
         .by_nodes(status, leaderless),
-        Property::sometimes("elected", "A server becomes leader").by_history(elected),
-        Property::sometimes("committed", "An entry is committed").by_history(committed),
+        Property::sometimes("elected", "A server becomes leader").by_fields(fields!(Ghost { won }, elected)),
+        Property::sometimes("committed", "An entry is committed")
+            .by_fields(fields!(Ghost { committed }, has_committed)),
         Property::sometimes("next-leader-commits", "Entries are committed in two terms")
-            .by_history(committed_in_two_terms),
+            .by_fields(fields!(Ghost { committed }, committed_in_two_terms)),
         Property::sometimes("old-entry-committed", "An entry is committed by a leader of a later term")
-            .by_history(committed_late),
+            .by_fields(fields!(Ghost { committed }, committed_late)),
         Property::sometimes("conflict-removed", "A server removes an entry that conflicts with its leader's log")
-            .by_history(removed),
+            .by_fields(fields!(Ghost { truncated }, removed)),
         Property::sometimes("change-committed", "A configuration other than the first is committed")
-            .by_history(change_committed),
-        Property::sometimes("change-undone", "A server returns to its previous configuration").by_history(undone),
+            .by_fields(fields!(Ghost { committed }, change_committed)),
+        Property::sometimes("change-undone", "A server returns to its previous configuration")
+            .by_fields(fields!(Ghost { undone }, has_undone)),
         Property::sometimes("leader-removed", "A leader steps down because it is not in the configuration")
-            .by_history(stepped_down),
+            .by_fields(fields!(Ghost { stepped_down }, has_stepped_down)),
         Property::sometimes("installed", "A server installs a snapshot that is longer than its log")
-            .by_history(installed),
+            .by_fields(fields!(Ghost { installed }, has_installed)),
         Property::sometimes("two-leaders", "Two servers lead at once, in different terms").by_nodes(leads, two_lead),
         Property::sometimes("answered", "A read returns at least one entry").by_nodes(answers, answered),
     ]
 }
 
-pub(super) fn reads_fact(name: &str, fact: &Fact) -> bool {
-    // Every property reads a new kind of fact, until it is listed here.
-    let is_listed = matches!(
-        fact,
-        Fact::Won(..)
-            | Fact::Voted(..)
-            | Fact::Committed(..)
-            | Fact::Truncated
-            | Fact::Undone
-            | Fact::SteppedDown
-            | Fact::Installed
-            | Fact::Asked(..)
-            | Fact::Answered(..)
-            | Fact::Silent(..)
-            | Fact::Stood(..)
-            | Fact::Call(..)
-            | Fact::Breach(..)
-            | Fact::Contact(..)
-            | Fact::PassedCheck(..)
-            | Fact::ContactsExpired(..)
-            | Fact::Used(..)
-    );
-    match name {
-        _ if !is_listed => true,
-        "election-safety" | "elected" => matches!(fact, Fact::Won(..)),
-        "votes-once" => matches!(fact, Fact::Voted(..)),
-        "leader-append-only" | "commit-monotone" | "leader-recognised" => matches!(fact, Fact::Breach(_)),
-        "leader-completeness" => matches!(fact, Fact::Won(..) | Fact::Committed(..)),
-        "state-machine-safety" | "committed" | "next-leader-commits" | "old-entry-committed" | "change-committed" => {
-            matches!(fact, Fact::Committed(..))
-        }
-        "reads-current" => matches!(fact, Fact::Committed(..) | Fact::Asked(_) | Fact::Answered(..) | Fact::Breach(_)),
-        "linearizable" => matches!(fact, Fact::Call(_)),
-        "undisturbed" => matches!(fact, Fact::Silent(_) | Fact::Stood(_)),
-        "in-contact" => {
-            matches!(fact, Fact::Contact(..) | Fact::PassedCheck(..) | Fact::ContactsExpired(_) | Fact::Breach(_))
-        }
-        "conflict-removed" => matches!(fact, Fact::Truncated),
-        "change-undone" => matches!(fact, Fact::Undone),
-        "leader-removed" => matches!(fact, Fact::SteppedDown),
-        "installed" => matches!(fact, Fact::Installed),
-        "extensions-used" => matches!(fact, Fact::Used(_)),
-        _ => true,
-    }
-}
-
-fn two_leaders_in_one_term(_: &Raft, ghost: &Ghost) -> Option<Evidence> {
-    let mut pairs = ghost.won.iter().zip(ghost.won.iter().skip(1));
+fn two_leaders_in_one_term(_: &Raft, won: &Won) -> Option<Evidence> {
+    let mut pairs = won.iter().zip(won.iter().skip(1));
     let ((term, one, _), (_, other, _)) = pairs.find(|(one, other)| one.0 == other.0 && one.1 != other.1)?;
     Some(Evidence::new(format!("{one:?} and {other:?} were both elected in term {term}")))
 }
 
-fn two_votes(_: &Raft, ghost: &Ghost) -> Option<Evidence> {
-    ghost.breaches.iter().find_map(|breach| {
-        let Breach::VotedTwice { voter, term, candidates: (one, other) } = breach else { return None };
-        Some(Evidence::new(format!("{voter:?} votes for {one:?} and then for {other:?} in term {term}")))
-    })
+fn two_votes(_: &Raft, voted_twice: &Option<Breach>) -> Option<Evidence> {
+    let Some(Breach::VotedTwice { voter, term, candidates: (one, other) }) = voted_twice else { return None };
+    Some(Evidence::new(format!("{voter:?} votes for {one:?} and then for {other:?} in term {term}")))
 }
 
-fn overwritten(_: &Raft, ghost: &Ghost) -> Option<Evidence> {
-    ghost.breaches.iter().find_map(|breach| {
+fn overwritten(_: &Raft, breaches: &BTreeSet<Breach>) -> Option<Evidence> {
+    breaches.iter().find_map(|breach| {
         let Breach::Overwrote(leader) = breach else { return None };
         Some(Evidence::new(format!("{leader:?} removes an entry of its log while it leads")))
     })
 }
 
-fn commit_fell(_: &Raft, ghost: &Ghost) -> Option<Evidence> {
-    ghost.breaches.iter().find_map(|breach| {
+fn commit_fell(_: &Raft, breaches: &BTreeSet<Breach>) -> Option<Evidence> {
+    breaches.iter().find_map(|breach| {
         let Breach::CommitFell(server, from, to) = breach else { return None };
         Some(Evidence::new(format!("the commit index of {server:?} falls from {from} to {to}")))
     })
 }
 
-fn stale_read(_: &Raft, ghost: &Ghost) -> Option<Evidence> {
-    ghost.breaches.iter().find_map(|breach| {
-        let Breach::StaleRead(leader, index, due) = breach else { return None };
-        Some(Evidence::new(format!(
-            "the read of {leader:?} shows what was committed up to index {index}, and {due} were committed when it \
-             was taken"
-        )))
-    })
+fn read_behind(_: &Raft, stale_read: &Option<Breach>) -> Option<Evidence> {
+    let Some(Breach::StaleRead(leader, index, due)) = stale_read else { return None };
+    Some(Evidence::new(format!(
+        "the read of {leader:?} shows what was committed up to index {index}, and {due} were committed when it was taken"
+    )))
 }
 
-fn not_linearizable(_: &Raft, ghost: &Ghost) -> Option<Evidence> {
-    let holds = ghost.calls.is_linearizable(Tally::default());
-    (!holds).then(|| Evidence::new(format!("no order explains these answers: {}", ghost.calls)))
+fn not_linearizable(_: &Raft, calls: &Calls) -> Option<Evidence> {
+    let holds = calls.is_linearizable(Tally::default());
+    (!holds).then(|| Evidence::new(format!("no order explains these answers: {}", calls)))
 }
 
 /// What Log Matching reads of a server that is up.
@@ -222,9 +177,9 @@ fn falls(_: &Raft, node: &Node<'_, Server>) -> Option<Evidence> {
     Some(Evidence::new(format!("the log of {:?} has {before} and then, at index {index}, {entry}", node.id)))
 }
 
-fn leader_without(_: &Raft, ghost: &Ghost) -> Option<Evidence> {
-    ghost.committed.iter().find_map(|((index, entry), committed_in)| {
-        let later = ghost.won.iter().filter(|(term, ..)| term > committed_in);
+fn leader_without(_: &Raft, won: &Won, committed: &Committed) -> Option<Evidence> {
+    committed.iter().find_map(|((index, entry), committed_in)| {
+        let later = won.iter().filter(|(term, ..)| term > committed_in);
         let (term, leader, _) = later.into_iter().find(|(_, _, log)| log.get(*index) != Some(*entry))?;
         Some(Evidence::new(format!(
             "{entry} is committed at index {index} in term {committed_in}, and {leader:?} becomes leader of term {term} \
@@ -233,8 +188,8 @@ fn leader_without(_: &Raft, ghost: &Ghost) -> Option<Evidence> {
     })
 }
 
-fn two_at_one_index(_: &Raft, ghost: &Ghost) -> Option<Evidence> {
-    let mut pairs = ghost.committed.keys().zip(ghost.committed.keys().skip(1));
+fn two_at_one_index(_: &Raft, committed: &Committed) -> Option<Evidence> {
+    let mut pairs = committed.keys().zip(committed.keys().skip(1));
     let ((index, one), (_, other)) = pairs.find(|(one, other)| one.0 == other.0)?;
     Some(Evidence::new(format!("{one} and {other} are both committed at index {index}")))
 }
@@ -246,17 +201,15 @@ pub(super) fn watches_first_leader(params: &Params) -> bool {
         && params.membership == Membership::Fixed
 }
 
-fn disturbed(raft: &Raft, ghost: &Ghost) -> Option<Evidence> {
+fn disturbed(raft: &Raft, silent: &BTreeSet<Id>, stood: &Term) -> Option<Evidence> {
     let params = &raft.params;
     // In these cases the leader itself may begin the next term.
-    let has_resigned = params.transfer || params.sticky && ghost.silent.contains(&Id::from(0));
-    let silent = ghost.silent.iter().copied().fold(Members::default(), Members::with);
+    let has_resigned = params.transfer || params.sticky && silent.contains(&Id::from(0));
+    let members = silent.iter().copied().fold(Members::default(), Members::with);
     let is_disturbed =
-        watches_first_leader(params) && !has_resigned && ghost.stood > 1 && !params.first().has_majority(silent);
+        watches_first_leader(params) && !has_resigned && *stood > 1 && !params.first().has_majority(members);
     is_disturbed.then(|| {
-        let term = ghost.stood;
-        let silent = &ghost.silent;
-        Evidence::new(format!("term {term} has begun, and only {silent:?} may have ceased to hear of the leader"))
+        Evidence::new(format!("term {stood} has begun, and only {silent:?} may have ceased to hear of the leader"))
     })
 }
 
@@ -351,47 +304,47 @@ fn leaderless(raft: &Raft, servers: &[Option<Status>]) -> Option<Evidence> {
         .then(|| Evidence::new("there is no leader and will be none, with a majority up and terms left"))
 }
 
-fn elected(_: &Raft, ghost: &Ghost) -> Option<Evidence> {
-    let (term, leader, _) = ghost.won.first()?;
+fn elected(_: &Raft, won: &Won) -> Option<Evidence> {
+    let (term, leader, _) = won.first()?;
     Some(Evidence::new(format!("{leader:?} leads in term {term}")))
 }
 
-fn committed(_: &Raft, ghost: &Ghost) -> Option<Evidence> {
-    let ((index, entry), term) = ghost.committed.first_key_value()?;
+fn has_committed(_: &Raft, committed: &Committed) -> Option<Evidence> {
+    let ((index, entry), term) = committed.first_key_value()?;
     Some(Evidence::new(format!("{entry} is committed at index {index} in term {term}")))
 }
 
-fn committed_in_two_terms(_: &Raft, ghost: &Ghost) -> Option<Evidence> {
-    let first = ghost.committed.values().min()?;
-    let last = ghost.committed.values().max()?;
+fn committed_in_two_terms(_: &Raft, committed: &Committed) -> Option<Evidence> {
+    let first = committed.values().min()?;
+    let last = committed.values().max()?;
     (first < last).then(|| Evidence::new(format!("entries are committed in term {first} and in term {last}")))
 }
 
-fn committed_late(_: &Raft, ghost: &Ghost) -> Option<Evidence> {
-    let ((index, entry), term) = ghost.committed.iter().find(|((_, entry), term)| entry.term < **term)?;
+fn committed_late(_: &Raft, committed: &Committed) -> Option<Evidence> {
+    let ((index, entry), term) = committed.iter().find(|((_, entry), term)| entry.term < **term)?;
     Some(Evidence::new(format!("{entry} is committed at index {index} in term {term}")))
 }
 
-fn removed(_: &Raft, ghost: &Ghost) -> Option<Evidence> {
-    ghost.truncated.then(|| Evidence::new("a server has removed an entry that was not its leader's"))
+fn removed(_: &Raft, truncated: &bool) -> Option<Evidence> {
+    truncated.then(|| Evidence::new("a server has removed an entry that was not its leader's"))
 }
 
-fn change_committed(_: &Raft, ghost: &Ghost) -> Option<Evidence> {
+fn change_committed(_: &Raft, committed: &Committed) -> Option<Evidence> {
     let is_change = |entry: &Entry| matches!(entry.config, Some(Config::Simple(_)));
-    let ((index, entry), term) = ghost.committed.iter().find(|((_, entry), _)| is_change(entry))?;
+    let ((index, entry), term) = committed.iter().find(|((_, entry), _)| is_change(entry))?;
     Some(Evidence::new(format!("{entry} is committed at index {index} in term {term}")))
 }
 
-fn undone(_: &Raft, ghost: &Ghost) -> Option<Evidence> {
-    ghost.undone.then(|| Evidence::new("a server has removed a configuration from its log"))
+fn has_undone(_: &Raft, undone: &bool) -> Option<Evidence> {
+    undone.then(|| Evidence::new("a server has removed a configuration from its log"))
 }
 
-fn installed(_: &Raft, ghost: &Ghost) -> Option<Evidence> {
-    ghost.installed.then(|| Evidence::new("a server has taken over a snapshot"))
+fn has_installed(_: &Raft, installed: &bool) -> Option<Evidence> {
+    installed.then(|| Evidence::new("a server has taken over a snapshot"))
 }
 
-fn stepped_down(_: &Raft, ghost: &Ghost) -> Option<Evidence> {
-    ghost.stepped_down.then(|| Evidence::new("a leader that was removed has stepped down"))
+fn has_stepped_down(_: &Raft, stepped_down: &bool) -> Option<Evidence> {
+    stepped_down.then(|| Evidence::new("a leader that was removed has stepped down"))
 }
 
 fn leads(_: &Raft, node: &Node<'_, Server>) -> Option<(Term, Id)> {

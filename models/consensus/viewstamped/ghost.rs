@@ -2,8 +2,8 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use quorate::model::{CallFact, Cause, Facts, History, Operations, Step};
-use quorate::{Id, Rename};
+use quorate::model::{CallFact, Cause, Facts, Operations, Step};
+use quorate::{Id, Rename, history};
 use serde::Serialize;
 
 use super::member::{Member, State};
@@ -11,13 +11,17 @@ use super::message::{Entry, Log, Msg, View};
 use super::replica::{ReplicaState, Status};
 use crate::consensus::tally::Operation;
 
+pub(super) type Committed = BTreeMap<(usize, Entry), View>;
+pub(super) type Began = BTreeSet<(View, Log)>;
+pub(super) type Calls = Operations<Operation, usize>;
+
 /// The history of the run.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize, Rename)]
 pub struct Ghost {
     /// The request committed under each op-number, and the earliest view in which a replica knew it.
-    pub committed: BTreeMap<(usize, Entry), View>,
+    pub committed: Committed,
     /// The initial log of each view after the first.
-    pub began: BTreeSet<(View, Log)>,
+    pub began: Began,
     /// Whether a replica that was up has removed a request from its log.
     pub dropped: bool,
     /// Whether a replica has completed a state transfer.
@@ -25,7 +29,7 @@ pub struct Ghost {
     /// The first replica that went back to an earlier view while it was up; from which view and to which.
     pub fell: Option<(Id, View, View)>,
     /// The calls of the clients, with their results.
-    pub calls: Operations<Operation, usize>,
+    pub calls: Calls,
 }
 
 /// An event that the observer records.
@@ -45,22 +49,18 @@ pub enum Fact {
     Call(CallFact<Operation, usize>),
 }
 
-impl History for Ghost {
-    type Fact = Fact;
+history! {
+    Ghost records Fact;
 
-    fn record(&mut self, fact: &Fact) {
-        match fact {
-            Fact::Committed(view, op, entry) => {
-                let earliest = self.committed.entry((*op, *entry)).or_insert(*view);
-                *earliest = *view.min(earliest);
-            }
-            Fact::Began(view, log) => drop(self.began.insert((*view, log.clone()))),
-            Fact::Dropped => self.dropped = true,
-            Fact::Transferred => self.transferred = true,
-            Fact::Fell(replica, from, to) => drop(self.fell.get_or_insert((*replica, *from, *to))),
-            Fact::Call(call) => self.calls.record(call),
-        }
+    Fact::Committed(view, op, entry) => writes(committed) {
+        let earliest = committed.entry((*op, *entry)).or_insert(*view);
+        *earliest = *view.min(earliest);
     }
+    Fact::Began(view, log) => writes(began) { began.insert((*view, log.clone())); }
+    Fact::Dropped => writes(dropped) { *dropped = true; }
+    Fact::Transferred => writes(transferred) { *transferred = true; }
+    Fact::Fell(replica, from, to) => writes(fell) { fell.get_or_insert((*replica, *from, *to)); }
+    Fact::Call(call) => writes(calls) { calls.record(call); }
 }
 
 /// Records the facts of a step.

@@ -268,10 +268,6 @@ impl Protocol for Viewstamped {
         ghost::observe(self.params.replicas, self.operation(step.node), step, facts);
     }
 
-    fn reads_fact(name: &str, fact: &Fact) -> bool {
-        properties::reads_fact(name, fact)
-    }
-
     fn linearization(ghost: &Ghost) -> Option<Linearization> {
         Some(ghost.calls.linearization(Tally::default()))
     }

@@ -1,11 +1,11 @@
 //! The properties of Viewstamped Replication, progress, and the witnesses.
 
-use quorate::Id;
 use quorate::model::{Node, Property};
 use quorate::system::Evidence;
+use quorate::{Id, fields};
 
 use super::Viewstamped;
-use super::ghost::{Fact, Ghost};
+use super::ghost::{Began, Calls, Committed, Ghost};
 use super::member::{Member, State};
 use super::message::View;
 use super::stored::Stored;
@@ -14,62 +14,51 @@ use crate::consensus::tally::{Operation, Tally};
 /// All properties.
 pub(super) fn all() -> Vec<Property<Viewstamped>> {
     vec![
-        Property::always("agreement", "No two requests are committed under one op-number").by_history(two_at_one_place),
+        Property::always("agreement", "No two requests are committed under one op-number")
+            .by_fields(fields!(Ghost { committed }, two_at_one_place)),
         Property::always("committed-kept", "A request committed in a view is in the initial log of every later view")
-            .by_history(lost),
-        Property::always("executed-once", "No request is committed under two op-numbers").by_history(executed_twice),
-        Property::always("view-monotone", "The view of a replica that is up never decreases").by_history(view_fell),
-        Property::always("linearizable", "The results that clients see are linearizable").by_history(not_linearizable),
+            .by_fields(fields!(Ghost { committed, began }, lost)),
+        Property::always("executed-once", "No request is committed under two op-numbers")
+            .by_fields(fields!(Ghost { committed }, executed_twice)),
+        Property::always("view-monotone", "The view of a replica that is up never decreases")
+            .by_fields(fields!(Ghost { fell }, view_fell)),
+        Property::always("linearizable", "The results that clients see are linearizable")
+            .by_fields(fields!(Ghost { calls }, not_linearizable)),
         Property::no_deadlock(
             "progress",
             "In a final state in which the primary and f other replicas are in the latest view, all requests are \
              answered",
         )
         .by_nodes(part, unanswered),
-        Property::sometimes("committed", "A request is committed").by_history(committed),
+        Property::sometimes("committed", "A request is committed")
+            .by_fields(fields!(Ghost { committed }, has_committed)),
         Property::sometimes("committed-later", "A request is first committed in a view that a view change began")
-            .by_history(committed_later),
+            .by_fields(fields!(Ghost { committed }, committed_later)),
         Property::sometimes(
             "kept",
             "A request that was not known to be committed survives a view change and is committed",
         )
-        .by_history(kept),
-        Property::sometimes("dropped", "A view change removes a request from a log").by_history(dropped),
+        .by_fields(fields!(Ghost { committed, began }, kept)),
+        Property::sometimes("dropped", "A view change removes a request from a log")
+            .by_fields(fields!(Ghost { dropped }, has_dropped)),
         Property::sometimes("two-primaries", "Two replicas act as primaries at once, of different views")
             .by_nodes(leads, two_primaries),
         Property::sometimes("recovered", "A replica that crashed takes part again").by_nodes(has_recovered, recovered),
-        Property::sometimes("transferred", "A replica completes a state transfer").by_history(transferred),
+        Property::sometimes("transferred", "A replica completes a state transfer")
+            .by_fields(fields!(Ghost { transferred }, has_transferred)),
         Property::sometimes("done", "All requests of all clients are answered").by_nodes(open_request, done),
     ]
 }
 
-pub(super) fn reads_fact(name: &str, fact: &Fact) -> bool {
-    // Every property reads a new kind of fact, until it is listed here.
-    let is_listed = matches!(
-        fact,
-        Fact::Committed(..) | Fact::Began(..) | Fact::Dropped | Fact::Transferred | Fact::Fell(..) | Fact::Call(..)
-    );
-    match name {
-        _ if !is_listed => true,
-        "agreement" | "executed-once" | "committed" | "committed-later" => matches!(fact, Fact::Committed(..)),
-        "committed-kept" | "kept" => matches!(fact, Fact::Committed(..) | Fact::Began(..)),
-        "view-monotone" => matches!(fact, Fact::Fell(..)),
-        "linearizable" => matches!(fact, Fact::Call(_)),
-        "dropped" => matches!(fact, Fact::Dropped),
-        "transferred" => matches!(fact, Fact::Transferred),
-        _ => true,
-    }
-}
-
-fn two_at_one_place(_: &Viewstamped, ghost: &Ghost) -> Option<Evidence> {
-    let mut pairs = ghost.committed.keys().zip(ghost.committed.keys().skip(1));
+fn two_at_one_place(_: &Viewstamped, committed: &Committed) -> Option<Evidence> {
+    let mut pairs = committed.keys().zip(committed.keys().skip(1));
     let ((op, one), (_, other)) = pairs.find(|(one, other)| one.0 == other.0)?;
     Some(Evidence::new(format!("{one} and {other} are both committed under op-number {op}")))
 }
 
-fn lost(vr: &Viewstamped, ghost: &Ghost) -> Option<Evidence> {
-    ghost.committed.iter().find_map(|((op, entry), committed_in)| {
-        let later = ghost.began.iter().filter(|(view, _)| view > committed_in);
+fn lost(vr: &Viewstamped, committed: &Committed, began: &Began) -> Option<Evidence> {
+    committed.iter().find_map(|((op, entry), committed_in)| {
+        let later = began.iter().filter(|(view, _)| view > committed_in);
         let (view, _) = later.into_iter().find(|(_, log)| log.get(op - 1) != Some(entry))?;
         Some(Evidence::new(format!(
             "{entry} is committed under op-number {op} in view {committed_in}, and {:?} begins view {view} without it",
@@ -78,21 +67,21 @@ fn lost(vr: &Viewstamped, ghost: &Ghost) -> Option<Evidence> {
     })
 }
 
-fn executed_twice(_: &Viewstamped, ghost: &Ghost) -> Option<Evidence> {
-    ghost.committed.keys().find_map(|(op, entry)| {
-        let (again, _) = ghost.committed.keys().find(|(other, same)| same == entry && other > op)?;
+fn executed_twice(_: &Viewstamped, committed: &Committed) -> Option<Evidence> {
+    committed.keys().find_map(|(op, entry)| {
+        let (again, _) = committed.keys().find(|(other, same)| same == entry && other > op)?;
         Some(Evidence::new(format!("{entry} is committed under op-number {op} and again under {again}")))
     })
 }
 
-fn view_fell(_: &Viewstamped, ghost: &Ghost) -> Option<Evidence> {
-    let (replica, from, to) = ghost.fell?;
+fn view_fell(_: &Viewstamped, fell: &Option<(Id, View, View)>) -> Option<Evidence> {
+    let (replica, from, to) = (*fell)?;
     Some(Evidence::new(format!("{replica:?} goes back from view {from} to view {to}")))
 }
 
-fn not_linearizable(_: &Viewstamped, ghost: &Ghost) -> Option<Evidence> {
-    let holds = ghost.calls.is_linearizable(Tally::default());
-    (!holds).then(|| Evidence::new(format!("these calls are not linearizable: {}", ghost.calls)))
+fn not_linearizable(_: &Viewstamped, calls: &Calls) -> Option<Evidence> {
+    let holds = calls.is_linearizable(Tally::default());
+    (!holds).then(|| Evidence::new(format!("these calls are not linearizable: {}", calls)))
 }
 
 /// The part of a member's state that `progress` reads.
@@ -134,29 +123,29 @@ fn unanswered(vr: &Viewstamped, parts: &[Part]) -> Option<Evidence> {
     )))
 }
 
-fn committed(_: &Viewstamped, ghost: &Ghost) -> Option<Evidence> {
-    let ((op, entry), view) = ghost.committed.first_key_value()?;
+fn has_committed(_: &Viewstamped, committed: &Committed) -> Option<Evidence> {
+    let ((op, entry), view) = committed.first_key_value()?;
     Some(Evidence::new(format!("{entry} is committed under op-number {op} in view {view}")))
 }
 
-fn committed_later(_: &Viewstamped, ghost: &Ghost) -> Option<Evidence> {
-    let ((op, entry), view) = ghost.committed.iter().find(|(_, view)| **view > 0)?;
+fn committed_later(_: &Viewstamped, committed: &Committed) -> Option<Evidence> {
+    let ((op, entry), view) = committed.iter().find(|(_, view)| **view > 0)?;
     Some(Evidence::new(format!("{entry} is committed under op-number {op} in view {view}")))
 }
 
-fn kept(_: &Viewstamped, ghost: &Ghost) -> Option<Evidence> {
-    ghost.committed.iter().find_map(|((op, entry), view)| {
-        let survives = ghost.began.iter().any(|(began, log)| began == view && log.get(op - 1) == Some(entry));
+fn kept(_: &Viewstamped, committed: &Committed, began: &Began) -> Option<Evidence> {
+    committed.iter().find_map(|((op, entry), view)| {
+        let survives = began.iter().any(|(its, log)| its == view && log.get(op - 1) == Some(entry));
         survives.then(|| Evidence::new(format!("view {view} begins with {entry}, and it is committed there")))
     })
 }
 
-fn dropped(_: &Viewstamped, ghost: &Ghost) -> Option<Evidence> {
-    ghost.dropped.then(|| Evidence::new("a replica has removed a request from its log"))
+fn has_dropped(_: &Viewstamped, dropped: &bool) -> Option<Evidence> {
+    dropped.then(|| Evidence::new("a replica has removed a request from its log"))
 }
 
-fn transferred(_: &Viewstamped, ghost: &Ghost) -> Option<Evidence> {
-    ghost.transferred.then(|| Evidence::new("a replica has completed a state transfer"))
+fn has_transferred(_: &Viewstamped, transferred: &bool) -> Option<Evidence> {
+    transferred.then(|| Evidence::new("a replica has completed a state transfer"))
 }
 
 fn leads(vr: &Viewstamped, node: &Node<'_, Member>) -> Option<(View, Id)> {

@@ -3,8 +3,8 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use quorate::model::{CallFact, Cause, Facts, History as Remembered, Operations, Step};
-use quorate::{Id, Rename};
+use quorate::model::{CallFact, Cause, Facts, Operations, Step};
+use quorate::{Id, Rename, history};
 use serde::Serialize;
 
 use super::member::{Member, State};
@@ -12,15 +12,22 @@ use super::message::{Epoch, History, Msg, Txn};
 use super::state::{Role, ServerState};
 use crate::consensus::tally::Operation;
 
+pub(super) type Led = BTreeSet<(Epoch, Id, History)>;
+pub(super) type Delivered = BTreeMap<(usize, Txn), Epoch>;
+pub(super) type Broadcast = BTreeMap<Epoch, History>;
+pub(super) type Votes = BTreeSet<(usize, Id, Id)>;
+pub(super) type Elected = BTreeSet<(usize, Id)>;
+pub(super) type Calls = Operations<Operation, usize>;
+
 /// The history of the run.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize, Rename)]
 pub struct Ghost {
     /// The leader of each epoch, with its initial history.
-    pub led: BTreeSet<(Epoch, Id, History)>,
+    pub led: Led,
     /// The transaction delivered at each position, and the earliest epoch of a server that delivered it there.
-    pub delivered: BTreeMap<(usize, Txn), Epoch>,
+    pub delivered: Delivered,
     /// What the primary of each epoch had delivered when it first broadcast.
-    pub broadcast: BTreeMap<Epoch, History>,
+    pub broadcast: Broadcast,
     /// The latest epoch that each server accepted.
     pub accepted: BTreeMap<Id, Epoch>,
     /// The first server that went back to an earlier epoch; from which and to which.
@@ -28,16 +35,16 @@ pub struct Ghost {
     /// Whether a server that was up has removed a transaction from its history.
     pub dropped: bool,
     /// The votes of each server in each round of the fast election.
-    pub votes: BTreeSet<(usize, Id, Id)>,
+    pub votes: Votes,
     /// The elected leaders, with their rounds.
-    pub elected: BTreeSet<(usize, Id)>,
+    pub elected: Elected,
     /// Whether a server has joined a leader that others followed already.
     pub joined: bool,
     /// The first server that joined a leader that had not been elected in that round: the round, the server, the
     /// leader.
     pub astray: Option<(usize, Id, Id)>,
     /// The calls of the clients, with their results.
-    pub calls: Operations<Operation, usize>,
+    pub calls: Calls,
 }
 
 /// An event that the observer records.
@@ -63,38 +70,34 @@ pub enum Fact {
     Call(CallFact<Operation, usize>),
 }
 
-impl Remembered for Ghost {
-    type Fact = Fact;
+history! {
+    Ghost records Fact;
 
-    fn record(&mut self, fact: &Fact) {
-        match fact {
-            Fact::Led(epoch, leader, history) => drop(self.led.insert((*epoch, *leader, history.clone()))),
-            Fact::Delivered(epoch, place, txn) => {
-                let earliest = self.delivered.entry((*place, *txn)).or_insert(*epoch);
-                *earliest = *epoch.min(earliest);
-            }
-            Fact::Broadcast(epoch, delivered) => {
-                self.broadcast.entry(*epoch).or_insert_with(|| delivered.clone());
-            }
-            Fact::Accepted(server, epoch) => {
-                let latest = self.accepted.entry(*server).or_insert(*epoch);
-                if epoch < latest {
-                    self.fell.get_or_insert((*server, *latest, *epoch));
-                }
-                *latest = *epoch.max(latest);
-            }
-            Fact::Dropped => self.dropped = true,
-            Fact::Voted(round, voter, leader) => drop(self.votes.insert((*round, *voter, *leader))),
-            Fact::Elected(round, leader) => drop(self.elected.insert((*round, *leader))),
-            Fact::Joined(round, server, leader) => {
-                self.joined = true;
-                if !self.elected.contains(&(*round, *leader)) {
-                    self.astray.get_or_insert((*round, *server, *leader));
-                }
-            }
-            Fact::Call(call) => self.calls.record(call),
+    Fact::Led(epoch, leader, history) => writes(led) { led.insert((*epoch, *leader, history.clone())); }
+    Fact::Delivered(epoch, place, txn) => writes(delivered) {
+        let earliest = delivered.entry((*place, *txn)).or_insert(*epoch);
+        *earliest = *epoch.min(earliest);
+    }
+    Fact::Broadcast(epoch, delivered) => writes(broadcast) {
+        broadcast.entry(*epoch).or_insert_with(|| delivered.clone());
+    }
+    Fact::Accepted(server, epoch) => writes(accepted, fell) {
+        let latest = accepted.entry(*server).or_insert(*epoch);
+        if epoch < latest {
+            fell.get_or_insert((*server, *latest, *epoch));
+        }
+        *latest = *epoch.max(latest);
+    }
+    Fact::Dropped => writes(dropped) { *dropped = true; }
+    Fact::Voted(round, voter, leader) => writes(votes) { votes.insert((*round, *voter, *leader)); }
+    Fact::Elected(round, leader) => writes(elected) { elected.insert((*round, *leader)); }
+    Fact::Joined(..) => writes(joined) { *joined = true; }
+    Fact::Joined(round, server, leader) => writes(astray) reads(elected) {
+        if !elected.contains(&(*round, *leader)) {
+            astray.get_or_insert((*round, *server, *leader));
         }
     }
+    Fact::Call(call) => writes(calls) { calls.record(call); }
 }
 
 /// Records the facts of a step.

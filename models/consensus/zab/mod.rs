@@ -287,10 +287,6 @@ impl Protocol for Zab {
         ghost::observe(self.operation(step.node), step, facts);
     }
 
-    fn reads_fact(name: &str, fact: &Fact) -> bool {
-        properties::reads_fact(name, fact)
-    }
-
     fn linearization(ghost: &Ghost) -> Option<Linearization> {
         Some(ghost.calls.linearization(Tally::default()))
     }

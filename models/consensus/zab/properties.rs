@@ -2,12 +2,12 @@
 //! (section 3: local primary order, global primary order, primary integrity); those of the fast election, progress, and
 //! the witnesses.
 
-use quorate::Id;
 use quorate::model::{Assumption, Condition, Node, Property, World};
 use quorate::system::Evidence;
+use quorate::{Id, fields};
 
 use super::Zab;
-use super::ghost::{Fact, Ghost};
+use super::ghost::{Broadcast, Calls, Delivered, Elected, Ghost, Led, Votes};
 use super::member::{Member, State};
 use super::message::{Epoch, Link, Msg, Txn, Zxid};
 use super::state::{Phase, Progress, Role};
@@ -17,13 +17,13 @@ use crate::consensus::tally::Tally;
 /// All properties.
 pub(super) fn all() -> Vec<Property<Zab>> {
     vec![
-        Property::always("leadership", "No epoch has two leaders").by_history(two_leaders),
-        Property::always("agreement", "No two transactions are delivered at the same position").by_history(two_at_one_place),
+        Property::always("leadership", "No epoch has two leaders").by_fields(fields!(Ghost { led }, two_leaders)),
+        Property::always("agreement", "No two transactions are delivered at the same position").by_fields(fields!(Ghost { delivered }, two_at_one_place)),
         Property::always(
             "delivered-kept",
             "Every later epoch begins with a history that contains what was delivered before",
         )
-        .by_history(lost),
+        .by_fields(fields!(Ghost { led, delivered }, lost)),
         Property::always(
             "local-primary-order",
             "A server delivers the transactions of one primary in the order of their broadcast",
@@ -35,30 +35,30 @@ pub(super) fn all() -> Vec<Property<Zab>> {
             "primary-integrity",
             "Before it broadcasts, a primary has delivered all transactions of earlier epochs that any server ever delivers",
         )
-        .by_history(broadcast_too_early),
-        Property::always("epoch-monotone", "The last epoch that a server has accepted never decreases").by_history(epoch_fell),
+        .by_fields(fields!(Ghost { delivered, broadcast }, broadcast_too_early)),
+        Property::always("epoch-monotone", "The last epoch that a server has accepted never decreases").by_fields(fields!(Ghost { fell }, epoch_fell)),
         Property::always(
             "linearizable",
             "The results that clients see are linearizable",
         )
-        .by_history(not_linearizable),
+        .by_fields(fields!(Ghost { calls }, not_linearizable)),
         Property::always("votes-not-behind", "A server that is electing never votes for one whose history is behind its own")
             .by_nodes(votes_behind, the_first),
         Property::always("elected-in-a-round", "An elected leader has the votes of a quorum in one round")
-            .by_history(elected_by_few),
+            .by_fields(fields!(Ghost { votes, elected }, elected_by_few)),
         Property::always("joins-who-leads", "A server joins only a leader that was elected in that round")
-            .by_history(joined_astray),
+            .by_fields(fields!(Ghost { astray }, joined_astray)),
         Property::no_deadlock(
             "progress",
             "In a final state with a primary that is connected to a quorum, all requests are answered",
         )
         .by_nodes(part, unanswered),
-        Property::sometimes("delivered", "A transaction is delivered").by_history(delivered),
-        Property::sometimes("next-epoch-delivers", "Transactions of two epochs are delivered").by_history(of_two_epochs),
-        Property::sometimes("kept", "A transaction is first delivered in an epoch later than its own").by_history(kept),
-        Property::sometimes("dropped", "A server removes a transaction from its history").by_history(dropped),
-        Property::sometimes("elected", "A server is elected by votes").by_history(elected),
-        Property::sometimes("joined", "A server joins a leader that others follow already").by_history(joined),
+        Property::sometimes("delivered", "A transaction is delivered").by_fields(fields!(Ghost { delivered }, has_delivered)),
+        Property::sometimes("next-epoch-delivers", "Transactions of two epochs are delivered").by_fields(fields!(Ghost { delivered }, of_two_epochs)),
+        Property::sometimes("kept", "A transaction is first delivered in an epoch later than its own").by_fields(fields!(Ghost { delivered }, kept)),
+        Property::sometimes("dropped", "A server removes a transaction from its history").by_fields(fields!(Ghost { dropped }, has_dropped)),
+        Property::sometimes("elected", "A server is elected by votes").by_fields(fields!(Ghost { elected }, has_elected)),
+        Property::sometimes("joined", "A server joins a leader that others follow already").by_fields(fields!(Ghost { joined }, has_joined)),
         Property::sometimes("two-primaries", "Two servers act as primaries at once, of different epochs")
             .by_nodes(primary, two_primaries),
         Property::sometimes("all-follow", "All other servers are synchronised with a primary")
@@ -67,52 +67,21 @@ pub(super) fn all() -> Vec<Property<Zab>> {
     ]
 }
 
-pub(super) fn reads_fact(name: &str, fact: &Fact) -> bool {
-    // Every property reads a new kind of fact, until it is listed here.
-    let is_listed = matches!(
-        fact,
-        Fact::Led(..)
-            | Fact::Delivered(..)
-            | Fact::Broadcast(..)
-            | Fact::Accepted(..)
-            | Fact::Dropped
-            | Fact::Voted(..)
-            | Fact::Elected(..)
-            | Fact::Joined(..)
-            | Fact::Call(..)
-    );
-    match name {
-        _ if !is_listed => true,
-        "leadership" => matches!(fact, Fact::Led(..)),
-        "agreement" | "delivered" | "next-epoch-delivers" | "kept" => matches!(fact, Fact::Delivered(..)),
-        "delivered-kept" => matches!(fact, Fact::Delivered(..) | Fact::Led(..)),
-        "primary-integrity" => matches!(fact, Fact::Delivered(..) | Fact::Broadcast(..)),
-        "epoch-monotone" => matches!(fact, Fact::Accepted(..)),
-        "linearizable" => matches!(fact, Fact::Call(_)),
-        "elected-in-a-round" => matches!(fact, Fact::Voted(..) | Fact::Elected(..)),
-        "joins-who-leads" => matches!(fact, Fact::Elected(..) | Fact::Joined(..)),
-        "elected" => matches!(fact, Fact::Elected(..)),
-        "joined" => matches!(fact, Fact::Joined(..)),
-        "dropped" => matches!(fact, Fact::Dropped),
-        _ => true,
-    }
-}
-
-fn two_leaders(_: &Zab, ghost: &Ghost) -> Option<Evidence> {
-    let mut pairs = ghost.led.iter().zip(ghost.led.iter().skip(1));
+fn two_leaders(_: &Zab, led: &Led) -> Option<Evidence> {
+    let mut pairs = led.iter().zip(led.iter().skip(1));
     let ((epoch, one, _), (_, other, _)) = pairs.find(|(one, other)| one.0 == other.0 && one.1 != other.1)?;
     Some(Evidence::new(format!("{one:?} and {other:?} both lead in epoch {epoch}")))
 }
 
-fn two_at_one_place(_: &Zab, ghost: &Ghost) -> Option<Evidence> {
-    let mut pairs = ghost.delivered.keys().zip(ghost.delivered.keys().skip(1));
+fn two_at_one_place(_: &Zab, delivered: &Delivered) -> Option<Evidence> {
+    let mut pairs = delivered.keys().zip(delivered.keys().skip(1));
     let ((place, one), (_, other)) = pairs.find(|(one, other)| one.0 == other.0)?;
     Some(Evidence::new(format!("{one} and {other} are both delivered at position {place}")))
 }
 
-fn lost(_: &Zab, ghost: &Ghost) -> Option<Evidence> {
-    ghost.delivered.iter().find_map(|((place, txn), delivered_in)| {
-        let later = ghost.led.iter().filter(|(epoch, ..)| epoch > delivered_in);
+fn lost(_: &Zab, led: &Led, delivered: &Delivered) -> Option<Evidence> {
+    delivered.iter().find_map(|((place, txn), delivered_in)| {
+        let later = led.iter().filter(|(epoch, ..)| epoch > delivered_in);
         let (epoch, leader, _) = later.into_iter().find(|(.., history)| history.get(place - 1) != Some(txn))?;
         Some(Evidence::new(format!(
             "{txn} is delivered at position {place} in epoch {delivered_in}, and {leader:?} begins epoch {epoch} \
@@ -159,14 +128,10 @@ fn votes_behind(_: &Zab, node: &Node<'_, Member>) -> Option<Evidence> {
 }
 
 /// A vote counts even if it was later changed or lost in a crash, because the fast election also counts late votes.
-fn elected_by_few(zab: &Zab, ghost: &Ghost) -> Option<Evidence> {
-    ghost.elected.iter().find_map(|(round, leader)| {
-        let voters: Vec<Id> = ghost
-            .votes
-            .iter()
-            .filter(|(its, _, of)| (its, of) == (round, leader))
-            .map(|(_, voter, _)| *voter)
-            .collect();
+fn elected_by_few(zab: &Zab, votes: &Votes, elected: &Elected) -> Option<Evidence> {
+    elected.iter().find_map(|(round, leader)| {
+        let voters: Vec<Id> =
+            votes.iter().filter(|(its, _, of)| (its, of) == (round, leader)).map(|(_, voter, _)| *voter).collect();
         (voters.len() <= zab.params.servers / 2).then(|| {
             Evidence::new(format!("{leader:?} is elected in round {round}, in which only {voters:?} voted for it"))
         })
@@ -175,38 +140,38 @@ fn elected_by_few(zab: &Zab, ghost: &Ghost) -> Option<Evidence> {
 
 /// Covers only a server that joins on the word of servers that no longer look: one that votes with a quorum may well
 /// finish its election before its leader does.
-fn joined_astray(_: &Zab, ghost: &Ghost) -> Option<Evidence> {
-    let (round, server, leader) = ghost.astray?;
+fn joined_astray(_: &Zab, astray: &Option<(usize, Id, Id)>) -> Option<Evidence> {
+    let (round, server, leader) = (*astray)?;
     Some(Evidence::new(format!("{server:?} joins {leader:?}, which has not been elected in round {round}")))
 }
 
-fn elected(_: &Zab, ghost: &Ghost) -> Option<Evidence> {
-    let (round, leader) = ghost.elected.first()?;
+fn has_elected(_: &Zab, elected: &Elected) -> Option<Evidence> {
+    let (round, leader) = elected.first()?;
     Some(Evidence::new(format!("{leader:?} is elected in round {round}")))
 }
 
-fn joined(_: &Zab, ghost: &Ghost) -> Option<Evidence> {
-    ghost.joined.then(|| Evidence::new("a server joins a leader that others follow"))
+fn has_joined(_: &Zab, joined: &bool) -> Option<Evidence> {
+    joined.then(|| Evidence::new("a server joins a leader that others follow"))
 }
 
-fn broadcast_too_early(_: &Zab, ghost: &Ghost) -> Option<Evidence> {
-    ghost.broadcast.iter().find_map(|(epoch, had)| {
+fn broadcast_too_early(_: &Zab, delivered: &Delivered, broadcast: &Broadcast) -> Option<Evidence> {
+    broadcast.iter().find_map(|(epoch, had)| {
         let earlier = |txn: &super::Txn| txn.zxid.epoch < *epoch;
-        let (_, txn) = ghost.delivered.keys().find(|(_, txn)| earlier(txn) && !had.contains(txn))?;
+        let (_, txn) = delivered.keys().find(|(_, txn)| earlier(txn) && !had.contains(txn))?;
         Some(Evidence::new(format!(
             "{txn} is delivered, but the primary of epoch {epoch} had not delivered it when it broadcast"
         )))
     })
 }
 
-fn epoch_fell(_: &Zab, ghost: &Ghost) -> Option<Evidence> {
-    let (server, from, to) = ghost.fell?;
+fn epoch_fell(_: &Zab, fell: &Option<(Id, Epoch, Epoch)>) -> Option<Evidence> {
+    let (server, from, to) = (*fell)?;
     Some(Evidence::new(format!("{server:?} has accepted epoch {from} and goes back to {to}")))
 }
 
-fn not_linearizable(_: &Zab, ghost: &Ghost) -> Option<Evidence> {
-    let holds = ghost.calls.is_linearizable(Tally::default());
-    (!holds).then(|| Evidence::new(format!("these calls are not linearizable: {}", ghost.calls)))
+fn not_linearizable(_: &Zab, calls: &Calls) -> Option<Evidence> {
+    let holds = calls.is_linearizable(Tally::default());
+    (!holds).then(|| Evidence::new(format!("these calls are not linearizable: {}", calls)))
 }
 
 /// The part of a member's state that `progress` reads.
@@ -281,25 +246,25 @@ fn last_connection_stalls(zab: &Zab, world: &World<'_, Zab>) -> Option<Evidence>
     })
 }
 
-fn delivered(_: &Zab, ghost: &Ghost) -> Option<Evidence> {
-    let ((place, txn), epoch) = ghost.delivered.first_key_value()?;
+fn has_delivered(_: &Zab, delivered: &Delivered) -> Option<Evidence> {
+    let ((place, txn), epoch) = delivered.first_key_value()?;
     Some(Evidence::new(format!("{txn} is delivered at position {place} in epoch {epoch}")))
 }
 
-fn of_two_epochs(_: &Zab, ghost: &Ghost) -> Option<Evidence> {
-    let epochs = || ghost.delivered.keys().map(|(_, txn)| txn.zxid.epoch);
+fn of_two_epochs(_: &Zab, delivered: &Delivered) -> Option<Evidence> {
+    let epochs = || delivered.keys().map(|(_, txn)| txn.zxid.epoch);
     let first = epochs().min()?;
     let last = epochs().max()?;
     (first < last).then(|| Evidence::new(format!("transactions of epochs {first} and {last} are delivered")))
 }
 
-fn kept(_: &Zab, ghost: &Ghost) -> Option<Evidence> {
-    let ((_, txn), epoch) = ghost.delivered.iter().find(|((_, txn), epoch)| txn.zxid.epoch < **epoch)?;
+fn kept(_: &Zab, delivered: &Delivered) -> Option<Evidence> {
+    let ((_, txn), epoch) = delivered.iter().find(|((_, txn), epoch)| txn.zxid.epoch < **epoch)?;
     Some(Evidence::new(format!("{txn} is first delivered in epoch {epoch}")))
 }
 
-fn dropped(_: &Zab, ghost: &Ghost) -> Option<Evidence> {
-    ghost.dropped.then(|| Evidence::new("a server has removed a transaction from its history"))
+fn has_dropped(_: &Zab, dropped: &bool) -> Option<Evidence> {
+    dropped.then(|| Evidence::new("a server has removed a transaction from its history"))
 }
 
 fn primary(_: &Zab, node: &Node<'_, Member>) -> Option<(Epoch, Id)> {

@@ -221,8 +221,11 @@ pub(crate) fn digest_of(check: &CheckRequest) -> String {
     let plain = CheckRequest { place: None, scenario: None, limits, levels: Levels::default(), ..check.clone() };
 
     let mut hash = Sha256::new_with_prefix(format!("{plain:?}"));
-    // That is the only warning whose level changes a verdict.
+    // Only the levels of these warnings change a verdict.
     hash.update([u8::from(check.levels.allows(Kind::BoundReached))]);
+    if check.levels.allows(Kind::NamedFacts) {
+        hash.update(Kind::NamedFacts.name());
+    }
     if let Some(scenario) = &check.scenario {
         hash.update(scenario.text());
     }

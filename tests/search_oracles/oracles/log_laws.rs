@@ -109,10 +109,6 @@ impl Protocol for Two {
         facts.extend(laws::facts::<Self>(step));
     }
 
-    fn reads_fact(property: &str, fact: &Fact) -> bool {
-        laws::reads_fact(property, fact)
-    }
-
     fn properties() -> Vec<Property<Self>> {
         let role = |_: &Self, node: &Node<'_, Self>| node.state.map_or((0, false), |state| (state.term, state.leads));
         let takes_over = |name| {

@@ -23,15 +23,11 @@ use hashbrown::HashSet;
 use parking_lot::RwLock;
 use rustc_hash::FxBuildHasher;
 
-use crate::behaviour::{ConditionInfo, Outline, Reads};
+use crate::behaviour::{ConditionInfo, HANDLERS_BEHAVE, Outline, Reads};
 use crate::store::memo::PairMemo;
 use crate::store::table::Table;
 use crate::store::{Chunks, Interner};
 use crate::system::{Evidence, KnownFindings, PropertyCard, PropertyKind, PropertySet, ShowsIn, built_in_ix};
-
-/// The built-in property: no handler panics, and none gives two results for one event. A panic in a witness or an
-/// assumption also violates it.
-pub const HANDLERS_BEHAVE: &str = "handlers-behave";
 
 /// The description of [`HANDLERS_BEHAVE`].
 pub fn handlers_behave() -> PropertyCard {

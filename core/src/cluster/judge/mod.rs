@@ -38,7 +38,7 @@ mod vacuity;
 use std::sync::atomic::{AtomicBool, AtomicU32, AtomicU64, Ordering};
 
 use self::conditions::Conditions;
-pub use self::conditions::{HANDLERS_BEHAVE, handlers_behave};
+pub use self::conditions::handlers_behave;
 pub(crate) use self::images::ConditionImages;
 use self::unread::UnreadFacts;
 pub(crate) use self::vacuity::vacuity;
@@ -46,6 +46,7 @@ use super::nodes::NodeGraphs;
 use super::orbits::{OrbitTables, Orbits};
 use super::rules::{Layout, Rules};
 use super::words::Words;
+pub use crate::behaviour::HANDLERS_BEHAVE;
 use crate::refusal::Breakdown;
 use crate::store::table::Table;
 use crate::store::{Chunks, Pages};

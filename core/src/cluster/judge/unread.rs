@@ -1,12 +1,12 @@
 //! May a proof leave out facts? A test on made-up histories.
 //!
-//! A proof records only the facts that [`reads_fact`](crate::model::Protocol::reads_fact) names for its conditions, and
-//! none if they ignore the history. That is wrong if a condition depends on another fact, or if recording one panics.
+//! A proof first records only the facts that [`reads_fact`](crate::model::Protocol::reads_fact) names for its
+//! conditions. That is wrong if a condition depends on another fact, or if recording one panics.
 //! So both are tried on random sequences of the facts that the proof has seen. Real runs would not do: nearly all of
 //! them satisfy an invariant with and without a fact.
 //!
 //! A sequence that no run has may refute a correct declaration. That costs time, and changes no verdict.
-//! A wrong declaration may pass all sequences, so the result of a proof that has left out facts says that it rests on this test.
+//! A wrong declaration may pass all sequences, so such a proof counts only if the check accepts this test by name.
 //!
 //! For example, "at most one holder" is declared to read `Acquired`, and not `Released`. The sequence `Acquired(a),
 //! Released(a), Acquired(b)` satisfies it, and violates it without the second fact. So it is *misdeclared*, and the
@@ -35,6 +35,8 @@ const REPEATING_SEQUENCES: u64 = 50;
 #[derive(Default)]
 pub(crate) struct UnreadFacts {
     can_panic: AtomicBool,
+    /// Whether the declaration is no longer used, although no test has refuted it.
+    is_ignored: AtomicBool,
     /// The properties and assumptions that depend on a fact which they are said to ignore.
     misdeclared: Interner<String>,
 }
@@ -45,9 +47,15 @@ impl UnreadFacts {
         self.can_panic.load(Ordering::Relaxed)
     }
 
+    /// Lets each later proof record all facts.
+    pub(crate) fn ignore_declaration(&self) {
+        self.is_ignored.store(true, Ordering::Relaxed);
+    }
+
     /// Whether these properties and assumptions need all facts, whatever the protocol declares.
     pub(crate) fn are_needed_by(&self, readers: &[&str]) -> bool {
         self.can_panic()
+            || self.is_ignored.load(Ordering::Relaxed)
             || (0..self.misdeclared.len() as u32).any(|ix| readers.contains(&self.misdeclared.get(ix).as_str()))
     }
 

@@ -6,8 +6,9 @@ use std::borrow::Borrow;
 
 use stateright::actor::{Actor, Id};
 
+use super::past::{COMMITTED, LEADERS};
 use super::{Entry, Fact, Past, Status};
-use crate::model::{Node, Property, Protocol, Step};
+use crate::model::{Fields, Node, Property, Protocol, Step};
 use crate::system::Evidence;
 
 /// A protocol whose nodes replicate a log. Its history is a [`Past`], or contains one.
@@ -34,7 +35,8 @@ pub fn facts<P: Logs>(step: &Step<'_, P::Actor>) -> Vec<Fact> {
     facts
 }
 
-/// For [`Protocol::reads_fact`]. A property that is not one of these reads every fact.
+/// For [`Protocol::reads_fact`], if the history contains a [`Past`]. A `Past` alone needs none.
+/// A property that is not one of these reads every fact.
 pub fn reads_fact(property: &str, fact: &Fact) -> bool {
     match property {
         "election-safety" | "next-leader" => matches!(fact, Fact::Leads { .. }),
@@ -48,29 +50,30 @@ pub fn reads_fact(property: &str, fact: &Fact) -> bool {
 pub fn properties<P: Logs>() -> Vec<Property<P>> {
     vec![
         Property::always("election-safety", "No term has two leaders")
-            .by_history(|_, history: &P::History| past::<P>(history).two_leaders()),
+            .by_fields(of_past::<P>(&[LEADERS], Past::two_leaders)),
         Property::always(
             "log-matching",
             "Two logs that have an entry of the same index and term are the same up to that entry",
         )
         .by_nodes(log_of, |_, logs| differing_logs(logs)),
         Property::always("leader-completeness", "A leader has every entry that was committed in an earlier term")
-            .by_history(|_, history: &P::History| past::<P>(history).incomplete_leader()),
+            .by_fields(of_past::<P>(&[LEADERS, COMMITTED], Past::incomplete_leader)),
         Property::always("state-machine-safety", "No two entries are committed at the same index")
-            .by_history(|_, history: &P::History| past::<P>(history).two_entries()),
+            .by_fields(of_past::<P>(&[COMMITTED], Past::two_entries)),
         Property::always("applied-in-order", "A state machine applies only committed entries, each once and in order")
             .by_nodes(misapplied, |_, found| first_finding(found)),
         Property::always("commit-in-log", "The commit index is never beyond the end of the log")
             .by_nodes(commit_beyond_log, |_, found| first_finding(found)),
         Property::sometimes("committed", "A request is committed")
-            .by_history(|_, history: &P::History| past::<P>(history).committed()),
+            .by_fields(of_past::<P>(&[COMMITTED], Past::committed)),
         Property::sometimes("next-leader", "Two terms have leaders")
-            .by_history(|_, history: &P::History| past::<P>(history).next_leader()),
+            .by_fields(of_past::<P>(&[LEADERS], Past::next_leader)),
     ]
 }
 
-fn past<P: Logs>(history: &P::History) -> &Past {
-    history.borrow()
+/// The condition `find`, which reads only these fields of the [`Past`] in a history.
+fn of_past<P: Logs>(fields: &'static [&'static str], find: fn(&Past) -> Option<Evidence>) -> Fields<P, P::History> {
+    Fields::new(fields, move |_, history: &P::History| find(history.borrow()))
 }
 
 /// The first finding, with the name of its node. The list is indexed by node.

@@ -10,7 +10,7 @@ use serde::Serialize;
 use stateright::actor::Id;
 
 use super::Entry;
-use crate::model::History;
+use crate::model::{History, HistoryRule};
 use crate::system::Evidence;
 
 /// All leaders and committed entries so far.
@@ -45,24 +45,54 @@ pub enum Fact {
     },
 }
 
+/// The names of the two fields of a [`Past`]. They are no identifiers, so no field of a history around it has them.
+pub(super) const LEADERS: &str = "Past::leaders";
+pub(super) const COMMITTED: &str = "Past::committed";
+
 impl History for Past {
     type Fact = Fact;
 
+    const RULES: &'static [HistoryRule<Self>] = &[
+        HistoryRule { writes: &[LEADERS], reads: &[], matches: Fact::is_leads, apply: Self::record_leader },
+        HistoryRule { writes: &[COMMITTED], reads: &[], matches: Fact::is_committed, apply: Self::record_commit },
+    ];
+    const CAN_PANIC: bool = false;
+
     #[inline] // Only the programs that check real nodes compile these maps.
     fn record(&mut self, fact: &Fact) {
-        match fact {
-            Fact::Leads { term, leader, log } => {
-                self.leaders.entry((*term, *leader)).or_insert_with(|| log.clone());
-            }
-            Fact::Committed { index, entry, term } => {
-                let first = self.committed.entry(*index).or_default().entry(entry.clone()).or_insert(*term);
-                *first = first.iter().chain(term).min().copied();
-            }
-        }
+        self.record_leader(fact);
+        self.record_commit(fact);
+    }
+}
+
+impl Fact {
+    #[inline]
+    pub(super) fn is_leads(&self) -> bool {
+        matches!(self, Self::Leads { .. })
+    }
+
+    #[inline]
+    pub(super) fn is_committed(&self) -> bool {
+        matches!(self, Self::Committed { .. })
     }
 }
 
 impl Past {
+    #[inline]
+    pub(super) fn record_leader(&mut self, fact: &Fact) {
+        if let Fact::Leads { term, leader, log } = fact {
+            self.leaders.entry((*term, *leader)).or_insert_with(|| log.clone());
+        }
+    }
+
+    #[inline]
+    pub(super) fn record_commit(&mut self, fact: &Fact) {
+        if let Fact::Committed { index, entry, term } = fact {
+            let first = self.committed.entry(*index).or_default().entry(entry.clone()).or_insert(*term);
+            *first = first.iter().chain(term).min().copied();
+        }
+    }
+
     /// Two leaders in one term.
     pub(super) fn two_leaders(&self) -> Option<Evidence> {
         let leaders = || self.leaders.keys();

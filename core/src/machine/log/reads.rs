@@ -37,6 +37,8 @@ pub enum ReadFact {
 impl History for Reads {
     type Fact = ReadFact;
 
+    const CAN_PANIC: bool = false;
+
     #[inline] // Few programs need it.
     fn record(&mut self, fact: &ReadFact) {
         match *fact {

@@ -140,6 +140,8 @@ impl<O, A> Default for Operations<O, A> {
 impl<O: Datum, A: Datum> History for Operations<O, A> {
     type Fact = CallFact<O, A>;
 
+    const CAN_PANIC: bool = false;
+
     fn record(&mut self, fact: &CallFact<O, A>) {
         match fact {
             CallFact::Invoked(client, operation) => {

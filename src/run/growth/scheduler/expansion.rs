@@ -255,6 +255,7 @@ fn is_useful(parent: &Candidate, change: &Change) -> bool {
 fn are_comparable(one: &CheckRequest, other: &CheckRequest) -> bool {
     one.fairness == other.fairness
         && one.levels.allows(Kind::BoundReached) == other.levels.allows(Kind::BoundReached)
+        && one.levels.allows(Kind::NamedFacts) == other.levels.allows(Kind::NamedFacts)
         && (&one.instance.protocol, &one.instance.deviations) == (&other.instance.protocol, &other.instance.deviations)
         && fixed_part(&one.instance.environment) == fixed_part(&other.instance.environment)
 }

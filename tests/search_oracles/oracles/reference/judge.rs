@@ -20,6 +20,7 @@ impl<P: Protocol> Reference<P> {
         let nodes = Self::nodes(world);
         let found = match condition {
             Condition::History(condition) => condition(&self.protocol, &world.history),
+            Condition::Fields(condition) => condition.find(&self.protocol, &world.history),
             Condition::Nodes(condition) => {
                 let mut readings: Vec<u32> = nodes.iter().map(|node| condition.reading(&self.protocol, node)).collect();
                 readings.extend(

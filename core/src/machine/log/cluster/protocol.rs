@@ -8,15 +8,18 @@ use serde::Serialize;
 use stateright::actor::Id;
 
 use super::super::laws::{self, Logs};
+use super::super::past::{COMMITTED, LEADERS};
 use super::super::{Fact, Past, ReadFact, Reads, Status};
 use super::{Bounds, Driver, Feature, Member};
 use crate::machine::{Observed, RealNode};
 use crate::model::{
-    Condition, Deviations, Facts, History, NetworkKind, Node, Property, Protocol, ProtocolInfo, Roster, Step,
+    Condition, Deviations, Facts, Fields, History, HistoryRule, NetworkKind, Node, Property, Protocol, ProtocolInfo,
+    Roster, Step,
 };
 use crate::system::Evidence;
 
-const READS_FRESH: &str = "reads-fresh";
+/// The name of that field of [`Records`].
+const READS: &str = "reads";
 
 /// A cluster of [members](Member). It has the [laws] of a replicated log, these properties, and the member's own:
 ///
@@ -60,6 +63,39 @@ pub enum Record {
 
 impl History for Records {
     type Fact = Record;
+
+    const RULES: &'static [HistoryRule<Self>] = &[
+        HistoryRule {
+            writes: &[LEADERS],
+            reads: &[],
+            matches: |record| matches!(record, Record::Log(fact) if fact.is_leads()),
+            apply: |all, record| {
+                if let Record::Log(fact) = record {
+                    all.past.record_leader(fact);
+                }
+            },
+        },
+        HistoryRule {
+            writes: &[COMMITTED],
+            reads: &[],
+            matches: |record| matches!(record, Record::Log(fact) if fact.is_committed()),
+            apply: |all, record| {
+                if let Record::Log(fact) = record {
+                    all.past.record_commit(fact);
+                }
+            },
+        },
+        HistoryRule {
+            writes: &[READS],
+            reads: &[],
+            matches: |record| matches!(record, Record::Read(_)),
+            apply: |all, record| {
+                if let Record::Read(fact) = record {
+                    all.reads.record(fact);
+                }
+            },
+        },
+    ];
 
     #[inline] // Few programs need it.
     fn record(&mut self, record: &Record) {
@@ -132,20 +168,13 @@ impl<M: Member> Protocol for LogCluster<M> {
         facts.extend(reads.chain(has_applied.then_some(ReadFact::Applied(applied))).map(Record::Read));
     }
 
-    fn reads_fact(name: &str, record: &Record) -> bool {
-        match record {
-            Record::Log(fact) => name != READS_FRESH && laws::reads_fact(name, fact),
-            // Only the laws can look into the history of reads.
-            Record::Read(_) => name == READS_FRESH,
-        }
-    }
-
     fn properties() -> Vec<Property<Self>> {
         let has = |feature| M::FEATURES.contains(&feature);
         let mut properties = laws::properties();
         if has(Feature::Reads) {
             let about = "A read shows every request that was applied before it began";
-            properties.push(Property::always(READS_FRESH, about).by_history(|_, all: &Records| all.reads.stale()));
+            let stale = Fields::new(&[READS], |_, all: &Records| all.reads.stale());
+            properties.push(Property::always("reads-fresh", about).by_fields(stale));
         }
         properties.push(leader_elected());
         if has(Feature::Reads) || has(Feature::Snapshots) || has(Feature::Changes) {
