@@ -134,7 +134,7 @@
 //! | a timer that never has to fire | in `impl { ... }` | `is_fair` |
 //! | resending without a timer | in `impl { ... }` | `RETRANSMISSION` |
 //! | an assumption that enables a step, or bounds retries | in `impl { ... }` | `GUARDS`, `RETRY_BOUND` |
-//! | a smaller history in proofs | in `impl { ... }` | `reads_fact` |
+//! | a smaller history in proofs | outside the macro | [`history!`](crate::history), and `properties` with [`fields!`](crate::fields) |
 //! | faults of disks with `try_save` or `sync` | only with your own actors | the trait `Disk`, and `storage_parts` |
 //!
 //! # Actors that exist already

@@ -70,10 +70,11 @@ export default {
     assert.deepEqual(await s.texts(".good"), []);
   },
 
-  async "a proof that rests on `reads_fact` says that this is only tested"(s) {
+  async "a proof that leaves out facts by the rules of a history rests on no test"(s) {
     // With fewer acceptors, the full search ends before the reduced one has a proof.
     await s.serve("explore paxos -p acceptors=5", ":agreement");
-    await s.expect(".top .verdict.proved", "agreement holds; reads_fact is tested, not proved");
+    await s.expect(".top .verdict.proved", "agreement holds");
+    assert.doesNotMatch((await s.texts(".top .verdict.proved")).join(), /not proved/);
   },
 
   async "a witness that is never reached is a warning"(s) {

@@ -31,6 +31,7 @@ mod shared;
 mod shortcuts;
 mod stalled;
 mod twins;
+mod unread_facts;
 mod long {
     pub mod first_counter;
     pub mod kafka;

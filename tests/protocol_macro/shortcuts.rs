@@ -267,9 +267,9 @@ fn a_limit_on_equal_facts_that_are_declared_unread_is_still_violated() {
 }
 
 #[test]
-fn a_proof_without_some_facts_says_that_it_rests_on_a_test() {
+fn a_proof_rests_on_the_test_of_facts_only_if_the_check_accepts_that() {
     let check = |options| run(entry::<votes::Votes>(), &format!("check votes --property rightly-declared {options}"));
-    assert_has(&check("--search reduced"), "holds in every run; one assumption is tested, not proved");
-    assert_has(&check("--search reduced --output json"), r#""only_tested": "`reads_fact`""#);
+    assert_has(&check("--search reduced --allow named-facts --output json"), r#""only_tested": "`reads_fact`""#);
+    assert!(!check("--search reduced --output json").contains("reads_fact"));
     assert!(!check("--search full").contains("reads_fact"));
 }

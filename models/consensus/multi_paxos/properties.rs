@@ -100,7 +100,7 @@ fn executed_twice(_: &MultiPaxos, executed: &Executed) -> Option<Evidence> {
 
 fn not_linearizable(_: &MultiPaxos, calls: &Calls) -> Option<Evidence> {
     let holds = calls.is_linearizable(Tally::default());
-    (!holds).then(|| Evidence::new(format!("these calls are not linearizable: {}", calls)))
+    (!holds).then(|| Evidence::new(format!("these calls are not linearizable: {calls}")))
 }
 
 /// The part of a member's state that `progress` reads.

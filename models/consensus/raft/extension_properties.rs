@@ -115,6 +115,6 @@ fn all_used(raft: &Raft, used: &[Extension]) -> Option<Evidence> {
     let is_complete = Extension::enabled(&raft.params).all(|extension| used.contains(&extension));
     is_complete.then(|| match used.is_empty() {
         true => Evidence::new("no extension is on"),
-        false => Evidence::new(format!("these extensions have acted: {:?}", used)),
+        false => Evidence::new(format!("these extensions have acted: {used:?}")),
     })
 }

@@ -124,7 +124,7 @@ fn read_behind(_: &Raft, stale_read: &Option<Breach>) -> Option<Evidence> {
 
 fn not_linearizable(_: &Raft, calls: &Calls) -> Option<Evidence> {
     let holds = calls.is_linearizable(Tally::default());
-    (!holds).then(|| Evidence::new(format!("no order explains these answers: {}", calls)))
+    (!holds).then(|| Evidence::new(format!("no order explains these answers: {calls}")))
 }
 
 /// What Log Matching reads of a server that is up.

@@ -81,7 +81,7 @@ fn view_fell(_: &Viewstamped, fell: &Option<(Id, View, View)>) -> Option<Evidenc
 
 fn not_linearizable(_: &Viewstamped, calls: &Calls) -> Option<Evidence> {
     let holds = calls.is_linearizable(Tally::default());
-    (!holds).then(|| Evidence::new(format!("these calls are not linearizable: {}", calls)))
+    (!holds).then(|| Evidence::new(format!("these calls are not linearizable: {calls}")))
 }
 
 /// The part of a member's state that `progress` reads.

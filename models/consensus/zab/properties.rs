@@ -171,7 +171,7 @@ fn epoch_fell(_: &Zab, fell: &Option<(Id, Epoch, Epoch)>) -> Option<Evidence> {
 
 fn not_linearizable(_: &Zab, calls: &Calls) -> Option<Evidence> {
     let holds = calls.is_linearizable(Tally::default());
-    (!holds).then(|| Evidence::new(format!("these calls are not linearizable: {}", calls)))
+    (!holds).then(|| Evidence::new(format!("these calls are not linearizable: {calls}")))
 }
 
 /// The part of a member's state that `progress` reads.
