@@ -139,6 +139,8 @@ pub struct Acknowledged(pub u8);
 impl History for Acknowledged {
     type Fact = ();
 
+    const IS_ON_DEMAND: bool = true;
+
     fn record(&mut self, (): &()) {
         self.0 += 1;
     }

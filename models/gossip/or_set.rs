@@ -223,6 +223,8 @@ pub struct Adds {
 impl History for Adds {
     type Fact = Fact;
 
+    const IS_ON_DEMAND: bool = true;
+
     fn record(&mut self, fact: &Fact) {
         match fact {
             Fact::Added(tag) => {

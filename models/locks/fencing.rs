@@ -180,6 +180,8 @@ pub struct Grants {
 impl History for Grants {
     type Fact = GrantFact;
 
+    const IS_ON_DEMAND: bool = true;
+
     fn record(&mut self, fact: &GrantFact) {
         match *fact {
             GrantFact::Enters { client, grant } => self.enters(client, grant),

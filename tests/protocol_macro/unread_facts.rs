@@ -119,7 +119,7 @@ mod arrivals {
 
 #[test]
 fn a_proof_that_needs_the_declaration_is_undecided_until_the_check_accepts_it() {
-    let check = |options| run(entry::<arrivals::Arrivals>(), &format!("check arrivals --threads 1 {options}"));
+    let check = |options| run(entry::<arrivals::Arrivals>(), format!("check arrivals --threads 1 {options}").trim());
 
     let undecided = check("");
     assert_has(&undecided, "result: undecided");
@@ -174,9 +174,66 @@ mod tickets {
 #[test]
 fn a_late_panic_of_a_history_that_no_property_reads_is_a_violation() {
     for search in SEARCHES {
-        let check = |options| run(entry::<tickets::Tickets>(), &format!("check tickets --search {search} {options}"));
+        let check =
+            |options| run(entry::<tickets::Tickets>(), format!("check tickets --search {search} {options}").trim());
         assert_has(&check(""), "handlers-behave is violated");
         assert_has(&check("-p capacity=60"), "holds in every run");
+    }
+}
+
+mod ledger {
+    //! A history on demand, which panics at its third entry. Only one of the two properties reads it.
+    use quorate::model::History;
+
+    quorate::protocol! {
+        /// A ledger.
+        pub protocol Ledger;
+        enum Msg {}
+        enum Timer { Write }
+        #[derive(Default)]
+        struct Entries { count: usize }
+        role clerk: Clerk { count: usize }
+        history Entries;
+
+        /// The clerk stops.
+        always stops(clerk) { clerk.count <= 3 }
+        /// The ledger stays short.
+        always short(history) { history.count <= 3 }
+    }
+
+    impl History for Entries {
+        type Fact = ();
+
+        const IS_ON_DEMAND: bool = true;
+
+        fn record(&mut self, (): &()) {
+            assert!(self.count < 2, "the ledger is full");
+            self.count += 1;
+        }
+    }
+
+    impl Role for Clerk {
+        fn on_start(&mut self, cx: &mut Cx) {
+            cx.set_timer(Timer::Write);
+        }
+
+        fn on_timer(&mut self, _: Timer, cx: &mut Cx) {
+            cx.record(());
+            self.count += 1;
+            if self.count < 3 {
+                cx.set_timer(Timer::Write);
+            }
+        }
+    }
+}
+
+#[test]
+fn a_panic_of_a_history_on_demand_violates_the_properties_that_read_it() {
+    for search in SEARCHES {
+        let check = |name| run(entry::<ledger::Ledger>(), &format!("check ledger --search {search} --property {name}"));
+        assert_has(&check("short"), "result: short is violated");
+        assert_has(&check("short"), "the ledger is full");
+        assert_has(&check("stops"), "holds in every run");
     }
 }
 
@@ -192,9 +249,9 @@ mod shop {
         params { buyers = 2 in 2..=12 }
         deviations {
             /// A buyer does not pay.
-            Steals breaks "paid-first",
+            Steals breaks paid_first,
             /// A buyer pays twice.
-            PaysTwice breaks "paid-first",
+            PaysTwice breaks paid_first,
         }
         enum Msg {}
         enum Timer { Next }
@@ -338,7 +395,7 @@ mod diary {
 #[test]
 fn a_panic_of_a_rule_that_no_property_depends_on_is_a_violation() {
     for search in SEARCHES {
-        let check = |options| run(entry::<diary::Diary>(), &format!("check diary --search {search} {options}"));
+        let check = |options| run(entry::<diary::Diary>(), format!("check diary --search {search} {options}").trim());
         assert_has(&check(""), "handlers-behave is violated");
         assert_has(&check(""), "no page is left");
         assert_has(&check("-p pages=3"), "holds in every run");

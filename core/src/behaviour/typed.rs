@@ -202,7 +202,7 @@ fn compiled(
 
 /// What the methods of [`Behaviour`] have in common, in the protocol's own types.
 trait Run<P: Protocol>: Behaviour {
-    /// Whether `history!` implements the history.
+    /// Whether the history consists of rules, as one from `history!` does.
     const HAS_RULES: bool = !P::History::RULES.is_empty();
 
     fn state(&self, number: u32) -> &StateOf<P> {

@@ -21,16 +21,24 @@ pub trait History: Clone + Eq + Hash + fmt::Debug + Serialize + Send + Sync + 's
     /// What can be recorded.
     type Fact: Datum;
 
-    /// The rules of which `record` consists. It is empty unless `history!` implements the trait.
+    /// Whether the history exists only for the conditions that read it. A panic in `record` then counts as a panic of each
+    /// of these, as it does with [`history!`](crate::history). So a proof of other properties need not record it.
+    const IS_ON_DEMAND: bool = false;
+
+    /// The rules of which `record` consists. `history!` lists them, and a history on demand is a single rule.
     #[doc(hidden)]
-    const RULES: &'static [HistoryRule<Self>] = &[];
+    const RULES: &'static [HistoryRule<Self>] = if Self::IS_ON_DEMAND {
+        &[HistoryRule { writes: &["*"], reads: &[], matches: |_| true, apply: Self::record }]
+    } else {
+        &[]
+    };
 
     /// Whether `record` runs code of the model. Only quorate's own histories say that it does not.
     #[doc(hidden)]
     const CAN_PANIC: bool = true;
 
     /// Records `fact`. A panic in a run violates `handlers-behave`, so a proof calls it even if no property reads the
-    /// history.
+    /// history. [`IS_ON_DEMAND`](Self::IS_ON_DEMAND) changes that.
     ///
     /// A proof also calls it with facts in an order that no run has. It may panic there, but it must return.
     fn record(&mut self, fact: &Self::Fact);

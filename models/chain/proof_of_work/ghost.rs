@@ -26,6 +26,8 @@ pub enum Fact {
 impl History for Announced {
     type Fact = Fact;
 
+    const IS_ON_DEMAND: bool = true;
+
     fn record(&mut self, fact: &Fact) {
         let height = match *fact {
             Fact::Found(height) => {

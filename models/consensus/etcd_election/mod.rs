@@ -99,6 +99,8 @@ pub struct History(Vec<(usize, Id)>);
 impl quorate::model::History for History {
     type Fact = (usize, Id);
 
+    const IS_ON_DEMAND: bool = true;
+
     fn record(&mut self, election: &(usize, Id)) {
         if let Err(place) = self.0.binary_search(election) {
             self.0.insert(place, *election);

@@ -93,6 +93,8 @@ impl Serialize for History {
 impl model::History for History {
     type Fact = Fact;
 
+    const IS_ON_DEMAND: bool = true;
+
     fn record(&mut self, fact: &Fact) {
         match *fact {
             Fact::Elected(term, leader) => self.elections.record(&(term, leader)),

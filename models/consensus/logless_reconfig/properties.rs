@@ -25,6 +25,8 @@ pub struct History(Vec<Fact>);
 impl quorate::model::History for History {
     type Fact = Fact;
 
+    const IS_ON_DEMAND: bool = true;
+
     fn record(&mut self, fact: &Fact) {
         if let Err(ix) = self.0.binary_search(fact) {
             self.0.insert(ix, fact.clone());

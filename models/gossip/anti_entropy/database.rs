@@ -78,6 +78,8 @@ pub struct Written(pub BTreeSet<Id>);
 impl History for Written {
     type Fact = Id;
 
+    const IS_ON_DEMAND: bool = true;
+
     fn record(&mut self, id: &Id) {
         self.0.insert(*id);
     }

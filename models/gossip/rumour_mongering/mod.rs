@@ -133,6 +133,8 @@ pub struct Traffic {
 impl History for Traffic {
     type Fact = ();
 
+    const IS_ON_DEMAND: bool = true;
+
     fn record(&mut self, (): &()) {
         self.messages += 1;
     }

@@ -240,6 +240,8 @@ pub struct Ledger {
 impl History for Ledger {
     type Fact = Stale;
 
+    const IS_ON_DEMAND: bool = true;
+
     fn record(&mut self, fact: &Stale) {
         self.stale.insert(*fact);
     }

@@ -90,6 +90,8 @@ impl Hash for History {
 impl model::History for History {
     type Fact = Fact;
 
+    const IS_ON_DEMAND: bool = true;
+
     fn record(&mut self, fact: &Fact) {
         let call = match *fact {
             Fact::Call(call) => call,

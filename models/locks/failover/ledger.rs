@@ -22,6 +22,8 @@ pub struct Ledger {
 impl History for Ledger {
     type Fact = CallFact;
 
+    const IS_ON_DEMAND: bool = true;
+
     fn record(&mut self, fact: &CallFact) {
         self.answers.iter_mut().for_each(|answers| answers.follow(*fact));
     }

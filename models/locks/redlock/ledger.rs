@@ -72,6 +72,8 @@ impl Ledger {
 impl History for Ledger {
     type Fact = Fact;
 
+    const IS_ON_DEMAND: bool = true;
+
     fn record(&mut self, fact: &Fact) {
         match *fact {
             Fact::Engaged { client, round: Some(round) } => {
