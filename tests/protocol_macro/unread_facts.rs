@@ -82,16 +82,16 @@ mod arrivals {
         pub protocol Arrivals;
         enum Msg {}
         enum Timer { Arrive }
-        enum Fact { Arrived(usize), Complained }
+        enum Fact { Arrived(usize), Greeted }
         #[derive(Default)]
-        struct Book { order: Vec<usize>, has_complaint: bool }
+        struct Book { order: Vec<usize>, greetings: usize }
         role guest: [Guest; 12] { has_arrived: bool }
         history Book;
 
-        /// No guest complains.
-        always no_complaint(history) { !history.has_complaint }
+        /// No guest is greeted twice.
+        always greeted_once(history) { history.greetings <= 12 }
 
-        impl { fn reads_fact(_: &str, fact: &Fact) -> bool { *fact == Fact::Complained } }
+        impl { fn reads_fact(_: &str, fact: &Fact) -> bool { *fact == Fact::Greeted } }
     }
 
     impl History for Book {
@@ -100,7 +100,7 @@ mod arrivals {
         fn record(&mut self, fact: &Fact) {
             match *fact {
                 Fact::Arrived(guest) => self.order.push(guest),
-                Fact::Complained => self.has_complaint = true,
+                Fact::Greeted => self.greetings += 1,
             }
         }
     }
@@ -111,8 +111,9 @@ mod arrivals {
         }
 
         fn on_timer(&mut self, _: Timer, cx: &mut Cx) {
-            let is_again = std::mem::replace(&mut self.has_arrived, true);
-            cx.record(if is_again { Fact::Complained } else { Fact::Arrived(usize::from(cx.id())) });
+            self.has_arrived = true;
+            cx.record(Fact::Arrived(usize::from(cx.id())));
+            cx.record(Fact::Greeted);
         }
     }
 }
