@@ -18,7 +18,8 @@ use crate::consensus::tally::Tally;
 pub(super) fn all() -> Vec<Property<Zab>> {
     vec![
         Property::always("leadership", "No epoch has two leaders").by_fields(fields!(Ghost { led }, two_leaders)),
-        Property::always("agreement", "No two transactions are delivered at the same position").by_fields(fields!(Ghost { delivered }, two_at_one_place)),
+        Property::always("agreement", "No two transactions are delivered at the same position")
+            .by_fields(fields!(Ghost { delivered }, two_at_one_place)),
         Property::always(
             "delivered-kept",
             "Every later epoch begins with a history that contains what was delivered before",
@@ -36,7 +37,8 @@ pub(super) fn all() -> Vec<Property<Zab>> {
             "Before it broadcasts, a primary has delivered all transactions of earlier epochs that any server ever delivers",
         )
         .by_fields(fields!(Ghost { delivered, broadcast }, broadcast_too_early)),
-        Property::always("epoch-monotone", "The last epoch that a server has accepted never decreases").by_fields(fields!(Ghost { fell }, epoch_fell)),
+        Property::always("epoch-monotone", "The last epoch that a server has accepted never decreases")
+            .by_fields(fields!(Ghost { fell }, epoch_fell)),
         Property::always(
             "linearizable",
             "The results that clients see are linearizable",
@@ -53,12 +55,18 @@ pub(super) fn all() -> Vec<Property<Zab>> {
             "In a final state with a primary that is connected to a quorum, all requests are answered",
         )
         .by_nodes(part, unanswered),
-        Property::sometimes("delivered", "A transaction is delivered").by_fields(fields!(Ghost { delivered }, has_delivered)),
-        Property::sometimes("next-epoch-delivers", "Transactions of two epochs are delivered").by_fields(fields!(Ghost { delivered }, of_two_epochs)),
-        Property::sometimes("kept", "A transaction is first delivered in an epoch later than its own").by_fields(fields!(Ghost { delivered }, kept)),
-        Property::sometimes("dropped", "A server removes a transaction from its history").by_fields(fields!(Ghost { dropped }, has_dropped)),
-        Property::sometimes("elected", "A server is elected by votes").by_fields(fields!(Ghost { elected }, has_elected)),
-        Property::sometimes("joined", "A server joins a leader that others follow already").by_fields(fields!(Ghost { joined }, has_joined)),
+        Property::sometimes("delivered", "A transaction is delivered")
+            .by_fields(fields!(Ghost { delivered }, has_delivered)),
+        Property::sometimes("next-epoch-delivers", "Transactions of two epochs are delivered")
+            .by_fields(fields!(Ghost { delivered }, of_two_epochs)),
+        Property::sometimes("kept", "A transaction is first delivered in an epoch later than its own")
+            .by_fields(fields!(Ghost { delivered }, kept)),
+        Property::sometimes("dropped", "A server removes a transaction from its history")
+            .by_fields(fields!(Ghost { dropped }, has_dropped)),
+        Property::sometimes("elected", "A server is elected by votes")
+            .by_fields(fields!(Ghost { elected }, has_elected)),
+        Property::sometimes("joined", "A server joins a leader that others follow already")
+            .by_fields(fields!(Ghost { joined }, has_joined)),
         Property::sometimes("two-primaries", "Two servers act as primaries at once, of different epochs")
             .by_nodes(primary, two_primaries),
         Property::sometimes("all-follow", "All other servers are synchronised with a primary")
