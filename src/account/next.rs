@@ -73,8 +73,10 @@ pub(crate) fn next_command(checked: &CheckResult, entry: Option<&dyn Entry>) -> 
     }];
     words.extend(check.method.map(|method| format!("--search {}", method.word())));
     words.extend(limit_options(check.limits));
-    if check.place.is_none() && check.levels.allows(Kind::BoundReached) {
-        words.push(allow_bound());
+    for kind in [Kind::BoundReached].into_iter().chain(check.accepted().kinds()) {
+        if check.place.is_none() && check.levels.allows(kind) {
+            words.push(allow(kind));
+        }
     }
     words.extend(options);
     Some(words.join(" "))
@@ -122,7 +124,7 @@ fn next_try(given: &CheckRequest, outcome: &CheckOutcome) -> Option<NextTry> {
             check.reductions = Reductions::NONE;
         }
         (StopReason::Refused, _) if has_cut_runs(outcome) && !given.levels.allows(Kind::BoundReached) => {
-            options.push(allow_bound());
+            options.push(allow(Kind::BoundReached));
         }
 
         (StopReason::States, _) => limits.states = Some(limits.states?.max(1).saturating_mul(STATES_FACTOR)),
@@ -178,8 +180,8 @@ fn has_cut_runs(outcome: &CheckOutcome) -> bool {
     (0..outcome.properties.len()).any(|ix| outcome.decisions.cuts().leaves_open(ix))
 }
 
-fn allow_bound() -> String {
-    format!("--allow {}", Kind::BoundReached.name())
+fn allow(kind: Kind) -> String {
+    format!("--allow {}", kind.name())
 }
 
 fn limit_options(limits: Limits) -> impl Iterator<Item = String> {

@@ -231,12 +231,15 @@ impl CheckRequest {
         settings: &'a Settings,
     ) -> Question<'a> {
         let cards = system.properties();
-        let is_reduced = |kind| kind == Kind::DeclaredSymmetry && self.reductions.symmetry;
-        let accepted = Accepted::of(|kind| self.levels.allows(kind) || is_reduced(kind));
-        Question::new(searches.accepting(accepted), system, settings)
+        Question::new(searches.accepting(self.accepted()), system, settings)
             .guarding(PropertySet::of(cards.len(), |ix| self.expects_violation(&cards[ix].name)))
             .keeping_ignored(self.instance.states_no_op())
             .accepting_cuts(self.levels.allows(Kind::BoundReached))
+    }
+
+    /// The tested declarations on which a proof of this check may rest.
+    pub(crate) fn accepted(&self) -> Accepted {
+        Accepted::of(|kind| self.levels.accepts(kind) || kind == Kind::DeclaredSymmetry && self.reductions.symmetry)
     }
 
     /// Accepts any verdict of these properties, so that none is analysed. An expected violation stays, because it makes

@@ -11,10 +11,10 @@ use crate::system::caveats::{Caveat, Kind};
 pub(crate) const PLAIN_WORK: u64 = 1 << 28;
 
 /// The caveats that name a declaration which was only tested.
-const KINDS: [Kind; 3] = [Kind::DeclaredSymmetry, Kind::DeclaredReads, Kind::UnreadNetwork];
+const KINDS: [Kind; 4] = [Kind::DeclaredSymmetry, Kind::DeclaredReads, Kind::UnreadNetwork, Kind::NamedFacts];
 
 /// The tested declarations that the user has accepted.
-#[derive(Clone, Copy, Debug, Default)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Accepted([bool; KINDS.len()]);
 
 impl Accepted {
@@ -25,9 +25,18 @@ impl Accepted {
         Self(KINDS.map(is_accepted))
     }
 
+    /// The caveats of the accepted declarations.
+    pub fn kinds(self) -> impl Iterator<Item = Kind> {
+        KINDS.into_iter().zip(self.0).filter_map(|(kind, is_accepted)| is_accepted.then_some(kind))
+    }
+
+    pub(crate) fn has(self, kind: Kind) -> bool {
+        self.kinds().any(|accepted| accepted == kind)
+    }
+
     /// The kinds of those `caveats` whose declarations are not accepted.
     pub(crate) fn missing_for(self, caveats: &[Caveat]) -> Vec<Kind> {
-        let unaccepted = KINDS.into_iter().zip(self.0).filter(|(_, is_accepted)| !is_accepted).map(|(kind, _)| kind);
+        let unaccepted = KINDS.into_iter().filter(|kind| !self.has(*kind));
         unaccepted.filter(|kind| caveats.iter().any(|caveat| caveat.kind == *kind)).collect()
     }
 }

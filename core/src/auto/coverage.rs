@@ -21,6 +21,9 @@ pub(super) struct Coverage {
     pub(super) fingerprint: Option<u64>,
     /// Whether a proof has met a [late save](crate::system::Shortcuts::has_uninterrupted_save) without its crash.
     pub(super) has_uninterrupted_save: bool,
+    /// The names of the properties whose only proof rests on `reads_fact`, in a check that does not accept that. Their
+    /// verdicts must be withdrawn.
+    pub(super) unproved: Vec<String>,
 }
 
 impl Coverage {
@@ -47,7 +50,7 @@ impl Coverage {
         caveats.extend(system.internals().log.unused().into_iter().map(Caveat::from));
         caveats.extend(system.report_internals().notes.omissions(true));
         let has_uninterrupted_save = system.internals().log.shortcuts().has_uninterrupted_save;
-        Self { caveats: Some(caveats), fingerprint, has_uninterrupted_save }
+        Self { caveats: Some(caveats), fingerprint, has_uninterrupted_save, unproved: Vec::new() }
     }
 
     /// Adds the coverage of another proof about the same runs.
@@ -59,10 +62,12 @@ impl Coverage {
         }
         self.fingerprint = self.fingerprint.or(other.fingerprint);
         self.has_uninterrupted_save |= other.has_uninterrupted_save;
+        self.unproved.extend(other.unproved);
     }
 
     /// Drops each caveat that is about a single property, unless that property has one of these names.
     pub(super) fn restrict_to(&mut self, names: &[String]) {
+        self.unproved.retain(|name| names.contains(name));
         if let Some(caveats) = &mut self.caveats {
             caveats.retain(|caveat| caveat.subject.property().is_none_or(|own| names.iter().any(|name| name == own)));
         }

@@ -34,6 +34,7 @@ use crate::engine::{
 use crate::memory::Meter;
 use crate::model::{Environment, NoOpDelivery, Reductions};
 use crate::proof::{Obstacle, Proof, Reduction, decidable};
+use crate::system::caveats::Kind;
 use crate::system::{Explain, Feature, Instantiated, ModelForm, PropertyCard, PropertySet};
 use crate::trace::{Bounds, MINIMISING_WORK, minimise_for};
 
@@ -120,6 +121,10 @@ impl<'a> Task<'a> {
 
     pub(super) fn progress(&self) -> &'a dyn Progress {
         self.progress
+    }
+
+    pub(super) fn accepts_named_facts(&self) -> bool {
+        self.model.accepted.has(Kind::NamedFacts)
     }
 
     pub(super) fn memory(&self) -> &Meter {
