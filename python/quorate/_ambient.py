@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from ._context import HANDLER, Cut, context, emit, refuse
-from ._environment import between, settings
+from ._environment import hidden_reading, settings
 from ._tasks.waits import current_loop, running
 from ._values import known
 
@@ -78,7 +78,7 @@ def _read_clock(unit_ms: int) -> int:
         raise bound
     # The source does not show this reading, so no search has the times between the ticks.
     if unit_ms % settings.exact_tick_ms:
-        emit("caveat", "not-explored", between(settings.tick_ms))
+        emit(*hidden_reading(settings.tick_ms))
     return ms // unit_ms
 
 

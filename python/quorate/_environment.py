@@ -18,6 +18,7 @@ if TYPE_CHECKING:
 
 NOTICE: dict[str, Any] = {"Disconnected": {}}
 """What a node gets when a connection has closed."""
+_DEFAULT_LATE = 2
 
 
 class Settings:
@@ -35,7 +36,10 @@ class Settings:
         self.has_timeouts = False
         self.replaces_reads = False
         """Whether a retry replaces a read that has timed out."""
-        self.late = 2
+        self.late = _DEFAULT_LATE
+        self.is_late_given = False
+        """Whether the model sets `late`. Otherwise a check may raise it."""
+        self.reads_in_flight = False
         self.durations_ms: set[int] = set()
         self.connections: set[tuple[str, str]] = set()
         """Pairs of roles, each in ascending order."""
@@ -95,7 +99,7 @@ def note_duration(ms: int) -> None:
 def timing(
     delay: float | None = None,
     timeouts: int | Literal["unlimited"] = 1,
-    late: int = 2,
+    late: int | None = None,
     *,
     tick: float | None = None,
     horizon: float | None = None,
@@ -105,13 +109,15 @@ def timing(
     With `delay`, the check is timed: durations count, and a message takes at most this many seconds. The `tick` is by
     default the greatest common divisor of all durations. Otherwise `timeouts` says how often in a run a call may time
     out although its answer could still come. The search is cut where a loop repeats a write to a peer that has more
-    than `late` abandoned ones, and the report then says so.
+    than `late` abandoned ones, and the report then says so. Without `late`, a check raises that bound, and is undecided
+    if runs still reach it.
 
     `horizon` is the number of seconds up to which `now()` can be read. Unless `tick` is given, a check that finds
-    nothing is repeated with shorter ticks, so that the clock also shows the times in between.
+    nothing is repeated with shorter ticks, so that the clock also shows the times in between. It is undecided
+    if no search shows them all.
     """
     only_while_loading("`timing`")
-    if timeouts != "unlimited" and not _is_count(timeouts) or not _is_count(late):
+    if timeouts != "unlimited" and not _is_count(timeouts) or late is not None and not _is_count(late):
         refuse('`timeouts` and `late` are whole numbers from 0; `timeouts` may also be "unlimited"')
     if tick is not None and (delay is None or not milliseconds(tick)):
         refuse("`tick` must be above 0, and needs timed mode: add `delay=`")
@@ -122,7 +128,8 @@ def timing(
     settings.horizon_ms = None if horizon is None else milliseconds(horizon)
     settings.delay_ms = None if delay is None else milliseconds(delay)
     settings.tick_ms = None if tick is None else milliseconds(tick)
-    settings.timeouts, settings.late = timeouts, late
+    settings.timeouts, settings.is_late_given = timeouts, late is not None
+    settings.late = _DEFAULT_LATE if late is None else late
 
 
 def _is_count(value: object) -> bool:
@@ -225,10 +232,19 @@ def between(tick_ms: int) -> str:
     return f"times of the clock that are no multiple of {tick_ms} ms (`timing(tick=)`)"
 
 
+def hidden_reading(tick_ms: int) -> list[str]:
+    """The effect of a reading of the clock that the source does not show, so that no search has a shorter tick."""
+    if not settings.is_tick_inferred:
+        return ["caveat", "not-explored", between(tick_ms)]
+    remedy = f"The model sets no tick: to accept this one, add `tick={tick_ms / 1000:g}` to `timing`"
+    return ["caveat", "default-bound", f"the clock shows only multiples of {tick_ms} ms. {remedy}"]
+
+
 def _describe_clock(tick_ms: int, keys: dict[str, Any]) -> None:
     settings.exact_tick_ms = keys["timing"]["exact_tick_ms"] = exact_tick_ms(tick_ms)
     keys["timing"]["finer_ticks_ms"] = finer_ticks_ms(tick_ms) if _is_tick_free() else []
-    if not _is_tick_free() and tick_ms != settings.exact_tick_ms:
+    keys["timing"]["inferred"] = settings.is_tick_inferred
+    if not settings.is_tick_inferred and tick_ms != settings.exact_tick_ms:
         keys["not_explored"].append(between(tick_ms))
 
 
@@ -259,6 +275,9 @@ def describe(callers: list[str]) -> dict[str, Any]:
             ),
         ],
     }
+    if callers and not settings.is_late_given:
+        settings.late = keys["default_late"] = chosen.get("late") or _DEFAULT_LATE
+    settings.reads_in_flight = mentions.uses("in_flight") or mentions.has_name("in_flight")
     settings.has_timeouts = mentions.uses("wait_for", "timeout")
     # With unlimited timeouts, searches apply that cannot replace a message.
     is_unlimited = (

@@ -213,6 +213,7 @@ class _Server:
         chosen.update(params=request["params"], deviations=request["deviations"], network=request.get("network"))
         chosen.update(duplicates=request.get("duplicates"), timed=request.get("timed"), tick_ms=request.get("tick_ms"))
         chosen.update(edition=request.get("edition"), unlimited_timeouts=request.get("unlimited_timeouts"))
+        chosen.update(late=request.get("late"))
         self.loader, self.ticks_left = Loader(self.path, request["files"]), LOAD_TICKS
         context.texts = self.loader.texts
         model, self.globals = self.loader.load()

@@ -64,7 +64,8 @@ fn select_onward(
 /// tested. One that says how far a search has covered the model's code does not. The answer has confirmed the raised
 /// caveats that its runs have. Notes about the code are taken from the system instead.
 fn limits_verdicts(caveat: &Caveat) -> bool {
-    let is_about_verdicts = caveat.subject == Subject::Check || caveat.kind == Kind::CutRuns;
+    let is_about_verdicts =
+        matches!(caveat.subject, Subject::Check | Subject::DefaultBound) || caveat.kind == Kind::CutRuns;
     is_about_verdicts && !caveat.is_raised() && caveat.kind != Kind::Code
 }
 

@@ -12,7 +12,7 @@ use quorate_core::dynamic::{
     StoreSteps, Term,
 };
 use quorate_core::model::{Edition, NetworkKind, ParamValue};
-use quorate_core::system::caveats::{DeclaredCaveat, DeclaredKind};
+use quorate_core::system::caveats::{Certainty, DeclaredCaveat, DeclaredKind};
 use quorate_core::system::{Caption, Caveat, Diagram, Excerpt, Grounds, Lines, Rejections, ShownNode, Value};
 use serde::de::DeserializeOwned;
 use serde_json::{Map, Value as Json, json};
@@ -124,6 +124,7 @@ impl DynamicProtocol for Program {
         keys.extend(setting.is_timed.map(|is_timed| ("timed", json!(is_timed))));
         keys.extend(setting.has_unlimited_timeouts.map(|is_unlimited| ("unlimited_timeouts", json!(is_unlimited))));
         keys.extend(setting.tick_ms.map(|tick_ms| ("tick_ms", json!(tick_ms))));
+        keys.extend(setting.late.map(|late| ("late", json!(late))));
         keys.extend((setting.edition != Edition::Current).then(|| ("edition", json!(setting.edition))));
         self.describe(params, deviations, keys)
     }
@@ -366,6 +367,9 @@ impl Instance {
             ("invoke", [operation]) => Effect::Invoke(operation.clone()),
             ("return", [answer]) => Effect::Return(answer.clone()),
             ("note", [Term::Text(note)]) => Effect::Note(note.to_string()),
+            ("caveat", [Term::Text(kind), Term::Text(text)]) if &**kind == "default-bound" => {
+                Effect::Caveat(Box::new(Caveat::default_bound(&**text).with_certainty(Certainty::Raised)))
+            }
             ("caveat", [kind, Term::Text(text)]) => {
                 Effect::Caveat(Box::new(Caveat::raised(parsed::<DeclaredKind>(kind)?.kind(), &**text)))
             }

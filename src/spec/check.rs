@@ -234,6 +234,7 @@ impl CheckRequest {
         Question::new(searches, system, settings)
             .guarding(PropertySet::of(cards.len(), |ix| self.expects_violation(&cards[ix].name)))
             .accepting_cuts(self.levels.allows(crate::caveats::Kind::BoundReached))
+            .accepting_tick(self.instance.has_given_tick())
     }
 
     /// Accepts any verdict of these properties, so that none is analysed. An expected violation stays, because it makes

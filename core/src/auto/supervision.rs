@@ -27,6 +27,8 @@ pub(super) struct Standing {
     pub(super) found: ConfirmedPaths,
     /// The coverage of the proofs of `proof.cleared`.
     pub(super) coverage: Coverage,
+    /// Whether one of those proofs [may lack a free timeout](crate::engine::SearchRun::may_starve).
+    pub(super) may_starve: bool,
     /// Why a declaration or an observation is wrong.
     pub(super) refused: Option<String>,
     /// Whether the reduction has ended, and takes no more shares.
@@ -279,6 +281,7 @@ impl Supervisor for SubsystemSupervisor<'_, '_> {
 
         let standing = &mut self.run.standing;
         standing.coverage.add(self.run.task.coverage_of(self.subsystem, proved, proof));
+        standing.may_starve |= proof.may_starve;
         standing.proof.cleared = standing.proof.cleared.union(self.subsystem.in_check(proved));
         self.run.task.show_proved(standing.proof.cleared);
         Ok(())

@@ -97,6 +97,10 @@ pub(crate) struct Outline {
     pub(crate) last_tick: u32,
     /// Shorter ticks, in descending order, with which those clocks show further values.
     pub(crate) finer_ticks_ms: Vec<u32>,
+    /// Whether the protocol leaves the length of a tick to quorate.
+    pub(crate) is_tick_inferred: bool,
+    /// The bound on abandoned calls, if the protocol sets none.
+    pub(crate) default_late: Option<u32>,
     /// The reductions that the protocol supports.
     pub(crate) reductions: Reductions,
     /// Groups of interchangeable members. They are a guess unless `reductions` has symmetry.
@@ -182,6 +186,10 @@ pub(crate) enum Declaration<'a> {
     #[cfg(feature = "dynamic")]
     FinerTicks(&'a [u32]),
     #[cfg(feature = "dynamic")]
+    InferredTick(bool),
+    #[cfg(feature = "dynamic")]
+    DefaultLate(Option<u32>),
+    #[cfg(feature = "dynamic")]
     Mark(Mark),
     Groups(&'a [Vec<Id>]),
     FallibleHistory,
@@ -245,6 +253,10 @@ impl Outline {
                 Declaration::FinerTicks(ticks_ms) => outline.finer_ticks_ms = ticks_ms.to_vec(),
                 #[cfg(feature = "dynamic")]
                 Declaration::ExactTick(tick_ms) => outline.exact_tick_ms = tick_ms,
+                #[cfg(feature = "dynamic")]
+                Declaration::InferredTick(is_inferred) => outline.is_tick_inferred = is_inferred,
+                #[cfg(feature = "dynamic")]
+                Declaration::DefaultLate(late) => outline.default_late = late,
                 Declaration::ExpiresOnAccess(node) => outline.expiring_on_access.push(node),
                 #[cfg(feature = "dynamic")]
                 Declaration::Clock { tick_ms, last_tick } => {

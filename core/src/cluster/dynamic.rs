@@ -90,6 +90,7 @@ impl DynamicEntry {
             is_timed: None,
             has_unlimited_timeouts: None,
             tick_ms: None,
+            late: None,
             edition,
         };
         let mut setting = Setting { network: instance.environment.network, ..usual };
@@ -103,8 +104,10 @@ impl DynamicEntry {
         }
         let tick_ms = instance.environment.timing().map(|timing| timing.tick_ms);
         setting.tick_ms = tick_ms.filter(|ms| declared.takes_tick(*ms));
+        setting.late = instance.environment.interpretation.late.filter(|_| declared.default_late.is_some());
+        let is_refined = setting.tick_ms.is_some() || setting.late.is_some();
         let needs_former_library = !EditionRules::of(edition).uses_current_library;
-        if declared.reads_network && setting != usual || setting.tick_ms.is_some() || needs_former_library {
+        if declared.reads_network && setting != usual || is_refined || needs_former_library {
             self.instance_on(instance, Some(setting))
         } else {
             Ok(code)

@@ -56,6 +56,7 @@ pub(super) fn of(steps: &Steps) -> Vec<Feature> {
     let Interpretation {
         // Only the full search is started with another value than the default.
         look_ahead: _,
+        late: _,
         no_late_losses: _,
         edition: _,
         // Only a design sets it, and that is no cluster.

@@ -139,9 +139,13 @@ impl SearchLog for AnyCluster {
         let outline = self.steps.graphs().behaviour().outline();
         Shortcuts {
             has_presumed_answer: self.steps.shortcuts().contains(Shortcut::PresumedAnswer),
+            has_barred_timeout: self.steps.shortcuts().contains(Shortcut::BarredTimeout),
+            has_looping_wait: self.steps.shortcuts().contains(Shortcut::LoopingWait),
             has_stopped_time: self.steps.shortcuts().contains(Shortcut::StoppedTime),
             finer_ticks_ms: finer_ticks_ms(self),
             exact_tick_ms: exact_tick_ms(self),
+            is_tick_inferred: outline.is_tick_inferred,
+            default_late: outline.default_late,
             plain_assumptions: outline.plain_assumptions(),
             retry_bound: outline.retry_bound,
         }

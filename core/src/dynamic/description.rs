@@ -40,6 +40,8 @@ pub(crate) struct Declared {
     timing: Option<DefaultTiming>,
     /// The default budget of early timeouts, if timers wait for answers.
     pub(crate) timeouts: Option<Budget>,
+    /// The bound on abandoned calls, if the model's author has set none. It accepts a higher one.
+    pub(crate) default_late: Option<u32>,
     connections: Vec<Connection>,
     pools: Vec<RolePair>,
     /// The roles whose nodes learn the number of each restart.
@@ -266,6 +268,10 @@ impl Declared {
 
     pub(crate) fn exact_tick_ms(&self) -> Option<u32> {
         self.timing.as_ref()?.exact_tick_ms
+    }
+
+    pub(crate) fn is_tick_inferred(&self) -> bool {
+        self.timing.as_ref().is_some_and(|timing| timing.inferred || !timing.finer_ticks_ms.is_empty())
     }
 
     pub(crate) fn finer_ticks_ms(&self) -> &[u32] {

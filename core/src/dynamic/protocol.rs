@@ -59,6 +59,8 @@ pub struct Setting {
     pub has_unlimited_timeouts: Option<bool>,
     /// The tick, if it is a shorter one that the protocol accepts.
     pub tick_ms: Option<u32>,
+    /// A higher bound on abandoned calls, if the protocol declares `default_late`.
+    pub late: Option<u32>,
     /// The edition, if the protocol declares `editions`.
     pub edition: Edition,
 }

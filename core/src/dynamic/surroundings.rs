@@ -18,6 +18,9 @@ pub(super) struct DefaultTiming {
     pub(super) finer_ticks_ms: Vec<u32>,
     /// The longest tick with which the clocks show all their values.
     pub(super) exact_tick_ms: Option<u32>,
+    /// Whether the model's author has set no tick. `finer_ticks_ms` implies that.
+    #[serde(default)]
+    pub(super) inferred: bool,
     /// Whether any divisor of the tick can take its place.
     #[serde(default)]
     pub(super) divisible: bool,

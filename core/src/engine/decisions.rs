@@ -28,6 +28,8 @@ pub struct SearchRun {
     pub unsound: Option<String>,
     /// Whether it has charged a timeout to the budget that [may be free](crate::system::Shortcuts).
     pub has_presumed_answer: bool,
+    /// Whether it may have charged a timeout to the budget whose timer can stay set on a fair loop.
+    pub may_starve: bool,
     /// The properties whose goal a run can miss forever, while the spent budget keeps a deadline from firing.
     pub starved: PropertySet,
     /// Its counts.
@@ -52,6 +54,7 @@ impl SearchRun {
             proved_before_cut: PropertySet::EMPTY,
             unsound: None,
             has_presumed_answer: false,
+            may_starve: false,
             starved: PropertySet::EMPTY,
             statistics,
             subtotals,

@@ -13,6 +13,7 @@ use super::further::{Further, Searcher};
 use super::inquiry::{is_about_progress, with_verdict};
 use super::question::Question;
 use super::quota::Quota;
+use super::timeouts::with_every_free_timeout;
 use crate::auto::Decided;
 use crate::engine::{Decisions, Paths, Settings, StopReason, StopWhen, Verdict};
 use crate::system::{Caveat, Explain, PropertySet, Shortcuts};
@@ -105,6 +106,7 @@ fn search_without_assumptions(
 
     let mut environment = searcher.environment();
     environment.assume.retain(|name| !plain_assumptions.contains(&name.as_str()));
+    let environment = with_every_free_timeout(system, environment);
     let settings = Settings { stop_when: StopWhen::AllFound(wanted), paths: Paths::None, ..settings.clone() };
     let quota = Quota::after(system, first.statistics());
     let further = searcher.search(environment, &settings, Some(quota))?;

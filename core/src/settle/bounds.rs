@@ -4,7 +4,9 @@
 //! fail is cut there. It is no counterexample to "the client succeeds", because the eleventh try might. But the search
 //! has not shown that either, so the property is undecided. Had every run succeeded before the bound, it would hold.
 //!
-//! An invariant has no goal to wait for. It holds up to the bound, and the report names that bound.
+//! An invariant has no goal to wait for. It holds up to the bound, and the report names that bound. That needs
+//! the user's consent, so a *default* bound, which quorate has chosen, is raised. If runs still reach it, invariants are
+//! undecided too.
 //!
 //! A handler *raises* a bound when a search calls it. A property is *proved* if it holds or is unreachable so far.
 
@@ -12,16 +14,17 @@ use std::collections::BTreeSet;
 
 use super::assumptions::proved_without_assumptions;
 use super::inquiry::{Inquiry, bound};
-use super::unbounded;
+use super::{late, unbounded};
 use crate::system::caveats::{Caveat, Certainty};
-use crate::system::{ModelForm, PropertySet};
+use crate::system::{ModelForm, PropertyKind, PropertySet};
 
 /// After a proof by a reduction, the search for an open goal may still visit this many states.
 const GOAL_STATES_MIN: u64 = 2_000_000;
 /// The search for the runs that reach a bound ends at this many states.
 const REACH_STATES_MAX: usize = 500_000;
 
-/// Records each bound that a run reaches, and leaves the proved properties undecided whose goal is open at a bound.
+/// Records each bound that a run reaches. It leaves the proved properties undecided whose goal is open at a bound, or
+/// that rest on a default bound.
 pub(super) fn judge(inquiry: &mut Inquiry<'_>) {
     // A counterexample is real whatever else the search has left out.
     let proved = inquiry.proved();
@@ -29,19 +32,32 @@ pub(super) fn judge(inquiry: &mut Inquiry<'_>) {
         return;
     }
 
-    let bounds = reached_bounds(inquiry);
+    let mut bounds = reached_bounds(inquiry);
     if bounds.is_empty() {
         return;
     }
 
-    let proved = proved.without(unbounded::prove(inquiry, proved));
-    if proved.is_empty() {
+    let mut proved = proved.without(unbounded::prove(inquiry, proved));
+    if bounds.iter().any(Caveat::is_default_bound) && !inquiry.searcher.question.accepts_cuts {
+        late::raise(inquiry, proved);
+        proved = proved.intersection(inquiry.proved());
+        bounds = if proved.is_empty() { Vec::new() } else { reached_bounds(inquiry) };
+    }
+    if proved.is_empty() || bounds.is_empty() {
         return;
     }
 
     let mut undecided = cut_before_goal(inquiry, proved);
     if inquiry.system.internals().log.shortcuts().has_stopped_time {
         undecided = with_stopped_time(inquiry, proved, undecided);
+    }
+    if bounds.iter().any(Caveat::is_default_bound) {
+        // Only a goal that each run reaches before the bound is safe from what follows.
+        let cards = inquiry.system.properties();
+        let all = proved.union(inquiry.proved_without_assumptions);
+        let reached = all.filter(|ix| cards[ix].kind == PropertyKind::Eventually).without(undecided);
+        inquiry.decisions.cuts_mut().exempt(reached);
+        undecided = all.without(reached);
     }
 
     for bound in bounds {

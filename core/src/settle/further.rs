@@ -17,14 +17,17 @@ use crate::engine::{Decisions, Ended, Limits, Path, Phase, Progress, Settings, S
 use crate::logs::{Misfit, search_along};
 use crate::memory::{Meter, Resident};
 use crate::model::Environment;
-use crate::system::{Caveat, Explain, is_cut_before_goal};
+use crate::system::{Caveat, Explain, Successors, is_cut_before_goal};
 use crate::trace::{Labels, step_lines};
+use crate::traversal::{self, Order, Traversal};
 
 /// The width of the lines of a run, in columns.
 const RUN_WIDTH: usize = 100;
 /// A traversal reports its work after so many new states.
 const REPORTED_STATES: usize = 1 << 10;
-/// The work of one such state, in steps of the full search.
+/// A traversal asks what its system has noted after so many states.
+const EXAMINED_STATES: usize = 1 << 6;
+/// The work of one traversed state, in steps of the full search.
 const TRAVERSED_STATE_WORK: u64 = 32;
 
 /// A further search that has ended.
@@ -193,6 +196,37 @@ impl<'a> Searcher<'a> {
     /// Reports the work of a search that has no levels, in steps of the full search.
     pub(super) fn report_work(&self, work: u64) {
         self.progress.worked(work);
+    }
+
+    /// Visits the states of the question in `system`, until that has freed a timeout on a fair loop. Its look-ahead must
+    /// be [`Loops`](crate::model::LookAhead::Loops).
+    pub(super) fn seek_starved_timer(&self, system: &dyn Explain, quota: Quota) -> traversal::Ended<()> {
+        let onward = self.question.start.map(|start| Onward::new(system, start));
+        let searched: &dyn Explain = match &onward {
+            None => system,
+            Some(Some(onward)) => onward,
+            Some(None) => return traversal::Ended::Limit,
+        };
+
+        let has_room = self.within(quota.states as usize);
+        let mut successors = Successors::default();
+        let ended = Traversal::new(searched.initial(), Order::BreadthFirst).search(has_room, |state, traversal| {
+            searched.successors(state, &mut successors);
+            for (index, step) in successors.iter().enumerate() {
+                traversal.add(index, step.after(state));
+            }
+
+            let is_due = traversal.current().is_multiple_of(EXAMINED_STATES);
+            let is_over = || system.internals().log.shortcuts().has_looping_wait || quota.is_code_work_spent(system);
+            (is_due && is_over()).then_some(())
+        });
+
+        let shortcuts = system.internals().log.shortcuts();
+        match ended {
+            _ if shortcuts.has_looping_wait => traversal::Ended::Found(()),
+            traversal::Ended::Exhausted if !shortcuts.has_presumed_answer => traversal::Ended::Exhausted,
+            _ => traversal::Ended::Limit,
+        }
     }
 
     /// Whether a bound of the model may cut a run of the question while that run waits for the goal of a property.

@@ -4,7 +4,8 @@
 //! `termination`, but has discarded runs that could violate `termination`. That property is then *doubted*:
 //!
 //! 1. [`Inquiry::search`] runs a *further search*, in an environment that has those runs.
-//! 2. [`Inquiry::adopt`] takes the verdict of `termination` from there. `agreement` keeps its own.
+//! 2. [`Inquiry::adopt`] takes the verdict of `termination` from there. `agreement` keeps its own, unless that
+//!    search has violated it: a finding of any search is a real run.
 //! 3. If no search has those runs, [`Inquiry::cut`] records the bound, and `termination` becomes undecided.
 //!
 //! A question may have a *start*, the steps with which all its runs begin. An *oversight* is a caveat that something
@@ -13,7 +14,7 @@
 use super::further::{Further, Searcher};
 use super::quota::Quota;
 use super::verdicts::Environments;
-use crate::engine::{Decisions, Settings, StopWhen, Verdict};
+use crate::engine::{Decisions, Settings, StopReason, StopWhen, Verdict};
 use crate::model::{Environment, NoOpDelivery};
 use crate::system::caveats::{Caveat, Kind};
 use crate::system::{Explain, PropertyKind, PropertySet, ShowsIn};
@@ -97,14 +98,32 @@ impl<'a> Inquiry<'a> {
     }
 
     /// When a further search for the `doubted` properties may stop. The question's own rule applies, unless another
-    /// property is violated: the search could then stop at that known violation, before it has decided anything new.
+    /// property takes no finding: the search could then stop at a known or excused violation, before it has decided
+    /// anything new.
     fn stop_when(&self, doubted: PropertySet) -> StopWhen {
-        let violated = self.with_verdict(|verdict| verdict == Verdict::Violated);
-        if violated.without(doubted).is_empty() {
+        let cards = self.system.properties();
+        let claims = PropertySet::of(cards.len(), |ix| !cards[ix].kind.is_witness());
+        if claims.without(self.open_to_findings()).without(doubted).is_empty() {
             self.searcher.question.settings.stop_when
         } else {
             StopWhen::AllFound(doubted)
         }
+    }
+
+    /// The properties that take a finding from any further search. Those that have one do not. Neither does a property
+    /// about progress that an earlier step may have excused, since the further search has the same stuck run.
+    fn open_to_findings(&self) -> PropertySet {
+        let cards = self.system.properties();
+        let withdrawn =
+            self.with_verdict(|it| matches!(it, Verdict::Undecided(StopReason::Refused | StopReason::Reduced)));
+        let excused = withdrawn.union(self.proved_without_assumptions).filter(|ix| is_about_progress(cards[ix].kind));
+
+        PropertySet::of(cards.len(), |ix| self.decisions.findings()[ix].is_none()).without(excused)
+    }
+
+    /// The properties for which a further search has a finding that the verdicts lack.
+    pub(super) fn newly_found(&self, further: &Further) -> PropertySet {
+        self.open_to_findings().filter(|ix| further.decisions.findings()[ix].is_some())
     }
 
     /// Takes the verdicts of `properties` from a further search where they differ, and returns the changed properties.
@@ -123,9 +142,9 @@ impl<'a> Inquiry<'a> {
     }
 
     /// Takes the verdicts of `properties` from a further search that has all runs of the earlier ones, and also what
-    /// that search knows about the model: the bounds that it has raised, and its oversights.
+    /// that search knows about the model: its other findings, the bounds that it has raised, and its oversights.
     pub(super) fn adopt(&mut self, further: &Further, properties: PropertySet) {
-        let changed = self.adopt_verdicts(further, properties);
+        let changed = self.adopt_verdicts(further, properties.union(self.newly_found(further)));
 
         if further.decisions.has_seen_all() {
             let omissions = further.system.report_internals().notes.omissions(true);

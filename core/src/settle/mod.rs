@@ -22,6 +22,7 @@
 //! | `ticks` | in which a clock is read between two ticks |
 //! | `bounds` | beyond a bound of the model |
 //! | `unbounded` | beyond the bound on the calls that a loop abandons. `bounds` asks it first |
+//! | `late` | with more such calls, if quorate has chosen that bound. `bounds` asks it next |
 //!
 //! Then `raised` finds the caveats that only the runs of these searches have. `subjects` repeats all of this for
 //! a property that is stated for each node of a role.
@@ -31,6 +32,7 @@ mod bounds;
 mod further;
 mod initial;
 mod inquiry;
+mod late;
 mod missed;
 mod onward;
 mod question;

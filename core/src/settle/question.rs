@@ -34,6 +34,8 @@ pub struct Question<'a> {
     pub(super) guarded: PropertySet,
     /// Whether a property holds although a bound cuts a run before its goal.
     pub(super) accepts_cuts: bool,
+    /// Whether the user has set the tick, although the model leaves it open.
+    pub(super) accepts_tick: bool,
     /// Whether the boundary of a system defines its runs, and so cuts none.
     pub(super) accepts_boundary: bool,
     /// `None` if only the system is known, which leaves the full search.
@@ -63,6 +65,7 @@ impl<'a> Question<'a> {
             scenario: None,
             guarded: PropertySet::ALL,
             accepts_cuts: false,
+            accepts_tick: false,
             accepts_boundary: true,
             searches: None,
             checkpoints: None,
@@ -86,9 +89,15 @@ impl<'a> Question<'a> {
         Self { guarded, ..self }
     }
 
-    /// Sets whether a property holds up to a bound that cuts runs before their goal. By default it is undecided.
+    /// Sets whether a property holds up to a bound that cuts runs before their goal, or that quorate has chosen. By
+    /// default it is undecided.
     pub fn accepting_cuts(self, accepts_cuts: bool) -> Self {
         Self { accepts_cuts, ..self }
+    }
+
+    /// Sets whether the user has chosen the tick. A property then holds although no search has the times in between.
+    pub fn accepting_tick(self, accepts_tick: bool) -> Self {
+        Self { accepts_tick, ..self }
     }
 
     /// Gives the full search checkpoints, a disk or workers.

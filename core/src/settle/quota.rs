@@ -32,6 +32,11 @@ impl Quota {
         }
     }
 
+    /// The same quota with `factor` times the work for the model's code.
+    pub(super) fn with_more_work(self, factor: u64) -> Self {
+        Self { code_work: self.code_work * factor, ..self }
+    }
+
     /// Whether the code of `system` has done more work than this quota allows.
     pub(super) fn is_code_work_spent(self, system: &dyn Explain) -> bool {
         system.internals().work.code_work() > self.code_work

@@ -7,35 +7,35 @@
 //! The first search keeps the long tick. It finds most violations, in fewer steps, and it is the unit of the check's
 //! delays, pauses and skew.
 //!
-//! A shorter tick may be unaffordable: its search exceeds its [`Quota`], or cannot be built. The properties then hold
-//! up to the last tick that was searched, and the report says so:
+//! A shorter tick may be unaffordable: its search exceeds its [`Quota`], or cannot be built. The properties are then
+//! undecided, and the report says how to accept the last tick that was searched. After the first, a tick below a second
+//! is *optional*: it is tried only if its search promises to be small.
 //!
-//! - If nodes can see parts of a second, the times of each tick but the first are reported as not explored. Such a tick
-//!   below a second is *optional*: it is tried only if its search promises to be small.
-//! - The times of any other tick are reported as a bound that was reached.
-//!
-//! A model that sets its own tick gets no shorter one. If its nodes compare times, the report names that tick too.
+//! A model that sets its own tick gets no shorter one. The properties hold with that tick, as with one that the check
+//! sets. If the nodes compare times, the report names it.
 
 use super::further::Further;
-use super::inquiry::{Inquiry, bound};
+use super::inquiry::Inquiry;
 use super::quota::Quota;
 use crate::model::Environment;
 use crate::system::caveats::{Caveat, Kind};
-use crate::system::{ModelForm, PropertySet};
+use crate::system::{ModelForm, PropertySet, Shortcuts};
 
 const SECOND_MS: u32 = 1000;
 /// Few models can afford a tick of a millisecond. So an optional tick is searched only if the search before it predicts
 /// at most this many states.
 const PREDICTED_STATES_MAX: u64 = 200_000;
+/// Most ticks only count down, and run no code of the model. A quota counts them as calls, so a tick that is not optional
+/// gets this many times the work.
+const WORK_FACTOR: u64 = 8;
 
 /// Decides the proved properties again with each shorter tick, until none is left or a tick is unaffordable.
 pub(super) fn refine(inquiry: &mut Inquiry<'_>) {
     let environment = inquiry.searcher.environment();
     let quota = Quota::after(inquiry.system, inquiry.decisions.statistics());
-    let finer_ticks_ms = inquiry.system.internals().log.shortcuts().finer_ticks_ms;
-    let shows_fractions = finer_ticks_ms.last().is_some_and(|shortest_ms| *shortest_ms < SECOND_MS);
+    let Shortcuts { finer_ticks_ms, exact_tick_ms, .. } = inquiry.system.internals().log.shortcuts();
 
-    for (tick_ix, tick_ms) in finer_ticks_ms.into_iter().enumerate() {
+    for (tick_ix, &tick_ms) in finer_ticks_ms.iter().enumerate() {
         let doubted = inquiry.proved();
         if doubted.is_empty() {
             break;
@@ -43,35 +43,44 @@ pub(super) fn refine(inquiry: &mut Inquiry<'_>) {
 
         let searched_ms = inquiry.searched_environment.timing().map_or(0, |timing| timing.tick_ms);
         let is_optional = tick_ix > 0 && tick_ms < SECOND_MS;
-        let predicted = predicted_states(inquiry.searched_state_count, searched_ms, tick_ms);
-        let is_worth_trying = !is_optional || predicted <= PREDICTED_STATES_MAX;
-
-        let further = match with_tick(&environment, tick_ms) {
-            Some(finer) if is_worth_trying => inquiry.search(finer, doubted, Some(quota)),
-            _ => None,
-        };
-        let limits = inquiry.searcher.question.settings.limits;
-        let is_affordable = further.as_ref().is_some_and(|further| !further.has_exceeded_quota(&limits, quota));
-        if let Some(further) = further {
-            adopt_finer(inquiry, &further, doubted, tick_ms, is_affordable);
+        if is_optional && predicted_states(inquiry.searched_state_count, searched_ms, tick_ms) > PREDICTED_STATES_MAX {
+            break;
         }
 
+        let quota = if is_optional { quota } else { quota.with_more_work(WORK_FACTOR) };
+        let further = with_tick(&environment, tick_ms).and_then(|finer| inquiry.search(finer, doubted, Some(quota)));
+        let Some(further) = further else { break };
+
+        let is_affordable = !further.has_exceeded_quota(&inquiry.searcher.question.settings.limits, quota);
+        adopt_finer(inquiry, &further, doubted, tick_ms, is_affordable);
         if !is_affordable {
-            report_unsearched_times(inquiry, searched_ms, tick_ms, tick_ix > 0 && shows_fractions);
-            return;
+            break;
         }
     }
-    name_inexact_tick(inquiry);
+
+    if let Some(exact_ms) = exact_tick_ms.or(finer_ticks_ms.last().copied()) {
+        record_unsearched_times(inquiry, exact_ms);
+    }
 }
 
-/// Records the last tick that was searched, if a proof rests on it.
-fn name_inexact_tick(inquiry: &mut Inquiry<'_>) {
-    let Some(exact_ms) = inquiry.system.internals().log.shortcuts().exact_tick_ms else { return };
+/// Records the last tick that was searched, if a proof rests on it because only `exact_ms` shows all times. Unless the
+/// user has chosen a tick, the proved properties become undecided.
+fn record_unsearched_times(inquiry: &mut Inquiry<'_>, exact_ms: u32) {
     let Some(searched_ms) = inquiry.searched_environment.timing().map(|timing| timing.tick_ms) else { return };
-    let has_proof = !inquiry.proved().union(inquiry.proved_without_assumptions).is_empty();
+    let proved = inquiry.proved().union(inquiry.proved_without_assumptions);
+    if proved.is_empty() || exact_ms.is_multiple_of(searched_ms) {
+        return;
+    }
 
-    if has_proof && !exact_ms.is_multiple_of(searched_ms) {
-        inquiry.decisions.cuts_mut().set_resolution(searched_ms);
+    inquiry.decisions.cuts_mut().set_resolution(searched_ms);
+    if inquiry.system.internals().log.shortcuts().is_tick_inferred && !inquiry.searcher.question.accepts_tick {
+        let seconds = f64::from(searched_ms) / 1000.0;
+        let phrase = format!(
+            "the clock shows only multiples of {searched_ms} ms. The model sets no tick: to accept this one, add \
+             `tick={seconds}` to `timing`"
+        );
+        inquiry.cut(Caveat::default_bound(phrase), proved);
+    } else {
         inquiry.caveats.push(Caveat::unexplored(times_between_ticks(inquiry, searched_ms)));
     }
 }
@@ -92,10 +101,10 @@ fn predicted_states(searched_state_count: u64, searched_ms: u32, tick_ms: u32) -
 
 /// Takes verdicts of the `doubted` properties from a search with a shorter tick, and notes that tick for each finding.
 ///
-/// A finding is a real run, so it always counts. The other verdicts count only if the search was affordable. So a limit
-/// that the user has set leaves a property undecided, and the quota does not.
+/// A finding is a real run, so it always counts. The other verdicts count only if the search was affordable. So a report
+/// names a limit only if the user has set it.
 fn adopt_finer(inquiry: &mut Inquiry<'_>, further: &Further, doubted: PropertySet, tick_ms: u32, is_affordable: bool) {
-    let found = doubted.filter(|ix| further.decisions.findings()[ix].is_some());
+    let found = inquiry.newly_found(further);
     inquiry.adopt(further, if is_affordable { doubted } else { found });
     note_tick_of_findings(inquiry, found, tick_ms);
 }
@@ -106,20 +115,6 @@ pub(super) fn note_tick_of_findings(inquiry: &mut Inquiry<'_>, found: PropertySe
         let name = &inquiry.system.properties()[property_ix].name;
         let phrase = format!("ticks of {tick_ms} ms in the run for {name}");
         inquiry.caveats.push(Caveat::new(Kind::Assumes, phrase));
-    }
-}
-
-/// Records that the verdicts cover only multiples of `searched_ms`, because `tick_ms` was unaffordable. No property
-/// becomes undecided.
-fn report_unsearched_times(inquiry: &mut Inquiry<'_>, searched_ms: u32, tick_ms: u32, is_expected: bool) {
-    if is_expected {
-        inquiry.decisions.cuts_mut().set_resolution(searched_ms);
-        let phrase = times_between_ticks(inquiry, searched_ms);
-        inquiry.caveats.push(Caveat::new(Kind::NotExplored, phrase));
-    } else {
-        let seconds = f64::from(tick_ms) / 1000.0;
-        let phrase = format!("the clock shows only multiples of {searched_ms} ms (`timing(tick={seconds})`)");
-        inquiry.cut(bound(phrase), PropertySet::EMPTY);
     }
 }
 

@@ -7,37 +7,82 @@
 //!
 //! - It looks only 256 states ahead. If the server has more states than that, the rule *presumes an answer*. A further
 //!   search then looks at all states ahead.
-//! - The answer stays possible, but the server loops forever without sending it. That run is *starved*: it misses its
-//!   goal while the spent budget keeps the timer from firing. A further search then also frees the timers on such
-//!   loops.
+//! - The answer stays possible, but other nodes can put it off forever: a client spins on a lock that another keeps
+//!   taking. The timer is then *starved*, and a further search also frees the timers on such loops. That concerns all
+//!   properties, since an invariant may fail after the timeout.
+//!
+//! A search only says whether a timer may be starved. Mostly none is, so a plain traversal looks for one first.
 //!
 //! A proved property that is still in doubt after these searches becomes undecided.
 
+use super::further::Further;
 use super::inquiry::{Inquiry, bound};
+use super::quota::Quota;
 use crate::engine::{Decisions, Method, StopReason, Verdict};
-use crate::model::LookAhead;
-use crate::system::{PropertyKind, PropertySet};
+use crate::model::{Environment, LookAhead};
+use crate::system::{Explain, Feature, PropertyKind, PropertySet};
+use crate::traversal::Ended;
 
 const FAR: &str = "too many states follow a call to tell whether its answer can come (`--timeouts unlimited`)";
 const STARVED: &str = "a deadline must fire, and the budget of timeouts is spent (`--timeouts unlimited`)";
 
-/// Decides the properties again that a presumed answer or a starved run puts in doubt, with more free timeouts.
+/// Decides the properties again that a presumed answer or a starved timer puts in doubt, with more free timeouts.
 pub(super) fn free(inquiry: &mut Inquiry<'_>) {
     let mut starved = with_starved_run(inquiry.decisions);
+    let mut suspected = inquiry.proved().filter(|ix| may_starve(inquiry.decisions, ix));
+
     if inquiry.decisions.searches().iter().any(|search| search.has_presumed_answer) {
         let doubted = resting_on_presumed_answers(inquiry);
-        let starved_further = decide_again(inquiry, LookAhead::Whole, doubted);
-        starved = starved.union(starved_further);
+        if let Some(further) = decide_again(inquiry, LookAhead::Whole, doubted, None) {
+            starved = starved.union(with_starved_run(&further.decisions));
+            suspected = suspected.union(doubted.filter(|ix| may_starve(&further.decisions, ix)));
+        }
     }
 
-    let doubted = starved.intersection(inquiry.proved());
-    let still_starved = decide_again(inquiry, LookAhead::Loops, doubted);
+    free_on_loops(inquiry, starved.intersection(inquiry.proved()), suspected.intersection(inquiry.proved()));
+}
 
-    // A run that is still starved needs endless faults, or has less than weak fairness.
-    let open = still_starved.intersection(doubted).intersection(inquiry.proved());
+/// Whether the search that decides a property may lack a timeout on a loop. A second search has only some of the states
+/// of the first one.
+fn may_starve(decisions: &Decisions, property_ix: usize) -> bool {
+    let search = decisions.deciding(property_ix);
+    search.may_starve || (search.method == Method::Full && decisions.first().may_starve)
+}
+
+/// Decides properties again with timers that also fire on loops. The `starved` ones have a run that misses its goal on
+/// such a loop. For the `suspected` ones it is not yet known whether there is a loop.
+fn free_on_loops(inquiry: &mut Inquiry<'_>, starved: PropertySet, suspected: PropertySet) {
+    let quota = Quota::after(inquiry.system, inquiry.decisions.statistics());
+    if starved.is_empty() && !suspected.is_empty() {
+        let system = inquiry.searcher.build(&with_every_free_timeout(inquiry.system, inquiry.searcher.environment()));
+        match system.map_or(Ended::Limit, |system| inquiry.searcher.seek_starved_timer(&*system, quota)) {
+            Ended::Found(()) => {}
+            Ended::Exhausted => return,
+            Ended::Limit => return inquiry.cut(bound(FAR), suspected),
+        }
+    }
+
+    let doubted = starved.union(suspected);
+    if let Some(further) = decide_again(inquiry, LookAhead::Loops, doubted, Some(quota)) {
+        cut_starved_runs(inquiry, &further, doubted);
+    }
+}
+
+/// Leaves the `doubted` properties undecided that have a starved run although the `further` search frees the timers on
+/// loops. Such a run needs endless faults, or has less than weak fairness.
+pub(super) fn cut_starved_runs(inquiry: &mut Inquiry<'_>, further: &Further, doubted: PropertySet) {
+    let open = with_starved_run(&further.decisions).intersection(doubted).intersection(inquiry.proved());
     if !open.is_empty() {
         inquiry.cut(bound(STARVED), open);
     }
+}
+
+/// An environment of `system` in which one search has all free timeouts.
+pub(super) fn with_every_free_timeout(system: &dyn Explain, mut environment: Environment) -> Environment {
+    if system.internals().views.features().contains(&Feature::AwaitedTimeouts) {
+        environment.interpretation.look_ahead = LookAhead::Loops;
+    }
+    environment
 }
 
 /// The properties whose verdicts a further free timeout can change.
@@ -60,25 +105,34 @@ fn resting_on_presumed_answers(inquiry: &Inquiry<'_>) -> PropertySet {
 }
 
 /// Searches with another rule for free timeouts, and takes the verdicts of the `doubted` properties from there. If that
-/// search is impossible, or presumes an answer too, their proofs do not count and they become undecided.
-///
-/// Returns the properties that have a starved run in that search.
-fn decide_again(inquiry: &mut Inquiry<'_>, look_ahead: LookAhead, doubted: PropertySet) -> PropertySet {
+/// search is impossible, exceeds its `quota` or presumes an answer too, their proofs do not count and they become
+/// undecided.
+fn decide_again(
+    inquiry: &mut Inquiry<'_>,
+    look_ahead: LookAhead,
+    doubted: PropertySet,
+    quota: Option<Quota>,
+) -> Option<Further> {
     if doubted.is_empty() {
-        return doubted;
+        return None;
     }
 
     let mut environment = inquiry.searcher.environment();
     environment.interpretation.look_ahead = look_ahead;
-    let further = inquiry.search(environment, doubted, None);
+    let further = inquiry.search(environment, doubted, quota);
+
+    let limits = inquiry.searcher.question.settings.limits;
+    let is_too_large = further.as_ref().zip(quota).is_some_and(|(it, quota)| it.has_exceeded_quota(&limits, quota));
     if let Some(further) = &further {
-        inquiry.adopt(further, doubted);
+        inquiry.adopt(further, if is_too_large { PropertySet::EMPTY } else { doubted });
     }
 
-    if further.as_ref().is_none_or(|further| further.decisions.first().has_presumed_answer) {
-        inquiry.cut(bound(FAR), doubted.intersection(inquiry.proved()));
+    let open = doubted.intersection(inquiry.proved());
+    let is_unsure = is_too_large || further.as_ref().is_none_or(|it| it.decisions.first().has_presumed_answer);
+    if is_unsure && !open.is_empty() {
+        inquiry.cut(bound(FAR), open);
     }
-    further.map_or(PropertySet::EMPTY, |further| with_starved_run(&further.decisions))
+    further
 }
 
 /// The properties for which one of the searches has found a starved run.

@@ -221,7 +221,8 @@ class Calls:
             abandoned = [place_of(other) for other, it in tags.items() if it is None and not is_of_read(other)]
             if not read and len(abandoned) > settings.late and place in abandoned:
                 self.excess.add(key)
-                emit(*bound_reached())
+                for effect in bound_passed():
+                    emit(*effect)
                 emit("note", f"calls {to} again, and may repeat that any number of times")
             if running.loop.restarts and to._role._is_store:
                 to._role._name_restart(running.node.me, to)
@@ -262,7 +263,19 @@ class Calls:
 def bound_reached() -> list[str]:
     """The effect that names the bound on abandoned calls in the report."""
     bound = f"a loop repeats a call to a node that has over {settings.late} abandoned ones (`timing(late=)`)"
-    return ["caveat", "bound-reached", bound]
+    if settings.is_late_given:
+        return ["caveat", "bound-reached", bound]
+    remedy = f"The model sets no such bound: to accept this one, write `timing(late={settings.late})`"
+    return ["caveat", "default-bound", f"{bound}. {remedy}"]
+
+
+def bound_passed() -> list[list[str]]:
+    """The effects of a step that has a request beyond the bound, and is not cut.
+
+    Its run is still one of the real program, unless a property counts the messages in flight. So a default bound has
+    then left nothing out.
+    """
+    return [bound_reached()] if settings.is_late_given or settings.reads_in_flight else []
 
 
 def reply_to(sender: Any, name: str, fields: dict[str, Any]) -> tuple[Any, ...] | None:

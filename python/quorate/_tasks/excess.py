@@ -10,7 +10,7 @@ from __future__ import annotations
 from .._context import context
 from .._environment import settings
 from .._values import decode
-from .calls import EXCESS, bound_reached
+from .calls import EXCESS, bound_passed, bound_reached
 from .identity import canonical
 from .names import place_of
 from .repeats import SLOT
@@ -68,7 +68,7 @@ def _queued(request: Json, outcome: Json, waiting_in: tuple[str, ...]) -> Json |
     changed = [field for field, value in outcome["state"].items() if canonical(value) != canonical(before.get(field))]
     if not earlier or any(field not in waiting_in for field in changed):
         return None
-    effects: list[list[Any]] = [bound_reached()]
+    effects: list[list[Any]] = bound_passed()
     for kind, *arguments in outcome["effects"]:
         if kind == "send":
             to, message = arguments

@@ -78,7 +78,8 @@ def verified(request: Json, outcome: Json) -> Json:
     is_store = context.nodes[request["node"]]._role._is_store
     if answers and (is_store or len(effects) == 1 and canonical(outcome["state"]) == canonical(request["state"])):
         return outcome
-    bound = ["caveat", "bound-reached", f"a loop may repeat `{name}`, which looks like a read and has an effect"]
+    problem = f"a loop may repeat `{name}`, which looks like a read and has an effect"
+    bound = ["caveat", "default-bound", f"{problem}. Let the handler assign a field, so that it counts as a write"]
     if _REPLACES in fields:
         return {"state": request["state"], "effects": [bound, ["cut"]]}
     return {**outcome, "effects": [*outcome["effects"], bound]}

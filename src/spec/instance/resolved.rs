@@ -18,6 +18,7 @@ use quorate_core::settle::with_tick;
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 
 use super::defaults::{Described, ModelDefaults, describe};
+use super::given::GivenTime;
 use super::request::InstanceRequest;
 
 /// The instance of a check.
@@ -139,6 +140,12 @@ impl Resolved {
             }
         }
         plain
+    }
+
+    /// Whether a spec or a command has set the length of a tick.
+    pub(crate) fn has_given_tick(&self) -> bool {
+        let Source::Request(request, _) = &self.source else { return false };
+        matches!(request.time, Some(GivenTime::Table(table)) if table.tick_ms.is_some())
     }
 
     /// The same durations in shorter ticks. The request stays, because a search of it finds that it needs this tick.

@@ -305,6 +305,8 @@ impl Behaviour for Dynamic {
         }
         add(Declaration::ExactTick(declared.exact_tick_ms()));
         add(Declaration::FinerTicks(declared.finer_ticks_ms()));
+        add(Declaration::InferredTick(declared.is_tick_inferred()));
+        add(Declaration::DefaultLate(declared.default_late));
         for (node, role) in declared.node_roles().enumerate() {
             add(Declaration::Countdown(node, role.countdown));
             if role.expires_on_access {

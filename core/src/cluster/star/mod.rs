@@ -45,6 +45,19 @@ impl<'a> Star<'a> {
     }
 }
 
+/// The node and the place of each timer of the `nodes` that waits for reachable nodes.
+fn waiting_timers(steps: &Steps, nodes: Vec<usize>, state: &[Word]) -> impl Iterator<Item = (usize, u32)> {
+    let lists = steps.graphs().lists();
+    nodes.into_iter().flat_map(move |node| {
+        (0..)
+            .zip(lists.timers(steps.words().state(node, state[node])))
+            .filter(move |(place, set)| {
+                !lists.awaited(set).is_empty() && !steps.awaits_unreachable(node, *place, state)
+            })
+            .map(move |(place, _)| (node, place))
+    })
+}
+
 impl StarSystem for Star<'_> {
     fn leaves(&self) -> &[usize] {
         self.parts.leaves()
@@ -117,14 +130,14 @@ impl StarSystem for Star<'_> {
         let steps = self.steps;
         let state = self.parts.project(centre, part);
         let nodes = part.map_or_else(|| self.parts.hubs().to_vec(), |part| vec![self.parts.owner(part).1]);
-        nodes.into_iter().any(|node| {
-            let lists = steps.graphs().lists();
-            (0..).zip(lists.timers(steps.words().state(node, state[node]))).any(|(place, set)| {
-                !lists.awaited(set).is_empty()
-                    && !steps.awaits_unreachable(node, place, &state)
-                    && steps.may_be_unanswered(node, place, &state)
-            })
-        })
+        waiting_timers(steps, nodes, &state).any(|(node, place)| steps.may_be_unanswered(node, place, &state))
+    }
+
+    fn may_starve(&mut self, centre: Centre, part: Option<Part>) -> bool {
+        let steps = self.steps;
+        let state = self.parts.project(centre, part);
+        let nodes = self.parts.hubs().iter().copied().chain(part.map(|part| self.parts.owner(part).1)).collect();
+        waiting_timers(steps, nodes, &state).any(|(node, place)| steps.may_be_starved(node, place, &state))
     }
 
     fn has_renewals(&self) -> bool {

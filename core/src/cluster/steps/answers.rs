@@ -21,6 +21,8 @@
 //! The first search of a check looks [near](LookAhead::Near), and at its limit presumes that the answer can come. It
 //! records that [`Shortcut`], and a further search may then look at the [whole](LookAhead::Whole) graph ahead. With
 //! [`LookAhead::Loops`], the timeout is also free on a fair loop on which the timer stays set.
+//!
+//! Most models have no such loop, and need no search for one. The [`Traffic`] of each waiting node shows that.
 
 use std::collections::VecDeque;
 use std::ops::ControlFlow::{self, Break, Continue};
@@ -42,6 +44,21 @@ use crate::system::{StepKind, Successors, Word};
 const AHEAD_STATES_MAX: usize = 256;
 /// The messages that the quick test follows.
 const EXCHANGED_MAX: usize = 16;
+
+/// What one state shows about the fair loops on which a timer stays set.
+///
+/// Take such a loop without a `Recurring` state. Its waiting node sends nothing, so no request of it arrives, and no
+/// answer is sent. The node then takes no step at all, and its messages stay the same. So all states of the loop are
+/// `Due`, which is unfair, or all are `Idle`.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Traffic {
+    /// A message to the node or a request of it is in flight, and stays enabled until it arrives.
+    Due,
+    /// None is in flight, so the answer depends on other nodes.
+    Idle,
+    /// The node can do more than take answers while the timer stays set, or fairness may neglect its messages.
+    Recurring,
+}
 
 /// A timer of a node that waits for an answer. In its methods, `Break` means that the answer can come.
 pub(super) struct Wait<'a> {
@@ -76,9 +93,74 @@ impl<'a> Wait<'a> {
             (LookAhead::Whole | LookAhead::Loops, _) => self.search_all(state),
         };
 
+        let is_noted = self.steps.shortcuts.contains(Shortcut::LoopingWait);
+        if !is_noted && self.steps.rules().look_ahead() != LookAhead::Loops && self.may_loop(state, !is_possible) {
+            self.steps.shortcuts.add(Shortcut::LoopingWait);
+        }
+
         successors.note_ahead(self.ahead_count);
         self.steps.known_waits.insert(&key, LookAheadResult { is_possible, ahead_count: self.ahead_count as u32 });
         is_possible
+    }
+
+    /// Whether a state is a sign of a fair loop on which the timer stays set, and somewhere needs the budget. Each such
+    /// loop has a sign. `is_free` says whether the timer needs no budget in this state.
+    pub(super) fn may_loop(&mut self, state: &[Word], is_free: bool) -> bool {
+        match self.traffic(state) {
+            Traffic::Due => false,
+            Traffic::Idle => !is_free,
+            Traffic::Recurring => true,
+        }
+    }
+
+    fn traffic(&mut self, state: &[Word]) -> Traffic {
+        let steps = self.steps;
+        // On such a network a message can arrive again without being sent again.
+        if steps.rules().inbox().keeps_delivered {
+            return Traffic::Recurring;
+        }
+
+        let mut is_due = false;
+        for step in read_moves(steps.moves(self.node, state[self.node])).filter(can_recur) {
+            match self.follow(self.node, &step, state) {
+                // An assumption can block a step in only some states of a loop.
+                Continue(None) if steps.judge.conditions().assume_any() => return Traffic::Recurring,
+                Continue(None) => continue,
+                Continue(Some(_)) if !self.only_takes_answer(&step, state) => return Traffic::Recurring,
+                Continue(Some(_)) | Break(()) => {}
+            }
+            is_due |= step.kind == StepKind::Deliver && self.out.goes_on();
+        }
+
+        for &peer in self.awaited(state) {
+            for (place, &flight) in steps.words().inbox(peer, state[peer]).iter().enumerate() {
+                if steps.graphs().sender(peer, message_of(flight)) != self.node {
+                    continue;
+                }
+                if !self.must_arrive(peer, place, state) {
+                    return Traffic::Recurring;
+                }
+                is_due = true;
+            }
+        }
+        if is_due { Traffic::Due } else { Traffic::Idle }
+    }
+
+    /// Whether a step of the node takes the answer to a call, and sends nothing. A call has only one answer.
+    fn only_takes_answer(&self, step: &Move<'_>, state: &[Word]) -> bool {
+        let graphs = self.steps.graphs();
+        let Some((calls, place)) = graphs.behaviour().tagged_calls().zip(step.place()) else { return false };
+        let taken = graphs.message(self.node, self.steps.words().message_at(self.node, state[self.node], place));
+
+        step.sends().next().is_none() && calls.call_of(taken.message).is_some_and(|call| call.is_answer)
+    }
+
+    /// Whether fairness demands the delivery of the message at a place in the inbox of `receiver`.
+    fn must_arrive(&mut self, receiver: usize, place: usize, state: &[Word]) -> bool {
+        let mut moves = read_moves(self.steps.moves(receiver, state[receiver]));
+        let delivery = moves.find(|step| is_ordinary(step) && step.place() == Some(place));
+
+        delivery.is_some_and(|step| self.follow(receiver, &step, state) != Continue(None) && self.out.goes_on())
     }
 
     /// Whether it finds ordinary steps that end the wait. Unlike the rule itself, it presumes nothing: the result is
@@ -156,11 +238,13 @@ impl<'a> Wait<'a> {
             return true;
         };
 
-        if outcome.is_starved && steps.rules().look_ahead() == LookAhead::Loops {
+        // Reaching a state without an exchange counts only if one is under way here.
+        let is_possible = outcome.can_end || (outcome.can_settle && self.exchange(state) != Continue(None));
+        if is_possible && outcome.is_starved && steps.rules().look_ahead() == LookAhead::Loops {
+            steps.shortcuts.add(Shortcut::LoopingWait);
             return false;
         }
-        // Reaching a state without an exchange counts only if one is under way here.
-        outcome.can_end || (outcome.can_settle && self.exchange(state) != Continue(None))
+        is_possible
     }
 
     /// One state of the graph ahead: its steps that leave the timer set, and what fairness demands there. An *instance*
@@ -172,13 +256,11 @@ impl<'a> Wait<'a> {
 
         for node in 0..steps.rules().node_count() {
             for (step, own) in steps.moves_with_instances(node, state[node]) {
-                // A timer that never has to fire can be part of a loop, but no answer may depend on it.
-                let is_ordinary = is_ordinary(&step);
-                let is_voluntary = step.delivery == Delivery::Voluntary && step.kind == StepKind::Timeout;
-                if !is_ordinary && !is_voluntary {
+                if !can_recur(&step) {
                     continue;
                 }
 
+                let is_ordinary = is_ordinary(&step);
                 match self.follow(node, &step, state) {
                     Continue(None) => continue,
                     Break(()) => vertex.outcome.can_end |= is_ordinary,
@@ -276,6 +358,11 @@ impl<'a> Wait<'a> {
         }
         key
     }
+}
+
+/// Whether a move can be part of a loop. A timer that never has to fire can, although no answer may depend on it.
+pub(super) fn can_recur(step: &Move<'_>) -> bool {
+    is_ordinary(step) || (step.delivery == Delivery::Voluntary && step.kind == StepKind::Timeout)
 }
 
 /// Whether an answer may depend on a move. A further copy counts, because without marks of arrival it is a plain

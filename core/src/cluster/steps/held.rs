@@ -12,10 +12,13 @@
 //!
 //! The [resend search](crate::proof::resend#calls-that-time-out) has the argument why no run is lost.
 
+use std::cell::RefCell;
+
 use smallvec::SmallVec;
 
-use super::answers::Wait;
+use super::answers::{Wait, can_recur};
 use super::bare::BareSteps;
+use super::wait_cycles::{WaitCycles, Waiting};
 use super::{Delivery, Move, Steps};
 use crate::behaviour::{AbandonedCalls, CallMessage, TaggedCalls};
 use crate::cluster::rules::{message_of, with_message};
@@ -34,6 +37,7 @@ pub(crate) struct HeldCalls<'a> {
     plain: BareSteps<'a>,
     /// The number of each node.
     nodes: Vec<usize>,
+    cycles: RefCell<WaitCycles>,
 }
 
 /// A state without the messages that a bare state does not hold.
@@ -50,7 +54,8 @@ impl<'a> HeldCalls<'a> {
     /// Returns `None` unless the protocol has tagged calls, and keeps their promises in this environment.
     pub(crate) fn new(steps: &'a Steps) -> Option<Self> {
         let calls = steps.graphs().behaviour().tagged_calls().filter(|_| steps.rules().may_rename_calls())?;
-        Some(Self { steps, calls, plain: BareSteps::new(steps), nodes: (0..steps.rules().node_count()).collect() })
+        let nodes = (0..steps.rules().node_count()).collect();
+        Some(Self { steps, calls, plain: BareSteps::new(steps), nodes, cycles: RefCell::default() })
     }
 
     /// Visits the steps of a node that take the `offered` message, which `state` has. Without one, it visits all.
@@ -73,6 +78,9 @@ impl<'a> HeldCalls<'a> {
             if step.is_cut || self.sent_by(&step).any(|(to, message)| self.steps.graphs().is_excess(to, message)) {
                 return Err(Uncovered::Bound);
             }
+            if can_recur(&step) && self.closes_cycle_of_calls(node, word, &step) {
+                return Err(Uncovered::CallsUnderDeadline);
+            }
 
             let mut described = self.plain.describe(node, word, &step, instance, offered);
             described.keeps_request = taken.is_some_and(|message| self.keeps_request(node, message, &step));
@@ -87,6 +95,32 @@ impl<'a> HeldCalls<'a> {
             applied.clear();
         }
         Ok(())
+    }
+
+    /// Records the waiting timers that a step from `word` leaves set. Returns whether the node can then repeat calls
+    /// forever under one of them.
+    fn closes_cycle_of_calls(&self, node: usize, word: Word, step: &Move<'_>) -> bool {
+        let words = self.steps.words();
+        let lists = self.steps.graphs().lists();
+        let before = lists.timers(words.state(node, word));
+
+        for set in lists.timers(words.state(node, step.word)) {
+            let (timer, awaited) = (set.timer, lists.awaited(set));
+            let was_waiting = before.iter().any(|it| it.timer == timer && !lists.awaited(it).is_empty());
+            if !was_waiting || awaited.is_empty() || self.steps.renewed_by(node, step, word).any(|it| it == timer) {
+                continue;
+            }
+
+            let from = Waiting { node, timer, state: words.state_number(node, word) };
+            let to = Waiting { state: self.without_abandoned(node, step.word), ..from };
+            let is_call = self.sent_by(step).any(|(peer, sent)| {
+                awaited.contains(&peer) && self.call_of(peer, sent).is_some_and(|call| !call.is_answer)
+            });
+            if self.cycles.borrow_mut().add(from, to, is_call) {
+                return true;
+            }
+        }
+        false
     }
 
     /// Visits the ways in which a timer may fire that waits for an answer.

@@ -22,6 +22,7 @@
 //! | `global` | the steps of no node: partitions, ticks and drift |
 //! | `connections`, `repeats` | steps that remove messages at other nodes |
 //! | `timeouts`, `answers`, `wait_outcomes`, `known_waits` | whether a timer that waits for an answer fires for free |
+//! | `wait_cycles` | whether a node repeats calls under one deadline |
 //! | `losses` | the losses that the assumption about resends excludes |
 //! | `liveness`, `labels` | what fairness, and what random walks, need to know of a step |
 //! | `bare` | the steps for one message at a time |
@@ -43,6 +44,7 @@ mod rows;
 mod shortcuts;
 mod timeouts;
 mod transitions;
+mod wait_cycles;
 mod wait_outcomes;
 
 pub(crate) use self::bare::BareSteps;

@@ -9,6 +9,10 @@ pub(crate) enum Shortcut {
     PresumedAnswer = 1,
     /// A run was cut, because an assumption has blocked what had to happen before the next tick.
     StoppedTime = 2,
+    /// A timeout could not happen, because the budget was spent.
+    BarredTimeout = 4,
+    /// A timer may stay set on a fair loop. With [`LookAhead::Loops`](crate::model::LookAhead::Loops), one does.
+    LoopingWait = 8,
 }
 
 /// A set that all threads add to, and that never shrinks.
@@ -17,7 +21,10 @@ pub(crate) struct TakenShortcuts(AtomicU32);
 
 impl TakenShortcuts {
     pub(super) fn add(&self, shortcut: Shortcut) {
-        self.add_bits(shortcut as u32);
+        // Many steps take the same shortcut, and a write would slow the other threads down.
+        if !self.contains(shortcut) {
+            self.add_bits(shortcut as u32);
+        }
     }
 
     pub(crate) fn contains(&self, shortcut: Shortcut) -> bool {

@@ -30,6 +30,13 @@ impl Steps {
         self.is_timeout_free(node, place, state, &mut out) || out.ahead_count() > 0
     }
 
+    /// Whether the timer may stay set on a fair loop through `state`, and need the budget there. This is for a search in
+    /// which it is free wherever it [may be unanswered](Self::may_be_unanswered).
+    pub(crate) fn may_be_starved(&self, node: usize, place: u32, state: &[Word]) -> bool {
+        let timer = self.graphs().lists().timers(self.words().state(node, state[node]))[place as usize].timer;
+        Wait::new(self, node, timer).may_loop(state, self.may_be_unanswered(node, place, state))
+    }
+
     /// Whether the timer waits for a node that is down or cut off.
     pub(crate) fn awaits_unreachable(&self, node: usize, place: u32, state: &[Word]) -> bool {
         let words = self.words();

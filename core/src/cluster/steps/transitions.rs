@@ -19,12 +19,12 @@
 
 use smallvec::SmallVec;
 
-use super::Steps;
 use super::connections::Connections;
 use super::global::{GlobalStep, edit_nodes};
 use super::losses::{is_excluded_loss, step_loses_message};
 use super::moves::{Delivery, Head, Move, Moves, read_moves, take_first};
 use super::repeats::remove_replaced;
+use super::{Shortcut, Steps};
 use crate::cluster::rules::{Cost, WHOLE};
 use crate::cluster::words::Row;
 use crate::model::InFlightAcrossSides;
@@ -139,7 +139,12 @@ impl Steps {
         if self.is_timeout_free(node, step.begun().1, state, out) {
             return self.pay_and_apply(node, &step.begun_as(StepKind::Timeout), split, state, out);
         }
-        self.apply_early_timeout(node, step, state, out)
+
+        let is_applied = self.apply_early_timeout(node, step, state, out);
+        if !is_applied {
+            self.shortcuts.add(Shortcut::BarredTimeout);
+        }
+        is_applied
     }
 
     /// Applies such a move as a fault, whether or not the answer can come.

@@ -208,11 +208,13 @@ impl<'a> Search<'a> {
     /// The record of this search. It reads the system's counters last, because the conclusion calls the model too.
     fn into_run(self, ended: Ended, answers: PropertySet) -> SearchRun {
         let effort = Effort { calls: self.system.internals().usage.calls(), ..self.effort };
-        let has_presumed_answer = self.system.internals().log.shortcuts().has_presumed_answer;
+        let shortcuts = self.system.internals().log.shortcuts();
         SearchRun {
             subtotals: self.subtotals,
             effort,
-            has_presumed_answer,
+            has_presumed_answer: shortcuts.has_presumed_answer,
+            // If the budget has always sufficed, the search has had every timeout.
+            may_starve: shortcuts.has_looping_wait && shortcuts.has_barred_timeout,
             ..SearchRun::new(Method::Full, ended, answers, self.statistics)
         }
     }

@@ -27,7 +27,9 @@ use super::sets::MemberSets;
 use super::tables::{RoundStop, StarPlace};
 use super::tails::{Tail, TailFinder, TailState};
 use crate::proof::Stage;
-use crate::system::{FairClass, Fairness, FairnessOverride, Level, PropertyCard, PropertyKind, PropertySet, ShowsIn};
+use crate::system::{
+    FairClass, Fairness, FairnessOverride, FreeTimeouts, Level, PropertyCard, PropertyKind, PropertySet, ShowsIn,
+};
 
 /// The tails of all runs with one duty. Properties with the same fairness share them.
 struct DutyTails {
@@ -126,28 +128,38 @@ fn duty_of(card: &PropertyCard, fairness: FairnessOverride, has_ticks: bool) -> 
     }
 }
 
-/// Whether ordinary steps may leave a timer waiting for its answer forever. Its timeout is then free, and a round that
-/// has charged the budget for it lacks runs.
+/// Looks for timers that ordinary steps may leave waiting forever. Their timeouts are free, so a round that has charged
+/// the budget for them lacks runs.
 ///
 /// If the answer cannot come in some state, it cannot in any that follows by ordinary steps. Those lead to a component
 /// that they cannot leave, which is a tail of runs that neither restart a node nor end a wait by a timeout. So it is
 /// enough to look in these tails for a timer that waits, and whose answer is in doubt.
-pub(super) fn has_endless_wait(round: &mut StarRound<'_, '_>) -> Result<bool, RoundStop> {
+///
+/// A fair loop on which the answer stays possible lies in such a tail too. No round frees a timer there, so the proofs
+/// only record that risk, and [`settle`](crate::settle) examines it.
+///
+/// # Errors
+/// With [`RoundStop::EndlessWait`] if an answer is in doubt, and the round has no `free` timeouts.
+pub(super) fn examine_waits(round: &mut StarRound<'_, '_>, free: FreeTimeouts) -> Result<(), RoundStop> {
     if !round.space.tables.star().has_timeouts() || round.space.tables.lacks(Guard::EndlessWaits) {
-        return Ok(false);
+        return Ok(());
     }
 
     let fairness = Fairness::default().with(FairClass::Restarts, Level::Nothing);
+    let mut may_starve = false;
     for tail in fair_tails(round, Duty { fairness, has_deadlines: false, has_ticks: false })? {
         for (centre, part) in places(&round.space.sets, &tail) {
             let tables = &mut round.space.tables;
-            if tables.row(centre, part)?.is_waiting && tables.star().is_in_doubt(centre, part) {
-                return Ok(true);
+            let is_charged = free == FreeTimeouts::Never && tables.row(centre, part)?.is_waiting;
+            if is_charged && tables.star().is_in_doubt(centre, part) {
+                return Err(RoundStop::EndlessWait);
             }
+            may_starve = may_starve || tables.star().may_starve(centre, part);
         }
     }
 
-    Ok(false)
+    round.space.tables.note_starvation(may_starve);
+    Ok(())
 }
 
 /// Returns the tails of the runs with a duty. It computes them and adds them to `known` if they are not there.

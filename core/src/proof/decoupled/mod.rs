@@ -69,7 +69,7 @@
 //!    history is renamed with the centre. A property that names a node refutes only the exchanges of that node.
 //! 6. One rule is not local: a [timeout](crate::cluster#timeouts) is free if no answer can come. A round first assumes
 //!    that one can, and verifies this at its end. Otherwise the next round frees each timeout whose answer needs
-//!    another leaf, which can only add states.
+//!    another leaf, which can only add states. A proof also says whether a timer may stay set on a fair loop.
 //! 7. A state forgets the calls that a node has abandoned, and the messages to a node that is down for good. That keeps
 //!    every run, up to the names of calls: `cluster::star::pruning` has the argument. If a call needs its name, the next
 //!    round forgets only what the model selects. If a finding does not replay, or a leaf passes its bound on abandoned

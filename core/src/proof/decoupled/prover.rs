@@ -17,7 +17,7 @@
 //! [`Guesses`] lists what a round can refute. A repeated round knows more conflicts, or has fewer exchanges, fewer
 //! diagrams or freer timeouts than before, or it changes whether calls are forgotten.
 
-use super::ends::{decide_deadlocks_and_liveness, has_endless_wait};
+use super::ends::{decide_deadlocks_and_liveness, examine_waits};
 use super::guards::Guard;
 use super::round::StarRound;
 use super::space::StarSpace;
@@ -178,9 +178,7 @@ fn run_round(
 
     // If a timeout is free after all, the graph lacks runs, and proves not even safety.
     round.space.tables.note_whole_graph();
-    if guesses.free_timeouts == FreeTimeouts::Never && has_endless_wait(&mut round)? {
-        return Err(RoundStop::EndlessWait);
-    }
+    examine_waits(&mut round, guesses.free_timeouts)?;
     let unproved = decide_deadlocks_and_liveness(&mut round, fairness)?;
 
     // This comes last, because deadlocks and liveness evaluate further conditions.

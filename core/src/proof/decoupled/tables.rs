@@ -187,6 +187,11 @@ impl<'r, 'a> StarTables<'r, 'a> {
         self.ledger.note_whole_graph(true);
     }
 
+    /// Records whether a timer that needs the budget may stay set on a fair loop.
+    pub(super) fn note_starvation(&mut self, may_starve: bool) {
+        self.ledger.note_starvation(may_starve);
+    }
+
     // ---- Steps
 
     /// The steps of a part at a centre. For `None`, the steps of the centre that take no message of a leaf.

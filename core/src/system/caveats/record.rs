@@ -88,6 +88,16 @@ impl Caveat {
         Self::about(Kind::NotExplored, Subject::Behaviour).with_text(behaviour)
     }
 
+    /// The caveat that runs reach a bound which quorate has chosen. `text` says what the user can write instead.
+    pub fn default_bound(text: impl Into<String>) -> Self {
+        Self::about(Kind::BoundReached, Subject::DefaultBound).with_text(text)
+    }
+
+    /// Whether it is a [`default_bound`](Self::default_bound).
+    pub fn is_default_bound(&self) -> bool {
+        self.subject == Subject::DefaultBound
+    }
+
     #[must_use]
     pub fn with_text(mut self, text: impl Into<String>) -> Self {
         self.text = text.into();
@@ -164,7 +174,9 @@ impl Caveat {
         let text = &self.text;
 
         match &self.subject {
-            Subject::Check | Subject::Behaviour | Subject::Defaults { remedy: None } => write!(f, "{wording}{text}"),
+            Subject::Check | Subject::Behaviour | Subject::DefaultBound | Subject::Defaults { remedy: None } => {
+                write!(f, "{wording}{text}")
+            }
             Subject::Defaults { remedy: Some(command) } => write!(f, "{wording}{text}. This check holds: {command}"),
             Subject::Property(name) | Subject::NotTestedKey(name) => write!(f, "{name} {wording}{text}"),
             Subject::Deviations(names) => write!(f, "{} {wording}{text}", names.join(" and ")),

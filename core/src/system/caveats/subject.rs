@@ -61,6 +61,8 @@ pub enum Subject {
     Oversight(Oversight),
     /// A behaviour of the checked code that no search explores, with any options. The caveat's text names it.
     Behaviour,
+    /// A bound that quorate has chosen, and the user has not. No property holds up to it, unless the user allows that.
+    DefaultBound,
     /// The observation by which the states of real nodes are compared.
     Observation(Observation),
 }

@@ -11,12 +11,20 @@ use crate::system::caveats::{Caveat, Kind};
 pub struct Shortcuts {
     /// A [look-ahead](crate::cluster#timeouts) has ended at its limit, so a timeout may have been free.
     pub has_presumed_answer: bool,
+    /// A timeout could not happen, because the budget was spent.
+    pub has_barred_timeout: bool,
+    /// A timer may stay set on a fair loop, where its timeout is free. If the system frees it there, one does.
+    pub has_looping_wait: bool,
     /// An assumption blocks a step that must happen before time passes.
     pub has_stopped_time: bool,
     /// Shorter ticks, in descending order, with which the clocks of the nodes show further values.
     pub finer_ticks_ms: Vec<u32>,
     /// If nodes compare times: a search has all their results only if its tick divides this one.
     pub exact_tick_ms: Option<u32>,
+    /// Whether the model leaves the length of a tick to quorate.
+    pub is_tick_inferred: bool,
+    /// The bound on abandoned calls, if the model sets none and a search may raise it.
+    pub default_late: Option<u32>,
     /// The assumptions that are not declared as [guards](crate::model::Protocol::GUARDS).
     pub plain_assumptions: Vec<&'static str>,
     /// The name of the assumption that [retries suffice](crate::model::Protocol::RETRY_BOUND), if the model has one.

@@ -11,6 +11,8 @@ use serde::{Deserialize, Serialize};
 pub struct Interpretation {
     /// How far a search looks for the answer that a timer waits for. A check raises this where its verdicts depend on it.
     pub look_ahead: LookAhead,
+    /// The bound on abandoned calls, if a check has raised it. It applies only to a model that sets none.
+    pub late: Option<u32>,
     /// Whether to omit the losses that happen while a node has no resend left.
     pub no_late_losses: bool,
     /// The index in its role of the node that each property for several nodes is about. A check tries each.

@@ -96,6 +96,8 @@ struct Options {
     #[serde(skip_serializing_if = "is_default")]
     look_ahead: LookAhead,
     #[serde(skip_serializing_if = "is_default")]
+    late: Option<u32>,
+    #[serde(skip_serializing_if = "is_default")]
     no_late_losses: bool,
     #[serde(skip_serializing_if = "is_default")]
     subject: usize,
@@ -139,7 +141,7 @@ impl From<super::Environment> for Environment {
             timeouts,
             assume: _,
             time,
-            interpretation: Interpretation { look_ahead, no_late_losses, subject, edition, no_nodes },
+            interpretation: Interpretation { look_ahead, late, no_late_losses, subject, edition, no_nodes },
         } = environment;
 
         let super::Crashes { total, at_once, of_roles, restart, in_flight, within_steps: _ } = crashes;
@@ -157,6 +159,7 @@ impl From<super::Environment> for Environment {
             power_failures,
             timeouts,
             look_ahead,
+            late,
             no_late_losses,
             subject,
             edition,
@@ -206,7 +209,7 @@ impl From<Environment> for super::Environment {
         let Options { one_way, links, cut, longest_partition: longest, .. } = options;
         let partitions = super::Partitions { total, of_roles, sides, heal, in_flight, one_way, links, cut, longest };
 
-        let Options { look_ahead, no_late_losses, subject, edition, no_nodes, .. } = options;
+        let Options { look_ahead, late, no_late_losses, subject, edition, no_nodes, .. } = options;
         Self {
             network: stored.network,
             no_op: stored.no_op,
@@ -223,7 +226,7 @@ impl From<Environment> for super::Environment {
             timeouts: options.timeouts,
             assume,
             time: stored.time,
-            interpretation: Interpretation { look_ahead, no_late_losses, subject, edition, no_nodes },
+            interpretation: Interpretation { look_ahead, late, no_late_losses, subject, edition, no_nodes },
         }
     }
 }
@@ -250,6 +253,7 @@ mod tests {
         environment.power_failures.total = Budget::AtMost(5);
         environment.timeouts.total = Budget::Unlimited;
         environment.interpretation.look_ahead = LookAhead::Loops;
+        environment.interpretation.late = Some(7);
         environment.interpretation.no_late_losses = true;
         environment.interpretation.subject = 6;
         environment.interpretation.edition = Edition::FormerCalls;
@@ -259,7 +263,7 @@ mod tests {
             r#"faults {"one_way":true,"links":2,"cut":["a -> b"],"longest_partition":3,"#,
             r#""failed_saves":{"total":4,"of":[]},"power_failures":{"total":5,"of":[]},"#,
             r#""timeouts":{"total":"unlimited","of":[]},"#,
-            r#""look_ahead":"loops","no_late_losses":true,"subject":6,"edition":"former-calls","no_nodes":true}"#,
+            r#""look_ahead":"loops","late":7,"no_late_losses":true,"subject":6,"edition":"former-calls","no_nodes":true}"#,
         );
         let mut stored = json!(Environment::default());
         stored["assume"] = json!(["few-down", "crashes between saves", options]);

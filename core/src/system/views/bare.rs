@@ -78,6 +78,9 @@ pub enum Uncovered {
     /// Whether the timer may fire, and what its retry replaces, depends on the messages in flight.
     #[error("a call has a timeout")]
     TimedCall,
+    /// Other nodes may keep the loop from ending, and its timeout is then free.
+    #[error("a loop repeats calls within one timeout")]
+    CallsUnderDeadline,
 }
 
 /// A system whose steps depend on the network only by the one message that they take.

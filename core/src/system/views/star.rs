@@ -225,6 +225,10 @@ pub trait StarSystem {
     /// leaf, or without a part at those of the centre.
     fn is_in_doubt(&mut self, centre: Centre, part: Option<Part>) -> bool;
 
+    /// Whether a timer of the centre or of the part may stay set on a fair loop, and need the budget there although the
+    /// timers in doubt are free. Each such loop has a place at which the result is `true`.
+    fn may_starve(&mut self, centre: Centre, part: Option<Part>) -> bool;
+
     /// Whether a step in the rows so far has set a running timer again.
     fn has_renewals(&self) -> bool;
 

@@ -1,0 +1,56 @@
+//! Can a node repeat calls forever while one of its deadlines stays set?
+//!
+//! Suppose that a client asks for a lock until it gets it, all within one timeout. Others may take the lock first each
+//! time, and the timeout is then [free](super::answers). The states of the client alone show that risk, as a cycle:
+//!
+//! ```text
+//! awaits an answer ---(takes a refusal, and calls again)---> awaits an answer
+//! ```
+//!
+//! If each callee answers at once, no timer is starved without such a cycle: the last call is answered in a fair run.
+
+use rustc_hash::{FxHashMap, FxHashSet};
+
+use crate::traversal::{Order, Traversal};
+
+/// A state of a node in which a timer waits for an answer.
+#[derive(Clone, Copy, PartialEq, Eq, Hash)]
+pub(super) struct Waiting {
+    pub(super) node: usize,
+    pub(super) timer: u32,
+    pub(super) state: u32,
+}
+
+/// Where some steps lead that leave the timer set.
+#[derive(Clone, Copy, PartialEq, Eq, Hash)]
+struct Arrival {
+    at: Waiting,
+    /// Whether one of them has called an awaited node.
+    has_called: bool,
+}
+
+/// The steps so far that leave a waiting timer set, by the state before them.
+#[derive(Default)]
+pub(super) struct WaitCycles(FxHashMap<Waiting, FxHashSet<Arrival>>);
+
+impl WaitCycles {
+    /// Adds a step, and returns whether it closes a cycle with a call.
+    pub(super) fn add(&mut self, from: Waiting, to: Waiting, is_call: bool) -> bool {
+        let first = Arrival { at: to, has_called: is_call };
+        if !self.0.entry(from).or_default().insert(first) {
+            return false;
+        }
+
+        let mut traversal = Traversal::new([first], Order::DepthFirst);
+        let ended = traversal.search(
+            |_| true,
+            |here, traversal| {
+                for (index, step) in self.0.get(&here.at).into_iter().flatten().enumerate() {
+                    traversal.add(index, Arrival { at: step.at, has_called: here.has_called || step.has_called });
+                }
+                (here.at == from && here.has_called).then_some(())
+            },
+        );
+        ended.found().is_some()
+    }
+}
