@@ -114,7 +114,7 @@ class Cuts(Case):
         self.check("tick_check_then_write.py", VIOLATED, "ticks of 1000 ms")
         self.check("tick_strict_ms.py", VIOLATED, "ticks of 500 ms")
         self.check("tick_strict_ms.py", VIOLATED, edits={"< expires": "< expires - 800"})
-        self.check("tick_strict_ms.py", HOLDS, "no multiple of 10 ms", edits={"< expires": "<= expires - 1000"})
+        self.check("tick_strict_ms.py", UNDECIDED, "only multiples of 10 ms", edits={"< expires": "<= expires - 1000"})
 
     def test_a_refinement_judges_its_start_without_a_step(self) -> None:
         for search in ("full", "decoupled"):

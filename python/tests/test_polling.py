@@ -131,8 +131,9 @@ class Retries(Case):
 
     def test_a_violation_beyond_the_bound_is_not_proved_away(self) -> None:
         self.model(RETRY)
-        printed = self.quorate("check model.py -p adds=true -p limit=8 --crashes 1", 0, "[bound-reached]")
-        self.assertNotIn("last attempt", printed)
+        command = "check model.py -p adds=true -p limit=8 --crashes 1"
+        self.assertNotIn("last attempt", self.quorate(f"{command} --allow bound-reached", 0, "up to a bound"))
+        self.quorate(command, 1, "few is violated")
 
     def test_a_client_that_always_gives_up_too_early_is_never_answered(self) -> None:
         self.model(RETRY)

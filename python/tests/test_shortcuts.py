@@ -117,7 +117,7 @@ class Ticks(ShortcutCase):
 
     @long
     def test_the_result_names_the_shortest_tick(self) -> None:
-        self.check("margin_in_field.py", HOLDS, "in every run with time in steps of 10 ms", edits={"2000": "0"})
+        self.check("margin_in_field.py", UNDECIDED, "add `tick=0.01` to `timing`", edits={"2000": "0"})
 
     @long
     def test_a_computed_duration_shortens_the_tick(self) -> None:
@@ -136,7 +136,7 @@ class Ticks(ShortcutCase):
 
     def test_a_reading_that_the_source_does_not_show_is_named(self) -> None:
         hidden = {"now_ms()": "clock()", "timing(": "clock = lambda: globals()['now_ms']()\ntiming("}
-        self.check("margin_in_field.py", HOLDS, "no multiple of 10000 ms", edits=hidden)
+        self.check("margin_in_field.py", UNDECIDED, "only multiples of 10000 ms", edits=hidden)
 
 
 class Causes(ShortcutCase):
