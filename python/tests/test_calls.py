@@ -50,7 +50,8 @@ class Calls(Case):
         self.check("retry.py --network fifo --crashes '{total=1,in_flight=\"lost\"}'", UNDECIDED, BOUND)
         self.check("retry.py --network fifo --crashes 1", UNDECIDED, BOUND)
         loop = {"for n in range(5):": "n = -1\n        while (n := n + 1) < 5:"}
-        self.check("quorum_gap.py", HOLDS, BOUND, edits=loop)
+        self.check("quorum_gap.py --allow bound-reached", HOLDS, "up to a bound", edits=loop)
+        self.assertNotIn(BOUND, self.check("quorum_gap.py", HOLDS, edits=loop))
 
     def test_the_bound_hides_no_client_that_retries_in_vain(self) -> None:
         self.check("retry.py --crashes '{total=1,of=[\"server\"],restart=false}'", VIOLATED, "may repeat that")

@@ -276,7 +276,7 @@ class Decoupled(Case):
         self.assertLess(counts[1], 2 * counts[0])
 
     def test_a_slow_network_keeps_the_bound_on_abandoned_calls(self):
-        self.model(RETRIES.format(timing="delay=2, tick=1", most=10**9))
+        self.model(RETRIES.format(timing="delay=2, tick=1, late=2", most=10**9))
         slow = """--timing '{mode="timed",delay={at_least=2,at_most=2}}'"""
         self.quorate(f"check model.py --search decoupled {slow} --max-states 500", 0, "timing(late=)")
 

@@ -18,10 +18,11 @@
 use super::further::Further;
 use super::inquiry::{Inquiry, bound};
 use super::quota::Quota;
+use crate::components::Components;
 use crate::engine::{Decisions, Method, StopReason, Verdict};
 use crate::model::{Environment, LookAhead};
-use crate::system::{Explain, Feature, PropertyKind, PropertySet};
-use crate::traversal::Ended;
+use crate::system::{Explain, Feature, PropertyKind, PropertySet, Successors};
+use crate::traversal::{Ended, Order, Traversal};
 
 const FAR: &str = "too many states follow a call to tell whether its answer can come (`--timeouts unlimited`)";
 const STARVED: &str = "a deadline must fire, and the budget of timeouts is spent (`--timeouts unlimited`)";
@@ -54,6 +55,10 @@ fn may_starve(decisions: &Decisions, property_ix: usize) -> bool {
 fn free_on_loops(inquiry: &mut Inquiry<'_>, starved: PropertySet, suspected: PropertySet) {
     let quota = Quota::after(inquiry.system, inquiry.decisions.statistics());
     if starved.is_empty() && !suspected.is_empty() {
+        if has_only_finite_runs(inquiry, quota) {
+            return;
+        }
+
         let system = inquiry.searcher.build(&with_every_free_timeout(inquiry.system, inquiry.searcher.environment()));
         match system.map_or(Ended::Limit, |system| inquiry.searcher.seek_starved_timer(&*system, quota)) {
             Ended::Found(()) => {}
@@ -66,6 +71,33 @@ fn free_on_loops(inquiry: &mut Inquiry<'_>, starved: PropertySet, suspected: Pro
     if let Some(further) = decide_again(inquiry, LookAhead::Loops, doubted, Some(quota)) {
         cut_starved_runs(inquiry, &further, doubted);
     }
+}
+
+/// Whether the first search has seen all states, and they have no cycle. That is much cheaper to find out than which
+/// timers are starved. A network that keeps delivered messages can starve a timer without a cycle: a further copy could
+/// end the wait, and never has to arrive.
+fn has_only_finite_runs(inquiry: &Inquiry<'_>, quota: Quota) -> bool {
+    let Inquiry { searcher, system, .. } = *inquiry;
+    let is_whole = inquiry.decisions.has_seen_all() && !inquiry.decisions.first().has_presumed_answer;
+    if !is_whole || searcher.question.start.is_some() || searcher.environment().keeps_delivered() {
+        return false;
+    }
+
+    // Indexed by state, because the traversal visits the states in the order of their numbers.
+    let mut targets: Vec<Vec<u32>> = Vec::new();
+    let mut successors = Successors::default();
+    let has_room = searcher.within(quota.states as usize);
+    let ended = Traversal::new(system.initial(), Order::BreadthFirst).search(has_room, |state, traversal| {
+        system.successors(state, &mut successors);
+        let steps = successors.iter().enumerate();
+        targets.push(steps.map(|(index, step)| traversal.add(index, step.after(state)).0 as u32).collect());
+        None::<()>
+    });
+
+    let all = Vec::from_iter(0..targets.len() as u32);
+    let targets_of = |state: u32| targets[state as usize].iter().copied();
+    let is_cycle = |component: &[u32]| component.len() > 1 || targets_of(component[0]).any(|to| to == component[0]);
+    ended == Ended::Exhausted && Components::new(all.len()).among(&all, targets_of, is_cycle).is_empty()
 }
 
 /// Leaves the `doubted` properties undecided that have a starved run although the `further` search frees the timers on
