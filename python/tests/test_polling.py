@@ -133,7 +133,7 @@ class Retries(Case):
         self.model(RETRY)
         command = "check model.py -p adds=true -p limit=8 --crashes 1"
         self.assertNotIn("last attempt", self.quorate(f"{command} --allow bound-reached", 0, "up to a bound"))
-        self.quorate(command, 1, "few is violated")
+        self.quorate(f"{command} --max-states 5000", 3, "[bound-reached]", "The model sets no such bound")
 
     def test_a_client_that_always_gives_up_too_early_is_never_answered(self) -> None:
         self.model(RETRY)

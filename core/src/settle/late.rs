@@ -23,7 +23,7 @@ const LATE_MAX: u32 = 64;
 /// Decides the `wanted` properties again with higher bounds, if the model sets none.
 pub(super) fn raise(inquiry: &mut Inquiry<'_>, wanted: PropertySet) {
     let Some(mut late) = inquiry.system.internals().log.shortcuts().default_late else { return };
-    let quota = Quota::after(inquiry.system, inquiry.decisions.statistics());
+    let quota = Quota::brief(inquiry.system, inquiry.decisions.statistics());
 
     while late < LATE_MAX && inquiry.raised_bounds.iter().any(Caveat::is_default_bound) {
         let doubted = wanted.intersection(inquiry.proved());

@@ -10,6 +10,7 @@ use crate::system::Explain;
 
 const GROWTH_MAX: u64 = 16;
 const STATES_MIN: u64 = 2_000_000;
+const BRIEF_STATES_MIN: u64 = 200_000;
 const DEPTH_MIN: u64 = 2_000;
 const CODE_WORK_MIN: u64 = 60_000_000;
 
@@ -30,6 +31,12 @@ impl Quota {
             depth: DEPTH_MIN.max(u64::from(first.depth) * GROWTH_MAX),
             code_work: CODE_WORK_MIN.max(system.internals().work.code_work() * GROWTH_MAX),
         }
+    }
+
+    /// Like [`after`](Self::after), with fewer states after a small search. It is for one of a series of searches that
+    /// often has no end.
+    pub(super) fn brief(system: &dyn Explain, first: &Statistics) -> Self {
+        Self { states: BRIEF_STATES_MIN.max(first.distinct * GROWTH_MAX), ..Self::after(system, first) }
     }
 
     /// The same quota with `factor` times the work for the model's code.
