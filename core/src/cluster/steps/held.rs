@@ -78,8 +78,8 @@ impl<'a> HeldCalls<'a> {
             if step.is_cut || self.sent_by(&step).any(|(to, message)| self.steps.graphs().is_excess(to, message)) {
                 return Err(Uncovered::Bound);
             }
-            if can_recur(&step) && self.closes_cycle_of_calls(node, word, &step) {
-                return Err(Uncovered::CallsUnderDeadline);
+            if can_recur(&step) {
+                self.record_lasting_waits(node, word, &step);
             }
 
             let mut described = self.plain.describe(node, word, &step, instance, offered);
@@ -94,12 +94,12 @@ impl<'a> HeldCalls<'a> {
             }
             applied.clear();
         }
-        Ok(())
+
+        if self.cycles.borrow().may_starve() { Err(Uncovered::CallsUnderDeadline) } else { Ok(()) }
     }
 
-    /// Records the waiting timers that a step from `word` leaves set. Returns whether the node can then repeat calls
-    /// forever under one of them.
-    fn closes_cycle_of_calls(&self, node: usize, word: Word, step: &Move<'_>) -> bool {
+    /// Records the waiting timers that a step from `word` leaves set.
+    fn record_lasting_waits(&self, node: usize, word: Word, step: &Move<'_>) {
         let words = self.steps.words();
         let lists = self.steps.graphs().lists();
         let before = lists.timers(words.state(node, word));
@@ -116,11 +116,8 @@ impl<'a> HeldCalls<'a> {
             let is_call = self.sent_by(step).any(|(peer, sent)| {
                 awaited.contains(&peer) && self.call_of(peer, sent).is_some_and(|call| !call.is_answer)
             });
-            if self.cycles.borrow_mut().add(from, to, is_call) {
-                return true;
-            }
+            self.cycles.borrow_mut().add(from, to, is_call);
         }
-        false
     }
 
     /// Visits the ways in which a timer may fire that waits for an answer.
@@ -141,6 +138,9 @@ impl<'a> HeldCalls<'a> {
 
         applied.clear();
         let may_be_free = is_free || !Wait::new(steps, node, timer).can_surely_end(state);
+        if !may_be_free {
+            self.cycles.borrow_mut().charge(node, timer);
+        }
         if may_be_free && steps.apply(node, &step.begun_as(StepKind::Timeout), state, &mut applied) {
             described.is_presumed_free = !is_free;
             self.visit_applied(state, &mut applied, described, visit);

@@ -29,28 +29,47 @@ struct Arrival {
     has_called: bool,
 }
 
-/// The steps so far that leave a waiting timer set, by the state before them.
+/// What the steps so far show about the waiting timers. Each is named by its node and its number.
 #[derive(Default)]
-pub(super) struct WaitCycles(FxHashMap<Waiting, FxHashSet<Arrival>>);
+pub(super) struct WaitCycles {
+    /// The steps that leave a timer set, by the state before them.
+    steps: FxHashMap<Waiting, FxHashSet<Arrival>>,
+    /// The timers that stay set on a cycle with a call.
+    cyclic: FxHashSet<(usize, u32)>,
+    /// The timers that need the budget in some state.
+    charged: FxHashSet<(usize, u32)>,
+}
 
 impl WaitCycles {
-    /// Adds a step, and returns whether it closes a cycle with a call.
-    pub(super) fn add(&mut self, from: Waiting, to: Waiting, is_call: bool) -> bool {
+    /// Whether a timer stays set on a cycle with a call, and is not free everywhere.
+    pub(super) fn may_starve(&self) -> bool {
+        !self.cyclic.is_disjoint(&self.charged)
+    }
+
+    /// Records that a timer needs the budget in some state.
+    pub(super) fn charge(&mut self, node: usize, timer: u32) {
+        self.charged.insert((node, timer));
+    }
+
+    /// Adds a step that leaves a timer set.
+    pub(super) fn add(&mut self, from: Waiting, to: Waiting, is_call: bool) {
         let first = Arrival { at: to, has_called: is_call };
-        if !self.0.entry(from).or_default().insert(first) {
-            return false;
+        if !self.steps.entry(from).or_default().insert(first) {
+            return;
         }
 
         let mut traversal = Traversal::new([first], Order::DepthFirst);
         let ended = traversal.search(
             |_| true,
             |here, traversal| {
-                for (index, step) in self.0.get(&here.at).into_iter().flatten().enumerate() {
+                for (index, step) in self.steps.get(&here.at).into_iter().flatten().enumerate() {
                     traversal.add(index, Arrival { at: step.at, has_called: here.has_called || step.has_called });
                 }
                 (here.at == from && here.has_called).then_some(())
             },
         );
-        ended.found().is_some()
+        if ended.found().is_some() {
+            self.cyclic.insert((from.node, from.timer));
+        }
     }
 }

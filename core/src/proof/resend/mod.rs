@@ -50,7 +50,7 @@
 //! 6. A timeout is free if its peer is unreachable. Otherwise the graph has it as an early timeout, which spends budget.
 //!    It also has it as a free one, unless steps of the bare state alone end the wait. The real state has those steps
 //!    too, so its answer can come. A timeout is also free on a fair loop. That needs a node which repeats calls while the
-//!    timer stays set, and the search gives up at such a node.
+//!    timer stays set, and the search gives up at such a timer unless it is free everywhere.
 //! 7. Fairness demands neither of these two timeouts, and no way out of a deadlock or a trap uses them. So a run in which
 //!    the spent budget keeps a timer from firing prevents a proof.
 //! 8. A held message that stays in flight throughout a component is one real message, so weak fairness delivers it.
