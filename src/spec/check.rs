@@ -234,7 +234,8 @@ impl CheckRequest {
         Question::new(searches.accepting(self.accepted()), system, settings)
             .guarding(PropertySet::of(cards.len(), |ix| self.expects_violation(&cards[ix].name)))
             .keeping_ignored(self.instance.states_no_op())
-            .accepting_cuts(self.levels.allows(Kind::BoundReached))
+            .accepting_tick(self.instance.has_given_tick())
+            .accepting_cuts(self.levels.accepts(Kind::BoundReached))
     }
 
     /// The tested declarations on which a proof of this check may rest.

@@ -139,12 +139,16 @@ impl SearchLog for AnyCluster {
         let outline = self.steps.graphs().behaviour().outline();
         Shortcuts {
             has_presumed_answer: self.steps.shortcuts().contains(Shortcut::PresumedAnswer),
+            has_barred_timeout: self.steps.shortcuts().contains(Shortcut::BarredTimeout),
+            has_looping_wait: self.steps.shortcuts().contains(Shortcut::LoopingWait),
             has_stopped_time: self.steps.shortcuts().contains(Shortcut::StoppedTime),
             has_uninterrupted_save: self.steps.graphs().has_uninterrupted_save(),
             seeing_ignored: self.steps.judge().seeing_ignored_messages(MessageReading::Reads),
             may_see_ignored: self.steps.judge().seeing_ignored_messages(MessageReading::NotYet),
             finer_ticks_ms: finer_ticks_ms(self),
             exact_tick_ms: exact_tick_ms(self),
+            is_tick_inferred: outline.is_tick_inferred,
+            default_late: outline.default_late,
             plain_assumptions: outline.plain_assumptions(),
             retry_bound: outline.retry_bound,
         }

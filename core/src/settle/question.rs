@@ -37,6 +37,8 @@ pub struct Question<'a> {
     pub(super) guarded: PropertySet,
     /// Whether a property holds although a bound cuts a run before its goal.
     pub(super) accepts_cuts: bool,
+    /// Whether the user has set the tick, although the model leaves it open.
+    pub(super) accepts_tick: bool,
     /// Whether the boundary of a system defines its runs, and so cuts none.
     pub(super) accepts_boundary: bool,
     /// Whether an ignored message stays in flight even for a condition that reads the messages.
@@ -68,6 +70,7 @@ impl<'a> Question<'a> {
             scenario: None,
             guarded: PropertySet::ALL,
             accepts_cuts: false,
+            accepts_tick: false,
             accepts_boundary: true,
             keeps_ignored: false,
             searches: None,
@@ -92,7 +95,8 @@ impl<'a> Question<'a> {
         Self { guarded, ..self }
     }
 
-    /// Sets whether a property holds up to a bound that cuts runs before their goal. By default it is undecided.
+    /// Sets whether a property holds up to a bound that cuts runs before their goal, or that quorate has chosen. By
+    /// default it is undecided.
     pub fn accepting_cuts(self, accepts_cuts: bool) -> Self {
         Self { accepts_cuts, ..self }
     }
@@ -100,6 +104,11 @@ impl<'a> Question<'a> {
     /// Sets whether an ignored message stays in flight for all conditions. By default it may also be gone.
     pub fn keeping_ignored(self, keeps_ignored: bool) -> Self {
         Self { keeps_ignored, ..self }
+    }
+
+    /// Sets whether the user has chosen the tick. A property then holds although no search has the times in between.
+    pub fn accepting_tick(self, accepts_tick: bool) -> Self {
+        Self { accepts_tick, ..self }
     }
 
     /// Gives the full search checkpoints, a disk or workers.

@@ -222,7 +222,7 @@ pub(crate) fn digest_of(check: &CheckRequest) -> String {
 
     let mut hash = Sha256::new_with_prefix(format!("{plain:?}"));
     // Only the levels of these warnings change a verdict.
-    hash.update([u8::from(check.levels.allows(Kind::BoundReached))]);
+    hash.update([u8::from(check.levels.accepts(Kind::BoundReached))]);
     for kind in check.accepted().kinds() {
         hash.update(kind.name());
     }

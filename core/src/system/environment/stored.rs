@@ -99,6 +99,8 @@ struct Options {
     #[serde(skip_serializing_if = "is_default")]
     look_ahead: LookAhead,
     #[serde(skip_serializing_if = "is_default")]
+    late: Option<u32>,
+    #[serde(skip_serializing_if = "is_default")]
     no_late_losses: bool,
     #[serde(skip_serializing_if = "is_default")]
     subject: usize,
@@ -145,7 +147,7 @@ impl From<super::Environment> for Environment {
             assume: _,
             time,
             interpretation:
-                Interpretation { look_ahead, no_late_losses, interrupts_late_saves, subject, edition, no_nodes },
+                Interpretation { look_ahead, late, no_late_losses, interrupts_late_saves, subject, edition, no_nodes },
         } = environment;
 
         let super::Crashes { total, at_once, of_roles, restart, in_flight, within_steps: _ } = crashes;
@@ -163,6 +165,7 @@ impl From<super::Environment> for Environment {
             power_failures,
             timeouts,
             look_ahead,
+            late,
             no_late_losses,
             subject,
             edition,
@@ -213,7 +216,8 @@ impl From<Environment> for super::Environment {
         let Options { one_way, links, cut, longest_partition: longest, .. } = options;
         let partitions = super::Partitions { total, of_roles, sides, heal, in_flight, one_way, links, cut, longest };
 
-        let Options { look_ahead, no_late_losses, interrupts_late_saves, subject, edition, no_nodes, .. } = options;
+        let Options { look_ahead, late, no_late_losses, interrupts_late_saves, subject, edition, no_nodes, .. } =
+            options;
         Self {
             network: stored.network,
             no_op: stored.no_op,
@@ -232,6 +236,7 @@ impl From<Environment> for super::Environment {
             time: stored.time,
             interpretation: Interpretation {
                 look_ahead,
+                late,
                 no_late_losses,
                 interrupts_late_saves,
                 subject,
@@ -264,6 +269,7 @@ mod tests {
         environment.power_failures.total = Budget::AtMost(5);
         environment.timeouts.total = Budget::Unlimited;
         environment.interpretation.look_ahead = LookAhead::Loops;
+        environment.interpretation.late = Some(7);
         environment.interpretation.no_late_losses = true;
         environment.interpretation.subject = 6;
         environment.interpretation.edition = Edition::FormerCalls;
@@ -274,7 +280,7 @@ mod tests {
             r#"faults {"one_way":true,"links":2,"cut":["a -> b"],"longest_partition":3,"#,
             r#""failed_saves":{"total":4,"of":[]},"power_failures":{"total":5,"of":[]},"#,
             r#""timeouts":{"total":"unlimited","of":[]},"#,
-            r#""look_ahead":"loops","no_late_losses":true,"subject":6,"edition":"former-calls","no_nodes":true,"#,
+            r#""look_ahead":"loops","late":7,"no_late_losses":true,"subject":6,"edition":"former-calls","no_nodes":true,"#,
             r#""interrupts_late_saves":true}"#,
         );
         let mut stored = json!(Environment::default());

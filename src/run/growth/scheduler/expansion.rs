@@ -254,7 +254,7 @@ fn is_useful(parent: &Candidate, change: &Change) -> bool {
 /// Whether two checks ask the same question of instances that differ only in their configurations.
 fn are_comparable(one: &CheckRequest, other: &CheckRequest) -> bool {
     one.fairness == other.fairness
-        && one.levels.allows(Kind::BoundReached) == other.levels.allows(Kind::BoundReached)
+        && one.levels.accepts(Kind::BoundReached) == other.levels.accepts(Kind::BoundReached)
         && one.accepted() == other.accepted()
         && (&one.instance.protocol, &one.instance.deviations) == (&other.instance.protocol, &other.instance.deviations)
         && fixed_part(&one.instance.environment) == fixed_part(&other.instance.environment)
