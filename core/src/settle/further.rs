@@ -63,12 +63,21 @@ pub(super) struct Searcher<'a> {
     resident: Resident,
     /// For each further search that a verdict rests on: its environment, and the caveats that its handlers have raised.
     raised: RefCell<Vec<(Environment, Vec<Caveat>)>>,
+    /// Whether a further search has met a [late save](crate::system::Shortcuts::has_uninterrupted_save) without its crash.
+    pub(super) has_uninterrupted_save: Cell<bool>,
 }
 
 impl<'a> Searcher<'a> {
     /// Starts the clock of a question, so it must precede the first search.
     pub(super) fn new(question: &'a Question<'a>, progress: &'a dyn Progress) -> Self {
-        Self { question, progress, started: Instant::now(), resident: Resident::now(), raised: RefCell::default() }
+        Self {
+            question,
+            progress,
+            started: Instant::now(),
+            resident: Resident::now(),
+            raised: RefCell::default(),
+            has_uninterrupted_save: Cell::new(false),
+        }
     }
 
     /// Keeps the caveats that the handlers have raised in a search that a verdict rests on.
@@ -120,6 +129,10 @@ impl<'a> Searcher<'a> {
         let settings = Settings { limits: limits_with(quota, settings.limits), ..settings.clone() };
 
         let mut decisions = self.search_in(&*system, &settings, quota)?;
+        if system.internals().log.shortcuts().has_uninterrupted_save {
+            self.has_uninterrupted_save.set(true);
+        }
+
         // The search along a scenario builds a system of its own.
         let system = decisions.first_mut().system.take().unwrap_or(system);
         Some(Further { environment, system, decisions })

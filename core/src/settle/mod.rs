@@ -105,6 +105,10 @@ fn settle_after(question: &Question<'_>, progress: &dyn Progress, first: &Questi
     inquiry.decisions.first_mut().statistics.elapsed_us += searched_at.elapsed().as_micros() as u64;
     let Inquiry { caveats: settled, proved_without_assumptions, further_oversights, environments, .. } = inquiry;
 
+    if searcher.has_uninterrupted_save.get() {
+        decided.note_uninterrupted_save();
+    }
+
     // Settling may have called further handlers of the system. It has replaced the raised bounds by those that are
     // real.
     let mut caveats = decided.caveats(question.system);

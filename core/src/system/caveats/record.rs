@@ -169,6 +169,7 @@ impl Caveat {
     pub fn omission(&self) -> Option<Omission> {
         match self.subject {
             Subject::Observation(Observation::Explored) => Some(Omission::Stated),
+            Subject::DefaultBound => Some(Omission::Chosen("a bound was reached that the model has not set")),
             _ => self.kind.named().omission(),
         }
     }
