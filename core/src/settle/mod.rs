@@ -78,7 +78,9 @@ pub fn answer(question: &Question<'_>, progress: &dyn Progress) -> Result<Answer
     subjects::judge(question, &settle, started, &mut answer);
 
     // The repeated question has the withheld steps, so the recursion ends.
-    withheld::judge(question, &|repeated| self::answer(repeated, progress).ok(), started, &mut answer);
+    #[allow(clippy::disallowed_methods, reason = "it is the same question, with more runs")]
+    let repeat = |repeated: &Question<'_>| self::answer(repeated, progress).ok();
+    withheld::judge(question, &repeat, started, &mut answer);
 
     match &answer.misfit {
         Some(misfit) => Err(misfit.to_string()),

@@ -8,6 +8,7 @@
 
 use super::question::Question;
 use crate::engine::{Decisions, Ended, Limits, Paths, Settings, Silent, StopReason, decide};
+use crate::hash_maps::Repeats;
 use crate::system::built_in_ix;
 
 /// A tie of two entries survives so many searches with a chance of one in eight million.
@@ -29,7 +30,7 @@ struct Summary {
 /// # Errors
 /// If two of the searches differ.
 pub(super) fn require_same_results(question: &Question<'_>, first: &Decisions) -> Result<(), String> {
-    let may_keep_maps = question.system.internals().repeats.is_some_and(|repeats| repeats.may_keep_maps());
+    let may_keep_maps = question.system.internals().repeats.is_some_and(Repeats::may_keep_maps);
     // Code that has failed has a run of its own, which says more.
     if !may_keep_maps || first.findings()[built_in_ix(question.system.properties())].is_some() {
         return Ok(());
