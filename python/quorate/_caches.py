@@ -14,7 +14,7 @@ import sys
 from ._context import LOADING, OTHER, ModelError, context, refuse
 from ._mentions import mentions
 from ._purity import Globals
-from ._values import constant_numbers, has_mutable_part, is_plain_class
+from ._values import constant_numbers, has_mutable_part, is_plain_class, members
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
@@ -77,9 +77,11 @@ class _Cached:
 
 
 def _has_identity(value: Any) -> bool:
-    """Whether it is an object in the state that stays the same key when it changes."""
+    """Whether it is, or contains, an object in the state that stays the same key when it changes."""
     kind: Any = type(value)
-    return kind.__hash__ is object.__hash__ and is_plain_class(kind) and id(value) not in constant_numbers
+    if kind.__hash__ is object.__hash__ and is_plain_class(kind) and id(value) not in constant_numbers:
+        return True
+    return any(map(_has_identity, value if kind is frozenset else (part for _, part in members(value))))
 
 
 def _watch(name: str, result: Any) -> Globals:

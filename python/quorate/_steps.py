@@ -11,7 +11,7 @@ from ._mentions import is_expected
 from ._nodes import RETURN, SAVE_ENDS, Node, actions, background, corruptions, message_name, with_own_defaults
 from ._tasks.calls import HANG_UP, answer, kept, on_hang_up, reply_to, tentative
 from ._tasks.excess import bounded, is_bounded
-from ._tasks.failures import may_be_received
+from ._tasks.failures import Receipt, receipt
 from ._tasks.loop import Loop, choice_key
 from ._tasks.names import origin_of_message, origin_of_request
 from ._tasks.orphans import forget
@@ -93,12 +93,19 @@ def step(request: Json) -> Json:
 def _raise_forgotten(node: Any, loop: Loop, is_partial: bool) -> None:
     """Raises the exception of a task that is still held, if nothing can receive it any more."""
     for failed, place in list(loose.values()):
-        is_pending = isinstance(failed, Future) and failed.raised_at is not None and not settings.has_former_orders()
-        if is_pending and not may_be_received(failed, node, loop.tasks.values()):
-            # A task that this step lacks may receive it.
-            if is_partial:
-                return loop.touch()
-            failed.dropped(place)
+        if not isinstance(failed, Future) or failed.raised_at is None or settings.has_former_orders():
+            continue
+        found = receipt(failed, node, loop.tasks.values())
+        if found is Receipt.POSSIBLE:
+            continue
+
+        # A task that this step lacks may receive it.
+        if is_partial:
+            return loop.touch()
+        if found is Receipt.UNKNOWN:
+            problem = f"this task fails with {type(failed.error).__name__}, and the source does not show what receives that"
+            refuse_at(place, f"{problem}; catch it in the task, or `await` the field that keeps the task")
+        failed.dropped(place)
 
 
 def _outcome_of_unawaited(request: Json) -> Json | None:

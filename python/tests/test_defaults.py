@@ -63,8 +63,39 @@ class Crashes(Case):
 
     def test_a_crash_comes_between_two_saves_in_every_search(self):
         self.transfer("self.first = 0; self.save(); self.second = 1; self.save()")
-        for options in ["", "--search full", "--search reduced", "--search commuting", "--network fifo"]:
+        for options in ["", "--search full", "--search reduced", "--network fifo"]:
             self.quorate(f"check model.py {options}", 1, "before the end of this step")
+
+    def test_a_search_that_lacks_that_crash_proves_nothing(self):
+        self.transfer("self.first = 0; self.save(); self.second = 1; self.save()")
+        self.quorate("check model.py --search commuting", 3, "were not searched", "--search full")
+
+    def test_no_depth_is_called_clear_without_that_crash(self):
+        self.transfer("self.first = 0; self.save(); self.second = 1; self.save(); self.first = 1 - self.second")
+        self.assertNotIn("in the first", self.quorate("check model.py --property handlers-behave --max-depth 2", 3))
+
+    def test_a_late_save_in_the_first_start_proves_nothing(self):
+        self.model("""
+            class Issuer(Node):
+                has_issued = durable(False)
+                def start(self):
+                    if not self.has_issued:
+                        send(client.take())
+                        self.has_issued = True
+                        self.save()
+            class Client(Node):
+                count = 0
+                def take(self):
+                    self.count += 1
+            issuer, client = Issuer.one(), Client.one()
+            @always
+            def once():
+                assert client.count <= 1
+        """)
+        for crashes in ["1,issuer", "1,issuer,within_steps=saves"]:
+            self.quorate(f"check model.py --crashes {crashes}", 3, "the start of issuer saves after a send")
+        for crashes in ["1,client", "1,issuer,within_steps=never"]:
+            self.quorate(f"check model.py --crashes {crashes}", 0)
 
     def test_its_trace_replays(self):
         self.transfer("self.first = 0; self.save(); self.second = 1; self.save()")

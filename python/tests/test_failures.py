@@ -14,6 +14,8 @@ class Worker(Node):
     async def work(self): await disk.write()
     async def join(self, job):
         with suppress(OSError): await job
+    async def cancel(self, ended):
+        with suppress(OSError): await ended
     async def stop(self): await self.join(self.job)
     def poll(self):
         with suppress(OSError): self.job.done() and self.job.result()
@@ -41,6 +43,8 @@ class Failures(Case):
             "self.by_key[1] = spawn(WORK)\nawait sleep()\nfor job in self.by_key.values(): job.cancel()",
             "kept = spawn(WORK)\nawait until(lambda: False)\nkept.cancel()",
             "self.job = spawn(WORK)\nawait until(lambda: self.job.done())",
+            "self.job, other = spawn(WORK), spawn(disk.ping())\nawait other",
+            "self.job = spawn(WORK)\nself.by_key = {1: self.job}\nself.by_key.update(other=self.job)",
             "self.job = spawn(WORK)\nif await choose(True, False): await self.stop()",
         ):
             self.check(body, 1, "handlers-behave is violated", "OSError: full")
@@ -55,8 +59,17 @@ class Failures(Case):
             "both = [spawn(WORK), spawn(WORK)]\nawait sleep()\nawait gather(*both, return_exceptions=True)",
             "for it in [spawn(WORK), spawn(WORK)]:\n    await sleep()\n    await self.join(it)",
             "spawn(self.join(spawn(WORK)))",
+            "self.job = spawn(WORK)\nawait sleep()\nawait self.join(job=dict(put=self.job)['put'])",
+            "self.job = spawn(WORK)\nawait sleep()\nawait self.cancel(self.job)",
         ):
             self.check(body, 0)
+
+    def test_a_task_that_only_escapes_is_refused(self) -> None:
+        for body in (
+            "self.by_key = {'job': spawn(WORK), 'count': 0}\nwhile True:\n    await sleep()\n    max(self.by_key['count'], 1)",
+            "self.job = spawn(WORK)\nwhile True:\n    await sleep()\n    str(getattr(self, 'jobs'))",
+        ):
+            self.check(body, 2, "this task fails with OSError", "catch it in the task")
 
     def test_a_task_that_a_step_leaves_out_may_receive_it(self) -> None:
         self.model("""

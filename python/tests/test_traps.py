@@ -130,6 +130,7 @@ class Traps(Case):
             ("@cache\ndef name(): return unique_token()", "self.value = name()", "`name()` is cached"),
             ("@cache\ndef first(): return list({1, 2})[0]", "self.value = first()", "depends on the order"),
             ("class Box:\n  @cache\n  def size(self): return 0", "Box().size()", "would outlast a change"),
+            ("class Box: pass\n@cache\ndef size(key): return 0", "size((1, Box()))", "would outlast a change"),
         ):
             self.handler(body, REFUSED, text, f"{CACHES}\n{top}")
 

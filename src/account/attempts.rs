@@ -129,6 +129,7 @@ fn sentence(attempt: &Attempt) -> String {
             allowing(allow),
             Vec::from_iter(allow.iter().map(|kind| format!("{:?}", kind.name()))).join(", ")
         ),
+        Attempt::Unsearched { reason, properties } => format!("{} cannot be proved: {reason}", named_or_counted(properties)),
         Attempt::KeptOut { setting } => format!("only the full search ran, because of {setting}"),
         Attempt::Saved { folder } => format!("to continue, repeat the command with --resume {}", shell_word(folder)),
         Attempt::Declined { search, reason } => format!("the {} search does not apply: {reason}", search.word()),

@@ -114,6 +114,7 @@ fn next_try(given: &CheckRequest, outcome: &CheckOutcome) -> Option<NextTry> {
         // Only a spec can take these out of its own check.
         (_, Method::Scenario) if given.place.is_some() => return None,
         (StopReason::Reduced, _) if given.place.is_some() && given.reductions != Reductions::NONE => return None,
+        (StopReason::Reduced, Method::Full) if outcome.decisions.unsearched().is_some() => return None,
 
         (_, Method::Walks | Method::Scenario) => {
             check.method = Some(Method::Auto);

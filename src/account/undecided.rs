@@ -65,6 +65,10 @@ pub(crate) fn undecided(outcome: &CheckOutcome, reason: StopReason) -> String {
         return format!("its proof rests on a declaration that was only tested, which `{}` accepts", allowing(kinds));
     }
 
+    if let (StopReason::Reduced, Some(unsearched)) = (reason, outcome.decisions.unsearched()) {
+        return unsearched.to_owned();
+    }
+
     match (reason, outcome.decisions.first().method) {
         (StopReason::Reduced, method @ (Method::Reduced | Method::Commuting | Method::Decoupled | Method::Resend)) => {
             format!("the {} search cannot decide it", method.word())

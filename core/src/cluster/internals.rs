@@ -143,6 +143,7 @@ impl SearchLog for AnyCluster {
             has_looping_wait: self.steps.shortcuts().contains(Shortcut::LoopingWait),
             has_stopped_time: self.steps.shortcuts().contains(Shortcut::StoppedTime),
             has_uninterrupted_save: self.steps.graphs().has_uninterrupted_save(),
+            late_start: self.steps.graphs().late_start().map(str::to_owned),
             seeing_ignored: self.steps.judge().seeing_ignored_messages(MessageReading::Reads),
             may_see_ignored: self.steps.judge().seeing_ignored_messages(MessageReading::NotYet),
             finer_ticks_ms: finer_ticks_ms(self),

@@ -160,6 +160,8 @@ pub enum Attempt {
     Unfinished { search: Method, states: u64, lacks_memory: bool },
     /// These properties hold if a declaration is right that was only tested. To `allow` its caveat accepts it.
     Unaccepted { allow: Vec<Kind>, properties: Vec<String> },
+    /// The searches have found nothing for these properties, but they lack some runs. `reason` says which, and what to do.
+    Unsearched { reason: String, properties: Vec<String> },
     /// A setting of the check has left only the full search.
     KeptOut { setting: String },
     /// The full search can continue from the checkpoints in this folder.
@@ -183,8 +185,8 @@ pub struct Decisions {
     lengthened: PropertySet,
     /// The properties for each node of a role that have had something to judge for a further node.
     tested_further: PropertySet,
-    /// The properties that have a condition for each of several nodes. No single search covers all of these.
-    of_several_nodes: PropertySet,
+    /// The properties for which the first search lacks some runs or conditions, so that its levels show no lengths.
+    beyond_first: PropertySet,
     shared_work: u64,
 }
 
@@ -197,7 +199,7 @@ impl Decisions {
             attempts: Vec::new(),
             lengthened: PropertySet::EMPTY,
             tested_further: PropertySet::EMPTY,
-            of_several_nodes: PropertySet::EMPTY,
+            beyond_first: PropertySet::EMPTY,
             shared_work: 0,
             cuts: Cuts::default(),
         }
@@ -212,6 +214,14 @@ impl Decisions {
     pub fn unaccepted(&self) -> Option<(&[Kind], &[String])> {
         self.attempts.iter().find_map(|attempt| match attempt {
             Attempt::Unaccepted { allow, properties } => Some((&allow[..], &properties[..])),
+            _ => None,
+        })
+    }
+
+    /// Why some properties are undecided although the searches have found nothing, if these lack some runs.
+    pub fn unsearched(&self) -> Option<&str> {
+        self.attempts.iter().find_map(|attempt| match attempt {
+            Attempt::Unsearched { reason, .. } => Some(reason.as_str()),
             _ => None,
         })
     }
@@ -271,8 +281,8 @@ impl Decisions {
         self.first().ended == Ended::Complete && self.searches[1..].iter().any(|search| search.method == Method::Resend)
     }
 
-    pub(crate) fn note_of_several_nodes(&mut self, properties: PropertySet) {
-        self.of_several_nodes = properties;
+    pub(crate) fn note_beyond_first(&mut self, properties: PropertySet) {
+        self.beyond_first = self.beyond_first.union(properties);
     }
 
     pub(crate) fn note_tested_further(&mut self, properties: PropertySet) {
@@ -376,7 +386,7 @@ impl Decisions {
         let first = self.first();
         // A presumed answer may hide a free timeout, and with it runs of any length.
         let has_all_runs = first.method == Method::Full && first.unsound.is_none() && !first.has_presumed_answer;
-        let is_alone = first.answers.without(self.of_several_nodes).contains(property_ix);
+        let is_alone = first.answers.without(self.beyond_first).contains(property_ix);
         (has_all_runs && is_alone).then_some(first)
     }
 

@@ -23,6 +23,11 @@ pub(super) fn judge(searcher: &Searcher<'_>, decided: &mut Decided) {
         return;
     }
 
+    // A wrong symmetry hides runs of any length.
+    if allow.contains(&Kind::DeclaredSymmetry) {
+        decided.decisions_mut().note_beyond_first(PropertySet::ALL);
+    }
+
     let decisions = decided.decisions();
     let proved = with_verdict(system, decisions, |verdict| matches!(verdict, Verdict::Holds | Verdict::Unreachable));
     let unproved = if allow.contains(&Kind::DeclaredSymmetry) {

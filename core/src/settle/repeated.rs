@@ -7,11 +7,11 @@
 
 use std::sync::Arc;
 
-use super::inquiry::{bound, with_verdict};
+use super::inquiry::with_verdict;
 use super::question::Question;
 use super::verdicts::Answer;
 use crate::cluster::Instance;
-use crate::engine::{Decisions, Method, Settings, StopReason, Verdict};
+use crate::engine::{Attempt, Decisions, Method, Settings, StopReason, Verdict};
 use crate::model::Environment;
 use crate::system::caveats::{Caveat, Covering, Subject, merge};
 use crate::system::{Explain, PropertySet};
@@ -70,10 +70,12 @@ impl Repeated {
 
         // What a cut leaves open is recorded beside the searches, so it does not come with them.
         own.cuts_mut().cover(theirs.cuts(), doubted);
-        let open = their(Verdict::Undecided(StopReason::Refused)).filter(|ix| !own.cuts().leaves_open(ix));
-        if !open.intersection(changed).is_empty() {
-            leave_undecided(answer, open.intersection(changed), unsearched);
+        if !changed.without(found).is_empty() {
+            let new = theirs.attempts().iter().filter(|attempt| !own.attempts().contains(attempt));
+            own.add_attempts(new.cloned().collect());
         }
+        let open = their(Verdict::Undecided(StopReason::Refused)).filter(|ix| !own.cuts().leaves_open(ix));
+        leave_undecided(&**system, answer, open.intersection(changed), unsearched);
 
         for property_ix in changed.iter() {
             let found_in = other.environments.environment_of(property_ix).unwrap_or(environment);
@@ -100,7 +102,13 @@ impl Repeated {
 }
 
 /// Records that some runs of the `open` properties were not searched, for this reason.
-pub(super) fn leave_undecided(answer: &mut Answer, open: PropertySet, reason: &str) {
-    answer.decided.decisions_mut().cuts_mut().add(reason, open);
-    answer.caveats.push(bound(reason));
+pub(super) fn leave_undecided(system: &dyn Explain, answer: &mut Answer, open: PropertySet, reason: &str) {
+    if open.is_empty() {
+        return;
+    }
+
+    let decisions = answer.decided.decisions_mut();
+    open.iter().for_each(|ix| decisions.withdraw(ix));
+    let properties = open.iter().map(|ix| system.properties()[ix].name.clone()).collect();
+    decisions.add_attempts(vec![Attempt::Unsearched { reason: reason.to_owned(), properties }]);
 }

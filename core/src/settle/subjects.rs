@@ -49,7 +49,7 @@ fn time_for(question: &Question<'_>, later_count: usize, elapsed: Duration) -> O
 pub(super) fn judge(question: &Question<'_>, settle: Settler<'_>, started: Instant, answer: &mut Answer) {
     let Some(cluster) = question.system.instantiated() else { return };
     let counts = cluster.subject_counts();
-    answer.decided.decisions_mut().note_of_several_nodes(PropertySet::of(counts.len(), |ix| counts[ix] > 1));
+    answer.decided.decisions_mut().note_beyond_first(PropertySet::of(counts.len(), |ix| counts[ix] > 1));
     if answer.misfit.is_some() || answer.decided.decisions().first().unsound.is_some() {
         return;
     }
@@ -80,7 +80,7 @@ pub(super) fn judge(question: &Question<'_>, settle: Settler<'_>, started: Insta
         match Repeated::in_environment(environment, question, &settings, settle) {
             Some(repeated) => repeated.worsen(answer, doubted, UNSEARCHED),
             None => {
-                leave_undecided(answer, doubted, UNSEARCHED);
+                leave_undecided(question.system, answer, doubted, UNSEARCHED);
                 break;
             }
         }

@@ -12,6 +12,9 @@
 //! late save. So the question is repeated with crashes within steps, where the voter forgets its vote and votes again.
 //!
 //! The further steps are never owed, or only remove a message that need not arrive. So a finding of the first search stays real.
+//!
+//! All nodes have started in the initial state, so no system has a crash within a first start. If that has a late save, nothing is
+//! proved.
 
 use std::time::Instant;
 
@@ -20,11 +23,11 @@ use super::question::Question;
 use super::repeated::{Repeated, Settler, leave_undecided};
 use super::verdicts::Answer;
 use crate::engine::{Limits, Settings, StopReason, StopWhen, Verdict};
-use crate::model::NoOpDelivery;
-use crate::system::PropertySet;
+use crate::model::{Environment, NoOpDelivery};
+use crate::system::{Explain, PropertySet};
 
-const LATE_SAVE: &str = "crashes before a save that follows a send or a save were not searched (`within_steps`)";
-const IGNORED: &str = "states in which an ignored message is gone were not searched (`--no-op`)";
+const LATE_SAVE: &str = "crashes before a save that follows a send or a save were not searched";
+const IGNORED: &str = "states in which an ignored message is gone were not searched";
 
 /// Repeats the question with the withheld steps that can matter. Its limit on time counts from `started`.
 pub(super) fn judge(question: &Question<'_>, settle: Settler<'_>, started: Instant, answer: &mut Answer) {
@@ -34,17 +37,29 @@ pub(super) fn judge(question: &Question<'_>, settle: Settler<'_>, started: Insta
         return;
     }
 
-    let open = with_verdict(question.system, answer.decided.decisions(), may_become_worse);
-    let seeing_ignored = seeing_ignored(question).intersection(open);
+    repeat(question, cluster.environment().clone(), settle, started, answer);
+    withdraw_after_late_start(question.system, answer);
+}
+
+fn repeat(
+    question: &Question<'_>,
+    mut environment: Environment,
+    settle: Settler<'_>,
+    started: Instant,
+    answer: &mut Answer,
+) {
+    let seeing_ignored = seeing_ignored(question);
     let has_late_save = answer.decided.has_uninterrupted_save(question.system);
-    let (doubted, reason) = if has_late_save { (open, LATE_SAVE) } else { (seeing_ignored, IGNORED) };
+    let (affected, reason) = if has_late_save { (PropertySet::ALL, LATE_SAVE) } else { (seeing_ignored, IGNORED) };
+    answer.decided.decisions_mut().note_beyond_first(affected);
+
+    let doubted = with_verdict(question.system, answer.decided.decisions(), may_become_worse).intersection(affected);
     if doubted.is_empty() {
         return;
     }
 
-    let mut environment = cluster.environment().clone();
     environment.interpretation.interrupts_late_saves |= has_late_save;
-    if !seeing_ignored.is_empty() {
+    if !seeing_ignored.intersection(doubted).is_empty() {
         environment.no_op = NoOpDelivery::Consume;
     }
 
@@ -58,9 +73,23 @@ pub(super) fn judge(question: &Question<'_>, settle: Settler<'_>, started: Insta
             answer.further_oversights = Some(repeated.oversights());
             repeated.worsen(answer, doubted, reason);
         }
-        None => leave_undecided(answer, doubted, reason),
+        None => leave_undecided(question.system, answer, doubted, reason),
     }
     answer.decided.decisions_mut().first_mut().statistics.elapsed_us += answered_at.elapsed().as_micros() as u64;
+}
+
+/// Withdraws all proofs if the first start of a node has a late save.
+fn withdraw_after_late_start(system: &dyn Explain, answer: &mut Answer) {
+    let Some(node) = system.internals().log.shortcuts().late_start else { return };
+
+    let is_proved = |verdict| matches!(verdict, Verdict::Holds | Verdict::Unreachable);
+    let proved = with_verdict(system, answer.decided.decisions(), is_proved);
+    let reason = format!(
+        "the start of {node} saves after a send or a save, and no crash can come within it: save once before it sends, or move \
+         that code to a timer"
+    );
+    answer.decided.decisions_mut().note_beyond_first(PropertySet::ALL);
+    leave_undecided(system, answer, proved, &reason);
 }
 
 /// Whether further runs may give a finding. The repeated question gets the states and the depth again.

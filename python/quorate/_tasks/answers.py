@@ -8,6 +8,7 @@ continues with the option that is taken.
 
 from __future__ import annotations
 
+from functools import cache
 from itertools import permutations, product
 
 from .._values import canonical, decode, encode
@@ -26,20 +27,36 @@ def _text(answer: Any) -> str:
     return canonical(encode(answer))
 
 
-def _orders_of(answers: list[Any]) -> list[list[Any]]:
-    """The orders that differ, the sorted one first. Equal answers stay in their order."""
-    texts = list(map(_text, answers))
-    orders = []
-    for order in dict.fromkeys(permutations(sorted(texts))):
-        places = {text: [it for it, own in zip(answers, texts, strict=True) if own == text] for text in texts}
-        orders.append([places[text].pop(0) for text in order])
-    return orders
+@cache
+def _distinct_orders(texts: tuple[str, ...]) -> list[tuple[int, ...]]:
+    """The orders of sorted texts that differ, as lists of places. Equal texts stay in their order."""
+    orders: dict[tuple[str, ...], tuple[int, ...]] = {}
+    for places in permutations(range(len(texts))):
+        orders.setdefault(tuple(texts[it] for it in places), places)
+    return list(orders.values())
+
+
+class _Orders:
+    """The orders of some answers that differ, the sorted one first."""
+
+    def __init__(self, answers: list[Any]) -> None:
+        self._answers = sorted(answers, key=_text)
+        self._places = _distinct_orders(tuple(map(_text, self._answers)))
+
+    def __len__(self) -> int:
+        return len(self._places)
+
+    def __getitem__(self, number: int) -> list[Any]:
+        return [self._answers[it] for it in self._places[number]]
+
+    def __iter__(self) -> Iterator[list[Any]]:
+        return (self[number] for number in range(len(self)))
 
 
 class _Open:
     """A list of answers whose order is open."""
 
-    def __init__(self, answers: list[Any], orders: list[list[Any]]) -> None:
+    def __init__(self, answers: list[Any], orders: _Orders) -> None:
         self.answers, self.orders = answers, orders
         self.given = list(answers)
         """The list as this run of the step has got it."""
@@ -61,7 +78,7 @@ class OpenOrders:
 
     def add(self, answers: list[Any]) -> None:
         """Gives a list the order of this run."""
-        orders = _orders_of(answers)
+        orders = _Orders(answers)
         if len(orders) > 1:
             number = len(self._lists)
             answers[:] = orders[self.picks[number] if number < len(self.picks) else 0]
@@ -109,12 +126,12 @@ class ChooseOrder(Choose):
 
     def options(self, task: Any) -> list[Any]:
         own = {**self.address(task), "~order": True}
-        return [{RETURN: {**own, "value": encode(order)}} for order in _orders_of(self.answers)]
+        return [{RETURN: {**own, "value": encode(order)}} for order in _Orders(self.answers)]
 
     def arrange(self, fields: dict[str, Any]) -> None:
         """Gives the list the order of an option."""
         wanted = _text(decode(fields["value"]))
-        self.answers[:] = next(order for order in _orders_of(self.answers) if _text(order) == wanted)
+        self.answers[:] = next(order for order in _Orders(self.answers) if _text(order) == wanted)
         open_orders.close(self.answers)
 
     def interrupt(self, task: Any) -> bool:

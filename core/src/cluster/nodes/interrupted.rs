@@ -180,17 +180,34 @@ impl NodeGraphs {
     /// storage before them.
     #[inline]
     pub(super) fn note_late_save(&self, call: &NodeCall, commands: &[Command], stored: NodeState) {
-        // All nodes have started in the initial state, so no crash comes within the first start.
-        if commands.len() < 2 || call.event == NodeEvent::Start || !self.rules.withholds_interruptions(call.node) {
+        if commands.len() < 2 {
+            return;
+        }
+
+        // All nodes have started in the initial state, so no system has a crash within the first start.
+        let is_start = call.event == NodeEvent::Start;
+        let may_crash_within = self.rules.targets().crashing[call.node] && self.rules.within_steps() != WithinSteps::Never;
+        if !(self.rules.withholds_interruptions(call.node) || is_start && may_crash_within) {
             return;
         }
 
         // Most handlers have no write after their first command, and that test is cheaper than the stages.
         let may_be_late = commands[1..].iter().any(|command| matches!(command, Command::Save(_) | Command::Sync(_)));
         let write = |state: &mut NodeState, command: &Command| self.write(call.node, state, command);
-        if may_be_late && stages(commands, stored, write).iter().any(|stage| stage.ends_late) {
+        if !may_be_late || !stages(commands, stored, write).iter().any(|stage| stage.ends_late) {
+            return;
+        }
+
+        if is_start {
+            self.late_start.get_or_init(|| call.node);
+        } else {
             self.has_late_save.store(true, Ordering::Relaxed);
         }
+    }
+
+    /// The name of a node that may crash, and whose first start has a late save.
+    pub(crate) fn late_start(&self) -> Option<&str> {
+        self.late_start.get().map(|node| self.name(*node))
     }
 
     /// Whether a handler has had a late save, and this system has no crash before it.

@@ -113,6 +113,8 @@ pub(crate) struct NodeGraphs {
     failed: AtomicBool,
     /// Whether a handler has had a late save that no crash of this system precedes.
     has_late_save: AtomicBool,
+    /// The first node that may crash, and whose first start has a late save.
+    late_start: OnceLock<usize>,
     /// Whether a handler has ignored a message.
     has_ignored: AtomicBool,
     /// Whether the tables come from a checkpoint.
@@ -149,6 +151,7 @@ impl NodeGraphs {
             repeats: Repeats::default(),
             failed: AtomicBool::new(false),
             has_late_save: AtomicBool::new(false),
+            late_start: OnceLock::new(),
             has_ignored: AtomicBool::new(false),
             is_restored: AtomicBool::new(false),
             has_failed_history: AtomicBool::new(false),

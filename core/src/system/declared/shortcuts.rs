@@ -20,6 +20,8 @@ pub struct Shortcuts {
     pub has_stopped_time: bool,
     /// A handler has a [late save](crate::model::WithinSteps::LateSaves), and no crash comes before it.
     pub has_uninterrupted_save: bool,
+    /// The name of a node that may crash, and whose first start has a late save.
+    pub late_start: Option<String>,
     /// A node has ignored a message, which stays in flight. These properties, or an assumption, have read the messages.
     pub seeing_ignored: PropertySet,
     /// The same for all conditions that get the messages, whether they have read them in this process or not.
