@@ -2,18 +2,25 @@
 //!
 //! Serde would turn a set into a list, which symmetry cannot sort again after it has renamed the nodes in it.
 
+pub(crate) fn is_default<T: Default + PartialEq>(value: &T) -> bool {
+    *value == T::default()
+}
+
 /// Implements `Plain` for structs and enums, as tuples. Without the feature `python` it does nothing.
 ///
-/// A field after `;` is left out while it has its default, so that adding it keeps the terms in stored files.
+/// The fields after `;` are left out at the end while they have their defaults, so that adding one keeps the terms in stored
+/// files.
 macro_rules! plain {
     () => {};
-    (struct $name:ty { $($field:tt),* $(; $last:ident)? } $($rest:tt)*) => {
+    (struct $name:ty { $($field:tt),* $(; $($added:ident),+)? } $($rest:tt)*) => {
         #[cfg(feature = "python")]
         impl $crate::plain::Plain for $name {
             fn term(&self) -> ::quorate::dynamic::Term {
                 let terms = [$($crate::plain::Plain::term(&self.$field)),*];
-                $(if self.$last != Default::default() {
-                    return $crate::plain::tuple(terms.into_iter().chain([$crate::plain::Plain::term(&self.$last)]));
+                $(let is_set = [$(!$crate::plain::is_default(&self.$added)),+];
+                if let Some(last) = is_set.iter().rposition(|is_set| *is_set) {
+                    let added = [$($crate::plain::Plain::term(&self.$added)),+];
+                    return $crate::plain::tuple(terms.into_iter().chain(added.into_iter().take(last + 1)));
                 })?
                 $crate::plain::tuple(terms)
             }
@@ -22,7 +29,7 @@ macro_rules! plain {
                 let mut items = $crate::plain::items(term)?.iter();
                 Some(Self {
                     $($field: $crate::plain::Plain::read(items.next()?)?,)*
-                    $($last: items.next().map_or(Some(Default::default()), $crate::plain::Plain::read)?)?
+                    $($($added: items.next().map_or(Some(Default::default()), $crate::plain::Plain::read)?,)+)?
                 })
             }
         }

@@ -103,7 +103,7 @@ def _raise_forgotten(node: Any, loop: Loop, is_partial: bool) -> None:
         if is_partial:
             return loop.touch()
         if found is Receipt.UNKNOWN:
-            problem = f"this task fails with {type(failed.error).__name__}, and the source does not show what receives that"
+            problem = f"this task fails with {type(failed.error).__name__}, and no code clearly receives that"
             refuse_at(place, f"{problem}; catch it in the task, or `await` the field that keeps the task")
         failed.dropped(place)
 

@@ -229,7 +229,7 @@ class Proposals(Fork):
     def test_a_variant_is_told_which_node_it_now_needs(self) -> None:
         self.versions(("in servers:", "in servers[:1]:"), base=ANSWERS)
         self.fork()
-        printed = self.quorate(f"check {AGAINST} --work 1", 0, "loses progress if one server stays down")
+        printed = self.quorate(f"check {AGAINST} --work 1", 1, "loses progress if one server stays down")
 
         [command] = re.findall(r"Lost: .*served.*\n +quorate (.*)", printed)
         self.quorate(command, 1, "served is violated")

@@ -21,8 +21,31 @@ class BusyStores(StoreCase):
             """
         self.model(model)
         for options, warns in (("", True), ("-p clients=1", False), ("-p timed=false", False)):
-            printed = self.quorate(f"check model.py {CRASH} {options}", 0)
+            printed = self.quorate(f"check model.py {CRASH} {options}", 3 if warns else 0)
             self.assertEqual("ends with its connection" in printed, warns, printed)
+
+    def test_statements_that_wait_for_one_transaction_race(self) -> None:
+        self.model("""
+            from quorate import stores
+            class Holder(Node):
+                async def run(self):
+                    async with db.transaction() as tx:
+                        await tx.get("item", 1, for_update=True)
+                        for client in clients:
+                            send(client.write())
+                            await sleep(1)
+            class Client(Node):
+                async def write(self):
+                    await db.update("item", 1, order=lambda row: row["order"] * 10 + self.me.index + 1)
+            db, holder, clients = stores.Sql.one(rows={("item", 1): {"order": 0}}), Holder.one(), Client.many(2)
+            timing(delay=0)
+            @sometimes
+            def first_wins(): return db.row("item", 1)["order"] == 12
+            @sometimes
+            def second_wins(): return db.row("item", 1)["order"] == 21
+            """)
+        verdicts = self.verdicts("check model.py", 0)
+        self.assertEqual([verdicts["first-wins"], verdicts["second-wins"]], ["reachable"] * 2)
 
     def test_a_late_notice_of_an_expiry_is_named(self) -> None:
         self.script("stores.Redis.one()", 'await store.subscribe("__keyspace__")', "timing(delay=0)")

@@ -120,7 +120,7 @@ class Restarts(StoreCase):
         queue = 'Queue.one(name="store", messages=["job"])'
         for visibility, code in ((3, 0), (2, 1)):
             self.model(LEASE.format(store=queue, acquire=f"await store.receive({visibility})"))
-            self.quorate(f"check model.py {CRASH}", code)
+            self.quorate(f"check model.py {CRASH} --allow kinder-store", code)
 
         body = "await store.receive(2)\nawait sleep(3)\nassert await store.receive(2, wait=False)"
         self.script(f"stores.{queue}", body, TIMED)

@@ -101,7 +101,7 @@ class Crashes(Case):
         self.transfer("self.first = 0; self.save(); self.second = 1; self.save()")
         self.quorate("check model.py --trace-dir traces", 1)
         (trace,) = (self.folder / "traces").glob("*.json")
-        self.quorate(f"replay {trace} --load model.py", 1, "total")
+        self.quorate(f"replay {trace} --load model.py", 0, "confirmed", "total")
 
     def test_a_resumed_check_has_that_crash(self):
         self.transfer("self.first = 0; self.save(); self.second = 1; self.save()")

@@ -66,7 +66,7 @@ class Failures(Case):
 
     def test_a_task_that_only_escapes_is_refused(self) -> None:
         for body in (
-            "self.by_key = {'job': spawn(WORK), 'count': 0}\nwhile True:\n    await sleep()\n    max(self.by_key['count'], 1)",
+            "self.by_key = {1: spawn(WORK), 2: 0}\nwhile True:\n    await sleep()\n    max(self.by_key[2], 1)",
             "self.job = spawn(WORK)\nwhile True:\n    await sleep()\n    str(getattr(self, 'jobs'))",
         ):
             self.check(body, 2, "this task fails with OSError", "catch it in the task")

@@ -27,7 +27,7 @@ class OnChange(StoreCase):
             await store.delete("b")
             """
         expected = '(client, "a", 1, 2), (client, "b", None, 0), (client, "b", 0, None)'
-        restart = """--crashes '{total=1,of=["etcd"]}'"""
+        restart = """--crashes '{total=1,of=["etcd"]}' --allow kinder-store"""
         self.assert_changes('stores.Etcd.one(keys={"a": 1}, on_change=changes.add)', body, expected, restart)
 
     def test_the_expiry_of_a_lease_has_no_client(self) -> None:

@@ -14,9 +14,9 @@ use quorate_core::system::caveats::{Caveat, Kind, Level, Subject};
 use quorate_core::system::{self, FairClass, Fairness, StepKind};
 use quorate_core::trace;
 
-use super::attempts;
 use super::caveat::{ReportedCaveat, STALE_MESSAGES, SYMMETRY};
 use super::ruling::Claims;
+use super::undecided::attempts;
 use crate::run::remedy::Loosening;
 use crate::run::{CheckOutcome, CheckResult};
 use crate::spec::CheckRequest;

@@ -12,7 +12,7 @@
 //! | `reasons`, `undecided` | why a check did not pass; its undecided properties, by reason |
 //! | `next` | the command that repeats a check, or may decide it |
 //! | `finding`, `cause` | a counterexample with its steps, its place and its values; its cause |
-//! | `caveat`, `gather`, `attempts` | a caveat as reports show it; all caveats of a check; those about undecided properties |
+//! | `caveat`, `gather` | a caveat as reports show it; all caveats of a check |
 //! | `shared`, `unreached` | the caveats of several checks, each once; one warning for the code of a file that never ran |
 //! | `explorer` | the caveats that only the explorer shows |
 //! | `ruling`, `objections` | which caveats keep a check from passing, and its exit code and result line; when it gets them |
@@ -22,7 +22,6 @@
 //! | `walks`, `growth` | the account of random walks; how far each property holds |
 //! | `change`, `survey` | what has changed since a base, and why; what an edit does beside the checks |
 
-mod attempts;
 mod cause;
 mod caveat;
 mod change;
@@ -48,7 +47,6 @@ mod unstarted;
 mod walks;
 mod whole;
 
-pub(crate) use attempts::{advice_on_size, clear};
 pub(crate) use cause::{Cause, LateMessage, deviations, missed_messages};
 pub(crate) use caveat::{ReportedCaveat, STALE_MESSAGES, SYMMETRY};
 pub(crate) use change::{ChangeAccount, Topic, diff};
@@ -66,6 +64,7 @@ pub(crate) use run::RunResult;
 pub(crate) use setting::{setting, setting_of_instance};
 pub(crate) use shared::Shared;
 pub(crate) use survey::excuse_text;
+pub(crate) use undecided::attempts::{advice_on_size, clear};
 pub(crate) use undecided::{UndecidedGroup, undecided};
 pub(crate) use unstarted::unstarted;
 pub(crate) use walks::WalkAccount;

@@ -19,7 +19,7 @@ use quorate_core::exit::Exit;
 use quorate_core::model::Reductions;
 use quorate_core::system::{PropertyCard, ShowsIn};
 
-use super::attempts::allowing;
+use super::undecided::attempts::allowing;
 use crate::caveats::Kind;
 use crate::program;
 use crate::project::ModelOptions;

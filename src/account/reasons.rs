@@ -14,7 +14,7 @@ use quorate_core::sort::Arrange;
 use quorate_core::trace::Trace;
 use serde::Serialize;
 
-use super::attempts::clear;
+use super::undecided::attempts::clear;
 use super::undecided::{UndecidedGroup, undecided};
 use crate::run::{CheckConclusion, CheckOutcome, CheckResult, Failure, Rank, Unsupported};
 use crate::text::visible::visible;

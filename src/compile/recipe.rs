@@ -123,7 +123,10 @@ mod tests {
         let edit = "overflow-checks = false\ndebug = true\n\
                     [lints.rust]\ndead_code = 'deny'\nunused = { level = 'allow', priority = -1 }";
         assert_eq!(
-            after_edit("Cargo.toml", "overflow-checks = true", edit).unwrap().options.join(" "),
+            after_edit("Cargo.toml", "overflow-checks = true\ndebug-assertions = true", edit)
+                .unwrap()
+                .options
+                .join(" "),
             "-Copt-level=1 -Cdebuginfo=2 -Coverflow-checks=true -Cdebug-assertions=true --allow=unused --deny=dead_code"
         );
     }

@@ -7,7 +7,7 @@ use std::hash::Hash;
 use serde::Serialize;
 use stateright::actor::{Actor, Envelope, Id};
 
-use super::{Datum, HistoryRule};
+use super::Datum;
 
 /// What an observer records about a run. Protocol code cannot read it. It is part of the state, so record only what a
 /// property needs: everything else multiplies the number of states.
@@ -106,4 +106,17 @@ pub enum Cause<'a, A: Actor> {
     Crash,
     /// The node restarts.
     Restart,
+}
+
+/// One rule of a history. Only [`history!`](crate::history) can vouch for its names.
+#[doc(hidden)]
+pub struct HistoryRule<H: History> {
+    /// The fields that it may read and change.
+    pub writes: &'static [&'static str],
+    /// The fields that it may only read.
+    pub reads: &'static [&'static str],
+    /// Whether it applies to a fact.
+    pub matches: fn(&H::Fact) -> bool,
+    /// Records a fact. It does nothing unless the fact matches.
+    pub apply: fn(&mut H, &H::Fact),
 }

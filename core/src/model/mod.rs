@@ -55,6 +55,7 @@ pub use deviation::{Deviation, DeviationCard, Deviations, NoDeviation};
 pub use disk::{Disk, SaveCompletion, SaveOutcome, StoragePart, WriteAhead};
 pub use encoding::ChoiceKey;
 pub use hints::{Caution, Hints, Idealisation, ProgressPremise};
+pub use history::HistoryRule;
 pub use history::{Cause, Facts, History, Step};
 pub use log_invariant::LogInvariant;
 pub use messages::Messages;
@@ -70,7 +71,7 @@ pub use protocol::{
 pub use reduction::Reductions;
 pub use role::{Commands, Role, handle};
 pub use roster::{Member, Roster};
-pub use rules::{Fields, HistoryRule};
+pub use rules::Fields;
 pub use values::gather::Gather;
 pub use values::ids::Ids;
 pub use values::rename::{Permute, Rename, Renaming};

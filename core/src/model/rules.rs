@@ -15,21 +15,7 @@
 
 use std::fmt;
 
-use super::History;
 use crate::system::Evidence;
-
-/// One rule of a history. Only [`history!`](crate::history) can vouch for its names.
-#[doc(hidden)]
-pub struct HistoryRule<H: History> {
-    /// The fields that it may read and change.
-    pub writes: &'static [&'static str],
-    /// The fields that it may only read.
-    pub reads: &'static [&'static str],
-    /// Whether it applies to a fact.
-    pub matches: fn(&H::Fact) -> bool,
-    /// Records a fact. It does nothing unless the fact matches.
-    pub apply: fn(&mut H, &H::Fact),
-}
 
 type Find<P, H> = Box<dyn Fn(&P, &H) -> Option<Evidence> + Send + Sync>;
 

@@ -22,7 +22,8 @@
 //! | `part` | `name` | returns that `part` of `stored` |
 //! | `label` | `command`, `timer` or `option` | returns its `label` |
 //!
-//! With `is_former`, an action follows the rules of version 0.4. With `observed`, the name of a part of `stored`, the
+//! With `is_former`, an action follows the rules of version 0.4, and with `has_former_orders` those of 0.9. With
+//! `observed`, the name of a part of `stored`, the
 //! answer has `observed` too. It has a list for each stage of the action, such as a command of a transaction: each key of
 //! that part whose entry has changed, with the old entry and the new one.
 //!

@@ -12,7 +12,7 @@ use crate::plain::{Plain, tagged};
 use crate::server::{Effects, Session, Store};
 use crate::sql::{
     Access, Change, Comparison, Database, Error, Functions, Isolation, Order, Reply, Row, Statement, UPDATES_KEY,
-    Value, Verb,
+    Value, Verb, Waking,
 };
 
 #[derive(Clone)]
@@ -21,8 +21,13 @@ pub(super) struct Sql {
     functions: Results,
     /// For the files of version 0.4, which has neither pauses in a statement nor merged commits.
     is_former: bool,
+    /// For the files of version 0.9, in which waiting statements do not race.
+    has_former_orders: bool,
     is_in_script: bool,
 }
+
+/// The tag of the option with which a racing statement continues.
+const RESUME: &str = "resume";
 
 /// What Python has computed so far.
 #[derive(Clone)]
@@ -72,6 +77,16 @@ impl Sql {
     fn is_atomic(&self) -> bool {
         self.is_former || self.is_in_script
     }
+
+    fn waking(&self) -> Waking {
+        if self.is_atomic() || self.has_former_orders { Waking::InOrder } else { Waking::Racing }
+    }
+}
+
+/// The session whose racing statement continues with this option.
+fn resumed(option: &Term) -> Option<Session> {
+    let (RESUME, [session]) = tagged(option)? else { return None };
+    Session::read(session)
 }
 
 fn has_token(key: &Term) -> bool {
@@ -89,11 +104,13 @@ impl Store for Sql {
 
     fn serve(&mut self, session: Session, statement: &Statement) -> Effects<Reply> {
         let order = if is_unordered(statement) && !self.is_atomic() { Order::Any } else { Order::ById };
-        self.change(|database, functions| database.execute_with(session, statement.clone(), order, functions))
+        let waking = self.waking();
+        self.change(|database, functions| database.execute_with(session, statement.clone(), order, waking, functions))
     }
 
     fn disconnect(&mut self, session: Session) -> Effects<Reply> {
-        self.change(|database, functions| database.close_with(session, functions))
+        let waking = self.waking();
+        self.change(|database, functions| database.close_with(session, waking, functions))
     }
 
     fn has_session(&self, session: Session) -> bool {
@@ -114,6 +131,7 @@ impl Hosted for Sql {
             functions: Results { known, needs: Vec::new() },
             is_in_script: false,
             is_former: or_default(&request["is_former"])?,
+            has_former_orders: or_default(&request["has_former_orders"])?,
         })
     }
 
@@ -169,15 +187,25 @@ impl Hosted for Sql {
 
     fn choices(&self) -> Vec<Vec<Term>> {
         let terms = |(session, rows): (Session, Vec<_>)| rows.into_iter().map(|row| (session, row).term()).collect();
-        self.database.choices().map(terms).collect()
+        let racing = self.database.racing().map(|session| vec![(RESUME, session).term()]);
+        self.database.choices().map(terms).chain(racing).collect()
     }
 
     fn choose(&mut self, option: &Term) -> Option<Effects<Reply>> {
+        if let Some(session) = resumed(option) {
+            return Some(self.change(|database, functions| database.resume(session, functions)));
+        }
+
         let (session, row) = Plain::read(option)?;
-        Some(self.change(|database, functions| database.choose(session, row, functions)))
+        let waking = self.waking();
+        Some(self.change(|database, functions| database.choose(session, row, waking, functions)))
     }
 
     fn label(option: &Term) -> Option<String> {
+        if let Some(session) = resumed(option) {
+            return Some(format!("the waiting statement of {session} continues"));
+        }
+
         Some(match <(Session, Option<Value>)>::read(option)? {
             (session, Some(id)) => format!("the write of {session} asks for row {id}"),
             (session, None) => format!("the write of {session} asks for its other rows"),
@@ -208,7 +236,8 @@ impl Hosted for Sql {
                 Caveat::FixedOrder("other orders of rows whose keys are made of unique tokens"),
             ),
             (
-                waits().any(|one| waits().any(|other| one.0 != other.0 && one.1 == other.1)),
+                self.waking() == Waking::InOrder
+                    && waits().any(|one| waits().any(|other| one.0 != other.0 && one.1 == other.1)),
                 Caveat::Kinder("statements that wait for one transaction continue in order; in PostgreSQL they race"),
             ),
             (

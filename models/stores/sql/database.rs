@@ -8,14 +8,14 @@ use super::activity::Activity;
 use super::advisory::AdvisoryLocks;
 use super::conflicts::Conflicts;
 use super::order::Order;
-use super::pending::Pending;
+use super::pending::{Pending, Waking};
 use super::query::Functions;
 use super::rows::{Cursor, Tables};
 use super::session::Session;
 use super::statement::{Error, Isolation, Reply, Statement};
 use super::transaction::{Phase, Stop, Transaction, Viewer, Xid};
 use super::value::{Row, Value};
-use crate::plain::plain;
+use crate::plain::{is_default, plain};
 
 /// The state of a database. Tables need no declaration.
 ///
@@ -42,10 +42,6 @@ fn no_functions(_: Value, _: &Row) -> Value {
     unreachable!("a statement that is built in Rust has no functions")
 }
 
-fn is_default<T: Default + PartialEq>(value: &T) -> bool {
-    *value == T::default()
-}
-
 impl Database {
     /// The database with one more committed row, for the initial state.
     #[must_use]
@@ -57,7 +53,7 @@ impl Database {
     /// Executes a statement, after the earlier ones of its session. Returns the replies to all statements that end:
     /// none for this one if it waits, and those of others if it releases their locks.
     pub fn execute(&mut self, session: impl Into<Session>, statement: impl Into<Statement>) -> Vec<(Session, Reply)> {
-        self.execute_with(session.into(), statement.into(), Order::ById, &mut no_functions)
+        self.execute_with(session.into(), statement.into(), Order::ById, Waking::InOrder, &mut no_functions)
     }
 
     pub(crate) fn execute_with(
@@ -65,23 +61,36 @@ impl Database {
         session: Session,
         statement: Statement,
         order: Order,
+        waking: Waking,
         functions: &mut Functions<'_>,
     ) -> Vec<(Session, Reply)> {
-        self.waiting.push(Pending { session, statement, cursor: Cursor::default(), blocker: None, order });
-        self.run_all(functions)
+        self.waiting.push(Pending {
+            session,
+            statement,
+            cursor: Cursor::default(),
+            blocker: None,
+            order,
+            is_racing: false,
+        });
+        self.run_all(waking, functions)
     }
 
     /// Ends a session: rolls back, and releases its locks. Returns the replies to the statements that waited for them.
     pub fn close(&mut self, session: impl Into<Session>) -> Vec<(Session, Reply)> {
-        self.close_with(session.into(), &mut no_functions)
+        self.close_with(session.into(), Waking::InOrder, &mut no_functions)
     }
 
-    pub(crate) fn close_with(&mut self, session: Session, functions: &mut Functions<'_>) -> Vec<(Session, Reply)> {
+    pub(crate) fn close_with(
+        &mut self,
+        session: Session,
+        waking: Waking,
+        functions: &mut Functions<'_>,
+    ) -> Vec<(Session, Reply)> {
         self.waiting.retain(|pending| pending.session != session);
         self.end(session, None);
         self.advisory.unlock_all(session);
-        self.wake(session);
-        self.run_all(functions)
+        self.wake(session, waking);
+        self.run_all(waking, functions)
     }
 
     /// The database after a crash and a restart: the committed rows, without sessions and locks.
@@ -173,7 +182,7 @@ impl Database {
         sessions.into_iter().map(of_session).collect()
     }
 
-    fn run_all(&mut self, functions: &mut Functions<'_>) -> Vec<(Session, Reply)> {
+    fn run_all(&mut self, waking: Waking, functions: &mut Functions<'_>) -> Vec<(Session, Reply)> {
         let mut replies = Vec::new();
         while let Some(index) = self.next_to_run() {
             let mut pending = self.waiting.remove(index);
@@ -196,7 +205,7 @@ impl Database {
                     continue;
                 }
             };
-            self.wake(session);
+            self.wake(session, waking);
             replies.push((session, reply));
         }
         self.vacuum();
@@ -204,13 +213,20 @@ impl Database {
     }
 
     fn next_to_run(&self) -> Option<usize> {
-        let is_paused = |session| self.waiting.iter().any(|it| it.session == session && it.order.is_paused());
+        let is_paused = |session| self.waiting.iter().any(|it| it.session == session && it.is_paused());
         self.waiting.iter().position(|pending| self.blocker(pending.session).is_none() && !is_paused(pending.session))
     }
 
     /// Lets the statements that wait for a session try again.
-    fn wake(&mut self, session: Session) {
+    fn wake(&mut self, session: Session, waking: Waking) {
+        // The server grants an advisory lock in the order of its queue.
+        let waits_for_row = |it: &Pending| it.blocker == Some(session) && matches!(it.statement, Statement::Rows(_));
+        let keeps_rows = self.transactions.get(&session).is_some_and(|open| open.phase != Phase::Failed);
+        let is_race =
+            waking == Waking::Racing && !keeps_rows && self.waiting.iter().filter(|it| waits_for_row(it)).count() > 1;
+
         for pending in &mut self.waiting {
+            pending.is_racing |= is_race && waits_for_row(pending);
             pending.blocker = pending.blocker.filter(|blocker| *blocker != session);
         }
     }
@@ -333,12 +349,24 @@ impl Database {
         &mut self,
         session: Session,
         option: Option<Value>,
+        waking: Waking,
         functions: &mut Functions<'_>,
     ) -> Vec<(Session, Reply)> {
         if let Some(pending) = self.waiting.iter_mut().find(|pending| pending.session == session) {
             pending.order.choose(option);
         }
-        self.run_all(functions)
+        self.run_all(waking, functions)
+    }
+
+    /// The sessions whose statements race for the rows that a transaction has released.
+    pub(crate) fn racing(&self) -> impl Iterator<Item = Session> {
+        self.waiting.iter().filter(|it| it.is_racing).map(|it| it.session)
+    }
+
+    /// Lets one of the [racing](Self::racing) statements continue.
+    pub(crate) fn resume(&mut self, session: Session, functions: &mut Functions<'_>) -> Vec<(Session, Reply)> {
+        self.waiting.iter_mut().filter(|it| it.session == session).for_each(|it| it.is_racing = false);
+        self.run_all(Waking::Racing, functions)
     }
 
     /// Gives one number to the commits that no snapshot tells apart. Otherwise a loop of writes beside a statement that

@@ -207,15 +207,15 @@ fn a_check_that_may_stay_undecided_is_never_plainly_green() {
 fn a_named_property_that_is_off_has_its_options_in_every_format() {
     for format in ["junit", "sarif", "markdown", "github"] {
         let named = |property| format!("two-phase-commit -p participants=2 --property {property} --output {format}");
-        assert_check(&named("work-kept"), 3, &["work-kept: not tested: it needs -p lost"]);
-        assert_check(&named("prepared-alone"), 3, &["prepared-alone: not tested: it needs --crashes 1"]);
+        assert_check(&named("work-kept"), 3, &["work-kept is not tested: it needs -p lost"]);
+        assert_check(&named("prepared-alone"), 3, &["prepared-alone is not tested: it needs --crashes 1"]);
     }
 }
 
 #[test]
-fn a_property_that_is_off_is_a_warning_only_if_a_spec_or_an_option_names_it() {
+fn a_property_that_is_off_leaves_a_check_undecided_only_if_a_spec_or_an_option_names_it() {
     let folder = Empty::new("named-and-off");
-    let warns = |expected: &str, options: &[&str]| {
+    let objects = |expected: &str, options: &[&str]| {
         let expect =
             format!("commit-after-restart = 'unreachable', prepared-alone = 'unreachable', {expected} = 'holds'");
         let spec = format!(
@@ -223,11 +223,12 @@ fn a_property_that_is_off_is_a_warning_only_if_a_spec_or_an_option_names_it() {
         );
         std::fs::write(folder.0.join("a.toml"), spec).unwrap();
         let (code, out, err) = folder.run(&[&["check", "a.toml"], options].concat());
-        assert_eq!(code, Some(0), "{out}{err}");
-        out.contains("warning: work-kept is not tested: it needs")
+        let objects = out.contains("error: work-kept is not tested: it needs");
+        assert_eq!(code, Some(if objects { 3 } else { 0 }), "{out}{err}");
+        objects
     };
-    assert!(warns("work-kept", &[]) && warns("agreement", &["--property", "work-kept"]));
-    assert!(!warns("agreement", &[]) && !warns("'*'", &[]));
+    assert!(objects("work-kept", &[]) && objects("agreement", &["--property", "work-kept"]));
+    assert!(!objects("agreement", &[]) && !objects("'*'", &[]));
 }
 
 #[test]

@@ -29,7 +29,7 @@ fn a_large_model_is_proved_by_the_reduced_search_without_options() {
         "; decided 1 of the properties",
         "stopped when every property was decided",
         "maximal states",
-        "assumes: each property reads only",
+        "result: 1 property holds in every run",
     ];
     assert_check("raft --crashes 2 --property election-safety --verbose", 0, &parts);
 }
@@ -266,7 +266,7 @@ fn a_spec_names_its_search_and_cannot_lock_the_reduced_one() {
     let (code, out, err) = run("");
     assert!(code == Some(0) && out.contains("\"search\": \"reduced\""), "{out}{err}");
     assert_eq!(run("expect = { answered = \"holds\" }").0, Some(0));
-    assert_eq!(run("faults = { loss = 2 }").0, Some(0), "liveness needs a proof only if `expect` names it");
+    assert_eq!(run("faults = { loss = 2 }").0, Some(3), "liveness needs a proof even if `expect` does not name it");
     let (code, out, _) = run("faults = { loss = 2 }\nexpect = { answered = \"holds\" }");
     assert!(code == Some(3) && out.contains("undecided"), "{out}");
     let (code, _, err) = run("lock = { states = 5, depth = 2 }");

@@ -13,7 +13,7 @@ from __future__ import annotations
 
 from .._context import context, emit, refuse
 from .._environment import settings
-from .._frames import loose, model_place, position, refuse_at, resumable
+from .._frames import loose, model_place, position, refuse_at
 from .._order import Set, items_of
 from .._values import Opaque, decode, encode, encode_error, encode_named
 from .answers import open_orders
@@ -51,6 +51,8 @@ class Asking(Future):
     keys: Any = ()
     """The requests that it has sent, and that are unanswered."""
     is_blocking = False
+    is_detached = False
+    """Whether no code refers to it, and it waits for its answer all the same."""
     """Whether the peer is meant to hold the answer back, so that a timeout is no fault."""
 
     def answered(self, value: Any, error: BaseException | None) -> None:
@@ -139,11 +141,17 @@ def note_use(value: Value) -> Value:
 
 
 def watched(work: Any) -> Any:
-    """Surrounds the argument of a `spawn` whose result is not kept. A call gets a task, which raises its exception."""
-    if type(work) is not Call or settings.has_former_orders():
-        return work
-    work.start()
-    return resumable(work)
+    """Surrounds the argument of a `spawn` whose result is not kept. A call stays open, to raise its exception."""
+    if type(work) is Call and not settings.has_former_orders():
+        work.is_detached = True
+    return work
+
+
+def detached(key: Key, place: Place) -> Call:
+    """Restores such a call from a state."""
+    call = Call.__new__(Call)
+    call.keys, call.spawned_at, call.is_detached = Set([key]), place, True
+    return call
 
 
 def send(call: Awaitable[Any]) -> None:
@@ -245,7 +253,8 @@ class Calls:
                 while (tag := call_tag(place, number, task_key)) in tags or hanging_up(tag) in tags:
                     number += 1
             key = to, tag, *(identity(task, request) if settings.may_copy(running.node.me, to) else ())
-            abandoned = [place_of(other) for other, it in tags.items() if it is None and not is_of_read(other)]
+            unawaited = (other for other, it in tags.items() if it is None or it.is_detached)
+            abandoned = [place_of(other) for other in unawaited if not is_of_read(other)]
             if not read and len(abandoned) > settings.late and place in abandoned:
                 self.excess.add(key)
                 for effect in bound_passed():

@@ -185,7 +185,8 @@ def _uses(role: Any, running: frozenset[str]) -> tuple[set[str], set[str]]:
     entries = [it for it in role._methods if it in role._actions or it in _CALLED_BY_LIBRARY or mentions.may_send(it)]
     source = _source()
     functions = source.reachable([*entries, *running])
-    received, escaping = set().union(*(it.received for it in functions)), set().union(*(it.escaping for it in functions))
+    received = set().union(*(it.received for it in functions))
+    escaping = set().union(*(it.escaping for it in functions))
     return source.with_aliases(received), source.with_aliases(escaping)
 
 

@@ -85,7 +85,11 @@ class Loop:
         handles = [[path, writer.value(it) if writer.is_live(it) else writer.contents(it)] for path, it in by_path]
         writer.resolve_weak()
         awaited = {key for key, asking in self.calls.open.items() if writer.holds(asking)}
-        abandoned = self.calls.open.keys() - awaited - self.calls.excess
+        unawaited = {key: self.calls.open[key] for key in self.calls.open.keys() - awaited - self.calls.excess}
+        detached = {key: it.spawned_at for key, it in unawaited.items() if type(it) is Call and it.is_detached}
+        if detached:
+            state["detached"] = {"#set": sorted(map(encode, detached.items()), key=repr)}
+        abandoned = unawaited.keys() - detached.keys()
         for name, keys in (("abandoned", abandoned), ("excess", awaited & self.calls.excess)):
             if keys:
                 state[name] = {"#set": sorted(map(encode, keys), key=repr)}

@@ -13,6 +13,7 @@ from .._values import (
     find,
 )
 from .answers import open_orders
+from .calls import detached
 from .loop import COUNTS, Loop
 from .names import MAIN
 from .task import Task
@@ -47,6 +48,8 @@ class Reader:
             loop.closed_sessions = {MAIN: self.state["closed_sessions"]}
         if "abandoned" in self.state:
             loop.calls.open.update(dict.fromkeys(items_of(decode(self.state["abandoned"]))))
+        if "detached" in self.state:
+            loop.calls.open.update((it[0], detached(*it)) for it in items_of(decode(self.state["detached"])))
         handles = [(self.follow(path), contents) for path, contents in self.entries("handles")]
         loop.in_fields = {id(stub) for stub, _ in handles}
         loop.tasks.update((decode(contents["task"]), stub) for stub, contents in handles if "task" in contents)

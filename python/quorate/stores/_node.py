@@ -418,6 +418,8 @@ class Store(Node):
         """Carries out an action. Returns the reply to a command of the running method."""
         if settings.has_former_names():
             fields = {**fields, "is_former": True}
+        if settings.has_former_orders():
+            fields = {**fields, "has_former_orders": True}
         if self._change_observer and action != "restart":
             fields = {**fields, "observed": self._shown_as["stored"]}
         done = _run(self._ask_about_contents, {"action": action, **fields})

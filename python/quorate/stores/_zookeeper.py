@@ -416,7 +416,10 @@ class ZooKeeper(Store):
 
     @local
     def get_children(self, path: str, watch: Watcher = None, include_data: bool = False) -> Reply[Any]:
-        """The names, unsorted. With `include_data`, also the `ZnodeStat` of the parent. Raises `NoNodeError`."""
+        """The names, unsorted. Code that may use their order gets the remark
+        [`fixed-order`](warnings.md#all-names). With `include_data`, also the `ZnodeStat` of the parent. Raises
+        `NoNodeError`.
+        """
         return _read(self, "both" if include_data else "value", "Children", path, watch)
 
     @local

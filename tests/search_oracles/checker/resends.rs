@@ -40,11 +40,12 @@ impl Actor for Counting {
     fn on_msg(&self, id: Id, state: &mut Cow<'_, u8>, sender: Id, number: u8, out: &mut Out<Self>) {
         if id == Id::from(0) {
             *state.to_mut() = number;
+            out.save(number);
             out.send(sender, number);
-        } else if number == **state {
-            *state.to_mut() += 1;
+        } else {
+            *state.to_mut() += u8::from(number == **state);
+            out.save(**state);
         }
-        out.save(**state);
     }
 }
 

@@ -174,7 +174,7 @@ fn incomplete_equality_is_detected() {
 /// `quorate check counting` of this protocol.
 fn checked(protocol: &'static dyn Entry, options: &[&str]) -> (Exit, String) {
     let (mut out, mut err) = (Vec::new(), Vec::new());
-    let command = ["check", "counting"].iter().chain(options);
+    let command = ["check", "counting", "--property", "handlers-behave"].iter().chain(options);
     let exit = quorate::cli::run(&[protocol], command, &mut out, &mut err);
     (exit, String::from_utf8([out, err].concat()).unwrap())
 }

@@ -56,6 +56,11 @@ fn faults(role: &str) -> Vec<Environment> {
         .collect();
     faults.extend(worlds(role));
     faults.extend(times(role));
+
+    // The reference has no second search, so the first must have the crashes before late saves.
+    for environment in faults.iter_mut().filter(|it| it.crashes.total.allows_any()) {
+        environment.interpretation.interrupts_late_saves = environment.crashes.within_steps == WithinSteps::LateSaves;
+    }
     faults
 }
 

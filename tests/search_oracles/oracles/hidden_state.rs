@@ -208,8 +208,10 @@ fn a_fingerprint_reveals_state_that_matters_many_steps_later() {
 #[test]
 fn a_finite_fingerprint_shows_that_the_observation_is_complete() {
     let explored = "which is complete if their fingerprint is";
-    assert_check(&format!("{SAFE} -p fingerprint=true"), Exit::Expected, &[explored]);
-    assert_check(&format!("{SAFE} -p fingerprint=true --deviation draws"), Exit::Expected, &[explored]);
+    for options in ["-p fingerprint=true", "-p fingerprint=true --deviation draws"] {
+        assert_run(&format!("check backup --threads 1 {SAFE} {options}"), Exit::Undecided, &[explored]);
+        assert_check(&format!("{SAFE} {options}"), Exit::Expected, &[]);
+    }
 }
 
 mod nightly {

@@ -422,7 +422,9 @@ fn a_restart_with_an_empty_disk_differs_from_the_first_start() {
 fn a_crash_can_separate_a_message_from_the_save_after_it() {
     let within = r#"--property saved --crashes {total=1,within_steps="saves"}"#;
     assert_check(within, Exit::Expected, "saved always holds");
-    assert_check("--property saved --crashes 1 --deviation sends-first", Exit::Undecided, "sends-first never acted");
+    let atomic = "--property saved --crashes 1,within_steps=never";
+    assert_check(&format!("{atomic} --deviation sends-first"), Exit::Undecided, "sends-first never acted");
+    assert_check("--property saved --crashes 1 --deviation sends-first", Exit::Differs, "a number is unsaved");
     assert_check(&format!("{within} --deviation sends-first"), Exit::Differs, "a number is unsaved");
 }
 

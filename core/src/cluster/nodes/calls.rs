@@ -26,9 +26,10 @@ use super::state::HandlerFailure;
 use super::state::{Choices, Life, Lists, NodeState, OpenChoice, Pace, SetTimer, Timers};
 use crate::behaviour::{Command, Input, Kind, NodeView, Reaction, Reason, StepView};
 use crate::cluster::rules::{Passing, Span};
-use crate::hash_maps::Code;
+use crate::hash_maps::{Code, Repeats, watch};
 use crate::machine::{alive, live_inputs};
 use crate::model::countdown::while_paused;
+use crate::refusal::Refusal;
 use crate::running::{self, Handler};
 
 /// Everything that a handler is called with.
@@ -79,6 +80,48 @@ impl NodeGraphs {
         let NodeEvent::Interrupted(number) = event else { return None };
         let (place, code) = self.nodes[node].interrupted.get(number);
         Some((NodeEvent::from_code(code).expect("only events have numbers"), place))
+    }
+
+    /// A model in another process repeats its own calls. Real nodes are too slow for it, and their twins are compared instead.
+    fn repeats_calls(&self) -> bool {
+        !self.behaviour.is_dynamic() && !self.has_real_nodes()
+    }
+
+    /// Runs a handler once. If that creates a hash map, it [runs](Self::run) the handler with all tests.
+    #[inline]
+    pub(super) fn run_once_unless_it_has_maps(&self, call: &NodeCall) -> CallResult {
+        let (result, has_maps) = watch(|| self.run_once(call));
+        if has_maps && self.repeats_calls() { self.run(call) } else { result }
+    }
+
+    /// Runs `call`. Returns its result, and those of its repeats if it has created a hash map.
+    #[inline]
+    pub(super) fn with_repeats<T>(&self, code: Code, call: impl Fn() -> T) -> (T, Vec<T>) {
+        let (result, has_maps) = watch(&call);
+        if !has_maps || !self.repeats_calls() {
+            return (result, Vec::new());
+        }
+        (result, (0..self.repeats.count_call(code)).map(|_| call()).collect())
+    }
+
+    /// Runs `call`, and raises a [`Refusal`] if it creates a hash map, and the `key` of its result depends on that.
+    #[inline]
+    pub(crate) fn with_one_result<T, K: PartialEq>(&self, code: Code, call: impl Fn() -> T, key: fn(&T) -> K) -> T {
+        let (result, others) = self.with_repeats(code, call);
+        if others.iter().any(|other| key(other) != key(&result)) {
+            let what = match code {
+                Code::Step => "the history's `record`",
+                Code::Condition => "a condition",
+            };
+            let reason =
+                format!("{what} gives two results for one state: it may not depend on the order of a hash map");
+            Refusal::new(reason).by_mistake().raise();
+        }
+        result
+    }
+
+    pub(crate) fn repeats(&self) -> &Repeats {
+        &self.repeats
     }
 
     /// Runs the handler twice, and more often if it creates a hash map, because a clock or an order would silently corrupt

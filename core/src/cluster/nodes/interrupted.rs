@@ -186,7 +186,8 @@ impl NodeGraphs {
 
         // All nodes have started in the initial state, so no system has a crash within the first start.
         let is_start = call.event == NodeEvent::Start;
-        let may_crash_within = self.rules.targets().crashing[call.node] && self.rules.within_steps() != WithinSteps::Never;
+        let may_crash_within =
+            self.rules.targets().crashing[call.node] && self.rules.within_steps() != WithinSteps::Never;
         if !(self.rules.withholds_interruptions(call.node) || is_start && may_crash_within) {
             return;
         }

@@ -23,7 +23,6 @@
 //! |---|---|
 //! | `state`, `event`, `graph` | the states, the events, and the tables of one node |
 //! | `calls`, `commands`, `effects` | running a handler; applying its commands; numbering and caching the result |
-//! | `repeated` | the test that a call does not depend on the order of a hash map |
 //! | `disk`, `interrupted` | what a crash leaves of the storage, and of a step |
 //! | `channels` | the order of messages, and connections |
 //! | `progress`, `sessions` | which changes are more than the passing of time; the timers that end sessions |
@@ -43,7 +42,6 @@ mod interrupted;
 mod journal;
 mod progress;
 mod queries;
-mod repeated;
 mod saved;
 mod sessions;
 mod state;

@@ -33,7 +33,7 @@ pub(crate) fn clear(outcome: &CheckOutcome, property_ix: usize) -> String {
 
 /// A note for each attempt, and then the advice that follows from them. Empty if the check has every verdict that it has
 /// asked for.
-pub(super) fn notes(outcome: &CheckOutcome, environment: &Environment) -> Vec<Caveat> {
+pub(in crate::account) fn notes(outcome: &CheckOutcome, environment: &Environment) -> Vec<Caveat> {
     if !(0..outcome.properties.len()).any(|ix| lacks_wanted_verdict(outcome, ix)) {
         return Vec::new();
     }
@@ -129,7 +129,9 @@ fn sentence(attempt: &Attempt) -> String {
             allowing(allow),
             Vec::from_iter(allow.iter().map(|kind| format!("{:?}", kind.name()))).join(", ")
         ),
-        Attempt::Unsearched { reason, properties } => format!("{} cannot be proved: {reason}", named_or_counted(properties)),
+        Attempt::Unsearched { reason, properties } => {
+            format!("{} cannot be proved: {reason}", named_or_counted(properties))
+        }
         Attempt::KeptOut { setting } => format!("only the full search ran, because of {setting}"),
         Attempt::Saved { folder } => format!("to continue, repeat the command with --resume {}", shell_word(folder)),
         Attempt::Declined { search, reason } => format!("the {} search does not apply: {reason}", search.word()),
@@ -152,7 +154,7 @@ fn sentence(attempt: &Attempt) -> String {
 }
 
 /// The options that allow these kinds of caveat.
-pub(super) fn allowing(kinds: &[Kind]) -> String {
+pub(in crate::account) fn allowing(kinds: &[Kind]) -> String {
     Vec::from_iter(kinds.iter().map(|kind| format!("--allow {}", kind.name()))).join(" ")
 }
 

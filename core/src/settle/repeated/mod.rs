@@ -5,6 +5,9 @@
 //! `agreement`. The worse verdict counts, and keeps its environment for the replay. `validity` keeps its first proof, and
 //! rests on the caveats of both.
 
+pub(super) mod subjects;
+pub(super) mod withheld;
+
 use std::sync::Arc;
 
 use super::inquiry::with_verdict;

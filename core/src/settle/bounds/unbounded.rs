@@ -7,11 +7,11 @@
 //!
 //! Its graph has no end if each copy changes the server, as a write that adds does. So its work is limited.
 
-use super::further::Searcher;
-use super::inquiry::Inquiry;
 use crate::engine::{Decisions, Ended, Method, SearchRun, StopReason};
 use crate::model::{Environment, NoOpDelivery};
 use crate::proof::resend::prove_retries;
+use crate::settle::further::Searcher;
+use crate::settle::inquiry::Inquiry;
 use crate::system::{Caveat, PropertySet};
 
 /// The least work that the search may do, in steps of the full search. That is about a second.

@@ -6,9 +6,11 @@
 //! agreement, validity: undecided: the limit on states was reached; no violation in the first 9 steps
 //! ```
 
+pub(super) mod attempts;
+
 use quorate_core::engine::{Method, StopReason, Verdict};
 
-use super::attempts::allowing;
+use self::attempts::allowing;
 use crate::run::CheckOutcome;
 use crate::text::numbers::counted;
 

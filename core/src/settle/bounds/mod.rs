@@ -10,11 +10,13 @@
 //!
 //! A handler *raises* a bound when a search calls it. A property is *proved* if it holds or is unreachable so far.
 
+mod late;
+mod unbounded;
+
 use std::collections::BTreeSet;
 
 use super::assumptions::proved_without_assumptions;
 use super::inquiry::{Inquiry, bound};
-use super::{late, unbounded};
 use crate::system::caveats::{Caveat, Certainty};
 use crate::system::{ModelForm, PropertyKind, PropertySet};
 

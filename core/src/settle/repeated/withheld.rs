@@ -18,19 +18,19 @@
 
 use std::time::Instant;
 
-use super::inquiry::with_verdict;
-use super::question::Question;
-use super::repeated::{Repeated, Settler, leave_undecided};
-use super::verdicts::Answer;
+use super::{Repeated, Settler, leave_undecided};
 use crate::engine::{Limits, Settings, StopReason, StopWhen, Verdict};
 use crate::model::{Environment, NoOpDelivery};
+use crate::settle::inquiry::with_verdict;
+use crate::settle::question::Question;
+use crate::settle::verdicts::Answer;
 use crate::system::{Explain, PropertySet};
 
 const LATE_SAVE: &str = "crashes before a save that follows a send or a save were not searched";
 const IGNORED: &str = "states in which an ignored message is gone were not searched";
 
 /// Repeats the question with the withheld steps that can matter. Its limit on time counts from `started`.
-pub(super) fn judge(question: &Question<'_>, settle: Settler<'_>, started: Instant, answer: &mut Answer) {
+pub(in crate::settle) fn judge(question: &Question<'_>, settle: Settler<'_>, started: Instant, answer: &mut Answer) {
     let Some(cluster) = question.system.instantiated() else { return };
     // A scenario proves nothing, and is about the steps that its check names.
     if question.scenario.is_some() || answer.decided.decisions().first().unsound.is_some() {

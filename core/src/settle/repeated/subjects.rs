@@ -13,11 +13,11 @@
 
 use std::time::{Duration, Instant};
 
-use super::inquiry::with_verdict;
-use super::question::Question;
-use super::repeated::{Repeated, Settler, leave_undecided};
-use super::verdicts::Answer;
+use super::{Repeated, Settler, leave_undecided};
 use crate::engine::{Limits, Settings, StopReason, StopWhen, Verdict};
+use crate::settle::inquiry::with_verdict;
+use crate::settle::question::Question;
+use crate::settle::verdicts::Answer;
 use crate::system::caveats::{Caveat, Kind};
 use crate::system::{Instantiated, PropertySet};
 
@@ -27,7 +27,7 @@ const UNSEARCHED: &str = "a property for each node of a role could not be search
 const RESERVE_DIVISOR: u32 = 10;
 
 /// The settings of the search for the first subject.
-pub(super) fn settings_of_first(question: &Question<'_>) -> Settings {
+pub(in crate::settle) fn settings_of_first(question: &Question<'_>) -> Settings {
     let time = time_for(question, further_count(question), Duration::ZERO);
     Settings { limits: Limits { time, ..question.settings.limits }, ..question.settings.clone() }
 }
@@ -46,7 +46,7 @@ fn time_for(question: &Question<'_>, later_count: usize, elapsed: Duration) -> O
 }
 
 /// Extends the `answer` for one subject to all. The question's limit on time counts from `started`.
-pub(super) fn judge(question: &Question<'_>, settle: Settler<'_>, started: Instant, answer: &mut Answer) {
+pub(in crate::settle) fn judge(question: &Question<'_>, settle: Settler<'_>, started: Instant, answer: &mut Answer) {
     let Some(cluster) = question.system.instantiated() else { return };
     let counts = cluster.subject_counts();
     answer.decided.decisions_mut().note_beyond_first(PropertySet::of(counts.len(), |ix| counts[ix] > 1));
