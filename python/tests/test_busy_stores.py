@@ -36,7 +36,8 @@ class BusyStores(StoreCase):
                             await sleep(1)
             class Client(Node):
                 async def write(self):
-                    await db.update("item", 1, order=lambda row: row["order"] * 10 + self.me.index + 1)
+                    digit = self.me.index + 1
+                    await db.update("item", 1, order=lambda row: row["order"] * 10 + digit)
             db, holder, clients = stores.Sql.one(rows={("item", 1): {"order": 0}}), Holder.one(), Client.many(2)
             timing(delay=0)
             @sometimes

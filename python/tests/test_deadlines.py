@@ -124,7 +124,7 @@ class Restarts(StoreCase):
 
         body = "await store.receive(2)\nawait sleep(3)\nassert await store.receive(2, wait=False)"
         self.script(f"stores.{queue}", body, TIMED)
-        self.quorate(f"check model.py {CRASH} --property handlers-behave", 0)
+        self.quorate(f"check model.py {CRASH} --property handlers-behave --allow kinder-store", 0)
 
 
 class NoTime(StoreCase):

@@ -44,7 +44,7 @@ class Failures(Case):
             "kept = spawn(WORK)\nawait until(lambda: False)\nkept.cancel()",
             "self.job = spawn(WORK)\nawait until(lambda: self.job.done())",
             "self.job, other = spawn(WORK), spawn(disk.ping())\nawait other",
-            "self.job = spawn(WORK)\nself.by_key = {1: self.job}\nself.by_key.update(other=self.job)",
+            "self.by_key.update(other=spawn(WORK))",
             "self.job = spawn(WORK)\nif await choose(True, False): await self.stop()",
         ):
             self.check(body, 1, "handlers-behave is violated", "OSError: full")
@@ -67,7 +67,7 @@ class Failures(Case):
     def test_a_task_that_only_escapes_is_refused(self) -> None:
         for body in (
             "self.by_key = {1: spawn(WORK), 2: 0}\nwhile True:\n    await sleep()\n    max(self.by_key[2], 1)",
-            "self.job = spawn(WORK)\nwhile True:\n    await sleep()\n    str(getattr(self, 'jobs'))",
+            "self.jobs = [spawn(WORK)]\nwhile True:\n    await sleep()\n    filter(None, self.jobs)",
         ):
             self.check(body, 2, "this task fails with OSError", "catch it in the task")
 

@@ -61,7 +61,7 @@ class Names(Case):
                     spawn(self.peers[0].ball())
             Player.many(2)
             """)
-        self.assertLess(self.states("--network fifo --max-states 500"), 100)
+        self.assertLess(self.states("--network fifo --max-states 500 --property handlers-behave"), 100)
 
 
 class Messages(Case):
