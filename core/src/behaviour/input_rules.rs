@@ -27,6 +27,16 @@ pub(crate) trait InputRules {
         None
     }
 
+    /// The image of a result of [`owner`](Self::owner): `images[n]` is the new id of member `n`.
+    fn owner_under(&self, _images: &[u8], owner: u32) -> u32 {
+        owner
+    }
+
+    /// The image of a result of [`action`](Self::action).
+    fn action_under(&self, _images: &[u8], action: u32) -> u32 {
+        action
+    }
+
     /// Whether two messages have the same value for [`Mark::Slot`].
     fn have_same_slot(&self, _messages: [u32; 2]) -> bool {
         false

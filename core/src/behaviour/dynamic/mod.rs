@@ -496,6 +496,17 @@ impl InputRules for Dynamic {
         Some(self.actions.intern(action.clone()))
     }
 
+    fn owner_under(&self, images: &[u8], owner: u32) -> u32 {
+        let mut owners = self.owners.lock();
+        let (key, value) = &owners[owner as usize];
+        let image = (*key, value.rename(&Renaming::new(images)));
+        owners.insert_full(image).0 as u32
+    }
+
+    fn action_under(&self, images: &[u8], action: u32) -> u32 {
+        self.actions.intern(self.actions.get(action).rename(&Renaming::new(images)))
+    }
+
     fn have_same_slot(&self, messages: [u32; 2]) -> bool {
         let [first, second] = messages.map(|message| self.mark(Input::Message(message), Mark::Slot));
         first == second

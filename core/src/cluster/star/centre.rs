@@ -14,6 +14,9 @@
 //!    the better centre, since the order of five answers is then left open.
 //! 3. Of any other two roles that talk to each other, the smaller one joins it.
 //!
+//! If that leaves too few leaves, a timer that waits for a single node counts as a call. So a writer that calls three caches
+//! one after the other, each with a timeout, is the centre, and the caches are the leaves.
+//!
 //! The centre is chosen again from all conflicts, so an early guess does not keep a client in it.
 //!
 //! This choice decides only how fast the search is. Each round verifies that its centre has no conflict. The rounds end,
@@ -24,8 +27,29 @@ use crate::system::{Conflict, Dependence};
 /// With fewer leaves, the search would be a slower full search.
 const LEAVES_MIN: usize = 2;
 
-/// The nodes of a centre that resolves all conflicts. `roles` is indexed by node. `None` if too few leaves remain.
-pub(super) fn hubs(roles: &[&str], conflicts: &[Conflict]) -> Option<Vec<usize>> {
+/// The nodes of a centre.
+#[derive(Debug, PartialEq)]
+pub(super) struct Hubs {
+    pub(super) nodes: Vec<usize>,
+    /// Whether a timer of one of them may wait for a single leaf.
+    pub(super) may_await_leaves: bool,
+}
+
+/// A centre that resolves all conflicts. `roles` is indexed by node. `None` if too few leaves remain.
+pub(super) fn hubs(roles: &[&str], conflicts: &[Conflict]) -> Option<Hubs> {
+    [(Dependence::Timeout, false), (Dependence::Call, true)].into_iter().find_map(
+        |(of_sole_timeout, may_await_leaves)| {
+            let mut conflicts = conflicts.to_vec();
+            for conflict in conflicts.iter_mut().filter(|it| it.dependence == Dependence::SoleTimeout) {
+                conflict.dependence = of_sole_timeout;
+            }
+            Some(Hubs { nodes: by_rules(roles, &conflicts)?, may_await_leaves })
+        },
+    )
+}
+
+/// The nodes of the centre by the three rules.
+fn by_rules(roles: &[&str], conflicts: &[Conflict]) -> Option<Vec<usize>> {
     let mut required = Division { roles, hubs: Vec::new() };
     for conflict in conflicts {
         if conflict.dependence == Dependence::Timeout || roles[conflict.from] == roles[conflict.to] {
@@ -94,11 +118,19 @@ impl Division<'_> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::system::Dependence::{Call, Message, Timeout};
+    use crate::system::Dependence::{Call, Message, SoleTimeout, Timeout};
 
     fn centre(roles: &str, conflicts: &[(usize, Dependence, usize)]) -> Option<Vec<usize>> {
         let conflicts = conflicts.iter().map(|&(from, dependence, to)| Conflict { from, to, dependence });
-        hubs(&Vec::from_iter(roles.split(' ')), &Vec::from_iter(conflicts))
+        hubs(&Vec::from_iter(roles.split(' ')), &Vec::from_iter(conflicts)).map(|hubs| hubs.nodes)
+    }
+
+    #[test]
+    fn a_timer_waits_for_a_single_leaf_only_if_there_is_no_other_centre() {
+        let roles = "db writer cache cache";
+        assert_eq!(centre(roles, &[(1, SoleTimeout, 2)]), Some(vec![2, 3]));
+        assert_eq!(centre(roles, &[(2, SoleTimeout, 0), (1, SoleTimeout, 2)]), Some(vec![0, 1]));
+        assert_eq!(centre(roles, &[(2, SoleTimeout, 0), (1, Timeout, 2)]), None);
     }
 
     #[test]

@@ -8,6 +8,7 @@ mod centre;
 mod orphans;
 mod parts;
 mod pruning;
+mod reads;
 mod rows;
 mod value;
 
@@ -17,7 +18,7 @@ use super::rules::message_of;
 use super::steps::Steps;
 use crate::system::{
     Budgets, Centre, Conflict, Dependence, Diagram, Echo, Exchange, FairInstance, Forgetting, ForgettingRule,
-    FreeTimeouts, Part, StarRow, StarSystem, Word,
+    FreeTimeouts, Part, Pruning, StarRow, StarSystem, Word,
 };
 
 /// A dynamic protocol keeps its results, and the full search needs most of them too. So little of that work is lost.
@@ -35,7 +36,11 @@ impl<'a> Star<'a> {
         let roles: Vec<&str> = steps.graphs().behaviour().outline().members.iter().map(|member| member.role).collect();
         let hubs = centre::hubs(&roles, conflicts)?;
 
-        Some(Self { steps, parts: Parts::new(steps.judge(), &hubs), rows: Rows::new(steps) })
+        Some(Self {
+            steps,
+            parts: Parts::new(steps.judge(), &hubs.nodes),
+            rows: Rows::new(steps, hubs.may_await_leaves),
+        })
     }
 
     fn reading_of_node(&self, property_ix: usize, node: usize, word: Word) -> [u32; 3] {
@@ -45,17 +50,19 @@ impl<'a> Star<'a> {
     }
 }
 
-/// The node and the place of each timer of the `nodes` that waits for reachable nodes.
-fn waiting_timers(steps: &Steps, nodes: Vec<usize>, state: &[Word]) -> impl Iterator<Item = (usize, u32)> {
+/// The node and the place of each timer in a projection that waits for reachable nodes, with the leaf whose step it is.
+fn waiting_timers(steps: &Steps, parts: &Parts<'_>, state: &[Word]) -> Vec<(usize, u32, Option<usize>)> {
     let lists = steps.graphs().lists();
-    nodes.into_iter().flat_map(move |node| {
-        (0..)
-            .zip(lists.timers(steps.words().state(node, state[node])))
-            .filter(move |(place, set)| {
-                !lists.awaited(set).is_empty() && !steps.awaits_unreachable(node, *place, state)
-            })
-            .map(move |(place, _)| (node, place))
-    })
+    let mut timers = Vec::new();
+
+    for node in 0..steps.rules().node_count() {
+        for (place, set) in (0..).zip(lists.timers(steps.words().state(node, state[node]))) {
+            if !lists.awaited(set).is_empty() && !steps.awaits_unreachable(node, place, state) {
+                timers.push((node, place, parts.leaf_of(node).or(parts.first_leaf_among(lists.awaited(set)))));
+            }
+        }
+    }
+    timers
 }
 
 impl StarSystem for Star<'_> {
@@ -91,15 +98,15 @@ impl StarSystem for Star<'_> {
         self.steps.rules().has_timeouts()
     }
 
-    fn prune(&mut self, disabled_rule: Option<ForgettingRule>) {
-        self.parts.prune(disabled_rule);
+    fn prune(&mut self, pruning: Pruning, disabled_rule: Option<ForgettingRule>) {
+        self.parts.prune(pruning, disabled_rule);
     }
 
     fn forget_calls(&mut self) {
         self.parts.forget_calls();
     }
 
-    fn forgetting(&self) -> Forgetting {
+    fn forgetting(&mut self) -> Forgetting {
         self.parts.forgetting()
     }
 
@@ -129,15 +136,18 @@ impl StarSystem for Star<'_> {
     fn is_in_doubt(&mut self, centre: Centre, part: Option<Part>) -> bool {
         let steps = self.steps;
         let state = self.parts.project(centre, part);
-        let nodes = part.map_or_else(|| self.parts.hubs().to_vec(), |part| vec![self.parts.owner(part).1]);
-        waiting_timers(steps, nodes, &state).any(|(node, place)| steps.may_be_unanswered(node, place, &state))
+        let leaf = part.map(|part| self.parts.owner(part).0);
+        let mut timers = waiting_timers(steps, &self.parts, &state).into_iter();
+        timers.any(|(node, place, mover)| mover == leaf && steps.may_be_unanswered(node, place, &state))
     }
 
     fn may_starve(&mut self, centre: Centre, part: Option<Part>) -> bool {
         let steps = self.steps;
         let state = self.parts.project(centre, part);
-        let nodes = self.parts.hubs().iter().copied().chain(part.map(|part| self.parts.owner(part).1)).collect();
-        waiting_timers(steps, nodes, &state).any(|(node, place)| steps.may_be_starved(node, place, &state))
+        let leaf = part.map(|part| self.parts.owner(part).0);
+        let mut timers = waiting_timers(steps, &self.parts, &state).into_iter();
+        timers
+            .any(|(node, place, mover)| (mover.is_none() || mover == leaf) && steps.may_be_starved(node, place, &state))
     }
 
     fn has_renewals(&self) -> bool {
@@ -155,6 +165,16 @@ impl StarSystem for Star<'_> {
             let renewed = events.flat_map(|event| graphs.renewed(node, own, event));
             timers.extend(renewed.map(|set| self.steps.timer_instance(node, set.timer)));
         }
+
+        // A timer of a hub that waits for this leaf may be set again by the message of any other.
+        if let Some(leaf) = part.map(|part| self.parts.owner(part).1) {
+            for &hub in self.parts.hubs().iter().filter(|hub| graphs.renews_timers(**hub)) {
+                let sets = graphs.lists().timers(self.steps.words().state(hub, state[hub])).iter();
+                let waiting = sets.filter(|set| graphs.lists().awaited(set).contains(&leaf));
+                timers.extend(waiting.map(|set| self.steps.timer_instance(hub, set.timer)));
+            }
+        }
+
         timers.sort_unstable();
         timers.dedup();
         timers
@@ -227,6 +247,10 @@ impl StarSystem for Star<'_> {
 
     fn exchanged_part(&mut self, part: Part, exchange: Exchange) -> Part {
         self.parts.exchanged_part(part, exchange)
+    }
+
+    fn exchanged_instance(&mut self, instance: FairInstance, exchange: Exchange) -> FairInstance {
+        self.steps.instance_under(&self.parts.images(exchange), instance)
     }
 
     fn centre_count(&self) -> Centre {

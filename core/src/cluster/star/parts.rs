@@ -12,7 +12,7 @@ use crate::cluster::judge::Judge;
 use crate::cluster::rules::{left_of, message_of, with_message};
 use crate::cluster::words::Words;
 use crate::store::grown;
-use crate::system::{Budgets, Centre, Exchange, Forgetting, ForgettingRule, Part, Word};
+use crate::system::{Budgets, Centre, Exchange, Forgetting, ForgettingRule, Part, Pruning, Word};
 
 /// More than any step takes of a budget.
 const PLENTY: Word = 1 << 20;
@@ -92,6 +92,11 @@ impl<'a> Parts<'a> {
         self.leaf_of[node]
     }
 
+    /// The leaf of the first of these nodes that is one.
+    pub(super) fn first_leaf_among(&self, nodes: &[usize]) -> Option<usize> {
+        nodes.iter().find_map(|node| self.leaf_of[*node])
+    }
+
     /// The leaf of a part, its node and its word.
     pub(super) fn owner(&self, part: Part) -> (usize, usize, Word) {
         let PartValue { leaf, word, .. } = self.parts[part as usize];
@@ -123,11 +128,10 @@ impl<'a> Parts<'a> {
         let mut stage = State::from_slice(state);
         for at in 0..self.hubs.len() {
             let hub = self.hubs[at];
-            let mut own = self.words.state_number(hub, state[hub]);
-            if let Some(pruner) = &mut self.pruner {
-                own = pruner.pruned_state(hub, own, &self.leaves);
-            }
-            stage[hub] = self.words.word(hub, own, self.select(hub, state, None));
+            stage[hub] = self.words.word(hub, self.words.state_number(hub, state[hub]), self.select(hub, state, None));
+        }
+        if let Some(pruner) = &mut self.pruner {
+            pruner.prune_centre(&mut stage, &self.leaves);
         }
         self.blank_leaves(&mut stage);
         self.lanes.iter().for_each(|lane| stage[*lane] = PLENTY);
@@ -194,7 +198,7 @@ impl<'a> Parts<'a> {
         let mut value = self.parts[part as usize].clone();
         let node = self.leaves[value.leaf];
         if let Some(pruner) = &mut self.pruner {
-            pruner.prune_for_leaf(&mut value, node, &self.hubs);
+            pruner.prune_for_leaf(&mut value, node);
         }
         if let Some(forgetting) = &mut self.forgetting {
             forgetting.is_at_bound |= is_at_bound(self.words, &self.hubs, &value);
@@ -209,8 +213,8 @@ impl<'a> Parts<'a> {
         simplest
     }
 
-    pub(super) fn prune(&mut self, disabled_rule: Option<ForgettingRule>) {
-        self.pruner = Pruner::new(self.words, disabled_rule);
+    pub(super) fn prune(&mut self, pruning: Pruning, disabled_rule: Option<ForgettingRule>) {
+        self.pruner = Pruner::new(self.words, &self.hubs, pruning, disabled_rule);
     }
 
     pub(super) fn pruner(&mut self) -> Option<&mut Pruner<'a>> {
@@ -218,12 +222,12 @@ impl<'a> Parts<'a> {
     }
 
     pub(super) fn forget_calls(&mut self) {
-        let are_pruned = self.pruner.as_ref().and_then(Pruner::outcome).is_some();
+        let are_pruned = self.pruner.as_mut().and_then(Pruner::outcome).is_some();
         self.forgetting = (!are_pruned && may_forget(self.words)).then(Forgetting::default);
     }
 
-    pub(super) fn forgetting(&self) -> Forgetting {
-        self.pruner.as_ref().and_then(Pruner::outcome).or(self.forgetting).unwrap_or_default()
+    pub(super) fn forgetting(&mut self) -> Forgetting {
+        self.pruner.as_mut().and_then(Pruner::outcome).or(self.forgetting).unwrap_or_default()
     }
 
     /// What the steps from a projection to this state have taken of the budgets.
@@ -249,7 +253,7 @@ impl<'a> Parts<'a> {
     }
 
     /// The new id of each node after an exchange.
-    fn images(&self, exchange: Exchange) -> Vec<u8> {
+    pub(super) fn images(&self, exchange: Exchange) -> Vec<u8> {
         let [one, other] = self.exchanged_nodes(exchange);
         let mut images: Vec<u8> = (0..self.leaf_of.len()).map(|node| node as u8).collect();
         images.swap(one, other);
@@ -258,6 +262,9 @@ impl<'a> Parts<'a> {
 
     pub(super) fn exchanged_centre(&mut self, centre: Centre, exchange: Exchange) -> Centre {
         let images = self.images(exchange);
+        if let Some(pruner) = &mut self.pruner {
+            pruner.note_exchange(&images);
+        }
         let mut stage = State::from_slice(self.stage(centre));
 
         // A blank has an image only for what the assumptions read of it.

@@ -5,6 +5,7 @@ use rustc_hash::FxBuildHasher;
 
 use super::parts::{Parts, State};
 use super::pruning::AbandonedIx;
+use super::value::with_flight;
 use crate::cluster::nodes::NodeEvent;
 use crate::cluster::rules::Cost;
 use crate::cluster::steps::{Delivery, Move, Steps, read_moves};
@@ -55,13 +56,15 @@ pub(super) struct Rows<'a> {
     steps: &'a Steps,
     echoes: IndexMap<EchoValue, Sample, FxBuildHasher>,
     out: Successors,
+    /// Whether a timer of a hub may wait for a single leaf.
+    hubs_may_await: bool,
     /// Only a test switches this off.
     separates_blanks: bool,
 }
 
 impl<'a> Rows<'a> {
-    pub(super) fn new(steps: &'a Steps) -> Self {
-        Self { steps, echoes: IndexMap::default(), out: Successors::default(), separates_blanks: true }
+    pub(super) fn new(steps: &'a Steps, hubs_may_await: bool) -> Self {
+        Self { steps, echoes: IndexMap::default(), out: Successors::default(), hubs_may_await, separates_blanks: true }
     }
 
     pub(super) fn share_all_echoes(&mut self) {
@@ -85,17 +88,18 @@ impl<'a> Rows<'a> {
             let is_own = parts.leaf_of(node) == here.leaf;
             row.flight_count += steps.words().inbox(node, word).len() as u32;
             if is_own {
-                row.conflict = row.conflict.or_else(|| awaited_leaf(steps, parts, node, word));
-            } else if word == parts.stage(centre)[node] {
+                row.conflict = row.conflict.or_else(|| self.awaited_leaf(parts, node, word));
+            } else if word == parts.stage(centre)[node] && !self.hubs_may_await {
                 continue;
             }
             for (step, instance) in steps.moves_with_instances(node, word) {
-                let sender = || self.message(node, word, &step).map(|it| steps.graphs().sender(node, it));
-                if is_own || sender().is_some_and(|sender| parts.leaf_of(sender) == here.leaf) {
+                if self.mover(parts, node, word, &step) == here.leaf {
                     self.add(parts, &here, (node, &step, instance), free, &mut row);
                 }
             }
         }
+        self.add_unseen_losses(parts, &here, &mut row);
+
         let mut next = here.state.clone();
         if steps.tick(&here.state, |position, word| next[position] = word).is_some() {
             row.ticked = Some(match here.leaf {
@@ -106,6 +110,56 @@ impl<'a> Rows<'a> {
         row.moves.shrink_to_fit();
         row.owed.shrink_to_fit();
         row
+    }
+
+    /// The leaf in whose row a move belongs: its node, the sender of its message, or the leaf that its timer waits for. `None`
+    /// for the row of the centre.
+    fn mover(&self, parts: &Parts<'_>, node: usize, word: Word, step: &Move<'_>) -> Option<usize> {
+        let lists = self.steps.graphs().lists();
+
+        parts.leaf_of(node).or_else(|| match step.begun() {
+            (StepKind::EarlyTimeout, place) => {
+                let set = &lists.timers(self.steps.words().state(node, word))[place as usize];
+                parts.first_leaf_among(lists.awaited(set))
+            }
+            _ => parts.leaf_of(self.steps.graphs().sender(node, self.message(node, word, step)?)),
+        })
+    }
+
+    /// The conflict, if a timer of a node waits for a leaf and may not.
+    fn awaited_leaf(&self, parts: &Parts<'_>, node: usize, word: Word) -> Option<Conflict> {
+        let lists = self.steps.graphs().lists();
+        let may_await_one = self.hubs_may_await && parts.leaf_of(node).is_none();
+
+        lists.timers(self.steps.words().state(node, word)).iter().find_map(|set| {
+            let awaited = lists.awaited(set);
+            let leaf = *awaited.iter().find(|peer| **peer != node && parts.leaf_of(**peer).is_some())?;
+            let dependence = if awaited.len() == 1 { Dependence::SoleTimeout } else { Dependence::Timeout };
+            (awaited.len() > 1 || !may_await_one).then_some(Conflict { from: node, to: leaf, dependence })
+        })
+    }
+
+    /// Adds the loss of a message that is [pruned](super::pruning), for each link on which that would free a timer.
+    fn add_unseen_losses(&mut self, parts: &mut Parts<'_>, here: &Projection, row: &mut StarRow) {
+        if !parts.pruner().is_some_and(|pruner| pruner.hides_losses()) {
+            return;
+        }
+
+        let hubs = parts.hubs().to_vec();
+        for (at, &hub) in hubs.iter().enumerate() {
+            let peers = here.leaf.map_or(hubs[..at].to_vec(), |leaf| vec![parts.leaves()[leaf]]);
+            for peer in peers {
+                let Some(next) = self.steps.after_unseen_loss([hub, peer], &here.state) else { continue };
+                row.moves.push(StarMove {
+                    centre: parts.centre_of(&next),
+                    part: here.leaf.map(|leaf| parts.part_of(&next, leaf)),
+                    echoes: Box::default(),
+                    cost: parts.cost_of(&next),
+                    instance: FairInstance { kind: StepKind::Crash, node: hub as u32, number: 0 },
+                    is_way: false,
+                });
+            }
+        }
     }
 
     fn add(
@@ -134,6 +188,7 @@ impl<'a> Rows<'a> {
         let part = here.leaf.map(|leaf| parts.part_of(&next, leaf));
         // A further copy is owed only while its sender retransmits it.
         let is_onward = self.out.goes_on() && step.delivery != Delivery::Again;
+        let is_way = self.out.ways_on().next().is_some() && step.delivery != Delivery::Again && !is_waiting;
         let is_early =
             is_waiting && (free == FreeTimeouts::Never || !steps.may_be_unanswered(node, place, &here.state));
         // If a timeout that needs the budget were owed, a run that has spent it would be dropped as unfair.
@@ -160,7 +215,17 @@ impl<'a> Rows<'a> {
         };
         // A large budget is a word of the centre.
         let centre = if is_waiting { parts.centre_of(&next) } else { centre };
-        row.moves.push(StarMove { centre, part, echoes, cost: parts.cost_of(&next), instance });
+        let taken = StarMove { centre, part, echoes, cost: parts.cost_of(&next), instance, is_way };
+
+        // The step may take one of many equal orphans, and does not show how many a way would have to take.
+        let word = here.state[node];
+        let flight = self.place(step).and_then(|place| parts.pruner()?.one_of_many(node, word, place));
+        let Some(flight) = flight else { return row.moves.push(taken) };
+
+        next[node] = with_flight(steps.words(), node, next[node], flight);
+        let (centre, part) = (parts.centre_of(&next), here.leaf.map(|leaf| parts.part_of(&next, leaf)));
+        row.moves.push(StarMove { centre, part, is_way: false, ..taken.clone() });
+        row.moves.push(StarMove { is_way: false, ..taken });
     }
 
     /// The state after a move. A timer that waits for an answer fires as an ordinary one.
@@ -174,11 +239,10 @@ impl<'a> Rows<'a> {
         })
     }
 
-    /// Shows the pruner each delivery between a hub and a leaf.
+    /// Shows the pruner each delivery between two nodes.
     fn verify_delivery(&self, parts: &mut Parts<'_>, node: usize, word: Word, step: &Move<'_>) {
         if step.kind == StepKind::Deliver
             && let Some(message) = self.message(node, word, step)
-            && parts.leaf_of(node) != parts.leaf_of(self.steps.graphs().sender(node, message))
             && let Some(pruner) = parts.pruner()
         {
             pruner.verify_delivery(node, message, step);
@@ -246,8 +310,12 @@ impl<'a> Rows<'a> {
 
     /// The message that a move takes or loses.
     fn message(&self, node: usize, word: Word, step: &Move<'_>) -> Option<u32> {
-        let place = step.place().or((step.kind == StepKind::Drop).then_some(step.number as usize))?;
-        Some(self.steps.words().message_at(node, word, place))
+        Some(self.steps.words().message_at(node, word, self.place(step)?))
+    }
+
+    /// The place of that message in its inbox.
+    fn place(&self, step: &Move<'_>) -> Option<usize> {
+        step.place().or((step.kind == StepKind::Drop).then_some(step.number as usize))
     }
 }
 
@@ -267,13 +335,4 @@ pub(super) fn conflict_of(steps: &Steps, to: usize, message: u32) -> Conflict {
     let dependence = if call.is_some_and(|call| !call.is_answer) { Dependence::Call } else { Dependence::Message };
 
     Conflict { from: graphs.sender(to, message), to, dependence }
-}
-
-/// The conflict, if a node waits for the answer of another one that is a leaf.
-fn awaited_leaf(steps: &Steps, parts: &Parts<'_>, node: usize, word: Word) -> Option<Conflict> {
-    let lists = steps.graphs().lists();
-    let mut awaited = lists.timers(steps.words().state(node, word)).iter().flat_map(|set| lists.awaited(set));
-    let leaf = awaited.find(|peer| **peer != node && parts.leaf_of(**peer).is_some())?;
-
-    Some(Conflict { from: node, to: *leaf, dependence: Dependence::Timeout })
 }

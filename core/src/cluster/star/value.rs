@@ -18,3 +18,9 @@ pub(super) fn canonical(words: &Words, node: usize, flights: Vec<u32>) -> u32 {
     let inbox = words.rules().inbox().in_order(flights, |message| words.graphs().channel(node, message));
     words.number_inbox(node, inbox)
 }
+
+/// The word of a node with one more flight in its inbox.
+pub(super) fn with_flight(words: &Words, node: usize, word: Word, flight: u32) -> Word {
+    let flights = [words.inbox(node, word), &[flight]].concat();
+    words.word(node, words.state_number(node, word), canonical(words, node, flights))
+}

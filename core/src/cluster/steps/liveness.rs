@@ -16,11 +16,14 @@
 
 use super::Steps;
 use super::moves::{Delivery, Move, corrupted, read_moves};
-use crate::behaviour::Input;
+use crate::behaviour::{Input, Kind};
 use crate::cluster::nodes::NodeEvent;
 use crate::cluster::rules::WHOLE;
 use crate::model::NetworkKind;
 use crate::system::{FairInstance, FairInstances, StepKind, Successors, TimerClaims, Word};
+
+/// The numbers of the instances of timers from this one on belong to actions.
+const FIRST_OF_ACTIONS: u32 = 1 << 31;
 
 pub(super) fn instance(kind: StepKind, node: usize, number: u32) -> FairInstance {
     FairInstance { kind: kind.basic(), node: node as u32, number }
@@ -88,6 +91,27 @@ impl Steps {
     pub(crate) fn timer_instance(&self, node: usize, timer: u32) -> FairInstance {
         let number = self.graphs().behaviour().action(timer).map_or(timer, |action| u32::MAX - action);
         instance(StepKind::Timeout, node, number)
+    }
+
+    /// The instance that the image of a step takes: `images[n]` is the new id of member `n`.
+    pub(crate) fn instance_under(&self, images: &[u8], taken: FairInstance) -> FairInstance {
+        let FairInstance { kind, node, number } = taken;
+        // The environment counts as one more node.
+        let Some(&image) = images.get(node as usize) else { return taken };
+
+        let graphs = self.graphs();
+        let number = match kind {
+            StepKind::Deliver | StepKind::Duplicate | StepKind::Drop | StepKind::Corrupt => {
+                graphs.message_under(images, node as usize, number)
+            }
+            StepKind::Timeout if number >= FIRST_OF_ACTIONS => {
+                u32::MAX - graphs.behaviour().action_under(images, u32::MAX - number)
+            }
+            StepKind::Timeout => graphs.rename(Kind::Timer, number, images),
+            StepKind::Choose if number % 2 == 1 => 2 * graphs.behaviour().owner_under(images, number / 2) + 1,
+            _ => number,
+        };
+        FairInstance { kind, node: image.into(), number }
     }
 
     /// The timers of a state that are renewed, postponed or deadlines. Its successors must have been computed, because

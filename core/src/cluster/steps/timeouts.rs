@@ -15,6 +15,7 @@ use super::Steps;
 use super::answers::Wait;
 use super::moves::Move;
 use crate::cluster::nodes::NodeEvent;
+use crate::cluster::rules::Cost;
 use crate::system::{StepKind, Successors, Word};
 
 impl Steps {
@@ -62,6 +63,22 @@ impl Steps {
                 self.free_timers(other, node, nodes);
             }
         }
+    }
+
+    /// The state after a loss between two nodes, of a message that `state` lacks. `None` if that frees no timer, or no message
+    /// can be lost there.
+    pub(crate) fn after_unseen_loss(&self, [one, other]: [usize; 2], state: &[Word]) -> Option<Vec<Word>> {
+        let mut next = state.to_vec();
+        self.free_timers(one, other, &mut next);
+        self.free_timers(other, one, &mut next);
+
+        let lossy = &self.rules().targets().lossy;
+        if next == state || !(lossy[one] || lossy[other]) {
+            return None;
+        }
+        let cost = Cost { kind: StepKind::Drop, number: 0, within: None };
+        self.layout().spend(cost, state, |position, word| next[position] = word)?;
+        Some(next)
     }
 
     /// Frees the timers that have waited across a partition which heals.

@@ -45,13 +45,17 @@ pub enum Guard {
     EndingDelays,
     /// An exchange of two nodes of the centre is verified like one of leaves.
     SymmetricHubs,
+    /// An exchange renames what a run owes.
+    RenamedDuties,
+    /// The way to a goal has only steps that a run can rely on.
+    CertainWays,
     /// A rule for the messages that a state may lack.
     Pruning(ForgettingRule),
 }
 
 impl Guard {
     /// Every guard.
-    pub const ALL: [Self; 22] = [
+    pub const ALL: [Self; 26] = [
         Self::Conflicts,
         Self::Echoes,
         Self::Costs,
@@ -68,11 +72,15 @@ impl Guard {
         Self::AssumedEchoes,
         Self::EndingDelays,
         Self::SymmetricHubs,
+        Self::RenamedDuties,
+        Self::CertainWays,
         Self::Pruning(ForgettingRule::Orphans),
         Self::Pruning(ForgettingRule::AbandoningEchoes),
         Self::Pruning(ForgettingRule::OwnCalls),
         Self::Pruning(ForgettingRule::PromptAnswers),
         Self::Pruning(ForgettingRule::LastingCrashes),
         Self::Pruning(ForgettingRule::UnnoticedLosses),
+        Self::Pruning(ForgettingRule::FurtherOrphans),
+        Self::Pruning(ForgettingRule::IdleReads),
     ];
 }

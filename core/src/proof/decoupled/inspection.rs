@@ -43,7 +43,7 @@ pub struct Inspection {
     pub has_symmetric_hubs: bool,
     /// Whether it has forgotten a call.
     pub has_forgotten_calls: bool,
-    /// Whether the last round has let timers fire freely that need a budget in the system.
+    /// Whether the last round has allowed steps that the system may lack: free timers, or those that pruning adds.
     pub is_relaxed: bool,
 }
 
@@ -86,7 +86,8 @@ fn record_round(inspection: &mut Inspection, round: &mut StarRound<'_, '_>, free
     inspection.is_symmetric = !round.orbits.exchanges().is_empty();
     inspection.has_symmetric_hubs = round.orbits.exchanges().iter().any(|exchange| exchange.first_leaf().is_none());
     inspection.has_forgotten_calls = round.space.tables.star().forgetting().has_changed;
-    inspection.is_relaxed = free_timeouts == FreeTimeouts::InDoubt;
+    inspection.is_relaxed =
+        free_timeouts == FreeTimeouts::InDoubt || round.space.tables.star().forgetting().has_further_runs;
     inspection.unfolded = unfold(round);
 }
 

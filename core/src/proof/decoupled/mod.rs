@@ -30,8 +30,8 @@
 //!
 //! # Terms
 //!
-//! - The nodes are a *centre* (the server) and *leaves* (A and B). No leaf sends to another one, and no timer waits for
-//!   a leaf. The centre also has the history.
+//! - The nodes are a *centre* (the server) and *leaves* (A and B). No leaf sends to another one, and only a timer of the
+//!   centre waits for a leaf: for a single one, whose step it is. The centre also has the history.
 //! - A *part* is the state of one leaf with the messages to it and from it, such as `asking`.
 //! - A step is *local* if it changes only one part: a client's own steps, and each request that leaves the server as it
 //!   is, such as a read or a failed swap.
@@ -88,7 +88,8 @@
 //! component of the decoupled graph, and the parts of each leaf lie in one component of a finer graph. A component is
 //! dropped if some step is *owed* everywhere in it and never taken. Only a step that is enabled whatever the other
 //! leaves are counts as owed, and only weakly, so no fair run is dropped. A goal is proved if no component remains that
-//! can miss it. A deadlock is a tail of one state.
+//! can miss it. A deadlock is a tail of one state. A goal that need only stay possible is then decided by a search
+//! backwards from it.
 //!
 //! In the example, B can go round `idle, asking, refused` in state 1 forever. But in each part of A there a step is
 //! owed that leaves this part for good. So state 1 has no tail. Only state 4 has one, and both clients are done there.
@@ -110,14 +111,14 @@
 //! | `readings`, `combinations` | which combinations can a property tell apart? |
 //! | `evaluator` | does some combination have a finding? |
 //! | `diagrams`, `sorts` | which few combinations stand for millions? |
-//! | `duty`, `threads`, `tails` | what is owed? Where can one leaf stay forever, and where can a run? |
+//! | `ends::duty`, `threads`, `tails` | what is owed? Where can one leaf stay forever, and where can a run? |
 //! | `ends` | can a run end in a deadlock, or miss a goal forever? |
+//! | `ends::traps` | can a goal be reached from everywhere? |
 //! | `replay` | which real run leads to a combination? |
 //! | `guards`, `inspection` | what do tests switch off, and what do they compare? |
 
 mod combinations;
 mod diagrams;
-mod duty;
 mod ends;
 mod evaluator;
 mod guards;
@@ -133,8 +134,6 @@ mod sorts;
 mod space;
 mod stored;
 mod tables;
-mod tails;
-mod threads;
 
 pub use guards::Guard;
 pub use inspection::{Inspection, inspect};

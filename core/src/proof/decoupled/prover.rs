@@ -24,7 +24,7 @@ use super::space::StarSpace;
 use super::tables::{RoundStop, StarTables};
 use crate::engine::StopReason;
 use crate::proof::{Ledger, Obstacle, Stage};
-use crate::system::{Conflict, Explain, FreeTimeouts, PropertySet, StarSystem};
+use crate::system::{Conflict, Explain, FreeTimeouts, PropertySet, Pruning, StarSystem};
 
 /// Lets a test look at a round that has expanded all its states and verified its symmetry.
 type Inspector<'i> = dyn FnMut(&mut StarRound<'_, '_>, FreeTimeouts) + 'i;
@@ -37,8 +37,8 @@ struct Guesses {
     free_timeouts: FreeTimeouts,
     /// The pairs of nodes that are not exchanged. All other pairs that the system offers are guessed to be symmetric.
     apart: Vec<[usize; 2]>,
-    /// Whether the star is [pruned](StarSystem::prune). That guesses that no call needs its tag.
-    is_pruned: bool,
+    /// How the star is [pruned](StarSystem::prune), if it is.
+    pruning: Option<Pruning>,
     /// The properties that need a round in which nodes keep their abandoned calls. If it is empty, they forget them.
     doubted: PropertySet,
     /// The properties with a decision diagram that a call of their condition has contradicted.
@@ -84,7 +84,7 @@ pub(super) fn prove(
         conflicts: Vec::new(),
         free_timeouts: FreeTimeouts::Never,
         apart: Vec::new(),
-        is_pruned: true,
+        pruning: Some(Pruning::FIRST),
         doubted: PropertySet::EMPTY,
         misdrawn: PropertySet::EMPTY,
     };
@@ -117,16 +117,13 @@ pub(super) fn prove(
             Err(RoundStop::Conflict(conflict)) => {
                 guesses.conflicts.push(conflict);
                 // Whether an answer needs another leaf, and which calls are pruned, depends on which nodes are leaves.
-                guesses.is_pruned = true;
+                guesses.pruning = Some(Pruning::FIRST);
                 guesses.free_timeouts = FreeTimeouts::Never;
             }
             Err(RoundStop::WrongDiagram(property_ix)) => guesses.misdrawn = guesses.misdrawn.with(property_ix),
-            Err(RoundStop::NeedsTags) => guesses.is_pruned = false,
+            Err(RoundStop::WrongPruning(guess)) => guesses.pruning = guesses.pruning.and_then(|it| it.without(guess)),
             Err(RoundStop::Doubt(doubted)) => guesses.doubted = doubted,
             Err(RoundStop::Asymmetry(pair)) => guesses.apart.push(pair),
-            Err(RoundStop::ExchangingTail) => {
-                guesses.apart.extend(star.exchanges().into_iter().map(|exchange| star.exchanged_nodes(exchange)));
-            }
             Err(RoundStop::EndlessWait) => guesses.free_timeouts = FreeTimeouts::InDoubt,
         }
     }
@@ -141,8 +138,8 @@ fn next_star<'s>(
     let mut star = star_without_initial_conflict(system, &mut guesses.conflicts)?;
 
     if guesses.doubted.is_empty() {
-        if guesses.is_pruned {
-            star.prune(if let Some(Guard::Pruning(rule)) = disabled_guard { Some(rule) } else { None });
+        if let Some(pruning) = guesses.pruning {
+            star.prune(pruning, if let Some(Guard::Pruning(rule)) = disabled_guard { Some(rule) } else { None });
         }
         star.forget_calls();
     }
@@ -186,13 +183,6 @@ fn run_round(
     inspect(&mut round, guesses.free_timeouts);
     round.space.tables.report()?;
 
-    // A cycle that exchanges nodes is taken to be fair. That can prevent a proof, but the other proofs stand.
     let doubted = round.doubted();
-    if round.has_exchanging_tail && !unproved.is_empty() {
-        let tables = &mut round.space.tables;
-        tables.clear(tables.open().without(unproved).without(doubted))?;
-        return Err(RoundStop::ExchangingTail);
-    }
-
     Ok(RoundResult { unproved: unproved.union(doubted), doubted })
 }

@@ -58,8 +58,6 @@ pub(super) struct StarRound<'r, 'a> {
     pub(super) evaluators: Vec<PropertyEvaluator>,
     /// The liveness properties that demand their goal in some combination that lacks it. The others hold trivially.
     pub(super) asked: PropertySet,
-    /// Whether a cycle in which a run may stay exchanges leaves. Fairness is not followed through that.
-    pub(super) has_exchanging_tail: bool,
     /// Indexed by property: how many of its findings the round has tried to replay.
     replay_counts: Vec<usize>,
 }
@@ -78,7 +76,6 @@ impl<'r, 'a> StarRound<'r, 'a> {
             orbits,
             evaluators: (0..property_count).map(PropertyEvaluator::new).collect(),
             asked: PropertySet::EMPTY,
-            has_exchanging_tail: false,
             replay_counts: vec![0; property_count],
         })
     }
@@ -127,6 +124,7 @@ impl<'r, 'a> StarRound<'r, 'a> {
         while let Some(index) = self.graph.next_to_expand(&mut self.space)? {
             let state = self.graph.state(index).clone();
             self.expand(index, &state)?;
+            self.space.tables.verify_pruning()?;
 
             for property_ix in self.space.tables.open().iter() {
                 self.check_property(index, &state, property_ix)?;

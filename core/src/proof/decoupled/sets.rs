@@ -99,6 +99,11 @@ impl MemberSets {
         Rc::clone(&self.all[set as usize])
     }
 
+    /// Whether a set has this part, at any cost.
+    pub(super) fn has_part(&self, set: SetIx, part: Part) -> bool {
+        self.all[set as usize].binary_search_by_key(&part, |member| member.part).is_ok()
+    }
+
     /// Returns the number of the set with the cheapest of these members, and stores the set if it is new.
     pub(super) fn intern(&mut self, mut members: Vec<SetMember>) -> SetIx {
         self.keep_cheapest(&mut members);

@@ -54,6 +54,9 @@ pub(super) struct StarState {
     pub(super) sets: SmallVec<[SetIx; 8]>,
 }
 
+/// Indexed by leaf: a subset of its set in some state. It stands for all combinations of these members.
+pub(super) type Region = SmallVec<[SetIx; 8]>;
+
 /// The steps of one mover that have the same effect on the centre and on the other leaves.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub(super) struct Branch {
@@ -69,8 +72,9 @@ pub(super) struct Branch {
 pub(super) enum Mover {
     /// A step of this leaf, or a step of the centre that takes a message of this leaf.
     Leaf(usize),
-    /// A step of the centre alone, with the faults that it spends and its name for fairness.
-    Centre { cost: Budgets, instance: FairInstance },
+    /// A step of the centre alone, with the faults that it spends, its name for fairness, and whether it
+    /// [is a way](crate::system::StarMove::is_way).
+    Centre { cost: Budgets, instance: FairInstance, is_way: bool },
     /// A tick, which changes the centre and all parts at once.
     Time,
 }
@@ -98,17 +102,19 @@ pub(super) struct LeafStep {
     pub(super) after: SetMember,
     /// The name of the step for fairness. `None` unless the leaf is the mover.
     pub(super) instance: Option<FairInstance>,
+    /// Whether it [is a way](crate::system::StarMove::is_way), as far as this leaf decides that.
+    pub(super) is_way: bool,
 }
 
 impl LeafStep {
     /// The step in which a member does not change.
     pub(super) fn staying(member: SetMember) -> Self {
-        Self { before: member, after: member, instance: None }
+        Self { before: member, after: member, instance: None, is_way: true }
     }
 
     /// The step in which an echo or a tick turns a member into this part. That costs the leaf nothing.
     fn passive(before: SetMember, part: Part) -> Self {
-        Self { before, after: SetMember { part, ..before }, instance: None }
+        Self { before, after: SetMember { part, ..before }, instance: None, is_way: true }
     }
 
     /// Whether the leaf spends no fault in the step. Only such a step can recur forever.
@@ -208,7 +214,7 @@ impl<'r, 'a> StarSpace<'r, 'a> {
         }
 
         for step in &centre_row.moves {
-            let mover = Mover::Centre { cost: step.cost, instance: step.instance };
+            let mover = Mover::Centre { cost: step.cost, instance: step.instance, is_way: step.is_way };
             let branch = Branch { mover, centre: step.centre, echoes: step.echoes.clone() };
             self.follow(state, &Rc::new(branch), MemberSets::EMPTY, &mut successors)?;
         }
@@ -402,7 +408,7 @@ impl<'r, 'a> StarSpace<'r, 'a> {
                         && step.echoes == branch.echoes
                     {
                         let after = SetMember { part, cost: before.cost.plus(step.cost) };
-                        leaf_steps.push(LeafStep { before, after, instance: Some(step.instance) });
+                        leaf_steps.push(LeafStep { before, after, instance: Some(step.instance), is_way: step.is_way });
                     }
                 }
             } else if branch.mover == Mover::Time {
@@ -443,7 +449,7 @@ impl<'r, 'a> StarSpace<'r, 'a> {
                     && self.tables.is_local(centre, step)
                 {
                     let after = SetMember { part, cost: before.cost.plus(step.cost) };
-                    leaf_steps.push(LeafStep { before, after, instance: Some(step.instance) });
+                    leaf_steps.push(LeafStep { before, after, instance: Some(step.instance), is_way: step.is_way });
                 }
             }
         }

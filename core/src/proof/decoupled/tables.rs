@@ -25,7 +25,7 @@ use crate::engine::{Path, StopReason};
 use crate::proof::{Ledger, Stage};
 use crate::system::{
     Budgets, Centre, ConditionVerifier, Conflict, Echo, Exchange, Explain, FairInstance, FreeTimeouts, Part,
-    PropertySet, StarMove, StarRow, StarSystem,
+    PropertySet, PruningGuess, StarMove, StarRow, StarSystem,
 };
 
 /// The work between two reports, in steps of the full search.
@@ -50,15 +50,13 @@ pub(super) enum RoundStop {
     Conflict(Conflict),
     /// These two nodes are not interchangeable.
     Asymmetry([usize; 2]),
-    /// The open properties need a round without exchanges, since fairness is not followed through them.
-    ExchangingTail,
     /// A wait may last forever, so its timeout may be free.
     EndlessWait,
     /// These properties need a round in which leaves keep their abandoned calls. That round stops with the empty set
     /// once they are all closed, so that the next one forgets calls again.
     Doubt(PropertySet),
-    /// A call needs its tag, so the star must not be [pruned](StarSystem::prune).
-    NeedsTags,
+    /// The star must be [pruned](StarSystem::prune) without this guess.
+    WrongPruning(PruningGuess),
     /// A call has contradicted a diagram of the property with this index.
     WrongDiagram(usize),
     /// One leaf alone has too many states.
@@ -92,6 +90,8 @@ pub(super) struct StarTables<'r, 'a> {
     centre_images: FxHashMap<(Centre, Exchange), Centre>,
     /// The image of a part, by the part and the exchange.
     part_images: FxHashMap<(Part, Exchange), Part>,
+    /// The image of an instance, by the instance and the exchange.
+    instance_images: FxHashMap<(FairInstance, Exchange), FairInstance>,
     /// Has each state and step in which a property was evaluated without a diagram. `None` without exchanges.
     verifier: Option<Box<dyn ConditionVerifier + 'a>>,
     /// The verifier has all centres below this number.
@@ -130,6 +130,7 @@ impl<'r, 'a> StarTables<'r, 'a> {
             exchanges: Vec::new(),
             centre_images: FxHashMap::default(),
             part_images: FxHashMap::default(),
+            instance_images: FxHashMap::default(),
             verifier: None,
             verified_centre_count: 0,
             unreported_work: 0,
@@ -211,14 +212,17 @@ impl<'r, 'a> StarTables<'r, 'a> {
         {
             return Err(RoundStop::Conflict(conflict));
         }
-        if self.star.forgetting().needs_tags {
-            return Err(RoundStop::NeedsTags);
-        }
+        self.verify_pruning()?;
         debug_assert!(row.moves.iter().all(|step| step.part.is_some() == part.is_some()));
 
         self.rows.insert((centre, part), Arc::clone(&row));
         self.pay_for_row(&row)?;
         Ok(row)
+    }
+
+    /// Verifies the guesses of a pruned star, for all that it has computed.
+    pub(super) fn verify_pruning(&mut self) -> Result<(), RoundStop> {
+        self.star.forgetting().refuted.map_or(Ok(()), |guess| Err(RoundStop::WrongPruning(guess)))
     }
 
     /// Counts the memory and the work of a new row, with all calls of the model that are not yet counted.
@@ -337,6 +341,19 @@ impl<'r, 'a> StarTables<'r, 'a> {
         *self.part_images.entry((part, exchange)).or_insert_with(|| {
             self.unreported_work += 3 * MOVE_WORK;
             self.star.exchanged_part(part, exchange)
+        })
+    }
+
+    /// The image of a part under these exchanges, one after the other.
+    pub(super) fn part_after_exchanges(&mut self, part: Part, exchanges: &[Exchange]) -> Part {
+        exchanges.iter().fold(part, |part, exchange| self.exchanged_part(part, *exchange))
+    }
+
+    /// The same for a unit of fairness.
+    pub(super) fn instance_after_exchanges(&mut self, instance: FairInstance, exchanges: &[Exchange]) -> FairInstance {
+        exchanges.iter().fold(instance, |instance, &exchange| {
+            let image = self.instance_images.entry((instance, exchange));
+            *image.or_insert_with(|| self.star.exchanged_instance(instance, exchange))
         })
     }
 

@@ -32,7 +32,7 @@ pub use diagram::{Diagram, Vertex};
 pub use feature::Feature;
 pub use nodes::{Cause, Delivery, EventSystem, Faults, Handling, NodeLife, NodeStep, NodeSystem, Receipt};
 pub use star::{
-    Centre, Conflict, Dependence, Echo, Exchange, Forgetting, ForgettingRule, FreeTimeouts, Owed, Part, StarMove,
-    StarRow, StarSystem,
+    Centre, Conflict, Dependence, Echo, Exchange, Forgetting, ForgettingRule, FreeTimeouts, Owed, Part, Pruning,
+    PruningGuess, StarMove, StarRow, StarSystem,
 };
 pub use symmetry::{Irregular, Preserved, SymmetryVerifier, Unverified, VerifierPoll};

@@ -49,6 +49,9 @@ pub struct StarMove {
     pub(crate) cost: Budgets,
     /// The unit of fairness that the step takes: its message, timer, choice or node.
     pub(crate) instance: FairInstance,
+    /// Whether a goal that lies behind the step is possible: the step is no fault, and each real state with this centre and
+    /// this part has it.
+    pub(crate) is_way: bool,
 }
 
 /// A unit of fairness that is enabled whatever the other leaves are, so that a fair run cannot neglect it forever.
@@ -90,7 +93,9 @@ pub enum Dependence {
     Message,
     /// It sends a request, and awaits the answer. One of the two must be in the centre.
     Call,
-    /// It has a timer that waits for an answer. The second must be in the centre.
+    /// It has a timer that waits for an answer of the second alone. One of the two must be in the centre.
+    SoleTimeout,
+    /// It has a timer that waits for several answers. The second must be in the centre.
     Timeout,
 }
 
@@ -110,10 +115,46 @@ pub enum FreeTimeouts {
 pub struct Forgetting {
     /// Whether forgetting has changed any part.
     pub(crate) has_changed: bool,
+    /// Whether it has allowed steps that the real system may lack.
+    pub(crate) has_further_runs: bool,
     /// Whether a leaf has passed its bound on abandoned calls. What that cuts depends on the names of the calls.
     pub(crate) is_at_bound: bool,
-    /// Whether some call needs its tag, so that the star must not [prune](StarSystem::prune). Its rows are then void.
-    pub(crate) needs_tags: bool,
+    /// The guess of [`Pruning`] that is wrong, if one is. The rows of the star are then void.
+    pub(crate) refuted: Option<PruningGuess>,
+}
+
+/// What a star guesses if it is [pruned](StarSystem::prune). Each guess is verified.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum PruningGuess {
+    /// No call between a hub and a leaf needs its tag.
+    UntaggedLeaves,
+    /// No call between two hubs does.
+    UntaggedHubs,
+    /// Only few abandoned requests are in flight together.
+    FewOrphans,
+}
+
+/// The guesses that a star makes beside [`PruningGuess::UntaggedLeaves`].
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Pruning {
+    /// Whether the calls between hubs are pruned too.
+    pub(crate) between_hubs: bool,
+    /// Whether equal abandoned requests are counted. Otherwise two stand for any larger number.
+    pub(crate) counts_orphans: bool,
+}
+
+impl Pruning {
+    /// With all guesses.
+    pub(crate) const FIRST: Self = Self { between_hubs: true, counts_orphans: true };
+
+    /// The same without a guess. `None` if nothing can be pruned.
+    pub(crate) fn without(self, refuted: PruningGuess) -> Option<Self> {
+        match refuted {
+            PruningGuess::UntaggedLeaves => None,
+            PruningGuess::UntaggedHubs => Some(Self { between_hubs: false, ..self }),
+            PruningGuess::FewOrphans => Some(Self { counts_orphans: false, ..self }),
+        }
+    }
 }
 
 /// A rule without which [pruning](StarSystem::prune) would be unsound. Only tests switch one off.
@@ -129,8 +170,12 @@ pub enum ForgettingRule {
     PromptAnswers,
     /// Messages to a node that is down are dropped only if it cannot restart.
     LastingCrashes,
-    /// Nothing is dropped if a node can notice that a message is gone.
+    /// A message that is dropped could be lost, and a node can notice that.
     UnnoticedLosses,
+    /// If equal requests are not counted, one more may follow each that arrives.
+    FurtherOrphans,
+    /// An abandoned read is dropped only if it has no effect in any state.
+    IdleReads,
 }
 
 /// The swap of two neighbours, which also renames them in the centre and in all parts. The result is an *image*.
@@ -190,17 +235,17 @@ pub trait StarSystem {
 
     // ---- States
 
-    /// From now on, the centre and the parts lack all abandoned calls between hubs and leaves, and the messages to nodes
-    /// that are down for good, as far as the environment allows. They then have every run of the real ones, unless a
-    /// call [needs its tag](Forgetting). A later call may have another name, so the runs need not replay.
-    fn prune(&mut self, disabled_rule: Option<ForgettingRule>);
+    /// From now on, the centre and the parts lack all abandoned calls, and the messages to nodes that are down for good, as far
+    /// as the environment allows. They then have every run of the real ones, unless a guess is [refuted](Forgetting). They may
+    /// have further runs, and a later call may have another name, so the runs need not replay.
+    fn prune(&mut self, pruning: Pruning, disabled_rule: Option<ForgettingRule>);
 
     /// Like [`prune`](Self::prune), for those calls of leaves that the model selects one by one. That removes less, and
     /// also works where calls need their tags. It does nothing if calls are pruned already.
     fn forget_calls(&mut self);
 
     /// What [forgetting calls](Self::forget_calls) has done so far.
-    fn forgetting(&self) -> Forgetting;
+    fn forgetting(&mut self) -> Forgetting;
 
     /// For each count of [`Budgets`], the position of its word in a state of the real system.
     fn lanes(&self) -> &[usize];
@@ -272,6 +317,9 @@ pub trait StarSystem {
 
     /// The image of a part. If two leaves change places, a part of one becomes a part of the other.
     fn exchanged_part(&mut self, part: Part, exchange: Exchange) -> Part;
+
+    /// The unit of fairness that the image of a step takes.
+    fn exchanged_instance(&mut self, instance: FairInstance, exchange: Exchange) -> FairInstance;
 
     /// The number of centres so far. They include each that a step would lead to if no assumption blocked it, so that
     /// symmetry is verified for blocked steps too.

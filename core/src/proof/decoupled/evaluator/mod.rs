@@ -33,7 +33,7 @@ use super::diagrams::PropertyDiagrams;
 use super::readings::{ReadingIx, ReadingNumbers, StepReadings};
 use super::sets::SetIx;
 use super::sorts::{SortExample, Sorter};
-use super::space::{Branch, LeafStep, StarSpace, StarState};
+use super::space::{Branch, LeafStep, Region, StarSpace, StarState};
 use super::tables::{RoundStop, StarTables};
 use crate::system::{Budgets, Centre, PropertySet, Word};
 
@@ -273,6 +273,39 @@ impl PropertyEvaluator {
         }
 
         Ok(Some(narrowed))
+    }
+
+    /// Divides the combinations of a state that have a wanted evaluation by their readings. Each result has a subset of each
+    /// set, and all its combinations have that evaluation, whatever they cost. Returns `None` if there are more than `count_max`.
+    pub(super) fn regions(
+        &mut self,
+        space: &mut StarSpace<'_, '_>,
+        state: &StarState,
+        is_wanted: &dyn Fn(Evaluation) -> bool,
+        count_max: usize,
+    ) -> Result<Option<Vec<Region>>, RoundStop> {
+        let product = self.product(space, state)?;
+        let mut wanted = IndexSet::<Vec<StepReadings>, FxBuildHasher>::default();
+        let visited = self.visit_all(&mut space.tables, &product, &mut |combination, evaluation| {
+            wanted.extend(is_wanted(evaluation).then(|| combination.readings[1..].to_vec()));
+            if wanted.len() > count_max { Break(()) } else { Continue(()) }
+        })?;
+        if visited.is_break() {
+            return Ok(None);
+        }
+
+        let mut regions = Vec::with_capacity(wanted.len());
+        for readings in wanted {
+            let mut region = state.sets.clone();
+            for (set, [reading, _]) in region.iter_mut().zip(readings) {
+                let mut members = space.sets.members(*set).to_vec();
+                space.tables.spend(members.len() as u64)?;
+                members.retain(|member| self.readings.of_part(&mut space.tables, member.part) == reading);
+                *set = space.sets.intern(members);
+            }
+            regions.push(region);
+        }
+        Ok(Some(regions))
     }
 
     /// Searches a product for a combination with a wanted evaluation. If diagrams know the result of each sort, their

@@ -2,8 +2,8 @@
 //!
 //! These questions need the whole graph of a round. Each of its states has a *centre* (the servers) and a set of
 //! *parts* for each client: its possible states with their messages. A *combination* has one part of each set. A
-//! [*tail*](super::tails) is a piece of the graph in which a run may stay forever, if it does its
-//! [*duty*](super::duty): the steps that fairness requires. Each real run ends inside a tail. A deadlock is a tail of
+//! [*tail*](tails) is a piece of the graph in which a run may stay forever, if it does its
+//! [*duty*](duty): the steps that fairness requires. Each real run ends inside a tail. A deadlock is a tail of
 //! one state.
 //!
 //! A property is proved if no tail remains once the combinations that a counterexample cannot visit are dropped. For
@@ -18,14 +18,20 @@
 //! A *suspect* is only an upper bound, so it prevents the proof and shows no violation. The search then builds a real
 //! run into it, and tries to continue that to a counterexample.
 
-use super::duty::Duty;
+mod duty;
+mod tails;
+mod threads;
+mod traps;
+
+use self::duty::Duty;
+use self::tails::{Tail, TailFinder, TailState};
 use super::evaluator::Evaluation;
 use super::guards::Guard;
-use super::replay::{run_to, with_ending};
+use super::replay::{RunTarget, run_to, with_ending};
 use super::round::{REPLAYS_MAX, StarRound};
 use super::sets::MemberSets;
+use super::stored::StarStateIx;
 use super::tables::{RoundStop, StarPlace};
-use super::tails::{Tail, TailFinder, TailState};
 use crate::proof::Stage;
 use crate::system::{
     FairClass, Fairness, FairnessOverride, FreeTimeouts, Level, PropertyCard, PropertyKind, PropertySet, ShowsIn,
@@ -99,6 +105,17 @@ pub(super) fn decide_deadlocks_and_liveness(
         let stalled_duty = Duty { has_ticks: false, ..duty };
         suspects.extend(suspects_among(round, tails.stalled.clone(), stalled_duty, property_ix, test)?);
         if suspects.is_empty() {
+            continue;
+        }
+
+        // A fair run that misses the goal may still have a way to it.
+        if card.kind == PropertyKind::AlwaysPossible
+            && let Some(traps) = traps::find(round, property_ix)?
+        {
+            unproved = if traps.is_empty() { unproved } else { unproved.with(property_ix) };
+            for (index, target) in traps {
+                try_ending(round, index, &target, property_ix)?;
+            }
             continue;
         }
 
@@ -179,15 +196,11 @@ fn tails_with_duty<'k>(
     Ok(&known[known.len() - 1])
 }
 
-/// Computes the tails of all runs with a duty, whatever the properties say of them. It notes in the round if one of
-/// them exchanges leaves: such a tail is taken to be fair, and a round without exchanges might drop it.
+/// Computes the tails of all runs with a duty, whatever the properties say of them.
 fn fair_tails(round: &mut StarRound<'_, '_>, duty: Duty) -> Result<Vec<Tail>, RoundStop> {
     let mut finder = TailFinder::new(&round.graph, duty);
     let whole = finder.whole_graph();
-    let tails = finder.refine(&mut round.space, vec![whole], &mut |_, state| Ok(Some(state.clone())))?;
-
-    round.has_exchanging_tail |= tails.iter().any(|tail| tail.is_exchanging(&round.graph));
-    Ok(tails)
+    finder.refine(&mut round.space, vec![whole], &mut |_, state| Ok(Some(state.clone())))
 }
 
 /// Computes the tails of the runs in which a tick is never possible again, so that fairness does not ask for one.
@@ -318,20 +331,32 @@ fn try_to_refute(
         let found = round.find_in_state(&entrance.narrowed, property_ix, &mut |evaluation| test.accepts(evaluation))?;
         let Some(candidate) = found else { continue };
 
-        match run_to(&mut round.space, &round.graph, entrance.index, &candidate.target)? {
-            // The real system does not even reach the suspect. A round that keeps abandoned calls may do better.
-            None => round.count_replay(property_ix),
-            Some(run) => {
-                if let Some(counterexample) = with_ending(round.space.tables.system(), run, property_ix) {
-                    round.space.tables.offer(property_ix, counterexample);
-                }
-            }
-        }
-
-        if !round.space.tables.open().contains(property_ix) {
-            break;
-        }
+        try_ending(round, entrance.index, &candidate.target, property_ix)?;
     }
 
+    Ok(())
+}
+
+/// Builds a real run to a combination of a state, and offers it if it can be continued to a counterexample. It does nothing if
+/// the property has one already.
+fn try_ending(
+    round: &mut StarRound<'_, '_>,
+    index: StarStateIx,
+    target: &RunTarget,
+    property_ix: usize,
+) -> Result<(), RoundStop> {
+    if !round.space.tables.open().contains(property_ix) {
+        return Ok(());
+    }
+
+    match run_to(&mut round.space, &round.graph, index, target)? {
+        // The real system does not even reach the combination. A round that keeps abandoned calls may do better.
+        None => round.count_replay(property_ix),
+        Some(run) => {
+            if let Some(counterexample) = with_ending(round.space.tables.system(), run, property_ix) {
+                round.space.tables.offer(property_ix, counterexample);
+            }
+        }
+    }
     Ok(())
 }

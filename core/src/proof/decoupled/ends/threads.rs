@@ -19,38 +19,38 @@
 
 use rustc_hash::FxHashMap;
 
-use super::duty::{Duty, are_all_timers, may_renew};
-use super::sets::SetIx;
-use super::space::StarSpace;
-use super::tables::{RoundStop, StarPlace, StarTables};
+use super::duty::{Component, Duty, InnerStep, may_renew};
 use crate::components::Components;
-use crate::system::{Centre, FairInstance, Part};
+use crate::proof::decoupled::sets::SetIx;
+use crate::proof::decoupled::space::StarSpace;
+use crate::proof::decoupled::tables::{RoundStop, StarPlace, StarTables};
+use crate::system::{Centre, Exchange, FairInstance, Part};
 
 /// Names a vertex: the index of a site, and a part in its set.
 pub(super) type SitePart = (usize, Part);
 
 /// An edge of the graph: what one step of the system does to one leaf.
 #[derive(Clone, Copy)]
-struct ThreadStep {
+struct ThreadStep<'g> {
     /// The vertex after the step.
     to: u32,
     /// The name of the step for fairness. `None` if another leaf or the centre takes it.
     instance: Option<FairInstance>,
     /// `None` for a local move, which changes nothing but the leaf.
-    label: Option<BranchLabel>,
+    label: Option<BranchLabel<'g>>,
 }
 
 /// Says which edge of the graph of decoupled states a step of a thread belongs to.
 #[derive(Clone, Copy)]
-pub(super) struct BranchLabel {
+pub(super) struct BranchLabel<'g> {
     /// The caller's number for the edge and the leaf.
     pub(super) number: u32,
-    /// Whether leaves are exchanged on the edge. The instances before and after it are then not comparable.
-    pub(super) is_exchanging: bool,
+    /// The exchanges on the edge, which rename the instances.
+    pub(super) exchanges: &'g [Exchange],
 }
 
 /// The graph of the members of some sets, each at its centre.
-pub(super) struct ThreadGraph {
+pub(super) struct ThreadGraph<'g> {
     /// Indexed by site.
     sites: Vec<(Centre, SetIx)>,
     /// The vertex of each part of each site.
@@ -58,10 +58,10 @@ pub(super) struct ThreadGraph {
     /// Indexed by vertex: its centre and its part.
     places: Vec<(Centre, Part)>,
     /// Indexed by vertex: the steps out of it.
-    steps: Vec<Vec<ThreadStep>>,
+    steps: Vec<Vec<ThreadStep<'g>>>,
 }
 
-impl ThreadGraph {
+impl<'g> ThreadGraph<'g> {
     /// Builds the graph with the local moves that spend no fault. The caller [adds](Self::add_step) the steps of
     /// branches, which connect the sites.
     pub(super) fn new(space: &mut StarSpace<'_, '_>, sites: Vec<(Centre, SetIx)>) -> Result<Self, RoundStop> {
@@ -103,7 +103,7 @@ impl ThreadGraph {
         from: SitePart,
         to: SitePart,
         instance: Option<FairInstance>,
-        label: Option<BranchLabel>,
+        label: Option<BranchLabel<'g>>,
     ) {
         if let Some(&from) = self.vertices.get(&from)
             && let Some(&to) = self.vertices.get(&to)
@@ -113,7 +113,7 @@ impl ThreadGraph {
     }
 
     /// Returns for each site the set of its members in which a fair thread may stay forever: those in a component that
-    /// [may be fair](Self::may_be_fair). It also calls `on_lasting_label` with the number of each labelled step inside
+    /// [may be fair](Duty::may_stay_in). It also calls `on_lasting_label` with the number of each labelled step inside
     /// such a component. A fair thread takes no other labelled step again and again.
     pub(super) fn lasting_sets(
         &self,
@@ -130,16 +130,16 @@ impl ThreadGraph {
                 component_of[vertex as usize] = number;
             }
 
-            let steps = component.iter().flat_map(|vertex| &self.steps[*vertex as usize]);
-            let inner_steps = steps.filter(|step| component_of[step.to as usize] == number);
-            if !self.may_be_fair(&mut space.tables, duty, &component, &inner_steps)? {
+            let threads = ThreadComponent { graph: self, component_of: &component_of };
+            if !duty.may_stay_in(&mut space.tables, &threads, component[0])? {
                 continue;
             }
 
             for &vertex in &component {
                 is_lasting[vertex as usize] = true;
             }
-            for label in inner_steps.filter_map(|step| step.label) {
+            for label in component.iter().flat_map(|vertex| threads.inner_steps(*vertex)).filter_map(|step| step.label)
+            {
                 on_lasting_label(label.number);
             }
         }
@@ -164,35 +164,38 @@ impl ThreadGraph {
             |_| true,
         )
     }
+}
 
-    /// Whether a fair thread may stay in a component, which has these steps between its vertices.
-    ///
-    /// It cannot if all vertices owe an instance that no inner step takes: that stays enabled and is never taken, in
-    /// whichever of the vertices the thread stays. A timer is excused if some vertex may set it again.
-    fn may_be_fair<'t>(
-        &self,
-        tables: &mut StarTables<'_, '_>,
-        duty: Duty,
-        component: &[u32],
-        inner_steps: &(impl Iterator<Item = &'t ThreadStep> + Clone),
-    ) -> Result<bool, RoundStop> {
-        // An exchange renames the instances, so nothing is known to be neglected.
-        if inner_steps.clone().filter_map(|step| step.label).any(|label| label.is_exchanging) {
-            return Ok(true);
-        }
+/// The components of a graph of threads that are numbered so far.
+struct ThreadComponent<'c> {
+    graph: &'c ThreadGraph<'c>,
+    /// Indexed by vertex.
+    component_of: &'c [usize],
+}
 
-        let places = component.iter().map(|vertex| self.place(*vertex));
-        let mut neglected = duty.owed_by_all(tables, places.clone())?;
-        neglected.retain(|owed| !inner_steps.clone().any(|step| step.instance == Some(*owed)));
-
-        Ok(are_all_timers(&neglected)
-            && neglected.iter().all(|timer| places.clone().any(|place| may_renew(tables, place, *timer))))
+impl ThreadComponent<'_> {
+    fn inner_steps(&self, vertex: u32) -> impl Iterator<Item = &ThreadStep<'_>> {
+        let number = self.component_of[vertex as usize];
+        self.graph.steps[vertex as usize].iter().filter(move |step| self.component_of[step.to as usize] == number)
     }
+}
 
-    /// The centre and the part of a vertex, which decide what it owes.
+impl Component for ThreadComponent<'_> {
     fn place(&self, vertex: u32) -> StarPlace {
-        let (centre, part) = self.places[vertex as usize];
+        let (centre, part) = self.graph.places[vertex as usize];
 
         (centre, Some(part))
+    }
+
+    fn steps(&self, vertex: u32) -> impl Iterator<Item = InnerStep<'_>> {
+        self.inner_steps(vertex).map(|step| InnerStep {
+            to: step.to,
+            instance: step.instance,
+            exchanges: step.label.map_or(&[], |label| label.exchanges),
+        })
+    }
+
+    fn may_renew(&self, tables: &mut StarTables<'_, '_>, vertex: u32, timer: FairInstance) -> bool {
+        may_renew(tables, self.place(vertex), timer)
     }
 }

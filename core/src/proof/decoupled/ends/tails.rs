@@ -17,15 +17,17 @@
 //! B cannot stay in `granted`, because fairness requires the delivery. If the caller looks for runs in which B never
 //! holds the lock, it also drops `holding`. The set of B is then empty, no tail remains, and the goal is proved.
 
+use std::cell::RefCell;
+
 use rustc_hash::FxHashMap;
 
-use super::duty::{Duty, TICK, are_all_timers, may_renew};
-use super::sets::{MemberSets, SetIx};
-use super::space::{Mover, StarSpace, StarState};
-use super::stored::{BranchEdge, StarStateIx, StoredGraph};
-use super::tables::RoundStop;
+use super::duty::{Component, Duty, InnerStep, TICK, may_renew};
 use super::threads::{BranchLabel, ThreadGraph};
 use crate::components::Components;
+use crate::proof::decoupled::sets::{MemberSets, SetIx};
+use crate::proof::decoupled::space::{Mover, StarSpace, StarState};
+use crate::proof::decoupled::stored::{BranchEdge, StarStateIx, StoredGraph};
+use crate::proof::decoupled::tables::{RoundStop, StarPlace, StarTables};
 use crate::system::{Budgets, Centre, FairInstance};
 
 /// A subgraph of the stored graph, in which a run may stay forever.
@@ -33,6 +35,7 @@ use crate::system::{Budgets, Centre, FairInstance};
 pub(super) struct Tail {
     /// The index of a state in this list is its *position*.
     pub(super) states: Vec<TailState>,
+    /// In a component, they are ascending by their first state.
     links: Vec<TailLink>,
 }
 
@@ -55,11 +58,6 @@ struct TailLink {
 }
 
 impl Tail {
-    /// Whether one of the tail's edges swaps interchangeable leaves.
-    pub(super) fn is_exchanging(&self, graph: &StoredGraph) -> bool {
-        self.links.iter().any(|link| !self.edge(graph, *link).exchanges.is_empty())
-    }
-
     /// The edge of the stored graph that a link stands for.
     fn edge<'g>(&self, graph: &'g StoredGraph, link: TailLink) -> &'g BranchEdge {
         &graph.edges(self.states[link.from].index)[link.edge_ix]
@@ -82,19 +80,21 @@ impl TailState {
 pub(super) type StateFilter<'f> =
     dyn FnMut(&mut StarSpace<'_, '_>, &StarState) -> Result<Option<StarState>, RoundStop> + 'f;
 
+/// By centre, set and timer: whether something there may set that timer of the centre again.
+type Renewals = RefCell<FxHashMap<(Centre, SetIx, FairInstance), bool>>;
+
 /// Finds the tails of the runs with one duty, in a graph whose search is complete.
 pub(super) struct TailFinder<'t> {
     graph: &'t StoredGraph,
     duty: Duty,
     /// The results of [`resting_members`](Self::resting_members) so far.
     resting: FxHashMap<(Centre, SetIx), SetIx>,
-    /// By centre, set and timer: the results of [`may_renew_at_site`] so far.
-    renewing: FxHashMap<(Centre, SetIx, FairInstance), bool>,
+    renewing: Renewals,
 }
 
 impl<'t> TailFinder<'t> {
     pub(super) fn new(graph: &'t StoredGraph, duty: Duty) -> Self {
-        Self { graph, duty, resting: FxHashMap::default(), renewing: FxHashMap::default() }
+        Self { graph, duty, resting: FxHashMap::default(), renewing: Renewals::default() }
     }
 
     /// All expanded states, with the edges that [can recur](Self::can_recur). This contains the tail of every run.
@@ -225,7 +225,7 @@ impl<'t> TailFinder<'t> {
 
     /// Builds the graph of all threads through a component. A leaf's set in a state is the site
     /// `position * leaf_count + leaf`, and its steps on a link have the label `link * leaf_count + leaf`.
-    fn thread_graph(&self, space: &mut StarSpace<'_, '_>, tail: &Tail) -> Result<ThreadGraph, RoundStop> {
+    fn thread_graph(&self, space: &mut StarSpace<'_, '_>, tail: &Tail) -> Result<ThreadGraph<'t>, RoundStop> {
         let states = tail.states.iter().map(|state| &state.narrowed);
         let sites = states.flat_map(|state| state.sets.iter().map(|set| (state.centre, *set)));
         let mut threads = ThreadGraph::new(space, sites.collect())?;
@@ -244,7 +244,7 @@ impl<'t> TailFinder<'t> {
     fn add_link_steps(
         &self,
         space: &mut StarSpace<'_, '_>,
-        threads: &mut ThreadGraph,
+        threads: &mut ThreadGraph<'t>,
         tail: &Tail,
         link_ix: usize,
         leaf: usize,
@@ -252,20 +252,16 @@ impl<'t> TailFinder<'t> {
         let link = tail.links[link_ix];
         let edge = tail.edge(self.graph, link);
         let state = &tail.states[link.from].narrowed;
-        let exchanges = edge.exchanges.iter().copied();
+        let exchanges = &*edge.exchanges;
 
         let leaf_count = tail.leaf_count();
         let from_site = link.from * leaf_count + leaf;
-        let to_site = link.to * leaf_count + exchanges.clone().fold(leaf, |leaf, it| it.image_of_leaf(leaf));
-        let label =
-            BranchLabel { number: (link_ix * leaf_count + leaf) as u32, is_exchanging: !edge.exchanges.is_empty() };
+        let to_site = link.to * leaf_count + exchanges.iter().fold(leaf, |leaf, it| it.image_of_leaf(leaf));
+        let label = BranchLabel { number: (link_ix * leaf_count + leaf) as u32, exchanges };
 
         let leaf_steps = space.branch_leaf_steps(state.centre, &edge.branch, leaf, state.sets[leaf])?;
         for leaf_step in leaf_steps.iter().filter(|leaf_step| leaf_step.is_free()) {
-            let mut part = leaf_step.after.part;
-            for exchange in exchanges.clone() {
-                part = space.tables.exchanged_part(part, exchange);
-            }
+            let part = space.tables.part_after_exchanges(leaf_step.after.part, exchanges);
 
             // A tick is a step of every leaf.
             let instance = if edge.branch.mover == Mover::Time { Some(TICK) } else { leaf_step.instance };
@@ -276,54 +272,52 @@ impl<'t> TailFinder<'t> {
     }
 
     /// Whether a run that stays in a component may be fair to the steps of the centre alone.
-    ///
-    /// It cannot if all centres owe an instance that no edge of the component takes: that stays enabled and is never
-    /// taken. A timer is excused if something in the component may set it again.
-    fn may_be_fair_to_centre(&mut self, space: &mut StarSpace<'_, '_>, tail: &Tail) -> Result<bool, RoundStop> {
-        // An exchange renames the instances, so nothing is known to be neglected.
-        if tail.is_exchanging(self.graph) {
-            return Ok(true);
-        }
-
-        let centres = tail.states.iter().map(|state| (state.narrowed.centre, None));
-        let mut neglected = self.duty.owed_by_all(&mut space.tables, centres)?;
-        neglected.retain(|owed| !tail.links.iter().any(|link| centre_takes(tail.edge(self.graph, *link), *owed)));
-
-        Ok(are_all_timers(&neglected) && neglected.into_iter().all(|timer| self.may_renew_in(space, tail, timer)))
-    }
-
-    /// Whether something in some state of a tail may set a running timer of the centre again.
-    fn may_renew_in(&mut self, space: &mut StarSpace<'_, '_>, tail: &Tail, timer: FairInstance) -> bool {
-        for state in &tail.states {
-            let centre = state.narrowed.centre;
-            for &set in &state.narrowed.sets {
-                let known = self.renewing.entry((centre, set, timer));
-                if *known.or_insert_with(|| may_renew_at_site(space, centre, set, timer)) {
-                    return true;
-                }
-            }
-        }
-
-        false
+    fn may_be_fair_to_centre(&self, space: &mut StarSpace<'_, '_>, tail: &Tail) -> Result<bool, RoundStop> {
+        let centres = Centres { tail, graph: self.graph, sets: &space.sets, renewing: &self.renewing };
+        self.duty.may_stay_in(&mut space.tables, &centres, 0)
     }
 }
 
-/// Whether a running timer may be set again at this centre: by a message of some member of the set, or by the centre
-/// alone.
-fn may_renew_at_site(space: &mut StarSpace<'_, '_>, centre: Centre, set: SetIx, timer: FairInstance) -> bool {
-    let members = space.sets.members(set);
-    let mut parts = members.iter().map(|member| Some(member.part)).chain([None]);
-
-    parts.any(|part| may_renew(&mut space.tables, (centre, part), timer))
+/// The centres of a tail. A vertex is the position of a state.
+struct Centres<'c> {
+    tail: &'c Tail,
+    graph: &'c StoredGraph,
+    sets: &'c MemberSets,
+    renewing: &'c Renewals,
 }
 
-/// Whether an edge takes an instance that the centre alone owes. The delivery of a leaf's message is owed by that
-/// leaf's thread instead.
-fn centre_takes(edge: &BranchEdge, owed: FairInstance) -> bool {
-    match edge.branch.mover {
-        Mover::Centre { instance, .. } => instance == owed,
-        Mover::Time => owed == TICK,
-        Mover::Leaf(_) => false,
+impl Component for Centres<'_> {
+    fn place(&self, vertex: u32) -> StarPlace {
+        (self.tail.states[vertex as usize].narrowed.centre, None)
+    }
+
+    fn steps(&self, vertex: u32) -> impl Iterator<Item = InnerStep<'_>> {
+        let links = &self.tail.links;
+        let own = links[links.partition_point(|link| link.from < vertex as usize)..].iter();
+
+        own.take_while(move |link| link.from == vertex as usize).map(|link| {
+            let edge = self.tail.edge(self.graph, *link);
+            let instance = match edge.branch.mover {
+                Mover::Centre { instance, .. } => Some(instance),
+                Mover::Time => Some(TICK),
+                // The thread of that leaf owes its step.
+                Mover::Leaf(_) => None,
+            };
+            InnerStep { to: link.to as u32, instance, exchanges: &edge.exchanges }
+        })
+    }
+
+    /// A message of some member may set the timer again, or the centre alone.
+    fn may_renew(&self, tables: &mut StarTables<'_, '_>, vertex: u32, timer: FairInstance) -> bool {
+        let StarState { centre, sets, .. } = &self.tail.states[vertex as usize].narrowed;
+
+        sets.iter().any(|&set| {
+            *self.renewing.borrow_mut().entry((*centre, set, timer)).or_insert_with(|| {
+                let members = self.sets.members(set);
+                let mut parts = members.iter().map(|member| Some(member.part)).chain([None]);
+                parts.any(|part| may_renew(tables, (*centre, part), timer))
+            })
+        })
     }
 }
 
@@ -394,5 +388,8 @@ fn components(whole: Tail) -> Vec<Tail> {
         }
     }
 
+    for tail in &mut tails {
+        tail.links.sort_unstable_by_key(|link| (link.from, link.edge_ix));
+    }
     tails
 }
