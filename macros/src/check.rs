@@ -208,7 +208,8 @@ fn names(declaration: &mut Declaration, report: &mut Report<'_>) {
     declaration.symmetric.retain(&mut is_role);
     declaration.connections.retain(|connection| connection.roles.iter().all(&mut is_role));
 
-    let properties = declaration.properties.iter().filter(|property| property.kind != "assume");
+    let properties =
+        declaration.properties.iter().filter(|property| property.kind != "assume" && property.kind != "given");
     let properties: Vec<String> = properties.map(|property| property.ident.to_string()).collect();
     let is_complete = declaration.more_properties.is_none();
     for broken in declaration.deviations.here().iter().filter_map(|deviation| deviation.breaks.as_ref()) {

@@ -17,7 +17,7 @@ use crate::syntax::{
 
 const CARD: [&str; 5] = ["name", "title", "source", "modelled", "left_out"];
 
-const KEYWORDS: [&str; 18] = [
+const KEYWORDS: [&str; 19] = [
     "params",
     "deviations",
     "enum",
@@ -35,6 +35,7 @@ const KEYWORDS: [&str; 18] = [
     "labels",
     "properties",
     "assume",
+    "given",
     "impl",
 ];
 
@@ -113,7 +114,7 @@ fn part(input: ParseStream<'_>, into: &mut Declaration, single: &mut Vec<String>
     let attrs = input.call(Attribute::parse_outer)?;
     let keyword = input.call(Ident::parse_any)?;
     let word = keyword.to_string();
-    if word == "assume" || KINDS.iter().any(|(kind, _)| *kind == word) {
+    if word == "assume" || word == "given" || KINDS.iter().any(|(kind, _)| *kind == word) {
         into.properties.push(property(input, attrs, keyword)?);
         return Ok(());
     }

@@ -376,6 +376,7 @@ class _Decorator:
             fairness: str | dict[str, str] = ...,
             when: Callable[[], Any] = ...,
             guard: bool = ...,
+            given: bool = ...,
         ) -> Callable[[Function], Function]: ...
 
         @overload
@@ -389,6 +390,7 @@ class _Decorator:
             fairness: str | dict[str, str] = ...,
             when: Callable[[Any], Any] = ...,
             guard: bool = ...,
+            given: bool = ...,
         ) -> Callable[[OfNode], OfNode]: ...
 
     def __call__(self, function: Any = None, /, **options: Any) -> Any:
@@ -404,6 +406,7 @@ class _Decorator:
         fairness: Any = None,
         when: Any = None,
         guard: bool = False,
+        given: bool = False,
         each: Any = None,
     ) -> Any:
         name = new_name(function, name, has_subject=each is not None)
@@ -414,10 +417,10 @@ class _Decorator:
         card: dict[str, Any] = {"name": name, "about": " ".join((function.__doc__ or "").split())}
         if self._kind != "assumption":
             card["kind"] = self._kind
-        if guard:
+        if guard or given:
             if self._kind != "assumption":
-                refuse("only an assumption can be a `guard`")
-            card["guard"] = True
+                refuse("only an assumption can be a `guard`" if guard else "only an assumption can be `given`")
+            card |= {"guard": True, "given": True} if given else {"guard": True}
         if fairness is not None:
             if self._kind not in ("eventually", "leads-to", "eventually-always"):
                 refuse("only `eventually`, `leads_to` and `eventually_always` have a fairness")
@@ -454,4 +457,5 @@ assumption = _Decorator("assumption")
 """Under `--assume NAME`, steps into a state in which it does not hold are left out.
 
 A run that needs such a step is no counterexample. With `guard=True` the step cannot happen, so that run is stuck.
+With `given=True` it is such a guard, and a check makes it by default.
 """

@@ -14,7 +14,7 @@ use super::budget_words;
 use super::error::Error;
 use super::spared::{CrashRoles, as_on_command_line};
 use super::workspace::Workspace;
-use crate::spec::{self, CheckRequest, GivenTime, Source, TimeTable};
+use crate::spec::{self, CheckRequest, GivenTime, NO_ASSUMPTION, Source, TimeTable};
 use crate::text::shell::command_line;
 
 /// The options that choose an instance of a protocol without a spec.
@@ -58,7 +58,12 @@ impl ModelOptions {
             [one] => Some(one.to_owned()),
             ref all => Some(all.iter().copied().collect::<Array>().to_string()),
         };
-        let options = Self::new(params, deviations.clone(), environment.assume.clone())
+        let assume = match &environment.assume {
+            made if *made == defaults.given => Vec::new(),
+            made if made.is_empty() => vec![NO_ASSUMPTION.to_owned()],
+            made => made.clone(),
+        };
+        let options = Self::new(params, deviations.clone(), assume)
             .set("network", (usual != Some(environment.network)).then(|| word(&environment.network)))
             .set("no_op", unless_default(&environment.no_op))
             .set("time", time(&environment.time, &defaults.time));

@@ -11,7 +11,7 @@ use serde::{Deserialize, Serialize};
 use super::error::Error;
 use super::workspace::Workspace;
 use crate::program;
-use crate::spec::{CheckRequest, named, suggestion};
+use crate::spec::{CheckRequest, named, suggestion, testable_assumptions};
 
 /// Says so if a deviation is declared to break a property that its protocol does not have.
 pub(crate) fn unknown_target(entry: &dyn Entry) -> Option<String> {
@@ -59,13 +59,21 @@ impl<'s> Protocols<'s> {
         let mut known: Vec<String> = Vec::new();
         for check in &mut *checks {
             let entry = self.whole(check);
+            let testable = Vec::from_iter(testable_assumptions(entry).into_iter().map(|card| card.name.to_owned()));
             let meant = self.named.entry(check.instance.protocol.clone()).or_insert_with(|| {
                 let first = known.len();
                 known.extend(entry.properties().into_iter().map(|card| card.name).chain([HANDLERS_BEHAVE.to_owned()]));
+                known.extend(testable.iter().cloned());
                 let own = || known[first..].iter().map(String::as_str);
                 names.iter().filter_map(|name| named(name, own())).map(str::to_owned).collect()
             });
             check.selected = meant.iter().filter(|name| !check.skipped.contains(name)).cloned().collect();
+
+            let tested = Vec::from_iter(testable.into_iter().filter(|name| check.selected.contains(name)));
+            if tested != check.instance.environment.tested_assumptions {
+                check.instance = check.instance.edit(entry, |request| request.tested_assumptions = tested);
+            }
+
             // With fewer properties the search may stop earlier, so locks do not apply.
             check.lock = None;
         }

@@ -62,6 +62,7 @@
 //! | `always name(server, client) { … }` | a property |
 //! | `refines name(server) -> Commit { … }` | a [`Refinement`]: the body maps the nodes to an [`Abstract`] state |
 //! | `assume name(server) { … }` | an [assumption](crate::model::Assumption) that a check can name |
+//! | `given name(server) { … }` | an assumption that describes the real system. A check makes it [by default](crate::model::Protocol::GIVEN) |
 //! | `labels { … }` | the table of [`labels!`](crate::labels) |
 //! | `properties more();` | an expression for further [`Property`](crate::model::Property)s in the long form: a `Vec<Property<Name>>` |
 //! | `impl { … }` | any other item of [`Protocol`](crate::model::Protocol). It replaces a generated one |

@@ -19,7 +19,8 @@ use super::{
 };
 use crate::program::{checked_elsewhere, protocol_in_spec};
 
-const MANIFEST_KEYS: &[&str] = &["protocol", "incident", "skip_properties", "not_tested", "deny", "allow", "check"];
+const MANIFEST_KEYS: &[&str] =
+    &["protocol", "incident", "assume", "skip_properties", "not_tested", "deny", "allow", "check"];
 const CHECK_KEYS: &[&str] = &[
     "name",
     "aliases",
@@ -97,7 +98,7 @@ fn manifest(
     };
     let rules = untested::rules(reader, section.get("not_tested"));
     let skipped = section.get("skip_properties");
-    let context = SpecContext { file, catalogue, protocol, rules: &rules, skipped };
+    let context = SpecContext { file, catalogue, protocol, rules: &rules, skipped, assumed: section.get("assume") };
     let mut seen = Seen::new();
     let mut checks: Vec<CheckRequest> = Vec::new();
     for node in nodes {
@@ -202,6 +203,8 @@ struct SpecContext<'b, 'c> {
     rules: &'b [Rule<'b>],
     /// The `skip_properties` of the whole file.
     skipped: Option<&'b Node>,
+    /// The `assume` of the whole file, for the checks without their own.
+    assumed: Option<&'b Node>,
 }
 
 impl<'c> SpecContext<'_, 'c> {
@@ -276,12 +279,12 @@ impl<'c> SpecContext<'_, 'c> {
         place: Option<(String, usize)>,
     ) -> Option<CheckRequest> {
         let section = reader.section(node, CHECK_KEYS)?;
-        let names = self.names(reader, node);
+        let names = self.names(reader, node).map(|names| names.testing(section.get("properties")));
         let names = names.as_ref();
         let common = common(reader, &section);
         let lock = section.get("lock").and_then(|node| lock(reader, node));
         let source = section.get("source").and_then(|node| reader.text(node)).map(str::to_owned);
-        let read = instance::reading::read(reader, &section, names);
+        let read = instance::reading::read(reader, &section, self.assumed, names);
         let fairness = section.get("fairness").map(|node| fairness::read(reader, node)).unwrap_or_default();
         let reductions = section.get("reduce").map(|node| reductions(reader, node)).unwrap_or_default();
         let search =

@@ -53,6 +53,7 @@ pub use manifest::parse;
 pub use mapping::read_mapping;
 pub use mistake::Source;
 pub(crate) use mistake::{Lines, Mistake, Mistakes};
+pub(crate) use names::{NO_ASSUMPTION, testable_assumptions};
 pub(crate) use pattern::{is_like, suggestion};
 pub(crate) use programs::Programs;
 pub use project::parse_project;

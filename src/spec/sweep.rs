@@ -271,7 +271,12 @@ fn without_conditions(entries: &mut Vec<Entry>) {
     if is_condition(&entries[at].node) {
         entries.remove(at);
     } else if let Form::List(nodes) = &mut entries[at].node.form {
+        let has_conditions = nodes.iter().any(is_condition);
         nodes.retain(|node| !is_condition(node));
+        // An empty list would switch the assumptions of the model off.
+        if has_conditions && nodes.is_empty() {
+            entries.remove(at);
+        }
     }
 }
 

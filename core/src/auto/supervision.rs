@@ -15,7 +15,7 @@ use super::coverage::Coverage;
 use super::subsystem::PropertySubsystem;
 use super::task::{ConfirmedPaths, Task};
 use crate::cluster::PassedOrbits;
-use crate::engine::{Activity, Method, Path, Statistics, StopReason};
+use crate::engine::{Activity, Method, Path, Statistics, StopReason, StopWhen};
 use crate::proof::{Ledger, Obstacle, Proof, Reduction, Supervisor};
 use crate::system::{PropertySet, built_in_ix};
 use crate::{parallel, running};
@@ -104,7 +104,10 @@ impl ReductionRun<'_> {
 
     /// Searches a new subsystem with the next group of open properties, and adds the outcome to the standing.
     fn prove_next_group(&mut self, reduction: &dyn Reduction) {
-        let group = reduction.next_group(self.task.reducible(), self.open());
+        // Fewer properties make a smaller system, and a violation may make the others needless.
+        let suspected = self.open().intersection(self.task.suspected());
+        let may_suffice = !suspected.is_empty() && self.task.settings().stop_when != StopWhen::Never;
+        let group = reduction.next_group(self.task.reducible(), if may_suffice { suspected } else { self.open() });
         let subsystem = match &self.turns {
             Some(Turns { orbits: Some(orbits), .. }) => self.task.subsystem_sharing(group, self.method, orbits),
             _ => self.task.subsystem(group, self.method),

@@ -51,6 +51,8 @@ pub(super) struct CheckedModel<'a> {
     /// Whether each run of the instance is a run of the check's own system.
     pub(super) has_all_runs: bool,
     pub(super) accepted: Accepted,
+    /// The properties that are probably violated.
+    pub(super) suspected: PropertySet,
 }
 
 /// One check, as all of its searches see it. Sets of properties have the indices of the check, unless stated otherwise.
@@ -125,6 +127,11 @@ impl<'a> Task<'a> {
 
     pub(super) fn accepts_named_facts(&self) -> bool {
         self.model.accepted.has(Kind::NamedFacts)
+    }
+
+    /// The properties that are probably violated, if the check can use a finding of them.
+    pub(super) fn suspected(&self) -> PropertySet {
+        self.model.suspected.filter(|_| self.takes_findings())
     }
 
     pub(super) fn memory(&self) -> &Meter {

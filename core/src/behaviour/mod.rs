@@ -170,7 +170,7 @@ impl Erased {
         assumed: &[String],
         properties: Option<&[String]>,
     ) -> Result<Arc<dyn Behaviour>, String> {
-        *self.0.outline_mut() = self.outline(assumed, properties, 0)?;
+        *self.0.outline_mut() = self.outline([assumed, &[]], properties, 0)?;
         Ok(self.0.into())
     }
 
@@ -184,7 +184,8 @@ impl Erased {
         properties: Option<&[String]>,
     ) -> Result<Arc<dyn Behaviour>, String> {
         let subject = environment.interpretation.subject;
-        *self.0.outline_mut() = self.outline(&environment.assume, properties, subject)?;
+        *self.0.outline_mut() =
+            self.outline([&environment.assume, &environment.tested_assumptions], properties, subject)?;
         Ok(self.0.into())
     }
 
@@ -193,15 +194,21 @@ impl Erased {
     /// # Errors
     /// As [`select`](Self::select).
     pub(crate) fn steps_only(mut self, assumed: &[String]) -> Result<Arc<dyn Behaviour>, String> {
-        *self.0.outline_mut() = Outline { skips_observer: assumed.is_empty(), ..self.outline(assumed, Some(&[]), 0)? };
+        *self.0.outline_mut() =
+            Outline { skips_observer: assumed.is_empty(), ..self.outline([assumed, &[]], Some(&[]), 0)? };
         Ok(self.0.into())
     }
 
     /// Builds the outline from the declarations of the protocol, with only the named assumptions and properties.
-    fn outline(&self, assumed: &[String], properties: Option<&[String]>, subject: usize) -> Result<Outline, String> {
+    fn outline(
+        &self,
+        assumptions: [&[String]; 2],
+        properties: Option<&[String]>,
+        subject: usize,
+    ) -> Result<Outline, String> {
         let mut declarations = Vec::new();
         self.0.declare(&mut |declaration| declarations.push(declaration));
 
-        Outline::new(&declarations, assumed, properties, subject)
+        Outline::new(&declarations, assumptions, properties, subject)
     }
 }

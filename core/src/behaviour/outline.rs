@@ -3,7 +3,7 @@
 use stateright::actor::Id;
 
 use crate::model::{Countdown, Reductions};
-use crate::system::{Mark, ObservableCard, PropertyCard};
+use crate::system::{Mark, ObservableCard, PropertyCard, PropertyKind};
 
 /// What a condition reads.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -149,6 +149,7 @@ pub(crate) enum Declaration<'a> {
     Inapplicable(&'a str),
     Assumption {
         name: &'static str,
+        about: &'a str,
         condition: ConditionInfo,
         is_guard: bool,
     },
@@ -204,13 +205,13 @@ impl Outline {
     }
 
     /// The outline with the named assumptions and properties. `None` selects all properties. Of a property with several
-    /// subjects it has the one with the index `subject`, or else the last.
+    /// subjects it has the one with the index `subject`, or else the last. The `tested` assumptions are further properties.
     ///
     /// # Errors
     /// If there is no assumption with one of the names.
     pub(super) fn new(
         declarations: &[Declaration<'_>],
-        assumed: &[String],
+        [assumed, tested]: [&[String]; 2],
         wanted: Option<&[String]>,
         subject: usize,
     ) -> Result<Self, String> {
@@ -229,7 +230,9 @@ impl Outline {
                 }
                 Declaration::FurtherSubjects => first_subject_count = Some(properties.len()),
                 Declaration::Inapplicable(name) => outline.inapplicable.push(name.to_owned()),
-                Declaration::Assumption { name, condition, is_guard } => assumptions.push((name, condition, is_guard)),
+                Declaration::Assumption { name, about, condition, is_guard } => {
+                    assumptions.push((name, about, condition, is_guard));
+                }
                 Declaration::Observable { card, counts_steps } => {
                     outline.observables.push((card.clone(), counts_steps));
                 }
@@ -287,11 +290,20 @@ impl Outline {
             outline.properties.push(card.clone());
             outline.add_condition(Source::Property(ix), condition);
         }
+        for name in tested {
+            let ix = assumptions.iter().position(|(known, ..)| known == name);
+            let ix = ix.ok_or_else(|| format!("there is no assumption `{name}`"))?;
+            let (name, about, condition, _) = assumptions[ix];
+            outline.properties.push(PropertyCard::new(name, PropertyKind::Always, about));
+            outline.subject_counts.push(1);
+            outline.add_condition(Source::Assumption(ix), condition);
+        }
         for (ix, _, _, trigger) in properties {
             let trigger = trigger.map(|condition| outline.add_condition(Source::Trigger(ix), condition));
             outline.triggers.push(trigger);
         }
-        for (ix, (name, condition, is_guard)) in assumptions.into_iter().enumerate() {
+        outline.triggers.resize(outline.properties.len(), None);
+        for (ix, (name, _, condition, is_guard)) in assumptions.into_iter().enumerate() {
             if assumed.iter().any(|assumed| assumed == name) {
                 outline.assumptions.push(name);
                 let condition_ix = outline.add_condition(Source::Assumption(ix), condition);

@@ -521,7 +521,8 @@ impl<P: Protocol> Behaviour for Typed<P> {
             add(Declaration::Assumption {
                 name: assumption.name,
                 condition: info(&assumption.broken),
-                is_guard: P::GUARDS.contains(&assumption.name),
+                about: assumption.about,
+                is_guard: P::GUARDS.contains(&assumption.name) || P::GIVEN.contains(&assumption.name),
             });
         }
         add(Declaration::RetryBound(P::RETRY_BOUND));

@@ -104,7 +104,12 @@ impl AnyCluster {
         match &self.rebuild {
             Some(rebuild) => rebuild(environment),
             // The assumptions, the subject and the edition are part of the behaviour.
-            None if environment.assume != own.assume || environment.interpretation != own.interpretation => None,
+            None if environment.assume != own.assume
+                || environment.tested_assumptions != own.tested_assumptions
+                || environment.interpretation != own.interpretation =>
+            {
+                None
+            }
             None => Self::new(Arc::clone(self.steps.graphs().behaviour()), environment, Reductions::NONE, None).ok(),
         }
     }

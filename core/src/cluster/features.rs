@@ -36,6 +36,7 @@ pub(super) fn of(steps: &Steps) -> Vec<Feature> {
         timeouts: _,
         // The outline has the conditions of these names.
         assume: _,
+        tested_assumptions: _,
         interpretation,
     } = rules.environment();
     // The reductions take the targets of faults, restarts and delays from the steps of the nodes.

@@ -145,6 +145,8 @@ pub(crate) struct Condition {
     pub(crate) linearizable: bool,
     /// Whether it is an assumption that [disables steps](crate::model::Protocol::GUARDS).
     pub(crate) guard: bool,
+    /// Whether it is an assumption that a check makes [by default](crate::model::Protocol::GIVEN).
+    pub(crate) given: bool,
     /// If a property is stated for each node of a role, and is about the first: the same for each of the others.
     pub(crate) further_subjects: Vec<Condition>,
     /// Whether a property is stated for each node of a role that has none.
@@ -238,7 +240,11 @@ impl Declared {
 
     pub(crate) fn defaults(&self) -> Defaults {
         let timing = self.timing.as_ref().and_then(|timing| timing.timing().ok());
-        Defaults { time: timing.map_or(Time::Asynchronous, Time::Timed), timeouts: self.timeouts.unwrap_or_default() }
+        Defaults {
+            time: timing.map_or(Time::Asynchronous, Time::Timed),
+            timeouts: self.timeouts.unwrap_or_default(),
+            given: self.assumptions.iter().filter(|it| it.given).map(|it| it.name.clone()).collect(),
+        }
     }
 
     /// The notice of a connection between nodes of these roles, if they have one.

@@ -115,7 +115,7 @@ pub trait Protocol: Sized + Send + Sync + 'static {
     /// The environment that the protocol assumes: its [network](Self::network), its [time](Self::TIME), and no faults
     /// but one early timeout if timers [wait for answers](Self::AWAITED).
     fn environment(&self) -> Environment {
-        Defaults::of_protocol(Self::TIME, Self::AWAITED.is_some())
+        Defaults::of_protocol(Self::TIME, Self::AWAITED.is_some(), Self::GIVEN)
             .applied_to(Environment { network: self.network(), ..Environment::default() })
     }
 
@@ -309,6 +309,9 @@ pub trait Protocol: Sized + Send + Sync + 'static {
     /// client is down". Every assumption disables the steps that break it. But a run that is stuck behind any other
     /// one is no counterexample to a property that a check also proves without that assumption.
     const GUARDS: &'static [&'static str] = &[];
+
+    /// The names of the assumptions that a check makes unless it names others. Each is a [guard](Self::GUARDS) too.
+    const GIVEN: &'static [&'static str] = &[];
 
     /// For a model that bounds retries which the real system repeats without limit: the name of the assumption that
     /// they suffice. Its condition is broken where a node has resent, has no resend left, and waits for a message that

@@ -98,6 +98,8 @@ fn items(declaration: &Declaration) -> Vec<(&'static str, TokenStream)> {
         ("properties", quote!(fn properties() -> ::std::vec::Vec<#model::Property<Self>> { #properties })),
         ("assumptions", quote!(fn assumptions() -> ::std::vec::Vec<#model::Assumption<Self>> { #assumptions })),
     ];
+    let given = declaration.properties.iter().filter(|it| it.kind == "given").map(|it| crate::syntax::kebab(&it.ident));
+    items.push(("GIVEN", quote!(const GIVEN: &'static [&'static str] = &[#(#given),*];)));
     let symmetry = !declaration.symmetric.is_empty();
     let stale_messages = is_overridden(declaration, "is_stale");
     let reductions = quote!(#model::Reductions { symmetry: #symmetry, stale_messages: #stale_messages });

@@ -22,6 +22,11 @@ use crate::run::search::{ReplayedRun, Search, step_work, traces_of};
 use crate::run::trial::{Purpose, RunLimits, Trial, TrialResult, supervised};
 use crate::spec::{CheckRequest, Expected};
 
+/// The search for a shorter run gets this many times the states of the check's full search. A few more levels are all that it can add.
+const STATES_FACTOR: u64 = 3;
+/// It gets at least so many states.
+const STATES_MIN: u64 = 300_000;
+
 /// Replaces the runs and the traces of the unexpected violations of a check by simpler ones, where there are any.
 pub(in crate::run) fn simplify(search: &Search<'_>, outcome: &mut CheckOutcome, runs: &mut [ReplayedRun]) {
     if unexpected(outcome).is_empty() {
@@ -88,7 +93,7 @@ fn shortest_runs(
     let Search { check, entry, .. } = *search;
     let main_ix = by_importance(check, Some(entry), &outcome.properties).into_iter().find(|ix| wanted.contains(*ix))?;
 
-    let Statistics { generated, .. } = *outcome.decisions.statistics();
+    let Statistics { generated, distinct, .. } = *outcome.decisions.statistics();
     if generated * step_work(&*runs[main_ix].system) >= Purpose::Shortening.work(entry) {
         return None;
     }
@@ -98,7 +103,7 @@ fn shortest_runs(
 
     // The other half of the time is for explaining the violation.
     let trial = Trial::new(Purpose::Shortening, check, entry, RunLimits::within(search).with_half_of_time());
-    let trial = trial.unreduced().states_max(None).depth_max(steps_max).with_paths(Paths::Violations);
+    let trial = trial.unreduced().states_max(Some(STATES_MIN.max(distinct * STATES_FACTOR))).depth_max(steps_max).with_paths(Paths::Violations);
     let found = trial.stopping(StopWhen::AllFound(PropertySet::EMPTY.with(main_ix))).decide().runs;
     (found.len() == runs.len()).then_some(found)
 }

@@ -8,7 +8,7 @@
 //! partial result: all-finish holds with clients = 2; the deviation new-node is not caught there
 //! ```
 //!
-//! The verdicts stay those of the check.
+//! A property is left out if none of its deviations breaks it there. The verdicts stay those of the check.
 
 use quorate_core::cluster::{Entry, HANDLERS_BEHAVE};
 use quorate_core::system::caveats::Kind;
@@ -138,6 +138,14 @@ fn proofs(
 
         let (uncaught, spent) = uncaught_deviations(target, largest, &properties, work, run);
         work = work.saturating_sub(spent);
+
+        // One pod cannot be a second leader. That a property holds there says nothing.
+        let could_have_failed = |name: &String| {
+            let breaking_count = target.entry.deviations().iter().filter(|card| card.breaks == Some(name)).count();
+            let missed_count = uncaught.iter().filter(|it| it.is_missed && it.property == *name).count();
+            missed_count == 0 || missed_count < breaking_count
+        };
+        let properties = Vec::from_iter(properties.into_iter().filter(could_have_failed));
 
         let outcome = Outcome::Holds { is_bounded, uncaught };
         results.push(PartialResult { properties, difference: difference(largest, target), outcome });

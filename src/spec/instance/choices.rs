@@ -4,7 +4,7 @@ use indexmap::IndexMap;
 use quorate_core::model::{Domain, ParamValue, Parameter};
 
 use crate::spec::named;
-use crate::spec::names::Names;
+use crate::spec::names::{NO_ASSUMPTION, Names};
 use crate::spec::reader::{Entry, Form, Node, Reader};
 
 type Params = IndexMap<String, ParamValue>;
@@ -67,7 +67,11 @@ pub(super) fn deviations(reader: &mut Reader, node: &Node, names: Option<&Names<
     reader.described_names(node, "deviation", &known)
 }
 
+/// The assumptions that a check makes. They replace those of its model.
 pub(super) fn assume(reader: &mut Reader, node: &Node, names: Option<&Names<'_>>) -> Vec<String> {
+    if matches!(node.one_or_more(), [Node { form: Form::Text(word), .. }] if word == NO_ASSUMPTION) {
+        return Vec::new();
+    }
     listed(reader, node, "assumption", names.map(|names| &names.assumptions[..]))
 }
 

@@ -11,7 +11,7 @@ use super::environment::{NETWORKS, NO_OPS, given_faults, given_time};
 use super::request::{InstanceRequest, Misfit};
 use super::resolved::Resolved;
 use crate::spec::names::Names;
-use crate::spec::reader::{Reader, Section};
+use crate::spec::reader::{Node, Reader, Section};
 
 /// The bounds that a check takes from its model. A reader of the spec does not see them.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -60,6 +60,7 @@ impl Inherited {
 pub(in crate::spec) fn read(
     reader: &mut Reader,
     check: &Section<'_>,
+    assumed_by_spec: Option<&Node>,
     names: Option<&Names<'_>>,
 ) -> Option<(Resolved, Inherited)> {
     let mut request = with_choices(reader, check, names);
@@ -71,7 +72,11 @@ pub(in crate::spec) fn read(
     request.network = check.get("network").and_then(|node| reader.word(node, "network", NETWORKS));
     request.no_op = check.get("no_op").and_then(|node| reader.word(node, "value of `no_op`:", NO_OPS));
     request.faults = check.get("faults").map(|node| given_faults(reader, node, roles.as_deref())).unwrap_or_default();
-    request.assumptions = check.get("assume").map(|node| choices::assume(reader, node, names)).unwrap_or_default();
+    request.assumptions = match check.get("assume").or(assumed_by_spec) {
+        Some(node) => choices::assume(reader, node, names),
+        None => defaults.as_ref().map(|defaults| defaults.timing.given.clone()).unwrap_or_default(),
+    };
+    request.tested_assumptions = names.map(Names::tested_assumptions).unwrap_or_default();
 
     let entry = names?.entry;
     let inherited = Inherited::of(check, defaults.as_ref());

@@ -17,6 +17,8 @@ pub struct InstanceRequest {
     pub params: IndexMap<String, ParamValue>,
     pub deviations: Vec<String>,
     pub(crate) assumptions: Vec<String>,
+    /// The assumptions that are checked as invariants. They are not made, even if they are among the others.
+    pub(crate) tested_assumptions: Vec<String>,
     pub(crate) network: Option<NetworkKind>,
     pub(super) no_op: Option<NoOpDelivery>,
     pub(crate) time: Option<GivenTime>,
@@ -101,7 +103,9 @@ impl InstanceRequest {
         self.budgets.apply_to(&mut environment);
         environment.network = self.network.unwrap_or(environment.network);
         environment.no_op = self.no_op.unwrap_or(environment.no_op);
-        environment.assume.splice(..0, self.assumptions.iter().cloned());
+        environment.assume =
+            self.assumptions.iter().filter(|it| !self.tested_assumptions.contains(it)).cloned().collect();
+        environment.tested_assumptions.clone_from(&self.tested_assumptions);
 
         if !defaults.has_nodes && environment != defaults.environment() {
             return Err(Misfit::NoNodes);
@@ -131,6 +135,7 @@ impl InstanceRequest {
     /// Gives each setting in which `wanted` differs from the `present` environment.
     pub(super) fn give_differences(&mut self, wanted: &Environment, present: &Environment, defaults: &ModelDefaults) {
         self.assumptions.clone_from(&wanted.assume);
+        self.tested_assumptions.clone_from(&wanted.tested_assumptions);
         if wanted.network != present.network {
             self.network = Some(wanted.network);
         }

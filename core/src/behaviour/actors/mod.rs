@@ -228,7 +228,12 @@ impl Behaviour for ActorBehaviour {
         for (ix, card) in model.properties.iter().enumerate() {
             add(Declaration::Property { card, condition: info(ix), trigger: None });
         }
-        add(Declaration::Assumption { name: BOUNDARY, condition: info(model.boundary_ix()), is_guard: true });
+        add(Declaration::Assumption {
+            name: BOUNDARY,
+            about: "",
+            condition: info(model.boundary_ix()),
+            is_guard: true,
+        });
         add(if self.is_declared() { Declaration::Groups(&self.groups) } else { Declaration::StaterightConditions });
         if !self.is_declared() || self.reads_history() {
             add(Declaration::FallibleHistory);

@@ -285,6 +285,7 @@ impl Behaviour for Dynamic {
         for assumption in &self.assumptions {
             add(Declaration::Assumption {
                 name: name(&assumption.condition.name),
+                about: &assumption.condition.about,
                 condition: assumption.info(),
                 is_guard: assumption.condition.guard,
             });

@@ -329,7 +329,7 @@ impl<P: Protocol> Entry for [P; 0] {
 
 impl<P: Protocol> CheckAdvice for [P; 0] {
     fn defaults(&self, _: &Instance) -> Defaults {
-        Defaults::of_protocol(P::TIME, P::AWAITED.is_some())
+        Defaults::of_protocol(P::TIME, P::AWAITED.is_some(), P::GIVEN)
     }
 
     fn hints(&self, instance: &Instance) -> Hints {

@@ -128,9 +128,7 @@ impl<'a> Pruner<'a> {
     /// What has happened to the calls so far. `None` if it prunes only dead letters, which renames nothing.
     pub(super) fn outcome(&mut self) -> Option<Forgetting> {
         let calls = self.calls?;
-        if !self.lacks(ForgettingRule::IdleReads)
-            && let Some([caller, callee]) = self.reads.first_with_effect(self.words.graphs(), calls)
-        {
+        if let Some([caller, callee]) = self.reads.first_with_effect(self.words.graphs(), calls) {
             self.refute_untagged(caller, callee);
         }
 
@@ -156,7 +154,7 @@ impl<'a> Pruner<'a> {
 
     /// The flight at a place in the inbox of a node, if it is an orphan that stands for two or more.
     pub(super) fn one_of_many(&self, node: usize, word: Word, place: usize) -> Option<u32> {
-        if self.pruning.counts_orphans || self.lacks(ForgettingRule::FurtherOrphans) {
+        if self.pruning.counts_orphans {
             return None;
         }
 

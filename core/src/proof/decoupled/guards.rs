@@ -55,7 +55,7 @@ pub enum Guard {
 
 impl Guard {
     /// Every guard.
-    pub const ALL: [Self; 26] = [
+    pub const ALL: [Self; 24] = [
         Self::Conflicts,
         Self::Echoes,
         Self::Costs,
@@ -80,7 +80,5 @@ impl Guard {
         Self::Pruning(ForgettingRule::PromptAnswers),
         Self::Pruning(ForgettingRule::LastingCrashes),
         Self::Pruning(ForgettingRule::UnnoticedLosses),
-        Self::Pruning(ForgettingRule::FurtherOrphans),
-        Self::Pruning(ForgettingRule::IdleReads),
     ];
 }

@@ -9,13 +9,19 @@ pub struct Defaults {
     pub time: Time,
     /// The budget of early timeouts in asynchronous time.
     pub timeouts: Budget,
+    /// The assumptions that a check makes if it names none.
+    pub given: Vec<String>,
 }
 
 impl Defaults {
     /// Those of a Rust protocol. One early timeout is enough for a request that takes effect after its sender has given
     /// up.
-    pub(crate) fn of_protocol(time: Time, awaits_answers: bool) -> Self {
-        Self { time, timeouts: Budget::AtMost(awaits_answers.into()) }
+    pub(crate) fn of_protocol(time: Time, awaits_answers: bool, given: &[&str]) -> Self {
+        Self {
+            time,
+            timeouts: Budget::AtMost(awaits_answers.into()),
+            given: given.iter().map(|name| (*name).to_owned()).collect(),
+        }
     }
 
     /// The default budget of early timeouts in this model of time. Timed mode has none.
@@ -23,7 +29,7 @@ impl Defaults {
         if *time == Time::Asynchronous { self.timeouts } else { Budget::NEVER }
     }
 
-    /// An environment with these settings.
+    /// An environment with this time and these timeouts.
     pub fn applied_to(self, mut environment: Environment) -> Environment {
         environment.timeouts.total = self.timeouts_in(&self.time);
         Environment { time: self.time, ..environment }

@@ -49,6 +49,8 @@ pub struct Environment {
     pub timeouts: Losses,
     /// The names of the [`Assumption`](super::Assumption)s that the check makes.
     pub assume: Vec<String>,
+    /// The names of the assumptions that the check does not make, and tests as invariants instead.
+    pub tested_assumptions: Vec<String>,
     /// The model of time.
     pub time: Time,
     /// What the checker has chosen for this search or run.

@@ -110,6 +110,8 @@ struct Options {
     no_nodes: bool,
     #[serde(skip_serializing_if = "is_default")]
     interrupts_late_saves: bool,
+    #[serde(skip_serializing_if = "is_default")]
+    tested_assumptions: Vec<String>,
 }
 
 impl super::Environment {
@@ -145,6 +147,7 @@ impl From<super::Environment> for Environment {
             partitions,
             timeouts,
             assume: _,
+            tested_assumptions,
             time,
             interpretation:
                 Interpretation { look_ahead, late, no_late_losses, interrupts_late_saves, subject, edition, no_nodes },
@@ -171,6 +174,7 @@ impl From<super::Environment> for Environment {
             edition,
             no_nodes,
             interrupts_late_saves,
+            tested_assumptions,
         };
         if !is_default(&options) {
             assume.push(OPTIONS_PREFIX.to_owned() + &serde_json::to_string(&options).expect("options are plain data"));
@@ -233,6 +237,7 @@ impl From<Environment> for super::Environment {
             partitions,
             timeouts: options.timeouts,
             assume,
+            tested_assumptions: options.tested_assumptions,
             time: stored.time,
             interpretation: Interpretation {
                 look_ahead,

@@ -172,10 +172,6 @@ pub enum ForgettingRule {
     LastingCrashes,
     /// A message that is dropped could be lost, and a node can notice that.
     UnnoticedLosses,
-    /// If equal requests are not counted, one more may follow each that arrives.
-    FurtherOrphans,
-    /// An abandoned read is dropped only if it has no effect in any state.
-    IdleReads,
 }
 
 /// The swap of two neighbours, which also renames them in the centre and in all parts. The result is an *image*.

@@ -24,7 +24,7 @@ mod threads;
 mod traps;
 
 use self::duty::Duty;
-use self::tails::{Tail, TailFinder, TailState};
+use self::tails::{StateFilter, Tail, TailFinder, TailState};
 use super::evaluator::Evaluation;
 use super::guards::Guard;
 use super::replay::{RunTarget, run_to, with_ending};
@@ -164,19 +164,41 @@ pub(super) fn examine_waits(round: &mut StarRound<'_, '_>, free: FreeTimeouts) -
 
     let fairness = Fairness::default().with(FairClass::Restarts, Level::Nothing);
     let mut may_starve = false;
-    for tail in fair_tails(round, Duty { fairness, has_deadlines: false, has_ticks: false })? {
+    let duty = Duty { fairness, has_deadlines: false, has_ticks: false };
+    for tail in fair_tails(round, duty)? {
+        let mut has_sign = false;
         for (centre, part) in places(&round.space.sets, &tail) {
             let tables = &mut round.space.tables;
             let is_charged = free == FreeTimeouts::Never && tables.row(centre, part)?.is_waiting;
             if is_charged && tables.star().is_in_doubt(centre, part) {
                 return Err(RoundStop::EndlessWait);
             }
-            may_starve = may_starve || tables.star().may_starve(centre, part);
+            has_sign = has_sign || !may_starve && tables.star().may_starve(centre, part);
         }
+        may_starve = may_starve || has_sign && has_waiting_loop(round, tail, duty)?;
     }
 
     round.space.tables.note_starvation(may_starve);
     Ok(())
+}
+
+/// Whether a tail has a fair loop on which one leaf or the centre waits throughout, and which has a sign of a starved timer.
+///
+/// A client that reads again and again waits in some parts of its loop. But each answer ends its wait, so no loop remains
+/// among those parts.
+fn has_waiting_loop(round: &mut StarRound<'_, '_>, tail: Tail, duty: Duty) -> Result<bool, RoundStop> {
+    let StarRound { space, graph, .. } = round;
+    let mut finder = TailFinder::new(graph, duty);
+    let mut waiting =
+        finder.lasting_places(space, &tail, &mut |tables, place| Ok(tables.row(place.0, place.1)?.is_waiting))?;
+
+    let if_waiting: &mut StateFilter<'_> =
+        &mut |space, state| Ok(space.tables.row(state.centre, None)?.is_waiting.then(|| state.clone()));
+    for of_centre in finder.refine(space, vec![tail], if_waiting)? {
+        waiting.extend(places(&space.sets, &of_centre));
+    }
+
+    Ok(waiting.into_iter().any(|(centre, part)| space.tables.star().may_starve(centre, part)))
 }
 
 /// Returns the tails of the runs with a duty. It computes them and adds them to `known` if they are not there.

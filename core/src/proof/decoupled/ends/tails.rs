@@ -223,6 +223,33 @@ impl<'t> TailFinder<'t> {
         Ok(())
     }
 
+    /// The places of a tail in which a fair thread may stay, if it visits only those that are kept.
+    pub(super) fn lasting_places(
+        &self,
+        space: &mut StarSpace<'_, '_>,
+        tail: &Tail,
+        is_kept: &mut dyn FnMut(&mut StarTables<'_, '_>, StarPlace) -> Result<bool, RoundStop>,
+    ) -> Result<Vec<StarPlace>, RoundStop> {
+        let mut tail = tail.clone();
+        for StarState { centre, sets, .. } in tail.states.iter_mut().map(|state| &mut state.narrowed) {
+            for set in sets {
+                let mut kept = Vec::new();
+                for &member in space.sets.members(*set).iter() {
+                    kept.extend(is_kept(&mut space.tables, (*centre, Some(member.part)))?.then_some(member));
+                }
+                *set = space.sets.intern(kept);
+            }
+        }
+
+        let lasting = self.thread_graph(space, &tail)?.lasting_sets(space, self.duty, &mut |_| {})?;
+        let mut places = Vec::new();
+        for (site, set) in lasting.into_iter().enumerate() {
+            let centre = tail.states[site / tail.leaf_count()].narrowed.centre;
+            places.extend(space.sets.members(set).iter().map(|member| (centre, Some(member.part))));
+        }
+        Ok(places)
+    }
+
     /// Builds the graph of all threads through a component. A leaf's set in a state is the site
     /// `position * leaf_count + leaf`, and its steps on a link have the label `link * leaf_count + leaf`.
     fn thread_graph(&self, space: &mut StarSpace<'_, '_>, tail: &Tail) -> Result<ThreadGraph<'t>, RoundStop> {
