@@ -298,6 +298,9 @@ def describe(callers: list[str]) -> dict[str, Any]:
     if settings.has_tokens:
         makers = [node._role_name for node in context.nodes if node._role._has_own_code()]
         keys.update(counts_restarts=list(dict.fromkeys(makers)), counts_all_restarts=True)
+    # A token and a session of a store have the number of the restart in their names.
+    elif all(node._role._kind == "bucket" for node in context.nodes if node._role._is_store):
+        keys["restarts_name_only_calls"] = bool(callers)
     omissions = dict.fromkeys(
         line for node in context.nodes if node._role._is_store for line in node._role._omissions()
     )

@@ -32,6 +32,15 @@ pub(crate) trait TaggedCalls {
 
     /// The request or the answer as an *orphan*: with a tag that no node ever awaits.
     fn orphaned(&self, message: u32) -> u32;
+
+    /// Whether the count of a node's restarts affects nothing but which answers it takes.
+    fn restarts_name_only_calls(&self) -> bool;
+
+    /// The state of a node that has never restarted, and is otherwise the same.
+    fn state_without_restarts(&self, state: u32) -> u32;
+
+    /// The request or the answer, if its caller had never restarted.
+    fn call_without_restarts(&self, message: u32) -> u32;
 }
 
 /// A request or an answer.

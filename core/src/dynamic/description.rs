@@ -48,6 +48,8 @@ pub(crate) struct Declared {
     pub(crate) counts_restarts: Vec<String>,
     /// Whether no number of a restart comes twice, even with unlimited crashes.
     pub(crate) counts_all_restarts: bool,
+    /// Whether that number only keeps the calls of a node apart from those before its restart.
+    pub(crate) restarts_name_only_calls: bool,
     /// The default faults, as the table `faults` of a spec.
     pub(crate) faults: Option<serde_json::Value>,
     /// Phrases for the bounds that the model itself sets.

@@ -103,7 +103,11 @@ fn shortest_runs(
 
     // The other half of the time is for explaining the violation.
     let trial = Trial::new(Purpose::Shortening, check, entry, RunLimits::within(search).with_half_of_time());
-    let trial = trial.unreduced().states_max(Some(STATES_MIN.max(distinct * STATES_FACTOR))).depth_max(steps_max).with_paths(Paths::Violations);
+    let trial = trial
+        .unreduced()
+        .states_max(Some(STATES_MIN.max(distinct * STATES_FACTOR)))
+        .depth_max(steps_max)
+        .with_paths(Paths::Violations);
     let found = trial.stopping(StopWhen::AllFound(PropertySet::EMPTY.with(main_ix))).decide().runs;
     (found.len() == runs.len()).then_some(found)
 }

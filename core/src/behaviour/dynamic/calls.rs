@@ -3,6 +3,7 @@
 //! ```text
 //! a request   { "Vote":   { "await": TAG, "~id": RESTARTS, ... } }
 //! an answer   { "Return": { "await": TAG, "~id": RESTARTS, ... } }
+//! a read      also has "~slot": (CALLER, RESTARTS, TAG)
 //! a state     { "~tasks": { "restarts": RESTARTS, "abandoned": {(PEER, TAG), ...}, ... }, ... }
 //! ```
 //!
@@ -51,9 +52,7 @@ impl TaggedCalls for Dynamic {
             return state;
         }
 
-        let tasks = with_value(&before[TASKS], ABANDONED, (!kept.is_empty()).then(|| Term::set(kept)));
-        let after = with_value(before, TASKS, (!tasks.fields().is_empty()).then_some(tasks));
-        self.data.number(Kind::State, &after)
+        self.data.number(Kind::State, &with_in_tasks(before, ABANDONED, (!kept.is_empty()).then(|| Term::set(kept))))
     }
 
     fn orphaned(&self, message: u32) -> u32 {
@@ -66,6 +65,31 @@ impl TaggedCalls for Dynamic {
 
         self.number_message(envelope.src.into(), envelope.dst.into(), &orphan)
     }
+
+    fn restarts_name_only_calls(&self) -> bool {
+        self.code.code.description().0.restarts_name_only_calls
+    }
+
+    fn state_without_restarts(&self, state: u32) -> u32 {
+        self.data.number(Kind::State, &with_in_tasks(self.get(Kind::State, state), RESTARTS, None))
+    }
+
+    fn call_without_restarts(&self, message: u32) -> u32 {
+        let envelope = self.message(message);
+        let first = Term::record(envelope.msg.fields().iter().map(|(name, fields)| {
+            let slot =
+                fields.get(SLOT).map(|slot| Term::Tuple([slot[0].clone(), Term::Int(0), slot[2].clone()].into()));
+            (*name, with_value(&with_value(fields, RESTARTS_OF_CALL, None), SLOT, slot))
+        }));
+
+        self.number_message(envelope.src.into(), envelope.dst.into(), &first)
+    }
+}
+
+/// A state with this value in a field of its tasks, or without that field.
+fn with_in_tasks(state: &Term, field: &'static str, value: Option<Term>) -> Term {
+    let tasks = with_value(&state[TASKS], field, value);
+    with_value(state, TASKS, (!tasks.fields().is_empty()).then_some(tasks))
 }
 
 /// The abandoned calls of a node, each a pair of its peer and its tag.

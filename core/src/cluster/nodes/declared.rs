@@ -207,6 +207,13 @@ impl NodeGraphs {
         self.nodes[node].states.intern(NodeState { life: Life::Up(actor_state), ..*self.state(node, state) })
     }
 
+    /// A state of `node` whose next restart is the first.
+    pub(crate) fn before_any_restart(&self, node: usize, state: u32) -> u32 {
+        let mut first = *self.state(node, state);
+        first.boot.restarts = 0;
+        self.nodes[node].states.intern(first)
+    }
+
     /// A message to `node` with another payload. Its sender stays.
     pub(crate) fn with_payload(&self, node: usize, message: u32, payload: u32) -> u32 {
         self.nodes[node].messages.intern(Sent { message: payload, ..*self.message(node, message) })

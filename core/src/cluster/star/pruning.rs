@@ -33,6 +33,8 @@
 //!    each delivery. If it fails, or a mark refers to the tag, the call *needs its tag*, and the search starts again
 //!    without pruning.
 //! 5. A step that takes one of two or more orphans leaves one, or two or more. The rows have both.
+//! 6. A call also has the count of its caller's restarts, so that an old answer is not taken for a new one. After 3 there is no
+//!    old answer. So a leaf forgets that count, unless it names anything else by it.
 //!
 //! A fair run stays fair, because equal messages share one unit of fairness in the real system too. The losses of 1 and the
 //! orphans of 5 add runs. If a finding needs those, it does not replay, and the search starts again without pruning.
@@ -275,6 +277,43 @@ impl<'a> Pruner<'a> {
         }
 
         part.word = self.words.word(leaf, self.pruned_state(leaf, state, hubs), inbox);
+        self.forget_restarts(part, leaf);
+    }
+
+    /// Turns a pruned part into that of a leaf which has never restarted. No answer from before a restart is left to tell.
+    fn forget_restarts(&mut self, part: &mut PartValue, leaf: usize) {
+        let is_possible = self.pruning.forgets_restarts && self.words.rules().environment().crashes.total.allows_any();
+        let Some(calls) = self.calls.filter(|calls| is_possible && calls.restarts_name_only_calls()) else { return };
+        let graphs = self.words.graphs();
+        let (state, mut inbox) = self.words.parts(leaf, part.word);
+
+        // Such a call is not pruned.
+        let mut flights = self.words.numbered_inbox(leaf, inbox).iter();
+        if flights.any(|flight| self.call_between(leaf, leaf, message_of(*flight)).is_some()) {
+            self.outcome.refuted = Some(PruningGuess::NoOwnCalls);
+        }
+        if graphs.state(leaf, state).boot.restarts == 0 {
+            return;
+        }
+
+        let first = |to, message| {
+            graphs.with_payload(to, message, calls.call_without_restarts(graphs.message(to, message).message))
+        };
+        for (&hub, sent) in self.hubs.iter().zip(&mut part.sent) {
+            let of_request =
+                |message, call: CallMessage<'_>| Some(if call.is_answer { message } else { first(hub, message) });
+            *sent = self.edit_calls(leaf, &LinkEnd { node: hub, inbox: sent }, of_request);
+            let of_answer =
+                |message, call: CallMessage<'_>| Some(if call.is_answer { first(leaf, message) } else { message });
+            inbox = self.edit_calls(hub, &LinkEnd { node: leaf, inbox: &mut inbox }, of_answer);
+        }
+
+        let state = match graphs.state(leaf, state).actor_state() {
+            Some(own) => graphs.with_actor_state(leaf, state, calls.state_without_restarts(own)),
+            None => state,
+        };
+        part.word = self.words.word(leaf, graphs.before_any_restart(leaf, state), inbox);
+        self.outcome.has_changed = true;
     }
 
     /// Drops the dead letters to `caller` and the answers of its `abandoned` calls, and turns their requests into orphans

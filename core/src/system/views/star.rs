@@ -132,6 +132,8 @@ pub enum PruningGuess {
     UntaggedHubs,
     /// Only few abandoned requests are in flight together.
     FewOrphans,
+    /// No leaf calls itself.
+    NoOwnCalls,
 }
 
 /// The guesses that a star makes beside [`PruningGuess::UntaggedLeaves`].
@@ -141,11 +143,13 @@ pub struct Pruning {
     pub(crate) between_hubs: bool,
     /// Whether equal abandoned requests are counted. Otherwise two stand for any larger number.
     pub(crate) counts_orphans: bool,
+    /// Whether a leaf forgets that it has restarted, if only its calls could tell.
+    pub(crate) forgets_restarts: bool,
 }
 
 impl Pruning {
     /// With all guesses.
-    pub(crate) const FIRST: Self = Self { between_hubs: true, counts_orphans: true };
+    pub(crate) const FIRST: Self = Self { between_hubs: true, counts_orphans: true, forgets_restarts: true };
 
     /// The same without a guess. `None` if nothing can be pruned.
     pub(crate) fn without(self, refuted: PruningGuess) -> Option<Self> {
@@ -153,6 +157,7 @@ impl Pruning {
             PruningGuess::UntaggedLeaves => None,
             PruningGuess::UntaggedHubs => Some(Self { between_hubs: false, ..self }),
             PruningGuess::FewOrphans => Some(Self { counts_orphans: false, ..self }),
+            PruningGuess::NoOwnCalls => Some(Self { forgets_restarts: false, ..self }),
         }
     }
 }
