@@ -150,7 +150,10 @@ pub(crate) fn lockout_free<P: Protocol<Actor: ProtocolActor>>(asks: fn(&Node<'_,
     Property::leads_to("lockout-free", about).by_nodes(
         move |_, node| usize::from(node.id) == 0 && asks(node),
         |_, waiting: &[bool]| {
-            waiting.contains(&true).then(|| Evidence::new(format!("{:?} waits for the lock", Id::from(0))))
+            let first = Id::from(0);
+            waiting
+                .contains(&true)
+                .then(|| Evidence::new(format!("{first:?} waits for the lock")).with_waiting([first]))
         },
     )
 }
@@ -170,9 +173,11 @@ pub(crate) fn deadlock_free<P: Protocol<Actor: ProtocolActor>>(
     Property::leads_to("deadlock-free", about).by_nodes(
         move |_, node| (asks(node), has(node)),
         |_, clients: &[(bool, bool)]| {
-            let waiting = clients.iter().position(|(asks, _)| *asks)?;
+            let waiting = Id::from(clients.iter().position(|(asks, _)| *asks)?);
             let is_free = !clients.iter().any(|(_, has)| *has);
-            is_free.then(|| Evidence::new(format!("{:?} waits for the lock, and no client has it", Id::from(waiting))))
+            is_free.then(|| {
+                Evidence::new(format!("{waiting:?} waits for the lock, and no client has it")).with_waiting([waiting])
+            })
         },
     )
 }

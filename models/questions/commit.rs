@@ -13,6 +13,7 @@ pub(super) const TOPICS: &[Topic] = &[
                 "Yes. A participant that has voted Yes can neither commit nor abort.",
             ),
             Question::holds("termination", "one crash")
+                .shown_by("commit-after-restart")
                 .answers("Does 2PC finish if the crashed node restarts?", "Yes. It recovers from its log."),
             Question::violated("termination", "the coordinator never comes back, peers are asked")
                 .answers(
@@ -23,7 +24,7 @@ pub(super) const TOPICS: &[Topic] = &[
                     "Two-phase commit blocks",
                     "The participants vote yes, and the coordinator dies. They can neither commit nor abort.",
                 ),
-            Question::holds("agreement", "a lost message, and participants ask").answers(
+            Question::holds("agreement", "a lost message, and participants ask").shown_by("all-commit").answers(
                 "Does 2PC stay atomic when a message is lost?",
                 "Yes. The loss can delay the outcome or cause an abort, but all agree.",
             ),
@@ -42,10 +43,12 @@ pub(super) const TOPICS: &[Topic] = &[
         names: &["3pc", "three-phase"],
         see_also: &[],
         questions: &[
-            Question::holds("non-blocking", "the coordinator never comes back").answers(
-                "Does 3PC block when the coordinator dies?",
-                "No, if crashes are detected accurately. A participant takes over.",
-            ),
+            Question::holds("non-blocking", "the coordinator never comes back")
+                .shown_by("commit-by-termination")
+                .answers(
+                    "Does 3PC block when the coordinator dies?",
+                    "No, if crashes are detected accurately. A participant takes over.",
+                ),
             Question::violated("agreement", "timeouts, and the network splits: both sides decide independently")
                 .answers("Is 3PC safe in a partition?", "No. One side commits, and the other aborts."),
             Question::violated("agreement", "no detector")
@@ -60,10 +63,12 @@ pub(super) const TOPICS: &[Topic] = &[
         protocol: "quorum-commit",
         names: &["e3pc"],
         see_also: &[],
-        questions: &[Question::holds("agreement", "the network splits for a while").answers(
-            "Can a commit protocol stay atomic in a partition?",
-            "Yes, if only a side with a quorum decides.",
-        )],
+        questions: &[Question::holds("agreement", "the network splits for a while")
+            .shown_by("commit-by-recovery")
+            .answers(
+                "Can a commit protocol stay atomic in a partition?",
+                "Yes, if only a side with a quorum decides.",
+            )],
     },
     Topic {
         protocol: "saga",

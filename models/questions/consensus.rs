@@ -8,7 +8,7 @@ pub(super) const TOPICS: &[Topic] = &[
         names: &["synod", "basic-paxos"],
         see_also: &["paxos-duel"],
         questions: &[
-            Question::holds("terminates", "an acceptor never comes back")
+            Question::holds("terminates", "an acceptor never comes back").shown_by("chosen")
                 .answers("Does Paxos survive the crash of a minority?", "Yes. Two of three acceptors choose a value."),
             Question::violated("terminates", "two acceptors never come back")
                 .answers("Does Paxos choose a value without a majority?", "No. It waits forever."),
@@ -16,7 +16,7 @@ pub(super) const TOPICS: &[Topic] = &[
                 .answers("May a proposer always propose its own value?", "No. Two values are chosen."),
             Question::violated("agreement", "four acceptors, quorums of two and two")
                 .answers("Is half of four acceptors a quorum?", "No. The two halves choose different values."),
-            Question::holds("agreement", "four acceptors, quorums of three and two").answers(
+            Question::holds("agreement", "four acceptors, quorums of three and two").shown_by("carried-over").answers(
                 "Must every quorum be a majority?",
                 "No. Only the quorums of different phases must intersect.",
             ),
@@ -35,7 +35,7 @@ pub(super) const TOPICS: &[Topic] = &[
                 "Can Paxos livelock?",
                 "Yes. Two proposers can outbid each other forever. `-p leader=true` cures it.",
             ),
-            Question::holds("terminates", "a distinguished proposer").answers(
+            Question::holds("terminates", "a distinguished proposer").shown_by("decided").answers(
                 "What cures the livelock of Paxos?",
                 "A distinguished proposer. In the end only that one retries.",
             ),
@@ -75,11 +75,11 @@ pub(super) const TOPICS: &[Topic] = &[
                     "An entry is on a majority of the servers, so the leader commits it. \
                  The next leader does not have it.",
                 ),
-            Question::holds("election-safety", "elections only")
+            Question::holds("election-safety", "elections only").shown_by("two-leaders")
                 .answers("Can a split vote elect two leaders?", "No. A term has one leader or none."),
-            Question::holds("state-machine-safety", "one server of three is left")
-                .answers("Does Raft stay safe when a majority crashes?", "Yes, but it promises no progress then."),
-            Question::holds("state-machine-safety", "the leader is cut off forever").answers(
+            Question::holds("state-machine-safety", "one server of three is left").shown_by("committed")
+                .answers("Does Raft stay safe when servers crash?", "Yes, however many. Without a majority it only makes no progress."),
+            Question::holds("state-machine-safety", "the leader is cut off forever").shown_by("two-leaders").answers(
                 "Is Raft safe in a partition?",
                 "Yes. A leader that is cut off may still believe that it leads, but it cannot commit.",
             ),
@@ -100,7 +100,7 @@ pub(super) const TOPICS: &[Topic] = &[
                 "Why does Raft need pre-votes?",
                 "Without them, a server that receives nothing deposes every leader.",
             ),
-            Question::holds("one-active-leader", "the leader is cut off, and may return").answers(
+            Question::holds("one-active-leader", "the leader is cut off, and may return").shown_by("replaced").answers(
                 "Can two leaders of Raft have a lease at once in a partition?",
                 "No, if the clocks are accurate. The lease of a leader that is cut off ends before the next one begins.",
             ),
@@ -127,7 +127,7 @@ pub(super) const TOPICS: &[Topic] = &[
         questions: &[
             Question::violated("ic2", "three generals, a lieutenant is a traitor")
                 .answers("Can three generals tolerate one traitor?", "No. They need a fourth."),
-            Question::holds("ic2", "signed: three generals, a lieutenant is a traitor").answers(
+            Question::holds("ic2", "signed: three generals, a lieutenant is a traitor").shown_by("lied-to").answers(
                 "Can three generals with signatures tolerate one traitor?",
                 "Yes. A lieutenant that is a traitor cannot forge an order.",
             ),
@@ -138,7 +138,7 @@ pub(super) const TOPICS: &[Topic] = &[
         names: &[],
         see_also: &[],
         questions: &[
-            Question::holds("agreement", "the first primary lies").answers(
+            Question::holds("agreement", "the first primary lies").shown_by("done").answers(
                 "Do four replicas of PBFT tolerate a primary that lies?",
                 "Yes. Any two quorums share a correct replica.",
             ),
@@ -150,7 +150,7 @@ pub(super) const TOPICS: &[Topic] = &[
         protocol: "bracha",
         names: &["reliable-broadcast"],
         see_also: &[],
-        questions: &[Question::holds("agreement", "the sender lies").answers(
+        questions: &[Question::holds("agreement", "the sender lies").shown_by("delivered").answers(
             "Does reliable broadcast tolerate a sender that lies?",
             "Yes, with four processes. No two deliver different values.",
         )],

@@ -9,10 +9,12 @@ pub(super) const TOPICS: &[Topic] = &[
         see_also: &[],
         questions: &[
             Question::holds("converges", "the network is split, and heals")
+                .shown_by("everybody-knows")
                 .answers("Does gossip converge after a partition?", "Yes, once it heals."),
             Question::reachable("divergence", "push, one item")
                 .answers("Can a site be stale before gossip converges?", "Yes. It is only eventually consistent."),
             Question::holds("converges", "messages are lost")
+                .shown_by("everybody-knows")
                 .answers("Does gossip converge when messages are lost?", "Yes. A later exchange repairs the loss."),
             Question::violated("stays-deleted", "deleted without a certificate")
                 .answers("May a site delete an item without a tombstone?", "No. Another site brings it back."),
@@ -36,7 +38,7 @@ pub(super) const TOPICS: &[Topic] = &[
         protocol: "crdt-counter",
         names: &["crdt", "g-counter"],
         see_also: &[],
-        questions: &[Question::holds("adds-up", "the network is split, and heals").answers(
+        questions: &[Question::holds("adds-up", "the network is split, and heals").shown_by("counted").answers(
             "Does a CRDT counter lose increments in a partition?",
             "No. Each replica counts in its own slot.",
         )],
@@ -52,7 +54,7 @@ pub(super) const TOPICS: &[Topic] = &[
         protocol: "or-set",
         names: &[],
         see_also: &[],
-        questions: &[Question::holds("add-wins", "two replicas add and remove").answers(
+        questions: &[Question::holds("add-wins", "two replicas add and remove").shown_by("outlived").answers(
             "Does a concurrent add survive a remove in an OR-Set?",
             "Yes. A remove affects only the adds that it has seen.",
         )],

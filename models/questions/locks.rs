@@ -23,7 +23,7 @@ pub(super) const TOPICS: &[Topic] = &[
                 "Is SET NX PX safe when the holder pauses?",
                 "No. The key expires, and there are two holders.",
             ),
-            Question::cured("no-stale-write", "the holder pauses").answers(
+            Question::cured("no-stale-write", "the holder pauses").shown_by("stale-write-refused").answers(
                 "Does a fencing token make the pause harmless?",
                 "For the resource, once it has seen a newer token. There are still two holders.",
             ),
@@ -74,7 +74,7 @@ pub(super) const TOPICS: &[Topic] = &[
                     "A client checks its lease, and pauses. \
                  It wakes up and writes while another client holds the lock.",
                 ),
-            Question::cured("no-stale-write", "a pause without bound").answers(
+            Question::cured("no-stale-write", "a pause without bound").shown_by("stale-write-refused").answers(
                 "Does a fencing token stop the write of an expired lease?",
                 "Yes, once the next holder has written.",
             ),
@@ -95,7 +95,7 @@ pub(super) const TOPICS: &[Topic] = &[
                 "Is a ZooKeeper lock safe when a session expires?",
                 "No. The old holder does not know it yet.",
             ),
-            Question::holds("nodes-freed", "three clients, one crashes for good").answers(
+            Question::holds("nodes-freed", "three clients, one crashes for good").shown_by("handover").answers(
                 "Does the crash of its holder free a ZooKeeper lock?",
                 "Yes. The ephemeral node ends with the session.",
             ),
@@ -111,6 +111,7 @@ pub(super) const TOPICS: &[Topic] = &[
                 "No. Each release wakes all of them (the herd effect).",
             ),
             Question::holds("lockout-free", "two clients compete forever")
+                .shown_by("handover")
                 .answers("Is a lock with sequential nodes fair?", "Yes. No client starves while its session lasts."),
         ],
     },

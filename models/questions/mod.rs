@@ -14,11 +14,11 @@ mod services;
 use quorate::__private::binary::Chapter;
 
 pub(crate) const CHAPTERS: &[Chapter] = &[
-    Chapter { title: "Commit", topics: commit::TOPICS },
-    Chapter { title: "Consensus", topics: consensus::TOPICS },
-    Chapter { title: "Replication", topics: replication::TOPICS },
-    Chapter { title: "Gossip", topics: gossip::TOPICS },
-    Chapter { title: "Locks", topics: locks::TOPICS },
-    Chapter { title: "Optimistic locks", topics: optimistic::TOPICS },
-    Chapter { title: "Services", topics: services::TOPICS },
+    Chapter { title: "Commit", keywords: "atomic commit, transaction", topics: commit::TOPICS },
+    Chapter { title: "Consensus", keywords: "consensus", topics: consensus::TOPICS },
+    Chapter { title: "Replication", keywords: "replication", topics: replication::TOPICS },
+    Chapter { title: "Gossip", keywords: "gossip, eventual consistency", topics: gossip::TOPICS },
+    Chapter { title: "Locks", keywords: "lock, mutual exclusion", topics: locks::TOPICS },
+    Chapter { title: "Optimistic locks", keywords: "optimistic lock, race condition", topics: optimistic::TOPICS },
+    Chapter { title: "Services", keywords: "microservice, race condition", topics: services::TOPICS },
 ];

@@ -10,8 +10,10 @@ pub(super) const TOPICS: &[Topic] = &[
         questions: &[
             Question::violated("no-lost-update", "SET without a condition")
                 .answers("Does GET followed by SET lose updates?", "Yes. Two clients read the same value."),
-            Question::cured("no-lost-update", "compare and set, two clients")
-                .answers("Does compare-and-set cure the lost update?", "Yes. The second writer fails, and retries."),
+            Question::cured("no-lost-update", "compare and set, two clients").shown_by("conflict").answers(
+                "Does compare-and-set cure the lost update?",
+                "Yes. The second writer fails, and must try again.",
+            ),
             Question::violated("no-lost-update", "watched after it was read")
                 .answers("May WATCH come after the GET?", "No. It misses a write between the two."),
         ],
@@ -35,6 +37,7 @@ pub(super) const TOPICS: &[Topic] = &[
                 "No. It may have changed and changed back, which corrupts a stack.",
             ),
             Question::cured("one-owner", "pointer and tag, twice each")
+                .shown_by("conflict")
                 .answers("Does a version number cure ABA?", "Yes, if it never repeats."),
         ],
     },
@@ -44,6 +47,7 @@ pub(super) const TOPICS: &[Topic] = &[
         see_also: &[],
         questions: &[
             Question::holds("no-lost-update", "two clients, one row")
+                .shown_by("conflict")
                 .answers("Does a version column prevent lost updates?", "Yes, if the UPDATE tests it."),
             Question::violated("no-lost-update", "a SELECT tests the version")
                 .answers("May a SELECT test the version?", "No. Another client can write before the UPDATE."),

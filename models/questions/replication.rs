@@ -12,7 +12,7 @@ pub(super) const TOPICS: &[Topic] = &[
                 "Does asynchronous replication lose acknowledged writes at a failover?",
                 "Yes. The new primary may not have received them.",
             ),
-            Question::cured("no-lost-write", "accurate failure detector, synchronous").answers(
+            Question::cured("no-lost-write", "accurate failure detector, synchronous").shown_by("failover").answers(
                 "Does synchronous replication lose acknowledged writes at a failover?",
                 "No, if crashes are detected accurately. Every backup has them.",
             ),
@@ -57,7 +57,7 @@ pub(super) const TOPICS: &[Topic] = &[
                 "Can a read miss an acknowledged write with N=3, R=1, W=1?",
                 "Yes. The two quorums need not share a replica.",
             ),
-            Question::cured("no-stale-read", "N=3, R=2, W=2").answers(
+            Question::cured("no-stale-read", "N=3, R=2, W=2").shown_by("write-is-read").answers(
                 "Does R + W > N prevent stale reads?",
                 "Yes, of acknowledged writes. Each read quorum meets each write quorum.",
             ),

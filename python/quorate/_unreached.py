@@ -117,7 +117,12 @@ class File:
                 self.idle_methods.append(statement)
 
     def _is_method(self, owner: str, function: Any) -> bool:
-        """Whether some node has this method."""
+        """Whether some node has this method. It lacks an action whose `when` the parameters make false."""
+        keywords = [it for call in function.decorator_list for it in getattr(call, "keywords", ())]
+        guards = [it.value.body for it in keywords if it.arg == "when" and isinstance(it.value, ast.Lambda)]
+        if any(self.truth(guard) is False for guard in guards):
+            return False
+
         for role in {ref._role for ref in context.nodes}:
             base = next((base for base in role.__mro__ if function.name in vars(base)), None)
             if base and (base.__module__, base.__name__) == (self._module["__name__"], owner):

@@ -2,6 +2,31 @@
 
 from support import PYTHON, Case
 
+COUNTER = """
+from quorate import Node, always, assumption, param, send
+N = param("n", 2)
+
+class Server(Node):
+    n = 0
+
+    def add(self):
+        self.n += 1
+
+class Client(Node):
+    def start(self):
+        send(server.add())
+
+server, clients = Server.one(), Client.many(N)
+
+@assumption(given=N <= 2)
+def small():
+    return server.n <= 2
+
+@always
+def other():
+    assert server.n < 3
+"""
+
 
 class Given(Case):
     def setUp(self) -> None:
@@ -51,3 +76,17 @@ class Given(Case):
             """,
         )
         self.quorate("check spec.toml", 0, "4 as expected")
+
+    def test_a_growth_tests_it_and_gives_it_only_where_the_model_does(self) -> None:
+        self.write("counter.py", COUNTER)
+        self.quorate("check counter.py --property small --grow=1", 1, "small is violated with n = 3")
+        self.quorate("check counter.py --grow=1", 1, "other is violated with n = 3")
+
+    def test_a_selection_does_not_make_what_the_spec_tests(self) -> None:
+        self.write("spec.toml", 'protocol = "failover.py"\n[[check]]\nname = "a"\nproperties = ["accurate", "one-primary"]')
+        self.quorate("check spec.toml --property one-primary", 1, "one-primary is violated")
+
+    def test_a_base_is_asked_about_it_too(self) -> None:
+        self.write("old/counter.py", COUNTER.replace("server.n <= 2", "server.n <= 3"))
+        self.write("counter.py", COUNTER)
+        self.quorate("check counter.py -p n=3 --property small --against old/counter.py", 1, "holds -> violated")

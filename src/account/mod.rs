@@ -14,7 +14,7 @@
 //! | `finding`, `cause` | a counterexample with its steps, its place and its values; its cause |
 //! | `caveat`, `gather` | a caveat as reports show it; all caveats of a check |
 //! | `shared`, `unreached` | the caveats of several checks, each once; one warning for the code of a file that never ran |
-//! | `explorer` | the caveats that only the explorer shows |
+//! | `explorer` | what the explorer says about a search |
 //! | `ruling`, `objections` | which caveats keep a check from passing, and its exit code and result line; when it gets them |
 //! | `setting`, `headline` | the first and the last line about a check: its instance; its answer and colour |
 //! | `phrases` | several names in one sentence |
@@ -51,7 +51,7 @@ pub(crate) use cause::{Cause, LateMessage, deviations, missed_messages};
 pub(crate) use caveat::{ReportedCaveat, STALE_MESSAGES, SYMMETRY};
 pub(crate) use change::{ChangeAccount, Topic, diff};
 #[cfg(feature = "explorer")]
-pub(crate) use explorer::{missed_witnesses, onward_caveats};
+pub(crate) use explorer::SearchAccount;
 pub(crate) use finding::{Finding, explore_command, open_command};
 pub(crate) use gather::caveats;
 #[cfg(feature = "commands")]

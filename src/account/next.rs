@@ -67,19 +67,30 @@ pub(crate) fn next_command(checked: &CheckResult, entry: Option<&dyn Entry>) -> 
     let is_undecided = matches!(checked.exit_of_verdicts(), Exit::Undecided | Exit::Interrupted);
     let NextTry { check, options } = next_try(&checked.check, checked.outcome().filter(|_| is_undecided)?)?;
 
-    let mut words = vec![match again_command(&check) {
-        Some(command) => command,
-        None => ModelOptions::of(&check, entry?).command(program::target(entry?), &check.selected),
-    }];
+    let mut words = vec![again_command(&check).or_else(|| Some(ad_hoc_command(&check, entry?)))?];
     words.extend(check.method.map(|method| format!("--search {}", method.word())));
     words.extend(limit_options(check.limits));
-    for kind in [Kind::BoundReached].into_iter().chain(check.accepted().kinds()) {
-        if check.place.is_none() && check.levels.allows(kind) {
-            words.push(allow(kind));
-        }
-    }
+    words.extend(allowed(&check));
     words.extend(options);
     Some(words.join(" "))
+}
+
+/// The command that runs a check, without its limits.
+#[cfg(feature = "explorer")]
+pub(super) fn command_of(check: &CheckRequest, entry: &dyn Entry) -> String {
+    let command = again_command(check).unwrap_or_else(|| ad_hoc_command(check, entry));
+    Vec::from_iter([command].into_iter().chain(allowed(check))).join(" ")
+}
+
+fn ad_hoc_command(check: &CheckRequest, entry: &dyn Entry) -> String {
+    ModelOptions::of(check, entry).command(program::target(entry), &check.selected)
+}
+
+/// The options that accept what a check without a spec accepts.
+fn allowed(check: &CheckRequest) -> impl Iterator<Item = String> {
+    let chosen = [Kind::BoundReached, Kind::KinderStore, Kind::SetupFailed, Kind::FixedOrder, Kind::Observed];
+    let kinds = std::collections::BTreeSet::from_iter(chosen.into_iter().chain(check.accepted().kinds()));
+    kinds.into_iter().filter(|kind| check.place.is_none() && check.levels.allows(*kind)).map(allow)
 }
 
 fn next_try(given: &CheckRequest, outcome: &CheckOutcome) -> Option<NextTry> {

@@ -67,7 +67,7 @@ impl<'a> Claims<'a> {
         }
     }
 
-    /// The claims of proofs that have no expectations: those of a growth, or of a search from a step of a run.
+    /// The claims of proofs that have no expectations: those of a growth.
     #[cfg(feature = "explorer")]
     pub(super) fn of_proofs(check: &'a CheckRequest, passes: bool) -> Self {
         Self { check, passes, has_proof: true, required: Vec::new() }

@@ -5,7 +5,7 @@ use quorate_core::engine::Path;
 use quorate_core::renamed::upgrade_protocol_name;
 use quorate_core::system::Explain;
 use quorate_core::trace::{
-    Astray, CODE_PREFIX, Code, Labels, Trace, instance_of_finding, instance_of_trace, retake, settled,
+    Astray, CODE_PREFIX, Code, Labels, Trace, instance_of_finding, instance_of_trace, retake, settled_under,
 };
 use serde::Deserialize;
 use serde_json::Value as Json;
@@ -262,7 +262,7 @@ fn follow(session: &Session<'_>, text: &str, place: &str) -> Result<Trace, Error
     let path = code.follow(&*system).map_err(|astray| impossible_step(&*system, &code, &astray, place))?;
     let last = path.states.last().expect("a path has at least one state");
     // A code does not say where its loop begins.
-    if let Some(path) = settled(&*system, &path, property_ix) {
+    if let Some(path) = settled_under(&*system, &path, property_ix, code.fairness) {
         return Ok(Trace::of(&*system, &path, &code.instance, property_ix));
     }
     if system.evidence(last, property_ix).is_none() {

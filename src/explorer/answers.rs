@@ -14,14 +14,15 @@ use crate::caveats::{Kind, Level};
 use crate::program::{self, Question};
 use crate::run::faults::{check_needing_fault, counterexample_with_fault, run_past_fault};
 use crate::run::{CheckResult, Runner};
+use crate::spec::CheckRequest;
 
 /// The part of a result that is not its verdicts and caveats.
 #[derive(Clone, Debug, Default, Serialize)]
 pub(super) struct Answer {
     /// The textbook question, if the search has confirmed its answer.
     question: Option<Answered>,
-    /// The code of a run with a fault, to open in the place of a witness or a counterexample without one.
-    with_fault: Option<String>,
+    /// The code of a run that shows the answer better than a counterexample or the longest witness, as by a fault.
+    illustration: Option<String>,
     premises: Vec<Premise>,
     /// Another check, if the violation needs none of the faults.
     needs_fault: Option<Link>,
@@ -39,8 +40,6 @@ struct Answered {
 #[derive(Clone, Debug, Serialize)]
 struct Premise {
     text: String,
-    /// Whether only deadlocks and liveness rest on it.
-    is_of_progress: bool,
     /// The check without it, as a command and as an address.
     command: Option<String>,
     address: Option<String>,
@@ -59,8 +58,8 @@ pub(super) struct Asked<'a> {
     pub(super) checks: &'a Checks<'a>,
     /// The protocol with all its properties.
     pub(super) entry: &'a dyn Entry,
-    /// The name of the check in its spec.
-    pub(super) name: Option<&'a str>,
+    /// The check from which the user has come.
+    pub(super) known: Option<&'a CheckRequest>,
     /// The only property of interest.
     pub(super) about: Option<&'a str>,
 }
@@ -80,7 +79,7 @@ impl Asked<'_> {
                 answer: it.answer,
                 famous: it.famous.map(|card| [card.title, card.story]),
             }),
-            with_fault: self.run_with_fault(checked, question),
+            illustration: self.illustration(checked, question),
             premises,
             needs_fault: needing
                 .map(|it| Link { text: it.sentence(), address: self.checks.address(&it.check, Some(&it.property)) }),
@@ -89,23 +88,31 @@ impl Asked<'_> {
 
     fn question(self, checked: &CheckResult) -> Option<&'static Question> {
         let mut questions = program::topic(&checked.check.instance.protocol)?.questions.iter();
-        let question = questions.find(|it| Some(it.check) == self.name && Some(it.property) == self.about)?;
+        let question = questions
+            .find(|it| self.known.is_some_and(|known| known.name == it.check) && Some(it.property) == self.about)?;
         (checked.verdict_of(question.property) == Some(question.verdict)).then_some(question)
     }
 
     /// A counterexample gets a fault that it does not need only for a question, which is about that fault.
-    fn run_with_fault(self, checked: &CheckResult, question: Option<&Question>) -> Option<String> {
+    fn illustration(self, checked: &CheckResult, question: Option<&Question>) -> Option<String> {
         let outcome = checked.outcome()?;
+        let fairness = checked.check.fairness;
         if outcome.violated().next().is_some() {
-            return self.runs.import(&counterexample_with_fault(checked, self.entry, question?.property)?);
+            return self.runs.import(&counterexample_with_fault(checked, self.entry, question?.property)?, fairness);
         }
 
         let holds = self.about.map_or(outcome.is_decided(), |name| checked.verdict_of(name) == Some(Verdict::Holds));
         if !holds {
             return None;
         }
+        let witness = question.and_then(|question| question.witness);
+        let Some(run) = run_past_fault(checked, self.entry, witness) else {
+            return self
+                .runs
+                .import(checked.traces().find(|trace| Some(trace.property.as_str()) == witness)?, fairness);
+        };
         // The page knows a run by the code that a replay gives it.
-        Some(self.runs.open(&run_past_fault(checked, self.entry)?.code).ok()?.code())
+        Some(self.runs.open(&run.code).ok()?.code())
     }
 
     fn premise(self, caveat: &ReportedCaveat) -> Option<Premise> {
@@ -115,7 +122,6 @@ impl Asked<'_> {
         let command = warning.support.command.clone();
         Some(Premise {
             text: warning.text.clone(),
-            is_of_progress: caveat.kind != Kind::Idealised,
             address: command.as_ref().and_then(|command| self.checks.address_of_command(command)),
             command,
         })

@@ -2,18 +2,15 @@
 //!
 //! Suppose that a check sets `network = "unordered"`, which is also the model's default. If the user then changes that default,
 //! the search must still use the unordered network. The code of a run has only the resulting instance. The check also records
-//! which settings it has set itself, and its fairness. So the page names the check in each search, also after an edit.
-
-use std::collections::BTreeMap;
+//! which settings it has set itself. So the page names the check in each search, also after an edit.
 
 use parking_lot::Mutex;
 use quorate_core::cluster::{Entry, Instance};
 use quorate_core::model::Environment;
-use quorate_core::system::{FairClass, Level};
-use quorate_core::trace::Code;
 use serde::Serialize;
 
 use super::contents::Offered;
+use super::runs::Run;
 use crate::spec::{CheckRequest, Resolved};
 
 /// The name of a check that is in no spec, and is not about the defaults of its protocol.
@@ -32,8 +29,8 @@ pub(super) struct Origin {
     name: Option<String>,
     /// Its environment with the parameters and deviations of the run.
     environment: Option<Environment>,
-    /// The levels of fairness that the check sets. The page keeps them, in case a save removes the check.
-    fairness: BTreeMap<FairClass, Level>,
+    /// The code of the run under the fairness of the check, if that is another one, as it may be after a save.
+    code: Option<String>,
     has_this_instance: bool,
 }
 
@@ -63,12 +60,14 @@ impl<'c> Checks<'c> {
         declared.refusal().is_none().then_some(declared)
     }
 
-    pub(super) fn origin(&self, number: usize, entry: &dyn Entry, instance: &Instance) -> Origin {
+    pub(super) fn origin(&self, number: usize, entry: &dyn Entry, run: &Run) -> Origin {
+        let instance = &run.instance;
+        let fairness = self.numbered(number, instance).map(|check| check.fairness);
         let offered = self.offered.checks.get(number).filter(|check| check.instance.protocol == instance.protocol);
         Origin {
             name: offered.map(|check| check.name.clone()),
             environment: self.declared(number, entry, instance).map(|declared| declared.environment.clone()),
-            fairness: self.numbered(number, instance).map(|check| check.fairness_levels()).unwrap_or_default(),
+            code: fairness.filter(|fairness| *fairness != run.fairness).map(|fairness| run.code_under(fairness)),
             has_this_instance: self.get(number, instance).is_some(),
         }
     }
@@ -102,7 +101,7 @@ impl<'c> Checks<'c> {
         }
 
         let about = about.map(|name| format!(":{name}")).unwrap_or_default();
-        format!("#{}@check{number}{about}", Code::of_start(&check.instance))
+        format!("#{}@check{number}{about}", check.start_code())
     }
 
     /// The address that runs the check of a command line. `None` if this program cannot run it.

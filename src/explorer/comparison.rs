@@ -3,7 +3,7 @@
 use quorate_core::cluster::Instance;
 use quorate_core::engine::{Ending, Path};
 use quorate_core::system::{Action, Explain, Successors};
-use quorate_core::trace::{Code, Contrast, Labels, Written};
+use quorate_core::trace::{Contrast, Labels, Written};
 use serde::Serialize;
 
 use super::response::HttpError;
@@ -28,7 +28,7 @@ pub(super) fn compare(runs: &Runs<'_>, run: &Run, with: &str) -> Result<Comparis
     let labels = Labels::compared(&*run.system, &run.path, &run.instance, (&*other, &path));
     let contrast = ContrastView::of(&labels.contrast_in_full().unwrap_or(Contrast::Never));
     let step_count = path.steps.len();
-    let code = Code::of(&*other, &path, &instance, &run.wanted).text();
+    let code = run.derived_code(&*other, &path, &instance);
     Ok(Comparison { with, contrast, code, step_count })
 }
 

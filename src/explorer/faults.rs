@@ -13,7 +13,7 @@ use std::sync::Arc;
 use quorate_core::cluster::Instance;
 use quorate_core::model::Budget;
 use quorate_core::system::{Action, InFlight, Snapshot};
-use quorate_core::trace::{Code, Written};
+use quorate_core::trace::Written;
 
 use super::comparison::{same_steps, take};
 use super::response::HttpError;
@@ -113,5 +113,5 @@ fn with_fault(
     for (state, index) in run.path.states.iter().zip(&run.path.steps).skip(at) {
         take(&*system, &mut path, &run.system.action(state, *index).written());
     }
-    runs.open(&Code::of(&*system, &path, instance, &run.wanted).text())
+    runs.open(&run.derived_code(&*system, &path, instance))
 }

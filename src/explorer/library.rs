@@ -40,6 +40,8 @@ struct QuestionCard {
     /// The property whose verdict is the answer.
     property: &'static str,
     verdict: &'static str,
+    /// The `sometimes` property that its run reaches.
+    witness: Option<&'static str>,
     command: String,
     #[serde(skip)]
     famous: Option<Story>,
@@ -119,7 +121,7 @@ impl<'c> Library<'c> {
                 setting: setting(&check.instance),
                 deviations: check.instance.deviations.clone(),
                 violates: violated.map(|card| card.name.clone()).collect(),
-                code: Code::of_start(&check.instance),
+                code: check.start_code(),
             }
         });
         let checks: Vec<CheckCard> = checks.collect();
@@ -153,6 +155,7 @@ fn questions(contents: &Offered<'_>) -> Vec<QuestionCard> {
                 check: checks.position(|it| it.instance.protocol == topic.protocol && it.name == question.check)?,
                 property: question.property,
                 verdict: question.verdict.word(),
+                witness: question.witness,
                 command: topic.command(question),
                 famous: question.famous,
             })

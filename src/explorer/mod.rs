@@ -12,6 +12,7 @@
 //! | `http`, `response`, `semaphore` | connections and their limits |
 //! | `guard` | access control |
 //! | `routes` | the API |
+//! | `revision` | whether the loaded code is still that on the disk |
 //! | `contents`, `library` | the checks and protocols on the home page |
 //! | `checks` | the check that a number means, also after an edit |
 //! | `runs` | replaying a code, and forking a run |
@@ -33,6 +34,7 @@ mod http;
 mod library;
 mod machine;
 mod response;
+mod revision;
 mod routes;
 mod runs;
 mod searches;
@@ -49,7 +51,8 @@ pub use contents::Offered;
 use guard::Guard;
 use http::{Connection, POLL};
 use quorate_core::memory::Ceiling;
-use routes::{Revision, Router};
+use revision::Revision;
+use routes::Router;
 use semaphore::Semaphore;
 
 use crate::report::viewer::served;
@@ -84,25 +87,17 @@ pub struct Explorer<'c> {
     memory_bytes: Option<u64>,
     /// Why the models could not be loaded.
     error: Option<&'c str>,
-    /// Whether another server takes over when a file changes.
-    follows_files: bool,
 }
 
 impl<'c> Explorer<'c> {
     /// An explorer of these protocols and checks.
     pub fn new(contents: &'c Offered<'c>) -> Self {
-        Self { contents, memory_bytes: None, error: None, follows_files: false }
+        Self { contents, memory_bytes: None, error: None }
     }
 
     /// Limits the memory of searches, and of showing a run. The default is three quarters of the free memory.
     pub fn memory(self, memory_bytes: Option<u64>) -> Self {
         Self { memory_bytes, ..self }
-    }
-
-    /// Makes the page ask for changes of the code.
-    #[cfg(feature = "commands")]
-    pub(crate) fn following(self, follows_files: bool) -> Self {
-        Self { follows_files, ..self }
     }
 
     /// Answers every request of the API with this error.
@@ -136,7 +131,7 @@ impl<'c> Explorer<'c> {
         let (page, policy) = served();
         let memory_bytes = Runner::default().memory(self.memory_bytes).allowance().memory_bytes.unwrap_or(u64::MAX);
         let _ceiling = Ceiling::new(Some(memory_bytes));
-        let revision = Revision { id: self::token(), error: self.error, follows_files: self.follows_files, is_current };
+        let revision = Revision { id: self::token(), error: self.error, is_current };
         let is_over = &AtomicBool::new(false);
         let guard = Guard::new(address.port(), token);
         let router = &Router::new(self.contents, memory_bytes, guard, page, is_over, revision);

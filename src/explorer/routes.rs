@@ -5,7 +5,7 @@
 //! | `GET /`, `GET /assets/…` | the page and its files |
 //! | `GET /api/library` | checks and protocols |
 //! | `GET /api/find?words=` | what these words find among them, the best first |
-//! | `GET /api/revision` | an id that changes with the code of the models, and why they do not load |
+//! | `GET /api/revision?known=` | an id that changes with the code of the models, and why they do not load |
 //! | `GET /api/run?code=` | a run; with `at=` and `take=`, its fork |
 //! | `GET /api/options?code=&at=` | the enabled and disabled actions after a step |
 //! | `GET /api/insight?code=` | the cause of a violation, with the step that makes it unavoidable |
@@ -17,7 +17,7 @@
 //! | `GET /api/crash?code=&at=&node=`, `GET /api/lose?code=&at=&arrow=` | the run with that fault after a step |
 //! | `GET /api/export?code=&form=` | the run in another format |
 //! | `POST /api/checks?token=` | starts a search; with `from`, after that step; with `grow`, of larger instances |
-//! | `GET /api/checks/{number}` | its progress, as server-sent events |
+//! | `GET /api/checks/{number}` | its progress, as server-sent events. It stops if that connection closes |
 //! | `POST /api/checks/{number}/stop?token=` | stops it |
 
 use std::io;
@@ -39,13 +39,14 @@ use super::http::{Connection, POLL, Request};
 use super::library::{Library, incidents_of};
 use super::machine::machine;
 use super::response::{HttpError, Response};
+use super::revision::Revision;
 use super::runs::{Run, Runs};
-use super::searches::{Search, SearchRequest, Searches};
+use super::searches::{Onward, Search, SearchRequest, Searches};
 use super::semaphore::Semaphore;
 use super::settings::{reconfigure, settings};
 use crate::account::Cause;
 use crate::project::index::Index;
-use crate::report::viewer::{ASSETS, labelled_options, outdated_source};
+use crate::report::viewer::{ASSETS, labelled_options};
 
 /// Requests that run protocol code at the same time. With several, a slow one does not block the page.
 const REPLAYS_MAX: usize = 3;
@@ -54,22 +55,6 @@ enum Reply {
     Complete(Response),
     /// The progress of a search, until it ends.
     Events(Arc<Search>),
-}
-
-/// The code of the protocols that a server has loaded.
-pub(super) struct Revision<'c> {
-    pub(super) id: String,
-    /// Why the models could not be loaded.
-    pub(super) error: Option<&'c str>,
-    pub(super) follows_files: bool,
-    pub(super) is_current: &'c (dyn Fn() -> bool + Sync),
-}
-
-impl Revision<'_> {
-    /// Why the API cannot answer for the protocols as they are now, if it cannot.
-    fn objection(&self) -> Option<&str> {
-        if (self.is_current)() { self.error } else { Some("the model has just changed; try again") }
-    }
 }
 
 pub(super) struct Router<'c> {
@@ -137,9 +122,7 @@ impl<'c> Router<'c> {
                 Response::ok(asset.mime, asset.text)
             }
             ("GET", ["api", "revision"]) => {
-                let Revision { id, error, follows_files, .. } = &self.revision;
-                let outdated = outdated_source();
-                Response::json(&json!({ "id": id, "error": error, "follows": follows_files, "outdated": outdated }))?
+                Response::json(&self.revision.reply(request.parameter("known").unwrap_or_default(), self.stopping))?
             }
             ("POST", ["api", "checks"]) => self.start_search(&request.body, scope)?,
             ("GET", ["api", "checks", id]) => return Ok(Reply::Events(self.searches.get(number(id)?)?)),
@@ -196,7 +179,7 @@ impl<'c> Router<'c> {
             ("origin", ..) => {
                 let run = run()?;
                 let entry = runs.entry(&run.instance.protocol)?;
-                Response::json(&self.checks.origin(number(text("check"))?, entry, &run.instance))
+                Response::json(&self.checks.origin(number(text("check"))?, entry, &run))
             }
             ("reconfigure", ..) => {
                 let run = run()?;
@@ -223,16 +206,22 @@ impl<'c> Router<'c> {
                 self.checks.get(number, &run.instance)
             }
         });
-        let check = request.check(entry, &run.instance, known.as_ref(), self.runs.memory_bytes);
+        let check = request.check(entry, &run, known.as_ref(), self.runs.memory_bytes);
         let start = request.from.filter(|at| *at > 0).map(|at| run.start(at)).transpose()?;
+        let earlier = request.earlier.and_then(|id| self.searches.get(id).ok());
+        let start = start.map(|start| Onward { start, warnings: earlier.map(|it| it.warnings()).unwrap_or_default() });
         let (id, search) = self.searches.add()?;
         scope.spawn(move || match start {
             _ if request.grow => search.grow(&self.runs, entry, &check, self.stopping),
-            Some(start) => search.run_onward(&self.runs, entry, &start, &check, &request, self.stopping),
+            Some(start) => search.run_onward(&self.runs, entry, start, &check, &request, self.stopping),
             None => {
-                let name = known.as_ref().map(|known| known.name.as_str());
-                let asked =
-                    Asked { runs: &self.runs, checks: &self.checks, entry, name, about: request.about.as_deref() };
+                let asked = Asked {
+                    runs: &self.runs,
+                    checks: &self.checks,
+                    entry,
+                    known: known.as_ref(),
+                    about: request.about.as_deref(),
+                };
                 search.run(asked, check, &request, self.stopping);
             }
         });
@@ -244,7 +233,10 @@ fn stream(connection: &mut Connection<'_>, search: &Search) -> io::Result<()> {
     connection.write_head(200, "text/event-stream", "")?;
     loop {
         let status = search.status();
-        connection.write_body(&format!("data: {}\n\n", serde_json::to_string(&status)?))?;
+        // A search belongs to the page that watches it. Once that has gone, nobody could stop it.
+        connection
+            .write_body(&format!("data: {}\n\n", serde_json::to_string(&status)?))
+            .inspect_err(|_| search.stop())?;
         if status.done {
             return Ok(());
         }

@@ -9,10 +9,10 @@ use quorate_core::memory::{Meter, Resident};
 use quorate_core::model::Environment;
 use quorate_core::renamed::upgrade_protocol_name;
 use quorate_core::settle::Start;
-use quorate_core::system::{Explain, PropertyKind, ShowsIn, Successors, Word};
+use quorate_core::system::{Explain, FairnessOverride, PropertyKind, ShowsIn, Successors, Word};
 use quorate_core::trace::{
     Astray, Bounds, Code, Labels, NO_RETURN_STATES_MAX, NoReturn, Trace, analysed_within, contrast_within,
-    instance_of_code, retake, settled, start_difference, with_sequel,
+    instance_of_code, retake, settled_under, start_difference, with_sequel,
 };
 use serde::Serialize;
 
@@ -35,6 +35,8 @@ const BYTES_PER_JSON_BYTE: u64 = 24;
 pub(super) struct Run {
     pub(super) system: Arc<dyn Explain>,
     pub(super) instance: Instance,
+    /// That of the check from which the user has come to this run.
+    pub(super) fairness: FairnessOverride,
     /// The steps that are shown. After a trap they continue to a standstill.
     pub(super) path: Path,
     /// Those of its code and its trace.
@@ -61,6 +63,8 @@ pub(super) struct RunReply<'c> {
     incidents: Vec<IncidentCard<'c>>,
     /// The network and the time that the model declares. If an edit changes them, the page changes those of the run.
     declared: Option<Environment>,
+    /// The levels of fairness that its check sets, as `--fairness` takes them.
+    fairness: Vec<String>,
     /// The property that the code names; may be empty.
     wanted: String,
     astray: Option<ImpossibleStep>,
@@ -85,7 +89,13 @@ struct ImpossibleStep {
 }
 
 impl Run {
-    fn new(system: Arc<dyn Explain>, instance: Instance, path: Path, wanted: String) -> Self {
+    fn new(
+        system: Arc<dyn Explain>,
+        instance: Instance,
+        fairness: FairnessOverride,
+        path: Path,
+        wanted: String,
+    ) -> Self {
         let no_return = OnceLock::new();
         let labels = OnceLock::new();
         Self {
@@ -93,6 +103,7 @@ impl Run {
             traced: path,
             system,
             instance,
+            fairness,
             wanted,
             goal: None,
             astray: None,
@@ -102,8 +113,18 @@ impl Run {
     }
 
     pub(super) fn code(&self) -> String {
+        self.code_under(self.fairness)
+    }
+
+    /// The code of the same steps in a check with another fairness.
+    pub(super) fn code_under(&self, fairness: FairnessOverride) -> String {
         let property = self.goal.map_or(self.wanted.as_str(), |ix| &self.system.properties()[ix].name);
-        Code::of(&*self.system, &self.traced, &self.instance, property).text()
+        Code::of(&*self.system, &self.traced, &self.instance, property).with_fairness(fairness).text()
+    }
+
+    /// The code of a run that is derived from this one. It keeps the property and the fairness.
+    pub(super) fn derived_code(&self, system: &dyn Explain, path: &Path, instance: &Instance) -> String {
+        Code::of(system, path, instance, &self.wanted).with_fairness(self.fairness).text()
     }
 
     pub(super) fn view(&self, labels: &Labels) -> RunView {
@@ -115,7 +136,7 @@ impl Run {
         let describe = |state: Box<[Word]>| {
             let text = start_difference(&*self.system, &state, own)?;
             let path = Path { states: vec![state], steps: Vec::new(), ending: Ending::Found };
-            Some(OtherStart { code: Code::of(&*self.system, &path, &self.instance, &self.wanted).text(), text })
+            Some(OtherStart { code: self.derived_code(&*self.system, &path, &self.instance), text })
         };
         self.system.initial().into_iter().filter(|state| state != own).filter_map(describe).take(STARTS_MAX).collect()
     }
@@ -144,7 +165,9 @@ impl Run {
             kind => kind.shows_in() != ShowsIn::Graph || comes_back,
         };
         let candidates: Vec<usize> = named.into_iter().chain(others.filter(cheap)).collect();
-        let shown = candidates.into_iter().find_map(|ix| Some((ix, settled(&*self.system, &self.path, ix)?)));
+        let shown = candidates
+            .into_iter()
+            .find_map(|ix| Some((ix, settled_under(&*self.system, &self.path, ix, self.fairness)?)));
         self.goal = shown.as_ref().map(|(ix, _)| *ix);
         if let Some((_, path)) = shown {
             self.path = with_sequel(&*self.system, &path);
@@ -191,6 +214,11 @@ impl<'c> Runs<'c> {
             sources,
             incidents,
             declared,
+            fairness: run
+                .fairness
+                .levels()
+                .map(|(class, level)| format!("{}={}", class.word(), level.word()))
+                .collect(),
             wanted: run.wanted.clone(),
             astray,
             other_starts: run.other_starts(),
@@ -226,12 +254,12 @@ impl<'c> Runs<'c> {
         Some(Trace { no_return: *run.no_return.get_or_init(search), ..trace })
     }
 
-    /// Caches the run of a trace, and returns its code. Unlike a code, a trace has the fairness of its check.
-    pub(super) fn import(&self, trace: &Trace) -> Option<String> {
+    /// Caches the run of a trace, and returns its code. `fairness` is that of its check.
+    pub(super) fn import(&self, trace: &Trace, fairness: FairnessOverride) -> Option<String> {
         let system = self.system(&trace.instance).ok()?;
         let goal = system.properties().iter().position(|card| card.name == trace.property);
         let path = retake(&*system, trace, goal?).1?;
-        let run = Run { goal, ..Run::new(system, trace.instance.clone(), path, trace.property.clone()) };
+        let run = Run { goal, ..Run::new(system, trace.instance.clone(), fairness, path, trace.property.clone()) };
         let code = run.code();
         self.keep(&code, run);
         Some(code)
@@ -301,7 +329,7 @@ impl<'c> Runs<'c> {
                 format!("showing this run takes about {needed} of memory, and {left} are allowed; raise --memory");
             return Err(HttpError::new(507, message));
         }
-        let run = Run { astray, ..Run::new(system, code.instance, path, code.property) };
+        let run = Run { astray, ..Run::new(system, code.instance, code.fairness, path, code.property) };
         Ok(self.keep(text, run.with_goal()))
     }
 
@@ -323,7 +351,8 @@ impl<'c> Runs<'c> {
         path.states.push(next);
         path.steps.push(index);
         path.ending = Ending::Found;
-        let run = Run::new(Arc::clone(&run.system), run.instance.clone(), path, run.wanted.clone()).with_goal();
+        let run =
+            Run::new(Arc::clone(&run.system), run.instance.clone(), run.fairness, path, run.wanted.clone()).with_goal();
         let code = run.code();
         Ok(self.keep(&code, run))
     }

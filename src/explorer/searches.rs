@@ -12,10 +12,9 @@ use quorate_core::cluster::{Entry, Instance};
 use quorate_core::engine::{
     Activity, Ended, Limits, Method, Paths, Progress, Settings, Statistics, StopReason, StopWhen, Verdict,
 };
-use quorate_core::exit::Exit;
 use quorate_core::model::Reductions;
 use quorate_core::settle::{Start, Verdicts, answer};
-use quorate_core::system::{FairClass, FairnessOverride, Level, PropertyCard, PropertySet};
+use quorate_core::system::{FairnessOverride, PropertyCard, PropertySet};
 use quorate_core::trace::Trace;
 use serde::{Deserialize, Serialize};
 
@@ -23,18 +22,23 @@ use super::answers::{Answer, Asked};
 use super::checks::OF_EXPLORER;
 use super::library::default_instance;
 use super::response::HttpError;
-use super::runs::Runs;
+use super::runs::{Run, Runs};
 use crate::account::growth::{GrowthAccount, standing};
-use crate::account::{ReportedCaveat, Tone, caveats, missed_witnesses, onward_caveats};
+use crate::account::{ReportedCaveat, SearchAccount};
 use crate::caveats::Kind;
 use crate::project::SelectedProperties;
 use crate::run::growth::{Origin, STEPS_DEFAULT, grow_outward};
-use crate::run::{CheckConclusion, Claims, Division, Job, RunLimits, Runner, WORK_DEFAULT, by_importance};
+use crate::run::{
+    CheckConclusion, CheckResult, Claims, Division, Job, RunLimits, Runner, WORK_DEFAULT, by_importance, judged_as,
+    onward_result,
+};
 use crate::spec::{CheckRequest, Expected, Resolved};
 use crate::text::numbers::counted;
 
 const NOT_BEGUN: &str = "incomplete: stopped before it began";
 const RUNNING_MAX: usize = 2;
+/// Searches that were stopped need a moment to end. So many do not hold up a new one.
+const ENDING_MAX: usize = 4;
 /// Searches whose results are kept.
 const KEPT_MAX: usize = 32;
 const SECONDS_BY_DEFAULT: u64 = 300;
@@ -45,14 +49,11 @@ const SECONDS_MAX: u64 = 3_600;
 pub(super) struct SearchRequest {
     /// The code of a run of the instance to search.
     pub(super) code: String,
-    /// The index of a check of this instance, which gives fairness, reductions and expected violations.
+    /// The index of a check of this instance, which gives reductions and expected violations.
     pub(super) check: Option<usize>,
     /// Whether `check` also counts if it has another instance, because the user has come from it to this one.
     #[serde(default)]
     pub(super) adapt: bool,
-    /// The fairness, if `check` names no check.
-    #[serde(default)]
-    fairness: BTreeMap<FairClass, Level>,
     /// Whether to stop at the first violation.
     #[serde(default)]
     first: bool,
@@ -63,6 +64,8 @@ pub(super) struct SearchRequest {
     pub(super) about: Option<String>,
     /// The step of the run after which the search begins.
     pub(super) from: Option<usize>,
+    /// With `from`: the number of an earlier search of this instance. Its warnings, as about code that never ran, still apply.
+    pub(super) earlier: Option<usize>,
     /// With `from` and `first`: the property whose violation ends the search. Without it, any does.
     until: Option<String>,
     /// Whether to grow the instance, as `check --grow` does.
@@ -87,22 +90,15 @@ impl SearchRequest {
         }
     }
 
-    fn own_fairness(&self) -> FairnessOverride {
-        let mut fairness = FairnessOverride::default();
-        for (class, level) in &self.fairness {
-            fairness.set(*class, *level);
-        }
-        fairness
-    }
-
     /// The check to run, with the settings of the `known` one that the request names.
     pub(super) fn check(
         &self,
         entry: &dyn Entry,
-        instance: &Instance,
+        run: &Run,
         known: Option<&CheckRequest>,
         memory_bytes: u64,
     ) -> CheckRequest {
+        let instance = &run.instance;
         // What a protocol says about its defaults applies only to a check that is named after them.
         let is_default = default_instance(entry, Vec::new()).is_ok_and(|default| default == *instance);
         let name = if is_default { CheckRequest::UNNAMED } else { OF_EXPLORER };
@@ -116,13 +112,15 @@ impl SearchRequest {
                 time: Some(Duration::from_secs(self.seconds.unwrap_or(SECONDS_BY_DEFAULT).min(SECONDS_MAX))),
                 memory_bytes: Some(memory_bytes),
             },
-            fairness: known.map_or_else(|| self.own_fairness(), |check| check.fairness),
+            fairness: known.map_or(run.fairness, |check| check.fairness),
             reductions: known.map_or(Reductions::NONE, |check| check.reductions),
             // The page opens with the run that `check` prints.
             method: known.filter(|check| self.opens() && check.needs_full_search()).map(|_| Method::Full),
             undecided_allowed: true,
             levels: known.map(|check| check.levels.clone()).unwrap_or_default(),
             expect: known.map(|check| check.expect.clone()).unwrap_or_default(),
+            skipped: known.map(|check| check.skipped.clone()).unwrap_or_default(),
+            not_tested: known.map(|check| check.not_tested.clone()).unwrap_or_default(),
             ..CheckRequest::of_instance(name.to_owned(), instance)
         }
     }
@@ -146,9 +144,10 @@ pub(super) struct Status {
     /// Why it ended.
     ended: Option<String>,
     verdicts: Vec<PropertyResult>,
-    caveats: Vec<ReportedCaveat>,
-    /// The colour of what it has proved.
-    tone: Tone,
+    /// Why it has no verdicts.
+    error: Option<String>,
+    #[serde(flatten)]
+    account: SearchAccount,
     #[serde(flatten)]
     answer: Answer,
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -184,20 +183,20 @@ impl Status {
     }
 
     fn failed(reason: &str) -> Self {
-        Self { done: true, ended: Some(reason.to_owned()), ..Self::default() }
+        Self { done: true, error: Some(reason.to_owned()), ..Self::default() }
     }
 
     fn finished(
         decisions: &Verdicts,
         cards: &[PropertyCard],
         verdicts: Vec<PropertyResult>,
-        caveats: Vec<ReportedCaveat>,
+        account: SearchAccount,
     ) -> Self {
         let all = || cards.iter().enumerate().map(|(ix, card)| decisions.verdict(ix, card.kind));
         let is_open = all().any(|verdict| matches!(verdict, Verdict::Undecided(_)));
         let ended = decisions.first().unsound.clone().unwrap_or_else(|| match decisions.first().ended {
             Ended::Stopped | Ended::Cut(_) if !is_open => "every property was decided".to_owned(),
-            Ended::Complete if caveats.iter().any(|caveat| caveat.kind == Kind::BoundReached) => {
+            Ended::Complete if account.caveats.iter().any(|caveat| caveat.kind == Kind::BoundReached) => {
                 "every state up to the bound was seen".to_owned()
             }
             _ if decisions.has_proof_beyond_bound() => "the search is complete".to_owned(),
@@ -205,16 +204,13 @@ impl Status {
             Ended::Stopped => "stopped at the first violation".to_owned(),
             Ended::Cut(reason) => format!("incomplete: {reason}"),
         });
-        let exit = if is_open { Exit::Undecided } else { Exit::Expected };
-        let tone = Tone::of(exit, caveats.iter().filter(|caveat| !caveat.is_note()).count());
         let has_stopped_early = all().any(|verdict| verdict == Verdict::Undecided(StopReason::Stopped));
         Self {
             done: true,
             ended: Some(ended),
             has_stopped_early,
             verdicts,
-            caveats,
-            tone,
+            account,
             ..Self::running(decisions.statistics(), 0)
         }
     }
@@ -226,6 +222,7 @@ fn result(
     ix: usize,
     card: &PropertyCard,
     trace: Option<&Trace>,
+    fairness: FairnessOverride,
 ) -> PropertyResult {
     let verdict = verdicts.verdict(ix, card.kind);
     PropertyResult {
@@ -239,9 +236,16 @@ fn result(
             (None, Verdict::Undecided(reason)) => reason.to_string(),
             (None, _) => card.about.clone(),
         },
-        code: trace.and_then(|trace| runs.import(trace)),
+        code: trace.and_then(|trace| runs.import(trace, fairness)),
         not_tested: None,
     }
+}
+
+/// What a search from a step of a run begins with.
+pub(super) struct Onward {
+    pub(super) start: Start,
+    /// Those of an earlier search of the instance.
+    pub(super) warnings: Vec<ReportedCaveat>,
 }
 
 /// The searches, by number.
@@ -252,7 +256,9 @@ impl Searches {
     /// Registers a search, and returns it with its number.
     pub(super) fn add(&self) -> Result<(usize, Arc<Search>), HttpError> {
         let mut searches = self.0.lock();
-        if searches.values().filter(|search| !search.status().done).count() >= RUNNING_MAX {
+        let running = Vec::from_iter(searches.values().filter(|search| !search.status().done));
+        let wanted_count = running.iter().filter(|search| !search.stopped.load(Ordering::Relaxed)).count();
+        if wanted_count >= RUNNING_MAX || running.len() >= RUNNING_MAX + ENDING_MAX {
             return Err(HttpError::new(429, format!("{RUNNING_MAX} searches are already running; stop one")));
         }
         let id = searches.last_key_value().map_or(1, |(last, _)| last + 1);
@@ -282,6 +288,14 @@ impl Search {
         Status { states_in_all, standing: self.claims.lock().sentence(usize::MAX).filter(|_| !status.done), ..status }
     }
 
+    /// Its warnings about the model. That it has left a property undecided is none.
+    pub(super) fn warnings(&self) -> Vec<ReportedCaveat> {
+        let mut caveats = self.status().account.caveats;
+        caveats
+            .retain(|caveat| !caveat.is_note() && !matches!(caveat.kind, Kind::UndecidedAllowed | Kind::Undecidable));
+        caveats
+    }
+
     fn publish(&self, status: Status) {
         *self.status.lock() = status;
     }
@@ -299,22 +313,29 @@ impl Search {
         stopping: &AtomicBool,
     ) {
         self.finish(|| {
-            let selected = opening_properties(asked.entry, &check, asked.about).filter(|_| request.opens());
-            let entry = selected.as_ref().map_or(asked.entry, |selected| selected as &dyn Entry);
+            let opening =
+                if request.opens() { opening_properties(asked.entry, &check, asked.about) } else { Vec::new() };
+            let reported = reported_check(asked, &check, &opening);
+
+            // The witnesses give the page a run to open, also if they were not asked for.
+            let mut cards = check.properties(asked.entry);
+            cards.retain(|card| reported.includes(&card.name) || card.kind.is_witness() && check.includes(&card.name));
+            let entry = &SelectedProperties::new(asked.entry, cards.iter().map(|card| card.name.clone()).collect());
+
             // An unexpected violation would be analysed before the search returns. The page requests that later.
             let is_wanted =
                 |card: &PropertyCard| card.kind.is_witness() && check.expected(card) == Expected::of_kind(card.kind);
-            let others = entry.properties().into_iter().filter(|card| !is_wanted(card));
-            let others = Vec::from_iter(others.map(|card| card.name));
+            let others = Vec::from_iter(cards.iter().filter(|card| !is_wanted(card)).map(|card| card.name.clone()));
             check.expect_anything(others.into_iter());
-            let continues = request.opens() && selected.is_none();
+            let continues = request.opens() && opening.is_empty();
             let status = |stop_when| {
                 let runner =
                     Runner::default().like_check().paths(Paths::All).stop_when(stop_when).continuing(continues);
-                self.check(asked, &check, entry, &runner, request, stopping)
+                let checked = runner.check_one(&Job::of(check.clone(), entry), &Reporter { search: self, stopping });
+                self.status_of(asked, &checked, &reported, request)
             };
             if request.first {
-                return status(request.stop_when(&entry.properties()));
+                return status(request.stop_when(&cards));
             }
             // The page shows the first violation at once, because the other properties may take very long.
             let early = status(StopWhen::Violated);
@@ -327,34 +348,35 @@ impl Search {
         });
     }
 
-    fn check(
+    /// The final status of a search, with the account that the `reported` check would have.
+    fn status_of(
         &self,
         asked: Asked<'_>,
-        check: &CheckRequest,
-        entry: &dyn Entry,
-        runner: &Runner<'_>,
+        checked: &CheckResult,
+        reported: &CheckRequest,
         request: &SearchRequest,
-        stopping: &AtomicBool,
     ) -> Status {
-        let checked = runner.check_one(&Job::of(check.clone(), entry), &Reporter { search: self, stopping });
-        match &checked.conclusion {
-            CheckConclusion::Searched(outcome) => {
-                let order = by_importance(check, Some(entry), &outcome.properties);
-                let cards = order.into_iter().map(|ix| (ix, &outcome.properties[ix]));
-                let shown = cards.filter(|(_, card)| request.from.is_none() || !card.kind.is_witness());
-                let results = shown.map(|(ix, card)| PropertyResult {
-                    not_tested: checked.not_tested(ix),
-                    ..result(asked.runs, &outcome.decisions, ix, card, outcome.traces[ix].as_ref())
-                });
-                let caveats = Vec::from_iter(missed_witnesses(outcome).chain(caveats(&checked)));
-                let answer = asked.answer(&checked, &caveats, Runner::default().interrupted_by(&self.stopped));
-                Status {
-                    answer,
-                    ..Status::finished(&outcome.decisions, &outcome.properties, results.collect(), caveats)
-                }
-            }
-            other => Status::failed(&other.error().map_or_else(|| NOT_BEGUN.to_owned(), |(_, reason)| reason)),
-        }
+        let CheckConclusion::Searched(outcome) = &checked.conclusion else {
+            return Status::failed(
+                &checked.conclusion.error().map_or_else(|| NOT_BEGUN.to_owned(), |(_, reason)| reason),
+            );
+        };
+
+        let order = by_importance(&checked.check, Some(asked.entry), &outcome.properties);
+        let cards = order.into_iter().map(|ix| (ix, &outcome.properties[ix]));
+        let shown = cards.filter(|(_, card)| request.from.is_none() || !card.kind.is_witness());
+        let results = shown.map(|(ix, card)| PropertyResult {
+            not_tested: checked.not_tested(ix),
+            ..result(asked.runs, &outcome.decisions, ix, card, outcome.traces[ix].as_ref(), reported.fairness)
+        });
+
+        // The check may have started again with a shorter tick.
+        let account = SearchAccount::of(
+            &judged_as(checked, &reported.with_instance(checked.check.instance.clone())),
+            asked.entry,
+        );
+        let answer = asked.answer(checked, &account.caveats, Runner::default().interrupted_by(&self.stopped));
+        Status { answer, ..Status::finished(&outcome.decisions, &outcome.properties, results.collect(), account) }
     }
 
     /// Grows the instance of the check.
@@ -381,12 +403,12 @@ impl Search {
 
             let mut account = GrowthAccount::of(&growth);
             for instance in account.properties.iter_mut().flat_map(|property| &mut property.violated) {
-                instance.code = instance.trace.take().and_then(|trace| runs.import(&trace));
+                instance.code = instance.trace.take().and_then(|trace| runs.import(&trace, check.fairness));
             }
             Status {
                 done: true,
                 ended: Some(account.result.clone()),
-                caveats: account.caveats.clone(),
+                account: SearchAccount { caveats: account.caveats.clone(), ..SearchAccount::default() },
                 growth: Some(account),
                 ..Status::default()
             }
@@ -398,13 +420,15 @@ impl Search {
         &self,
         runs: &Runs<'_>,
         entry: &dyn Entry,
-        start: &Start,
+        Onward { start, warnings }: Onward,
         check: &CheckRequest,
         request: &SearchRequest,
         stopping: &AtomicBool,
     ) {
         let search = || {
-            let claims = entry.properties().into_iter().filter(|card| !card.kind.is_witness()).map(|card| card.name);
+            let claims =
+                check.properties(entry).into_iter().filter(|card| !card.kind.is_witness()).map(|card| card.name);
+            let claims = claims.filter(|name| check.includes(name));
             let system = entry.build_for(&Vec::from_iter(claims), &check.instance, Reductions::NONE)?;
             let cards = system.properties();
             let CheckRequest { limits, fairness, .. } = *check;
@@ -413,14 +437,14 @@ impl Search {
             let method = if check.programs.is_some() { Method::Full } else { Method::Auto };
             let question = check
                 .question(auto::Searches::new(entry, &check.instance).by(method), &*system, &settings)
-                .after(start);
+                .after(&start);
             #[expect(clippy::disallowed_methods, reason = "this is the search that the user has asked for")]
             let answer = answer(&question, &Reporter { search: self, stopping })?;
             let of_answer = answer.caveats().to_vec();
             let (verdicts, environments) = answer.into_parts();
 
             let mut results = Vec::new();
-            for (ix, card) in cards.iter().enumerate().filter(|(_, card)| !card.kind.is_witness()) {
+            for (ix, card) in cards.iter().enumerate() {
                 let searched = verdicts.deciding(ix).system.as_deref().unwrap_or(&*system);
                 if let Some(refusal) = searched.report_internals().failures.refusal() {
                     return Err(refusal.to_string());
@@ -429,10 +453,15 @@ impl Search {
                 let instance = Instance { environment, ..check.instance.to_instance() };
                 let path = verdicts.findings()[ix].as_ref().and_then(|finding| finding.path.as_ref());
                 let trace = path.map(|path| Trace::of(searched, path, &instance, ix));
-                results.push(result(runs, &verdicts, ix, card, trace.as_ref()));
+                results.push(result(runs, &verdicts, ix, card, trace.as_ref(), fairness));
             }
-            let caveats = onward_caveats(&*system, check, of_answer, crate::run::is_proved(cards, &verdicts));
-            Ok(Status::finished(&verdicts, cards, results, caveats))
+
+            let strict = CheckRequest { undecided_allowed: false, ..check.clone() };
+            let checked = onward_result(&strict, entry, &*system, verdicts.clone(), &of_answer);
+            for (ix, result) in results.iter_mut().enumerate() {
+                result.not_tested = checked.not_tested(ix);
+            }
+            Ok(Status::finished(&verdicts, cards, results, SearchAccount::onward(&checked, entry, warnings)))
         };
         self.finish(|| search().unwrap_or_else(|reason: String| Status::failed(&reason)));
     }
@@ -443,20 +472,32 @@ impl Search {
     }
 }
 
-/// The protocol with only its witnesses and the property that a search is `about`, or else those that `check` expects
-/// to be violated. `None` if there is no such property.
-fn opening_properties<'e>(
-    entry: &'e dyn Entry,
-    check: &CheckRequest,
-    about: Option<&str>,
-) -> Option<SelectedProperties<'e>> {
-    let is_asked = |card: &PropertyCard| match about {
-        Some(name) => card.name == name,
-        None => matches!(check.expected(card), Expected::Violated { .. }),
-    };
-    let cards = entry.properties();
-    let names = cards.iter().filter(|card| is_asked(card) || card.kind.is_witness()).map(|card| card.name.clone());
-    cards.iter().any(is_asked).then(|| SelectedProperties::new(entry, names.collect()))
+/// The property that a search is `about`, or else those that `check` expects to be violated.
+fn opening_properties(entry: &dyn Entry, check: &CheckRequest, about: Option<&str>) -> Vec<String> {
+    let names = check.properties(entry).into_iter().map(|card| card.name);
+    names.filter(|name| about.map_or_else(|| check.expects_violation(name), |about| name == about)).collect()
+}
+
+/// The check whose account the page shows: the one of the spec, or else the one of a command line. A spec that expects a
+/// violation would call a mended model wrong, so it counts as a command line.
+fn reported_check(asked: Asked<'_>, check: &CheckRequest, selected: &[String]) -> CheckRequest {
+    let mut reported = CheckRequest { selected: selected.to_vec(), undecided_allowed: false, ..check.clone() };
+    let expects_violation = check.expect.keys().any(|name| reported.includes(name) && check.expects_violation(name));
+
+    if expects_violation || asked.known.is_none_or(|known| known.place.is_none()) {
+        reported.expect.clear();
+    }
+    match asked.known.filter(|known| known.programs.is_some() || !expects_violation) {
+        Some(CheckRequest { place: place @ Some(_), name, size, .. }) => {
+            CheckRequest { place: place.clone(), name: name.clone(), size: *size, ..reported }
+        }
+        // A command line cannot skip a property, so it names the others.
+        _ if selected.is_empty() && !check.skipped.is_empty() => {
+            let names = check.properties(asked.entry).into_iter().map(|card| card.name);
+            CheckRequest { selected: names.filter(|name| check.includes(name)).collect(), ..reported }
+        }
+        _ => reported,
+    }
 }
 
 struct Reporter<'a> {

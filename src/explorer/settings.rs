@@ -3,9 +3,10 @@
 use std::collections::BTreeMap;
 
 use quorate_core::cluster::Instance;
+use quorate_core::engine::Path;
 use quorate_core::model::{Budget, Domain, FAULTS, Parameter};
 use quorate_core::system::{Action, Explain, Word};
-use quorate_core::trace::{Code, Labels, Written};
+use quorate_core::trace::{Labels, Written};
 use serde::{Deserialize, Serialize};
 use serde_json::{Value as Json, json};
 
@@ -57,9 +58,9 @@ struct Submitted {
     #[serde(flatten)]
     instance: Instance,
     partition_shape: Option<PartitionShape>,
-    /// The budgets of faults, by key.
+    /// The budgets of faults, by key, as the user has typed them.
     #[serde(default)]
-    totals: BTreeMap<String, Budget>,
+    totals: BTreeMap<String, String>,
 }
 
 /// The fields of the form that say which links a partition cuts, and for how long.
@@ -87,14 +88,20 @@ pub(super) fn reconfigure(
     }
     for (key, total) in totals {
         let fault = FAULTS.iter().find(|fault| fault.key == key);
-        fault
-            .ok_or_else(|| HttpError::bad(format!("unknown fault `{key}`")))?
-            .set_total(&mut instance.environment, total);
+        let fault = fault.ok_or_else(|| HttpError::bad(format!("unknown fault `{key}`")))?;
+        fault.set_total(&mut instance.environment, budget(&key, &total)?);
     }
     let instance = with_defaults_of_model(runs, &run.instance, instance, opened)?;
 
     let system = runs.system(&instance)?;
-    let path = same_steps(&*run.system, &run.path, &*system);
+    let mut path = same_steps(&*run.system, &run.path, &*system);
+    if has_another_start(run, &*system, &path) {
+        path.states.truncate(1);
+        path.steps.clear();
+        let blocked = Some("The state in which this run starts does not exist under these settings.".to_owned());
+        return Ok(Reconfigured { code: run.derived_code(&*system, &path, &instance), step_count: 0, blocked });
+    }
+
     let step_count = path.steps.len();
     let blocked = run.path.steps.get(step_count).zip(path.states.last()).map(|(index, state)| {
         let action = run.system.action(&run.path.states[step_count], *index).written();
@@ -102,7 +109,20 @@ pub(super) fn reconfigure(
         let action = runs.labels(run).text(&action);
         format!("Step {} ({action}) is not possible. {reason}.", step_count + 1)
     });
-    Ok(Reconfigured { code: Code::of(&*system, &path, &instance, &run.wanted).text(), step_count, blocked })
+    Ok(Reconfigured { code: run.derived_code(&*system, &path, &instance), step_count, blocked })
+}
+
+fn budget(key: &str, typed: &str) -> Result<Budget, HttpError> {
+    let wrong =
+        |_| HttpError::bad(format!("`{key}` is `{typed}`; expected a number up to {}, or `unlimited`", u32::MAX));
+    if typed == "unlimited" { Ok(Budget::Unlimited) } else { typed.parse().map(Budget::AtMost).map_err(wrong) }
+}
+
+/// Whether a model has a choice of initial states, and `path` in `system` does not begin in the one that `run` has chosen.
+fn has_another_start(run: &Run, system: &dyn Explain, path: &Path) -> bool {
+    let nodes = |system: &dyn Explain, path: &Path| path.states.first().map(|state| system.snapshot(state).nodes);
+    let has_choice = run.system.initial().len() > 1 || system.initial().len() > 1;
+    has_choice && nodes(&*run.system, &run.path) != nodes(system, path)
 }
 
 /// The instance that a submitted form means.

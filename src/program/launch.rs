@@ -55,6 +55,19 @@ pub(crate) struct Launch {
     pub(crate) typed: Vec<String>,
     #[serde(default)]
     pub(crate) supervisor: Option<Supervisor>,
+    #[serde(default)]
+    pub(crate) exploring: Option<Exploring>,
+}
+
+/// How the successive programs of one `explore` serve the same page.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+pub(crate) struct Exploring {
+    pub(crate) port: u16,
+    pub(crate) token: String,
+    /// Whether an earlier program has printed the address.
+    pub(crate) is_successor: bool,
+    /// The command creates this file when a source has changed. The program then ends.
+    pub(crate) superseded_mark: PathBuf,
 }
 
 /// The process of the command, which waits for the program.

@@ -22,12 +22,12 @@ use quorate_core::sort::Arrange;
 
 pub use self::defaults::{AssumedAway, Spared};
 pub use self::launch::Linked;
+#[cfg(feature = "cli")]
+pub(crate) use self::launch::{Exploring, Naming, Supervisor};
 pub(crate) use self::launch::{
     Launch, checked_elsewhere, chosen_of_library, file_for_property_names, folder_for_parts, is_loaded_of_library,
     is_target_file, loaded_path, target_file,
 };
-#[cfg(feature = "cli")]
-pub(crate) use self::launch::{Naming, Supervisor};
 pub(crate) use self::origin::CodeOrigin;
 pub use self::questions::{Chapter, Famous, Question, Story, Topic};
 #[cfg(feature = "commands")]
@@ -315,6 +315,12 @@ pub(crate) fn chapters() -> &'static [Chapter] {
 
 fn topics() -> impl Iterator<Item = &'static Topic> {
     chapters().iter().flat_map(|chapter| chapter.topics)
+}
+
+/// The phrases by which people search for a protocol of its kind.
+pub(crate) fn keywords(protocol: &str) -> &'static str {
+    let mut chapters = chapters().iter();
+    chapters.find(|it| it.topics.iter().any(|topic| topic.protocol == protocol)).map_or("", |chapter| chapter.keywords)
 }
 
 /// The questions and usual names of a protocol.

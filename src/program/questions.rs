@@ -9,6 +9,8 @@ use crate::text::shell::shell_word;
 #[derive(Clone, Copy, Debug)]
 pub struct Chapter {
     pub title: &'static str,
+    /// The phrases by which people search for its protocols.
+    pub keywords: &'static str,
     pub topics: &'static [Topic],
 }
 
@@ -36,6 +38,8 @@ pub struct Question {
     pub verdict: Verdict,
     /// Whether its check shows how to keep the property, so that a violation refers to it.
     pub is_cure: bool,
+    /// If the property holds: the `sometimes` property whose run shows what the answer says.
+    pub witness: Option<&'static str>,
     pub famous: Option<Story>,
 }
 
@@ -61,7 +65,16 @@ pub struct Story {
 
 impl Question {
     pub const fn holds(property: &'static str, check: &'static str) -> Self {
-        Self { text: "", answer: "", check, property, verdict: Verdict::Holds, is_cure: false, famous: None }
+        Self {
+            text: "",
+            answer: "",
+            check,
+            property,
+            verdict: Verdict::Holds,
+            is_cure: false,
+            witness: None,
+            famous: None,
+        }
     }
 
     pub const fn cured(property: &'static str, check: &'static str) -> Self {
@@ -79,6 +92,11 @@ impl Question {
     #[must_use]
     pub const fn answers(self, text: &'static str, answer: &'static str) -> Self {
         Self { text, answer, ..self }
+    }
+
+    #[must_use]
+    pub const fn shown_by(self, witness: &'static str) -> Self {
+        Self { witness: Some(witness), ..self }
     }
 
     #[must_use]

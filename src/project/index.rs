@@ -13,6 +13,8 @@ use crate::spec::{CheckRequest, Size};
 use crate::text::ranking::{Document, Hit, Ranking, best_first, first_sentence, words};
 use crate::text::shell::command_line;
 
+/// Further words of a query are ignored, which bounds its cost.
+const QUERY_WORDS_MAX: usize = 48;
 /// How much more an item counts if the query names its protocol.
 const NAMED_PROTOCOL_FACTOR: f64 = 1.8;
 
@@ -94,7 +96,7 @@ impl Index {
     pub(crate) fn new(catalogue: &[&dyn Entry], checks: &[CheckRequest]) -> Self {
         let mut items = Vec::new();
         for entry in catalogue {
-            let names = usual_names(entry.card().name).join(" ");
+            let names = usual_names(entry.card().name).join(" ") + " " + program::keywords(entry.card().name);
             items.extend(
                 items_of(*entry, checks)
                     .into_iter()
@@ -121,9 +123,11 @@ impl Index {
         hits.into_iter().map(|hit| (&self.items[hit.ix], hit)).collect()
     }
 
-    /// The items that have most of the words, the best first. One word of several is not enough.
+    /// The items that have most of the words, the best first. One word of several is not enough. A word that no item has
+    /// is ignored.
     pub(crate) fn find(&self, query: &str) -> Vec<(&Item, Hit)> {
-        let mut found = self.related(query);
+        let known = Vec::from_iter(words(query).take(QUERY_WORDS_MAX).filter(|word| self.ranking.knows(word)));
+        let mut found = self.related(&known.join(" "));
         let most = found.iter().map(|(_, hit)| hit.coverage).fold(0.0, f64::max);
         found.retain(|(_, hit)| hit.coverage > most / 2.0 && (hit.word_count > 1 || hit.coverage > 0.5));
         found

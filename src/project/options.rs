@@ -338,7 +338,7 @@ fn delay_value(Delay { at_least, at_most }: Delay) -> Value {
 
 /// The value of `--fairness`, if the check sets any level.
 fn fairness(check: &CheckRequest) -> Option<String> {
-    let set = Vec::from_iter(check.fairness_levels().into_iter().map(|(class, level)| (class, level.word())));
+    let set = Vec::from_iter(check.fairness.levels().map(|(class, level)| (class, level.word())));
     let words: BTreeSet<&str> = set.iter().map(|(_, word)| *word).collect();
     match set[..] {
         [] => None,

@@ -29,8 +29,26 @@ pub(super) struct Protocols<'s> {
     workspace: Workspace<'s>,
     /// By protocol: the properties that the command line names.
     named: BTreeMap<String, Vec<String>>,
-    /// By protocol and skipped properties, for the checks that do not have all.
-    restricted: BTreeMap<(String, Vec<String>), SelectedProperties<'s>>,
+    /// For the checks that do not have all properties.
+    restricted: BTreeMap<Restriction, SelectedProperties<'s>>,
+}
+
+/// What the properties of a check depend on, beside the command line.
+#[derive(PartialEq, Eq, PartialOrd, Ord)]
+struct Restriction {
+    protocol: String,
+    skipped: Vec<String>,
+    tested_assumptions: Vec<String>,
+}
+
+impl Restriction {
+    fn of(check: &CheckRequest) -> Self {
+        Self {
+            protocol: check.instance.protocol.clone(),
+            skipped: check.skipped.clone(),
+            tested_assumptions: check.instance.environment.tested_assumptions.clone(),
+        }
+    }
 }
 
 impl<'s> Protocols<'s> {
@@ -49,8 +67,10 @@ impl<'s> Protocols<'s> {
         }
         for check in checks.iter().filter(|check| !check.selected.is_empty() || !check.skipped.is_empty()) {
             let entry = protocols.whole(check);
-            let key = (check.instance.protocol.clone(), check.skipped.clone());
-            protocols.restricted.entry(key).or_insert_with(|| SelectedProperties::of_check(entry, check));
+            protocols
+                .restricted
+                .entry(Restriction::of(check))
+                .or_insert_with(|| SelectedProperties::of_check(entry, check));
         }
         Ok(protocols)
     }
@@ -69,8 +89,11 @@ impl<'s> Protocols<'s> {
             });
             check.selected = meant.iter().filter(|name| !check.skipped.contains(name)).cloned().collect();
 
-            let tested = Vec::from_iter(testable.into_iter().filter(|name| check.selected.contains(name)));
-            if tested != check.instance.environment.tested_assumptions {
+            // An assumption that the spec tests is not made, also if it is not selected.
+            let by_spec = &check.instance.environment.tested_assumptions;
+            let tested =
+                Vec::from_iter(testable.into_iter().filter(|it| check.selected.contains(it) || by_spec.contains(it)));
+            if tested != *by_spec {
                 check.instance = check.instance.edit(entry, |request| request.tested_assumptions = tested);
             }
 
@@ -99,7 +122,7 @@ impl<'s> Protocols<'s> {
 
     /// The protocol of a check.
     pub(super) fn entry(&self, check: &CheckRequest) -> &dyn Entry {
-        match self.restricted.get(&(check.instance.protocol.clone(), check.skipped.clone())) {
+        match self.restricted.get(&Restriction::of(check)) {
             Some(restricted) => restricted,
             None => self.whole(check),
         }
@@ -173,7 +196,7 @@ impl<'e> SelectedProperties<'e> {
 
     /// Restricts `entry` to the properties that a check includes.
     pub(crate) fn of_check(entry: &'e dyn Entry, check: &CheckRequest) -> Self {
-        let names = entry.properties().into_iter().map(|card| card.name);
+        let names = check.properties(entry).into_iter().map(|card| card.name);
         Self::new(entry, names.filter(|name| check.includes(name)).collect())
     }
 }

@@ -26,6 +26,8 @@ mod trial;
 
 pub(crate) use check::Check;
 #[cfg(feature = "explorer")]
+pub(crate) use check::page::{judged_as, onward_result};
+#[cfg(feature = "explorer")]
 pub(crate) use explain::faults;
 #[cfg(feature = "commands")]
 pub(crate) use explain::lifted_checks;

@@ -1,17 +1,15 @@
 //! The contents of a spec, as typed data.
 
-use std::collections::BTreeMap;
 use std::path::Path;
 
 use indexmap::IndexMap;
 use quorate_core::auto::{Accepted, Searches};
+use quorate_core::cluster::Entry;
 use quorate_core::engine::{Limits, Method, Settings, StopWhen};
 use quorate_core::logs::Scenario;
 use quorate_core::model::Reductions;
 use quorate_core::settle::Question;
-use quorate_core::system::{
-    Explain, FairClass, Fairness, FairnessOverride, Level, PropertyCard, PropertyKind, PropertySet, ShowsIn,
-};
+use quorate_core::system::{Explain, FairnessOverride, PropertyCard, PropertyKind, PropertySet, ShowsIn};
 use serde::{Deserialize, Serialize};
 
 use super::{Cell, Incident, Inherited, Programs, Resolved, is_like};
@@ -113,15 +111,22 @@ impl CheckRequest {
     /// The name of a check without a spec and without options.
     pub(crate) const UNNAMED: &str = "with all defaults";
 
-    /// The levels of fairness that the check overrides, by class.
-    pub(crate) fn fairness_levels(&self) -> BTreeMap<FairClass, Level> {
-        // A class is overridden if it gets the same level over the weakest and the strongest declaration.
-        let over_extremes = [Level::Nothing, Level::Strong].map(|level| self.fairness.over(Fairness::all(level)));
-        let of_class = |class: FairClass| {
-            let [one, other] = over_extremes.map(|fairness| fairness.of(class));
-            (one == other).then_some((class, one))
-        };
-        FairClass::ALL.into_iter().filter_map(of_class).collect()
+    /// The properties of its protocol, and the assumptions that it tests as properties.
+    pub(crate) fn properties(&self, entry: &dyn Entry) -> Vec<PropertyCard> {
+        let tested = &self.instance.environment.tested_assumptions;
+        let mut cards = entry.properties();
+        if !tested.is_empty() {
+            let assumptions = entry.assumptions();
+            let assumptions = assumptions.iter().filter(|card| tested.iter().any(|name| name == card.name));
+            cards.extend(assumptions.map(super::names::as_invariant));
+        }
+        cards
+    }
+
+    /// The code of the run without steps, with which the explorer opens it.
+    #[cfg(feature = "explorer")]
+    pub(crate) fn start_code(&self) -> String {
+        quorate_core::trace::Code::at_start(&self.instance).with_fairness(self.fairness).text()
     }
 
     /// A check without a spec, limits or expectations.

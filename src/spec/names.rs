@@ -40,14 +40,18 @@ impl<'c> Names<'c> {
             |name| words.iter().any(|it| matches!(&it.form, Form::Text(word) if named(word, [name]).is_some()));
 
         self.tested = testable_assumptions(self.entry).into_iter().filter(|card| is_listed(card.name)).collect();
-        let cards = self.tested.iter().map(|card| PropertyCard::new(card.name, PropertyKind::Always, card.about));
-        self.properties.extend(cards);
+        self.properties.extend(self.tested.iter().map(as_invariant));
         self
     }
 
     pub(super) fn tested_assumptions(&self) -> Vec<String> {
         self.tested.iter().map(|card| card.name.to_owned()).collect()
     }
+}
+
+/// An assumption as the property that tests it.
+pub(super) fn as_invariant(card: &AssumptionCard) -> PropertyCard {
+    PropertyCard::new(card.name, PropertyKind::Always, card.about)
 }
 
 /// The assumptions that a check can test as properties: all whose name no property has.

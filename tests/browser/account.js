@@ -54,7 +54,7 @@ export default {
   async "a check with a warning shows it, and nothing is green"(s) {
     s.write("pay.py", MISSPELT);
     await s.serve("explore pay.py");
-    await s.expect(".top .verdict.warned", "paid-once holds, with 1 warning");
+    await s.expect(".top .verdict.warned", "1 property holds in every run, with 1 warning");
     await s.expect(".why .warning", "pay.py:8");
     await s.page.keyboard.press("r");
     await s.expect("dialog .warning", "pay.py:8");
@@ -73,7 +73,7 @@ export default {
   async "a proof that leaves out facts by the rules of a history rests on no test"(s) {
     // With fewer acceptors, the full search ends before the reduced one has a proof.
     await s.serve("explore paxos -p acceptors=5", ":agreement");
-    await s.expect(".top .verdict.proved", "agreement holds");
+    await s.expect(".top .verdict.proved", "agreement: 1 property holds");
     assert.doesNotMatch((await s.texts(".top .verdict.proved")).join(), /not proved/);
   },
 

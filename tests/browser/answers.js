@@ -40,7 +40,7 @@ export default {
     await ask(s, "Does 3PC block when the coordinator dies?");
     await s.expect(".step.fault", "coordinator");
     await s.page.reload();
-    await s.expect(".top .verdict.proved", "non-blocking holds if no live node is ever suspected");
+    await s.expect(".top .verdict.proved", "non-blocking: 1 property holds in every run, if no live node is ever suspected");
     assert.match(await s.page.title(), /^Does 3PC block when the coordinator dies\? No/);
 
     await s.click("a.without");

@@ -102,7 +102,7 @@ export default {
 
   async "the fairness stays if a save renames the check"(s) {
     await openCheck(s, sender("self.send_both()"), `name = "old"\n${UNFAIR_TIMERS}`);
-    await s.expect(".top .verdict", "arrives holds");
+    await s.expect(".top .verdict", "1 property holds");
 
     s.write("box.toml", spec(`name = "new"\n${UNFAIR_TIMERS}`));
     s.write("box.py", sender("self.set_timer(self.send_both)"));
@@ -111,7 +111,7 @@ export default {
 
   async "a renamed check leaves the fairness that it had last"(s) {
     await openCheck(s, sender("self.set_timer(self.send_both)"), 'name = "old"');
-    await s.expect(".top .verdict", "arrives holds");
+    await s.expect(".top .verdict", "1 property holds");
     s.write("box.toml", spec(`name = "old"\n${UNFAIR_TIMERS}`));
     await s.expect(".outcome.bad", "arrives");
 
@@ -126,7 +126,7 @@ export default {
     await openCheck(s, sender("self.send_both()"), `name = "a crash"\n${crash}\n${UNFAIR_TIMERS}`);
     await s.click("a.without");
     await s.expect(".top .setting", "no restart");
-    await s.expect(".top .verdict", "arrives holds");
+    await s.expect(".top .verdict", "1 property holds");
 
     s.write("box.py", sender("self.set_timer(self.send_both)"));
     await s.expect(".outcome.bad", "arrives");

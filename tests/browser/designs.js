@@ -48,10 +48,28 @@ export default {
     await s.expect(".actions .current", "0 → 3");
 
     await s.page.select(".diagram select", await s.page.$eval(".diagram option:enabled", (option) => option.value));
-    await s.expect(".actions .current", "large: 0");
+    await s.expect(".actions .current li", "large0");
 
     await s.click(".top button", "Check");
     await s.expect("dialog", "goal");
     assert.doesNotMatch((await s.texts("dialog"))[0], /Crashes|network/);
+    await s.page.keyboard.press("Escape");
+    await s.page.keyboard.press("?");
+    await s.expect("dialog", "Each row is an action");
+    assert.doesNotMatch((await s.texts("dialog"))[0], /lane/);
+  },
+
+  async "a save builds a model in Rust again, and no verdict is shown until then"(s) {
+    s.write("jugs.rs", JUGS.replace("jugs.large != it.goal", "jugs.large <= 9 + it.goal"));
+    await s.serve("explore jugs.rs");
+    await s.expect(".top .verdict.proved");
+
+    s.write("jugs.rs", JUGS.replace("it.goal", "it.gaol"));
+    await s.expect(".broken", "gaol");
+    assert.deepEqual(await s.texts(".verdict, .why"), []);
+
+    s.write("jugs.rs", JUGS);
+    await s.click(".outcome.bad .link", "misses in 2 steps");
+    await s.expect(".top .verdict.bad", "misses");
   },
 };

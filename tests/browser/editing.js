@@ -38,8 +38,8 @@ export default {
     await s.page.keyboard.press("k");
     await s.expect(".said", "Step 1 of 2");
     s.write("box.py", BOX.replace("+= 2", "+= 1  # mended"));
-    await s.expect(".outcome.good", "small holds");
-    await s.expect(".top .verdict.proved", "small holds");
+    await s.expect(".outcome.good", "1 property holds");
+    await s.expect(".top .verdict.proved", "1 property holds");
     await s.expect(".said", "Step 1 of 2");
     await s.expect(".code .ran", "# mended");
     await s.expect("[data-field='box.count']", "0 → 1");

@@ -57,10 +57,19 @@ export default {
       await search(text);
       await s.expect(".matches li:first-child a", first);
     }
+    for (const [text, protocol] of [
+      ["distributed lock", "redis-lock"], ["optimistic lock", "optimistic"], ["atomic commit", "two-phase-commit"],
+      ["distributed consensus", "paxos"], ["race condition", "optimistic"], ["xyzzy redlock", "redlock"],
+    ]) {
+      await search("xyzzy");
+      await s.expect("[role=status]", "Nothing matches");
+      await search(text);
+      await s.expect(".matches small", protocol);
+    }
     await search("xyzzy");
     await s.expect("[role=status]", "Nothing matches");
 
-    for (const [question, verdict] of [["block when", "violated termination"], ["stay atomic", "agreement holds"]]) {
+    for (const [question, verdict] of [["block when", "violated termination"], ["stay atomic", "agreement: 1 property holds"]]) {
       await search(`2pc ${question}`);
       await s.click(".questions a", question);
       await s.expect(".top .verdict", verdict);

@@ -1,4 +1,4 @@
-// Runs the binary in `QUORATE` in a temporary folder, and shows its pages in one Chromium.
+// Runs the binary in `QUORATE` in a temporary folder, and shows its pages in one browser: Chromium, or the one in `FIREFOX`.
 
 import assert from "node:assert/strict";
 import { spawn, spawnSync } from "node:child_process";
@@ -11,14 +11,18 @@ import puppeteer from "puppeteer-core";
 
 export const ROOT = path.resolve(import.meta.dirname, "../..");
 const QUORATE = path.resolve(process.env.QUORATE ?? path.join(ROOT, "target/quick/quorate"));
-const WAIT = { timeout: 300_000, polling: 50 };
+const WAIT = { timeout: Number(process.env.WAIT_MS ?? 300_000), polling: 50 };
 
-export const launch = () => puppeteer.launch({
+const BROWSER = process.env.FIREFOX ? { browser: "firefox", executablePath: process.env.FIREFOX } : {
   executablePath: process.env.CHROMIUM ?? "/usr/bin/chromium",
   pipe: true,
+  args: ["--no-sandbox", "--disable-gpu", "--disable-component-update", "--hide-scrollbars"],
+};
+
+export const launch = () => puppeteer.launch({
+  ...BROWSER,
   timeout: WAIT.timeout,
   protocolTimeout: 2 * WAIT.timeout,
-  args: ["--no-sandbox", "--disable-gpu", "--disable-component-update", "--hide-scrollbars"],
   defaultViewport: { width: 1440, height: 900 },
 });
 
@@ -63,6 +67,12 @@ export class Session {
 
   run(command) {
     return spawnSync(QUORATE, command.split(" "), { cwd: this.folder, encoding: "utf8" });
+  }
+
+  /** Runs a command that the page has printed, in a shell. */
+  runPrinted(command) {
+    const env = { ...process.env, PATH: `${path.dirname(QUORATE)}${path.delimiter}${process.env.PATH}` };
+    return spawnSync(command, { cwd: this.folder, encoding: "utf8", shell: true, env });
   }
 
   /** Starts a command that runs until the session is closed. */

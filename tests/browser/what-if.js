@@ -55,7 +55,7 @@ export default {
     await s.click(".next li button", "'b'");
     await s.expect(".original");
     await s.page.keyboard.press("n");
-    await s.expect(".outcome.good", "After step 1, whole holds");
+    await s.expect(".outcome.good", "After step 1: 1 property holds");
     assert.ok(await isGreen(s, ".outcome"));
     assert.deepEqual(await s.texts(".proved"), []);
   },
@@ -83,7 +83,7 @@ export default {
     await s.serve("explore early.py");
     await s.expect(".said", "Step 1 of 1");
     await s.click(".onward");
-    await s.expect(".outcome", "No violation found after step 1");
+    await s.expect(".outcome:not(.bad)", "After step 1: ");
   },
 
   async "a loop is labelled wherever the diagram is scrolled to"(s) {
@@ -120,8 +120,8 @@ export default {
   async "a proof is green, and a search that was cut is not"(s) {
     s.example("version.py");
     await s.serve("explore version.py");
-    await s.expect(".top .verdict", "all 2 properties hold");
-    for (const part of [".top .verdict", ".alert", ".properties .word", ".why .evidence"]) assert.ok(await isGreen(s, part), part);
+    await s.expect(".top .verdict", "2 properties hold in every run");
+    for (const part of [".top .verdict", ".properties .word", ".why .evidence"]) assert.ok(await isGreen(s, part), part);
 
     await s.page.keyboard.press("r");
     await s.click("dialog summary", "More");

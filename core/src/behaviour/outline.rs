@@ -290,7 +290,7 @@ impl Outline {
             outline.properties.push(card.clone());
             outline.add_condition(Source::Property(ix), condition);
         }
-        for name in tested {
+        for name in tested.iter().filter(|name| wanted.is_none_or(|wanted| wanted.contains(name))) {
             let ix = assumptions.iter().position(|(known, ..)| known == name);
             let ix = ix.ok_or_else(|| format!("there is no assumption `{name}`"))?;
             let (name, about, condition, _) = assumptions[ix];

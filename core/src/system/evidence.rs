@@ -21,12 +21,21 @@ const ID_START: &str = "Id(";
 pub struct Evidence {
     /// One sentence, without a full stop.
     pub sentence: String,
+    /// The indices of the nodes that [wait](Self::with_waiting).
+    pub(crate) waiting: Vec<usize>,
 }
 
 impl Evidence {
     /// Evidence in one sentence.
     pub fn new(sentence: impl Into<String>) -> Self {
-        Self { sentence: sentence.into() }
+        Self { sentence: sentence.into(), waiting: Vec::new() }
+    }
+
+    /// For a deadlock or liveness property: names the nodes that have not reached its goal. The picture of a counterexample
+    /// marks them as waiting forever.
+    #[must_use]
+    pub fn with_waiting(self, nodes: impl IntoIterator<Item = crate::Id>) -> Self {
+        Self { waiting: nodes.into_iter().map(usize::from).collect(), ..self }
     }
 
     /// Evidence that is built only if it may be shown.
@@ -74,7 +83,7 @@ impl Evidence {
         }
 
         sentence.push_str(rest);
-        Self { sentence }
+        Self { sentence, waiting: self.waiting.clone() }
     }
 }
 

@@ -230,6 +230,17 @@ impl FairnessOverride {
         self.0[class as usize] = Some(level);
     }
 
+    /// The overrides that turn the `declared` fairness into the `used` one.
+    pub(crate) fn between(declared: Fairness, used: Fairness) -> Self {
+        let differing = FairClass::ALL.into_iter().filter(|class| declared.of(*class) != used.of(*class));
+        differing.map(|class| (class, used.of(class))).collect()
+    }
+
+    /// The classes that it overrides, each with its level.
+    pub fn levels(self) -> impl Iterator<Item = (FairClass, Level)> {
+        FairClass::ALL.into_iter().filter_map(move |class| Some((class, self.0[class as usize]?)))
+    }
+
     /// Applies the overrides to `declared`. A class without one keeps its declared level.
     pub fn over(self, declared: Fairness) -> Fairness {
         let mut fairness = declared;
@@ -239,6 +250,14 @@ impl FairnessOverride {
             }
         }
         fairness
+    }
+}
+
+impl FromIterator<(FairClass, Level)> for FairnessOverride {
+    fn from_iter<Levels: IntoIterator<Item = (FairClass, Level)>>(levels: Levels) -> Self {
+        let mut overrides = Self::default();
+        levels.into_iter().for_each(|(class, level)| overrides.set(class, level));
+        overrides
     }
 }
 

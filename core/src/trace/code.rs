@@ -10,6 +10,9 @@
 //! in several thousand cases. A code contains no states. Replay it to get them.
 //!
 //! If a model has several initial states, the JSON also has the mark and the turn of the one in which the run starts.
+//! If a check has changed the fairness, it has those levels: the same steps may be no counterexample without them.
+
+use std::collections::BTreeMap;
 
 use base64::Engine;
 use base64::alphabet::URL_SAFE;
@@ -26,7 +29,7 @@ use crate::cluster::{Entry, Instance};
 use crate::engine::{Ending, Path};
 use crate::model::Environment;
 use crate::renamed::stored_entry;
-use crate::system::{Action, Explain, Successors, Word};
+use crate::system::{Action, Explain, FairClass, FairnessOverride, Level, Successors, Word};
 
 /// The prefix of every code.
 pub const PREFIX: &str = "q1:";
@@ -55,6 +58,8 @@ pub struct Code {
     pub instance: Instance,
     /// The name of the property.
     pub property: String,
+    /// What its check assumes in the place of the fairness that the properties declare.
+    pub fairness: FairnessOverride,
     /// Mark and turn of the initial state. Without them it is the first one.
     start: Option<(u16, u8)>,
     /// Mark and turn of each step.
@@ -80,12 +85,32 @@ impl Code {
         let step = |(state, index): (&[Word], usize)| with_turn(&marks(system, state), index);
         let states = path.states.iter().map(AsRef::as_ref);
         let steps = states.zip(path.steps.iter().copied()).map(step).collect();
-        Self { instance: instance.clone(), property: property.to_owned(), start, steps }
+
+        let card = system.properties().iter().find(|card| card.name == property);
+        let fairness = match (card, path.ending) {
+            (Some(card), Ending::Loop { fairness, .. } | Ending::Stop { fairness }) => {
+                FairnessOverride::between(card.fairness, fairness)
+            }
+            _ => FairnessOverride::default(),
+        };
+        Self { instance: instance.clone(), property: property.to_owned(), fairness, start, steps }
     }
 
-    /// Encodes the initial state of an instance, without steps or a property.
+    /// The code of the initial state of an instance, without steps or a property.
+    pub fn at_start(instance: &Instance) -> Self {
+        let fairness = FairnessOverride::default();
+        Self { instance: instance.clone(), property: String::new(), fairness, start: None, steps: Vec::new() }
+    }
+
+    /// The same run in a check with this fairness.
+    #[must_use]
+    pub fn with_fairness(self, fairness: FairnessOverride) -> Self {
+        Self { fairness, ..self }
+    }
+
+    /// The text of [`at_start`](Self::at_start).
     pub fn of_start(instance: &Instance) -> String {
-        Self { instance: instance.clone(), property: String::new(), start: None, steps: Vec::new() }.text()
+        Self::at_start(instance).text()
     }
 
     /// Encodes a trace by replaying it as far as possible.
@@ -182,6 +207,10 @@ impl Code {
         if let Some(start) = self.start {
             header["s"] = json!(start);
         }
+        let levels = BTreeMap::from_iter(self.fairness.levels());
+        if !levels.is_empty() {
+            header["f"] = json!(levels);
+        }
         let header = header.to_string();
         let mut bytes = (header.len() as u16).to_be_bytes().to_vec();
         bytes.extend(header.as_bytes());
@@ -219,7 +248,9 @@ impl Code {
         let instance =
             serde_json::from_str(&with_defaults(&header["i"]).to_string()).map_err(|error| wrong(&what(&error)))?;
         let start = serde_json::from_value(header["s"].clone()).map_err(|_| wrong("its start is malformed"))?;
-        Ok(Self { instance, property, start, steps: read })
+        let levels: Option<BTreeMap<FairClass, Level>> =
+            serde_json::from_value(header["f"].clone()).map_err(|_| wrong("its fairness is malformed"))?;
+        Ok(Self { instance, property, fairness: levels.into_iter().flatten().collect(), start, steps: read })
     }
 }
 
@@ -360,6 +391,13 @@ mod tests {
         let read = Code::parse(&text).unwrap();
         assert_eq!((&read, read.step_count()), (&code, 7));
         assert_eq!(read.follow(&system), Ok(system.path()));
+    }
+
+    #[test]
+    fn a_code_keeps_its_fairness() {
+        let fairness = FairnessOverride::from_iter([(FairClass::Restarts, Level::Nothing)]);
+        let text = Code::at_start(&instance()).with_fairness(fairness).text();
+        assert_eq!(Code::parse(&text).unwrap().fairness, fairness);
     }
 
     #[test]

@@ -26,7 +26,7 @@ pub fn confirm(catalogue: &[&dyn Entry], code: &str) -> Result<String, String> {
     let path = code.follow(&*system).map_err(|astray| format!("step {} is no longer possible", astray.step))?;
     let last = path.states.last().ok_or("the model has no initial state")?;
     let evidence = match system.properties()[property_ix].kind.shows_in() {
-        // A code has neither the loop nor the fairness of its run, so only the last state can be checked.
+        // A code does not say where its loop begins, so only the last state is checked.
         ShowsIn::Graph => system.evidence(last, property_ix).map(|evidence| evidence.sentence),
         ShowsIn::State | ShowsIn::Step | ShowsIn::Deadlock => {
             match judge(&*system, std::slice::from_ref(&path), path.steps.len(), property_ix).0 {

@@ -1,6 +1,6 @@
 //! Finds the [edition](Edition) in which a stored run was written. Its file does not say.
 
-use super::{Code, Replay, Trace, retake, settled};
+use super::{Code, Replay, Trace, retake, settled_under};
 use crate::cluster::{Entry, Instance};
 use crate::model::Edition;
 use crate::system::Explain;
@@ -30,7 +30,7 @@ pub fn instance_of_finding(code: &Code, entry: &dyn Entry) -> Instance {
     with_result(instance_of_code(code, entry), entry, &|system| {
         let property_ix = system.properties().iter().position(|card| card.name == code.property);
         let found = code.follow(system).ok().zip(property_ix);
-        found.is_some_and(|(path, property_ix)| settled(system, &path, property_ix).is_some())
+        found.is_some_and(|(path, property_ix)| settled_under(system, &path, property_ix, code.fairness).is_some())
     })
 }
 

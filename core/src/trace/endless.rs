@@ -9,9 +9,9 @@ use crate::engine::{self, Path};
 use crate::refusal::Breakdown;
 use crate::sort::Arrange;
 use crate::system::{
-    Action, BlockedStep, Evidence, Explain, FairClass, Fairness, Level, Obligation, Obligations, PropertyKind,
-    PropertySet, ShowsIn, StepKind, Successors, Value, Word, has_more_copies, is_deadlock, is_stuck_with_any_copies,
-    may_stop,
+    Action, BlockedStep, Evidence, Explain, FairClass, Fairness, FairnessOverride, Level, Obligation, Obligations,
+    PropertyKind, PropertySet, ShowsIn, StepKind, Successors, Value, Word, has_more_copies, is_deadlock,
+    is_stuck_with_any_copies, may_stop,
 };
 use crate::traversal::{Ended, Order, Traversal};
 
@@ -179,6 +179,16 @@ pub(super) fn search_trap(
 /// A code does not record its ending. A path that returns to an earlier state is tried as a loop first, then as a stop
 /// or a trap.
 pub fn settled(system: &dyn Explain, path: &Path, property_ix: usize) -> Option<Path> {
+    settled_under(system, path, property_ix, FairnessOverride::default())
+}
+
+/// Like [`settled`], in a check that overrides the fairness of the property.
+pub fn settled_under(
+    system: &dyn Explain,
+    path: &Path,
+    property_ix: usize,
+    overrides: FairnessOverride,
+) -> Option<Path> {
     let card = &system.properties()[property_ix];
     if card.kind.shows_in() != ShowsIn::Graph {
         let path = Path { ending: engine::Ending::Found, ..path.clone() };
@@ -186,7 +196,7 @@ pub fn settled(system: &dyn Explain, path: &Path, property_ix: usize) -> Option<
         return (!alive && evidence(system, &path, property_ix).is_ok()).then_some(path);
     }
     let last = path.states.last()?;
-    let fairness = card.fairness;
+    let fairness = overrides.over(card.fairness);
     // A loop says nothing about what is possible.
     let loops = (0..path.steps.len()).filter(|from| card.kind.assumes_fairness() && path.states[*from] == *last);
     let loops = loops.map(|from| engine::Ending::Loop { from, fairness });

@@ -59,7 +59,7 @@ pub use code::{Astray, Code, CodeError, PREFIX as CODE_PREFIX};
 pub use confirm::{confirm, test_source};
 pub use edition::{instance_of_code, instance_of_finding, instance_of_trace};
 pub(crate) use endless::confirm_trap;
-pub use endless::{blocked_at_end, breakdown, settled};
+pub use endless::{blocked_at_end, breakdown, settled, settled_under};
 pub use format::{
     Change, Contrast, Ending, FORMAT, How, Kept, NoReturn, Outcome, Part, Step, Trace, VERSION, as_written,
 };

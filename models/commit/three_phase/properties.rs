@@ -181,7 +181,7 @@ fn non_blocking() -> Property<ThreePhase> {
         read,
         |_, readings| {
             let id = find(readings, |node| node.live && node.phase.outcome().is_none())?;
-            Some(Evidence::new(format!("{id:?} has not decided, and no further step is possible")))
+            Some(Evidence::new(format!("{id:?} has not decided, and no further step is possible")).with_waiting([id]))
         },
     )
 }

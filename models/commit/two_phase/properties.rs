@@ -197,6 +197,10 @@ fn position_of(decided: &[Option<bool>], is: bool) -> Option<Id> {
     decided.iter().position(|decided| *decided == Some(is)).map(Id::from)
 }
 
+fn undecided(decided: &[Option<bool>]) -> impl Iterator<Item = Id> {
+    (0..decided.len()).filter(|ix| decided[*ix] == Some(false)).map(Id::from)
+}
+
 /// AC5. No live participant waits forever. This holds if every crashed node restarts. If the coordinator stays down,
 /// two-phase commit blocks.
 fn termination() -> Property<TwoPhase> {
@@ -204,7 +208,10 @@ fn termination() -> Property<TwoPhase> {
         up_and_decided,
         |_, decided| {
             let id = position_of(decided, false)?;
-            Some(Evidence::new(format!("{id:?} has not decided, and no further step is possible")))
+            Some(
+                Evidence::new(format!("{id:?} has not decided, and no further step is possible"))
+                    .with_waiting(undecided(decided)),
+            )
         },
     )
 }
@@ -215,7 +222,7 @@ fn all_decide() -> Property<TwoPhase> {
     let property = "Eventually all live participants have decided, and stay decided";
     Property::eventually_always("all-decide", property).by_nodes(up_and_decided, |_, decided| {
         let id = position_of(decided, false)?;
-        Some(Evidence::new(format!("{id:?} has not decided")))
+        Some(Evidence::new(format!("{id:?} has not decided")).with_waiting(undecided(decided)))
     })
 }
 
@@ -226,7 +233,8 @@ fn outcome_spreads() -> Property<TwoPhase> {
     Property::no_deadlock("outcome-spreads", property).by_nodes(up_and_decided, |_, decided| {
         let knows = position_of(decided, true)?;
         let waits = position_of(decided, false)?;
-        Some(Evidence::new(format!("{waits:?} has not decided, and will never learn the outcome from {knows:?}")))
+        let sentence = format!("{waits:?} has not decided, and will never learn the outcome from {knows:?}");
+        Some(Evidence::new(sentence).with_waiting(undecided(decided)))
     })
 }
 

@@ -139,7 +139,8 @@ fn unanswered(it: &MultiPaxos, parts: &[Part]) -> Option<Evidence> {
         Part::Replica { .. } | Part::None => None,
     };
     let (client, request) = parts.iter().enumerate().find_map(open)?;
-    Some(Evidence::new(format!("request {request} of {client:?} is never answered, although {leader:?} has a quorum")))
+    let sentence = format!("request {request} of {client:?} is never answered, although {leader:?} has a quorum");
+    Some(Evidence::new(sentence).with_waiting([client]))
 }
 
 fn chosen(it: &MultiPaxos, votes: &AllVotes) -> Option<Evidence> {

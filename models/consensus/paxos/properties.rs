@@ -132,7 +132,10 @@ fn earlier_ballots(paxos: &Paxos, ballot: Ballot) -> Vec<Ballot> {
 fn nothing_chosen(paxos: &Paxos, votes: &Votes) -> Option<Evidence> {
     match chosen(paxos, votes).next() {
         Some(_) => None,
-        None => Some(Evidence::new("no further step is possible, and no value is chosen")),
+        None => Some(
+            Evidence::new("no further step is possible, and no value is chosen")
+                .with_waiting(paxos.proposer.iter().copied()),
+        ),
     }
 }
 

@@ -222,7 +222,8 @@ fn unanswered(zab: &Zab, parts: &[Part]) -> Option<Evidence> {
         Part::Primary(_) | Part::Follower(..) | Part::None => None,
     };
     let (client, request) = parts.iter().enumerate().find_map(open)?;
-    Some(Evidence::new(format!("request {request} of {client:?} is never answered, although {primary:?} has a quorum")))
+    let sentence = format!("request {request} of {client:?} is never answered, although {primary:?} has a quorum");
+    Some(Evidence::new(sentence).with_waiting([client]))
 }
 
 /// A connection that loses a packet breaks, and ZooKeeper then connects again without limit.

@@ -89,7 +89,9 @@ fn progress() -> Vec<Property<RedisSetnxNoOwner>> {
             |_, node| phase(node),
             |_, phases: &[Option<Phase>]| {
                 let waiting = clients(phases, |phase| matches!(phase, Phase::Acquiring | Phase::Releasing));
-                waiting.first().map(|client| Evidence::new(format!("{client:?} waits for a reply")))
+                waiting
+                    .first()
+                    .map(|client| Evidence::new(format!("{client:?} waits for a reply")).with_waiting([*client]))
             },
         ),
         lockout_free(asks),

@@ -34,10 +34,15 @@ pub(super) fn all() -> Vec<Property<FairLock>> {
             |_, me| me.holds > 0 && !me.watchdog.renews(me.round),
             "holds the lock, and nothing renews it",
         ),
-        by_client(
-            Property::eventually_always("lockout-free", "Every waiting client gets the lock or gives up"),
-            |_, me| me.is_waiting(),
-            "waits for the lock",
+        Property::eventually_always("lockout-free", "Every waiting client gets the lock or gives up").by_nodes(
+            |_, node| client(node).filter(|me| me.is_waiting()).map(|_| node.id),
+            |_, waiting| {
+                let first = waiting.iter().flatten().next()?;
+                Some(
+                    Evidence::new(format!("{first:?} waits for the lock"))
+                        .with_waiting(waiting.iter().flatten().copied()),
+                )
+            },
         ),
         Property::eventually_always("no-orphan", "Every hold is released or expires").by_nodes(server, |_, nodes| {
             let owner = nodes.iter().flatten().next()?.holders().next()?;

@@ -213,9 +213,9 @@ fn a_named_property_that_is_off_has_its_options_in_every_format() {
 }
 
 #[test]
-fn a_property_that_is_off_leaves_a_check_undecided_only_if_a_spec_or_an_option_names_it() {
+fn a_property_that_is_off_is_a_warning_if_a_spec_names_it_and_an_error_if_it_is_selected() {
     let folder = Empty::new("named-and-off");
-    let objects = |expected: &str, options: &[&str]| {
+    let level = |expected: &str, options: &[&str]| {
         let expect =
             format!("commit-after-restart = 'unreachable', prepared-alone = 'unreachable', {expected} = 'holds'");
         let spec = format!(
@@ -223,12 +223,15 @@ fn a_property_that_is_off_leaves_a_check_undecided_only_if_a_spec_or_an_option_n
         );
         std::fs::write(folder.0.join("a.toml"), spec).unwrap();
         let (code, out, err) = folder.run(&[&["check", "a.toml"], options].concat());
-        let objects = out.contains("error: work-kept is not tested: it needs");
-        assert_eq!(code, Some(if objects { 3 } else { 0 }), "{out}{err}");
-        objects
+        let level = ["warning", "error"].into_iter().find(|it| out.contains(&format!("{it}: work-kept is not tested")));
+        assert_eq!(code, Some(if level == Some("error") { 3 } else { 0 }), "{out}{err}");
+        level
     };
-    assert!(objects("work-kept", &[]) && objects("agreement", &["--property", "work-kept"]));
-    assert!(!objects("agreement", &[]) && !objects("'*'", &[]));
+    assert_eq!(
+        [level("work-kept", &[]), level("agreement", &["--property", "work-kept"])],
+        [Some("warning"), Some("error")]
+    );
+    assert_eq!([level("agreement", &[]), level("'*'", &[])], [None, None]);
 }
 
 #[test]

@@ -7,9 +7,8 @@
 //! follow. Then the messages that only this new run has are delivered, so that a violation is not merely postponed. If
 //! no step violates the property, the message is *late*.
 //!
-//! Almost any message can derail a run: a server that votes first does not become a candidate. So the message that
-//! leaves the most steps possible is chosen. If a fault or a deviation explains the run, it must stay the same run: all
-//! steps are possible, and at most one message is different.
+//! Almost any message can derail a run: a server that votes first does not become a candidate. So it must stay the
+//! same run: all steps are possible, and at most one message is different.
 
 use quorate_core::system::{Action, Explain, InFlight, ShowsIn, StepKind};
 use quorate_core::trace::{Labels, Outcome, Trace, Written};
@@ -18,6 +17,8 @@ use super::rerun::{Rerun, State, ask, delivery, message_of, sent_messages};
 
 /// The most new messages that are delivered after the steps of the run.
 const ADDED_STEPS_MAX: usize = 32;
+/// The most steps of the new run that have another message, such as the answer to the stale read.
+const REPLACED_STEPS_MAX: usize = 1;
 
 /// A message that is still in flight at a violation, and whose arrival would have prevented it.
 #[derive(Clone, Debug)]
@@ -25,28 +26,6 @@ pub(crate) struct LateMessage {
     pub(crate) message: InFlight,
     /// The step before which it had to arrive, from 1.
     pub(crate) before: usize,
-}
-
-/// What the delivery of a message before a step leads to.
-enum Effect {
-    /// The message cannot arrive there, or the violation stays.
-    Useless,
-    /// The run has no violation. So many of its steps are no longer possible.
-    Prevents { skipped_count: usize },
-}
-
-/// How far a new run may depart from the counterexample.
-#[derive(Clone, Copy)]
-struct Tolerance {
-    /// The steps that are no longer possible.
-    skipped_max: usize,
-    /// The steps that have another message.
-    replaced_max: usize,
-}
-
-impl Tolerance {
-    const ANY: Self = Self { skipped_max: usize::MAX, replaced_max: usize::MAX };
-    const SAME_RUN: Self = Self { skipped_max: 0, replaced_max: 1 };
 }
 
 impl LateMessage {
@@ -66,10 +45,7 @@ impl LateMessage {
             return None;
         }
 
-        let has_fault = trace.steps.iter().enumerate().any(|(ix, step)| labels.is_fault(ix, &step.action));
-        let is_explained = has_fault || !trace.instance.deviations.is_empty();
-        let tolerance = if is_explained { Tolerance::SAME_RUN } else { Tolerance::ANY };
-        ask(system, trace, |mut rerun| least_disruptive(&mut rerun, &undelivered(trace), tolerance))
+        ask(system, trace, |mut rerun| latest(&mut rerun, &undelivered(trace)))
     }
 }
 
@@ -84,29 +60,16 @@ fn undelivered(trace: &Trace) -> Vec<InFlight> {
     sent_messages(trace).filter(|message| !ended.contains(message)).collect()
 }
 
-/// Of the deliveries that prevent the violation within the tolerance: one that skips the fewest steps, and of
-/// these the latest.
-fn least_disruptive(rerun: &mut Rerun<'_>, messages: &[InFlight], mut tolerance: Tolerance) -> Option<LateMessage> {
-    let mut best = None;
-
+/// The latest delivery that prevents the violation.
+fn latest(rerun: &mut Rerun<'_>, messages: &[InFlight]) -> Option<LateMessage> {
     for step_ix in (0..rerun.actions.len()).rev() {
         for message in messages {
-            if !may_matter_before(&rerun.actions, step_ix, message) {
-                continue;
-            }
-
-            match effect(rerun, message, step_ix, tolerance) {
-                None => return best,
-                Some(Effect::Useless) => {}
-                Some(Effect::Prevents { skipped_count }) => {
-                    best = Some(LateMessage { message: message.clone(), before: step_ix + 1 });
-                    let Some(fewer) = skipped_count.checked_sub(1) else { return best };
-                    tolerance.skipped_max = fewer;
-                }
+            if may_matter_before(&rerun.actions, step_ix, message) && prevents(rerun, message, step_ix)? {
+                return Some(LateMessage { message: message.clone(), before: step_ix + 1 });
             }
         }
     }
-    best
+    None
 }
 
 /// Whether it can make a difference that a message arrives before a step, and not after it. An ordinary step of another
@@ -116,33 +79,26 @@ fn may_matter_before(actions: &[Action], step_ix: usize, message: &InFlight) -> 
     step_ix + 1 == actions.len() || action.kind().is_fault() || action.place().is_none_or(|node| node == message.to)
 }
 
-/// Delivers a message before the step with this index, and continues the run. `None` at the limit on states.
-fn effect(rerun: &mut Rerun<'_>, message: &InFlight, step_ix: usize, tolerance: Tolerance) -> Option<Effect> {
+/// Whether the run has no violation if a message arrives before the step with this index. `None` at the limit on states.
+fn prevents(rerun: &mut Rerun<'_>, message: &InFlight, step_ix: usize) -> Option<bool> {
     let mut state = rerun.path.states[step_ix].clone();
     let arrival = delivery(message.clone());
     if !rerun.moves(&state)?.iter().any(|one| one.action == arrival) {
-        return Some(Effect::Useless);
+        return Some(false);
     }
 
-    let mut skipped_count = 0;
     let mut replaced_count = 0;
     for wanted in [&[arrival], &rerun.actions[step_ix..]].concat() {
         let moves = rerun.moves(&state)?;
-        match rerun.counterpart(&moves, &wanted) {
-            Some(step) if rerun.goes_wrong(&state, &step.after) => return Some(Effect::Useless),
-            Some(step) => {
-                replaced_count += usize::from(step.action != wanted);
-                state = step.after.clone();
-            }
-            None => skipped_count += 1,
-        }
+        let Some(step) = rerun.counterpart(&moves, &wanted) else { return Some(false) };
 
-        if skipped_count > tolerance.skipped_max || replaced_count > tolerance.replaced_max {
-            return Some(Effect::Useless);
+        replaced_count += usize::from(step.action != wanted);
+        if replaced_count > REPLACED_STEPS_MAX || rerun.goes_wrong(&state, &step.after) {
+            return Some(false);
         }
+        state = step.after.clone();
     }
-
-    Some(if new_messages_go_wrong(rerun, state)? { Effect::Useless } else { Effect::Prevents { skipped_count } })
+    Some(!new_messages_go_wrong(rerun, state)?)
 }
 
 /// Whether the property is violated when the messages arrive that the counterexample does not have.

@@ -10,7 +10,7 @@
 //! 1. the place at which the code panics;
 //! 2. the first step at which a *deviation*, a deliberate mistake in the protocol, makes a difference;
 //! 3. the faults that the violation needs, and the step at which stateright's tester rejects its history;
-//! 4. the message that is still in flight, and whose arrival would have prevented the violation;
+//! 4. if none of these explains the run: the message that is still in flight, and whose arrival would have prevented it;
 //! 5. the step after which the violation is unavoidable.
 //!
 //! All are computed. The *labels* of a trace come from a replay: they have the model's words for each step, and the
@@ -145,7 +145,7 @@ impl Cause {
             }
         }
 
-        if let Some(late) = run.late_message() {
+        if is_schedule_only && let Some(late) = run.late_message() {
             let clause = late_clause(&late, trace, labels);
             brief_clauses.push(clause.clone());
             clauses.push(clause);

@@ -121,7 +121,7 @@ impl GrowthAccount {
         caveats
             .extend(division_note(growth.division.merged_count(), undecided).map(|it| Caveat::new(Kind::Remedy, it)));
 
-        if entry.properties().is_empty() && check.selected.is_empty() {
+        if check.properties(*entry).is_empty() && check.selected.is_empty() {
             caveats.push(Caveat::new(Kind::NoProperty, ""));
         }
 

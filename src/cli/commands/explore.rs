@@ -16,10 +16,10 @@ use crate::cli::stamps::Stamps;
 use crate::cli::watch::neighbours;
 use crate::cli::{Session, Streams};
 use crate::explorer::{Explorer, Offered, Port, token};
-use crate::program;
+use crate::program::{self, Launch};
 use crate::project::{Error, Workspace, find, recipes};
 use crate::report::style::{FAINT, STRONG, paint};
-use crate::spec::{CheckRequest, Expected};
+use crate::spec::{CheckRequest, Expected, testable_assumptions};
 
 /// What the page opens with.
 struct Opened<'c> {
@@ -35,7 +35,13 @@ pub(super) fn explore(
     args: &ExploreArgs,
     streams: &mut Streams<'_>,
 ) -> Result<Exit, Error> {
+    let exploring = Launch::received().and_then(|launch| launch.exploring.as_ref());
+    let is_superseded = || exploring.is_some_and(|exploring| exploring.superseded_mark.exists());
+
     let mut listening: Option<(Port, String)> = None;
+    if let Some(successor) = exploring.filter(|exploring| exploring.is_successor) {
+        listening = Some((Port::new(bind(successor.port)?), successor.token.clone()));
+    }
     loop {
         let named = named();
         let stamps = Stamps::default();
@@ -44,12 +50,9 @@ pub(super) fn explore(
         let files: Vec<_> = files.into_iter().filter(|file| file.is_file() || !file.exists()).collect();
         stamps.add(files.clone());
         let serve = |server: Explorer<'_>, (port, token): &mut (Port, String)| {
-            server.memory(args.memory).following(!files.is_empty()).serve_while(
-                port,
-                token,
-                &session.interrupted,
-                &|| stamps.are_current(),
-            )
+            server
+                .memory(args.memory)
+                .serve_while(port, token, &session.interrupted, &|| stamps.are_current() && !is_superseded())
         };
         let served = with_models(session, named.models(), streams, Some(&stamps), |session, streams| {
             // The page has the code of its trace, and reports a step that is no longer possible.
@@ -68,6 +71,9 @@ pub(super) fn explore(
         }
         if session.is_interrupted() {
             return stopped(streams);
+        }
+        if is_superseded() {
+            return Ok(Exit::Expected);
         }
         streams.note("a file has changed; the explorer loads the model again");
     }
@@ -98,11 +104,10 @@ pub(super) fn show(
 
 /// Opens the port, and prints the address of `code`. Returns the token too.
 fn listen(code: &str, args: &ExploreArgs, streams: &mut Streams<'_>) -> Result<(Port, String), Error> {
-    let address = SocketAddr::from((Ipv4Addr::LOCALHOST, args.port));
-    let cannot = |error| Error::Usage(format!("cannot listen on {address}: {error}"));
-    let listener = TcpListener::bind(address).map_err(cannot)?;
-    let address = listener.local_addr().map_err(cannot)?;
-    let token = token();
+    let exploring = Launch::received().and_then(|launch| launch.exploring.as_ref());
+    let listener = bind(exploring.map_or(args.port, |exploring| exploring.port))?;
+    let address = listener.local_addr()?;
+    let token = exploring.map_or_else(token, |exploring| exploring.token.clone());
     let place = if code.is_empty() { String::new() } else { format!("#{code}") };
     let mut query = form_urlencoded::Serializer::new(format!("token={token}"));
     query.extend_pairs(args.failure.iter().map(|failure| ("failure", failure)));
@@ -114,6 +119,12 @@ fn listen(code: &str, args: &ExploreArgs, streams: &mut Streams<'_>) -> Result<(
     )?;
     streams.out.flush()?;
     Ok((Port::new(listener), token))
+}
+
+/// Listens on a port of the loopback interface.
+pub(in crate::cli) fn bind(port: u16) -> Result<TcpListener, Error> {
+    let address = SocketAddr::from((Ipv4Addr::LOCALHOST, port));
+    TcpListener::bind(address).map_err(|error| Error::Usage(format!("cannot listen on {address}: {error}")))
 }
 
 fn stopped(streams: &mut Streams<'_>) -> Result<Exit, Error> {
@@ -140,7 +151,7 @@ fn open<'c>(session: &Session<'c>, args: &ExploreArgs, streams: &mut Streams<'_>
     if workspace.entry(target).is_some() {
         let check = ad_hoc_check(session, target, args, streams)?;
         // The page runs the first check of the list, and opens what it finds.
-        let code = format!("{}@check0", Code::of_start(&check.instance));
+        let code = format!("{}@check0", check.start_code());
         let mut contents = of_project()?;
         contents.checks.insert(0, check);
         return Ok(Opened { code, contents });
@@ -165,7 +176,7 @@ fn bug_of_only_incident(contents: &Offered<'_>) -> Option<String> {
     let parts: Option<Vec<&str>> = contents.checks.iter().map(|check| check.name.strip_prefix(&prefix)).collect();
 
     let ix = parts?.iter().position(|part| *part == "bug")?;
-    Some(format!("{}@check{ix}", Code::of_start(&contents.checks[ix].instance)))
+    Some(format!("{}@check{ix}", contents.checks[ix].start_code()))
 }
 
 /// The protocols of a session, without checks.
@@ -183,7 +194,11 @@ fn read_command(catalogue: &[&dyn Entry], command: &str) -> Option<CheckRequest>
 
     let target = args.targets.first()?;
     let entry = catalogue.iter().find(|entry| program::target(**entry) == target)?;
-    let check = args.instance.options().check(Workspace::new(catalogue, ".".as_ref()), entry.card().name).ok()?;
+    let mut check = args.instance.options().check(Workspace::new(catalogue, ".".as_ref()), entry.card().name).ok()?;
+
+    let testable = testable_assumptions(*entry).into_iter().map(|card| card.name.to_owned());
+    let tested = testable.filter(|name| args.properties.contains(name)).collect();
+    check.instance = check.instance.edit(*entry, |request| request.tested_assumptions = tested);
     Some(CheckRequest { selected: args.properties, ..check })
 }
 

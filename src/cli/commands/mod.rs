@@ -4,7 +4,7 @@ mod audit;
 mod check;
 #[cfg(feature = "cli")]
 mod debug;
-mod explore;
+pub(super) mod explore;
 #[cfg(feature = "cli")]
 mod extras;
 mod grow;

@@ -15,7 +15,7 @@ use crate::cli::args::Cli;
 use crate::cli::models::{Named, targets};
 use crate::cli::{Error, Session};
 use crate::compile::{BuildError, Code, Package};
-use crate::program::{self, CodeOrigin, Launch, Naming, Supervisor};
+use crate::program::{self, CodeOrigin, Exploring, Launch, Naming, Supervisor};
 use crate::text::shell::shell_word;
 use crate::text::visible::visible;
 
@@ -95,11 +95,21 @@ impl Handover {
         }
     }
 
+    /// Whether the program has code of the user.
+    pub(super) fn is_built(&self) -> bool {
+        self.launch.origin.is_some()
+    }
+
+    /// The same program as one of those that serve a page in turn.
+    pub(super) fn exploring(&self, exploring: &Exploring) -> Self {
+        Self { launch: Launch { exploring: Some(exploring.clone()), ..self.launch.clone() }, ..self.clone() }
+    }
+
     /// Runs the only program of a command. This process gets its exit code, also one that quorate does not have.
     pub(super) fn run_alone(&self, session: &Session<'_>) -> Result<Exit, Error> {
         // The library needs no supervisor, so it takes over the process.
         #[cfg(unix)]
-        if self.launch.origin.is_none() && !session.is_interrupted() {
+        if !self.is_built() && !session.is_interrupted() {
             let failure = std::os::unix::process::CommandExt::exec(&mut self.command(session, &self.launch)?);
             return Err(self.cannot_start(failure));
         }

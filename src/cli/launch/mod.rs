@@ -20,12 +20,14 @@
 //! | `words` | edits of the command line for that program |
 //! | `base` | an earlier version of the user's code, for `--against` |
 //! | `child`, `ending` | starting the program; waiting for it, and why it has ended |
+//! | `exploring` | a new program for each save, behind one page |
 //! | `in_turn` | several programs with one report |
 
 mod base;
 mod builder;
 mod child;
 mod ending;
+mod exploring;
 mod in_turn;
 mod meaning;
 mod nearby;
@@ -73,16 +75,24 @@ pub(super) fn run_elsewhere(
         return Some(request.watch(session, streams).unwrap_or_else(|error| streams.error(&error)));
     }
 
-    let mut builder = Builder::new(session, cli, linked, None);
+    let explored = if let Some(Command::Explore(args)) = &cli.command { Some(args) } else { None };
+    let stamps = Stamps::default();
+    let mut builder = Builder::new(session, cli, linked, explored.map(|_| &stamps));
     let parts = Router::new(session, cli, request.words, &mut builder, streams).parts();
     if parts.as_ref().is_ok_and(|parts| parts.iter().all(Part::is_plain)) {
         return None;
     }
 
     let handovers = parts.and_then(|parts| request.prepare(session, &parts, &mut builder, streams));
-    let ended = handovers.and_then(|handovers| match <[Handover; 1]>::try_from(handovers) {
-        Ok([only]) => only.run_alone(session),
-        Err(several) => request.run_in_turn(session, &several, streams),
+    let ended = handovers.and_then(|handovers| match (<[Handover; 1]>::try_from(handovers), explored) {
+        (Ok([only]), Some(args)) if only.is_built() => {
+            let build = |stamps: &Stamps, streams: &mut Streams<'_>| {
+                Ok(request.handovers(session, Some(stamps), streams)?.swap_remove(0))
+            };
+            exploring::explore(session, args.port, only, stamps, &build, streams)
+        }
+        (Ok([only]), _) => only.run_alone(session),
+        (Err(several), _) => request.run_in_turn(session, &several, streams),
     });
     Some(ended.unwrap_or_else(|error| request.fail(session, &error, streams)))
 }
@@ -110,14 +120,24 @@ impl Request<'_> {
         stamps: Option<&Stamps>,
         streams: &mut Streams<'_>,
     ) -> Result<Exit, Error> {
-        let mut builder = Builder::new(session, self.cli, self.linked, stamps);
-        let parts = Router::new(session, self.cli, self.words, &mut builder, streams).parts()?;
-        let handovers = self.prepare(session, &parts, &mut builder, streams)?;
+        let handovers = self.handovers(session, stamps, streams)?;
         streams.out.flush()?;
         match &handovers[..] {
             [only] => only.run(session),
             several => self.run_in_turn(session, several, streams),
         }
+    }
+
+    /// Chooses and builds the programs of the command. `stamps` receives the source files.
+    fn handovers(
+        self,
+        session: &Session<'_>,
+        stamps: Option<&Stamps>,
+        streams: &mut Streams<'_>,
+    ) -> Result<Vec<Handover>, Error> {
+        let mut builder = Builder::new(session, self.cli, self.linked, stamps);
+        let parts = Router::new(session, self.cli, self.words, &mut builder, streams).parts()?;
+        self.prepare(session, &parts, &mut builder, streams)
     }
 
     fn run_in_turn(

@@ -4,17 +4,17 @@
 // with the settings of the server's check N. `#CODE@checkN:PROPERTY` asks only about that property.
 
 import { render } from "preact";
-import { useEffect, useMemo, useRef, useState } from "preact/hooks";
+import { useEffect, useLayoutEffect, useMemo, useRef, useState } from "preact/hooks";
 import { html, equal, prose } from "quorate/words";
 import { useFetched, useListener, useMedia } from "quorate/hooks";
 import { STOPPED, offline, source } from "quorate/source";
 import { Calls, isHistory } from "quorate/panels/calls";
 import { Code } from "quorate/panels/code";
-import { Objection, renewed, useRevision, withOrigin } from "quorate/following";
+import { Objection, isStale, renewed, useRevision, withOrigin } from "quorate/following";
 import { MachineDialog } from "quorate/dialogs/machine";
 import { Nodes } from "quorate/panels/nodes";
 import { Original, withFork } from "quorate/diagram/original";
-import { Outcome, isPlain, proofOf } from "quorate/outcome";
+import { HANDLERS_BEHAVE, Outcome, isRunning } from "quorate/outcome";
 import { incidentOf } from "quorate/stories";
 import { Diagram } from "quorate/diagram/diagram";
 import { Compare } from "quorate/dialogs/compare";
@@ -23,7 +23,7 @@ import { Find, findSteps } from "quorate/diagram/find";
 import { Header } from "quorate/header";
 import { Legend } from "quorate/diagram/marks";
 import { Forks, Next, Properties } from "quorate/panels/panels";
-import { NO_VIOLATION, OPENING_SEARCH, Searching, bestResult, isOpenedBy, useKeptSearch, useSearch } from "quorate/dialogs/search";
+import { OPENING_SEARCH, Searching, bestResult, isAbout, useKeptSearch, useSearch } from "quorate/dialogs/search";
 import { Check } from "quorate/dialogs/check";
 import { Splitter } from "quorate/panels/splitter";
 import { Report } from "quorate/report";
@@ -50,15 +50,14 @@ function parseAddress() {
 }
 
 /**
- * The check from which the user has come to this run, or null. It is in the entry of the browser's history, so that it lasts
- * through edits and reloads, and a link to another run does not inherit it.
+ * The check from which the user has come to this run, and whether another run came before it. That is in the entry of the
+ * browser's history, so that it lasts through edits and reloads, and a link to another run does not inherit it.
  */
 const openedCheck = () => history.state;
 
 /** What the page shows: { run, row }, { searching }, { home }, or {} while it loads. */
-function useNavigation(searches, setNotice) {
+function useNavigation(searches, growths, setNotice) {
   const [place, setPlace] = useState({});
-  const visited = useRef([]);
   // Counts navigations, so that a slow response does not replace a later one.
   const latest = useRef(0);
   // The place before an edit that has cut the run short. A later edit may make all its steps possible again.
@@ -71,8 +70,8 @@ function useNavigation(searches, setNotice) {
       if (turn !== latest.current) return null;
       anchor.current = null;
       const row = Math.min(wanted ?? Infinity, run.steps.length);
-      const opened = run.origin ? { ...openedCheck(), fairness: run.origin.fairness } : null;
-      history[method](opened, "", `#${run.code}@${row}`);
+      const hasPrevious = method === "pushState" || openedCheck()?.hasPrevious;
+      history[method]({ ...run.origin && openedCheck(), hasPrevious }, "", `#${run.code}@${row}`);
       setNotice(run.astray && `${run.astray.words}. The steps before it are shown.`);
       setPlace({ run, row });
       return run;
@@ -85,12 +84,13 @@ function useNavigation(searches, setNotice) {
 
   const searchAndShow = async (code, number, about) => {
     const turn = latest.current;
-    const start = await source.run(code).catch(() => null);
+    let start = await source.run(code).catch(() => null);
     // The number in an old address may now belong to another check.
     const origin = start && Number.isInteger(number) && await source.origin(code, number).catch(() => null);
-    if (turn !== latest.current) return;
     const check = origin?.has_this_instance ? number : undefined;
-    history.replaceState(check === undefined ? null : { number, name: origin.name, fairness: origin.fairness }, "");
+    if (check !== undefined && origin.code) start = await source.run(origin.code).catch(() => null);
+    if (turn !== latest.current) return;
+    history.replaceState(check === undefined ? null : { number, name: origin.name }, "");
     if (start) setPlace({ searching: start.setting });
     const result = start ? bestResult(await searches.start(start, { ...OPENING_SEARCH, check, about }), about) : {};
     if (turn !== latest.current) return;
@@ -107,6 +107,8 @@ function useNavigation(searches, setNotice) {
     if (searchFirst && source.canCheck) searchAndShow(code, number, about);
     else if (code || onlyRun) show(source.run(code ?? offline.runs[0].telling.code), number, "replaceState");
     else setPlace({ home: true });
+    // The home page has no button that would stop them.
+    if (!code) [searches, growths].forEach(({ stop }) => stop());
   };
   useEffect(followAddress, []);
   useListener("popstate", followAddress);
@@ -121,9 +123,8 @@ function useNavigation(searches, setNotice) {
     check: place.run?.origin?.number,
     /** Shows the same place in the model as it is now, and checks that model. */
     async renew(onShown) {
-      visited.current = [];
       // The server has forgotten the checks that its results have linked to. Those have no name.
-      if (openedCheck()?.name === null) history.replaceState({ fairness: openedCheck().fairness }, "");
+      if (openedCheck()?.name === null) history.replaceState(null, "");
       const wanted = anchor.current ?? place;
       const run = place.run ? await show(renewed(wanted.run, openedCheck()), wanted.row, "replaceState") : followAddress();
       onShown();
@@ -132,25 +133,17 @@ function useNavigation(searches, setNotice) {
       return searches.start(run, { ...OPENING_SEARCH, check: run.origin?.number, every: true, afterEdit: true });
     },
     /** Shows the run that `request` resolves to. */
-    async visit(request, row) {
-      const run = await show(request, row, "pushState");
-      if (run) visited.current.push(place);
-      return run;
-    },
+    visit: (request, row) => show(request, row, "pushState"),
     /** Shows a run of another instance, and checks that instance. Its result replaces the run, unless the user has moved on. */
     async checkOther(code, request, onShown) {
       const run = await show(source.run(code), undefined, "pushState");
       if (!run) return;
-      visited.current.push(place);
       onShown();
       const turn = latest.current;
       const { code: found } = bestResult(await searches.start(run, request));
       if (found && turn === latest.current) show(source.run(found), undefined, "replaceState");
     },
-    undo() {
-      const previous = visited.current.pop();
-      if (previous) show(previous.run, previous.row, "replaceState");
-    },
+    undo: () => openedCheck()?.hasPrevious && history.back(),
     /** Selects the row that `next` computes from the current one. Keys can arrive faster than the page renders. */
     move: (next) => setPlace(({ run, row }) => ({ run, row: Math.max(0, Math.min(run.steps.length, next(row))) })),
     goHome() {
@@ -177,13 +170,15 @@ const toggled = (list, item) => (list.includes(item) ? list.filter((one) => one 
 const byText = (one, other) => one.text.localeCompare(other.text, "en", { numeric: true });
 const focus = (selector) => () => document.querySelector(selector)?.focus();
 
-function RunPage({ navigation, searches, growths, alert, fail, edition, dialog, setDialog }) {
+function RunPage({ navigation, searches, growths, objection, alert, fail, edition, dialog, setDialog }) {
   const { run, row, move } = navigation;
   // The list of a design's steps has their changes, so its other panels show the whole state and what can follow.
   const isDesign = Boolean(run.explanation?.is_without_nodes);
   const [view, setView] = useState({ auto: true, local: false, causes: false, changedOnly: !isDesign });
   const [choice, setChoice] = useState({});
   const [hidden, setHidden] = useState([]);
+  const [opened, setOpened] = useState([]);
+  useLayoutEffect(() => setOpened([]), [run, view.auto]);
   const [pins, setPins] = useState([]);
   const [forks, setForks] = useState([]);
   const [query, setQuery] = useState("");
@@ -198,19 +193,21 @@ function RunPage({ navigation, searches, growths, alert, fail, edition, dialog, 
   const original = useFetched(async () => origin && source.run(origin.parent), `${edition} ${origin?.parent}`, fail);
   const matches = useMemo(() => findSteps(run, query), [run, query]);
   const violations = run.diagram.flags.filter((flag) => !flag.witness);
-  const latest = equal(searches.search?.instance, run.instance) ? searches.search : null;
+  const latest = isAbout(searches.search, run) ? searches.search : null;
   const isOnward = latest?.limits.from !== undefined;
   const search = isOnward ? null : latest;
   const violated = run.goal?.outcome === "violated" && run.goal.property;
-  const asked = isOpenedBy(run, search) && proofOf(run, search) && search.limits.about;
-  const chosen = (choice.run === run && choice.name) || asked || violated || search?.limits.about
-    || (run.goal ?? violations[0])?.property || run.wanted || run.properties[0]?.name;
+  const about = search?.limits.about;
+  // A run that once showed a mistake in the model's code still names that property.
+  const wanted = run.wanted !== HANDLERS_BEHAVE && run.wanted;
+  const chosen = (choice.run === run && choice.name) || violated || about
+    || (run.goal ?? violations[0])?.property || wanted || run.properties[0]?.name;
   const [dismissed, setDismissed] = useState(null);
   const hasOutcome = latest?.limits !== dismissed && (isOnward ? latest.limits.code === run.code : latest?.limits.afterEdit);
   const shownCode = useRef(null);
   shownCode.current = run.code;
 
-  const select = (wanted) => move(() => wanted);
+  const select = (at) => move(() => at);
   const toggle = (name) => () => setView((old) => ({ ...old, [name]: !old[name] }));
   const togglePin = (path) => setPins(toggled(pins, path).slice(-PINS_MAX));
   const toggleLane = (lane) => setHidden(toggled(hidden, lane).slice(0, run.nodes.length - 1));
@@ -295,12 +292,15 @@ function RunPage({ navigation, searches, growths, alert, fail, edition, dialog, 
   const find = html`<${Find} ...${{ ...step, query, setQuery, matches }} />`;
   const viewButton = (name, text, pressed = view[name]) => html`
     <button type="button" class="quiet" aria-pressed=${pressed} onClick=${toggle(name)}>${text}</button>`;
-  return html`
+  // The state above stays, so that a save keeps the tab, the pins and the hidden lanes.
+  return objection || html`
     <${Header} run=${run} search=${search} setDialog=${setDialog} home=${navigation.goHome} />
     ${alert}
-    ${hasOutcome && html`<${Outcome} run=${run} search=${latest} stop=${searches.stop}
+    ${hasOutcome && html`<${Outcome} search=${latest} stop=${searches.stop}
       open=${(code) => (isOnward ? openFuture(code, latest.limits.from) : open(code))}
       dismiss=${() => setDismissed(latest.limits)} />`}
+    ${!hasOutcome && isRunning(searches.search) && html`<${Outcome} search=${searches.search} stop=${searches.stop} />`}
+    ${isRunning(growths.search) && html`<${Outcome} search=${growths.search} stop=${growths.stop} />`}
     <main class=${isHistory(run) ? "grid history" : "grid"}>
       <div class="middle">
         ${run.calls.length > 0 && html`<${Calls} ...${step} />`}
@@ -317,7 +317,7 @@ function RunPage({ navigation, searches, growths, alert, fail, edition, dialog, 
                 ${viewButton("local", "Collapse local steps")}${viewButton("causes", "Highlight causes")}
               </div>
             </header>
-            <${Diagram} ...${{ ...step, cause, view, hidden, toggleLane, matches, inject }} />
+            <${Diagram} ...${{ ...step, cause, view, hidden, toggleLane, matches, inject, opened, setOpened }} />
             <${Forks} run=${run} forks=${forks} open=${open} />
             <${Legend} run=${run} />
           </section>`}
@@ -335,7 +335,7 @@ function RunPage({ navigation, searches, growths, alert, fail, edition, dialog, 
       ${isWide && code && !isHistory(run) && html`<${Splitter} name="the panels" isVertical />${code}`}
     </main>
     ${dialog && html`<${DIALOGS[dialog]} ...${{ ...step, ...searches, search, growths, open, close }} lane=${machineLane}
-      diagram=${{ cause, view, hidden }} check=${navigation.check} checkOther=${navigation.checkOther} />`}`;
+      diagram=${{ cause, view, hidden, opened, row }} check=${navigation.check} checkOther=${navigation.checkOther} />`}`;
 }
 
 function Page() {
@@ -347,27 +347,25 @@ function Page() {
   useListener("popstate", () => setDialog(null));
   const searches = useSearch();
   const growths = useSearch();
-  const navigation = useNavigation(searches, setNotice);
+  const navigation = useNavigation(searches, growths, setNotice);
   const { run, searching, home } = navigation;
   const fail = (error) => setNotice(error.message);
   const revision = useRevision(({ error }) => {
     searches.forget();
     growths.forget();
     if (!error) navigation.renew(() => setEdition((old) => old + 1));
-  }, run);
+  });
   useKeptSearch(searches, revision);
   // Nothing on the page may pass for a result of the file as it is now.
-  if (revision?.error) return html`<${Objection} revision=${revision} />`;
-  const isProof = run && searches.search?.limits.from === undefined && equal(searches.search?.instance, run.instance)
-    && notice?.startsWith(NO_VIOLATION) && proofOf(run, searches.search) && isPlain(searches.search);
+  const objection = isStale(revision) && html`<${Objection} revision=${revision} />`;
   const isInDialog = notice === STOPPED && ["check", "compare", "machine"].includes(dialog);
-  const alert = html`<${Objection} revision=${revision} />
-  ${notice && !isInDialog && html`<p class=${isProof ? "alert good" : "alert"} role="alert">
+  const alert = notice && !isInDialog && html`<p class="alert" role="alert">
     <span>${prose(notice)}</span>
     <button type="button" class="quiet" aria-label="Close" onClick=${() => setNotice(null)}>✕</button>
-  </p>`}`;
+  </p>`;
   // Hidden lanes and pins apply only to runs with the same nodes.
-  if (run) return html`<${RunPage} key=${run.nodes.join()} ...${{ navigation, searches, growths, alert, fail, edition, dialog, setDialog }} />`;
+  if (run) return html`<${RunPage} key=${run.nodes.join()} ...${{ navigation, searches, growths, objection, alert, fail, edition, dialog, setDialog }} />`;
+  if (objection) return objection;
   if (searching) return html`<${Searching} setting=${searching} ...${searches} />`;
   if (home) return html`${alert}<${offline ? Report : Library} key=${edition} fail=${fail} />`;
   return html`<p class="hint waiting" role="status">Loading …</p>`;

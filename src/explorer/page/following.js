@@ -3,64 +3,60 @@
 
 import { useEffect, useRef, useState } from "preact/hooks";
 import { equal, html } from "quorate/words";
-import { useListener } from "quorate/hooks";
 import { source } from "quorate/source";
 
+/** The pause between two requests of a hidden tab, and after one that has failed. */
 const POLL_MS = 400;
 
 /**
  * The revision of the server; null until it is known. `onChange` gets each later one.
- * @type {(onChange: (revision: Revision) => void, shown: unknown) => Revision | null}
+ * @type {(onChange: (revision: Revision) => void) => Revision | null}
  */
-export function useRevision(onChange, shown) {
+export function useRevision(onChange) {
   const [revision, setRevision] = useState(/** @type {Revision | null} */ (null));
-  const latest = useRef({ onChange, id: "", isAsking: false });
-  latest.current.onChange = onChange;
-  const ask = async () => {
-    if (!source.isLive || latest.current.isAsking) return;
-    latest.current.isAsking = true;
-    // The explorer may have stopped. The run on the page is still good to read.
-    const next = await source.revision().catch(() => null);
-    latest.current.isAsking = false;
-    if (!next) return;
-    const hasChanged = ![next.id, ""].includes(latest.current.id);
-    latest.current.id = next.id;
-    setRevision((old) => (equal(old, next) ? old : next));
-    if (hasChanged) latest.current.onChange(next);
+  const latest = useRef(onChange);
+  latest.current = onChange;
+
+  const follow = async () => {
+    let known = "";
+    while (source.isLive) {
+      // The server delays its answer until the revision changes. A hidden tab leaves its connection to the others.
+      const isWaiting = !document.hidden;
+      // The explorer may have stopped. The run on the page is still good to read.
+      const next = await source.revision(isWaiting ? known : "").catch(() => null);
+      if (next) {
+        setRevision((old) => (equal(old, next) ? old : next));
+        if (known && next.id !== known) latest.current(next);
+        known = next.id;
+      }
+      if (!next || !isWaiting || next.is_superseded) await new Promise((resolve) => setTimeout(resolve, POLL_MS));
+    }
   };
-  // A program in Rust cannot load its code again. It notices newer sources once it has shown some.
-  useListener("focus", ask);
-  useEffect(() => void ask(), [shown]);
-  useEffect(() => {
-    const timer = revision?.follows ? setInterval(ask, POLL_MS) : undefined;
-    return () => clearInterval(timer);
-  }, [revision?.follows]);
+  useEffect(() => void follow(), []);
   return revision;
 }
 
 /**
  * The run with the check from which the user has come to it, and with the environment that this check gives.
- * If a save has removed the check, the run keeps only the check's fairness.
+ * If a save has removed the check, the run keeps the fairness in its code.
  * @type {(run: Run, opened: OpenedCheck | null) => Promise<Run>}
  */
 export async function withOrigin(run, opened) {
-  if (!opened) return run;
-  const withoutCheck = { ...run, origin: { fairness: opened.fairness } };
-  let { number } = opened;
-  if (number === undefined) return withoutCheck;
+  let number = opened?.number;
+  if (!opened || number === undefined) return run;
 
   let origin = await source.origin(run.code, number);
   if (origin.name !== opened.name) {
     // An edit of the spec has moved the check, or removed it.
     const { checks } = await source.library();
     number = checks.findIndex(({ protocol, name }) => protocol === run.instance.protocol && name === opened.name);
-    if (number < 0) return withoutCheck;
+    if (number < 0) return run;
     origin = await source.origin(run.code, number);
   }
 
-  // A save can change the fairness of a check in a spec. A linked check has no name, and the server may have forgotten it.
-  const { fairness } = origin.name === null ? opened : origin;
-  return { ...run, origin: { number, environment: origin.environment, fairness } };
+  // A save can change the fairness of a check in a spec.
+  const current = origin.code ? { ...await source.run(origin.code), astray: run.astray } : run;
+  return { ...current, origin: { number, environment: origin.environment } };
 }
 
 /**
@@ -76,18 +72,22 @@ export async function renewed(old, opened) {
     if (equal(environment[key], was[key])) environment[key] = is[key];
   }
   if (equal(environment, run.instance.environment)) return run;
-  const { code, blocked } = await source.reconfigure(old.code, { ...run.instance, environment });
+  const { code, blocked } = await source.reconfigure(run.astray ? old.code : run.code, { ...run.instance, environment });
   return { ...await source.run(code), astray: blocked && { words: blocked.replace(/\.$/, "") } };
 }
 
-/** Why the page is not about the code on the disk, if it is not. @param {{ revision: Revision | null }} props */
+/** Whether the server has other code than the disk. @type {(revision: Revision | null) => boolean} */
+export const isStale = (revision) => Boolean(revision?.is_superseded || revision?.error || revision?.outdated);
+
+/** Why it has. @param {{ revision: Revision }} props */
 export function Objection({ revision }) {
-  if (revision?.error) {
+  if (revision.is_superseded) return html`<p class="hint waiting" role="status">A file has changed. Loading the model again …</p>`;
+  if (revision.error) {
     return html`<div class="broken" role="alert">
       <b>The model does not load.</b> The page continues when you save it again.<pre>${revision.error}</pre>
     </div>`;
   }
-  return revision?.outdated && html`<div class="broken" role="alert">
-    <b>${revision.outdated} is newer than this program.</b> All results are for the old code. Build it, and start the explorer again.
+  return html`<div class="broken" role="alert">
+    <b>${revision.outdated} is newer than this program.</b> Build it, and start the explorer again. <code>quorate explore</code> does that at each save.
   </div>`;
 }

@@ -3,9 +3,8 @@
 import { useEffect, useLayoutEffect, useState } from "preact/hooks";
 import { html, plural, prose } from "quorate/words";
 import { withStorage } from "quorate/hooks";
-import { source } from "quorate/source";
-import { isPlain, proofOf } from "quorate/outcome";
-import { isOpenedBy, isRunning } from "quorate/dialogs/search";
+import { offline, source } from "quorate/source";
+import { isRunning, resultOf, violationsOf } from "quorate/outcome";
 
 /** By theme: its icon, and the theme that a click selects. */
 const THEMES = { auto: ["◐", "light"], light: ["☀", "dark"], dark: ["☾", "auto"] };
@@ -38,15 +37,16 @@ function Verdict({ run, search }) {
   if (failure.text && (failure.code ??= code) === code) return html`<span class="verdict bad">${failure.text}</span>`;
   if (explanation?.refusal) return html`<span class="verdict open" title=${explanation.refusal}>cannot be checked</span>`;
   const violated = goal?.outcome === "violated" ? goal : diagram.flags.find((flag) => !flag.witness);
-  const proof = proofOf(run, search);
-  // The run that illustrates a proof may violate another property, as two holders do while fencing keeps the data safe.
-  const isIllustration = proof && isOpenedBy(run, search);
-  if (violated && !isIllustration) return html`<span class="verdict bad">violated <b>${violated.property}</b></span>`;
-  if (proof && !isPlain(search)) return html`<span class="verdict warned">⚠ ${proof}</span>`;
-  if (proof) return html`<span class="verdict proved">✓ ${proof}</span>`;
-  const undecided = search?.status?.verdicts.filter(({ verdict }) => verdict === "undecided").length;
-  const hasFailed = search?.status?.verdicts.some(({ verdict }) => verdict === "violated");
-  if (undecided && !hasFailed) return html`<span class="verdict warned">⚠ ${undecided} undecided</span>`;
+  const result = violationsOf(search).length ? null : resultOf(search);
+  const sentence = result && prose(search.limits.about ? `${search.limits.about}: ${result.sentence}` : result.sentence);
+
+  // A run may violate a property that the search has left out, as two holders do while fencing keeps the data safe.
+  if (violated) {
+    return html`<span class="verdict bad">violated <b>${violated.property}</b></span>
+      ${result && html`<span class="verdict open result">${sentence}</span>`}`;
+  }
+  if (result?.tone === "good") return html`<span class="verdict proved result">✓ ${sentence}</span>`;
+  if (result) return html`<span class="verdict warned result">⚠ ${sentence}</span>`;
   if (goal) return html`<span class="verdict seen">reached <b>${goal.property}</b></span>`;
   return html`<span class="verdict open">No violation in this run</span>`;
 }
@@ -54,8 +54,9 @@ function Verdict({ run, search }) {
 export function Header({ run, search, setDialog, home }) {
   const { instance, explanation } = run;
   const status = search?.status;
-  const scope = status?.done ? `${plural(status.distinct, "state")}, ${status.ended}` : "Single run, not a full check";
-  const summary = `${plural(run.steps.length, "step")} · ${run.setting} · ${scope}`;
+  const scope = status?.ended ? `${plural(status.distinct, "state")}, ${status.ended}` : "Single run, not a full check";
+  const fairness = run.fairness?.length > 0 && `fairness ${run.fairness.join(", ")}`;
+  const summary = [plural(run.steps.length, "step"), run.setting, fairness, scope].filter(Boolean).join(" · ");
   const question = status?.question;
   const title = question
     ? `${question.text} ${question.answer}`
@@ -73,6 +74,9 @@ export function Header({ run, search, setDialog, home }) {
       <h1 title=${explanation?.protocol?.join(". ")}>
         ${question ? html`${prose(question.text)} <span class="answer">${prose(question.answer)}</span>` : instance.protocol}
       </h1>
+      ${offline?.summary && html`<button type="button" class="link report" title="Back to the report" onClick=${home}>
+        ← ${run.check?.title ?? "Report"}
+      </button>`}
       ${!question && instance.deviations.map((name) => html`<span class="deviation" title=${about.get(name)}>${name}</span>`)}
       ${!question && verdict}
     </div>

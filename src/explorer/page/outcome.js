@@ -1,7 +1,7 @@
-// What a search has decided: whether that is a proof, and the bar that reports a search in the background.
+// What a search has decided, in the words of the server, and the bar that reports a search in the background.
 // @ts-check
 
-import { html, plural } from "quorate/words";
+import { html, plural, prose } from "quorate/words";
 import { warningsOf } from "quorate/panels/caveats";
 
 /** The property that every protocol has. It is listed only if it is violated. */
@@ -14,7 +14,7 @@ export const verdictOf = (search, name) => search?.status?.verdicts.find(({ prop
 export const isProved = (verdict) => verdict?.verdict === "holds" && !verdict.not_tested;
 
 /** Whether what a search has proved may be green. @type {(search: Search | null) => boolean} */
-export const isPlain = (search) => search?.status?.tone === "good";
+export const isPlain = (search) => search?.status?.headline?.tone === "good";
 
 /**
  * Whether a warning concerns what a search has proved. That other properties are undecided does not.
@@ -22,81 +22,47 @@ export const isPlain = (search) => search?.status?.tone === "good";
  */
 export const hasDoubts = (search) => warningsOf(search?.status).some(({ word }) => word !== "undecided");
 
-/**
- * In words, the claims of the run's protocol if a search has proved all that it was asked about. Empty otherwise.
- * @type {(run: Run, search: Search | null) => string}
- */
-export function proofOf(run, search) {
-  const about = search?.limits.about;
-  const claims = run.properties.filter(({ name, witness }) => !witness && name !== HANDLERS_BEHAVE && (!about || name === about));
-  const verdicts = claims.map(({ name }) => verdictOf(search, name));
-  const hasFailed = search?.status?.verdicts.some(({ verdict }) => verdict === "violated");
-  const proved = verdicts.filter(isProved).length;
-  const isUnaccepted = search?.status?.caveats.some(({ unaccepted }) => unaccepted);
-  if (hasFailed || isUnaccepted || !proved || !verdicts.every((one) => one?.verdict === "holds")) return "";
+/** @type {(search: Search | null) => boolean} */
+export const isRunning = (search) => Boolean(search) && !search?.status?.done && !search?.error;
 
-  const some = proved < claims.length ? `${proved} of ${claims.length}` : `all ${proved}`;
-  const { ofAll, ofProgress } = premisesOf(search);
-  return [
-    claims.length === 1 ? `${claims[0].name} holds` : `${some} properties hold`,
-    ofAll && ` if ${ofAll}`,
-    proved < claims.length && ", the rest is not tested",
-    hasDoubts(search) && `, with ${plural(warningsOf(search?.status).length, "warning")}`,
-    ofProgress && `; progress assumes that ${ofProgress}`,
-    onlyTested(search),
-  ].filter(Boolean).join("");
+/** @type {(search: Search | null) => Verdict[]} */
+export const violationsOf = (search) => search?.status?.verdicts.filter(({ verdict }) => verdict === "violated") ?? [];
+
+const TONES = { good: "good", doubtful: "warned", bad: "bad" };
+
+/**
+ * The result line of a search, as a terminal prints it. A violation is red even if its spec expects it.
+ * @type {(search: Search | null) => { tone: string, sentence: string } | null}
+ */
+export function resultOf(search) {
+  const headline = search?.status?.headline;
+  if (!headline) return null;
+  return { tone: violationsOf(search).length ? "bad" : TONES[headline.tone], sentence: headline.sentence };
 }
 
-/** What all proofs of a search rest on, and what those of progress do. @type {(search: Search | null) => { ofAll: string, ofProgress: string }} */
-function premisesOf(search) {
-  const premises = search?.status?.premises ?? [];
-  const [first, ...others] = premises.filter((one) => one.is_of_progress);
-  return {
-    ofAll: premises.filter((one) => !one.is_of_progress).map(({ text }) => text).join(" and "),
-    ofProgress: others.length ? `${first.text}, and ${others.length} more` : first?.text ?? "",
-  };
+/** @type {(search: Search) => [string, string]} */
+function toneAndText(search) {
+  const { status, error, limits: { from, afterEdit, grow } } = search;
+  const where = from !== undefined ? `after step ${from}` : afterEdit ? "in the changed model" : grow ? "in larger instances" : "from the start";
+  if (error) return ["warned", `The search ${where} has no result: ${error}`];
+
+  const result = resultOf(search);
+  if (!status?.done || !result) return ["", `Searching ${where}: ${plural(status?.distinct ?? 0, "state")} …`];
+  return [result.tone, `${where[0].toUpperCase()}${where.slice(1)}: ${result.sentence} (${plural(status.distinct, "state")}, ${status.ended})`];
 }
 
 /**
- * The end of a sentence about a proof: the declarations that it rests on, and that only a sample has tested.
- * @type {(search: Search | null) => string}
+ * A search that runs, or the result of one after an edit or from a step. Without `open`, it links to no run.
+ * @param {{ search: Search, open?(code: string): void, stop(): void, dismiss?(): void }} props
  */
-function onlyTested(search) {
-  const names = search?.status?.caveats.flatMap(({ only_tested }) => only_tested?.replaceAll("`", "") ?? []) ?? [];
-  return names.length ? `; ${names.join(" and ")} ${names.length > 1 ? "are" : "is"} tested, not proved` : "";
-}
-
-/** @type {(run: Run, search: Search) => [string, string]} */
-function toneAndText(run, search) {
-  const { status, error, limits: { from } } = search;
-  const where = from === undefined ? "in the changed model" : `after step ${from}`;
-  if (error) return ["", `The search has failed: ${error}`];
-  if (!status?.done) return ["", `Searching ${where}: ${plural(status?.distinct ?? 0, "state")} …`];
-  const scope = `${plural(status.distinct, "state")}, ${status.ended}`;
-  if (status.verdicts.some(({ verdict }) => verdict === "violated")) return ["bad", `A violation ${where} (${scope}):`];
-  const proof = proofOf(run, search);
-  if (proof) return [isPlain(search) ? "good" : "warned", `${where[0].toUpperCase()}${where.slice(1)}, ${proof} (${scope}).`];
-  const names = (/** @type {string} */ word) => status.verdicts
-    .filter((one) => one.verdict === word && !one.not_tested && one.property !== HANDLERS_BEHAVE).map(({ property }) => property);
-  const [held, open] = [names("holds"), names("undecided")];
-  const parts = [held.length && `Holds: ${held.join(", ")}.`, open.length && `Undecided: ${open.join(", ")}.`];
-  return ["", [`No violation found ${where} (${scope}).`, ...parts].filter(Boolean).join(" ")];
-}
-
-/**
- * The search after an edit, or from a step.
- * @param {{ run: Run, search: Search, open(code: string): void, stop(): void, dismiss(): void }} props
- */
-export function Outcome({ run, search, open, stop, dismiss }) {
-  const [tone, text] = toneAndText(run, search);
-  const isRunning = !search.status?.done && !search.error;
-  const violations = search.status?.verdicts.filter(({ verdict }) => verdict === "violated") ?? [];
+export function Outcome({ search, open, stop, dismiss }) {
+  const [tone, text] = toneAndText(search);
   return html`<p class=${`outcome ${tone}`} aria-live="polite">
-    <span>${text} ${violations.map(({ property, code, steps }) => html`
+    <span>${prose(text)} ${open && violationsOf(search).map(({ property, code, steps }) => html`
       <button type="button" class="link" disabled=${!code} onClick=${() => code && open(code)}>
         ${property} in ${plural(steps ?? 0, "step")}
       </button> `)}</span>
-    ${isRunning
+    ${isRunning(search)
       ? html`<button type="button" onClick=${stop}>Stop</button>`
       : html`<button type="button" class="quiet" aria-label="Close" onClick=${dismiss}>✕</button>`}
   </p>`;

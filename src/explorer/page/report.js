@@ -88,6 +88,7 @@ export function Report() {
       ${summary && html`<p>${summary.totals}</p>`}
       ${offline.checks.length > 1 && field}
     </header>
+    ${isFiltered && checks.length === 0 && html`<p class="hint" role="status">No check matches “${wanted.join(" ")}”.</p>`}
     ${attention.length + warnings.length > 0 && html`<h2>Needs attention</h2>`}
     <ul class="checks">
       ${attention}

@@ -12,15 +12,23 @@ const CHECKS_SHOWN = 12;
 /** The pause in typing after which the server is asked, in milliseconds. */
 const TYPING_MS = 120;
 
+/** Scripts that put no space between their words. */
+const UNSPACED = /[\p{sc=Han}\p{sc=Hiragana}\p{sc=Katakana}\p{sc=Thai}]/u;
+
 /** A filter field, a function that tests texts against it, and its words. Each must begin a word of the texts. */
 export function useFilter(label) {
-  const [filter, setFilter] = useState("");
+  // The browser's history keeps the words, for the way back from a run.
+  const [filter, setFilter] = useState(history.state?.filter ?? "");
+  const type = ({ currentTarget: { value } }) => {
+    setFilter(value);
+    history.replaceState({ filter: value }, "");
+  };
   const field = html`<input type="search" class="filter" placeholder=${label} aria-label=${label} value=${filter}
-    onInput=${(event) => setFilter(event.currentTarget.value)} />`;
+    onInput=${type} />`;
   const wanted = wordsOf(filter);
   const matches = (...texts) => {
     const words = wanted.length ? wordsOf(texts.join(" ")) : [];
-    return wanted.every((start) => words.some((word) => word.startsWith(start)));
+    return wanted.every((start) => words.some((word) => (UNSPACED.test(start) ? word.includes(start) : word.startsWith(start))));
   };
   return [field, matches, wanted];
 }

@@ -13,7 +13,7 @@ interface NodeState {
   name: string; kind: "role" | "store" | "client"; role: string; command?: string; state?: Value; storage?: Value;
   lane_label?: string; paused?: boolean; panic?: string; tasks?: Task[]; tables?: { title: string; columns: string[]; rows: string[][] }[];
 }
-interface Caveat { word: string; level: "error" | "warning" | "note"; sentence: string; run?: string[]; command?: string; only_tested?: string; unaccepted?: boolean }
+interface Caveat { word: string; level: "error" | "warning" | "note"; sentence: string; run?: string[]; command?: string }
 interface Change { mark: "A" | "M" | "D"; path: string; before?: Value; after?: Value }
 interface Step { kind: string; subject: string; action: { message?: Value; timer?: Value; choice?: Value }; changes: Change[] }
 interface Call { client: string; turn: number; operation: Value; answer: Value; invoked: number; returned: number | null }
@@ -46,6 +46,8 @@ interface Run {
   pool: unknown[];
   states: { nodes: number[] }[];
   goal: { property: string; kind: string; outcome: string; evidence: string } | null;
+  ending?: { kind: "loop"; from: number } | { kind: "stop" } | { kind: "trap" } | null;
+  fairness?: string[];
   properties: { name: string; witness: boolean }[];
   calls: Call[];
   orders: { from: number; to: number; order: [number, number][]; whole: boolean }[];
@@ -61,20 +63,21 @@ interface Run {
   incidents?: Incident[];
   other_starts?: { code: string; text: string }[];
   declared?: Fields | null;
-  origin?: { number?: number; environment?: Fields | null; fairness: Fields };
+  origin?: { number?: number; environment?: Fields | null };
   astray?: unknown;
 }
 
-interface Origin { name: string | null; environment: Fields | null; fairness: Fields; has_this_instance: boolean }
-interface OpenedCheck { number?: number; name?: string | null; fairness: Fields }
+interface Origin { name: string | null; environment: Fields | null; code: string | null; has_this_instance: boolean }
+interface OpenedCheck { number?: number; name?: string | null; hasPrevious?: boolean }
 interface Verdict { property: string; verdict: string; steps: number | null; code: string | null; not_tested: string | null }
-interface Premise { text: string; is_of_progress: boolean; command: string | null; address: string | null }
+interface Premise { text: string; command: string | null; address: string | null }
 interface Status {
-  done: boolean; distinct: number; ended: string | null; verdicts: Verdict[]; caveats: Caveat[]; tone: string; premises: Premise[];
+  done: boolean; distinct: number; ended: string | null; verdicts: Verdict[]; caveats: Caveat[]; premises: Premise[];
+  headline: { tone: "good" | "doubtful" | "bad"; sentence: string } | null; command: string | null;
 }
 interface Message { from: string; to: string; message: Value; label: string }
-interface Search { limits: { from?: number; afterEdit?: boolean; about?: string }; status?: Status; error?: string }
-interface Revision { id: string; error: string | null; follows: boolean; outdated: string | null }
+interface Search { limits: { from?: number; afterEdit?: boolean; grow?: boolean; about?: string }; status?: Status; error?: string }
+interface Revision { id: string; error: string | null; is_superseded: boolean; outdated: string | null }
 interface Machine { states: Value[][]; edges: [number, number, string][]; expanded: number; is_complete: boolean }
 interface Question { chapter: string; protocol: string; question: string; answer: string; check: number; property: string; command: string }
 interface Check { protocol: string; name: string; address: string }
@@ -94,6 +97,8 @@ declare module "quorate/words" {
   export function bareKey(name: string): string;
   export function nameOf(value: unknown): string;
   export function notation(value: Value | undefined): string;
+  export function partsOf(value: Value | undefined): [string, Value][] | null;
+  export function headOf(value: Value): string;
   export function cut(text: string, limit: number): string;
   export function plural(count: number, word: string): string;
   export function equal(a: unknown, b: unknown): boolean;
@@ -121,13 +126,18 @@ declare module "quorate/diagram/marks" {
 declare module "quorate/dialogs/dialogs" {
   export function Dialog(props: { title: string; close(): void; wide?: boolean }): View;
 }
+declare module "quorate/dialogs/search" {
+  export const OPENING_SEARCH: object;
+  export function useSearch(): { search: Search | null; start(run: Run, limits: object): unknown; forget(): void };
+}
 declare module "quorate/source" {
   export const source: {
     isLive: boolean;
+    canCheck: boolean;
     run(code: string): Promise<Run>;
     settings(code: string): Promise<{ deviations: { name: string }[] }>;
     compare(code: string, variant: string): Promise<{ code: string; contrast: { words: string } }>;
-    revision(): Promise<Revision>;
+    revision(known: string): Promise<Revision>;
     machine(code: string, node: number): Promise<Machine>;
     origin(code: string, check: number): Promise<Origin>;
     library(): Promise<{ checks: { protocol: string; name: string }[] }>;

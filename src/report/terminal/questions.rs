@@ -33,7 +33,9 @@ pub(in crate::report) fn questions_about(protocol: &str, columns: usize) -> Stri
 
 /// A run in which the protocol gets past a fault of the check, with an empty line after it.
 fn story_past_fault(checked: &CheckResult, entry: &dyn Entry, layout: Layout<'_>) -> Option<String> {
-    let run = run_past_fault(checked, entry)?;
+    let questions = program::topic(entry.card().name).map_or(&[][..], |topic| topic.questions);
+    let witness = questions.iter().find(|it| it.check == checked.check.name).and_then(|question| question.witness);
+    let run = run_past_fault(checked, entry, witness)?;
     let steps = step_lines(&run.labels, layout.width);
     let command = format!("{} explore {}", program::name(), layout.short_name(&run.code));
     Some(format!("a run that gets past a fault:\n{steps}{}  {command}\n\n", paint(FAINT, "open:")))

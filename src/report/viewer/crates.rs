@@ -28,9 +28,6 @@ pub(super) struct SourceFile {
 #[derive(Default)]
 pub(super) struct Crate {
     files: Vec<SourceFile>,
-    /// The folder of its package, if the files are from the disk.
-    #[cfg_attr(not(feature = "explorer"), allow(dead_code))]
-    package: Option<PathBuf>,
 }
 
 impl SourceFile {
@@ -81,7 +78,7 @@ impl Crate {
         let file = |(path, text): (String, &'static str)| {
             SourceFile::new(format!("{}/{path}", sources.folder), path.as_ref(), Cow::Borrowed(text))
         };
-        Some(Self { files: (sources.files)().into_iter().map(file).collect(), package: None })
+        Some(Self { files: (sources.files)().into_iter().map(file).collect() })
     }
 
     /// The file of `quorate explore model.rs`, with its modules.
@@ -95,7 +92,7 @@ impl Crate {
             let in_crate = if file == root { Path::new("main.rs") } else { path };
             Some(SourceFile::new(path.display().to_string(), in_crate, std::fs::read_to_string(file).ok()?.into()))
         });
-        Some(Self { files: files.collect(), package: Some(folder.to_owned()) })
+        Some(Self { files: files.collect() })
     }
 
     /// Looks in the packages above the working directory and above the program.
@@ -116,7 +113,7 @@ impl Crate {
             files.push(SourceFile::new(shown, path.strip_prefix(&root).ok()?, Cow::Owned(text)));
         }
         files.arrange_by(|one, other| one.path.cmp(&other.path));
-        Some(Self { files, package: Some(package.to_owned()) })
+        Some(Self { files })
     }
 }
 
@@ -140,21 +137,4 @@ fn root_in(package: &Path, name: &str) -> Option<PathBuf> {
         ["src/bin", "examples", "tests"].into_iter().flat_map(|folder| names.iter().map(move |name| (folder, name)));
     let paths = targets.map(|(folder, name)| package.join(folder).join(name));
     paths.flat_map(|path| [path.with_extension("rs"), path]).find(|path| path.exists())
-}
-
-/// A file of the crates that were shown so far which is newer than this program.
-#[cfg(feature = "explorer")]
-pub(crate) fn outdated_source() -> Option<String> {
-    use std::sync::OnceLock;
-    use std::time::SystemTime;
-
-    /// A new build replaces the program's file.
-    static BUILT: OnceLock<Option<SystemTime>> = OnceLock::new();
-    let modified = |path: PathBuf| path.metadata().ok()?.modified().ok();
-    let built = (*BUILT.get_or_init(|| modified(std::env::current_exe().ok()?)))?;
-    CRATES.lock().values().find_map(|krate| {
-        let package = krate.package.as_ref()?;
-        let is_newer = |file: &&SourceFile| modified(package.join(&file.path)).is_some_and(|time| time > built);
-        Some(krate.files.iter().find(is_newer)?.path.clone())
-    })
 }

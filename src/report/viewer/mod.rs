@@ -37,8 +37,6 @@ mod words;
 pub(crate) use annotations::Counterexample;
 pub(crate) use assets::served;
 pub use assets::{ASSETS, import_map, sha256_base64};
-#[cfg(feature = "explorer")]
-pub(crate) use crates::outdated_source;
 pub use diagram::Diagram;
 #[cfg(feature = "commands")]
 pub(crate) use html::PAGE_DATA_TAG;

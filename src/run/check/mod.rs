@@ -18,6 +18,8 @@
 
 mod crowding;
 mod judge;
+#[cfg(feature = "explorer")]
+pub(crate) mod page;
 mod passes;
 mod steps;
 mod survey;

@@ -150,7 +150,7 @@ pub(crate) fn abandoned(
     cut: StopReason,
     sentence: Option<String>,
 ) -> CheckResult {
-    let properties = entry.properties().into_iter().chain([handlers_behave()]).collect();
+    let properties = check.properties(entry).into_iter().chain([handlers_behave()]).collect();
     let mut outcome = CheckOutcome::unfinished(&check, properties, statistics, cut);
 
     // The cause comes before the undecided properties that follow from it.

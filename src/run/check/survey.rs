@@ -14,11 +14,11 @@
 //!
 //! The survey comes before any replay, because a replay adds steps to the tables of the system.
 
-use quorate_core::engine::{Attempt, Checkpoints, Decisions, Ended, Method, Phase, StopReason};
+use quorate_core::engine::{Attempt, Checkpoints, Decisions, Ended, Method, Phase, StopReason, Verdict};
 use quorate_core::running::attempt;
 use quorate_core::settle::{Answer, Environments};
 use quorate_core::system::caveats::{Caveat, Covering, Kind, Subject, merge};
-use quorate_core::system::{Breakdown, Explain};
+use quorate_core::system::{Breakdown, Explain, PropertyCard};
 
 use super::passes::Passes;
 use crate::run::explain::census::{census, needs_census, oversights};
@@ -128,7 +128,12 @@ fn untested(
     caveats.extend(take(of_answer, |caveat| caveat.kind == Kind::NamedFacts));
 
     let unused_by_proof = take(of_answer, |caveat| matches!(caveat.subject, Subject::Oversight(_)));
-    if is_proved(system.properties(), decisions) {
+    // The search for an undecided property might have reached the code.
+    let is_at_limit = |(ix, card): (usize, &PropertyCard)| {
+        use StopReason::{Depth, Interrupted, Memory, States, Time};
+        matches!(decisions.verdict(ix, card.kind), Verdict::Undecided(Depth | Interrupted | Memory | States | Time))
+    };
+    if is_proved(system.properties(), decisions) && !system.properties().iter().enumerate().any(is_at_limit) {
         caveats.extend(unused_code(search, system, decisions, unused_by_proof));
     }
 

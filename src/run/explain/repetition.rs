@@ -149,7 +149,7 @@ impl Repetition<'_> {
 
     /// Without an assumption the graph can only grow, so it is the same if it has the same size.
     fn is_same_without(&self, assumption: &str) -> bool {
-        let freer = self.check.instance.edit(self.entry, |request| request.assumptions.retain(|it| it != assumption));
+        let freer = self.check.instance.edit_environment(self.entry, |it| it.assume.retain(|name| name != assumption));
         self.search(&self.edited(freer)).is_some_and(|other| size_of_graph(&other) == size_of_graph(self.outcome))
     }
 

@@ -17,7 +17,7 @@ pub(in crate::run) fn warn_without_property(checked: &mut CheckResult, entry: &d
     let CheckResult { check, conclusion: CheckConclusion::Searched(outcome) } = checked else { return };
 
     let is_named = !named.is_empty() || !check.named_in_expect.is_empty();
-    if !is_named && entry.properties().is_empty() && is_proved(&outcome.properties, &outcome.decisions) {
+    if !is_named && check.properties(entry).is_empty() && is_proved(&outcome.properties, &outcome.decisions) {
         outcome.caveats.push(Caveat::about(Kind::NoProperty, Subject::Check));
     }
 }

@@ -37,7 +37,7 @@ pub(crate) enum Start<'a> {
 impl<'a> Origin<'a> {
     /// Grows all properties that a check includes, unless its spec expects their violation.
     pub(crate) fn of(check: &CheckRequest, entry: &'a dyn Entry) -> Self {
-        let claims = entry.properties().into_iter().filter(|card| !card.kind.is_witness());
+        let claims = check.properties(entry).into_iter().filter(|card| !card.kind.is_witness());
         let mut properties = Vec::from_iter(claims.map(|card| card.name).filter(|name| check.includes(name)));
         properties.push(HANDLERS_BEHAVE.to_owned());
         properties.retain(|name| check.place.is_none() || !check.expects_violation(name));

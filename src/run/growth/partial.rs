@@ -17,7 +17,7 @@ use super::candidate::Candidate;
 use super::extent::is_tested;
 use super::origin::{Origin, Reference, Start};
 use super::scheduler::{Growth, Guide, Step};
-use super::smaller::{WITH_FAULTS_FIRST, grow_up_to};
+use super::smaller::{WITH_FAULTS, grow_up_to};
 use super::workers::grow;
 use crate::program;
 use crate::project::ModelOptions;
@@ -71,7 +71,7 @@ impl PartialResults {
 
         let work = Purpose::PartialResults.work(entry);
         let mut growth = Growth::default();
-        grow_up_to(&mut growth, &target, &WITH_FAULTS_FIRST, work, run, &mut |_, _| {});
+        grow_up_to(&mut growth, &target, &WITH_FAULTS, work, run, &mut |_, _| {});
 
         let mut left = target.properties.clone();
         let mut results = violations(&growth, &target, &mut left);

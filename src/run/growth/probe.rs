@@ -54,7 +54,8 @@ impl Probe<'_> {
         };
 
         let check = self.check(&described);
-        let claims = entry.properties().into_iter().map(|card| card.name).filter(|name| self.properties.contains(name));
+        let claims =
+            check.properties(entry).into_iter().map(|card| card.name).filter(|name| self.properties.contains(name));
         let trial = Trial::new(Purpose::Growth, &check, entry, run).about(claims).by(self.method);
         let trial = trial.stopping(StopWhen::Violated).with_paths(Paths::Violations).with_work(self.allowance);
 
@@ -83,7 +84,7 @@ impl Probe<'_> {
         check.method = Some(self.method);
         check.selected.clone_from(&self.properties);
 
-        let names = self.origin.entry.properties().into_iter().map(|card| card.name);
+        let names = check.properties(self.origin.entry).into_iter().map(|card| card.name);
         check.expect_anything(names.chain([HANDLERS_BEHAVE.to_owned()]));
         check
     }

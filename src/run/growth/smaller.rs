@@ -8,7 +8,7 @@
 //! does not choose: it starts wherever a share has started.
 
 use indexmap::IndexMap;
-use quorate_core::cluster::HANDLERS_BEHAVE;
+use quorate_core::cluster::{Entry, HANDLERS_BEHAVE};
 use quorate_core::model::{Domain, FAULTS, ParamValue};
 use serde::{Deserialize, Serialize};
 
@@ -22,6 +22,9 @@ use super::scheduler::{Growth, Guide, Step};
 use super::workers::grow;
 use crate::run::trial::{Key, RunLimits, digest_of, load_work};
 use crate::spec::{CheckRequest, Resolved};
+
+/// The fewest nodes of a role between which something can go wrong.
+const PEERS_MIN: usize = 2;
 
 /// Receives the candidate that is being searched.
 pub(super) type Observer<'o> = &'o mut dyn FnMut(&Growth<'_>, &Candidate);
@@ -45,13 +48,9 @@ enum Floor {
 pub(super) const WITHOUT_FAULTS: [Shrinking; 2] =
     [Shrinking { floor: Floor::Default, keeps_faults: false }, Shrinking { floor: Floor::Least, keeps_faults: false }];
 
-/// The starts for a reader who has asked about these faults. They go only if no instance with them is small enough.
-pub(super) const WITH_FAULTS_FIRST: [Shrinking; 4] = [
-    Shrinking { floor: Floor::Default, keeps_faults: true },
-    Shrinking { floor: Floor::Least, keeps_faults: true },
-    WITHOUT_FAULTS[0],
-    WITHOUT_FAULTS[1],
-];
+/// The starts for a reader who has asked about these faults. They are the [same problem](is_same_problem) in a smaller size.
+pub(super) const WITH_FAULTS: [Shrinking; 2] =
+    [Shrinking { floor: Floor::Default, keeps_faults: true }, Shrinking { floor: Floor::Least, keeps_faults: true }];
 
 /// A smaller instance from which a share has started, in its ledger.
 #[derive(Serialize, Deserialize)]
@@ -175,21 +174,38 @@ fn shrunk(
     for parameter in parameters.iter().chain(&parameters) {
         let Domain::Count { default, bounds } = &parameter.domain else { continue };
         let floor = if shrinking.floor == Floor::Default { *default } else { *bounds.start() };
-        let count = ParamValue::Count(floor.max(1));
-        if count >= value(&small, parameter) || growth.work >= work_max {
-            continue;
-        }
+        let highest = floor.max(if shrinking.keeps_faults { PEERS_MIN } else { 1 });
 
-        let mut request = small.request(entry);
-        request.params.insert(parameter.name.to_owned(), count);
-        growth.work += load_work(entry);
-        if let Ok(described) = ask_model(target, &request, run) {
+        for count in (floor.max(1)..=highest).map(ParamValue::Count) {
+            if count >= value(&small, parameter) || growth.work >= work_max {
+                break;
+            }
+
+            let mut request = small.request(entry);
+            request.params.insert(parameter.name.to_owned(), count);
+            growth.work += load_work(entry);
+            let Ok(described) = ask_model(target, &request, run) else { continue };
+
             let smaller = Resolved::by_answer(&small.protocol, request, &described);
-            small = if smaller.refusal().is_none() { smaller } else { small };
+            if smaller.refusal().is_none() && (!shrinking.keeps_faults || is_same_problem(&smaller, &small, entry)) {
+                small = smaller;
+            }
         }
     }
 
     if shrinking.keeps_faults { small } else { without_faults(&small, target) }
+}
+
+/// Whether a lower count has only taken nodes or rounds away. A role keeps two nodes that can race. In timed mode, a count
+/// that removes no node may be a duration, and a shorter lease is another design.
+fn is_same_problem(smaller: &Resolved, given: &Resolved, entry: &dyn Entry) -> bool {
+    let (Ok(fewer), Ok(all)) = (smaller.defaults(entry), given.defaults(entry)) else { return false };
+    if fewer.roles == all.roles {
+        return given.environment.timing().is_none();
+    }
+
+    let size = |role: &str| fewer.roles.iter().find(|(name, _)| *name == role).map_or(0, |(_, size)| *size);
+    all.roles.iter().all(|(role, had)| size(role) >= (*had).min(PEERS_MIN))
 }
 
 /// The instance without the faults that have a bound. An unlimited budget has no counter, and so is often the cheaper one.

@@ -69,7 +69,8 @@ pub(super) fn deviations(reader: &mut Reader, node: &Node, names: Option<&Names<
 
 /// The assumptions that a check makes. They replace those of its model.
 pub(super) fn assume(reader: &mut Reader, node: &Node, names: Option<&Names<'_>>) -> Vec<String> {
-    if matches!(node.one_or_more(), [Node { form: Form::Text(word), .. }] if word == NO_ASSUMPTION) {
+    let is_own_name = names.is_some_and(|names| names.assumptions.contains(&NO_ASSUMPTION));
+    if !is_own_name && matches!(node.one_or_more(), [Node { form: Form::Text(word), .. }] if word == NO_ASSUMPTION) {
         return Vec::new();
     }
     listed(reader, node, "assumption", names.map(|names| &names.assumptions[..]))

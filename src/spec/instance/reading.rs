@@ -72,10 +72,7 @@ pub(in crate::spec) fn read(
     request.network = check.get("network").and_then(|node| reader.word(node, "network", NETWORKS));
     request.no_op = check.get("no_op").and_then(|node| reader.word(node, "value of `no_op`:", NO_OPS));
     request.faults = check.get("faults").map(|node| given_faults(reader, node, roles.as_deref())).unwrap_or_default();
-    request.assumptions = match check.get("assume").or(assumed_by_spec) {
-        Some(node) => choices::assume(reader, node, names),
-        None => defaults.as_ref().map(|defaults| defaults.timing.given.clone()).unwrap_or_default(),
-    };
+    request.assumptions = check.get("assume").or(assumed_by_spec).map(|node| choices::assume(reader, node, names));
     request.tested_assumptions = names.map(Names::tested_assumptions).unwrap_or_default();
 
     let entry = names?.entry;

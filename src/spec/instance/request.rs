@@ -16,7 +16,7 @@ use super::given::{GivenFaults, GivenTime, TickTooShort};
 pub struct InstanceRequest {
     pub params: IndexMap<String, ParamValue>,
     pub deviations: Vec<String>,
-    pub(crate) assumptions: Vec<String>,
+    pub(crate) assumptions: Option<Vec<String>>,
     /// The assumptions that are checked as invariants. They are not made, even if they are among the others.
     pub(crate) tested_assumptions: Vec<String>,
     pub(crate) network: Option<NetworkKind>,
@@ -103,8 +103,8 @@ impl InstanceRequest {
         self.budgets.apply_to(&mut environment);
         environment.network = self.network.unwrap_or(environment.network);
         environment.no_op = self.no_op.unwrap_or(environment.no_op);
-        environment.assume =
-            self.assumptions.iter().filter(|it| !self.tested_assumptions.contains(it)).cloned().collect();
+        environment.assume = self.assumptions.clone().unwrap_or(environment.assume);
+        environment.assume.retain(|name| !self.tested_assumptions.contains(name));
         environment.tested_assumptions.clone_from(&self.tested_assumptions);
 
         if !defaults.has_nodes && environment != defaults.environment() {
@@ -134,7 +134,9 @@ impl InstanceRequest {
 
     /// Gives each setting in which `wanted` differs from the `present` environment.
     pub(super) fn give_differences(&mut self, wanted: &Environment, present: &Environment, defaults: &ModelDefaults) {
-        self.assumptions.clone_from(&wanted.assume);
+        if wanted.assume != present.assume {
+            self.assumptions = Some(wanted.assume.clone());
+        }
         self.tested_assumptions.clone_from(&wanted.tested_assumptions);
         if wanted.network != present.network {
             self.network = Some(wanted.network);

@@ -65,7 +65,8 @@ impl Resolved {
     }
 
     pub(super) fn refused(protocol: &str, request: InstanceRequest, reason: String) -> Self {
-        let environment = Environment { assume: request.assumptions.clone(), ..Environment::default() };
+        let environment =
+            Environment { assume: request.assumptions.clone().unwrap_or_default(), ..Environment::default() };
         let instance = instance_of(protocol, &request, environment);
         Self { instance, source: Source::Refused(Arc::new(request), reason) }
     }

@@ -96,6 +96,11 @@ impl Ranking {
         Some(number)
     }
 
+    /// Whether some document has a word, or one like it.
+    pub(crate) fn knows(&self, word: &str) -> bool {
+        term(word).is_some_and(|term| self.worths(&Wanted::new(term)).by_term.iter().any(|worth| *worth > 0.0))
+    }
+
     /// The documents that match, the best first. Equal ones keep their order.
     pub(crate) fn find(&self, query: &str) -> Vec<Hit> {
         let mut terms: Vec<String> = Vec::new();

@@ -7,8 +7,11 @@ use quorate_core::nearest::is_slip;
 use super::chinese::translated;
 
 /// Words that say nothing about a subject.
-const FILLERS: &str = "a an and are as at be by can do does for from happen happens has have how i if in is it its may \
+const FILLERS: &str = "a an and are as at be by can distributed do does for from happen happens has have how i if in is it its may \
     must my of on or should still than that the then there this to under we what when whether which why will with";
+
+/// A longer ending makes a compound of a word.
+const SUFFIX_LETTERS_MAX: usize = 3;
 
 /// Words that many names begin with. They improve a match, but make none.
 const NEGATIONS: &str = "no not non without never skip ignore omit disable missing off";
@@ -44,7 +47,7 @@ const SYNONYMS: &[&str] = &[
     "tombstone certificate",
     "early premature spurious eager",
     "liveness progress termination terminate finish block stuck available availability answered",
-    "agreement consistency consistent atomicity atomic consensus",
+    "agreement consistency consistent atomicity atomic",
     "consistency linearizable linearizability",
     "converge convergence eventual",
     "mutex exclusion exclusive",
@@ -142,9 +145,12 @@ impl Wanted {
         let term = self.term.as_str();
         let shared = term.bytes().zip(other.bytes()).take_while(|(one, other)| one == other).count();
 
+        // "Election" is about electing, but "deadlock" is not about the dead.
+        let is_derived = shared == term.len() || shared == other.len() && term.len() - shared <= SUFFIX_LETTERS_MAX;
+
         if term == other {
             1.0
-        } else if shared >= 7 || shared >= 4 && shared == term.len().min(other.len()) {
+        } else if shared >= 7 || shared >= 4 && is_derived {
             0.8
         } else if self.synonyms.contains(&other) {
             0.7

@@ -246,10 +246,11 @@ fn every_fault_has_a_budget_in_the_settings() {
         let escaped: String = submitted.to_string().bytes().map(|byte| format!("%{byte:02x}")).collect();
         server.get(&format!("/api/reconfigure?code={code}&instance={escaped}"))
     };
-    let changed = reconfigure(json!({ "loss": "unlimited", "failed_saves": 2 }));
+    let changed = reconfigure(json!({ "loss": "unlimited", "failed_saves": "2" }));
     let changed: Json = serde_json::from_str(&changed.body).unwrap();
     let faults = &server.json(&format!("/api/settings?code={}", changed["code"].as_str().unwrap()))["faults"];
     assert!(faults.as_object().unwrap().keys().eq(quorate_core::model::FAULTS.map(|fault| fault.key)));
     assert_eq!([&faults["loss"]["total"], &faults["failed_saves"]["total"]], [&json!("unlimited"), &json!(2)]);
-    assert_eq!(reconfigure(json!({ "floods": 1 })).status, 400);
+    assert_eq!(reconfigure(json!({ "floods": "1" })).status, 400);
+    assert!(reconfigure(json!({ "loss": "99999999999" })).body.contains("expected a number up to"));
 }

@@ -38,9 +38,12 @@ pub fn agree<P: Protocol>(
             // A Zeno run leaves no findings, so only the counts can be compared.
             return compare(&Census { nearest: Vec::new(), ..expected.clone() }, &found).map(|()| expected);
         }
-        // The reference finds the deadlocks in which no step is left. `drawn_runs` tests the others.
+        // The reference finds the deadlocks in which no step is left. `drawn_runs` tests the others. It also has only the steps
+        // of the first search, so it lacks the runs in which an ignored message is gone.
         for (ix, card) in cluster.properties().iter().enumerate() {
-            if card.kind == PropertyKind::NoDeadlock && expected.nearest[ix].is_none() {
+            let is_found_further = !std::ptr::eq(found.deciding(ix), found.first());
+            let is_beyond_reference = card.kind == PropertyKind::NoDeadlock || is_found_further;
+            if is_beyond_reference && expected.nearest.get(ix).is_some_and(Option::is_none) {
                 found.findings_mut()[ix] = None;
             }
         }

@@ -209,8 +209,7 @@ fn a_fingerprint_reveals_state_that_matters_many_steps_later() {
 fn a_finite_fingerprint_shows_that_the_observation_is_complete() {
     let explored = "which is complete if their fingerprint is";
     for options in ["-p fingerprint=true", "-p fingerprint=true --deviation draws"] {
-        assert_run(&format!("check backup --threads 1 {SAFE} {options}"), Exit::Undecided, &[explored]);
-        assert_check(&format!("{SAFE} {options}"), Exit::Expected, &[]);
+        assert_run(&format!("check backup --threads 1 {SAFE} {options}"), Exit::Expected, &[explored]);
     }
 }
 

@@ -41,6 +41,7 @@ impl Inspected for Decoupled {
         (Guard::AssumedReadings, Family::TwistedTables, 57),
         (Guard::AssumedEchoes, Family::Written("blocked-broadcast"), 0),
         (Guard::EndingDelays, Family::TwistedClients, 623),
+        (Guard::CertainWays, Family::Clients, 8),
         (Guard::SymmetricHubs, Family::Quorums, 44),
         (Guard::Pruning(ForgettingRule::Orphans), Family::Quorums, 21),
         (Guard::Pruning(ForgettingRule::AbandoningEchoes), Family::Quorums, 17),

@@ -130,7 +130,8 @@ mod tests {
         let roles = "db writer cache cache";
         assert_eq!(centre(roles, &[(1, SoleTimeout, 2)]), Some(vec![2, 3]));
         assert_eq!(centre(roles, &[(2, SoleTimeout, 0), (1, SoleTimeout, 2)]), Some(vec![0, 1]));
-        assert_eq!(centre(roles, &[(2, SoleTimeout, 0), (1, Timeout, 2)]), None);
+        assert_eq!(centre(roles, &[(2, SoleTimeout, 0), (1, Timeout, 2)]), Some(vec![2, 3]));
+        assert_eq!(centre(roles, &[(2, Timeout, 0), (1, Timeout, 2)]), None);
     }
 
     #[test]

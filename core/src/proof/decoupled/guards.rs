@@ -45,8 +45,6 @@ pub enum Guard {
     EndingDelays,
     /// An exchange of two nodes of the centre is verified like one of leaves.
     SymmetricHubs,
-    /// An exchange renames what a run owes.
-    RenamedDuties,
     /// The way to a goal has only steps that a run can rely on.
     CertainWays,
     /// A rule for the messages that a state may lack.
@@ -55,7 +53,7 @@ pub enum Guard {
 
 impl Guard {
     /// Every guard.
-    pub const ALL: [Self; 24] = [
+    pub const ALL: [Self; 23] = [
         Self::Conflicts,
         Self::Echoes,
         Self::Costs,
@@ -72,7 +70,6 @@ impl Guard {
         Self::AssumedEchoes,
         Self::EndingDelays,
         Self::SymmetricHubs,
-        Self::RenamedDuties,
         Self::CertainWays,
         Self::Pruning(ForgettingRule::Orphans),
         Self::Pruning(ForgettingRule::AbandoningEchoes),

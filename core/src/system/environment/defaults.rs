@@ -29,9 +29,9 @@ impl Defaults {
         if *time == Time::Asynchronous { self.timeouts } else { Budget::NEVER }
     }
 
-    /// An environment with this time and these timeouts.
+    /// An environment with these settings.
     pub fn applied_to(self, mut environment: Environment) -> Environment {
         environment.timeouts.total = self.timeouts_in(&self.time);
-        Environment { time: self.time, ..environment }
+        Environment { time: self.time, assume: self.given, ..environment }
     }
 }

@@ -206,7 +206,8 @@ impl<'a> Injector<'a> {
         path.states.iter().flat_map(|state| self.moves(state)).any(|step| self.is_fault(&step, &captions))
     }
 
-    fn has_fault(&self, path: &Path) -> bool {
+    /// Whether a run has a fault.
+    pub fn has_fault(&self, path: &Path) -> bool {
         let captions = OwnCaptions::of(self.system);
         self.moves_along(path).iter().any(|step| self.is_fault(step, &captions))
     }

@@ -26,7 +26,11 @@ pub(super) struct End {
     pub(super) grounds: Option<Grounds>,
     /// The tasks that wait at one line forever, each with its node.
     pub(super) waits: Vec<(String, ShownTask)>,
+    /// The indices of the nodes of which the property says that they wait.
+    pub(super) waiting: Vec<usize>,
     pub(super) blocked: Vec<BlockedStep>,
+    /// Where a run stops: the steps that the model offers, and that no fairness requires.
+    pub(super) optional: Vec<Action>,
     /// The messages that stay in flight forever, because their receivers ignore them.
     pub(super) ignored: Vec<InFlight>,
     pub(super) restarted: Vec<RestartedTimer>,
@@ -65,10 +69,14 @@ impl End {
             Some(states) => waits(system, states),
             None => Vec::new(),
         };
+        let waiting = standstill.map(|states| waiting(system, states, property_ix)).unwrap_or_default();
         let ignored = standstill.map(|states| ignored(system, states)).unwrap_or_default();
         let relies_on_fairness = matches!(trace.ending, Some(Ending::Loop { .. } | Ending::Stop { .. }));
         let restarted = if relies_on_fairness { restarted_timers(system, path, first) } else { Vec::new() };
         let blocked = if is_endless && breakdown.is_none() { blocked_at_end(system, path) } else { Vec::new() };
+        let stands_still = trace.kind == PropertyKind::NoDeadlock || matches!(trace.ending, Some(Ending::Stop { .. }));
+        let optional =
+            if stands_still && breakdown.is_none() { optional(system, &path.states[last]) } else { Vec::new() };
         let evidence =
             sequel.as_ref().and_then(|it| Some(system.evidence(it.path.states.last()?, property_ix)?.sentence));
         let after_deadlock =
@@ -79,7 +87,9 @@ impl End {
             after_deadlock,
             grounds,
             waits,
+            waiting,
             blocked,
+            optional,
             ignored,
             restarted,
             sequel,
@@ -104,6 +114,13 @@ fn with_idle_steps(system: &dyn Explain, deadlock: &[Box<[Word]>]) -> Vec<Box<[W
         },
     );
     states
+}
+
+fn optional(system: &dyn Explain, state: &[Word]) -> Vec<Action> {
+    let mut successors = Successors::default();
+    system.successors(state, &mut successors);
+    let steps = successors.iter().enumerate().filter(|(_, step)| step.optional && !step.kind.is_fault());
+    steps.map(|(index, _)| system.action(state, index).written()).collect()
 }
 
 fn after_deadlock(system: &dyn Explain, state: &[Word]) -> &'static str {
@@ -133,6 +150,13 @@ fn ignored(system: &dyn Explain, states: &[Box<[Word]>]) -> Vec<InFlight> {
         states.iter().all(|state| labeller.is_ignored(&delivery, state))
     });
     messages.written()
+}
+
+/// The nodes that a property names as waiting in all of these states.
+fn waiting(system: &dyn Explain, states: &[Box<[Word]>], property_ix: usize) -> Vec<usize> {
+    let in_each =
+        states.iter().map(|state| system.evidence(state, property_ix).map(|it| it.waiting).unwrap_or_default());
+    in_each.reduce(|all, own| all.into_iter().filter(|node| own.contains(node)).collect()).unwrap_or_default()
 }
 
 /// The tasks that are at the same line in all of these states.

@@ -14,6 +14,7 @@ use crate::trace::{Change, Contrast, Ending, How, Kept, Labels, NoReturn, Part, 
 const INDENT: usize = 16;
 /// Further lines of ignored messages are only counted.
 const IGNORED_LINES_MAX: usize = 4;
+const OPTIONAL_LINES_MAX: usize = 3;
 
 /// Formats a trace as numbered steps. Lines wrap at about a hundred columns and are never truncated.
 pub fn story(trace: &Trace) -> String {
@@ -127,7 +128,9 @@ pub fn standstill(trace: &Trace, labels: &Labels) -> Vec<(&'static str, String)>
     let values = (!read.is_empty()).then(|| ("values", read.join(", ")));
     let ignored = ignored_lines(labels).into_iter().map(|line| ("ignored", line));
     let restarted = labels.restarted_timers().map(|line| ("timer", line));
-    restarted.chain(ignored).chain(values).chain(waits).chain(blocked).collect()
+    let optional = labels.optional_steps().iter().take(OPTIONAL_LINES_MAX);
+    let optional = optional.map(|action| ("possible", format!("{}, which need not happen", labels.text(action))));
+    restarted.chain(ignored).chain(values).chain(waits).chain(blocked).chain(optional).collect()
 }
 
 /// A line for each ignored message and its receiver, with all its senders.

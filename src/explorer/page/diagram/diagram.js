@@ -110,11 +110,10 @@ function gridOf(run, columns, { lines, lineOf, end, height }) {
   return { ...columns, line, y, isFolded, markX, end, endMark: end + END_MARK, height };
 }
 
-/** `inject` adds a fault, if the page can. With `paperWidth`, the diagram is for a file, and no step is selected. */
-export function Diagram({ run, cause, row, select, view, hidden, toggleLane, matches, inject, paperWidth }) {
+/** `opened` are the first rows of the folds that are open. `inject` adds a fault, if the page can. With `paperWidth`, the diagram is for a file, and no step is selected. */
+export function Diagram({ run, cause, row, select, view, hidden, toggleLane, matches, inject, paperWidth, opened, setOpened }) {
   const ref = useRef(null);
   const { first, last, width, height, printing } = useViewport(ref, paperWidth);
-  const [opened, setOpened] = useState([]);
   const folds = useMemo(() => foldsOf(run, cause, view), [run, cause, view.auto, view.local]);
   const isClosed = (fold) => !printing && !opened.includes(fold.from) && (row < fold.from || row > fold.to);
   const joins = (at) => {
@@ -134,7 +133,6 @@ export function Diagram({ run, cause, row, select, view, hidden, toggleLane, mat
   const grid = gridOf(run, columns, layout);
   const past = view.causes && !paperWidth && causalPast(run.diagram, [row]);
   const isDim = (at) => past && !past.has(at);
-  useLayoutEffect(() => setOpened([]), [run, view.auto]);
   useLayoutEffect(() => {
     const element = ref.current;
     const line = grid.line(row);
@@ -156,6 +154,7 @@ export function Diagram({ run, cause, row, select, view, hidden, toggleLane, mat
         aria-selected=${at === row && !paperWidth} aria-posinset=${at + 1} aria-setsize=${run.steps.length + 1}
         style=${{ top: `${line.top}px`, height: `${line.height}px`, paddingLeft: `${grid.width}px` }}
         onClick=${() => (line.label ? setOpened([...opened, at]) : select(at))}>
+        ${!line.label && weightOf(run, at) === "key" && html`<span class="bar" />`}
         <span class="at">${line.label ? "⋮" : line.from < at ? `${line.from}–${at}` : at}</span>
         ${line.label
           ? html`<div class="label" title="Click to expand">

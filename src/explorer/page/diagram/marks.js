@@ -45,7 +45,7 @@ const LINES = {
   reply: ["arrow reply tone-0", "reply", () => html`<path class="shaft" d="M-10 0h20" />`],
   drop: ["arrow drop", "lost", () => html`<path class="cross" d="M-5 -5l10 10m0 -10l-10 10" />`],
   duplicate: ["arrow", "duplicated", () => html`<path d="M-9 2h18M-9 -2h18" />`],
-  fly: ["arrow fly", "not delivered in this run", () => html`<path d="M-10 0h14" /><circle cx="6" r="3" />`],
+  fly: ["arrow fly", "in flight after the last step", () => html`<path d="M-10 0h14" /><circle cx="6" r="3" />`],
   late: ["arrow late", "too late to prevent the violation", () => html`<path d="M-10 0h10" /><circle cx="4" r="4.5" />`],
   cut: ["cut-link", "cut link", () => html`<path d="M-9 0h4m3 0H8l-7 -4m0 8L8 0m0 -5v10" />`],
   partition: ["band", "partition", () => html`<rect x="-9" y="-9" width="18" height="18" /><line y1="-9" y2="9" />`],

@@ -67,8 +67,12 @@ function copyOf(element) {
   if (element instanceof SVGElement) return shape("g", { transform: `translate(${x} ${y})` }, copyOfShape(element));
 
   const group = shape("g", {});
-  const { backgroundColor: fill, borderTopLeftRadius: rx } = getComputedStyle(element);
+  const { backgroundColor: fill, borderTopLeftRadius: rx, borderBottomWidth, borderBottomColor } = getComputedStyle(element);
   if (fill !== TRANSPARENT) group.append(shape("rect", { x, y, width, height, rx, fill }));
+
+  const rule = parseFloat(borderBottomWidth);
+  if (rule > 0) group.append(shape("rect", { x, y: y + height - rule, width, height: rule, fill: borderBottomColor }));
+
   for (const child of element.childNodes) {
     if (child instanceof Text) group.append(...copyOfText(child, element));
     else if (child instanceof Element && child.getClientRects().length > 0) group.append(copyOf(child));
@@ -93,7 +97,7 @@ export function pictureOf(run, diagram, title) {
     paper.style.width = `${paperWidth}px`;
     render(html`
       <header><h1>${prose(heading)}</h1><p class=${goal?.outcome === "violated" ? "wrong" : ""}>${goal?.evidence}</p><small>${run.setting}</small></header>
-      <${Diagram} ...${{ ...diagram, run, paperWidth }} row=${0} matches=${[]} />
+      <${Diagram} ...${{ ...diagram, run, paperWidth }} matches=${[]} />
       <${Legend} run=${run} />`, paper);
 
     const { x, y, width, height } = paper.getBoundingClientRect();

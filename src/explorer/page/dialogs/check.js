@@ -5,10 +5,10 @@ import { html, cut, plural, prose } from "quorate/words";
 import { useFetched } from "quorate/hooks";
 import { source } from "quorate/source";
 import { Caveats } from "quorate/panels/caveats";
-import { isPlain } from "quorate/outcome";
-import { Dialog } from "quorate/dialogs/dialogs";
+import { isPlain, isRunning, resultOf } from "quorate/outcome";
+import { CopyField, Dialog } from "quorate/dialogs/dialogs";
 import { Growth } from "quorate/dialogs/growth";
-import { OPENING_SEARCH, Progress, isRunning } from "quorate/dialogs/search";
+import { OPENING_SEARCH, Progress } from "quorate/dialogs/search";
 import { Settings, instanceOf } from "quorate/dialogs/settings";
 
 const VERDICTS = ["violated", "undecided", "unreachable", "holds", "reachable"];
@@ -22,10 +22,13 @@ function Results({ search, open }) {
       <td class="verdict">${untested ? "not tested" : verdict}${steps !== null && ` in ${plural(steps, "step")}`}</td>
       <td>${prose(cut(untested ?? words, 160))}</td>
     </tr>`;
+  const result = resultOf(search);
   return html`
+    ${result && html`<p class=${`result ${result.tone}`}>${prose(result.sentence)}</p>`}
     <${Progress} search=${search} />
     <${Caveats} of=${search.status} />
-    <table class=${isPlain(search) ? "verdicts plain" : "verdicts"}><tbody>${verdicts.map(line)}</tbody></table>`;
+    <table class=${isPlain(search) ? "verdicts plain" : "verdicts"}><tbody>${verdicts.map(line)}</tbody></table>
+    ${search.status?.command && html`<${CopyField} label="The same check in a terminal" text=${search.status.command} />`}`;
 }
 
 function Limits({ limits, setLimits }) {

@@ -1,13 +1,15 @@
 // The Compare dialog: the same steps in another variant. It leads with the first difference between the two runs.
 // @ts-check
 
-import { useState } from "preact/hooks";
-import { after, cut, equal, html, notation, plural } from "quorate/words";
+import { useEffect, useState } from "preact/hooks";
+import { after, cut, equal, html, notation, plural, prose } from "quorate/words";
 import { useFetched } from "quorate/hooks";
 import { source } from "quorate/source";
 import { compare, differences, stateAt } from "quorate/changes";
 import { headline } from "quorate/diagram/labels";
+import { resultOf } from "quorate/outcome";
 import { Dialog } from "quorate/dialogs/dialogs";
+import { OPENING_SEARCH, useSearch } from "quorate/dialogs/search";
 
 /** @typedef {{ what: string, here: string, there: string }} Difference */
 
@@ -16,14 +18,21 @@ const VALUE_CHARS_MAX = 120;
 /** The parts of a node that are compared, each with the words before its fields. */
 const PARTS = { state: "", storage: "saved ", timers: "timers", choices: "choices" };
 
+/** Two texts, cut so that their first difference stays. @type {(here: string, there: string) => { here: string, there: string }} */
+function fromDifference(here, there) {
+  const equalChars = here.split("").findIndex((letter, at) => letter !== there[at]);
+  const start = (equalChars < 0 ? here.length : equalChars) - VALUE_CHARS_MAX / 2;
+  const shown = (/** @type {string} */ text) => cut(start > 0 ? `…${text.slice(start)}` : text, VALUE_CHARS_MAX);
+  return { here: shown(here), there: shown(there) };
+}
+
 /** @type {(run: Run, other: Run, row: number) => Difference[]} */
 function differentFields(run, other, row) {
   const theirs = stateAt(other, row).nodes;
   return stateAt(run, row).nodes.flatMap((node, lane) => Object.entries(PARTS).flatMap(([part, words]) =>
     differences(compare(node[part], theirs[lane]?.[part])).map((field) => ({
       what: `${node.name}'s ${words}${field.path || (words === part ? "" : "state")}`,
-      here: cut(notation(field.before), VALUE_CHARS_MAX),
-      there: cut(notation(field.after), VALUE_CHARS_MAX),
+      ...fromDifference(notation(field.before), notation(field.after)),
     }))));
 }
 
@@ -41,11 +50,10 @@ function surplus(run, other, row) {
 function differentMessages(run, other, row) {
   const [here, there] = [surplus(run, other, row), surplus(other, run, row)]
     .map((messages) => Map.groupBy(messages, ({ from, to }) => `${from}'s message to ${to}`));
-  return [...new Set([...here.keys(), ...there.keys()])].map((what) => ({
-    what,
-    here: here.get(what)?.map(({ label }) => label).join("; ") ?? "none",
-    there: there.get(what)?.map(({ label }) => label).join("; ") ?? "none",
-  }));
+  // A label may leave out the value that differs. The messages of a library have nothing else to show.
+  const text = (/** @type {Message[] | undefined} */ messages) =>
+    messages?.map(({ label, message }) => (run.explanation?.has_internals ? label : notation(message))).join("; ") ?? "none";
+  return [...new Set([...here.keys(), ...there.keys()])].map((what) => ({ what, ...fromDifference(text(here.get(what)), text(there.get(what))) }));
 }
 
 /** @type {(run: Run, other: Run, row: number) => Difference[]} */
@@ -85,8 +93,27 @@ function Contrast({ run, other, row, words }) {
     </details>`}`;
 }
 
-/** @param {{ run: Run, row: number, open(code: string, row: number): void, close(): void }} props */
-export function Compare({ run, row, open, close }) {
+/**
+ * The result of a check of the other variant, for the property that this run violates.
+ * @param {{ other: Run, about?: string, check?: number, open(code: string): void }} props
+ */
+function OtherResult({ other, about, check, open }) {
+  const { search, start, forget } = useSearch();
+  useEffect(() => {
+    start(other, { ...OPENING_SEARCH, check, about });
+    return forget;
+  }, []);
+
+  const result = resultOf(search);
+  const code = search?.status?.verdicts.find(({ verdict }) => verdict === "violated")?.code;
+  return html`<p class=${`result ${result?.tone ?? ""}`} role="status">
+    A check of the other variant${about && ` for ${about}`}: ${prose(search?.error ?? result?.sentence ?? "searching …")}
+    ${code && html` <button type="button" class="link" onClick=${() => open(code)}>Open its run</button>`}
+  </p>`;
+}
+
+/** @param {{ run: Run, row: number, check?: number, open(code: string, row?: number): void, close(): void }} props */
+export function Compare({ run, row, check, open, close }) {
   const [variant, setVariant] = useState("");
   const [error, setError] = useState(/** @type {Error | null} */ (null));
   const deviations = useFetched(() => source.settings(run.code), run.code, setError)?.deviations ?? [];
@@ -107,6 +134,8 @@ export function Compare({ run, row, open, close }) {
     ${!compared && html`<p class="contrast">${error?.message ?? "…"}</p>`}
     ${compared && html`
       <${Contrast} run=${run} row=${row} ...${compared} />
+      ${source.canCheck && html`<${OtherResult} key=${variant} other=${compared.other} check=${check} open=${open}
+        about=${run.goal?.outcome === "violated" ? run.goal.property : undefined} />`}
       <p class="row">
         <button type="button" onClick=${() => open(compared.other.code, row)}>Open in the other variant</button>
         <span class="hint">Possible there: ${compared.other.steps.length} of ${plural(run.steps.length, "step")}</span>

@@ -141,12 +141,20 @@ const KEYS = {
   e: "Export",
 };
 
-export function Help({ close }) {
+/** The keys that act on a diagram. */
+const KEYS_OF_DIAGRAM = ["m", "a", "c", "p"];
+
+export function Help({ run, close }) {
+  const isDesign = run.explanation?.is_without_nodes;
+  const keys = Object.entries(KEYS).filter(([key]) => !(isDesign && KEYS_OF_DIAGRAM.includes(key)));
   return html`<${Dialog} title="Keys" close=${close}>
-    <dl class="keys">${Object.entries(KEYS).map(([key, action]) => html`
+    <dl class="keys">${keys.map(([key, action]) => html`
       <div key=${key}><dt><kbd>${key}</kbd></dt><dd>${action}</dd></div>`)}</dl>
-    <p>Each lane is a node, and time runs down. An arrow is a message, from where it is sent to where it arrives.</p>
-    <p>Click a step to see its state, a node to hide its lane, and an action under Next to fork the run.</p>
-    <p>Click an arrow to lose its message. Point at a step, and click the cross on a lane to crash that node there.</p>
+    ${isDesign ? html`
+      <p>Each row is an action, above the parts of the state that it adds (A), modifies (M) or deletes (D).</p>
+      <p>Click a row to see its whole state, and an action under Next to fork the run. A bar marks the rows that repeat forever.</p>` : html`
+      <p>Each lane is a node, and time runs down. An arrow is a message, from where it is sent to where it arrives.</p>
+      <p>Click a step to see its state, a node to hide its lane, and an action under Next to fork the run.</p>
+      <p>Click an arrow to lose its message. Point at a step, and click the cross on a lane to crash that node there.</p>`}
   <//>`;
 }

@@ -3,13 +3,12 @@
 
 import { html, prose } from "quorate/words";
 import { Caveats } from "quorate/panels/caveats";
-import { isRunning } from "quorate/dialogs/search";
 
 /**
  * @typedef {{ difference: string, command: string, code?: string }} GrownInstance
  * @typedef {Record<"holds" | "holds_together" | "violated" | "undecided", GrownInstance[]>} Instances
  * @typedef {Instances & { name: string, not_tested?: string }} Extent
- * @typedef {{ activity?: string, ended?: string, growth?: { setting: string, properties: Extent[] } }} GrowthStatus
+ * @typedef {{ done: boolean, activity?: string, ended?: string, growth?: { setting: string, properties: Extent[] } }} GrowthStatus
  * @typedef {(code: string) => void} Open
  */
 
@@ -51,8 +50,8 @@ function Rows({ extent, open }) {
 /** @param {{ search: { error?: string, status?: GrowthStatus }, open: Open }} props */
 export function Growth({ search, open }) {
   const { error, status } = search;
-  if (isRunning(search)) return html`<progress aria-label="Growing" /><p class="progress">${status?.activity}</p>`;
-  if (!status?.growth) return html`<p class="wrong" role="alert">${prose(error ?? status?.ended ?? "")}</p>`;
+  if (!error && !status?.done) return html`<progress aria-label="Growing" /><p class="progress">${status?.activity}</p>`;
+  if (!status?.growth) return html`<p class="wrong" role="alert">${prose(error ?? "")}</p>`;
 
   return html`
     <p class="standing" role="status">${status.ended}</p>

@@ -4,19 +4,17 @@ import { useLayoutEffect, useRef, useState } from "preact/hooks";
 import { html, equal, plural } from "quorate/words";
 import { useListener, withStorage } from "quorate/hooks";
 import { source } from "quorate/source";
-import { withWarnings } from "quorate/panels/caveats";
-import { HANDLERS_BEHAVE } from "quorate/outcome";
+import { HANDLERS_BEHAVE, isRunning } from "quorate/outcome";
 
 /** The search that opens a check. It stops at the first violation. */
 export const OPENING_SEARCH = { first: true, seconds: 300 };
 
 const KEPT_SEARCH = "quorate-search";
 
-export const NO_VIOLATION = "No violation found";
+/** Whether a search is about the instance of a run, with its fairness. */
+export const isAbout = (search, run) => equal(search?.instance, run.instance) && equal(search?.fairness, run.fairness);
 
-export const isRunning = (search) => Boolean(search) && !search.status?.done && !search.error;
-
-/** The latest search, as { instance, limits, status, error }, and the functions that start and stop it. */
+/** The latest search, as { id, instance, fairness, limits, status, error }, and the functions that start and stop it. */
 export function useSearch() {
   const [search, setSearch] = useState(null);
   const running = useRef(null);
@@ -25,14 +23,13 @@ export function useSearch() {
   /** Resolves to the final status, or to { error }. */
   const start = async (run, limits) => {
     stop();
-    const request = source.check({ code: run.code, fairness: run.origin?.fairness, ...limits });
-    const update = (fields) => running.current === request && setSearch({ instance: run.instance, limits, ...fields });
-    // A search from a step cannot tell which code never runs.
-    const earlier = limits.from !== undefined && equal(search?.instance, run.instance) ? search.status : undefined;
+    const request = source.check({ code: run.code, earlier: isAbout(search, run) ? search.id : undefined, ...limits });
+    const update = (fields) => running.current === request && setSearch({ instance: run.instance, fairness: run.fairness, limits, ...fields });
     running.current = request;
     update({});
     try {
-      return await source.watch((await request).check, (status) => update({ status: withWarnings(status, earlier) }));
+      const { check: id } = await request;
+      return await source.watch(id, (status) => update({ id, status, error: status.error }));
     } catch ({ message: error }) {
       update({ error });
       return { error };
@@ -62,28 +59,19 @@ export function useKeptSearch({ search, restore }, revision) {
   }, [search, Boolean(revision)]);
 }
 
-/** What to open after a search: the run of the property that it is `about`, a counterexample, a run past a fault, or else the longest witness. */
-export function bestResult({ error, verdicts, distinct, ended, with_fault: withFault }, about) {
-  if (error) return { notice: `The search failed: ${error}` };
-  const found = verdicts.filter((one) => one.code).sort((a, b) => a.steps - b.steps);
-  // As on a terminal: a failure of the model's code, or else the most important property.
-  const violations = verdicts.filter((one) => one.code && one.verdict === "violated");
-  const violation = violations.find((one) => one.property === HANDLERS_BEHAVE) ?? violations[0];
-  if (violation) return { code: withFault ?? violation.code };
-  const asked = found.find((one) => one.property === about);
-  if (asked) return { code: asked.code };
-  const witness = found.at(-1);
-  const undecided = verdicts.filter((one) => one.verdict === "undecided").length;
-  const scope = `${plural(distinct, "state")} (${ended}${undecided ? `; ${undecided} undecided` : ""})`;
-  const result = `${NO_VIOLATION}${about ? ` for ${about}` : ""} in ${scope}.`;
-  if (withFault) return { code: withFault, notice: `${result} In this run a fault happens, and the protocol continues.` };
-  const shown = witness ? `This is the longest witness, ${witness.property}.` : "Choose an action under Next.";
-  return { code: witness?.code, notice: `${result} ${shown}` };
-}
+/** What to open after a search: a counterexample, the run of the property that it is `about`, a run that the server has chosen, or else the longest witness. */
+export function bestResult({ error, verdicts, illustration }, about) {
+  if (error) return { notice: `The search has no result: ${error}` };
 
-/** Whether this is the run that a finished search opens. */
-export const isOpenedBy = (run, search) =>
-  Boolean(search?.status?.done) && bestResult(search.status, search.limits.about).code === run.code;
+  // As on a terminal: a failure of the model's code, or else the most important property.
+  const found = verdicts.filter((one) => one.code);
+  const violations = found.filter((one) => one.verdict === "violated");
+  const violation = violations.find((one) => one.property === HANDLERS_BEHAVE) ?? violations[0];
+  if (violation) return { code: illustration ?? violation.code };
+
+  const asked = found.find((one) => one.property === about);
+  return { code: asked?.code ?? illustration ?? found.toSorted((a, b) => a.steps - b.steps).at(-1)?.code };
+}
 
 /** No search knows how much is left, so the bar only shows that one is running. */
 export function Progress({ search }) {

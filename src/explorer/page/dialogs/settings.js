@@ -38,8 +38,7 @@ export function instanceOf(form, fields, instance) {
   if (!fields.has_nodes) return { ...instance, params, deviations: data.getAll("deviation") };
   const crashes = { ...fields.faults.crashes, of: JSON.parse(data.get("crashing")), restart: !data.has("stays_down") };
   const environment = { ...instance.environment, crashes, network: data.get("network") };
-  const total = (name) => [name, data.get(name) === "unlimited" ? "unlimited" : Number(data.get(name))];
-  const totals = Object.fromEntries(Object.keys(fields.faults).map(total));
+  const totals = Object.fromEntries(Object.keys(fields.faults).map((name) => [name, data.get(name)]));
   const bound = (name) => (data.get(name) ? Number(data.get(name)) : null);
   const partition_shape = { one_way: data.has("one_way"), links: bound("links"), longest: bound("longest_partition") };
   return { ...instance, params, environment, partition_shape, totals, deviations: data.getAll("deviation") };

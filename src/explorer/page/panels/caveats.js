@@ -6,16 +6,6 @@ import { html, plural, prose } from "quorate/words";
 /** @type {(of: { caveats?: Caveat[] } | null | undefined) => Caveat[]} */
 export const warningsOf = (of) => of?.caveats?.filter(({ level }) => level !== "note") ?? [];
 
-/** A status with the warnings and the untested properties of an earlier one. @type {(status: Status, earlier: Status | undefined) => Status} */
-export function withWarnings(status, earlier) {
-  const missing = warningsOf(earlier).filter(({ sentence }) => status.caveats.every((own) => own.sentence !== sentence));
-  const verdicts = status.verdicts.map((own) => {
-    const untested = earlier?.verdicts.find(({ property }) => property === own.property)?.not_tested;
-    return own.verdict === "holds" && untested ? { ...own, not_tested: untested } : own;
-  });
-  return { ...status, verdicts, tone: earlier && missing.length ? earlier.tone : status.tone, caveats: [...missing, ...status.caveats] };
-}
-
 /** The lines that have changed since the base. @param {{ change: { place: string | null, diff: string[] } }} props */
 export const Edit = ({ change: { place, diff } }) => place && html`<pre class="edit"><b>${place}</b>${diff.map((line) => html`
   <span class=${{ "+": "plus", "-": "minus" }[line[0]]}>${line}</span>`)}</pre>`;

@@ -2,11 +2,14 @@
 // @ts-check
 
 import { useEffect, useRef } from "preact/hooks";
-import { cut, html, notation } from "quorate/words";
+import { cut, headOf, html, notation, partsOf } from "quorate/words";
 
 /** A longer value is cut, and the panel State has all of it. */
 const VALUE_CHARS = 240;
 const START_CHARS = 90;
+/** A longer value of the start is shown in parts, and so many of them. */
+const LINE_CHARS = 60;
+const PARTS_MAX = 40;
 const MARKS = { A: "added", M: "modified", D: "deleted" };
 
 /** @param {{ change: Change }} props */
@@ -17,6 +20,25 @@ function ChangedPart({ change: { mark, path, before, after } }) {
     <span class="path">${path}</span>
     <code>${mark !== "A" && html`<del>${shown(before)}</del>`}${mark === "M" && " → "}${mark !== "D" && shown(after)}</code>
   </li>`;
+}
+
+/** The parts of a value, as a tree. @type {(props: { value: Value | undefined }) => View} */
+function Parts({ value }) {
+  const parts = partsOf(value) ?? [];
+  if (!parts.length) return html`<li><code>${cut(notation(value), VALUE_CHARS)}</code></li>`;
+
+  return html`${parts.slice(0, PARTS_MAX).map(([name, part]) => (notation(part).length > LINE_CHARS && partsOf(part)
+    ? html`<li><details><summary><span class="path">${name}</span> <code>${headOf(part)}</code></summary><ul class="tree"><${Parts} value=${part} /></ul></details></li>`
+    : html`<li><span class="path">${name}</span><code>${cut(notation(part), VALUE_CHARS)}</code></li>`))}
+    ${parts.length > PARTS_MAX && html`<li class="hint">${parts.length - PARTS_MAX} more under State</li>`}`;
+}
+
+/** How a run ends that violates a liveness property. @param {{ run: Run }} props */
+function Ending({ run: { goal, ending, steps } }) {
+  if (!ending || goal?.outcome !== "violated") return null;
+  const how = ending.kind === "loop" ? `steps ${ending.from + 1} to ${steps.length} repeat forever`
+    : ending.kind === "stop" ? "the run can stay here forever" : "its goal can no longer be reached";
+  return html`<span class="finding bad">✗ ${goal.property} violated: ${how}</span>`;
 }
 
 /** @param {{ run: Run, open(code: string): void }} props */
@@ -48,13 +70,14 @@ function Rows({ run, row, select, matches, diverges }) {
         ${loopFrom !== null && at === loopFrom + 1 && html`<span class="finding warn">↻ repeats forever from here</span>`}
         ${at === diverges && html`<span class="finding warn">first difference</span>`}
         <${Findings} run=${run} row=${at} />
+        ${at === run.steps.length && html`<${Ending} run=${run} />`}
       </button>
       <ul>${details}</ul>
     </li>`;
   };
 
   return html`
-    ${item(0, "Start", html`<li><code>${cut(notation(start), VALUE_CHARS)}</code></li>`)}
+    ${item(0, "Start", html`<${Parts} value=${start} />`)}
     ${run.steps.map((step, ix) => item(ix + 1, step.subject, step.changes.map((change) => html`<${ChangedPart} change=${change} />`)))}`;
 }
 

@@ -3,7 +3,7 @@
 import { html, after, cut, prose } from "quorate/words";
 import { isHistory } from "quorate/panels/calls";
 import { Caveats, Edit } from "quorate/panels/caveats";
-import { hasDoubts, isProved, verdictOf } from "quorate/outcome";
+import { hasDoubts, isProved, resultOf, verdictOf } from "quorate/outcome";
 import { Story } from "quorate/stories";
 
 const KINDS = {
@@ -51,8 +51,9 @@ export function Why({ run, cause, search, account, incident, row, chosen, select
   const isPending = property.by_graph && property.found.at(-1)?.to === run.steps.length;
   const holds = isProved(verdictOf(search, chosen));
   const tone = holds ? (hasDoubts(search) ? "warned" : "proved") : !finding ? "open" : property.witness ? "seen" : "bad";
-  const proof = hasDoubts(search) ? `${chosen} holds, but the check has warnings.` : `${chosen} holds in every run.`;
-  const { question, needs_fault: other, with_fault: withFault } = (isGoal && search?.status) || {};
+  const proof = hasDoubts(search) ? `${chosen} holds, but the check has warnings.` : `${chosen} holds.`;
+  const result = holds && resultOf(search);
+  const { question, needs_fault: other, illustration } = (isGoal && search?.status) || {};
   const nothing = holds ? proof : `Not ${property.witness ? "reached" : "violated"} in this run.`;
   const isEndless = isGoal && (run.ending || run.goal.kind === "no-deadlock") && !run.explanation?.refusal;
   const fact = (name, content) => html`<dt>${name}</dt><dd>${content}</dd>`;
@@ -63,13 +64,14 @@ export function Why({ run, cause, search, account, incident, row, chosen, select
       ${run.goal.kind === "eventually-always" && run.ending?.kind === "loop" ? "again and again forever" : "forever"}
     </span>`}</p>
     <dl>
+      ${isGoal && cause?.brief && !isHistory(run) && fact("Cause", html`<${Cause} cause=${cause} select=${select} />`)}
+      ${result && fact("Check", html`${prose(result.sentence)}<br /><code class="command">${search.status.command}</code>`)}
       ${question?.famous && fact("Story", html`<b>${question.famous[0]}</b>: ${prose(question.famous[1])}`)}
       ${incident && html`<${Story} incident=${incident} />`}
       ${fact("Property", html`<b>${chosen}</b> (${kind})${property.about && ": "}${prose(property.about)}`)}
       ${run.explanation?.deviations.map(([name, about]) => fact("Deviation", html`<b>${name}</b>${about && ": "}${prose(about)}`))}
       ${run.explanation?.start?.length > 0 && fact("Start", run.explanation.start.join("; "))}
-      ${isGoal && cause?.brief && !isHistory(run) && fact("Cause", html`<${Cause} cause=${cause} select=${select} />`)}
-      ${withFault === run.code && verdictOf(search, chosen)?.verdict === "violated" && fact("Note", "The same steps also violate it without the fault.")}
+      ${illustration === run.code && verdictOf(search, chosen)?.verdict === "violated" && fact("Note", "The same steps also violate it without the fault.")}
       ${other && fact("See also", html`<a class="needs-fault" href=${other.address}>${other.text}</a>`)}
       ${!isGoal && isPending && !holds && fact("Pending", prose(`${property.found.at(-1).evidence}. ${FAIRNESS_HINT}`))}
       ${isGoal && run.ending && fact("Then", html`<${Ending} run=${run} />`)}

@@ -12,7 +12,7 @@
 //! ```
 
 use quorate_core::system::{Explain, InFlight, ShownTask};
-use quorate_core::trace::{Ending, Labels, Part, Trace, standstill};
+use quorate_core::trace::{Labels, Part, Trace, standstill};
 use serde::Serialize;
 
 use super::messages::MessageStyle;
@@ -81,41 +81,30 @@ pub(super) fn late_arrow(
     Some(LateArrow { arrow, before })
 }
 
-/// The nodes that wait in a run that never reaches its goal. Tasks say that themselves. Without tasks, they are the nodes
-/// that the evidence names, or else the first that misses a message, and others of their role that miss a message too.
+/// The nodes that wait in a run that never reaches its goal: those with a task that never continues, and those that the
+/// property names as waiting.
 pub(super) fn waits(run: &RunView, labels: &Labels, messages: &[MessageStyle], found: Counterexample<'_>) -> Vec<Wait> {
     if !run.is_stuck() || labels.breakdown().is_some() {
         return Vec::new();
     }
 
     let lanes = 0..run.nodes.len();
-    if !labels.waits().is_empty() {
+    let named = Vec::from_iter(lanes.clone().filter(|lane| labels.waiting_nodes().contains(lane) && is_up(run, *lane)));
+    if named.is_empty() {
         return lanes.filter_map(|lane| Some(wait_of_task(lane, first_task(labels, &run.nodes[lane])?))).collect();
     }
 
-    // Where a trap begins, nodes may still move on.
-    if run.ending == Some(Ending::Trap) && labels.after_sequel().is_none() {
-        return Vec::new();
-    }
-
-    let standing = Vec::from_iter(lanes.filter(|lane| stands_still(run, *lane)));
     let missed = missed_messages(found.system, found.trace, labels);
-    let evidence = labels.evidence(found.trace);
-    let named = Vec::from_iter(standing.iter().copied().filter(|lane| names(evidence, &run.nodes[*lane])));
+    let wait = |lane: usize| {
+        let for_message =
+            missed.iter().find(|it| it.to == run.nodes[lane]).map(|it| wait_for_message(lane, it, labels));
+        let reasoned = for_message.or_else(|| wait_for_answer(run, lane, messages));
 
-    let first_receiver = missed.iter().find_map(|message| standing.iter().find(|lane| run.nodes[**lane] == message.to));
-    let suspects = if named.is_empty() { Vec::from_iter(first_receiver.copied()) } else { named.clone() };
-    let has_their_role = |lane| suspects.iter().any(|other| run.node(0, *other)["role"] == run.node(0, lane)["role"]);
-
-    let mut waits = Vec::new();
-    for lane in standing.into_iter().filter(|lane| has_their_role(*lane)) {
-        if let Some(message) = missed.iter().find(|message| message.to == run.nodes[lane]) {
-            waits.push(wait_for_message(lane, message, labels));
-        } else if named.contains(&lane) {
-            waits.extend(wait_for_answer(run, lane, messages));
-        }
-    }
-    waits
+        // A node that tries again and again waits for no single message.
+        let reason = format!("for the goal of {}", found.trace.property);
+        reasoned.filter(|_| stands_still(run, lane)).unwrap_or_else(|| Wait { lane, label: "waits".to_owned(), reason })
+    };
+    named.into_iter().map(wait).collect()
 }
 
 /// The waiting task of a node. One that awaits another node comes first.
@@ -162,18 +151,17 @@ fn wait_for_answer(run: &RunView, lane: usize, messages: &[MessageStyle]) -> Opt
     })
 }
 
-/// Whether a text has the name of a node as a word.
-fn names(text: &str, node: &str) -> bool {
-    text.split(|letter: char| !letter.is_alphanumeric() && !matches!(letter, '_' | '-')).any(|word| word == node)
+/// Whether a node is neither down nor paused at the end.
+fn is_up(run: &RunView, lane: usize) -> bool {
+    !run.diagram.spans.iter().any(|span| span.lane == lane && span.to.is_none())
 }
 
-/// Whether a node is up at the end, and keeps its state in the loop of the run.
+/// Whether a node keeps its state in the loop of the run.
 fn stands_still(run: &RunView, lane: usize) -> bool {
-    let is_halted = run.diagram.spans.iter().any(|span| span.lane == lane && span.to.is_none());
     let looped = &run.steps[run.diagram.loop_to.unwrap_or(run.steps.len())..];
     let mut changes = looped.iter().flat_map(|step| &step.changes).map(|view| &view.change);
 
-    !is_halted && !changes.any(|change| change.part == Part::State && change.node.as_ref() == Some(&run.nodes[lane]))
+    !changes.any(|change| change.part == Part::State && change.node.as_ref() == Some(&run.nodes[lane]))
 }
 
 /// The rows below the steps. Nodes that wait for one reason share a row.

@@ -90,7 +90,7 @@ fn relaxations(chosen: &Resolved, entry: &dyn Entry) -> Vec<Relaxed> {
     let mut all = Vec::new();
 
     for assumption in &chosen.environment.assume {
-        let instance = chosen.edit(entry, |request| request.assumptions.retain(|name| name != assumption));
+        let instance = chosen.edit_environment(entry, |it| it.assume.retain(|name| name != assumption));
         all.push(Relaxed { instance, without: format!("--assume {assumption}") });
     }
 
@@ -101,7 +101,7 @@ fn relaxations(chosen: &Resolved, entry: &dyn Entry) -> Vec<Relaxed> {
 
     if all.len() > 1 {
         let instance = chosen.edit(entry, |request| {
-            request.assumptions.clear();
+            request.assumptions = Some(Vec::new());
             request.params.clear();
         });
         let without = Vec::from_iter(all.iter().map(|relaxed| relaxed.without.as_str())).join(" ");

@@ -15,8 +15,8 @@ pub(crate) struct Illustration {
 }
 
 /// A run of a check in which a fault happens, and the protocol gets past it. `None` if the check has no faults, or a
-/// small search finds no such run.
-pub(crate) fn run_past_fault(checked: &CheckResult, entry: &dyn Entry) -> Option<Illustration> {
+/// small search finds no such run. With a `witness`, the run reaches that property.
+pub(crate) fn run_past_fault(checked: &CheckResult, entry: &dyn Entry, witness: Option<&str>) -> Option<Illustration> {
     let instance = &checked.check.instance;
     in_new_system(checked, entry, |system| {
         let witnesses = checked.traces().filter(|trace| trace.verdict == Outcome::Reachable);
@@ -32,9 +32,20 @@ pub(crate) fn run_past_fault(checked: &CheckResult, entry: &dyn Entry) -> Option
 
         // A check of safety alone should still show the protocol to its end, but nothing says that it gets there.
         let injector = Injector::new(system, &instance.environment);
-        let path =
-            injector.past_fault(witnesses.clone(), unrefuted).or_else(|| injector.past_fault(witnesses, proved))?;
-        let code = Code::of(system, &path, instance, "").text();
+        let past_fault = |witnesses: &[(Path, usize)]| {
+            [unrefuted, proved].into_iter().find_map(|properties| injector.past_fault(witnesses.to_vec(), properties))
+        };
+
+        let path = match witnesses.iter().find(|(_, ix)| Some(cards[*ix].name.as_str()) == witness) {
+            None => past_fault(&witnesses)?,
+            Some(named @ (own_path, ix)) => {
+                let reaches = |path: &Path| path.states.iter().any(|state| system.evidence(state, *ix).is_some());
+                let built =
+                    [&witnesses[..], std::slice::from_ref(named)].into_iter().filter_map(past_fault).find(reaches);
+                built.or_else(|| injector.has_fault(own_path).then(|| own_path.clone()))?
+            }
+        };
+        let code = Code::of(system, &path, instance, "").with_fairness(checked.check.fairness).text();
         Some(Illustration { code, labels: Labels::of_path(system, &path, instance) })
     })
 }

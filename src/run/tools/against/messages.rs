@@ -52,6 +52,8 @@ pub(super) struct BaseCheck {
     /// The properties to decide, and those to leave out. The version need not have them. Empty selects all.
     pub(super) selected: Vec<String>,
     pub(super) skipped: Vec<String>,
+    /// The assumptions to check as properties, as far as the version has them.
+    pub(super) tested_assumptions: Vec<String>,
     pub(super) method: Method,
     pub(super) limits: Limits,
     /// In steps. `None` if the user has limited the time instead.

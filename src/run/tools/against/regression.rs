@@ -18,7 +18,7 @@
 
 use std::fmt::Write;
 
-use quorate_core::cluster::{Entry, HANDLERS_BEHAVE, Instance};
+use quorate_core::cluster::{Entry, Instance};
 use quorate_core::engine::{Method, Paths};
 use quorate_core::model::{FAULTS, NetworkKind};
 use toml_edit::{InlineTable, Value};
@@ -311,8 +311,8 @@ impl Suspect<'_> {
     }
 
     fn is_safety(&self, property: &str) -> bool {
-        let cards = self.entry.properties();
-        property == HANDLERS_BEHAVE || cards.iter().any(|card| card.name == property && is_safety(card.kind))
+        // The built-in property and a tested assumption have no card there, and are invariants.
+        self.entry.properties().iter().all(|card| card.name != property || is_safety(card.kind))
     }
 
     fn changed(&self, flips: Vec<Flip>) -> Changed {

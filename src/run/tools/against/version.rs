@@ -139,6 +139,7 @@ impl Question<'_> {
             keys: self.keys(with_expectations)?,
             selected: check.selected.clone(),
             skipped: check.skipped.clone(),
+            tested_assumptions: check.instance.environment.tested_assumptions.clone(),
             method: self.method(),
             limits: check.limits,
             work: check.limits.time.is_none().then_some(self.work),
@@ -244,7 +245,7 @@ pub(super) fn decide(
     if !asked.selected.is_empty() || !asked.skipped.is_empty() {
         let narrowed =
             CheckRequest { selected: asked.selected.clone(), skipped: asked.skipped.clone(), ..check.clone() };
-        let names = entry.properties().into_iter().map(|card| card.name);
+        let names = check.properties(entry).into_iter().map(|card| card.name);
         trial = trial.about(names.filter(|name| narrowed.includes(name)));
     }
 
@@ -270,7 +271,12 @@ fn parse(entry: &dyn Entry, asked: &BaseCheck) -> Result<CheckRequest, String> {
     let parsed = spec::parse(Source { name: "the check".to_owned(), text, from_options: true }, &[entry]);
     let parsed = parsed.map_err(|all| all.mistakes.first().map(|it| it.wrong.clone()).unwrap_or_default())?;
 
-    let check = parsed.checks.into_iter().next().ok_or("the request has no check")?;
+    let mut check = parsed.checks.into_iter().next().ok_or("the request has no check")?;
+    let testable = spec::testable_assumptions(entry).into_iter().map(|card| card.name.to_owned());
+    let tested = Vec::from_iter(testable.filter(|name| asked.tested_assumptions.contains(name)));
+    if !tested.is_empty() {
+        check.instance = check.instance.edit(entry, |request| request.tested_assumptions = tested);
+    }
     Ok(CheckRequest { limits: asked.limits, method: Some(asked.method), ..check })
 }
 

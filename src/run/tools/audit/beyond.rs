@@ -160,7 +160,7 @@ fn with_crash_of(probe: Probe<'_>, check: &CheckRequest, roles: &[&str]) -> Chec
 
 /// The properties that a check does not violate itself. Its unexpected violations are added to `violated`.
 fn unviolated(probe: Probe<'_>, check: &CheckRequest, violated: &mut Vec<Violated>) -> Vec<String> {
-    let cards = probe.entry.properties();
+    let cards = check.properties(probe.entry);
     let mut properties = probe.claimed(check);
     properties.push(HANDLERS_BEHAVE.to_owned());
     let answers = probe.search(check, &properties).unwrap_or_default();

@@ -37,7 +37,7 @@ pub(super) struct Answer {
 impl<'s> Probe<'s> {
     /// The names of the properties that `check` does not expect to be violated, without witnesses.
     pub(super) fn claimed(&self, check: &CheckRequest) -> Vec<String> {
-        let cards = self.entry.properties().into_iter();
+        let cards = check.properties(self.entry).into_iter();
         let claimed = cards.filter(|card| !card.kind.is_witness() && !check.expects_violation(&card.name));
         claimed.map(|card| card.name).collect()
     }

@@ -182,10 +182,14 @@ impl<'a> Bounded<'a> {
         pool.spend(load_work(entry));
 
         let loosen = || {
+            let assuming =
+                |name: &String| Some([&check.instance.environment.assume[..], std::slice::from_ref(name)].concat());
             let instance = check.instance.edit(entry, |request| match loosening {
-                Loosening::Assume(name) => request.assumptions.push(name.clone()),
+                Loosening::Assume(name) | Loosening::GiveUp { assumption: Some(name), .. } => {
+                    request.assumptions = assuming(name);
+                }
                 Loosening::Raise { parameter, to } => _ = request.params.insert(parameter.clone(), to.clone()),
-                Loosening::GiveUp { assumption, .. } => request.assumptions.extend(assumption.clone()),
+                Loosening::GiveUp { assumption: None, .. } => {}
             });
             let roles = |instance: &Resolved| entry.shape(instance).ok().map(|(_, roles)| roles);
             (instance.refusal().is_none() && roles(&instance) == roles(&check.instance)).then_some(instance)

@@ -48,7 +48,7 @@ impl<'a> CheckText<'a> {
         let mut tables = spec.get_mut("check")?.as_array_of_tables_mut()?.iter_mut();
         let table = tables.find(|table| table.get("name").and_then(Item::as_str) == Some(name))?;
         if matches!(loosening, Loosening::Assume(_) | Loosening::GiveUp { assumption: Some(_), .. }) {
-            table["assume"] = value(Array::from_iter(&instance.request(self.entry).assumptions));
+            table["assume"] = value(Array::from_iter(&instance.environment.assume));
         }
         match loosening {
             Loosening::Assume(_) => {}

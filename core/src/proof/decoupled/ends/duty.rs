@@ -103,8 +103,7 @@ impl Duty {
                 if step.instance == Some(owed) {
                     return Ok(false);
                 }
-                let exchanges = if tables.lacks(Guard::RenamedDuties) { &[] } else { step.exchanges };
-                let next = (step.to, tables.instance_after_exchanges(owed, exchanges));
+                let next = (step.to, tables.instance_after_exchanges(owed, step.exchanges));
                 if seen.insert(next) {
                     pending.push(next);
                 }

@@ -223,10 +223,21 @@ impl Labels {
         &self.end.waits
     }
 
+    /// In such a run: the indices of the nodes of which the violated property says that they wait.
+    #[doc(hidden)]
+    pub fn waiting_nodes(&self) -> &[usize] {
+        &self.end.waiting
+    }
+
     /// In such a run: the steps that assumptions block.
     #[doc(hidden)]
     pub fn blocked(&self) -> &[BlockedStep] {
         &self.end.blocked
+    }
+
+    /// In a run that stops: the steps that the model offers, and that no fairness requires.
+    pub(in crate::trace) fn optional_steps(&self) -> &[Action] {
+        &self.end.optional
     }
 
     /// In such a run: a sentence for each timer that an event restarts forever.

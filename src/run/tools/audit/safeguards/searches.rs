@@ -90,7 +90,7 @@ impl Searcher<'_> {
     /// Searches for all properties of a check, whatever it expects.
     fn by(self, check: &CheckRequest, method: Method, states: Option<u64>, work: u64, stop: StopWhen) -> TrialResult {
         let mut check = CheckRequest { method: Some(method), ..check.clone() };
-        let names = self.entry.properties().into_iter().map(|card| card.name).chain([HANDLERS_BEHAVE.to_owned()]);
+        let names = check.properties(self.entry).into_iter().map(|card| card.name).chain([HANDLERS_BEHAVE.to_owned()]);
         check.expect_anything(names);
         // The time of a spec is meant for one check, and the audit has a limit of its own.
         check.limits.time = None;
