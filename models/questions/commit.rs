@@ -24,7 +24,7 @@ pub(super) const TOPICS: &[Topic] = &[
                     "Two-phase commit blocks",
                     "The participants vote yes, and the coordinator dies. They can neither commit nor abort.",
                 ),
-            Question::holds("agreement", "a lost message, and participants ask").shown_by("all-commit").answers(
+            Question::holds("agreement", "a lost message, and participants ask").shown_by("abort-by-timeout").answers(
                 "Does 2PC stay atomic when a message is lost?",
                 "Yes. The loss can delay the outcome or cause an abort, but all agree.",
             ),
@@ -63,12 +63,10 @@ pub(super) const TOPICS: &[Topic] = &[
         protocol: "quorum-commit",
         names: &["e3pc"],
         see_also: &[],
-        questions: &[Question::holds("agreement", "the network splits for a while")
-            .shown_by("commit-by-recovery")
-            .answers(
-                "Can a commit protocol stay atomic in a partition?",
-                "Yes, if only a side with a quorum decides.",
-            )],
+        questions: &[Question::holds("agreement", "the network splits for a while").answers(
+            "Can a commit protocol stay atomic in a partition?",
+            "Yes, if only a side with a quorum decides.",
+        )],
     },
     Topic {
         protocol: "saga",

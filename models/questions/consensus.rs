@@ -77,7 +77,7 @@ pub(super) const TOPICS: &[Topic] = &[
                 ),
             Question::holds("election-safety", "elections only").shown_by("two-leaders")
                 .answers("Can a split vote elect two leaders?", "No. A term has one leader or none."),
-            Question::holds("state-machine-safety", "one server of three is left").shown_by("committed")
+            Question::holds("state-machine-safety", "one server of three is left").shown_by("elected")
                 .answers("Does Raft stay safe when servers crash?", "Yes, however many. Without a majority it only makes no progress."),
             Question::holds("state-machine-safety", "the leader is cut off forever").shown_by("two-leaders").answers(
                 "Is Raft safe in a partition?",

@@ -47,9 +47,20 @@ def show(request: Json) -> Json:
 
         fields = {**_contents(node), **{name: value for name, value in fields.items() if name not in Store._fields}}
         tables = _sessions(node)
-    tasks = Reader(node, state[TASKS]).read().ordered() if TASKS in state else []
-    shown_tasks = [shown for task in tasks if (shown := _task(task))]
-    return {"fields": fields, "label": _lane_label(node, state), "tasks": shown_tasks, "tables": tables}
+    loop = Reader(node, state[TASKS]).read() if TASKS in state else None
+    tasks = [shown for task in (loop.ordered() if loop else ()) if (shown := _task(task))]
+    used_up = _used_up(node, loop.action_counts) if loop else []
+    return {"fields": fields, "label": _lane_label(node, state), "tasks": tasks, "tables": tables, "used_up": used_up}
+
+
+def _used_up(node: Node, counts: dict[str, int]) -> list[str]:
+    """The actions whose `when` is true, and that have run as many `times` as they may."""
+    actions = {name: node._actions[name] for name, count in counts.items() if node._actions[name].times == count}
+    try:
+        return [name for name, action in actions.items() if action.when is not None and action.when(node)]
+    except Exception:
+        # No search has called that `when` in this state, so its failure is no result.
+        return []
 
 
 def _lane_label(node: Node, state: Json) -> str | None:

@@ -8,6 +8,8 @@ use super::caveat::ReportedCaveat;
 use super::gather::caveats;
 use super::headline::Headline;
 use super::next::command_of;
+use super::objections::add_objections;
+use super::ruling::objections;
 use crate::run::{CheckOutcome, CheckResult, Failure};
 
 /// The account of one search.
@@ -39,8 +41,12 @@ impl SearchAccount {
     }
 
     fn with(checked: &CheckResult, entry: &dyn Entry, caveats: Vec<ReportedCaveat>) -> Self {
+        let mut ruled = checked.clone();
+        let errors = caveats.iter().filter(|caveat| caveat.level == Level::Error);
+        add_objections(std::slice::from_mut(&mut ruled), vec![objections(errors)]);
+
         let warning_count = caveats.iter().filter(|caveat| caveat.level == Level::Warning).count();
-        Self { headline: Headline::of_search(checked, Some(entry), &caveats, warning_count), caveats, command: None }
+        Self { headline: Headline::of_search(&ruled, Some(entry), &caveats, warning_count), caveats, command: None }
     }
 }
 

@@ -67,7 +67,10 @@ pub(crate) fn next_command(checked: &CheckResult, entry: Option<&dyn Entry>) -> 
     let is_undecided = matches!(checked.exit_of_verdicts(), Exit::Undecided | Exit::Interrupted);
     let NextTry { check, options } = next_try(&checked.check, checked.outcome().filter(|_| is_undecided)?)?;
 
-    let mut words = vec![again_command(&check).or_else(|| Some(ad_hoc_command(&check, entry?)))?];
+    let mut words = vec![match again_command(&check) {
+        Some(command) => command,
+        None => ModelOptions::of(&check, entry?).command(program::target(entry?), &check.selected),
+    }];
     words.extend(check.method.map(|method| format!("--search {}", method.word())));
     words.extend(limit_options(check.limits));
     words.extend(allowed(&check));
@@ -78,12 +81,10 @@ pub(crate) fn next_command(checked: &CheckResult, entry: Option<&dyn Entry>) -> 
 /// The command that runs a check, without its limits.
 #[cfg(feature = "explorer")]
 pub(super) fn command_of(check: &CheckRequest, entry: &dyn Entry) -> String {
-    let command = again_command(check).unwrap_or_else(|| ad_hoc_command(check, entry));
+    let command = again_command(check).unwrap_or_else(|| {
+        ModelOptions::of(check, entry).without_recipe(check, entry).command(program::target(entry), &check.selected)
+    });
     Vec::from_iter([command].into_iter().chain(allowed(check))).join(" ")
-}
-
-fn ad_hoc_command(check: &CheckRequest, entry: &dyn Entry) -> String {
-    ModelOptions::of(check, entry).command(program::target(entry), &check.selected)
 }
 
 /// The options that accept what a check without a spec accepts.

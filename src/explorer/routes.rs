@@ -208,9 +208,8 @@ impl<'c> Router<'c> {
         });
         let check = request.check(entry, &run, known.as_ref(), self.runs.memory_bytes);
         let start = request.from.filter(|at| *at > 0).map(|at| run.start(at)).transpose()?;
-        let earlier = request.earlier.and_then(|id| self.searches.get(id).ok());
-        let start = start.map(|start| Onward { start, warnings: earlier.map(|it| it.warnings()).unwrap_or_default() });
-        let (id, search) = self.searches.add()?;
+        let start = start.map(|start| Onward { start, warnings: self.searches.warnings_about(&run.instance) });
+        let (id, search) = self.searches.add((start.is_none() && !request.grow).then(|| run.instance.clone()))?;
         scope.spawn(move || match start {
             _ if request.grow => search.grow(&self.runs, entry, &check, self.stopping),
             Some(start) => search.run_onward(&self.runs, entry, start, &check, &request, self.stopping),

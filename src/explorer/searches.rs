@@ -64,8 +64,6 @@ pub(super) struct SearchRequest {
     pub(super) about: Option<String>,
     /// The step of the run after which the search begins.
     pub(super) from: Option<usize>,
-    /// With `from`: the number of an earlier search of this instance. Its warnings, as about code that never ran, still apply.
-    pub(super) earlier: Option<usize>,
     /// With `from` and `first`: the property whose violation ends the search. Without it, any does.
     until: Option<String>,
     /// Whether to grow the instance, as `check --grow` does.
@@ -104,18 +102,22 @@ impl SearchRequest {
         let name = if is_default { CheckRequest::UNNAMED } else { OF_EXPLORER };
         #[expect(clippy::disallowed_methods, reason = "the code of a run has a whole instance")]
         let instance = known.map_or_else(|| Resolved::recorded(instance.clone()), |check| check.instance.clone());
+
+        // A search from the start is that of the spec, so that it has the spec's result. The page's own limit on states comes first.
+        let of_spec = known.filter(|_| self.from.is_none() && !self.grow && self.states.is_none());
+        let time = Duration::from_secs(self.seconds.unwrap_or(SECONDS_BY_DEFAULT).min(SECONDS_MAX));
         CheckRequest {
             programs: known.and_then(|check| check.programs.clone()),
             limits: Limits {
                 states: self.states.or(known.and_then(|check| check.limits.states)),
                 depth: known.and_then(|check| check.limits.depth).filter(|_| self.from.is_none()),
-                time: Some(Duration::from_secs(self.seconds.unwrap_or(SECONDS_BY_DEFAULT).min(SECONDS_MAX))),
+                time: Some(of_spec.and_then(|check| check.limits.time).map_or(time, |own| own.min(time))),
                 memory_bytes: Some(memory_bytes),
             },
             fairness: known.map_or(run.fairness, |check| check.fairness),
             reductions: known.map_or(Reductions::NONE, |check| check.reductions),
-            // The page opens with the run that `check` prints.
-            method: known.filter(|check| self.opens() && check.needs_full_search()).map(|_| Method::Full),
+            method: of_spec.and_then(|check| if check.needs_full_search() { Some(Method::Full) } else { check.method }),
+            lock: of_spec.and_then(|check| check.lock),
             undecided_allowed: true,
             levels: known.map(|check| check.levels.clone()).unwrap_or_default(),
             expect: known.map(|check| check.expect.clone()).unwrap_or_default(),
@@ -244,7 +246,7 @@ fn result(
 /// What a search from a step of a run begins with.
 pub(super) struct Onward {
     pub(super) start: Start,
-    /// Those of an earlier search of the instance.
+    /// Those of the searches from the start.
     pub(super) warnings: Vec<ReportedCaveat>,
 }
 
@@ -253,8 +255,23 @@ pub(super) struct Onward {
 pub(super) struct Searches(Mutex<BTreeMap<usize, Arc<Search>>>);
 
 impl Searches {
+    /// The warnings that the searches from the start of an instance have had. That one has left a property undecided is none.
+    pub(super) fn warnings_about(&self, instance: &Instance) -> Vec<ReportedCaveat> {
+        let searches = self.0.lock();
+        let own = searches.values().filter(|search| search.from_start_of.as_ref() == Some(instance));
+
+        let mut warnings: Vec<ReportedCaveat> = Vec::new();
+        for caveat in own.flat_map(|search| search.status().account.caveats) {
+            let is_warning = !caveat.is_note() && !matches!(caveat.kind, Kind::UndecidedAllowed | Kind::Undecidable);
+            if is_warning && warnings.iter().all(|earlier| earlier.sentence != caveat.sentence) {
+                warnings.push(caveat);
+            }
+        }
+        warnings
+    }
+
     /// Registers a search, and returns it with its number.
-    pub(super) fn add(&self) -> Result<(usize, Arc<Search>), HttpError> {
+    pub(super) fn add(&self, from_start_of: Option<Instance>) -> Result<(usize, Arc<Search>), HttpError> {
         let mut searches = self.0.lock();
         let running = Vec::from_iter(searches.values().filter(|search| !search.status().done));
         let wanted_count = running.iter().filter(|search| !search.stopped.load(Ordering::Relaxed)).count();
@@ -263,7 +280,7 @@ impl Searches {
         }
         let id = searches.last_key_value().map_or(1, |(last, _)| last + 1);
         searches.retain(|other, search| other + KEPT_MAX > id || !search.status().done);
-        Ok((id, Arc::clone(searches.entry(id).or_default())))
+        Ok((id, Arc::clone(searches.entry(id).or_insert(Arc::new(Search { from_start_of, ..Search::default() })))))
     }
 
     pub(super) fn get(&self, id: usize) -> Result<Arc<Search>, HttpError> {
@@ -274,6 +291,8 @@ impl Searches {
 
 #[derive(Default)]
 pub(super) struct Search {
+    /// Its instance, unless it begins at a step or grows.
+    from_start_of: Option<Instance>,
     status: Mutex<Status>,
     claims: Mutex<Claims>,
     /// The states of each reduction, by its name.
@@ -286,14 +305,6 @@ impl Search {
         let status = self.status.lock().clone();
         let states_in_all = status.distinct + self.reduced_states.lock().values().sum::<u64>();
         Status { states_in_all, standing: self.claims.lock().sentence(usize::MAX).filter(|_| !status.done), ..status }
-    }
-
-    /// Its warnings about the model. That it has left a property undecided is none.
-    pub(super) fn warnings(&self) -> Vec<ReportedCaveat> {
-        let mut caveats = self.status().account.caveats;
-        caveats
-            .retain(|caveat| !caveat.is_note() && !matches!(caveat.kind, Kind::UndecidedAllowed | Kind::Undecidable));
-        caveats
     }
 
     fn publish(&self, status: Status) {
@@ -487,7 +498,10 @@ fn reported_check(asked: Asked<'_>, check: &CheckRequest, selected: &[String]) -
     if expects_violation || asked.known.is_none_or(|known| known.place.is_none()) {
         reported.expect.clear();
     }
-    match asked.known.filter(|known| known.programs.is_some() || !expects_violation) {
+    // With fewer properties a search may stop earlier, so its counts are others.
+    reported.lock = reported.lock.filter(|_| selected.is_empty() && !expects_violation);
+
+    match asked.known.filter(|known| known.programs.is_some() || !expects_violation && known.scenario.is_none()) {
         Some(CheckRequest { place: place @ Some(_), name, size, .. }) => {
             CheckRequest { place: place.clone(), name: name.clone(), size: *size, ..reported }
         }

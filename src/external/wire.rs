@@ -492,6 +492,7 @@ impl Handlers for Instance {
             label: parsed(&answer["label"]).unwrap_or_default(),
             tasks: parsed(&answer["tasks"]).unwrap_or_default(),
             tables: parsed(&answer["tables"]).unwrap_or_default(),
+            used_up: parsed(&answer["used_up"]).unwrap_or_default(),
         })
     }
 

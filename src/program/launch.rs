@@ -55,6 +55,9 @@ pub(crate) struct Launch {
     pub(crate) typed: Vec<String>,
     #[serde(default)]
     pub(crate) supervisor: Option<Supervisor>,
+    /// The words after `--against`, as the user has written them. The program gets the executable of its base instead.
+    #[serde(default)]
+    pub(crate) named_bases: Vec<String>,
     #[serde(default)]
     pub(crate) exploring: Option<Exploring>,
 }

@@ -192,6 +192,22 @@ impl ModelOptions {
         self.deviations.first().filter(|_| is_alone && self.deviations.len() == 1).map(String::as_str)
     }
 
+    /// The same options of `check`, with a default spelt out if they are a deviation alone. For that, the command line would
+    /// choose an instance of its own.
+    #[cfg(feature = "explorer")]
+    pub(crate) fn without_recipe(mut self, check: &CheckRequest, entry: &dyn Entry) -> Self {
+        let environment = &check.instance.environment;
+        match self.only_deviation() {
+            None => self,
+            Some(_) if environment.has_nodes() => self.set("network", Some(word(&environment.network))),
+            Some(_) => {
+                let first = entry.parameters().into_iter().next();
+                self.params.extend(first.map(|it| format!("{}={}", it.name, it.domain.default_value())));
+                self
+            }
+        }
+    }
+
     pub(crate) fn is_any_given(&self) -> bool {
         *self != Self::default()
     }

@@ -25,9 +25,12 @@ export default {
       const wrong = (what) => mistakes.push(`${question} ${what}`);
 
       if (verdict !== "holds" && run.goal?.property !== property) wrong(`opens a run about ${run.goal?.property}`);
-      if (verdict === "holds" && !run.diagram.flags.some((flag) => flag.property === witness)) wrong(`does not reach ${witness}`);
-      for (const [words, kind] of FAULTS) {
-        if (words.test(question) && !run.diagram.events.some((event) => event.kind === kind)) wrong(`has no ${kind}`);
+      if (witness && !run.diagram.flags.some((flag) => flag.property === witness)) wrong(`does not reach ${witness}`);
+
+      const faults = FAULTS.filter(([words]) => words.test(question)).map(([, kind]) => kind);
+      if (verdict === "holds" && !witness && !faults.length) wrong("says nothing about its run");
+      for (const kind of faults) {
+        if (!run.diagram.events.some((event) => event.kind === kind)) wrong(`has no ${kind}`);
       }
 
       const badges = await s.page.$$eval(".top .verdict", (all) => all.map((one) => one.className).join());

@@ -58,6 +58,24 @@ def counted():
     assert len(in_flight()) >= 0
 `;
 
+const TICKER = `from quorate import Node, eventually, sleep
+
+class Ticker(Node):
+    bit = False
+    done = False
+
+    async def run(self):
+        while True:
+            await sleep(1)
+            self.bit = not self.bit
+
+ticker = Ticker.one()
+
+@eventually
+def ends():
+    return ticker.done
+`;
+
 /** The generator of Park and Miller. */
 function randomBelow(seed) {
   let state = seed * 7919 + 1;
@@ -116,7 +134,8 @@ async function compareWithTerminal(s, isUnfair) {
   const command = await s.page.$eval("dialog .copied input", (field) => field.value);
   await closeDialog(s);
 
-  const { status, stdout } = s.runPrinted(`${command} --keep-going --output json`);
+  const { status, stdout, stderr } = s.runPrinted(`${command}${command.includes("--name") ? "" : " --keep-going"} --output json`);
+  assert.ok(stdout, `${command}: ${stderr}`);
   const [printed] = JSON.parse(stdout).checks;
   assert.equal(sentence, printed.result.sentence.replaceAll("`", ""), command);
   assert.equal(isGreen, status === 0 && printed.result.tone === "good", command);
@@ -190,6 +209,30 @@ export default {
     await s.expect(".outcome", "After step 1: ");
     const [outcome] = await s.texts(".outcome");
     assert.ok(outcome.includes("progress assumes that every crashed node restarts") && parseInt(outcome.split(": ")[1]) <= parseInt(count), outcome);
+  },
+
+  async "nothing is green where the command of the page fails"(s) {
+    const check = (name, keys) => `[[check]]\nname = "${name}"\nparams.participants = 1\nfaults.crashes = 1\n${keys}\n`;
+    s.write("a.toml", ['protocol = "two-phase-commit"\n',
+      check("locked", "lock = { states = 5, depth = 2 }"), check("walked", 'search = "walks"\nlimits.states = 100'),
+    ].join(""));
+    for (const [target, name] of [["a.toml", "locked"], ["a.toml", "walked"], ["2pc --deviation silent-recovery --crashes 0", ""]]) {
+      await s.serve(`explore ${target}`);
+      if (name) await s.click(".checks a", name);
+      await s.expect(".top .result.warned");
+      await openDialog(s, "r", ".result");
+
+      const command = await s.page.$eval("dialog .copied input", (field) => field.value);
+      const [printed] = JSON.parse(s.runPrinted(`${command} --output json`).stdout).checks;
+      assert.deepEqual(await s.texts("dialog .result"), [printed.result.sentence.replaceAll("`", "")], command);
+    }
+  },
+
+  async "a task that runs in the loop does not wait forever"(s) {
+    s.write("ticker.py", TICKER);
+    await s.serve("explore ticker.py");
+    await s.expect(".loop-label");
+    assert.deepEqual(await s.texts(".endnote.waits"), []);
   },
 
   async "a model that cannot be checked has no result"(s) {

@@ -145,7 +145,8 @@ pub(super) fn check(session: &Session<'_>, args: &CheckArgs, streams: &mut Strea
 
     // The merge looks for the other causes.
     let count = args.followup.counterexamples.filter(|_| !division.is_share()).map_or(1, usize::from);
-    let base = args.followup.against.join(" and ");
+    let named_bases = crate::program::Launch::received().map(|launch| &launch.named_bases);
+    let base = named_bases.filter(|words| !words.is_empty()).unwrap_or(&args.followup.against).join(" and ");
     let followup = Followup {
         comparison: bases.map(|bases| {
             let limit = against::SurveyLimit { work: args.followup.work(), time: args.followup.neighbour_time, split };

@@ -77,6 +77,10 @@ impl Handover {
             naming: naming(session, cli, part, code, compiled)?,
             elsewhere: part.elsewhere.clone(),
             origin: Some(origin),
+            named_bases: match &cli.command {
+                Some(crate::cli::args::Command::Check(check)) => check.followup.against.clone(),
+                _ => Vec::new(),
+            },
             ..Launch::default()
         };
 

@@ -27,7 +27,7 @@ pub(crate) fn judged_as(checked: &CheckResult, check: &CheckRequest) -> CheckRes
     }
 
     outcome.failures.retain(|failure| matches!(failure, Failure::Unsound { .. } | Failure::NoReturn { .. }));
-    outcome.failures.extend(failures_of(&outcome.properties, &outcome.expected, None, &outcome.decisions));
+    outcome.failures.extend(failures_of(&outcome.properties, &outcome.expected, check.lock, &outcome.decisions));
     judged
 }
 

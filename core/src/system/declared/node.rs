@@ -46,6 +46,8 @@ pub struct ShownNode {
     pub tasks: Vec<ShownTask>,
     /// What else the node holds, such as open transactions.
     pub tables: Vec<ShownTable>,
+    /// The actions that could run, but for a limit on how often they do.
+    pub used_up: Vec<String>,
 }
 
 /// A task, at the line where it waits.

@@ -31,6 +31,8 @@ pub(super) struct End {
     pub(super) blocked: Vec<BlockedStep>,
     /// Where a run stops: the steps that the model offers, and that no fairness requires.
     pub(super) optional: Vec<Action>,
+    /// There: the actions that only a limit on their number prevents, each with its node.
+    pub(super) used_up: Vec<(String, String)>,
     /// The messages that stay in flight forever, because their receivers ignore them.
     pub(super) ignored: Vec<InFlight>,
     pub(super) restarted: Vec<RestartedTimer>,
@@ -77,6 +79,7 @@ impl End {
         let stands_still = trace.kind == PropertyKind::NoDeadlock || matches!(trace.ending, Some(Ending::Stop { .. }));
         let optional =
             if stands_still && breakdown.is_none() { optional(system, &path.states[last]) } else { Vec::new() };
+        let used_up = standstill.map(|states| used_up(system, &states[0])).unwrap_or_default();
         let evidence =
             sequel.as_ref().and_then(|it| Some(system.evidence(it.path.states.last()?, property_ix)?.sentence));
         let after_deadlock =
@@ -90,6 +93,7 @@ impl End {
             waiting,
             blocked,
             optional,
+            used_up,
             ignored,
             restarted,
             sequel,
@@ -121,6 +125,15 @@ fn optional(system: &dyn Explain, state: &[Word]) -> Vec<Action> {
     system.successors(state, &mut successors);
     let steps = successors.iter().enumerate().filter(|(_, step)| step.optional && !step.kind.is_fault());
     steps.map(|(index, _)| system.action(state, index).written()).collect()
+}
+
+fn used_up(system: &dyn Explain, state: &[Word]) -> Vec<(String, String)> {
+    let mut all = Vec::new();
+    for (ix, node) in system.snapshot(state).nodes.into_iter().enumerate() {
+        let shown = system.report_internals().declarations.and_then(|it| it.node(state, ix)).unwrap_or_default();
+        all.extend(shown.used_up.into_iter().map(|action| (node.name.clone(), action)));
+    }
+    all
 }
 
 fn after_deadlock(system: &dyn Explain, state: &[Word]) -> &'static str {

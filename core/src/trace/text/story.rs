@@ -130,7 +130,10 @@ pub fn standstill(trace: &Trace, labels: &Labels) -> Vec<(&'static str, String)>
     let restarted = labels.restarted_timers().map(|line| ("timer", line));
     let optional = labels.optional_steps().iter().take(OPTIONAL_LINES_MAX);
     let optional = optional.map(|action| ("possible", format!("{}, which need not happen", labels.text(action))));
-    restarted.chain(ignored).chain(values).chain(waits).chain(blocked).chain(optional).collect()
+    let used_up = labels.used_up_actions().iter();
+    let used_up =
+        used_up.map(|(node, action)| ("limit", format!("{node}: {action} could run, but has used up its `times`")));
+    restarted.chain(ignored).chain(values).chain(waits).chain(blocked).chain(optional).chain(used_up).collect()
 }
 
 /// A line for each ignored message and its receiver, with all its senders.

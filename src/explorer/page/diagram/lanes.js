@@ -22,7 +22,6 @@ const VALUE_CHARS_MAX = 20;
 export const LABEL_CHARACTER = 7;
 /** A narrower lane has only its colours. */
 export const LABELLED_LANE_MIN = 36;
-const NARROW_LANE = 64;
 
 /** @type {WeakMap<Run, LaneLabel[][]>} */
 const cache = new WeakMap();
@@ -198,12 +197,10 @@ export const namesOn = (run, lanes) =>
 export function wrapped(name, laneWidth) {
   if (laneWidth < LABELLED_LANE_MIN) return [];
   const limit = Math.floor(laneWidth / LABEL_CHARACTER);
-  // On a narrow lane, one letter more would touch the label of the next lane.
-  const charsMax = laneWidth < NARROW_LANE ? limit : limit + 1;
   const words = `\\S.{0,${limit - 1}}(?= |$)`;
   const outsideBrackets = `${words}(?![^[]*\\])`;
   const partOfWord = `\\S{1,${limit - 1}}[_.-]|\\S{1,${limit}}(?=\\[)|\\S+`;
-  return name.match(new RegExp([outsideBrackets, words, partOfWord].join("|"), "gu"))?.map((line) => cut(line, charsMax)) ?? [];
+  return name.match(new RegExp([outsideBrackets, words, partOfWord].join("|"), "gu"))?.map((line) => cut(line, limit + 1)) ?? [];
 }
 
 /** The most lines of a label that begins in a row. @type {(run: Run, row: number, lanes: number[], laneWidth: number) => number} */

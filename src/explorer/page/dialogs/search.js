@@ -23,7 +23,7 @@ export function useSearch() {
   /** Resolves to the final status, or to { error }. */
   const start = async (run, limits) => {
     stop();
-    const request = source.check({ code: run.code, earlier: isAbout(search, run) ? search.id : undefined, ...limits });
+    const request = source.check({ code: run.code, ...limits });
     const update = (fields) => running.current === request && setSearch({ instance: run.instance, fairness: run.fairness, limits, ...fields });
     running.current = request;
     update({});

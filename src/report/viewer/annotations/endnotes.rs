@@ -91,7 +91,7 @@ pub(super) fn waits(run: &RunView, labels: &Labels, messages: &[MessageStyle], f
     let lanes = 0..run.nodes.len();
     let named = Vec::from_iter(lanes.clone().filter(|lane| labels.waiting_nodes().contains(lane) && is_up(run, *lane)));
     if named.is_empty() {
-        return lanes.filter_map(|lane| Some(wait_of_task(lane, first_task(labels, &run.nodes[lane])?))).collect();
+        return lanes.filter_map(|lane| Some(wait_of_task(lane, stuck_task(run, labels, lane)?))).collect();
     }
 
     let missed = missed_messages(found.system, found.trace, labels);
@@ -107,10 +107,22 @@ pub(super) fn waits(run: &RunView, labels: &Labels, messages: &[MessageStyle], f
     named.into_iter().map(wait).collect()
 }
 
-/// The waiting task of a node. One that awaits another node comes first.
-fn first_task<'l>(labels: &'l Labels, node: &str) -> Option<&'l ShownTask> {
-    let own = labels.waits().iter().filter(|(owner, _)| owner == node);
-    own.map(|(_, task)| task).min_by_key(|task| task.awaits.is_empty())
+/// A task of a node that never continues. One that awaits another node comes first. To be at the same line after each step of a
+/// loop is not enough: a task with a single `await` is, while it runs.
+fn stuck_task<'l>(run: &RunView, labels: &'l Labels, lane: usize) -> Option<&'l ShownTask> {
+    let loop_start = run.diagram.loop_to.unwrap_or(run.steps.len());
+    let hears_from = |peer: &String| {
+        let mut arrivals =
+            run.diagram.arrows.iter().filter(|arrow| arrow.kind == "deliver" && arrow.ends > Some(loop_start));
+        arrivals.any(|arrow| arrow.to == lane && run.nodes[arrow.from] == *peer)
+    };
+    let is_stuck = |task: &&ShownTask| match &task.awaits[..] {
+        [] => stands_still(run, lane),
+        peers => !peers.iter().all(hears_from),
+    };
+
+    let own = labels.waits().iter().filter(|(owner, _)| *owner == run.nodes[lane]);
+    own.map(|(_, task)| task).filter(is_stuck).min_by_key(|task| task.awaits.is_empty())
 }
 
 fn wait_of_task(lane: usize, task: &ShownTask) -> Wait {

@@ -40,9 +40,15 @@ pub(crate) fn run_past_fault(checked: &CheckResult, entry: &dyn Entry, witness: 
             None => past_fault(&witnesses)?,
             Some(named @ (own_path, ix)) => {
                 let reaches = |path: &Path| path.states.iter().any(|state| system.evidence(state, *ix).is_some());
-                let built =
-                    [&witnesses[..], std::slice::from_ref(named)].into_iter().filter_map(past_fault).find(reaches);
-                built.or_else(|| injector.has_fault(own_path).then(|| own_path.clone()))?
+                // A witness without a fault is the run to disturb. One with a fault needs another for the work before it.
+                let has_fault = injector.has_fault(own_path);
+                let (all, alone) = (&witnesses[..], std::slice::from_ref(named));
+                let attempts = if has_fault { [all, alone] } else { [alone, all] };
+                attempts
+                    .into_iter()
+                    .filter_map(past_fault)
+                    .find(reaches)
+                    .or_else(|| has_fault.then(|| own_path.clone()))?
             }
         };
         let code = Code::of(system, &path, instance, "").with_fairness(checked.check.fairness).text();

@@ -240,6 +240,11 @@ impl Labels {
         &self.end.optional
     }
 
+    /// In such a run: the actions that only a limit on their number prevents, each with its node.
+    pub(in crate::trace) fn used_up_actions(&self) -> &[(String, String)] {
+        &self.end.used_up
+    }
+
     /// In such a run: a sentence for each timer that an event restarts forever.
     pub(in crate::trace) fn restarted_timers(&self) -> impl Iterator<Item = String> {
         self.end.restarted.iter().map(|RestartedTimer { node, timer, by }| {

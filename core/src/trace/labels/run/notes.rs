@@ -42,6 +42,8 @@ struct StepFacts {
     is_ignored: bool,
     /// The senders of its option, if that is forged.
     forgers: Vec<String>,
+    /// For a timeout that comes before its answer: the code that has waited.
+    abandoned: Option<String>,
 }
 
 impl StepFacts {
@@ -72,7 +74,26 @@ impl Replayed<'_> {
             is_record_read: property.and_then(|property| labeller.is_record_read(property, &action, before, after)),
             is_ignored: action.kind() == StepKind::Deliver && labeller.is_ignored(&action, before),
             forgers: labeller.forgers(&action, before),
+            abandoned: self.abandoned_wait(ix, &action),
         }
+    }
+
+    /// The line at which a task has awaited an answer, if the step with this index is an early timeout of that wait.
+    fn abandoned_wait(self, ix: usize, action: &Action) -> Option<String> {
+        let Action::Timeout { node, .. } = action else { return None };
+        let mut successors = Successors::default();
+        self.system.successors(&self.path.states[ix], &mut successors);
+        if successors.kind(self.path.steps[ix]) != StepKind::EarlyTimeout {
+            return None;
+        }
+
+        let node_ix = self.system.snapshot(&self.path.states[ix]).nodes.iter().position(|it| it.name == *node)?;
+        let mut tasks = self.system.report_internals().declarations?.node(&self.path.states[ix], node_ix)?.tasks;
+        tasks.retain(|task| !task.awaits.is_empty());
+
+        // Of several waits, nothing says which one the timer belongs to.
+        let [task] = &tasks[..] else { return None };
+        Some(format!("at `{}`", task.text.trim()))
     }
 
     /// The changes of the history in the step with this index.
@@ -247,7 +268,10 @@ impl Labels {
             _ => self.time_left(&steps[..=ix]),
         };
         let stays = (step.action.kind() == StepKind::Duplicate).then(|| "a copy stays in flight".to_owned());
-        let parts = [arrival, record.clone(), effect, stays].into_iter().flatten().filter(|part| !part.is_empty());
+        let parts = [facts.abandoned, arrival, record.clone(), effect, stays]
+            .into_iter()
+            .flatten()
+            .filter(|part| !part.is_empty());
         Note { text: Vec::from_iter(parts).join("; "), is_own, is_minor, record }
     }
 

@@ -1,0 +1,66 @@
+"""What a counterexample says about the steps that do not happen, and about what a fault has hit."""
+
+from support import Case
+
+WORKER = """
+from quorate import Node, action, no_deadlock
+
+class Worker(Node):
+    jobs = 2
+
+    @action(when=lambda self: self.jobs > 0, OPTION)
+    def work(self):
+        self.jobs -= 1
+
+worker = Worker.one()
+
+@no_deadlock
+def drained():
+    return worker.jobs == 0
+"""
+
+READER = """
+from quorate import Node, always, stores, timing, wait_for
+SETTING
+
+class Client(Node):
+    saw = "held"
+
+    async def run(self):
+        try:
+            self.saw = await wait_for(redis.get("lock"), 5)
+        except TimeoutError:
+            self.saw = "nothing"
+
+redis = stores.Redis.one(data={"hint": 1, "lock": "held"}, ttl=TTL, durability="always")
+client = Client.one()
+
+@always
+def still_locked():
+    assert client.saw != BAD
+"""
+
+
+class Standstill(Case):
+    def test_an_action_that_has_used_up_its_times_is_named(self) -> None:
+        self.write("worker.py", WORKER.replace("OPTION", "times=1"))
+        self.quorate("check worker.py", 1, "worker: work could run, but has used up its `times`")
+
+    def test_an_unfair_action_is_named(self) -> None:
+        self.write("worker.py", WORKER.replace("OPTION", "fair=False"))
+        self.quorate("check worker.py", 1, "work(), which need not happen")
+
+    def test_a_restart_names_each_key_that_it_has_lost(self) -> None:
+        model = READER.replace("SETTING", "timing(delay=0)").replace("TTL", '{"hint": 1000, "lock": 1000}')
+        self.write("reader.py", model.replace("BAD", "None"))
+        self.quorate("check reader.py --crashes 1,redis", 1, "removes hint", "removes lock")
+
+    def test_an_early_timeout_names_its_call(self) -> None:
+        self.write("reader.py", READER.replace("SETTING", "").replace("TTL", "{}").replace("BAD", '"nothing"'))
+        self.quorate("check reader.py", 1, "at `self.saw = await wait_for(")
+
+    def test_an_action_that_a_parameter_switches_off_is_no_warning(self) -> None:
+        off = "    @action(when=lambda self: RESETS)\n    def reset(self):\n        self.jobs = 0\n\nworker ="
+        model = WORKER.replace("OPTION", "times=2").replace("worker =", off)
+        self.write("worker.py", model.replace("no_deadlock\n", 'no_deadlock, param\nRESETS = param("resets", False)\n', 1))
+        self.quorate("check worker.py --deny warnings", 0, "1 property holds")
