@@ -83,7 +83,8 @@ class Given(Case):
         self.quorate("check counter.py --grow=1", 1, "other is violated with n = 3")
 
     def test_a_selection_does_not_make_what_the_spec_tests(self) -> None:
-        self.write("spec.toml", 'protocol = "failover.py"\n[[check]]\nname = "a"\nproperties = ["accurate", "one-primary"]')
+        check = 'name = "a"\nproperties = ["accurate", "one-primary"]'
+        self.write("spec.toml", f'protocol = "failover.py"\n[[check]]\n{check}')
         self.quorate("check spec.toml --property one-primary", 1, "one-primary is violated")
 
     def test_a_base_is_asked_about_it_too(self) -> None:

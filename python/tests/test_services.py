@@ -51,14 +51,13 @@ def random_service(random: Random) -> tuple[str, str]:
     notify = retried(random.choice(["cache.drop()", "cache.drop()", "cache.peek()", "cache.flip()"]))
     steps = [write, f"for cache in caches: {notify}"]
     random.shuffle(steps)
-    start = random.choice(["@action(fair=False)\n    async def refresh", "@action\n    async def refresh", "async def run"])
+    actions = [f"{decorator}\n    async def refresh" for decorator in ("@action(fair=False)", "@action")]
+    start = random.choice([*actions, "async def run"])
 
     conditions = [f"stored() == {value}" for value in range(1, 4)] + ["writer.done"]
     conditions += [f"all(it.entry in (None, {value}) for it in caches)" for value in (0, 1, "stored()")]
     conditions += ["writer.done and any(it.entry == 0 for it in caches)", "any(it.gave_up for it in caches)"]
-    properties = [
-        f"@{kind}\ndef {kind}_{ix}(): return {it}\n" for kind in KINDS for ix, it in enumerate(conditions)
-    ]
+    properties = [f"@{kind}\ndef {kind}_{ix}(): return {it}\n" for kind in KINDS for ix, it in enumerate(conditions)]
     model = f"""{HEAD}{"timing(delay=1, tick=1)" * is_timed}{REDIS if has_redis else DB}
 class Cache(Node):
     entry, gave_up = None, False

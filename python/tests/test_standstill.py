@@ -62,5 +62,6 @@ class Standstill(Case):
     def test_an_action_that_a_parameter_switches_off_is_no_warning(self) -> None:
         off = "    @action(when=lambda self: RESETS)\n    def reset(self):\n        self.jobs = 0\n\nworker ="
         model = WORKER.replace("OPTION", "times=2").replace("worker =", off)
-        self.write("worker.py", model.replace("no_deadlock\n", 'no_deadlock, param\nRESETS = param("resets", False)\n', 1))
+        declared = 'no_deadlock, param\nRESETS = param("resets", False)\n'
+        self.write("worker.py", model.replace("no_deadlock\n", declared, 1))
         self.quorate("check worker.py --deny warnings", 0, "1 property holds")
