@@ -239,7 +239,7 @@ class Ticks(StoreCase):
             last = explorer.get("options", code=start)["possible"][-1]["index"]
             status = explorer.search(explorer.get("run", code=start, at=0, take=last)["code"], 1, check=0)
 
-            self.assertEqual(status["tone"], tone, status)
+            self.assertEqual(status["headline"]["tone"], tone, status)
             self.assertNotIn("hit its limit", str(status))
 
     def test_times_and_numbers_at_their_limits(self) -> None:

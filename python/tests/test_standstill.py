@@ -53,7 +53,7 @@ class Standstill(Case):
     def test_a_restart_names_each_key_that_it_has_lost(self) -> None:
         model = READER.replace("SETTING", "timing(delay=0)").replace("TTL", '{"hint": 1000, "lock": 1000}')
         self.write("reader.py", model.replace("BAD", "None"))
-        self.quorate("check reader.py --crashes 1,redis", 1, "removes hint", "removes lock")
+        self.quorate("check reader.py --crashes 1,redis", 1, "removes hint = 1, lock = held")
 
     def test_an_early_timeout_names_its_call(self) -> None:
         self.write("reader.py", READER.replace("SETTING", "").replace("TTL", "{}").replace("BAD", '"nothing"'))

@@ -116,7 +116,10 @@ impl SearchRequest {
             },
             fairness: known.map_or(run.fairness, |check| check.fairness),
             reductions: known.map_or(Reductions::NONE, |check| check.reductions),
-            method: of_spec.and_then(|check| if check.needs_full_search() { Some(Method::Full) } else { check.method }),
+            method: of_spec.and_then(|check| {
+                let named = check.method.filter(|method| *method != Method::Auto);
+                named.or(check.needs_full_search().then_some(Method::Full))
+            }),
             lock: of_spec.and_then(|check| check.lock),
             undecided_allowed: true,
             levels: known.map(|check| check.levels.clone()).unwrap_or_default(),

@@ -26,7 +26,7 @@ def edited_in_form(explorer: Explorer, project: Project, code: str, request: Req
     """Sets the parameters of `request` in the form of the first check, leaves its other fields alone, and searches."""
     instance, fields = explorer.get("run", code=code)["instance"], explorer.get("settings", code=code)
     params = {name: json.loads(value) for name, value in request.params.items()}
-    totals = {key: fault["total"] for key, fault in fields["faults"].items()}
+    totals = {key: str(fault["total"]) for key, fault in fields["faults"].items()}
 
     form = {**instance, "params": params, "totals": totals}
     edited = explorer.get("reconfigure", code=code, instance=json.dumps(form), check=0)["code"]

@@ -27,8 +27,6 @@ use crate::trace::{Change, Contrast, Part, Step, Trace, causes_of};
 
 /// The most effects in a note, unless the model names more of them as read.
 const EFFECTS_MAX: usize = 3;
-/// The most entries of one collection that the note on a restart names.
-const LOST_ENTRIES_MAX: usize = 4;
 
 /// What a model says about one step.
 #[derive(Default)]
@@ -303,14 +301,7 @@ impl Labels {
 
         let mut effects = self.ranked(&step, false);
         effects.retain(|one| one.verb != Verb::UpdatesState && !matches!(one.part, Some(Part::Timers | Part::Choices)));
-        let mut shown = self.noteworthy(&effects);
-
-        // Nothing tells which of the entries that a restart has lost is the one that matters.
-        if let ([best], Action::Restart { .. }) = (&shown[..], &step.action) {
-            let siblings = effects.iter().filter(|it| best.removes && it.removes);
-            shown = Some(Vec::from_iter(siblings.take(LOST_ENTRIES_MAX))).filter(|all| all.len() > 1).unwrap_or(shown);
-        }
-        Vec::from_iter(shown.into_iter().map(Effect::note)).join(", ")
+        Vec::from_iter(self.noteworthy(&effects).into_iter().map(Effect::note)).join(", ")
     }
 
     /// Chooses among ranked effects: all that the property reads, and then the best one if a deviation changes it. If the
