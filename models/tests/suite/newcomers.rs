@@ -12,7 +12,10 @@ fn small_quorums_are_one_command_under_their_usual_names() {
         assert!(listed.contains("tunable-register") && !listed.contains("circuit-breaker"), "{listed}");
         assert!(folder.run(&["show", word]).1.contains("N=3, R=1, W=1"));
     }
-    assert_eq!(folder.run(&["list", "dynamo", "zebra"]).0, Some(4));
+
+    // A word that the library does not know narrows nothing.
+    assert!(folder.run(&["list", "dynamo", "zebra"]).1.contains("tunable-register"));
+    assert_eq!(folder.run(&["list", "zebra"]).0, Some(4));
 }
 
 #[test]
