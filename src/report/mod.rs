@@ -48,12 +48,12 @@ pub(crate) mod variants;
 mod verdicts;
 pub(crate) mod viewer;
 
-#[cfg(feature = "cli")]
-pub(crate) use catalogue::site;
 #[cfg(feature = "commands")]
 pub(crate) use catalogue::starter::STARTER_STATES_MAX;
 pub(crate) use catalogue::starter::{starter, starter_from};
 pub(crate) use catalogue::{pages, protocols};
+#[cfg(feature = "cli")]
+pub(crate) use catalogue::{site, site_pages};
 pub(crate) use formats::format::{ReportFormat, find_format};
 pub(crate) use formats::json;
 pub(crate) use grid::sweeps_within;

@@ -6,4 +6,6 @@ pub(crate) mod pages;
 pub(crate) mod protocols;
 #[cfg(feature = "cli")]
 pub(crate) mod site;
+#[cfg(feature = "cli")]
+pub(crate) mod site_pages;
 pub(super) mod starter;

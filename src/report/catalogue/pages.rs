@@ -7,17 +7,12 @@ use std::fmt::Write;
 
 use quorate_core::cluster::Entry;
 use quorate_core::model::{Domain, Parameter};
-use quorate_core::sort::Arrange;
 use quorate_core::system::PropertyCard;
-use quorate_core::trace::{Labels, Trace, outline_labelled, setting};
+use quorate_core::trace::setting;
 
 use crate::report::numbers::count;
 use crate::spec::{CheckRequest, Expected, Size};
 use crate::text::visible::visible;
-use crate::text::wrap::WIDTH;
-
-/// A protocol and its checks.
-pub(crate) type ProtocolChecks<'a> = (&'a dyn Entry, Vec<CheckRequest>);
 
 /// A line of Markdown in which web addresses are links.
 fn with_links(text: &str) -> String {
@@ -60,7 +55,7 @@ pub fn protocol_page(entry: &dyn Entry, checks: &[CheckRequest]) -> String {
 }
 
 /// The path of a protocol's spec in its project. It may be in a subfolder of `specs`.
-fn spec_file(protocol: &str, check: Option<&CheckRequest>) -> String {
+pub(super) fn spec_file(protocol: &str, check: Option<&CheckRequest>) -> String {
     let below_specs = check.and_then(|check| Some(check.place.as_ref()?.0.rsplit_once("specs/")?.1));
     // The path is printed between backticks.
     let is_plain = |path: &&str| path.chars().all(|char| char.is_alphanumeric() || "-_./".contains(char));
@@ -82,32 +77,6 @@ pub(crate) fn property_to_show(entry: &dyn Entry, check: &CheckRequest) -> Optio
     named.or(fallen.first()).map(|card| (*card).clone())
 }
 
-/// The shortest counterexample of each check, with the trace of the property that [`property_to_show`] names.
-pub(crate) fn counterexample_page(entry: &dyn Entry, found: &[(&CheckRequest, &Trace)]) -> String {
-    let card = entry.card();
-    let mut page = format!("# {}: counterexamples\n\n", line(card.title));
-    let name = card.name;
-    let spec = spec_file(name, found.first().map(|(check, _)| *check));
-    push(
-        &mut page,
-        format_args!(
-            "Each is the shortest counterexample of a check; [the page of the protocol](../protocols/{name}.md) describes the \
-             properties. To write the traces of a check to files, run `quorate check {spec} --name 'CHECK' --trace-dir \
-             FOLDER`. `quorate explore FILE` opens a trace in the browser, and `quorate trace show FILE` prints what each step \
-             changes.\n"
-        ),
-    );
-    for (check, trace) in found {
-        let name = line(&check.name);
-        let claim = line(&trace.claim);
-        let evidence = line(&trace.evidence);
-        push(&mut page, format_args!("\n## {name}\n\n{}.\n\n", line(&setting(&check.instance))));
-        push(&mut page, format_args!("{} is violated: {claim}. {evidence}.\n\n", code(&trace.property)));
-        page += &fenced(&outline_labelled(trace, &Labels::of(trace, &[entry]), WIDTH));
-    }
-    page
-}
-
 /// A link to the counterexample of a check, from a page in the folder `docs` or in one below it.
 fn linked(check: &CheckRequest, docs: &str) -> String {
     let page = &check.instance.protocol;
@@ -121,40 +90,12 @@ pub(in crate::report) fn anchor(heading: &str) -> String {
     words.to_lowercase().chars().filter(is_kept).collect::<String>().replace(' ', "-")
 }
 
-/// A table with a row for each protocol: how many checks hold, what is violated, how many deviations are caught.
-pub(crate) fn overview_page(documented: &[ProtocolChecks<'_>]) -> String {
-    let rows = documented.iter().map(|(entry, checks)| {
-        let card = entry.card();
-        let properties = entry.properties();
-        let plain = checks.iter().filter(|check| check.instance.deviations.is_empty());
-        let (broken, whole): (Vec<&CheckRequest>, Vec<&CheckRequest>) =
-            plain.filter(|check| ends(check)).partition(|check| !violated(check, &properties).is_empty());
-        let caught = entry.deviations().iter().filter(|card| card.breaks.is_some()).count();
-        let largest = checks.iter().filter_map(|check| check.lock).map(|lock| lock.states).max().unwrap_or_default();
-        let mut fallen: Vec<String> =
-            broken.iter().flat_map(|check| violated(check, &properties)).map(|card| code(&card.name)).collect();
-        fallen.arrange();
-        fallen.dedup();
-        let fallen = if fallen.is_empty() { "—".to_owned() } else { fallen.join(", ") };
-        let link = format!("[{}](protocols/{}.md)", line(card.title), card.name);
-        [link, count(whole.len() as u64), fallen, count(caught as u64), count(largest)]
-    });
-    let heads = [
-        "protocol",
-        "checks that hold",
-        "violated without a deviation",
-        "deviations caught",
-        "states of the largest check",
-    ];
-    rows_of(heads, rows)
-}
-
 /// Whether the check is known to explore every state: only then its counts are locked.
-fn ends(check: &CheckRequest) -> bool {
+pub(super) fn ends(check: &CheckRequest) -> bool {
     check.lock.is_some()
 }
 
-fn violated<'p>(check: &CheckRequest, properties: &'p [PropertyCard]) -> Vec<&'p PropertyCard> {
+pub(super) fn violated<'p>(check: &CheckRequest, properties: &'p [PropertyCard]) -> Vec<&'p PropertyCard> {
     let is_violated = |card: &&PropertyCard| matches!(check.expected(card), Expected::Violated { .. });
     properties.iter().filter(is_violated).collect()
 }
@@ -199,18 +140,18 @@ fn table<const N: usize>(title: &str, heads: [&str; N], rows: impl Iterator<Item
     if rows.is_empty() { String::new() } else { format!("\n## {title}\n\n{}", rows_of(heads, rows.into_iter())) }
 }
 
-fn rows_of<const N: usize>(heads: [&str; N], rows: impl Iterator<Item = [String; N]>) -> String {
+pub(super) fn rows_of<const N: usize>(heads: [&str; N], rows: impl Iterator<Item = [String; N]>) -> String {
     let mut text = format!("| {} |\n|{}\n", heads.join(" | "), "---|".repeat(N));
     rows.for_each(|row| push(&mut text, format_args!("| {} |\n", row.join(" | "))));
     text
 }
 
-fn push(page: &mut String, arguments: std::fmt::Arguments<'_>) {
+pub(super) fn push(page: &mut String, arguments: std::fmt::Arguments<'_>) {
     page.write_fmt(arguments).expect("a text can be written to");
 }
 
 /// A text on one line, in which only code between backticks has a meaning for Markdown. It can be a cell of a table.
-fn line(text: &str) -> String {
+pub(super) fn line(text: &str) -> String {
     let text = text.split_whitespace().collect::<Vec<_>>().join(" ");
     let text = visible(&text);
     // A last backtick without a partner is a character.
@@ -232,15 +173,8 @@ fn line(text: &str) -> String {
     line
 }
 
-fn code(word: &str) -> String {
+pub(super) fn code(word: &str) -> String {
     format!("`{}`", visible(word).replace('`', "'").replace('|', "\\|"))
-}
-
-/// A text as a block of code, between fences that it does not contain.
-fn fenced(text: &str) -> String {
-    let longest = text.split(|letter| letter != '`').map(str::len).max().unwrap_or_default();
-    let fence = "`".repeat(longest.max(2) + 1);
-    format!("{fence}text\n{text}{fence}\n")
 }
 
 #[cfg(test)]
@@ -252,7 +186,6 @@ mod tests {
         assert_eq!(line("a <b> [x](y) *z*"), "a \\<b\\> \\[x\\](y) \\*z\\*");
         assert_eq!(line("by `a_b | c`,\n not a_b"), "by `a_b \\| c`, not a\\_b");
         assert_eq!(line("one ` alone"), "one \\` alone");
-        assert_eq!(fenced("```\n"), "````text\n```\n````\n");
     }
 
     #[test]

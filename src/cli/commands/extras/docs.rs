@@ -9,7 +9,8 @@ use crate::cli::output::artifacts;
 use crate::cli::progress::shown;
 use crate::cli::{Session, Streams};
 use crate::project::{Error, find};
-use crate::report::pages::{self, ProtocolChecks};
+use crate::report::pages;
+use crate::report::site_pages::{self, ProtocolChecks};
 use crate::report::{Detail, failure_report, site};
 use crate::run::{CheckResult, EventListener, Job, RunEvent};
 use crate::spec::CheckRequest;
@@ -50,14 +51,14 @@ pub(super) fn docs(session: &Session<'_>, args: &DocsArgs, streams: &mut Streams
         page_count += 1;
         session.workspace().write(&args.folder.join(format!("{name}.html")), site::html(markdown))
     };
-    write("index", &format!("{INDEX}{}", pages::overview_page(&documented)))?;
+    write("index", &format!("{INDEX}{}", site_pages::overview_page(&documented)))?;
     for (entry, checks) in &documented {
         let name = entry.card().name;
         let page = format!("{}\n[All protocols](../index.md)\n", pages::protocol_page(*entry, checks));
         write(&format!("protocols/{name}"), &page)?;
         let found: Vec<(&CheckRequest, &Trace)> =
             checked.iter().filter_map(|checked| counterexample(*entry, checked)).collect();
-        write(&format!("counterexamples/{name}"), &pages::counterexample_page(*entry, &found))?;
+        write(&format!("counterexamples/{name}"), &site_pages::counterexample_page(*entry, &found))?;
     }
     writeln!(streams.err, "{page_count} pages written; open {}", args.folder.join("index.html").display())?;
     Ok(exit)
