@@ -1,4 +1,4 @@
-"""What a counterexample says about the steps that do not happen, and about what a fault has hit."""
+"""What a counterexample says about the steps that do not happen, and about a wait that times out."""
 
 from support import Case
 
@@ -20,8 +20,7 @@ def drained():
 """
 
 READER = """
-from quorate import Node, always, stores, timing, wait_for
-SETTING
+from quorate import Node, always, stores, wait_for
 
 class Client(Node):
     saw = "held"
@@ -32,12 +31,12 @@ class Client(Node):
         except TimeoutError:
             self.saw = "nothing"
 
-redis = stores.Redis.one(data={"hint": 1, "lock": "held"}, ttl=TTL, durability="always")
+redis = stores.Redis.one(data={"lock": "held"})
 client = Client.one()
 
 @always
 def still_locked():
-    assert client.saw != BAD
+    assert client.saw != "nothing"
 """
 
 
@@ -50,13 +49,8 @@ class Standstill(Case):
         self.write("worker.py", WORKER.replace("OPTION", "fair=False"))
         self.quorate("check worker.py", 1, "work(), which need not happen")
 
-    def test_a_restart_names_each_key_that_it_has_lost(self) -> None:
-        model = READER.replace("SETTING", "timing(delay=0)").replace("TTL", '{"hint": 1000, "lock": 1000}')
-        self.write("reader.py", model.replace("BAD", "None"))
-        self.quorate("check reader.py --crashes 1,redis", 1, "removes hint = 1, lock = held")
-
     def test_an_early_timeout_names_its_call(self) -> None:
-        self.write("reader.py", READER.replace("SETTING", "").replace("TTL", "{}").replace("BAD", '"nothing"'))
+        self.write("reader.py", READER)
         self.quorate("check reader.py", 1, "at `self.saw = await wait_for(")
 
     def test_an_action_that_a_parameter_switches_off_is_no_warning(self) -> None:

@@ -19,8 +19,6 @@ use crate::trace::{Change, Part, Step};
 pub(super) const VALUE_CHARS_MAX: usize = 22;
 /// A value that the property reads is the point of a run, so it gets more room.
 pub(super) const READ_CHARS_MAX: usize = 120;
-/// The most removed keys of one map that an effect names.
-const KEYS_MAX: usize = 4;
 
 /// What an effect does, as far as its rank and its short form depend on that.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -169,13 +167,6 @@ impl Ranking {
         let (verb, text) = match (each(VALUE_CHARS_MAX).as_slice(), place(first).rsplit_once('[')) {
             (all @ [_, _, ..], Some((list, _))) if removes => {
                 (Verb::Other, Phrase::new("removes", format!("{} entries from {list}", all.len()), saving(first)))
-            }
-            // Nothing tells which of several lost keys is the one that matters.
-            (all @ [_, _, ..], _)
-                if is_data && all.len() <= KEYS_MAX && changes.iter().all(|one| one.after.is_none()) =>
-            {
-                let keys = Vec::from_iter(all.iter().map(|(_, phrase)| phrase.object.as_str()));
-                (Verb::Other, Phrase::new("removes", keys.join(", "), saving(first)))
             }
             (all, _) => all[0].clone(),
         };
