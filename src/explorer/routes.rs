@@ -232,7 +232,7 @@ fn stream(connection: &mut Connection<'_>, search: &Search) -> io::Result<()> {
     connection.write_head(200, "text/event-stream", "")?;
     loop {
         let status = search.status();
-        // A search belongs to the page that watches it. Once that has gone, nobody could stop it.
+        // A search belongs to the page that watches it. Without that page, it would have no Stop button.
         connection
             .write_body(&format!("data: {}\n\n", serde_json::to_string(&status)?))
             .inspect_err(|_| search.stop())?;

@@ -869,7 +869,8 @@ impl<P: Protocol> Evaluation for Typed<P> {
                 nodes.judge(&self.0, before, after)
             }
             (StepCondition::World(find), View::World(before), View::World(after)) => {
-                let (before, after) = (self.world(before), self.world_for(condition, after));
+                let before = self.world(before);
+                let after = self.world_for(condition, after);
                 let found = find(&self.0, &before, &after);
                 self.1.reading_messages.note(condition, before.in_flight.was_read() || after.in_flight.was_read());
                 found

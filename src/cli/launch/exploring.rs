@@ -58,7 +58,8 @@ pub(super) fn explore(
             if !session.is_interrupted() {
                 streams.error(&error);
                 let is_current = || stamps.are_current();
-                let (nothing, error) = (Offered::of(&[]), error.to_string());
+                let nothing = Offered::of(&[]);
+                let error = error.to_string();
                 Explorer::new(&nothing).failing(&error).serve_while(
                     &mut port,
                     &exploring.token,
@@ -73,7 +74,7 @@ pub(super) fn explore(
     }
 }
 
-/// Runs a program, and tells it when one of its sources has changed.
+/// Runs a program. When one of its sources changes, this creates the mark at which the program ends.
 fn run_until_saved(
     session: &Session<'_>,
     program: &Handover,

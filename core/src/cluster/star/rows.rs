@@ -223,7 +223,8 @@ impl<'a> Rows<'a> {
         let Some(flight) = flight else { return row.moves.push(taken) };
 
         next[node] = with_flight(steps.words(), node, next[node], flight);
-        let (centre, part) = (parts.centre_of(&next), here.leaf.map(|leaf| parts.part_of(&next, leaf)));
+        let centre = parts.centre_of(&next);
+        let part = here.leaf.map(|leaf| parts.part_of(&next, leaf));
         row.moves.push(StarMove { centre, part, is_way: false, ..taken.clone() });
         row.moves.push(StarMove { is_way: false, ..taken });
     }

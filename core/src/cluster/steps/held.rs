@@ -105,7 +105,8 @@ impl<'a> HeldCalls<'a> {
         let before = lists.timers(words.state(node, word));
 
         for set in lists.timers(words.state(node, step.word)) {
-            let (timer, awaited) = (set.timer, lists.awaited(set));
+            let timer = set.timer;
+            let awaited = lists.awaited(set);
             let was_waiting = before.iter().any(|it| it.timer == timer && !lists.awaited(it).is_empty());
             if !was_waiting || awaited.is_empty() || self.steps.renewed_by(node, step, word).any(|it| it == timer) {
                 continue;

@@ -42,7 +42,8 @@ pub(crate) fn run_past_fault(checked: &CheckResult, entry: &dyn Entry, witness: 
                 let reaches = |path: &Path| path.states.iter().any(|state| system.evidence(state, *ix).is_some());
                 // A witness without a fault is the run to disturb. One with a fault needs another for the work before it.
                 let has_fault = injector.has_fault(own_path);
-                let (all, alone) = (&witnesses[..], std::slice::from_ref(named));
+                let all = &witnesses[..];
+                let alone = std::slice::from_ref(named);
                 let attempts = if has_fault { [all, alone] } else { [alone, all] };
                 attempts
                     .into_iter()
