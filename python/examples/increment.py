@@ -4,7 +4,7 @@ from contextlib import suppress
 
 from quorate import Node, no_deadlock, param, stores
 
-WAY = param("way", "plain", options=["plain", "script", "watch", "sql", "etcd"])
+WAY = param("way", "plain", options=["plain", "script", "watch", "token", "sql", "etcd"])
 
 
 class Plain(Node):
@@ -30,6 +30,19 @@ class Watcher(Node):
                 return await redis.multi(watch, ("set", "n", await redis.get("n") + 1))
 
 
+class Recorder(Node):
+    """A lost answer also raises `WatchError`, so the transaction records that it has run."""
+
+    async def run(self):
+        receipt = "added", self.me
+        while True:
+            watch = await redis.watch("n", receipt)
+            if await redis.get(receipt):
+                return
+            with suppress(stores.WatchError):
+                return await redis.multi(watch, ("set", "n", await redis.get("n") + 1), ("set", receipt, 1))
+
+
 class Locker(Node):
     async def run(self):
         async with db.transaction() as tx:
@@ -49,7 +62,7 @@ class Swapper(Node):
 redis = Redis.one(data={"n": 0})
 db = stores.Sql.one(rows={("counter", 1): {"n": 0}})
 etcd = stores.Etcd.one(keys={"n": 0})
-client = {"plain": Plain, "script": Scripted, "watch": Watcher, "sql": Locker, "etcd": Swapper}[WAY]
+client = {"plain": Plain, "script": Scripted, "watch": Watcher, "token": Recorder, "sql": Locker, "etcd": Swapper}[WAY]
 client.many(2, name="client")
 
 

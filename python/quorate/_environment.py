@@ -19,6 +19,7 @@ if TYPE_CHECKING:
 NOTICE: dict[str, Any] = {"Disconnected": {}}
 """What a node gets when a connection has closed."""
 _DEFAULT_LATE = 2
+_STRANDED_MAX = 255
 
 
 class Settings:
@@ -48,6 +49,8 @@ class Settings:
         self.callers_only: set[tuple[str, str]] = set()
         """Each is a role that counts as the client of a connection, and its server."""
         self.pools: set[tuple[str, str]] = set()
+        self.connections_for_faults: set[tuple[str, str]] = set()
+        """The connections of stores that exist only because a fault can close them."""
 
     def network(self) -> str:
         return str(chosen.get("network") or declared.get("network", "unordered"))
@@ -77,7 +80,18 @@ class Settings:
 
     def may_copy(self, one: Any, other: Any) -> bool:
         """Whether a message between two nodes may arrive twice."""
-        return bool(chosen.get("duplicates") or self.network() == "duplicating") and not self.is_connected(one, other)
+        is_exact = self.is_connected(one, other) and _pair(one, other) not in self.connections_for_faults
+        return bool(chosen.get("duplicates") or self.network() == "duplicating") and not is_exact
+
+    def resets(self) -> int:
+        """How often a fault can close the connection to a store. Version 0.9 has only the declared connections."""
+        return 0 if self.has_former_orders() else chosen.get("resets", 0)
+
+    def has_partitions(self) -> bool:
+        return bool(chosen.get("partitions"))
+
+    def may_crash_store(self) -> bool:
+        return bool(chosen.get("server_crashes"))
 
     def is_pool(self, one: Any, other: Any) -> bool:
         return _pair(one, other) in self.pools
@@ -218,6 +232,10 @@ def _connection(pair: tuple[str, str], callers: list[str]) -> dict[str, Any]:
     if len(stores) == 1 and pair[0] != pair[1]:
         ((name, role),) = stores.items()
         connection.update(server=name, ordered=role._is_ordered)
+        if not role._is_ordered and not settings.has_former_orders():
+            # With one more than the store keeps, it notices that a run has passed the bound.
+            connection["strands"] = min(settings.late + 2, _STRANDED_MAX)
+            connection["duplicates"] = pair in settings.connections_for_faults
     elif not stores and pair[0] != pair[1] and not settings.has_former_rules():
         called = [server for client, server in (pair, pair[::-1]) if client in callers and _is_called(server)]
         if called:
@@ -256,12 +274,32 @@ def counts_ticks(role: Any) -> bool:
     return not role.on_tick.__module__.startswith("quorate.")
 
 
+def _connect_stores(stores: list[Any]) -> None:
+    """Each client has a pool of connections to each store.
+
+    Without a fault no connection closes, and no pool matters on a network without order. They are then left out, because
+    fewer searches support them.
+    """
+    clients = [node for node in context.nodes if not node._role._is_store]
+    for store in stores:
+        pairs = {_pair(store, client) for client in clients}
+        if store._role._is_connected:
+            settings.connections |= pairs
+        elif settings.resets():
+            settings.connections_for_faults |= pairs - settings.connections
+            settings.connections |= pairs
+
+        if settings.network() == "fifo" and not store._role._is_ordered and not settings.has_former_orders():
+            settings.pools |= pairs
+
+
 def describe(callers: list[str]) -> dict[str, Any]:
     """The keys of the description, once the model has loaded. `callers` are the roles that may await other nodes."""
-    clients = [node for node in context.nodes if not node._role._is_store]
-    for store in context.nodes:
-        settings.connections.update(_pair(store, it) for it in clients if store._role._is_connected)
-        settings.pools.update(_pair(store, it) for it in clients if store._role._is_pool)
+    if callers and not settings.is_late_given:
+        settings.late = chosen.get("late") or _DEFAULT_LATE
+    stores = [node for node in context.nodes if node._role._is_store]
+    _connect_stores(stores)
+
     actions = [it for node in context.nodes for it in node._role._actions.values()]
     has_alternatives = any(it.has_alternatives for it in actions)
     keys: dict[str, Any] = {
@@ -269,8 +307,10 @@ def describe(callers: list[str]) -> dict[str, Any]:
         "pools": [list(pair) for pair in sorted(settings.pools)],
         "asymmetries": _asymmetries(),
         "counts_restarts": callers,
-        "reads_network": bool(callers),
+        "reads_network": bool(callers or stores),
         "reads_setting": bool(callers),
+        "reads_resets": sorted({store._role_name for store in stores}),
+        "reads_pauses": any(node._role._is_store and node._role._kind == "zookeeper" for node in context.nodes),
         "editions": bool(plans or callers or has_alternatives or any(node._role._is_store for node in context.nodes)),
         "marks": [
             *(["excess", "owner", "urgent"] if plans or callers else []),
@@ -279,7 +319,9 @@ def describe(callers: list[str]) -> dict[str, Any]:
         ],
     }
     if callers and not settings.is_late_given:
-        settings.late = keys["default_late"] = chosen.get("late") or _DEFAULT_LATE
+        keys["default_late"] = settings.late
+    if any("strands" in connection for connection in keys["connections"]):
+        keys["marks"].append("stranded")
     settings.reads_in_flight = mentions.uses("in_flight") or mentions.has_name("in_flight")
     settings.has_timeouts = mentions.uses("wait_for", "timeout")
     # With unlimited timeouts, searches apply that cannot replace a message.
@@ -299,7 +341,7 @@ def describe(callers: list[str]) -> dict[str, Any]:
         makers = [node._role_name for node in context.nodes if node._role._has_own_code()]
         keys.update(counts_restarts=list(dict.fromkeys(makers)), counts_all_restarts=True)
     # A token and a session of a store have the number of the restart in their names.
-    elif all(node._role._kind == "bucket" for node in context.nodes if node._role._is_store):
+    elif all(node._role._answers_at_once() for node in context.nodes if node._role._is_store):
         keys["restarts_name_only_calls"] = bool(callers)
     omissions = dict.fromkeys(
         line for node in context.nodes if node._role._is_store for line in node._role._omissions()

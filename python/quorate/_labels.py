@@ -4,11 +4,13 @@ from __future__ import annotations
 
 import re
 
+from ._ambient import RANKS
 from ._context import context
 from ._environment import NOTICE
 from ._history import kinds
 from ._nodes import RETURN, SAVE_ENDS, labels, parameters
 from ._tasks.calls import HANG_UP
+from ._tasks.retries import GIVE_UP
 from ._tasks.names import MAIN, shown
 from ._tasks.task import key_of
 from ._values import decode, decode_error
@@ -55,14 +57,18 @@ def label(request: Json) -> Json:
     ((tag, fields),) = request["value"].items()
     if tag == HANG_UP or tag == RETURN and fields.get("call") == HANG_UP:
         return {"label": "stops waiting" if tag == HANG_UP else "done"}
+    if tag == GIVE_UP:
+        return {"label": f"gives up its call to {decode(fields['~call'])[0]}"}
     if tag == RETURN and "call" in fields and "end" not in fields:
         text = _answer(fields, _roles(request.get("from")))
     elif "~for_client" in fields:
-        text = fields["text"]
+        text = decode(fields["text"])
+    elif RANKS in fields:
+        text = f"its tokens get the ranks {list(decode(fields[RANKS]))}"
     elif tag == RETURN or "~task" in fields:
         text = _event(tag, fields)
     else:
-        text = _message(tag, fields, _roles(request.get("node")))
+        text = message_label(tag, fields, _roles(request.get("node")))
     caption = {"label": _without_addresses(text)}
     if text is not None and action_of(fields):
         caption["kind"] = "action"
@@ -135,7 +141,7 @@ def _has_result(method: Any) -> bool:
     return False
 
 
-def _message(tag: str, fields: Json, roles: list[Any]) -> str | None:
+def message_label(tag: str, fields: Json, roles: list[Any]) -> str | None:
     role = next((role for role in roles if tag in role._handlers), None)
     if role is None:
         return "disconnected()" if tag in NOTICE else None

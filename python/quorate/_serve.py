@@ -39,7 +39,8 @@ from ._reruns import is_rerun_due
 from ._tasks import CancelledError
 from ._tasks.answers import open_orders
 from ._tasks.dormant import addressee
-from ._values import decode, encode, fields_of, restore
+from ._tokens import OTHER_ORDERS, token_texts
+from ._values import decode, encode, fields_of, known_classes, restore
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
@@ -124,7 +125,7 @@ def _remedies(error: BaseException, place: tuple[str, int]) -> str | None:
     """For an exception that a fault has caused. None if the model has made it itself."""
     if f"raise {type(error).__name__}" in source_line(*place):
         return None
-    if isinstance(error, ConnectionError):
+    if isinstance(error, ConnectionError) or type(error) is known_classes.get("ConnectionLoss"):
         return "catch it around this call, or spare the server: a fault hits only the roles in its `of`"
     if isinstance(error, TimeoutError):
         other = "wait longer" if settings.is_timed() else "rule out early timeouts with `--timeouts 0`"
@@ -197,6 +198,7 @@ class _Server:
             if "error" in answer:
                 return answer
             if context.phase is HANDLER:
+                self.name_order_of_tokens(request, answer)
                 answer["reached"] = list(reached)
             elif context.phase is PROPERTY:
                 answer["read"] = list(read)
@@ -216,7 +218,9 @@ class _Server:
         chosen.update(params=request["params"], deviations=request["deviations"], network=request.get("network"))
         chosen.update(duplicates=request.get("duplicates"), timed=request.get("timed"), tick_ms=request.get("tick_ms"))
         chosen.update(edition=request.get("edition"), unlimited_timeouts=request.get("unlimited_timeouts"))
-        chosen.update(late=request.get("late"))
+        chosen.update(pauses=request.get("pauses"))
+        chosen.update(late=request.get("late"), server_crashes=request.get("server_crashes"))
+        chosen.update(resets=request.get("resets", 0), partitions=request.get("partitions"))
         self.loader, self.ticks_left = Loader(self.path, request["files"]), LOAD_TICKS
         context.texts = self.loader.texts
         model, self.globals = self.loader.load()
@@ -260,7 +264,7 @@ class _Server:
         from ._excerpts import Recording
 
         # The step may end at a choice of the order of answers.
-        if mentions.uses("quorum"):
+        if mentions.uses("quorum") or mentions.uses_order_of_children:
             sys.stdout = self.discard
             self.call_in_all_orders({**request, "op": request["step"]})
             reached.clear()
@@ -285,8 +289,23 @@ class _Server:
 
         answer, still_open = self.compare_orders(request)
         if still_open is not None:
-            refuse("it depends on the order of the answers of a `quorum`; use `sorted`, or read them in its task")
+            lists = "the answers of a `quorum`, or the result of `get_children`"
+            refuse(f"it depends on the order of {lists}; use `sorted`, or read them in its task")
         return answer
+
+    def name_order_of_tokens(self, request: Json, answer: Json) -> None:
+        """Adds a remark to the answer of a step that depends on the order of the texts of tokens."""
+        if not token_texts.may_be_compared():
+            return
+
+        sys.stdout, token_texts.is_reversed = self.discard, True
+        try:
+            other = self.outcome(request)
+        finally:
+            token_texts.is_reversed = False
+        if _essence(other) != _essence(answer):
+            answer["effects"] = [*answer["effects"], ["caveat", "fixed-order", OTHER_ORDERS]]
+        keep_shared_questions(answer, other)
 
     def compare_orders(self, request: Json) -> tuple[Json, int | None]:
         """The answer for the first orders, and the number of a list of answers on whose order it depends."""
@@ -340,6 +359,7 @@ class _Server:
         context.mistake, self.ticks_left = None, self.ticks
         orders.begin(pick)
         open_orders.begin()
+        token_texts.begin()
         try:
             answer = operation(request)
         finally:

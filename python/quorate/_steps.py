@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from ._ambient import RANKS, offer_ranks
 from ._context import context, emit, refuse
 from ._dialogue import QUESTIONS, dialogue
 from ._environment import NOTICE, check_duration, settings
@@ -17,12 +18,13 @@ from ._tasks.names import origin_of_message, origin_of_request
 from ._tasks.orphans import forget
 from ._tasks.reader import Reader
 from ._tasks.repeats import verified
+from ._tasks.retries import GIVE_UP, repeated
 from ._tasks.sessions import rename_apart
 from ._tasks.task import key_of
 from ._tasks.unawaited import loop_after_unawaited
 from ._tasks.waits import Future, Wait, running
 from ._tasks.writer import Writer
-from ._values import Seen, encode, encode_named, fields_of, has_mutable_part, members, restore
+from ._values import Seen, decode, encode, encode_named, fields_of, has_mutable_part, members, restore
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
@@ -65,8 +67,9 @@ def step(request: Json) -> Json:
         context.function = node.on_tick
         node.on_tick()
     else:
-        client = loop.clients.get(node.sender)
-        callbacks = node.sender._role._receive(client, node, request["value"]) if client else ()
+        store = node.sender or _store_of_own_step(request["value"])
+        client = loop.clients.get(store)
+        callbacks = store._role._receive(client, store, node, request["value"]) if client else ()
         for value in (request["value"], *callbacks):
             _handle(node, loop, op, value, agenda)
     if me._role._is_store:
@@ -88,6 +91,12 @@ def step(request: Json) -> Json:
     if "partial" in request and loop.touched is not None and not (loop.clients or is_bounded(request)):
         outcome["touched"] = [encode(key) for key in loop.touched]
     return bounded(request, outcome, (TASKS,))
+
+
+def _store_of_own_step(value: Json) -> Any:
+    """The store whose client library has offered this option. None for any other event."""
+    (fields,) = value.values()
+    return decode(fields.get("~store"))
 
 
 def _raise_forgotten(node: Any, loop: Loop, is_partial: bool) -> None:
@@ -132,6 +141,7 @@ def _outcome_of_store(request: Json, node: Any, loop: Loop) -> Json:
 def _start(node: Any, loop: Loop, restarts: int) -> None:
     loop.restarts, context.function = restarts, node.start
     node.start()
+    chooses_ranks = offer_ranks(node, loop)
     for name, method in node._methods.items():
         if name == "run" or method in background:
             context.function = method
@@ -139,7 +149,7 @@ def _start(node: Any, loop: Loop, restarts: int) -> None:
             if not isinstance(work, Resumable):
                 refuse(f"`{name}` must be an `async def`; use `start` for plain code")
             loop.add(work, name, None)
-    if len(loop.tasks) == 1:
+    if len(loop.tasks) == 1 and not chooses_ranks:
         loop.run(*loop.ordered())
 
 
@@ -147,10 +157,16 @@ def _handle(node: Any, loop: Loop, op: str, value: Json, agenda: Agenda) -> None
     ((tag, fields),) = value.items()
     if "~for_client" in fields:  # The client library of a store has handled it.
         return
-    if tag == RETURN and op == "message":
+    if RANKS in fields:
+        loop.ranks = decode(fields[RANKS])
+    elif tag == RETURN and op == "message":
         loop.on_answer(node.sender, fields)
     elif tag == HANG_UP:
         on_hang_up(node, fields)
+    elif tag == GIVE_UP:
+        loop.touch()
+        if (key := decode(fields["~call"])) in loop.calls.open:
+            loop.calls.give_up(key)
     elif tag == RETURN and "end" in fields:
         outcome, is_stored = SAVE_ENDS[fields["end"]]
         if is_stored:
@@ -234,6 +250,7 @@ class Agenda:
         self.acted: str | None = None
         """The action that this step runs."""
         self.awaited = {task.key: loop.awaited(task) for task in loop.tasks.values() if task.deadlines}
+        self.repeated = repeated(loop.calls)
         self.enabled = {} if is_start else self.enabled_actions()
         """The timers of actions that are set."""
 
@@ -263,6 +280,9 @@ class Agenda:
             # Its other calls start over. So this one satisfies their fairness, even if it has changed nothing.
             for call in sorted(it for it in enabled.keys() & self.enabled.keys() if it[0] == self.acted):
                 emit("set_timer", enabled[call])
+        now_repeated = repeated(self.loop.calls)
+        for key in sorted({*self.repeated} ^ {*now_repeated}, key=repr):
+            emit("set_timer" if key in now_repeated else "cancel_timer", {GIVE_UP: {"~call": encode(key)}})
         if settings.has_timeouts:
             for task in self.loop.ordered():
                 self._update_timeouts(task)
@@ -321,7 +341,13 @@ def forget_call(request: Json) -> Json:
 
 def corrupt(request: Json) -> Json:
     ((tag, fields),) = request["value"].items()
-    context.function = function = corruptions.get(context.nodes[request["node"]]._role._handlers.get(tag))
+    receiver = context.nodes[request["node"]]
+    role = receiver._role
+    # A connection corrupts nothing. There the question is what remains of a request when it closes.
+    if role._is_store and any(settings.is_connected(receiver, it) for it in context.nodes):
+        return {"messages": role._stranded(tag, fields)}
+
+    context.function = function = corruptions.get(role._handlers.get(tag))
     changes = [encode_named(change) for change in function(**arguments_of(fields))] if function else []
     if not all(change.keys() <= fields.keys() for change in changes):
         refuse("a corruption may change only the arguments of the message")

@@ -121,6 +121,14 @@ impl DynamicProtocol for Program {
     ) -> Result<Arc<dyn Handlers>, String> {
         let mut keys = vec![("network", json!(setting.network))];
         keys.extend(setting.has_duplicates.then(|| ("duplicates", json!(true))));
+        keys.extend((setting.resets > 0).then(|| ("resets", json!(setting.resets))));
+        keys.extend(setting.has_partitions.then(|| ("partitions", json!(true))));
+        keys.extend(setting.has_server_crashes.then(|| ("server_crashes", json!(true))));
+        if setting.pauses > 0 {
+            let spared = Vec::from_iter((0..u64::BITS).filter(|place| setting.unpaused_roles >> place & 1 == 1));
+            let pauses = json!({ "total": setting.pauses, "spared": spared, "longest_ms": setting.longest_pause_ms });
+            keys.push(("pauses", pauses));
+        }
         keys.extend(setting.is_timed.map(|is_timed| ("timed", json!(is_timed))));
         keys.extend(setting.has_unlimited_timeouts.map(|is_unlimited| ("unlimited_timeouts", json!(is_unlimited))));
         keys.extend(setting.tick_ms.map(|tick_ms| ("tick_ms", json!(tick_ms))));

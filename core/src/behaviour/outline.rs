@@ -69,6 +69,10 @@ pub(crate) struct Outline {
     pub(crate) connections: Vec<(usize, usize)>,
     /// The connections with a server: each is that, and its client.
     pub(crate) servers: Vec<(usize, usize)>,
+    /// The connections whose requests outlive them: each is the server, its client, and how many stay in flight.
+    pub(crate) stranding: Vec<(usize, usize, usize)>,
+    /// The connections to which the budget of duplicates applies.
+    pub(crate) duplicating: Vec<(usize, usize)>,
     /// The connections that keep the order of their messages on any network.
     pub(crate) ordered: Vec<(usize, usize)>,
     /// The pairs of nodes whose messages keep no order, the lower id first.
@@ -178,6 +182,14 @@ pub(crate) enum Declaration<'a> {
         client: usize,
     },
     #[cfg(feature = "dynamic")]
+    Strands {
+        server: usize,
+        client: usize,
+        most: usize,
+    },
+    #[cfg(feature = "dynamic")]
+    Duplicating(usize, usize),
+    #[cfg(feature = "dynamic")]
     Ordered(usize, usize),
     #[cfg(feature = "dynamic")]
     Clock {
@@ -250,6 +262,12 @@ impl Outline {
                 Declaration::CountsAllRestarts => outline.counts_all_restarts = true,
                 #[cfg(feature = "dynamic")]
                 Declaration::Server { server, client } => outline.servers.push((server, client)),
+                #[cfg(feature = "dynamic")]
+                Declaration::Strands { server, client, most } => {
+                    outline.stranding.extend((most > 0).then_some((server, client, most)));
+                }
+                #[cfg(feature = "dynamic")]
+                Declaration::Duplicating(one, other) => outline.duplicating.push((one, other)),
                 #[cfg(feature = "dynamic")]
                 Declaration::Ordered(one, other) => outline.ordered.push((one, other)),
                 #[cfg(feature = "dynamic")]

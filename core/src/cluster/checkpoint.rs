@@ -8,7 +8,7 @@ use crate::model::{Countdown, InFlightAcrossSides, InFlightAtCrash};
 use crate::system::LaneKind;
 
 /// The version of the transition rules, saved with the number of nodes. It is 0 in checkpoints that predate it.
-const RULES: u32 = 8;
+const RULES: u32 = 9;
 /// Up to this version, the representative of an orbit was chosen by number. A resumed search keeps doing so.
 const RULES_BY_NUMBER: u32 = 2;
 const RULES_SHIFT: u32 = 24;
@@ -47,7 +47,8 @@ pub(super) fn restore(steps: &Steps, saved: &[u32]) -> Result<(), String> {
 /// between tasks, and the deadlocks that assumptions made. Version 5 gave databases a clock, and let calls fail to any
 /// server that is down. It also changed the sessions of ZooKeeper, which alone has ordered connections. Version 6 counts
 /// the deadlines of stores down. Version 7 corrected those after a pause, the end of sessions, and the assumption about resends.
-/// Since version 8 a request postpones the notice of a session across a partition.
+/// Since version 8 a request postpones the notice of a session across a partition. Version 9 changed the defaults of the
+/// stores in Python.
 pub(super) fn follows_rules_of(words: &Words, saved: &[u32]) -> bool {
     let rules = words.rules();
     let outline = words.graphs().behaviour().outline();
@@ -56,10 +57,7 @@ pub(super) fn follows_rules_of(words: &Words, saved: &[u32]) -> bool {
     let as_before_2 = rules.targets().loose_saves.iter().all(|most| *most <= 1);
     let as_before_4 = !rules.has_timeouts() && outline.marks.is_empty() && outline.assumptions.is_empty();
     let lanes = words.graphs().behaviour().declaring().map(Declaring::lanes).unwrap_or_default();
-    let as_before_5 = outline.servers.iter().all(|(server, _)| {
-        let is_store = lanes.iter().any(|it| it.kind == LaneKind::Store && it.name == outline.members[*server].name);
-        if is_store { outline.last_tick == 0 } else { !rules.targets().crashing[*server] }
-    });
+    let as_before_5 = outline.servers.iter().all(|(server, _)| !rules.targets().crashing[*server]);
     let as_before_6 = !rules.targets().counting_down.contains(&true);
     let environment = rules.environment();
     let has_sessions = outline.countdowns.iter().any(|(_, countdown)| *countdown == Countdown::ForSessions);
@@ -69,6 +67,7 @@ pub(super) fn follows_rules_of(words: &Words, saved: &[u32]) -> bool {
     let has_other_times = !as_before_6 && (has_sessions || environment.pauses.total.allows_any());
     let as_before_7 = !(has_other_times || assumes_resends && loses_at_once);
     let as_before_8 = as_before_6 || !(has_sessions && environment.partitions.total.allows_any());
+    let as_before_9 = lanes.iter().all(|lane| lane.kind != LaneKind::Store);
     (version >= 1 || as_before_1)
         && (version >= 2 || as_before_2)
         && (version >= 4 || as_before_4)
@@ -76,4 +75,5 @@ pub(super) fn follows_rules_of(words: &Words, saved: &[u32]) -> bool {
         && (version >= 6 || as_before_6)
         && (version >= 7 || as_before_7)
         && (version >= 8 || as_before_8)
+        && (version >= 9 || as_before_9)
 }

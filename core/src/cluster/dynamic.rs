@@ -12,7 +12,7 @@ use crate::behaviour::dynamic::erased;
 use crate::dynamic::description::{Condition, Declared};
 use crate::dynamic::memo::Memoised;
 use crate::dynamic::{DynamicProtocol, Setting, name};
-use crate::model::{
+use crate::model::{Environment, 
     Defaults, DeviationCard, Edition, Hints, NetworkKind, ParamValue, Parameter, ProtocolInfo, Reductions, Time,
 };
 use crate::system::{Action, Explain, ObservableCard, PropertyCard};
@@ -87,6 +87,12 @@ impl DynamicEntry {
         let usual = Setting {
             network: declared.network,
             has_duplicates: false,
+            pauses: 0,
+            unpaused_roles: 0,
+            longest_pause_ms: None,
+            resets: 0,
+            has_partitions: false,
+            has_server_crashes: false,
             is_timed: None,
             has_unlimited_timeouts: None,
             tick_ms: None,
@@ -101,6 +107,21 @@ impl DynamicEntry {
             let is_unlimited = instance.environment.timeouts.total.bound().is_none();
             let is_other = declared.timeouts.is_some_and(|usual| usual.bound().is_none() != is_unlimited);
             setting.has_unlimited_timeouts = (declared.editions && is_other).then_some(is_unlimited);
+        }
+        if !declared.reads_resets.is_empty() {
+            setting.resets = reset_count(&instance.environment, &declared.reads_resets);
+            setting.has_partitions = instance.environment.partitions.total.allows_any();
+            setting.has_server_crashes = may_crash(&instance.environment, &declared.reads_resets);
+        }
+        let pauses = &instance.environment.pauses;
+        if declared.reads_pauses && pauses.total.allows_any() {
+            setting.pauses = pauses.total.bound().and_then(|total| total.try_into().ok()).unwrap_or(u8::MAX);
+            let longest = pauses.longest.zip(instance.environment.timing());
+            setting.longest_pause_ms = longest.map(|(ticks, timing)| u64::from(ticks) * u64::from(timing.tick_ms));
+            for (place, role) in (0..u64::BITS).zip(&declared.roles) {
+                let is_spared = !pauses.of_roles.is_empty() && !pauses.of_roles.contains(&role.name);
+                setting.unpaused_roles |= u64::from(is_spared) << place;
+            }
         }
         let tick_ms = instance.environment.timing().map(|timing| timing.tick_ms);
         setting.tick_ms = tick_ms.filter(|ms| declared.takes_tick(*ms));
@@ -265,4 +286,20 @@ impl Editions for DynamicEntry {
         environment.interpretation.edition = edition;
         has_editions.then(|| Instance { environment, ..instance.clone() })
     }
+}
+
+/// Whether a node of one of these roles can crash.
+fn may_crash(environment: &Environment, roles: &[String]) -> bool {
+    let crashes = &environment.crashes;
+    let is_target = crashes.of_roles.is_empty() || crashes.of_roles.iter().any(|role| roles.contains(role));
+    is_target && crashes.total.allows_any()
+}
+
+/// The most faults of one run that can close a connection to a node of these roles while its client stays up.
+fn reset_count(environment: &Environment, servers: &[String]) -> u8 {
+    let crashes = may_crash(environment, servers).then_some(environment.crashes.total);
+    let budgets = [environment.loss.total, environment.partitions.total].into_iter();
+
+    let counts = budgets.chain(crashes).map(|budget| budget.bound().unwrap_or(u32::MAX));
+    counts.fold(0, u32::saturating_add).try_into().unwrap_or(u8::MAX)
 }

@@ -184,7 +184,9 @@ impl ModelNotes for AnyCluster {
         let mut omissions = self.steps.graphs().behaviour().omissions(is_complete);
         let environment = self.steps.rules().environment();
         let may_reset = environment.partitions.total.allows_any() || environment.loss.total.allows_any();
-        if self.steps.rules().has_connections() && may_reset {
+        let outline = self.steps.graphs().behaviour().outline();
+        let loses_requests = outline.connections.len() > outline.stranding.len() + outline.ordered.len();
+        if loses_requests && may_reset {
             omissions.push(Caveat::unexplored("a request that arrives late, after its connection has closed"));
         }
         omissions

@@ -144,12 +144,16 @@
 //!   that equals the notice is one. Across a partition it is overdue only in a [session](#sessions).
 //! - What a node sends to a peer is discarded while a notice from that peer is on its way to the node. Otherwise it
 //!   waits for a restart or a heal, whatever `in_flight` says.
-//! - Messages on a connection are never duplicated or corrupted, and a no-op delivery consumes them.
+//! - Messages on a connection are never corrupted, and a no-op delivery consumes them. They are duplicated only if a dynamic
+//!   protocol declares that.
 //! - On an unordered network, and between two nodes with a [pool](crate::model::Protocol::has_pool), messages overtake
 //!   each other. None overtakes a notice, or is overtaken by one.
 //! - A dynamic protocol may declare one end a *server*. Its notice can overtake its messages, which are then lost. A
 //!   client that sends to it while it is down gets another notice. If that arrives first, what the client has sent is
 //!   lost; if the server restarts first, the notice is.
+//! - It may also declare that a reset or a crash of the client *strands* the requests in flight. The protocol replaces
+//!   each by a marked message or by none, and those stay before the server's notice. They too pass a partition, and are
+//!   never dropped.
 //!
 //! # Sessions
 //!

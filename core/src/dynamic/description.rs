@@ -33,6 +33,10 @@ pub(crate) struct Declared {
     pub(crate) reads_network: bool,
     /// Whether it also depends on duplicates, and on timed mode.
     pub(crate) reads_setting: bool,
+    /// Whether it also depends on the budget of pauses.
+    pub(crate) reads_pauses: bool,
+    /// The roles of servers whose clients depend on how often a fault can close their connections.
+    pub(crate) reads_resets: Vec<String>,
     /// Whether it depends on the [edition](crate::model::Edition).
     pub(crate) editions: bool,
     /// The marks that its timers, options and messages may have.
@@ -256,6 +260,14 @@ impl Declared {
 
     pub(crate) fn serves(&self, server: &str, client: &str) -> bool {
         self.connections.iter().any(|it| it.between.is(server, client) && it.server.as_deref() == Some(server))
+    }
+
+    pub(crate) fn stranded_max(&self, one: &str, other: &str) -> usize {
+        self.connections.iter().find(|it| it.between.is(one, other)).map_or(0, |it| it.strands.into())
+    }
+
+    pub(crate) fn may_duplicate(&self, one: &str, other: &str) -> bool {
+        self.connections.iter().any(|it| it.between.is(one, other) && it.duplicates)
     }
 
     pub(crate) fn keeps_order(&self, one: &str, other: &str) -> bool {

@@ -52,6 +52,22 @@ pub struct Setting {
     pub network: NetworkKind,
     /// Whether the check has a budget of duplicates.
     pub has_duplicates: bool,
+    /// The budget of pauses, if the protocol declares `reads_pauses`. The highest value stands for any larger number.
+    #[doc(hidden)]
+    pub pauses: u8,
+    /// Bit `n` says that the `n`th role with nodes is spared from those pauses.
+    #[doc(hidden)]
+    pub unpaused_roles: u64,
+    /// In timed mode, how long such a pause may last. `None` if that has no bound.
+    #[doc(hidden)]
+    pub longest_pause_ms: Option<u64>,
+    /// How often a fault can close a connection to one of the servers that the protocol names in `reads_resets`. The
+    /// highest value stands for any larger number.
+    pub resets: u8,
+    /// Whether a partition is among those faults.
+    pub has_partitions: bool,
+    /// Whether a crash of such a server is among them.
+    pub has_server_crashes: bool,
     /// Whether it is timed, if the protocol declares the opposite.
     pub is_timed: Option<bool>,
     /// Whether early timeouts are unlimited, if the protocol declares `editions` and the opposite.

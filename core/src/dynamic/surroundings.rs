@@ -62,6 +62,12 @@ pub(super) struct Connection {
     /// Whether its messages keep their order on any network.
     #[serde(default)]
     pub(super) ordered: bool,
+    /// How many requests to the server stay in flight when it closes.
+    #[serde(default)]
+    pub(super) strands: u8,
+    /// Whether the budget of duplicates applies to its messages.
+    #[serde(default)]
+    pub(super) duplicates: bool,
 }
 
 /// The names of two roles, in any order.

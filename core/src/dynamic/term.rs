@@ -92,7 +92,9 @@ impl Term {
         Self::any_set(items, false)
     }
 
-    fn any_set(mut items: Vec<Self>, is_frozen: bool) -> Self {
+    /// A set, or with `is_frozen` a frozen one.
+    #[doc(hidden)]
+    pub fn any_set(mut items: Vec<Self>, is_frozen: bool) -> Self {
         items.sort();
         items.dedup();
         Self::Set { items: items.into(), is_frozen }

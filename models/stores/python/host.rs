@@ -8,7 +8,7 @@ use quorate::model::{CountDown, Refusal};
 
 use super::hosted::{Caveat, Hosted, Outcome, item, or_default};
 use crate::plain::{Plain, items, tuple};
-use crate::server::{Calls, Effects, Expiry, Session};
+use crate::server::{Calls, Effects, Expiry, Phase, Session};
 
 fn list(items: impl IntoIterator<Item = Term>) -> Term {
     Term::List(items.into_iter().collect())
@@ -19,6 +19,11 @@ fn encoded(outcome: Outcome) -> Term {
         Ok(value) => tuple([Term::Null, value]),
         Err((name, message)) => tuple([name.into(), message.term()]),
     }
+}
+
+/// The phase of the sessions of a lost connection with this number, or of the present one for `null`.
+fn phase_of(number: &Term) -> Option<Phase> {
+    Some(Option::read(number)?.map_or(Phase::Open, Phase::Lingering))
 }
 
 /// `None` if a field of the request has another form.
@@ -48,12 +53,10 @@ pub(super) fn act<T: Hosted>(request: &Term) -> Option<Term> {
         "catch_up" => host.apply(None, T::catch_up),
         "end_script" => host.apply(None, T::end_script),
         "withdraw" => host.withdraw(&request["reply"]),
-        "close" => {
-            if request["is_timed"] == Term::Bool(true) {
-                host.name_prompt_end_of_waits(client?);
-            }
-            host.close(client?, Option::read(&request["session"])?.as_ref());
-        }
+        "close" => match Option::<Term>::read(&request["session"])? {
+            Some(name) => host.end_session(client?, &name),
+            None => host.close_connection(client?, request)?,
+        },
         "expire" => {
             let timer = Expiry::read(&request["timer"])?;
             host.apply(None, |store| store.expire(&timer));
@@ -65,6 +68,8 @@ pub(super) fn act<T: Hosted>(request: &Term) -> Option<Term> {
         "restart" => host.restart(client?, items(&request["commands"])?)?,
         _ => return None,
     }
+    host.close_ended_sessions();
+
     let needs = host.store.needs();
     if !needs.is_empty() {
         return Some(Term::record([("needs", list(needs))]));
@@ -120,7 +125,8 @@ impl<T: Hosted> Host<T> {
     ) -> Option<()> {
         let name = Option::<Term>::read(&request["session"])?;
         let caller = request["caller"].clone();
-        let open = name.as_ref().and_then(|name| self.calls.find(client, name));
+        let phase = phase_of(&request["lost"])?;
+        let open = name.as_ref().and_then(|name| self.session_named(client, phase, name));
         match (Option::<String>::read(&request["opens"])?.as_deref(), open) {
             (Some("never"), None) => {
                 self.fail(caller);
@@ -129,12 +135,21 @@ impl<T: Hosted> Host<T> {
             (Some("once"), Some(_)) => {
                 Refusal::new("a task begins a transaction inside another; pass the outer one, or spawn a task").raise()
             }
-            (Some("again"), Some(_)) => self.close(client, name.as_ref()),
+            (Some("again"), Some(session)) => self.close(vec![session]),
             _ => {}
         }
+
         let first = Session::of_task(client, &request["task"]);
-        let session = self.calls.open_like(first, name).unwrap_or_else(|refusal| refusal.raise());
-        self.calls.wait(session, caller);
+        let session = if phase == Phase::Open {
+            let session = self.calls.open_like(first, name).unwrap_or_else(|refusal| refusal.raise());
+            self.calls.wait(session, caller);
+            session
+        } else {
+            // No caller waits for the reply to a late request.
+            let session = open.map_or_else(|| self.calls.open_like(first, None), Ok).unwrap_or_else(|it| it.raise());
+            self.calls.detach(session, phase);
+            session
+        };
         if request["command"] == Term::Null {
             self.apply(None, |_| Effects::default());
         } else {
@@ -143,6 +158,10 @@ impl<T: Hosted> Host<T> {
                 self.stages = self.store.stages(session, &command);
             }
             self.apply(Some(&command), |store| serve(store, session, &command));
+        }
+
+        if phase != Phase::Open && !self.store.has_session(session) {
+            self.calls.close(session);
         }
         Some(())
     }
@@ -170,32 +189,65 @@ impl<T: Hosted> Host<T> {
         }
     }
 
-    /// A backend of PostgreSQL does not read its connection while it waits for a lock. An untimed check covers that,
-    /// because the notice may come at any later moment. In a timed check it comes within the delay.
-    fn name_prompt_end_of_waits(&mut self, client: Id) {
-        if self.store.waits().iter().any(|(waiter, _)| waiter.client() == client) {
-            self.caveats.push(Caveat::Kinder(
-                "a statement that waits for a lock ends with its connection; in PostgreSQL it keeps its locks, and still runs",
-            ));
+    fn session_named(&self, client: Id, phase: Phase, name: &Term) -> Option<Session> {
+        self.calls.in_phase(client, phase).find_map(|(session, other)| (other == Some(name)).then_some(session))
+    }
+
+    /// The client has closed one session, and stays connected.
+    fn end_session(&mut self, client: Id, name: &Term) {
+        let session = self.session_named(client, Phase::Open, name);
+        self.close(Vec::from_iter(session));
+    }
+
+    /// Closes all sessions of a connection: the present one of the client, or the one with the number `lost`. Their calls
+    /// get no answer, because the client has died or knows already.
+    fn close_connection(&mut self, client: Id, request: &Term) -> Option<()> {
+        let phase = phase_of(&request["lost"])?;
+        let lingering = phase_of(&request["lingers_as"])?;
+        let with_late_requests: Vec<Term> = or_default(&request["with_late_requests"])?;
+        let waits = self.store.waits();
+
+        let mut closed = Vec::new();
+        for (session, name) in Vec::from_iter(self.calls.in_phase(client, phase).map(|(it, name)| (it, name.cloned()))) {
+            // A session without a name has a command that waits, such as a blocking pop.
+            let is_noticeable = name.is_none_or(|name| with_late_requests.contains(&name)) || self.store.lingers(session);
+            // A backend of PostgreSQL does not read its connection while it waits for a lock. An untimed check covers that,
+            // because a session may linger for any time.
+            let is_busy = request["is_timed"] == Term::Bool(true) && waits.iter().any(|(waiter, _)| *waiter == session);
+
+            if lingering != Phase::Open && is_noticeable {
+                self.calls.detach(session, lingering);
+            } else if is_busy {
+                self.calls.detach(session, Phase::Ending);
+            } else {
+                self.calls.detach(session, phase);
+                closed.push(session);
+            }
+        }
+
+        self.close(closed);
+        if phase == Phase::Open {
+            self.apply(None, |store| store.lose(client));
+        }
+        Some(())
+    }
+
+    fn close_ended_sessions(&mut self) {
+        while let Some(session) = self.calls.next_ended() {
+            self.close(vec![session]);
         }
     }
 
-    /// The calls of a client that has lost all its connections get no answer: it has died, or knows already.
-    fn close(&mut self, client: Id, name: Option<&Term>) {
-        let sessions = self.calls.of(client).filter(|(_, other)| name.is_none() || name == *other);
+    fn close(&mut self, mut sessions: Vec<Session>) {
         let mut all = Effects::default();
-        let mut open: Vec<Session> = sessions.map(|(session, _)| session).collect();
-        while let Some(session) = self.next_to_close(&open) {
-            open.retain(|other| *other != session);
-            self.calls.close(session).into_iter().filter(|_| name.is_some()).for_each(|caller| self.fail(caller));
+        while let Some(session) = self.next_to_close(&sessions) {
+            sessions.retain(|other| *other != session);
+            self.calls.close(session).into_iter().for_each(|caller| self.fail(caller));
             let effects = self.store.disconnect(session);
             all.replies.extend(effects.replies);
             all.timers.extend(effects.timers);
         }
         self.apply(None, |_| all);
-        if name.is_none() {
-            self.apply(None, |store| store.lose(client));
-        }
     }
 
     /// The order decides which waiting statements still run. Holders come first, as their waiters have arrived.
@@ -241,8 +293,13 @@ impl<T: Hosted> Host<T> {
             ("observed", list(parts.windows(2).map(|pair| differences([pair[0], pair[1]]))))
         });
 
+        let number = [&request["lost"], &request["lingers_as"]].into_iter().find_map(u8::read);
+        let lingers = Id::read(&request["client"]).zip(number).map(|(client, number)| {
+            ("lingers", self.calls.in_phase(client, Phase::Lingering(number)).next().is_some().term())
+        });
+
         let state = [("stored", stored), ("live", tuple([live, self.calls.term()]))];
-        Term::record(state.into_iter().filter(|(key, part)| request[*key] != *part).chain(observed).chain([
+        Term::record(state.into_iter().filter(|(key, part)| request[*key] != *part).chain(observed).chain(lingers).chain([
             ("events", list(self.store.events())),
             ("replies", list(self.replies)),
             ("choices", list(self.store.choices().into_iter().map(list))),

@@ -47,6 +47,11 @@ pub(super) trait Hosted: Store {
         Effects::default()
     }
 
+    /// Whether other sessions can notice that the server has not yet closed this one, as they do if it holds a lock.
+    fn lingers(&self, session: Session) -> bool {
+        false
+    }
+
     /// For each command that is under way, oldest first: the steps with which the server can continue it.
     fn choices(&self) -> Vec<Vec<Term>> {
         Vec::new()
@@ -92,6 +97,8 @@ pub(super) enum Caveat {
     NotExplored(&'static str),
     /// The reply has one of several orders that the real system may give.
     FixedOrder(&'static str),
+    /// A run has reached a bound that the model has not set.
+    DefaultBound(&'static str),
 }
 
 impl Caveat {
@@ -106,6 +113,7 @@ impl Caveat {
             Self::Kinder(text) => ["kinder-store", text],
             Self::NotExplored(text) => ["not-explored", text],
             Self::FixedOrder(text) => ["fixed-order", text],
+            Self::DefaultBound(text) => ["default-bound", text],
         }
     }
 }

@@ -12,7 +12,8 @@
 //! | `end_script` | | follows the last of these in a step |
 //! | `read` | as `script` | the same for a property; the answer has only `replies` |
 //! | `withdraw` | `reply` | forgets the waiting call whose caller begins with this |
-//! | `close` | `client`, `session`, `is_timed` | closes that session, or without one all sessions of the client |
+//! | `close` | `client`, `session` | closes that session |
+//! | `close` | `client`, `is_timed`, `lingers_as`, `with_late_requests` | closes the sessions of the client. With the number `lingers_as`, those that others can notice stay, and so do the listed ones |
 //! | `expire` | `timer` | handles a timer |
 //! | `catch_up` | | expires the keys whose deadlines have passed in a pause, as each command does first |
 //! | `choose` | `option` | takes an option from the `choices` of the last answer |
@@ -21,6 +22,11 @@
 //! | `activity` | | returns the `activity` of a database: its open transactions and their locks |
 //! | `part` | `name` | returns that `part` of `stored` |
 //! | `label` | `command`, `timer` or `option` | returns its `label` |
+//!
+//! With that number in `lost`, `call` and `close` apply to the sessions that have stayed. The answer then says whether any
+//! still `lingers`.
+//!
+//! The field `rules` has the options of a queue or a bucket.
 //!
 //! With `is_former`, an action follows the rules of version 0.4, and with `has_former_orders` those of 0.9. With
 //! `observed`, the name of a part of `stored`, the
@@ -31,12 +37,17 @@
 //! `caveats`; or else a `refusal`. A statement of SQL may have functions of rows. Then the answer may be what it `needs`,
 //! and the node asks again with more `results`.
 
+mod bucket;
 mod databases;
+mod followers;
 mod host;
 mod hosted;
 mod others;
+mod queue;
 mod redis;
+mod redis_names;
 mod sql;
+mod texts;
 mod zookeeper;
 
 use std::panic::{AssertUnwindSafe, catch_unwind, resume_unwind};
@@ -45,15 +56,19 @@ use quorate::dynamic::Term;
 use quorate::model::Refusal;
 
 use self::host::{act, count_down};
-use crate::objects::Bucket;
 use crate::plain::Plain;
-use crate::server::Word;
 use crate::server::etcd::Etcd;
-use crate::server::queue::Queue;
 use crate::server::redis::Redis;
 
 /// Answers a request of the module `quorate.stores`.
 pub fn answer(request: &Term) -> Term {
+    match texts::joined(request) {
+        Some(request) => texts::split(&dispatch(&request)),
+        None => dispatch(request),
+    }
+}
+
+fn dispatch(request: &Term) -> Term {
     let answer = catch_unwind(AssertUnwindSafe(|| match &*String::read(&request["store"])? {
         "redis" if request["action"] == "count_down".into() => count_down::<Redis>(request),
         "redis" => act::<Redis>(request),
@@ -62,9 +77,9 @@ pub fn answer(request: &Term) -> Term {
         "etcd" => act::<Etcd>(request),
         "zookeeper" if request["action"] == "count_down".into() => count_down::<zookeeper::Ensemble>(request),
         "zookeeper" => act::<zookeeper::Ensemble>(request),
-        "queue" if request["action"] == "count_down".into() => count_down::<Queue>(request),
-        "queue" => act::<Queue>(request),
-        "bucket" => act::<Bucket<Word>>(request),
+        "queue" if request["action"] == "count_down".into() => count_down::<queue::Sqs>(request),
+        "queue" => act::<queue::Sqs>(request),
+        "bucket" => act::<bucket::S3>(request),
         _ => None,
     }));
     let refusal = match answer {

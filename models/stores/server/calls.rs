@@ -20,6 +20,19 @@ struct Line<R, N, C> {
     calls: VecDeque<C>,
     /// Events that the client has not read yet.
     unread: VecDeque<R>,
+    phase: Phase,
+}
+
+/// Whether the client still has the connection of a session.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
+#[cfg_attr(not(feature = "python"), expect(dead_code, reason = "only the stores in Python have lingering sessions"))]
+pub(crate) enum Phase {
+    #[default]
+    Open,
+    /// The client has lost it, and the server does not know that yet. The number distinguishes its lost connections.
+    Lingering(u8),
+    /// The server will notice the loss once the waiting command of the session has ended.
+    Ending,
 }
 
 impl<R, N, C> Default for Calls<R, N, C> {
@@ -29,15 +42,35 @@ impl<R, N, C> Default for Calls<R, N, C> {
 }
 
 impl<R, N: PartialEq, C> Calls<R, N, C> {
-    /// The sessions of a client, each with its name.
+    /// The open sessions of a client, each with its name.
     pub fn of(&self, client: Id) -> impl Iterator<Item = (Session, Option<&N>)> {
-        let lines = self.0.iter().filter(move |(session, _)| session.client() == client);
+        self.in_phase(client, Phase::Open)
+    }
+
+    /// The sessions of a client that are in this phase, each with its name.
+    pub(crate) fn in_phase(&self, client: Id, phase: Phase) -> impl Iterator<Item = (Session, Option<&N>)> {
+        let lines = self.0.iter().filter(move |(session, line)| session.client() == client && line.phase == phase);
         lines.map(|(session, line)| (*session, line.name.as_ref()))
     }
 
     /// The session with this name, if it is open.
     pub fn find(&self, client: Id, name: &N) -> Option<Session> {
         self.of(client).find_map(|(session, other)| (other == Some(name)).then_some(session))
+    }
+
+    /// Takes a session from its client. Returns its calls.
+    #[cfg(feature = "python")]
+    pub(crate) fn detach(&mut self, session: Session, phase: Phase) -> VecDeque<C> {
+        let Some(line) = self.0.get_mut(&session) else { return VecDeque::new() };
+        line.phase = phase;
+        line.unread.clear();
+        std::mem::take(&mut line.calls)
+    }
+
+    /// A session that is [ending](Phase::Ending), and whose command has its reply.
+    #[cfg(feature = "python")]
+    pub(crate) fn next_ended(&self) -> Option<Session> {
+        self.0.iter().find(|(_, line)| line.phase == Phase::Ending && !line.unread.is_empty()).map(|(it, _)| *it)
     }
 
     /// The session with this name, or else a new one. It has the lowest free number, so that loops end in equal states.
@@ -52,7 +85,7 @@ impl<R, N: PartialEq, C> Calls<R, N, C> {
         }
         let free = (0..=u8::MAX).map(|number| first.with_number(number)).find(|it| !self.0.contains_key(it));
         let session = free.ok_or_else(|| Refusal::new("a client has more than 256 open sessions; close some"))?;
-        self.0.insert(session, Line { name, calls: VecDeque::new(), unread: VecDeque::new() });
+        self.0.insert(session, Line { name, calls: VecDeque::new(), unread: VecDeque::new(), phase: Phase::Open });
         Ok(session)
     }
 
@@ -104,5 +137,6 @@ type Term = quorate::dynamic::Term;
 
 plain! {
     struct Calls<Term, Term, Term> { 0 }
-    struct Line<Term, Term, Term> { name, calls, unread }
+    struct Line<Term, Term, Term> { name, calls, unread; phase }
+    enum Phase { Open, Lingering(number), Ending }
 }

@@ -27,6 +27,8 @@ pub mod zookeeper;
 
 #[doc(hidden)]
 pub use self::calls::Calls;
+#[cfg(feature = "python")]
+pub(crate) use self::calls::Phase;
 pub use self::store::{Effects, Expiry, Store};
 pub use self::word::Word;
 pub use crate::sql::Session;

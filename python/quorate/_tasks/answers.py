@@ -22,6 +22,9 @@ if TYPE_CHECKING:
     Picks = tuple[int, ...]
     """For each open list of a step: the number of its order. A list that has none keeps its order."""
 
+ANY_ORDER = "~any_order"
+"""Marks the answer of a store that is a list in any order, or a tuple that begins with one."""
+
 
 def _text(answer: Any) -> str:
     return canonical(encode(answer))

@@ -16,6 +16,7 @@ from .._environment import settings
 from .._frames import loose, model_place, position, refuse_at
 from .._order import Set, items_of
 from .._values import Opaque, decode, encode, encode_error, encode_named
+from . import retries
 from .answers import open_orders
 from .identity import identity
 from .names import call_tag, hanging_up, is_of_read, place_of
@@ -50,10 +51,12 @@ class Asking(Future):
 
     keys: Any = ()
     """The requests that it has sent, and that are unanswered."""
+    retries: Any = ()
+    """Those of them that its client repeats after a lost connection."""
     is_blocking = False
+    """Whether the peer is meant to hold the answer back, so that a timeout is no fault."""
     is_detached = False
     """Whether no code refers to it, and it waits for its answer all the same."""
-    """Whether the peer is meant to hold the answer back, so that a timeout is no fault."""
 
     def answered(self, value: Any, error: BaseException | None) -> None:
         self.settle(value, error)
@@ -147,10 +150,11 @@ def watched(work: Any) -> Any:
     return work
 
 
-def detached(key: Key, place: Place) -> Call:
+def detached(key: Key, place: Place, *kept: retries.Retry) -> Call:
     """Restores such a call from a state."""
     call = Call.__new__(Call)
     call.keys, call.spawned_at, call.is_detached = Set([key]), place, True
+    call.retries = Set(kept) if kept else ()
     return call
 
 
@@ -168,6 +172,7 @@ class _Quorum(Asking):
     requests: tuple[tuple[Any, Opaque], ...] = ()
     answers: tuple[Any, ...] = ()
     need = left = 0
+    counts_none = True
 
     def start(self) -> None:
         loose.pop(id(self), None)
@@ -181,7 +186,7 @@ class _Quorum(Asking):
 
     def answered(self, value: Any, error: BaseException | None) -> None:
         self.left -= 1
-        if error is None and value is not False:
+        if error is None and value is not False and (value is not None or self.counts_none):
             self.answers = tuple(sorted((*self.answers, value), key=repr))
         if not len(self.answers) < self.need <= len(self.answers) + self.left:
             running.loop.calls.abandon(self)
@@ -194,13 +199,16 @@ class _Quorum(Asking):
 def quorum(calls: Iterable[Awaitable[Value]], need: int | None = None) -> Awaitable[list[Value] | None]:
     """Sends the calls at once, and returns the first `need` answers in any order, by default a majority.
 
-    An answer that is False or an exception does not count. The result is None once too few calls remain.
+    An answer that is False or an exception does not count, and neither does the None of a `set` in Redis that has set
+    nothing. The result is None once too few calls remain.
     """
     listed: list[Any] = list(calls)
     if any(type(call) is not Call for call in listed):
         refuse("`quorum` takes calls of other nodes: `quorum(peer.vote(term) for peer in self.peers)`")
     wait = _Quorum()
     wait.requests = tuple((to, Opaque(request)) for to, request in map(Call.take, listed))
+    if any(to._role._is_store and to._role._fails_with_none(request.json) for to, request in wait.requests):
+        wait.counts_none = False
     wait.left, wait.need = len(listed), len(listed) // 2 + 1 if need is None else need
     if not 0 < wait.need <= wait.left:
         refuse(f"a quorum of {wait.need} is impossible with {wait.left} calls; ask for 1 to all of them")
@@ -233,12 +241,19 @@ class Calls:
             # In an untimed check the store may notice arbitrarily late, which is as good as never.
             if asking.is_blocking and settings.is_timed():
                 self._hang_up(key)
-        asking.keys = ()
+        asking.keys = asking.retries = ()
+
+    def give_up(self, key: Key) -> None:
+        """Fails one call, whose request may still arrive."""
+        asking = self.open[key]
+        self.close(key, None, lost_connection(key[0]))
+        if asking is not None:
+            self.open[key] = None
 
     def _hang_up(self, key: Key) -> None:
         """Ends a blocking call at its store. This is a call too, so that it cannot hit a later one with that tag."""
         to, tag, *rest = key
-        self._send((to, hanging_up(tag), *rest), None, {HANG_UP: {"call": encode(tag)}})
+        self.send((to, hanging_up(tag), *rest), None, {HANG_UP: {"call": encode(tag)}})
 
     def transmit(self, task: Task | None, task_key: Any) -> None:
         """Sends the calls that a task, or else a handler, has begun. A task that has ended no longer has its key."""
@@ -260,13 +275,12 @@ class Calls:
                 for effect in bound_passed():
                     emit(*effect)
                 emit("note", f"calls {to} again, and may repeat that any number of times")
-            if running.loop.restarts and to._role._is_store:
-                to._role._name_restart(running.node.me, to)
             asking.keys = asking.keys or Set()
             asking.keys.add(key)
-            self._send(key, asking, request)
+            retries.keep(asking, key, request)
+            self.send(key, asking, request)
 
-    def _send(self, key: Key, asking: Asking | None, request: dict[str, Any]) -> None:
+    def send(self, key: Key, asking: Asking | None, request: dict[str, Any]) -> None:
         to, tag, *rest = key
         ((name, fields),) = request.items()
         self.open[key] = asking
@@ -286,6 +300,7 @@ class Calls:
         asking = self.open.pop(key, None)
         self.excess.discard(key)
         if asking is not None:
+            retries.take(asking, key)
             asking.keys.discard(key)
             asking.keys = asking.keys or ()
             asking.answered(value, error)
@@ -294,6 +309,12 @@ class Calls:
     def peers(self, asking: Asking) -> list[Any]:
         """The nodes whose answers it awaits."""
         return [key[0] for key, it in self.open.items() if it is asking]
+
+
+def lost_connection(peer: Any) -> Exception:
+    """What an open call raises."""
+    message = f"the connection to {peer} is lost"
+    return peer._role._lost(message) if peer._role._is_store else ConnectionError(message)
 
 
 def bound_reached() -> list[str]:

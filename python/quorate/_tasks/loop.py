@@ -8,11 +8,13 @@ from .._context import context, emit, refuse
 from .._environment import settings
 from .._frames import Frame, model_place, resumable
 from .._mentions import is_expected, mentions
+from .._order import items_of
 from .._values import Opaque, decode, decode_error, encode
-from .answers import ChooseOrder, open_orders
-from .calls import Asking, Call, Calls, answer
+from .answers import ANY_ORDER, ChooseOrder, open_orders
+from .calls import Asking, Call, Calls, answer, lost_connection
 from .dormant import dormant_groups
 from .names import MAIN, origin_of, origin_of_request, task_key
+from .retries import repeat
 from .sessions import Named, task_of_session
 from .task import Task, key_of
 from .waits import CancelledError, Choose, Future, current_loop, running
@@ -25,7 +27,7 @@ if TYPE_CHECKING:
     from .names import Key, Origin
     from .writer import Writer
 
-COUNTS = ("restarts", "ticks", "tokens", "clients", "closed_sessions", "choices", "action_counts")
+COUNTS = ("restarts", "ticks", "tokens", "ranks", "clients", "closed_sessions", "choices", "action_counts", "leftovers")
 """The attributes of a loop that are plain values."""
 
 TASKS_MAX = 64
@@ -60,6 +62,8 @@ class Loop:
         """Its clock, if the model has a horizon."""
         self.tokens = 0
         """How many unique tokens it has made since its last start."""
+        self.ranks: tuple[int, ...] = ()
+        """Those of its next ordered tokens."""
         self.clients: dict[Any, Any] = {}
         """By store: the state of its client library, if that has one."""
         self.closed_sessions: dict[Key, int] = {}
@@ -67,6 +71,8 @@ class Loop:
         self.choices: dict[str, Any] = {}
         """The options of each open `self.choose`, by its key."""
         self.action_counts: dict[str, int] = {}
+        self.leftovers: frozenset[Any] = frozenset()
+        """In a store: the requests and sessions of lost connections, each with its count."""
 
     def write(self, writer: Writer) -> dict[str, Any]:
         """The loop as a part of the state of its node."""
@@ -86,9 +92,10 @@ class Loop:
         writer.resolve_weak()
         awaited = {key for key, asking in self.calls.open.items() if writer.holds(asking)}
         unawaited = {key: self.calls.open[key] for key in self.calls.open.keys() - awaited - self.calls.excess}
-        detached = {key: it.spawned_at for key, it in unawaited.items() if type(it) is Call and it.is_detached}
+        detached = {key: it for key, it in unawaited.items() if type(it) is Call and it.is_detached}
         if detached:
-            state["detached"] = {"#set": sorted(map(encode, detached.items()), key=repr)}
+            entries = [(key, it.spawned_at, *(items_of(it.retries) if it.retries else ())) for key, it in detached.items()]
+            state["detached"] = {"#set": sorted(map(encode, entries), key=repr)}
         abandoned = unawaited.keys() - detached.keys()
         for name, keys in (("abandoned", abandoned), ("excess", awaited & self.calls.excess)):
             if keys:
@@ -213,7 +220,10 @@ class Loop:
         if key is None:
             return
         error = decode_error(fields["error"]) if "error" in fields else None
-        asking = self.calls.close(key, decode(fields.get("value")), error)
+        value = decode(fields.get("value"))
+        if ANY_ORDER in fields:
+            open_orders.add(value if type(value) is list else value[0])
+        asking = self.calls.close(key, value, error)
         waiting = [
             it for it in self.ordered() if it.wait is not None and any(part is asking for part in it.wait.parts())
         ]
@@ -252,7 +262,8 @@ class Loop:
             advice = "name it second in `connect`"
             emit("caveat", "not-explored", f"further calls that fail while a {peer._role_name} is down; {advice}")
         for key in sorted((key for key in self.calls.open if key[0] is peer), key=repr):
-            self.calls.close(key, None, ConnectionError(f"the connection to {peer} is lost"))
+            if not repeat(self.calls, key):
+                self.calls.close(key, None, lost_connection(peer))
         for task in self.ordered():
             if task.key[1] is peer:
                 task.reply = None

@@ -16,7 +16,7 @@ if TYPE_CHECKING:
     from typing import Any
 
 _OF_REDIS = {"EXISTS", "GET", "HEXISTS", "HGET", "HGETALL", "HLEN", "LLEN", "LRANGE", "MGET", "PING", "SCARD"}
-_OF_REDIS |= {"SISMEMBER"}
+_OF_REDIS |= {"SISMEMBER", "ZCARD", "ZCOUNT", "ZRANGE", "ZRANGEBYSCORE", "ZRANK", "ZREVRANGE", "ZREVRANK", "ZSCORE"}
 _FUNCTIONS = {"abs", "all", "any", "bool", "dict", "enumerate", "frozenset", "int", "isinstance", "len", "list", "max"}
 _FUNCTIONS |= {"min", "next", "range", "reversed", "set", "sorted", "str", "sum", "tuple", "zip"}
 _METHODS = {"copy", "count", "endswith", "get", "index", "items", "keys", "startswith", "values"}
@@ -44,7 +44,7 @@ def classify(role: Any, name: str, fields: dict[str, Any]) -> Read | None:
             return Read()
         case "etcd", ("Txn", _, success, failure) if all(it[0] == "Get" for it in (*success, *failure)):
             return Read()
-        case "bucket", ("Get" | "List", _):
+        case "bucket", (name, _) if name == "Get" or name == "List" and not role._has_pages:
             return Read()
         case "sql", ("Rows", ("Select",), _, _, _, function, *_):
             return Read(fields, runs_model=True) if function else Read()

@@ -47,6 +47,8 @@ class Task(Future):
     """For each timeout around it, outermost first: `cancels` at its start, and whether it has expired."""
     watches: tuple[Any, ...] = ()
     """Its open `WATCH` on each Redis."""
+    connections: tuple[Any, ...] = ()
+    """Its connection for advisory locks to each SQL database."""
 
     def is_main(self) -> bool:
         return bool(self.key == MAIN)

@@ -39,7 +39,7 @@ if TYPE_CHECKING:
 
     Json = dict[str, Any]
 
-_SCALARS = frozenset([type(None), bool, str])
+_SCALARS = frozenset([type(None), bool])
 _SEQUENCE_ITERATORS = frozenset(type(iter(it)) for it in ([0], (0,), range(0), "", "é"))
 _DICT_VIEWS = {type(getattr({}, name)()): name for name in ("keys", "values", "items")}
 _DICT_ITERATORS = {type(iter(getattr({}, name)())): name for name in ("keys", "values", "items")}
@@ -100,6 +100,8 @@ class Writer:
         kind: Any = type(value)
         if kind in _SCALARS or kind is int and -(2**63) <= value < 2**63:
             return value
+        if kind is str:
+            return text if type(text := encode(value)) is str else {"data": text}
         if kind is tuple or kind is Token:
             return {"#tuple": [self.value(item) for item in value]}
         if isinstance(value, NodeId):
@@ -203,7 +205,7 @@ class Writer:
         """Without those that have the value of their class, so that setting one back gives the same state."""
         kind = type(value)
         if not self.with_keys and isinstance(value, Future):
-            skipped += ("keys",)
+            skipped += ("keys", "retries")
         named = dict(members(value)) if is_value_class(kind) else vars(value)
         return {
             name: self.value(named[name])

@@ -13,10 +13,15 @@ from functools import partial
 from .._context import HANDLER, PROPERTY, Lacking, context, emit, refuse, suggestion
 from .._dialogue import dialogue
 from .._environment import settings
+from .._labels import message_label
+from .._mentions import is_expected
 from .._nodes import Node, Ref, durable, replace_choices
 from .._tasks import answer, defer
 from .._tasks.names import task_of
+from .._tokens import is_text
 from .._values import BYTES_KEY, Encoded, Opaque, decode, encode, is_same, known_classes
+from . import _late
+from ._row_functions import evaluate
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
@@ -84,7 +89,9 @@ def _ask(kind: str, question: Json) -> Json:
 def _with_names(value: Any) -> Any:
     """An encoded value with the name of each node in the place of its number, for a label."""
     if type(value) is dict:
-        is_name = "#node" in value or "UniqueToken" in value
+        if any(is_text(tag, fields) for tag, fields in value.items()):
+            return decode(value)
+        is_name = "#node" in value or "UniqueToken" in value or "OrderedToken" in value
         return repr(decode(value)) if is_name else {key: _with_names(item) for key, item in value.items()}
     return list(map(_with_names, value)) if type(value) is list else value
 
@@ -94,15 +101,14 @@ def _run(ask: Callable[[Json], Json], question: Json) -> Json:
     results: list[Any] = []
     while "needs" in (done := ask({**question, "results": results.copy()})):
         for place, need in enumerate(done["needs"]):
-            (use, function, _), row = decode(need)
             try:
-                result = function(row)
+                result = evaluate(*decode(need))
             except Exception:
                 # A `limit` or a lock may end the statement before it comes to a later row.
                 if place == 0:
                     raise
                 break
-            results.append([need, encode(result) if use == "set" else bool(result) or None])
+            results.append([need, result])
     return done
 
 
@@ -139,6 +145,15 @@ class _Script:
 _script = _Script()
 
 
+class _LastAction:
+    """What the store has answered, besides its replies."""
+
+    lingers = False
+
+
+_last_action = _LastAction()
+
+
 class Queued:
     """Stands for the store while a command is built for a transaction."""
 
@@ -170,6 +185,13 @@ def only_remote(on: Any, method: str) -> Ref:
     return on
 
 
+def retried(retries: Any) -> Json:
+    """The class attribute for the option `retries`."""
+    if type(retries) is not int or retries < 0:
+        refuse(f"`retries` is a whole number from 0, not {retries!r}")
+    return {"_retries": retries}
+
+
 def observed_by(on_change: Any) -> Json:
     """The class attribute for the option `on_change`."""
     if on_change is not None and not callable(on_change):
@@ -196,6 +218,8 @@ class Store(Node):
     _first_stored: ClassVar[Any] = None
     _method_caveat: ClassVar[str | None] = "a method runs several commands in one step, and the server has no scripts"
     _first_commands: ClassVar[Any] = ()
+    _retries: ClassVar[int] = 0
+    """How often the usual client repeats a call whose connection is lost."""
     _durability: ClassVar[str] = "always"
     _change_observer: ClassVar[Callable[[Any, Any, Any, Any], object] | None] = None
     _has_budget: ClassVar[bool] = False
@@ -273,6 +297,21 @@ class Store(Node):
         return {**budget, "_has_budget": True, "_is_connected": True}
 
     @classmethod
+    def _lost(cls, message: str) -> Exception:
+        """What the usual client raises if its connection is lost."""
+        return ConnectionError(message)
+
+    @classmethod
+    def _answers_at_once(cls) -> bool:
+        """Whether it keeps no session and no call from one step to the next."""
+        return False
+
+    @classmethod
+    def _fails_with_none(cls, message: Json) -> bool:
+        """Whether the answer None to this message means that the command was not carried out."""
+        return False
+
+    @classmethod
     def _omissions(cls) -> list[str]:
         """What the real server may do, and the model does not. Reports print it beside the verdicts."""
         return []
@@ -309,8 +348,21 @@ class Store(Node):
             return cls._text("option", arguments["option"])
         if name in ("execute", "execute_blocking") and arguments["request"] is not None:
             return cls._text("command", cls._for_label(arguments["request"]))
+        if name == "keep_late":
+            return f"late: {cls._label_of_request(arguments['request'])}"
+        if name == "make_due":
+            return "a lost connection is about to end"
+        if name == "end_leftover":
+            how, (client, request, *_) = arguments["option"]
+            what = f"late {cls._label_of_request(request)}" if request else "the lost connection"
+            return f"{what} of {client} {how}"
         closed = {"end_session": "closes its connection", "disconnected": "connection closed"}
         return {"execute_blocking": "next event", "fsync": "fsync", **closed}.get(name)
+
+    @classmethod
+    def _label_of_request(cls, request: Opaque) -> Any:
+        ((tag, fields),) = request.json.items()
+        return message_label(tag, fields, [cls])
 
     @classmethod
     def _label_answer(cls, name: str, value: Any, error: BaseException | None) -> str | None:
@@ -334,40 +386,23 @@ class Store(Node):
         ]
         if is_first:
             self._save()
-        self._name_assumptions(has_crashed=not is_first)
-
-    def _name_assumptions(self, has_crashed: bool) -> None:
-        clients = [node for node in context.nodes if not node._role._is_store]
-        unconnected = [node._role_name for node in clients if not settings.is_connected(self.me, node)]
-        advice = f"(clients, {self.me._role_name})` adds that"
-        if has_crashed and len(unconnected) == len(clients):
-            waits = "its crash raises no `ConnectionError`, and calls wait for its restart"
-            caveat("kinder-store", f"{waits}; `connect{advice}")
-        elif has_crashed and unconnected:  # These may never call it.
-            roles = ", ".join(dict.fromkeys(unconnected))
-            caveat("not-explored", f"a `ConnectionError` in {roles} when the store crashes; `connect{advice}")
-        if has_crashed and self._durability == "none":
-            caveat("not-explored", 'a restart of Redis from a later snapshot; `durability="everysec"` adds that')
-        is_in_order = settings.network() == "fifo" and not all(settings.is_pool(self.me, node) for node in clients)
-        if is_in_order and settings.has_timeouts and not self._is_ordered:
-            caveat("not-explored", f"a call on a new connection that overtakes one which has timed out; `pool{advice}")
 
     @classmethod
-    def _name_restart(cls, client: Any, store: Any) -> None:
-        """A client calls after its restart. A real server may learn much later that the old connection is dead."""
-        is_connected = settings.is_connected(client, store)
-        if not cls._is_ordered and (
-            is_connected or settings.network() == "fifo" and not settings.is_pool(client, store)
-        ):
-            advice = "" if is_connected else f"; `pool(clients, {store._role_name})` adds that"
-            caveat("not-explored", f"a call after a restart that overtakes the calls or locks from before it{advice}")
+    def _stranded(cls, name: str, fields: Json) -> list[Json]:
+        return _late.stranded(cls, name, fields)
 
     def execute(self, request: Any, form: Any, session: Any = None, opens: str | None = None) -> None:
         """The handler of all commands."""
+        self._serve(request, form, session, opens)
+
+    def _serve(self, request: Any, form: Any, session: Any, opens: str | None, lost: int | None = None) -> bool:
+        """`lost` is the number of the connection of a late request. Returns whether a session of that still lingers."""
         reply = defer()
         task = reply and task_of(reply[2])
         fields = {"command": encode(request), "task": encode(task), "session": encode(session), "opens": opens}
-        self._act("call", {**fields, "client": encode(self.sender), "caller": encode((reply, *form))})
+        fields |= {"client": encode(self.sender), "caller": encode((reply, *form))}
+        self._act("call", fields if lost is None else {**fields, "lost": lost})
+        return _last_action.lingers
 
     def execute_blocking(self, request: Any, form: Any, session: Any = None, opens: str | None = None) -> None:
         self.execute(request, form, session, opens)
@@ -376,7 +411,34 @@ class Store(Node):
         self._act("close", {"client": encode(self.sender), "session": encode(session)})
 
     def disconnected(self) -> None:
-        self._act("close", {"client": encode(self.sender), "is_timed": settings.is_timed()})
+        if self._is_ordered or settings.has_former_orders():
+            self._close_connection({})
+        else:
+            _late.lose_connection(self)
+
+    def _close_connection(self, fields: Json) -> bool:
+        """Closes sessions of `self.sender`. Returns whether some of that connection linger."""
+        is_timed = settings.is_timed() and not settings.has_former_orders()
+        self._act("close", {"client": encode(self.sender), "is_timed": is_timed, **fields})
+        return _last_action.lingers
+
+    def keep_late(self, request: Any) -> None:
+        _late.keep(self.sender, request)
+
+    def make_due(self, leftover: Any) -> None:
+        _late.make_due(self, leftover)
+
+    def end_leftover(self, option: Any) -> Any:
+        return _late.end(self, *option)
+
+    def _run_late_method(self, call: Callable[[], Any]) -> Any:
+        """No caller receives its exception."""
+        try:
+            return call()
+        except Exception as error:
+            if not is_expected(error):
+                raise
+            return None
 
     def expiry(self, timer: Any) -> None:
         self._act("expire", {"timer": encode(timer)})
@@ -398,8 +460,8 @@ class Store(Node):
     def _end_step(self) -> None:
         if _script.node is self:
             self._act("end_script", {})
-            if _script.length > 1 and self._method_caveat:
-                caveat("kinder-store", self._method_caveat)
+            if _script.length > 1 and self._method_caveat and not settings.has_former_orders():
+                refuse(f"{self._method_caveat}; let the client await each one, so that others can come between them")
 
     def _ask_about_contents(self, question: Json) -> Json:
         return dialogue.ask(self, {"store": self._kind, **question}, partial(_ask, self._kind))
@@ -423,10 +485,12 @@ class Store(Node):
         if self._change_observer and action != "restart":
             fields = {**fields, "observed": self._shown_as["stored"]}
         done = _run(self._ask_about_contents, {"action": action, **fields})
+        _last_action.lingers = done.get("lingers", False)
         if "stored" in done:
             if self._durability == "always":
                 self._save()
-            elif self._durability == "everysec":
+            # Only a restart reads the disk, so without crashes the moment of a save makes no difference.
+            elif self._durability == "everysec" and (settings.may_crash_store() or settings.has_former_orders()):
                 self.set_timer(self.fsync)
         # Without a note, a report would show the field `stored`.
         if done["changes"] or all(effect[:1] != ["note"] for effect in context.effects):
@@ -474,7 +538,7 @@ class Store(Node):
         """A caller is whom to answer, the name of a form, and the further arguments of that."""
         (_, name, *arguments), (error, value) = caller, outcome
         if error is not None:
-            raise known_classes.get(error, ConnectionError)(value)
+            raise known_classes[error](value) if error in known_classes else cls._lost(value)
         return forms[name](value, *arguments)
 
     def _pass_on(self, caller: Any, outcome: Any) -> None:

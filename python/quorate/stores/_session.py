@@ -41,7 +41,7 @@ class Session(Named):
     async def call(self, its_form: Callable[..., Any], request: Any, *arguments: Any, opens: Any = "never") -> Any:
         """`opens` is "once" or "again" for the first command: whether one of that name may be open."""
         if not self.is_open:
-            raise ConnectionError("the session has ended")
+            raise self.store._role._lost("the session has ended")
         try:
             return await self.store.execute(request, (its_form.__name__, *arguments), self.name, opens)
         except CancelledError:
@@ -97,3 +97,45 @@ async def open_stream(store: Any, request: Any, its_form: Callable[..., Any], ki
     session = Session(store, request)
     await session.call(ignored, request, opens="again")
     return kind(session, its_form.__name__)
+
+
+class Subscription(Stream[Event]):
+    """The messages of a channel of Redis. As in redis-py, it subscribes again after a lost connection, without an error."""
+
+    def __init__(self, session: Session, its_form: str, request: Any) -> None:
+        super().__init__(session, its_form)
+        self.request = request
+        self.confirmation: Any = None
+
+    def _subscribe(self) -> None:
+        self.confirmation = self.session.store.execute(self.request, (ignored.__name__,), self.session.name, "again")
+        self.confirmation.start()
+
+    @local
+    async def confirmed(self) -> None:
+        """Waits until the server has the subscription, as reading the message of the type "subscribe" does in redis-py."""
+        if self.confirmation is None:
+            return
+        try:
+            await shield(self.confirmation)
+        except ConnectionError:
+            self.confirmation = None
+            raise
+        self.confirmation = None
+
+    async def __anext__(self) -> Event:
+        while True:
+            await self.confirmed()
+            try:
+                return await Stream.__anext__(self)
+            except ConnectionError:
+                if not self.session.store._role._retries:
+                    raise
+            self._subscribe()
+
+
+async def subscribe(store: Any, request: Any, its_form: Callable[..., Any]) -> Subscription[Any]:
+    """Sends the request, and does not wait for its reply."""
+    subscription: Subscription[Any] = Subscription(Session(store, request), its_form.__name__, request)
+    subscription._subscribe()
+    return subscription

@@ -161,6 +161,7 @@ impl Dynamic {
             Mark::Owner => "~owner",
             Mark::Excess => "~excess",
             Mark::Slot => "~slot",
+            Mark::Stranded => "~stranded",
         };
         self.payload(input).fields().first()?.1.get(field)
     }
@@ -330,10 +331,14 @@ impl Behaviour for Dynamic {
                 for (server, client) in [(one, other), (other, one)] {
                     if declared.serves(self.members[server].0, self.members[client].0) {
                         add(Declaration::Server { server, client });
+                        add(Declaration::Strands { server, client, most: declared.stranded_max(role, peer_role) });
                     }
                 }
                 if declared.keeps_order(role, peer_role) {
                     add(Declaration::Ordered(one, other));
+                }
+                if declared.may_duplicate(role, peer_role) {
+                    add(Declaration::Duplicating(one, other));
                 }
                 if declared.has_pool(role, peer_role) {
                     add(Declaration::Pool(one, other));

@@ -24,6 +24,10 @@ struct Link {
     /// Set if the two nodes have a connection.
     notice: Option<Notice>,
     is_from_server: bool,
+    /// How many of its requests stay in flight when the connection closes.
+    stranded_max: usize,
+    /// Whether the budget of duplicates applies to it.
+    may_duplicate: bool,
 }
 
 #[derive(Clone, Copy)]
@@ -39,13 +43,18 @@ impl Channels {
     /// origin.
     pub(super) fn new(behaviour: &dyn Behaviour, rules: &Rules, graphs: &[NodeGraph]) -> Self {
         let order = if rules.environment().network == NetworkKind::Fifo { Order::Kept } else { Order::Any };
-        let mut links = vec![vec![Link { order, notice: None, is_from_server: false }; graphs.len()]; graphs.len()];
+        let plain = Link { order, notice: None, is_from_server: false, stranded_max: 0, may_duplicate: true };
+        let mut links = vec![vec![plain; graphs.len()]; graphs.len()];
 
         for (node, peer) in behaviour.outline().connections.iter().flat_map(both_ways) {
             links[node][peer].notice = behaviour.closed(node, peer).map(|value| {
                 let message = graphs[node].messages.intern(Sent { message: value, from: peer as u32 });
                 Notice { value, message }
             });
+            links[node][peer].may_duplicate = links[node][peer].notice.is_none();
+        }
+        for (node, peer) in behaviour.outline().duplicating.iter().flat_map(both_ways) {
+            links[node][peer].may_duplicate = true;
         }
 
         for (node, peer) in behaviour.outline().pools.iter().flat_map(both_ways) {
@@ -56,6 +65,9 @@ impl Channels {
         }
         for &(server, client) in &behaviour.outline().servers {
             links[client][server].is_from_server = true;
+        }
+        for &(server, client, most) in &behaviour.outline().stranding {
+            links[server][client].stranded_max = most;
         }
         Self { links }
     }
@@ -69,6 +81,15 @@ impl Channels {
 
     pub(crate) fn serves(&self, server: usize, client: usize) -> bool {
         self.links[client][server].is_from_server
+    }
+
+    /// How many messages from `peer` to `node` stay in flight when their connection closes.
+    pub(crate) fn stranded_max(&self, node: usize, peer: usize) -> usize {
+        self.links[node][peer].stranded_max
+    }
+
+    pub(crate) fn may_duplicate(&self, node: usize, peer: usize) -> bool {
+        self.links[node][peer].may_duplicate
     }
 
     pub(crate) fn are_connected(&self, node: usize, peer: usize) -> bool {
@@ -107,6 +128,8 @@ impl Link {
         let notice = self.notice.map(|notice| behaviour.rename(Kind::Message, notice.value, images));
         self.order == other.order
             && self.is_from_server == other.is_from_server
+            && self.stranded_max == other.stranded_max
+            && self.may_duplicate == other.may_duplicate
             && notice == other.notice.map(|notice| notice.value)
     }
 }

@@ -100,7 +100,7 @@ impl NodeGraphs {
     }
 
     /// The distinct messages that may arrive in the place of one to `node`, in the protocol's order. They keep its
-    /// sender.
+    /// sender. A connection corrupts nothing, so there they are what is left of the message when that closes.
     pub(crate) fn corrupted(&self, node: usize, message: u32) -> &[u32] {
         let graph = &self.nodes[node];
         graph.corrupted.get_or_set(message as usize, || {
@@ -179,6 +179,12 @@ impl NodeGraphs {
     pub(crate) fn is_excess(&self, node: usize, message: u32) -> bool {
         self.rules.has_excess()
             && self.behaviour.has_mark(Input::Message(self.message(node, message).message), Mark::Excess)
+    }
+
+    /// Whether a message to `node` is a request whose [connection has closed](Mark::Stranded).
+    pub(crate) fn is_stranded(&self, node: usize, message: u32) -> bool {
+        self.rules.has_connections()
+            && self.behaviour.has_mark(Input::Message(self.message(node, message).message), Mark::Stranded)
     }
 
     /// Notes if a call has ignored its message.

@@ -11,7 +11,8 @@
 //! | it takes the notice, and sends on a new connection | | third request |
 //!
 //! A protocol may declare that one end *serves* the other. While the server is down, it *refuses* each request with
-//! another notice.
+//! another notice. It may also declare that the requests in flight outlive their connection. They are then *stranded*:
+//! each loses the name of its call, and stays before the notice. The server decides whether and when it takes effect.
 //!
 //! A `word` numbers a node's state and inbox. That of the stepping node is the one *before* its step, and `nodes` has
 //! the words after it so far. A `place` is an index into an inbox, which has each sender's messages together and in
@@ -19,6 +20,7 @@
 
 use super::moves::Move;
 use super::repeats::remove_replaced;
+use crate::behaviour::Kind;
 use crate::cluster::nodes::NodeGraphs;
 use crate::cluster::rules::{Flights, message_of};
 use crate::cluster::words::{Words, after_swallowed_request};
@@ -146,12 +148,19 @@ impl<'a> Connections<'a> {
             // A connection never loses a message silently. The number of a drop is the place of its message.
             let sender = self.graphs.sender(node, self.words.message_at(node, word, step.number as usize));
             if channels.are_connected(node, sender) {
+                // The lost request may be stranded too, so it is taken from the word before the step.
+                if channels.stranded_max(node, sender) > 0 {
+                    nodes[node] = self.words.word(node, self.words.state_number(node, nodes[node]), self.inbox(node, word));
+                }
                 self.reset(node, sender, nodes);
             }
         } else if step.kind.is_crash() {
             // What the node has sent still arrives, before the notice. What was on its way to the node is lost.
             for peer in (0..nodes.len()).filter(|peer| channels.are_connected(node, *peer)) {
                 nodes[node] = self.without_messages_of(node, nodes[node], peer);
+                if channels.stranded_max(peer, node) > 0 {
+                    nodes[peer] = self.with_stranded_only(peer, nodes[peer], node);
+                }
                 nodes[peer] = self.with_notice(peer, nodes[peer], node);
             }
         }
@@ -173,11 +182,48 @@ impl<'a> Connections<'a> {
         }
     }
 
-    /// Loses what is in flight on a connection, and gives both ends a notice.
+    /// Loses or strands what is in flight on a connection, and gives both ends a notice.
     fn reset(&self, one: usize, other: usize, nodes: &mut [Word]) {
         for (node, peer) in [(one, other), (other, one)] {
-            nodes[node] = self.with_notice(node, self.without_messages_of(node, nodes[node], peer), peer);
+            nodes[node] = self.with_notice(node, self.with_stranded_only(node, nodes[node], peer), peer);
         }
+    }
+
+    /// The word of `node` in which only the stranded requests are left of the messages from `peer`.
+    ///
+    /// The server names a bound before it has taken the most that stay, so leaving out the further ones hides nothing.
+    fn with_stranded_only(&self, node: usize, word: Word, peer: usize) -> Word {
+        let rest = self.without_messages_of(node, word, peer);
+        let most = self.graphs.channels().stranded_max(node, peer);
+        if most == 0 {
+            return rest;
+        }
+
+        let mut stranded = Vec::new();
+        for message in self.words.inbox(node, word).iter().map(|flight| message_of(*flight)) {
+            if self.graphs.sender(node, message) != peer || self.graphs.is_notice(node, message) {
+                continue;
+            }
+            if self.graphs.is_stranded(node, message) {
+                stranded.push(message);
+            } else {
+                stranded.extend(self.graphs.corrupted(node, message));
+            }
+        }
+
+        // The numbers of messages depend on the order of their discovery, and a state must not.
+        let value = |message: &u32| self.graphs.message(node, *message).message;
+        stranded.sort_by(|one, other| self.graphs.behaviour().compare(Kind::Message, value(one), value(other)));
+
+        let mut flights = Flights::from_slice(self.words.inbox(node, rest));
+        for message in stranded.into_iter().take(most) {
+            self.words.rules().inbox().add(&mut flights, message, |message| self.graphs.channel(node, message));
+        }
+        self.words.intern(node, self.words.state_number(node, word), flights[..].into())
+    }
+
+    fn inbox(&self, node: usize, word: Word) -> u32 {
+        self.words.parts(node, word).1
     }
 
     fn without_messages_of(&self, node: usize, word: Word, peer: usize) -> Word {

@@ -187,7 +187,8 @@ impl Steps {
         let is_unlimited = self.rules().environment().loss.total.bound().is_none();
         let losable = heads.filter(|place| {
             let message = message_of(inbox[*place]);
-            !graphs.is_notice(node, message) && (is_unlimited || !graphs.is_excess(node, message))
+            let is_after_closing = graphs.is_notice(node, message) || graphs.is_stranded(node, message);
+            !is_after_closing && (is_unlimited || !graphs.is_excess(node, message))
         });
 
         for place in self.in_order(node, inbox, losable.collect()) {
@@ -256,16 +257,12 @@ impl Steps {
             let taken = self.after_delivery(node, message, place);
             plans.push(self.delivery(node, inbox[place], place, taken));
 
-            // A connection neither duplicates nor corrupts.
-            if graphs.is_on_connection(node, message) {
-                continue;
-            }
-            if duplicating {
+            if duplicating && self.may_duplicate(node, message) {
                 // A duplicate that is ignored would only spend the budget.
                 let event = Some(NodeEvent::Deliver(message));
                 plans.push(Plan::new(StepKind::Duplicate, place as u32, event, InboxAfter::Same).unless_ignored());
             }
-            if rules.targets().corrupting[node] {
+            if rules.targets().corrupting[node] && !graphs.is_on_connection(node, message) {
                 // A corruption that is ignored is still a step: the real message is lost.
                 for (payload, &message) in graphs.corrupted(node, message).iter().enumerate() {
                     let number = corruption(place, payload);
@@ -274,6 +271,14 @@ impl Steps {
                 }
             }
         }
+    }
+
+    /// A connection duplicates only if it is declared so, and never what follows its end.
+    fn may_duplicate(&self, node: usize, message: u32) -> bool {
+        let graphs = self.graphs();
+        graphs.channels().may_duplicate(node, graphs.sender(node, message))
+            && !graphs.is_notice(node, message)
+            && !graphs.is_stranded(node, message)
     }
 
     /// The arrival of the `flight` at `place`, as it was sent. `taken` is the inbox afterwards.

@@ -114,6 +114,7 @@ impl Words {
     pub(crate) fn passes(&self, node: usize, message: u32, split: Word) -> bool {
         self.rules().splits().connects(split, self.graphs.sender(node, message), node)
             || self.graphs.is_notice(node, message)
+            || self.graphs.is_stranded(node, message)
     }
 
     /// The word of `node` without the messages from other sides.

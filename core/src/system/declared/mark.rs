@@ -19,4 +19,6 @@ pub(crate) enum Mark {
     Excess,
     /// A message that replaces those between the same two nodes which have the same value in this mark.
     Slot,
+    /// A request whose connection has closed. Like the notice behind it, it passes a partition and is never dropped.
+    Stranded,
 }
